@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -142,4 +143,29 @@ func TestFollowerCommitsOnlyComparedEntries(t *testing.T) {
 		}
 		f.expectAfterRestart(log...)
 	}
+}
+
+// A snapshot says nothing about the follower's own entries before it. If they stayed in its log, it would later send
+// them to new nodes, and archive them, although they may never have been committed.
+func TestFollowerDropsEntriesBeforeAGap(t *testing.T) {
+	t.Parallel()
+	f := newFollower(t, newTestStore(t))
+	log := []uint64{1, 1, 3, 3, 3, 3, 3, 3, 3, 4}
+	const index, emptyState = 8, "\x90"
+	req := &raft.InstallSnapshotRequest{
+		RPCHeader: appendRequest(0).RPCHeader, SnapshotVersion: raft.SnapshotVersionMax, Term: 9,
+		LastLogIndex: index, LastLogTerm: log[index-1], Size: int64(len(emptyState)),
+		Configuration: raft.EncodeConfiguration(raft.Configuration{}),
+	}
+	var resp raft.InstallSnapshotResponse
+	if err := f.leader.NetworkTransport.InstallSnapshot("follower", "follower", req, &resp, strings.NewReader(emptyState)); err != nil || !resp.Success {
+		t.Fatalf("the snapshot was refused: %v", err)
+	}
+	if !f.send(index, log...) {
+		t.Error("the entries after the snapshot were refused")
+	}
+	if first, _, err := (&logs{f.store}).bounds(); err != nil || first != index+1 {
+		t.Fatalf("the log begins with entry %d instead of %d: %v", first, index+1, err)
+	}
+	f.expectAfterRestart(log[index:]...)
 }

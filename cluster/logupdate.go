@@ -20,11 +20,26 @@ func (l *logs) StoreLogs(entries []*raft.Log) error {
 	if l.store.replacing.Swap(false) {
 		write = l.store.persist
 	}
-	err := write(func() error { return l.store.storeEntries(entries) })
+	err := write(func() error {
+		if err := l.dropBeforeGap(entries[0].Index); err != nil {
+			return err
+		}
+		return l.store.storeEntries(entries)
+	})
 	if l.needsTrim() {
 		wake(l.store.trimSoon)
 	}
 	return err
+}
+
+// dropBeforeGap deletes all entries if the next one does not follow them. A snapshot from the leader has then replaced
+// them. Raft would keep them, although the last ones may never have been committed.
+func (l *logs) dropBeforeGap(next uint64) error {
+	last, err := l.LastIndex()
+	if err != nil || last == 0 || next <= last+1 {
+		return err
+	}
+	return l.deleteNow(0, last)
 }
 
 // DeleteRange implements raft.LogStore. It deletes entries at the end at once, because others replace
