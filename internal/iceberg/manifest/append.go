@@ -106,14 +106,11 @@ func (d *digest) add(e *listEntry) {
 // no manifest or delete files.
 func ReadAppended(body []byte, version int, snapshot, sequence int64) (*Appended, error) {
 	a := &Appended{}
-	var others int
-	var entries []byte
 	err := listEntries(bytes.NewReader(body), version, func(e *listEntry) error {
 		n := &e.numbers
 		switch {
 		case n[listSnapshot] != snapshot:
 			a.kept.add(e)
-			others, entries = others+1, append(entries, e.raw...)
 			return nil
 		case n[listSequence] != sequence || n[listMinSequence] > sequence || min(n[listAddedRows], n[listExistingRows]) < 0,
 			n[listContent] != 0 && n[listAddedFiles] != 0:
@@ -124,8 +121,8 @@ func ReadAppended(body []byte, version int, snapshot, sequence int64) (*Appended
 		a.own = append(a.own, listEntry{path: bytes.Clone(e.path), numbers: *n, rest: bytes.Clone(e.rest)})
 		return nil
 	})
-	if a.rewrites {
-		a.block = listBlock(others, entries)
+	if err == nil && a.rewrites {
+		a.block, err = otherManifests(body, version, snapshot)
 	}
 	if err == nil && (len(a.own) == 0 || len(a.block) > maxBlockBytes) {
 		err = fmt.Errorf("%w: the snapshot added no manifest, or the list is too large", ErrUnsupported)
@@ -136,27 +133,52 @@ func ReadAppended(body []byte, version int, snapshot, sequence int64) (*Appended
 	return a, nil
 }
 
+// otherManifests returns a block with the manifests of a list that a snapshot did not write.
+func otherManifests(body []byte, version int, snapshot int64) ([]byte, error) {
+	var others int
+	var entries []byte
+	err := listEntries(bytes.NewReader(body), version, func(e *listEntry) error {
+		if e.numbers[listSnapshot] != snapshot {
+			others, entries = others+1, append(entries, e.raw...)
+		}
+		return nil
+	})
+	return listBlock(others, entries), err
+}
+
 // List has the manifests of a snapshot, and remembers those of the appends before it. It is
 // immutable.
 type List struct {
-	digest
-	version   int
-	blocks    []byte // of the file
-	snapshots []listed
+	*listed
+	version int
+	blocks  []byte // of the file
 }
 
+// listed is what a List remembers of a snapshot. Lists share it.
 type listed struct {
 	snapshot int64
 	digest
-	end int // of its manifests in the blocks, or -1 if some were rewritten since
+	end      int  // of its manifests in the blocks, until a later snapshot rewrites manifests
+	rewrites bool // whether the snapshot did so
+	parent   *listed
+	parents  int // that are remembered
 }
 
-// maxSnapshots limits the snapshots that a List remembers.
-const maxSnapshots = 1000
+// keptSnapshots is how many snapshots a List remembers at least, and half of how many at most.
+const keptSnapshots = 1000
+
+// latest returns a copy of a snapshot with only so many parents.
+func (s *listed) latest(parents int) *listed {
+	cut := *s
+	if cut.parent, cut.parents = nil, parents; parents > 0 {
+		cut.parent = s.parent.latest(parents - 1)
+	}
+	return &cut
+}
 
 // NewList returns the list of a branch without a snapshot, which has a negative id.
 func NewList(version int, id int64) *List {
-	return &List{version: version, snapshots: []listed{{snapshot: id}}}
+	return &List{listed: &listed{snapshot: id}, version: version}
 }
 
 // ReadHead reads the manifest list of a branch's snapshot.
@@ -176,7 +198,8 @@ func ReadHead(r io.Reader, version int, snapshot int64) (*List, error) {
 		}
 		return nil
 	})
-	return (&List{version: version}).next(snapshot, all, listBlock(manifests, entries)), err
+	block := listBlock(manifests, entries)
+	return &List{&listed{snapshot: snapshot, digest: all, end: len(block)}, version, block}, err
 }
 
 // listBlock returns a block of a manifest list.
@@ -188,31 +211,33 @@ func listBlock(manifests int, entries []byte) []byte {
 }
 
 // next returns the list of the next snapshot.
-func (l *List) next(snapshot int64, all digest, blocks ...[]byte) *List {
-	next := &List{version: l.version, digest: all, blocks: slices.Concat(blocks...)}
-	next.snapshots = slices.Concat(l.snapshots[max(0, len(l.snapshots)+1-maxSnapshots):], []listed{{snapshot, all, len(next.blocks)}})
+func (l *List) next(s listed, blocks ...[]byte) *List {
+	if s.parent = l.listed; l.parents+1 == 2*keptSnapshots {
+		s.parent = l.latest(keptSnapshots)
+	}
+	next := &List{&s, l.version, slices.Concat(blocks...)}
+	s.end, s.parents = len(next.blocks), s.parent.parents+1
 	return next
 }
 
 // Snapshot returns the id of the snapshot.
-func (l *List) Snapshot() int64 { return l.snapshots[len(l.snapshots)-1].snapshot }
+func (l *List) Snapshot() int64 { return l.snapshot }
 
 // Len returns the number of manifests that have files.
 func (l *List) Len() int { return l.manifests }
 
 // Bytes returns the memory size.
-func (l *List) Bytes() int { return len(l.blocks) + 40*len(l.snapshots) }
+func (l *List) Bytes() int { return len(l.blocks) + 64*(l.parents+1) }
 
 // Append returns the list of a snapshot that a client appended to a parent, after all that followed
 // the parent meanwhile. It returns false if the client did not take over all rows of the parent, or if
 // other changes than appends followed.
 func (l *List) Append(a *Appended, parent, snapshot, sequence, firstRowID int64) (*List, bool) {
-	i := slices.IndexFunc(l.snapshots, func(s listed) bool { return s.snapshot == parent })
-	if i < 0 {
-		return nil, false
+	seen, rewritten := l.listed, false
+	for ; seen != nil && seen.snapshot != parent; seen = seen.parent {
+		rewritten = rewritten || seen.rewrites
 	}
-	seen := l.snapshots[i]
-	if !a.rewrites && a.kept != seen.digest || a.rewrites && (seen.end < 0 || a.kept.rows+a.rewritten != seen.rows) {
+	if seen == nil || !a.rewrites && a.kept != seen.digest || a.rewrites && (rewritten || a.kept.rows+a.rewritten != seen.rows) {
 		return nil, false
 	}
 	all := digest{l.manifests - seen.manifests + a.kept.manifests, l.sum - seen.sum + a.kept.sum, l.rows - seen.rows + a.kept.rows}
@@ -237,15 +262,11 @@ func (l *List) Append(a *Appended, parent, snapshot, sequence, firstRowID int64)
 		}
 		all.add(&e)
 	}
-	block := listBlock(len(a.own), entries)
-	if !a.rewrites {
-		return l.next(snapshot, all, l.blocks, block), true
+	block, s := listBlock(len(a.own), entries), listed{snapshot: snapshot, digest: all, rewrites: a.rewrites}
+	if a.rewrites {
+		return l.next(s, a.block, block, l.blocks[seen.end:]), true
 	}
-	next := l.next(snapshot, all, a.block, block, l.blocks[seen.end:])
-	for i := range len(next.snapshots) - 1 {
-		next.snapshots[i].end = -1
-	}
-	return next, true
+	return l.next(s, l.blocks, block), true
 }
 
 // Add returns the list of a snapshot that adds a manifest with one data file. With merge, the manifest

@@ -3,6 +3,7 @@ package manifest_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -64,6 +65,29 @@ func TestMergeOfSomeManifests(t *testing.T) {
 		if _, ok := both.Append(merged, 2, 3, 3, 0); ok != want {
 			t.Errorf("a merge of %d manifests is accepted: %t", list.Len(), ok)
 		}
+	}
+}
+
+// An append may be a thousand snapshots late. A list forgets older parents, so that its memory has a limit.
+func TestHowLateAnAppendMayBe(t *testing.T) {
+	t.Parallel()
+	const late = -2 // the id of its snapshot
+	list := manifest.NewList(2, 0)
+	var appended []*manifest.Appended // onto each snapshot
+	for id := range int64(4500) {
+		a, err := manifest.ReadAppended(list.Add("late-m0.avro", late, id+1, 0, 10, false).File(id, id+1, 0), 2, late, id+1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		appended = append(appended, a)
+		for behind, want := range map[int64]bool{0: true, 1000: true, 2000: false} {
+			if parent := id - behind; parent >= 0 {
+				if _, ok := list.Append(appended[parent], parent, late, id+1, 0); ok != want {
+					t.Fatalf("an append to snapshot %d is accepted after snapshot %d: %t", parent, id, ok)
+				}
+			}
+		}
+		list = list.Add(fmt.Sprintf("%d-m0.avro", id+1), id+1, id+1, 0, 10, id%10 == 0)
 	}
 }
 

@@ -14,13 +14,13 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// decompressor appends the decompressed block to dst.
+// decompressor returns a block decompressed. It uses the memory of dst, which is empty, or that of the block.
 type decompressor func(dst, block []byte) ([]byte, error)
 
 func decompressorFor(codec string) (decompressor, error) {
 	switch codec {
 	case "", "null":
-		return func(dst, block []byte) ([]byte, error) { return append(dst, block...), nil }, nil
+		return func(_, block []byte) ([]byte, error) { return block, nil }, nil
 	case "deflate":
 		return decompressDeflate, nil
 	case "snappy":

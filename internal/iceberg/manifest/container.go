@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"slices"
 )
 
 const (
@@ -28,7 +29,7 @@ type container struct {
 	fixed      []*schema // types whose encoding is not yet known
 	decompress decompressor
 	sync       [syncBytes]byte
-	packed     bytes.Buffer
+	packed     []byte // the current block with its sync marker
 	plain      []byte
 }
 
@@ -69,9 +70,7 @@ func (f *container) readHeader() (map[string][]byte, error) {
 			return nil, malformed("header value of %d bytes exceeds the limit", n)
 		}
 		left -= n
-		var value bytes.Buffer
-		_, err = io.CopyN(&value, f.in, n)
-		return value.Bytes(), unexpectedEnd(err)
+		return f.read(nil, int(n))
 	}
 	for {
 		count, err := f.varint()
@@ -121,20 +120,13 @@ func (f *container) nextBlock() (*decoder, int64, error) {
 	if objects < 0 || size < 0 || size > maxBlockBytes {
 		return nil, 0, malformed("invalid block header: %d objects, %d bytes", objects, size)
 	}
-	// The buffer grows with the bytes received; the announced size may be false.
-	f.packed.Reset()
-	f.packed.Grow(int(min(size, 1<<16)))
-	if _, err := io.CopyN(&f.packed, f.in, size); err != nil {
-		return nil, 0, unexpectedEnd(err)
+	if f.packed, err = f.read(f.packed, int(size)+syncBytes); err != nil {
+		return nil, 0, err
 	}
-	var end [syncBytes]byte
-	if _, err := io.ReadFull(f.in, end[:]); err != nil {
-		return nil, 0, unexpectedEnd(err)
-	}
-	if end != f.sync {
+	if !bytes.Equal(f.packed[size:], f.sync[:]) {
 		return nil, 0, malformed("sync marker does not match after a block")
 	}
-	if f.plain, err = f.decompress(f.plain[:0], f.packed.Bytes()); err != nil {
+	if f.plain, err = f.decompress(f.plain[:0], f.packed[:size]); err != nil {
 		return nil, 0, err
 	}
 	if f.fixed != nil && !f.fits(objects) {
@@ -145,6 +137,19 @@ func (f *container) nextBlock() (*decoder, int64, error) {
 	}
 	f.fixed = nil
 	return newDecoder(f.plain), objects, nil
+}
+
+// read reads n bytes into a buffer. The buffer grows with the bytes received, because an announced size may be false.
+func (f *container) read(buffer []byte, n int) ([]byte, error) {
+	for buffer = buffer[:0]; len(buffer) < n; {
+		have := len(buffer)
+		more := min(n-have, max(have, 1<<16))
+		buffer = slices.Grow(buffer, more)[:have+more]
+		if _, err := io.ReadFull(f.in, buffer[have:]); err != nil {
+			return nil, unexpectedEnd(err)
+		}
+	}
+	return buffer, nil
 }
 
 // fits reports whether the current block has exactly this number of objects of the schema.
