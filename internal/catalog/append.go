@@ -4,14 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/background"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -19,15 +16,8 @@ import (
 )
 
 const (
-	// maxWaitingAppends limits the appends that wait for one table.
-	maxWaitingAppends = 256
-	// appendTimeout limits a change that combines appends. It does not end with the request of one
-	// client, because it carries out those of others.
-	appendTimeout = 30 * time.Second
 	// listBytes limits the cached manifest lists.
 	listBytes = 32 << 20
-	// maxGather limits the wait for more appends, and gatherPoll is how often it looks for them.
-	maxGather, gatherPoll = 50 * time.Millisecond, time.Millisecond
 	// leaderTries and leaderPause say how long an append waits for a new leader.
 	leaderTries, leaderPause = 30, 100 * time.Millisecond
 )
@@ -39,7 +29,7 @@ type appends struct {
 	lists *newest.Cache[*manifest.List] // of the last appended snapshots, by table and sequence number
 
 	mu      sync.Mutex
-	waiting map[string][]*pendingAppend // by the table's key, while a goroutine carries them out
+	waiting map[string]chan *pendingAppend // by the table's key, while a goroutine carries them out
 }
 
 // pendingAppend is an append that waits for its change.
@@ -74,7 +64,7 @@ func newAppends() (*appends, error) {
 	if err != nil {
 		return nil, fmt.Errorf("catalog: cache of manifest lists: %w", err)
 	}
-	return &appends{lists: lists, waiting: make(map[string][]*pendingAppend)}, nil
+	return &appends{lists: lists, waiting: make(map[string]chan *pendingAppend)}, nil
 }
 
 // rebasesAppends returns a table if it had the property when this node last heard of it. The change
@@ -190,79 +180,5 @@ func (c *Catalog) answerAppend(ctx context.Context, question appendQuestion, a *
 		return answer, nil
 	case <-ctx.Done():
 		return answer, context.Cause(ctx)
-	}
-}
-
-// enqueue has an append carried out. It returns false if too many others wait for the table.
-func (c *Catalog) enqueue(one *pendingAppend) bool {
-	key := string(state.TableKey(one.Warehouse, one.Table.Namespace, one.Table.Name))
-	c.appends.mu.Lock()
-	defer c.appends.mu.Unlock()
-	others, running := c.appends.waiting[key]
-	if len(others) == maxWaitingAppends {
-		return false
-	}
-	c.appends.waiting[key] = append(others, one)
-	if !running {
-		go background.Run(context.WithoutCancel(one.ctx), c.opts.Logger, func(ctx context.Context) {
-			for batch := c.appends.take(key, true); len(batch) > 0; batch = c.appends.take(key, true) {
-				began := time.Now()
-				c.commitAppends(ctx, key, batch)
-				if len(batch) > 1 {
-					c.appends.gather(key, len(batch), min(time.Since(began), maxGather))
-				}
-			}
-		})
-	}
-	return true
-}
-
-// gather waits until the clients of a batch are back with their next appends, at most that long.
-// Batches of all writers cost less than batches of every other one.
-func (s *appends) gather(key string, batch int, most time.Duration) {
-	count := func() int {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		return len(s.waiting[key])
-	}
-	for all, end := count()+batch, time.Now().Add(most); count() < all && time.Now().Before(end); {
-		time.Sleep(gatherPoll)
-	}
-}
-
-// take returns the waiting appends of a table. If there are none and last is true, the next one
-// starts another goroutine.
-func (s *appends) take(key string, last bool) []*pendingAppend {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	batch := slices.DeleteFunc(s.waiting[key], func(a *pendingAppend) bool { return a.ctx.Err() != nil })
-	if len(batch) == 0 && last {
-		delete(s.waiting, key)
-	} else {
-		s.waiting[key] = nil
-	}
-	return batch
-}
-
-// commitAppends carries out appends to a table, and those that arrive until it has its turn.
-func (c *Catalog) commitAppends(ctx context.Context, key string, batch []*pendingAppend) {
-	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
-	defer cancel()
-	id, warehouse := batch[0].Table, batch[0].Warehouse
-	var combined []*pendingAppend
-	res, err := tables.change(ctx, c, ledger.Change{}, warehouse, id, "", func(ctx context.Context, p *plan) (err error) {
-		batch = append(batch, c.appends.take(key, false)...)
-		combined, err = p.appendAll(ctx, id, batch)
-		return err
-	})
-	for _, a := range batch {
-		var answer appendAnswer
-		if slices.Contains(combined, a) {
-			answer.Index = res.Index
-			if ledger.KindOf(err) == ledger.KindCommitUnknown {
-				answer.Refusal = ledger.Refuse(ledger.KindCommitUnknown, "%s", ledger.MessageOf(err))
-			}
-		}
-		a.done <- answer
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"iter"
 	"strconv"
 
 	"golang.org/x/sync/errgroup"
@@ -30,7 +31,7 @@ type appendPlan struct {
 }
 
 // appendAll plans a table's generation with all appends that are possible, and returns these.
-func (p *plan) appendAll(ctx context.Context, id Identifier, batch []*pendingAppend) ([]*pendingAppend, error) {
+func (p *plan) appendAll(ctx context.Context, id Identifier, batch iter.Seq[*pendingAppend]) ([]*pendingAppend, error) {
 	e, err := tables.find(p.View, p.wh, id)
 	if err != nil {
 		return nil, err
@@ -50,7 +51,7 @@ func (p *plan) appendAll(ctx context.Context, id Identifier, batch []*pendingApp
 	}
 	var combined []*pendingAppend
 	env := p.env(e.record.MetadataLocation)
-	for _, one := range batch {
+	for one := range batch {
 		if one.location != e.record.Location || one.version != base.FormatVersion() {
 			continue
 		}

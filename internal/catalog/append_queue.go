@@ -1,0 +1,136 @@
+package catalog
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// maxWaitingAppends limits the appends that wait for one table, and those of one change.
+	maxWaitingAppends = 256
+	// appendTimeout limits a change that combines appends. It does not end with the request of one
+	// client, because it carries out those of others.
+	appendTimeout = 30 * time.Second
+	// maxGather limits how long a change waits for more appends.
+	maxGather = 50 * time.Millisecond
+)
+
+// enqueue has an append carried out. It returns false if too many others wait for the table.
+func (c *Catalog) enqueue(one *pendingAppend) bool {
+	key := string(state.TableKey(one.Warehouse, one.Table.Namespace, one.Table.Name))
+	c.appends.mu.Lock()
+	defer c.appends.mu.Unlock()
+	queue, running := c.appends.waiting[key]
+	if !running {
+		queue = make(chan *pendingAppend, maxWaitingAppends)
+		c.appends.waiting[key] = queue
+		go background.Run(context.WithoutCancel(one.ctx), c.opts.Logger, func(ctx context.Context) {
+			for b := (&appendBatch{queue: queue}); b.take() || !c.appends.retire(key); {
+				if len(b.taken) > 0 {
+					b = c.commitAppends(ctx, b)
+				}
+			}
+		})
+	}
+	select {
+	case queue <- one:
+		return true
+	default:
+		return false
+	}
+}
+
+// retire removes a table's queue if it is empty. The next append then starts another goroutine.
+func (s *appends) retire(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.waiting[key]) > 0 {
+		return false
+	}
+	delete(s.waiting, key)
+	return true
+}
+
+// appendBatch has the appends of one change. It waits for the clients of the last change to come back, because
+// a batch of all writers costs less than two batches of every other one.
+type appendBatch struct {
+	queue <-chan *pendingAppend
+	taken []*pendingAppend
+	// The batch waits until it has the expected number of appends, but not beyond end.
+	expected int
+	end      time.Time
+}
+
+// take adds the next append to the batch. It returns false if the batch is complete.
+func (b *appendBatch) take() bool {
+	for len(b.taken) < maxWaitingAppends {
+		one := b.receive()
+		if one == nil {
+			break
+		}
+		if one.ctx.Err() == nil {
+			b.taken = append(b.taken, one)
+			return true
+		}
+	}
+	return false
+}
+
+// receive returns the next append of the queue, or nil if none comes in time.
+func (b *appendBatch) receive() *pendingAppend {
+	if len(b.queue) > 0 {
+		return <-b.queue
+	}
+	if len(b.taken) >= b.expected {
+		return nil
+	}
+	select {
+	case one := <-b.queue:
+		return one
+	case <-time.After(time.Until(b.end)):
+		return nil
+	}
+}
+
+// all yields the appends that the batch has, and then more as they arrive. So the manifest lists of the first ones are
+// written while it waits for the last ones.
+func (b *appendBatch) all(yield func(*pendingAppend) bool) {
+	for i := 0; i < len(b.taken) || b.take(); i++ {
+		if !yield(b.taken[i]) {
+			return
+		}
+	}
+}
+
+// commitAppends carries out a batch that has its first append, and returns the next batch.
+func (c *Catalog) commitAppends(ctx context.Context, b *appendBatch) *appendBatch {
+	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
+	defer cancel()
+	began := time.Now()
+	id, warehouse := b.taken[0].Table, b.taken[0].Warehouse
+	var combined []*pendingAppend
+	res, err := tables.change(ctx, c, ledger.Change{}, warehouse, id, "", func(ctx context.Context, p *plan) (err error) {
+		combined, err = p.appendAll(ctx, id, b.all)
+		return err
+	})
+	next := &appendBatch{queue: b.queue}
+	if len(b.taken) > 1 {
+		next.expected, next.end = len(b.taken)+len(b.queue), time.Now().Add(min(time.Since(began), maxGather))
+	}
+	for _, a := range b.taken {
+		var answer appendAnswer
+		if slices.Contains(combined, a) {
+			answer.Index = res.Index
+			if ledger.KindOf(err) == ledger.KindCommitUnknown {
+				answer.Refusal = ledger.Refuse(ledger.KindCommitUnknown, "%s", ledger.MessageOf(err))
+			}
+		}
+		a.done <- answer
+	}
+	return next
+}
