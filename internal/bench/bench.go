@@ -47,8 +47,6 @@ const (
 	minWorkers = 34
 	// setupRequests is the number of concurrent requests before and after the measurements.
 	setupRequests = 16
-	// maxSpare is more than a server can create during a measurement.
-	maxSpare = 1 << 20
 )
 
 // run is the state of a run.
@@ -61,12 +59,13 @@ type run struct {
 	names     atomic.Int64
 	shared    string // the table that all workers append to
 	local     bool   // whether the files of tables are on this machine
-	mu        sync.Mutex
-	head      *manifest.List // of the shared table, as last read
-	answer    []byte         // with the shared table, as last decoded
-	latest    *table         // in that answer
 	workers   []*worker
-	spare     chan string // paths that the create requests leave to the drop requests
+
+	mu     sync.Mutex
+	head   *manifest.List // of the shared table, as last read
+	answer []byte         // with the shared table, as last decoded
+	latest *table         // in that answer
+	spare  []string       // paths that the create requests leave to the drop requests
 }
 
 // Run measures a catalog. It creates namespaces and tables of its own, and removes them at the
@@ -82,7 +81,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	}
 	r := &run{
 		Options: o, http: client.NewHTTP(most), addresses: o.Client.Addresses(),
-		namespace: "floeberg_bench_" + strings.ToLower(rand.Text()[:12]), spare: make(chan string, maxSpare),
+		namespace: "floeberg_bench_" + strings.ToLower(rand.Text()[:12]),
 	}
 	defer r.http.CloseIdleConnections()
 	// Check each address, so that a wrong one ends the run at once.
@@ -153,9 +152,7 @@ func (r *run) dropSpare(ctx context.Context) {
 		})
 	}
 	group.Wait()
-	for len(r.spare) > 0 {
-		<-r.spare
-	}
+	r.spare = nil
 }
 
 // prepare creates the namespace and the tables of the workers, and other namespaces to fill a page.

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"math"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -101,7 +102,7 @@ func (r *run) measure(ctx context.Context, part []*request, connections int) []R
 	}
 	// A server that was restarted has used less than before.
 	if before != nil && after != nil && after.cpuSeconds >= before.cpuSeconds && all > 0 {
-		cpu, memory := rounded((after.cpuSeconds-before.cpuSeconds)*1e6/float64(all))/1000, rounded(after.memoryBytes/1e6)
+		cpu, memory := math.Round((after.cpuSeconds-before.cpuSeconds)*1e6/float64(all))/1000, rounded(after.memoryBytes/1e6)
 		for i := range results {
 			results[i].CPUMs, results[i].MemoryMB = &cpu, &memory
 		}

@@ -164,17 +164,22 @@ func (w *worker) rename(ctx context.Context) error {
 // leave leaves a created table or namespace to the drop requests.
 func (w *worker) leave(path string, err error) error {
 	if err == nil {
-		w.spare <- path
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.spare = append(w.spare, path)
 	}
 	return err
 }
 
 func (w *worker) drop(ctx context.Context) error {
-	select {
-	case path := <-w.spare:
-		_, _, err := w.send(ctx, http.MethodDelete, path, nil)
-		return err
-	default:
+	w.mu.Lock()
+	if len(w.spare) == 0 {
+		w.mu.Unlock()
 		return errNothingLeft
 	}
+	path := w.spare[0]
+	w.spare = w.spare[1:]
+	w.mu.Unlock()
+	_, _, err := w.send(ctx, http.MethodDelete, path, nil)
+	return err
 }
