@@ -108,6 +108,21 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
+// A table with a long history is in many pieces, of which none is long enough by itself.
+func TestCommitToLongHistoryIsCompressed(t *testing.T) {
+	t.Parallel()
+	h := newSite(t).node("n1")
+	createNamespace(t, h, "a")
+	ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)
+	grow(t, h, 500)
+	for _, accept := range []string{"gzip", "zstd"} {
+		w := ask{method: "POST", path: table, body: setProperty("k", accept), header: encoded(accept)}.want(t, h, 200)
+		if body := plain(t, w); w.Header().Get("Content-Encoding") != accept || !json.Valid(body) {
+			t.Errorf("%s: an answer of %d bytes has the headers %v", accept, len(body), w.Header())
+		}
+	}
+}
+
 // What is small is not worth it, and what has no body has none in any encoding.
 func TestAnswersThatAreNotCompressed(t *testing.T) {
 	t.Parallel()

@@ -245,22 +245,22 @@ func (s *server) writeHeaders(g *gin.Context, rep *Reply, e encoding) {
 	}
 }
 
-// maxPlainChange is the longest document that the answer to a change has uncompressed. It is sent
-// once, and below this size compressing takes longer than sending it.
+// maxPlainChange is the size from which the answer to a change is compressed. It is sent once, and
+// below this size compressing takes longer than sending it.
 const maxPlainChange = 64 << 10
 
 // encodingOf returns how to compress a reply. For reads it depends on the size of the document
 // alone, so that all answers with the same document derive their ETags in the same way.
 func (s *server) encodingOf(c *Call, rep *Reply) encoding {
-	longest := 0
+	longest, size := 0, 0
 	for _, piece := range rep.Body {
-		longest = max(longest, len(piece))
+		longest, size = max(longest, len(piece)), size+len(piece)
 	}
-	least := minPacked
+	small := longest < minPacked
 	if c.Route.Change {
-		least = maxPlainChange
+		small = size < maxPlainChange
 	}
-	if rep.Body == nil || !c.accepted.only && longest < least {
+	if rep.Body == nil || small && !c.accepted.only {
 		return encodingNone
 	}
 	return c.accepted.best
