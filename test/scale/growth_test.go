@@ -66,7 +66,7 @@ func TestGrowth(t *testing.T) {
 	findTable(t, node, c, count)
 }
 
-// findTable searches for one table by name, twice: the first search makes the index.
+// findTable searches for one table by name, twice. The first search makes the index, in several requests if there are very many tables.
 func findTable(t *testing.T, node *cluster.Node, c *client.Client, count int) {
 	t.Helper()
 	before, err := memoryOf(node.PID())
@@ -76,11 +76,17 @@ func findTable(t *testing.T, node *cluster.Node, c *client.Client, count int) {
 	name := scale.Name(count / 2)
 	for _, which := range []string{"first", "second"} {
 		began := time.Now()
-		res := must(t, c, client.Request{Method: http.MethodGet, Path: "/management/v1/search?q=" + name})
+		ctx, cancel := context.WithTimeout(t.Context(), patience(count))
+		defer cancel()
+		search := client.Request{Method: http.MethodGet, Path: "/management/v1/search?q=" + name}
+		res, err := c.Do(ctx, search)
+		for err == nil && res.Status == http.StatusServiceUnavailable && which == "first" {
+			res, err = c.Do(ctx, search)
+		}
 		took := time.Since(began)
 		var found management.SearchResult
-		if err := res.Decode(&found); err != nil {
-			t.Fatal(err)
+		if err != nil || res.Status != http.StatusOK || res.Decode(&found) != nil {
+			t.Fatalf("%s search: %v, %v", which, res, err)
 		}
 		after, err := memoryOf(node.PID())
 		if err != nil || len(found.Hits) != 1 || found.Hits[0].Name != name {
