@@ -16,8 +16,8 @@ const (
 	// appendTimeout limits a change that combines appends. It does not end with the request of one
 	// client, because it carries out those of others.
 	appendTimeout = 30 * time.Second
-	// maxGather limits how long a change waits for more appends.
-	maxGather = 50 * time.Millisecond
+	// A change waits for more appends gatherFactor times as long as the last one has worked, and maxGather at most.
+	gatherFactor, maxGather = 2, 50 * time.Millisecond
 )
 
 // enqueue has an append carried out. It returns false if too many others wait for the table.
@@ -64,6 +64,8 @@ type appendBatch struct {
 	// The batch waits until it has the expected number of appends, but not beyond end.
 	expected int
 	end      time.Time
+	// waited does not count as work. Otherwise each batch of steadily arriving appends would wait longer than the last.
+	waited time.Duration
 }
 
 // take adds the next append to the batch. It returns false if the batch is complete.
@@ -89,6 +91,8 @@ func (b *appendBatch) receive() *pendingAppend {
 	if len(b.taken) >= b.expected {
 		return nil
 	}
+	began := time.Now()
+	defer func() { b.waited += time.Since(began) }()
 	select {
 	case one := <-b.queue:
 		return one
@@ -112,6 +116,7 @@ func (c *Catalog) commitAppends(ctx context.Context, b *appendBatch) *appendBatc
 	ctx, cancel := context.WithTimeout(ctx, appendTimeout)
 	defer cancel()
 	began := time.Now()
+	b.waited = 0
 	id, warehouse := b.taken[0].Table, b.taken[0].Warehouse
 	var combined []*pendingAppend
 	res, err := tables.change(ctx, c, ledger.Change{}, warehouse, id, "", func(ctx context.Context, p *plan) (err error) {
@@ -120,7 +125,8 @@ func (c *Catalog) commitAppends(ctx context.Context, b *appendBatch) *appendBatc
 	})
 	next := &appendBatch{queue: b.queue}
 	if len(b.taken) > 1 {
-		next.expected, next.end = len(b.taken)+len(b.queue), time.Now().Add(min(time.Since(began), maxGather))
+		worked := time.Since(began) - b.waited
+		next.expected, next.end = len(b.taken)+len(b.queue), time.Now().Add(min(gatherFactor*worked, maxGather))
 	}
 	for _, a := range b.taken {
 		var answer appendAnswer
