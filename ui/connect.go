@@ -10,7 +10,7 @@ import (
 
 const connectPath = "/ui/connect"
 
-// engine is a client with a tested example in the manual.
+// engine is a client with an example in the manual.
 type engine struct{ name, place, code string }
 
 func (c *console) connect(r *request) (templ.Component, error) {
@@ -22,7 +22,9 @@ func (c *console) connect(r *request) (templ.Component, error) {
 		{name: "PyIceberg", place: "a Python program; install pyiceberg[pyarrow]"},
 		{name: "Spark", place: "conf/spark-defaults.conf"},
 		{name: "Trino", place: "etc/catalog/floeberg.properties"},
+		{name: "Flink", place: "Flink's SQL client"},
 		{name: "DuckDB", place: "a DuckDB session"},
+		{name: "ClickHouse", place: "a ClickHouse session"},
 	}
 	for i := range engines {
 		// The address by which this browser reached the node works from its machine.

@@ -286,7 +286,8 @@ func TestConnectPage(t *testing.T) {
 	a := newAPI()
 	a.answers["GET /v1/config"] = `{"overrides":{"prefix":"lake"}}`
 	w := visit{path: "/ui/connect", key: key, header: map[string]string{"X-Forwarded-Proto": "https"}}.of(t, a, withKeys)
-	wantText(t, w, http.StatusOK, "from pyiceberg.catalog", "spark.sql.catalog.floeberg.uri=https://example.com\n", "rest-catalog.warehouse=lake\n", "ATTACH &#39;lake&#39;")
+	wantText(t, w, http.StatusOK, "from pyiceberg.catalog", "spark.sql.catalog.floeberg.uri=https://example.com\n", "rest-catalog.warehouse=lake\n", "ATTACH &#39;lake&#39;",
+		"&#39;warehouse&#39; = &#39;lake&#39;", "DataLakeCatalog(&#39;https://example.com/v1&#39;)")
 	if body := w.Body.String(); strings.Contains(body, "=default") || strings.Contains(body, "127.0.0.1") || strings.Contains(body, key) {
 		t.Errorf("an example is not for this cluster:\n%s", body)
 	}
