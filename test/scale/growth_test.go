@@ -84,9 +84,12 @@ func findTable(t *testing.T, node *cluster.Node, c *client.Client, count int) {
 			res, err = c.Do(ctx, search)
 		}
 		took := time.Since(began)
-		var found management.SearchResult
-		if err != nil || res.Status != http.StatusOK || res.Decode(&found) != nil {
+		if err != nil || res.Status != http.StatusOK {
 			t.Fatalf("%s search: %v, %v", which, res, err)
+		}
+		var found management.SearchResult
+		if err := res.Decode(&found); err != nil {
+			t.Fatal(err)
 		}
 		after, err := memoryOf(node.PID())
 		if err != nil || len(found.Hits) != 1 || found.Hits[0].Name != name {

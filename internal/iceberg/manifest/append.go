@@ -154,7 +154,7 @@ type List struct {
 	blocks  []byte // of the file
 }
 
-// listed is what a List remembers of a snapshot. Lists share it.
+// listed describes the manifests of a snapshot. The lists of later snapshots share it.
 type listed struct {
 	snapshot int64
 	digest
@@ -164,7 +164,7 @@ type listed struct {
 	parents  int // that are remembered
 }
 
-// keptSnapshots is how many snapshots a List remembers at least, and half of how many at most.
+// A List remembers keptSnapshots snapshots, and up to twice as many before it drops the older ones.
 const keptSnapshots = 1000
 
 // latest returns a copy of a snapshot with only so many parents.
