@@ -3,18 +3,15 @@ package cluster_test
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
@@ -22,11 +19,11 @@ import (
 	"github.com/floeberg/floeberg/test/process"
 )
 
-var screens = flag.String("screens", "", "folder for pictures of all pages")
-
 // alias is a name for this machine in the browser. It trusts a plain HTTP page less under a name
 // than under a loopback address.
 const alias = "node.test"
+
+const stepTimeout = 20 * time.Second
 
 // browser is Chromium with one page. It reaches this machine only.
 type browser struct {
@@ -108,108 +105,123 @@ next:
 	}
 }
 
-// do runs actions, each of which waits for the elements that it needs.
+// do runs actions that don't depend on the elements of a page. The queries of chromedp do, and they
+// fail if the page is loading: use await.
 func (b *browser) do(what string, actions ...chromedp.Action) {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, 20*time.Second)
+	ctx, cancel := context.WithTimeout(b.ctx, stepTimeout)
 	defer cancel()
 	if err := chromedp.Run(ctx, actions...); err != nil {
 		b.t.Fatalf("%s: %v", what, err)
 	}
 }
 
-// read waits until the page, or the next one, is loaded with its styles and scripts and shows a text.
-func (b *browser) read(text string) {
+// inLoadedPage runs the body of a function if the page is loaded and painted. Before the first paint,
+// Chromium drops clicks. find takes a CSS selector, or an XPath that begins with a slash.
+const inLoadedPage = `(() => {
+	if (document.left) throw "the browser still shows " + location.href;
+	if (document.readyState !== "complete" || !performance.getEntriesByType("paint").length) throw "the page is loading";
+	const shown = () => location.href + "\n" + document.body.innerText;
+	const find = (selector) => {
+		const e = selector[0] === "/" ? document.evaluate(selector, document).iterateNext() : document.querySelector(selector);
+		if (!e?.checkVisibility()) throw shown();
+		return e;
+	};
+	%s
+})()`
+
+// await runs the body of a function in the loaded page until it throws nothing. It must not leave the page.
+func (b *browser) await(what, body string, result any) {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, 20*time.Second)
+	ctx, cancel := context.WithTimeout(b.ctx, stepTimeout)
 	defer cancel()
-	err := cluster.Await(ctx, fmt.Sprintf("the page to show %q", text), func(ctx context.Context) error {
-		var page string
-		err := chromedp.Run(ctx, chromedp.Evaluate(`document.readyState === "complete" ? location.href + "\n" + document.body.innerText : "loading"`, &page))
-		if err == nil && !strings.Contains(page, text) {
-			err = errors.New(page)
-		}
-		return err
-	})
-	if err != nil {
+	script := chromedp.Evaluate(fmt.Sprintf(inLoadedPage, body), result, func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) })
+	if err := cluster.Await(ctx, what, func(ctx context.Context) error { return chromedp.Run(ctx, script) }); err != nil {
 		b.t.Fatal(err)
 	}
 }
 
-// follow clicks on a link or button.
+// leave runs an action that leads to another page, and waits until that page is loaded.
+func (b *browser) leave(what string, action chromedp.Action) {
+	b.t.Helper()
+	b.do(what, chromedp.Evaluate("document.left = true", nil), action)
+	b.await("the page after: "+what, "", nil)
+}
+
+func (b *browser) open(url string) {
+	b.t.Helper()
+	b.leave("open "+url, chromedp.ActionFunc(func(ctx context.Context) error {
+		_, _, refusal, _, err := page.Navigate(url).Do(ctx)
+		if refusal != "" {
+			return errors.New(refusal)
+		}
+		return err
+	}))
+}
+
+// back goes to the previous page, which may be an error page of the browser.
+func (b *browser) back() {
+	b.t.Helper()
+	b.leave("go back", chromedp.ActionFunc(func(ctx context.Context) error {
+		current, entries, err := page.GetNavigationHistory().Do(ctx)
+		if err != nil {
+			return err
+		}
+		return page.NavigateToHistoryEntry(entries[current-1].ID).Do(ctx)
+	}))
+}
+
+// read waits until the page shows a text.
+func (b *browser) read(text string) {
+	b.t.Helper()
+	b.await(fmt.Sprintf("the page to show %q", text), fmt.Sprintf(`if (!shown().includes(%q)) throw shown()`, text), nil)
+}
+
+// textOf returns the text of an element.
+func (b *browser) textOf(selector string) (text string) {
+	b.t.Helper()
+	b.await(selector, fmt.Sprintf(`return find(%q).innerText`, selector), &text)
+	return text
+}
+
+// fill pastes a value into a field, which is faster than to type it.
+func (b *browser) fill(selector, value string) {
+	b.t.Helper()
+	b.await(selector, fmt.Sprintf(`find(%q).value = %q`, selector, value), nil)
+}
+
+// mouseOn scrolls to an element and returns a click on it.
+func (b *browser) mouseOn(selector string) chromedp.Action {
+	b.t.Helper()
+	var at struct{ X, Y float64 }
+	b.await(selector, fmt.Sprintf(`const e = find(%q);
+		e.scrollIntoView({block: "nearest", inline: "nearest"});
+		const box = e.getClientRects()[0], x = box.x + box.width / 2, y = box.y + box.height / 2;
+		if (!e.contains(document.elementFromPoint(x, y))) throw "another element covers it";
+		return {x, y}`, selector), &at)
+	return chromedp.MouseClickXY(at.X, at.Y)
+}
+
+// click clicks on an element that does not lead to another page.
+func (b *browser) click(selector string) {
+	b.t.Helper()
+	b.do("click on "+selector, b.mouseOn(selector))
+}
+
+// followElement clicks on an element that leads to another page.
+func (b *browser) followElement(selector string) {
+	b.t.Helper()
+	b.leave("click on "+selector, b.mouseOn(selector))
+}
+
+// follow clicks on the link or button with a text.
 func (b *browser) follow(text string) {
 	b.t.Helper()
-	b.do(fmt.Sprintf("click on %q", text), chromedp.Click(fmt.Sprintf(`//*[self::a or self::button][normalize-space()=%q]`, text), chromedp.BySearch))
+	b.followElement(fmt.Sprintf(`//*[self::a or self::button][normalize-space()=%q]`, text))
 }
 
-// signIn pastes a key, which is faster than to type it.
 func (b *browser) signIn(key string) {
 	b.t.Helper()
-	b.do("enter a key", chromedp.SetValue("#key", key))
+	b.fill("#key", key)
 	b.follow("Sign in")
-}
-
-// nameless returns the elements that a screen reader can't name, and ids that are not unique.
-const nameless = `[...document.querySelectorAll('a, button, input:not([type=hidden]), [id]')].filter((e) => e.id
-	? document.querySelectorAll('#' + CSS.escape(e.id)).length > 1
-	: !(e.textContent.trim() || e.ariaLabel || e.labels?.length)).map((e) => e.outerHTML)`
-
-// measure returns the bytes of a page and its files without compression, and the milliseconds until
-// the node had begun to answer, the browser had painted, and the answer was complete.
-const measure = `(async () => {
-	const files = [...document.querySelectorAll('link, script, img')].map((e) => e.href ?? e.src);
-	const sizes = [...new Set(files)].map(async (file) => (await (await fetch(file)).blob()).size);
-	const {responseStart: answered, responseEnd: complete} = performance.getEntriesByType('navigation')[0];
-	const painted = new Promise((seen) => new PerformanceObserver((list) => seen(list.getEntries().at(-1).startTime)).observe({type: 'paint', buffered: true}));
-	const bytes = (await Promise.all(sizes)).reduce((a, b) => a + b, new Blob([document.documentElement.outerHTML]).size);
-	return {bytes, answered, complete, painted: await painted};
-})()`
-
-// hidden returns the buttons in tables that people see only after scrolling sideways.
-const hidden = `[...document.querySelectorAll('td :is(a.button, button)')].filter((e) => e.getBoundingClientRect().right > innerWidth).map((e) => e.outerHTML)`
-
-// look checks that a page is small, fits on a phone and suits screen readers. It takes pictures of the page
-// if a folder is given for them.
-func (b *browser) look(name string) {
-	b.t.Helper()
-	var faults []string
-	b.do("look for elements without a name", chromedp.Poll(`document.readyState == "complete"`, nil), chromedp.Evaluate(nameless, &faults))
-	if len(faults) > 0 {
-		b.t.Errorf("%s has elements without a name, or an id twice: %q", name, faults)
-	}
-	var page struct {
-		Bytes                       int
-		Answered, Painted, Complete float64
-	}
-	b.do("measure the page", chromedp.Evaluate(measure, &page, func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) }))
-	b.t.Logf("%s: %d bytes, answered after %.0f ms, painted after %.0f ms, complete after %.0f ms", name, page.Bytes, page.Answered, page.Painted, page.Complete)
-	if page.Bytes > 100_000 {
-		b.t.Errorf("%s has %d bytes, want at most 100,000", name, page.Bytes)
-	}
-	for _, screen := range []struct {
-		name          string
-		width, height int64
-	}{{"phone", 375, 700}, {"desktop", 1280, 900}} {
-		tooWide := false
-		b.do("resize the page", chromedp.EmulateViewport(screen.width, screen.height),
-			chromedp.Evaluate(`document.documentElement.scrollWidth > innerWidth`, &tooWide))
-		if tooWide {
-			b.t.Errorf("%s is too wide for a %s", name, screen.name)
-		}
-		b.do("look for buttons outside of the screen", chromedp.Evaluate(hidden, &faults))
-		if len(faults) > 0 {
-			b.t.Errorf("%s hides buttons on a %s: %q", name, screen.name, faults)
-		}
-		for _, scheme := range []string{"light", "dark"} {
-			if *screens == "" {
-				continue
-			}
-			var picture []byte
-			b.do("take a picture", emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}),
-				chromedp.FullScreenshot(&picture, 100))
-			if err := os.WriteFile(filepath.Join(*screens, name+"-"+screen.name+"-"+scheme+".png"), picture, 0o600); err != nil {
-				b.t.Fatal(err)
-			}
-		}
-	}
 }

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp"
-
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 )
@@ -19,7 +17,7 @@ func TestConsolePolicies(t *testing.T) {
 	do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "fleet"))
 	do(t, all, http.StatusOK, client.CreateTableRequest(all, "fleet", "ships"))
 	b := newBrowser(t)
-	b.do("open the console", chromedp.Navigate(c.Nodes[0].URL+"/ui/policies"))
+	b.open(c.Nodes[0].URL + "/ui/policies")
 	b.signIn(cluster.Key)
 	b.read("Policies decide who may do what")
 	b.look("policies")
@@ -29,17 +27,17 @@ func TestConsolePolicies(t *testing.T) {
 	b.look("policy-set")
 	b.follow("Edit")
 	b.read("Comment for the list of versions")
-	b.write("permit (principal in Floeberg::Group::\"admin\", action, resource);\n\n@id(\"readers\")\npermit (principal,\n\taction == Floeberg::Action::\"LoadTabel\", resource);\n")
+	b.fill("#text", "permit (principal in Floeberg::Group::\"admin\", action, resource);\n\n@id(\"readers\")\npermit (principal,\n\taction == Floeberg::Action::\"LoadTabel\", resource);\n")
 	b.follow("Check and show the effect")
 	b.read("did you mean LoadTable?")
 	b.look("policy-problem")
-	b.follow("Line 5, column 12")
+	b.click(`//a[.="Line 5, column 12"]`)
 	var chosen string
-	b.do("read the place of the cursor", chromedp.Evaluate(`document.getElementById('text').value.slice(document.getElementById('text').selectionStart).slice(0, 16)`, &chosen))
+	b.await("the text behind the cursor", `const e = find("#text"); return e.value.slice(e.selectionStart).slice(0, 16)`, &chosen)
 	if chosen != "Floeberg::Action" {
 		t.Errorf("the cursor is before %q", chosen)
 	}
-	b.write("permit (principal in Floeberg::Group::\"admin\", action, resource)\nunless { resource in Floeberg::Namespace::\"default/fleet\" };\n")
+	b.fill("#text", "permit (principal in Floeberg::Group::\"admin\", action, resource)\nunless { resource in Floeberg::Namespace::\"default/fleet\" };\n")
 	b.follow("Check and show the effect")
 	b.read("Who loses or gains access")
 	b.read("CreateTable")
@@ -55,7 +53,7 @@ func TestConsolePolicies(t *testing.T) {
 	b.follow("Apply")
 	b.read("Version 2 applies on all nodes")
 	b.look("policy-done")
-	b.do("show the changes", chromedp.Click(`[aria-label="Changes in version 2"]`))
+	b.followElement(`[aria-label="Changes in version 2"]`)
 	b.read("+unless")
 	b.look("policy-diff")
 
@@ -63,15 +61,14 @@ func TestConsolePolicies(t *testing.T) {
 	do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "harbour"))
 	do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{"name": "pilot", "groups": []string{"pilots"}}})
 	do(t, all, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": adminsMay + pilotsMay}})
-	b.do("open the table", chromedp.Navigate(c.Nodes[0].URL+"/ui/catalog/table?in=fleet&in=ships"))
+	b.open(c.Nodes[0].URL + "/ui/catalog/table?in=fleet&in=ships")
 	b.follow("Who may read this table?")
 	b.read("no policy permits it")
 	b.look("readers")
-	b.do("view as the key", chromedp.Click(`[aria-label="View as pilot"]`))
+	b.followElement(`[aria-label="View as pilot"]`)
 	b.read("You see the catalog as pilot would")
 	b.read("harbour")
-	var page string
-	b.do("read the page", chromedp.Text("main", &page))
+	page := b.textOf("main")
 	if strings.Contains(page, "fleet") {
 		t.Errorf("a hidden namespace is shown:\n%s", page)
 	}
@@ -79,7 +76,7 @@ func TestConsolePolicies(t *testing.T) {
 	b.follow("Cluster")
 	b.read("This page is not part of it.")
 	b.expect("404 (Not Found)")
-	b.do("open the hidden table", chromedp.Navigate(c.Nodes[0].URL+"/ui/catalog/table?in=fleet&in=ships"))
+	b.open(c.Nodes[0].URL + "/ui/catalog/table?in=fleet&in=ships")
 	b.read("Not found")
 	b.look("view-as-hidden")
 	b.follow("Stop")
@@ -91,9 +88,3 @@ func TestConsolePolicies(t *testing.T) {
 const pilotsMay = `permit (principal in Floeberg::Group::"pilots", action in Floeberg::Action::"Read", resource == Floeberg::Warehouse::"default");
 permit (principal in Floeberg::Group::"pilots", action in Floeberg::Action::"Read", resource in Floeberg::Namespace::"default/harbour");
 `
-
-// write replaces the text in the editor.
-func (b *browser) write(text string) {
-	b.t.Helper()
-	b.do("write policies", chromedp.SetValue("#text", text, chromedp.ByID))
-}

@@ -29,7 +29,7 @@ func TestConsole(t *testing.T) {
 	first, other := c.Nodes[leader], c.Nodes[c.Follower(t)]
 
 	b.signInAtProvider(first, provider)
-	b.do("open the first page", chromedp.Navigate(first.URL))
+	b.open(first.URL)
 	b.read("API key")
 	b.look("sign-in")
 	b.expect("401 (Unauthorized) " + first.URL + "/ui/sign-in")
@@ -37,7 +37,8 @@ func TestConsole(t *testing.T) {
 	b.read("This key is not valid")
 	b.signIn(cluster.Key)
 	b.read("one more voter may fail")
-	b.do("go to the content by the keyboard", chromedp.KeyEvent("\t\r"), chromedp.WaitVisible("main:focus"))
+	b.do("go to the content by the keyboard", chromedp.KeyEvent("\t\r"))
+	b.await("the focus on the content", `find("main:focus")`, nil)
 	b.look("cluster")
 
 	b.follow("Catalog")
@@ -59,7 +60,7 @@ func TestConsole(t *testing.T) {
 	b.read("Many small files")
 	b.look("history")
 	b.follow("Catalog")
-	b.do("enter words of a name and of a property", chromedp.SetValue("#q", "SHIP alert(1)"))
+	b.fill("#q", "SHIP alert(1)")
 	b.follow("Search")
 	b.read("property comment=" + hostile)
 	b.look("search")
@@ -74,7 +75,7 @@ func TestConsole(t *testing.T) {
 	b.look("tasks")
 
 	b.follow("Cluster")
-	b.do("choose a leader", chromedp.Click("#transfer-"+other.ID))
+	b.followElement("#transfer-" + other.ID)
 	b.read("Make " + other.ID + " the leader?")
 	b.look("transfer")
 	b.follow("Make leader")
@@ -84,7 +85,7 @@ func TestConsole(t *testing.T) {
 	}
 
 	// The page of the killed leader goes on at another node, still signed in.
-	b.do("open the leader's page", chromedp.Click("#node-"+other.ID))
+	b.followElement("#node-" + other.ID)
 	b.read("Answered by\n" + other.ID)
 	b.expect(strings.TrimPrefix(other.URL, "http://"))
 	if err := other.Kill9(); err != nil {
@@ -106,7 +107,7 @@ func TestConsole(t *testing.T) {
 			}
 		}
 	}
-	b.do("open the last node by a name", chromedp.Navigate(strings.Replace(first.URL, "127.0.0.1", alias, 1)+"/ui/"))
+	b.open(strings.Replace(first.URL, "127.0.0.1", alias, 1) + "/ui/")
 	b.signIn(cluster.Key)
 	b.read("No leader: the cluster accepts no changes")
 	b.checkErrors()
