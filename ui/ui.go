@@ -5,16 +5,11 @@ package ui
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
-	"embed"
-	"encoding/hex"
 	"errors"
 	"io"
-	"io/fs"
 	"log/slog"
 	"net/http"
 	"net/url"
-	"path"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -78,7 +73,7 @@ func New(opts Options) func(api http.Handler) http.Handler {
 			mux.HandleFunc("GET "+change.path(), c.page(change.confirm))
 			mux.HandleFunc("POST "+change.path(), c.page(change.make))
 		}
-		mux.HandleFunc("GET /ui/static/{file}", static)
+		mux.HandleFunc("GET "+staticPath+"{file}", static)
 		mux.HandleFunc(homePath, c.noPage)
 		return http.NewCrossOriginProtection().Handler(secured(mux))
 	}
@@ -237,22 +232,3 @@ var sendNow = templ.ComponentFunc(func(ctx context.Context, w io.Writer) error {
 	}
 	return nil
 })
-
-//go:embed static
-var files embed.FS
-
-// static answers with one of the console's own files. They hold no data, so the page of another
-// node may request one to see whether this node answers.
-func static(w http.ResponseWriter, r *http.Request) {
-	name := path.Join("static", r.PathValue("file"))
-	text, err := fs.ReadFile(files, name)
-	if err != nil {
-		http.NotFound(w, r)
-		return
-	}
-	sum := sha256.Sum256(text)
-	w.Header().Set("ETag", `"`+hex.EncodeToString(sum[:8])+`"`)
-	w.Header().Set("Cache-Control", "no-cache")
-	w.Header().Set("Cross-Origin-Resource-Policy", "cross-origin")
-	http.ServeFileFS(w, r, files, name)
-}

@@ -1,0 +1,44 @@
+package ui
+
+import (
+	"crypto/sha256"
+	"embed"
+	"encoding/hex"
+	"net/http"
+)
+
+const staticPath = "/ui/static/"
+
+//go:embed static
+var files embed.FS
+
+// versionOf returns a hash of one of the console's files, or "" if there is no such file.
+func versionOf(name string) string {
+	text, err := files.ReadFile("static/" + name)
+	if err != nil {
+		return ""
+	}
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8])
+}
+
+// staticLink returns an address of a file that changes with its content. Browsers keep the file, so
+// they need no further request before they paint a page.
+func staticLink(name string) string { return staticPath + name + "?v=" + versionOf(name) }
+
+// static answers with one of the console's own files. They hold no data, so the page of another
+// node may request one to see whether this node answers.
+func static(w http.ResponseWriter, r *http.Request) {
+	name := r.PathValue("file")
+	version := versionOf(name)
+	if version == "" {
+		http.NotFound(w, r)
+		return
+	}
+	// During an upgrade, the page can be from a node that has another version of the file.
+	if r.URL.Query().Get("v") == version {
+		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
+	}
+	w.Header().Set("Cross-Origin-Resource-Policy", "cross-origin")
+	http.ServeFileFS(w, r, files, "static/"+name)
+}
