@@ -10,7 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/css"
+	"github.com/chromedp/cdproto/dom"
 	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
@@ -47,14 +50,17 @@ func newBrowser(t *testing.T) *browser {
 		options = append(options, chromedp.Flag(flag, true))
 	}
 	options = append(options, chromedp.Flag("host-resolver-rules", "MAP "+alias+" 127.0.0.1, MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"))
+	// Chromium would load the popups of its address bar while the first pages load, with a second of processor time.
+	options = append(options, chromedp.Flag("disable-features", "WebUIOmniboxPopup,WebUIOmniboxAimPopup"))
 	ctx, stop := chromedp.NewExecAllocator(t.Context(), options...)
 	t.Cleanup(stop)
 	ctx, closePage := chromedp.NewContext(ctx)
 	t.Cleanup(closePage)
 	b := &browser{t: t, ctx: ctx}
 	chromedp.ListenTarget(ctx, b.listen)
-	// The browser lives as long as the context of its first action.
-	if err := chromedp.Run(ctx, log.Enable()); err != nil {
+	// The browser lives as long as the context of its first action. No step needs the inspectors that
+	// chromedp enables, and they slow each page down.
+	if err := chromedp.Run(ctx, log.Enable(), css.Disable(), dom.Disable(), network.Disable()); err != nil {
 		t.Fatalf("starting %s: %v", path, err)
 	}
 	return b
