@@ -90,9 +90,12 @@ unit: tools
 	CGO_ENABLED=0 FLOEBERG_TOOLS_REQUIRED=1 go test -timeout 10m \
 		$$(go list ./... | grep -vxFf <(go list $(PROCESS_TESTS) $(RACE))) $(LARGE)
 
+# Without the threshold, the race detector maps its memory anew for each large allocation. The page
+# faults then take as long as the tests, and leaders lose their leases.
 .PHONY: race
 race: tools
-	GORACE=suppressions=$(CURDIR)/test/tools/race-suppressions.txt CGO_ENABLED=1 FLOEBERG_TOOLS_REQUIRED=1 go test -race -p 3 -timeout 15m $(RACE)
+	GORACE='suppressions=$(CURDIR)/test/tools/race-suppressions.txt clear_shadow_mmap_threshold=1073741824' \
+		CGO_ENABLED=1 FLOEBERG_TOOLS_REQUIRED=1 go test -race -p 3 -timeout 15m $(RACE)
 
 .PHONY: processes
 processes: tools build

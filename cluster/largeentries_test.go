@@ -14,8 +14,8 @@ import (
 )
 
 // A node that was down gets many large entries from the log, applies them, and passes them on.
+// The test runs alone, because it needs all processors under the race detector.
 func TestLargeEntries(t *testing.T) {
-	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{})
 	late := c.Follower()
 	c.StopNode(late)
