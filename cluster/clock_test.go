@@ -125,7 +125,7 @@ func TestClockOfSingleNode(t *testing.T) {
 	}
 	off.set(0, time.Hour)
 	c.Await("the end of the warning", func() string {
-		if o, err := c.Node(0).Overview(t.Context()); err != nil || len(o.Warnings) > 0 {
+		if o, err := c.Node(0).Overview(t.Context()); err != nil || len(clustertest.WithoutSlowDisk(o.Warnings)) > 0 {
 			return fmt.Sprint(o.Warnings, err)
 		}
 		return ""

@@ -77,7 +77,7 @@ func TestGrowAndShrink(t *testing.T) {
 	awaitRoles(t, c, 4, voters("n1", "n2", "n3", "n4", "n5"))
 	c.Await("five voters without a warning", func() string {
 		o, err := c.Node(3).Overview(t.Context())
-		if err != nil || o.FailureTolerance != 2 || o.Leader == "" || len(o.Warnings) != 0 {
+		if err != nil || o.FailureTolerance != 2 || o.Leader == "" || len(clustertest.WithoutSlowDisk(o.Warnings)) != 0 {
 			return fmt.Sprintf("%+v, %v", o, err)
 		}
 		return ""

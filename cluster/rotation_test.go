@@ -252,8 +252,11 @@ func TestCertificateWarnings(t *testing.T) {
 	identified(c)
 	// Its certificates are of an hour: every node that looks at the cluster is told.
 	overview, err := c.Node(0).Overview(t.Context())
-	if err != nil || len(overview.Warnings) != 2 || !strings.HasPrefix(overview.Warnings[0], "n1: the certificate of this node expires") {
-		t.Errorf("%v, %q", err, overview.Warnings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if w := clustertest.WithoutSlowDisk(overview.Warnings); len(w) != 2 || !strings.HasPrefix(w[0], "n1: the certificate of this node expires") {
+		t.Errorf("warnings %q", w)
 	}
 	const days = 24 * time.Hour
 	for before, want := range map[time.Duration]string{

@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/secret"
+	"github.com/floeberg/floeberg/test/clustertest"
 )
 
 const secretsPath = "/management/v1/secrets"
@@ -132,7 +133,7 @@ func TestNoSecretKey(t *testing.T) {
 	if _, body := n.try(t, "GET", "/ready", ""); strings.Contains(body, "secret") {
 		t.Errorf("%s", body)
 	}
-	if w := read[management.ClusterStatus](t, n, "/management/v1/cluster").Warnings; len(w) != 1 || !strings.Contains(w[0], "--snapshot-store") {
+	if w := clustertest.WithoutSlowDisk(read[management.ClusterStatus](t, n, "/management/v1/cluster").Warnings); len(w) != 1 || !strings.Contains(w[0], "--snapshot-store") {
 		t.Errorf("warnings %q", w)
 	}
 }

@@ -111,7 +111,8 @@ func TestAlerts(t *testing.T) {
 		}) {
 			continue
 		}
-		err := cluster.Await(within(t, time.Minute), "a result of "+query, func(ctx context.Context) error {
+		// After one slow write on a busy machine, the nodes have a warning for a minute.
+		err := cluster.Await(within(t, 2*time.Minute), "a result of "+query, func(ctx context.Context) error {
 			found, err := server.Query(ctx, query)
 			if err == nil && len(found) == 0 {
 				err = fmt.Errorf("there is none")
