@@ -5,6 +5,7 @@ import (
 	"embed"
 	"encoding/hex"
 	"net/http"
+	"sync"
 )
 
 const staticPath = "/ui/static/"
@@ -12,26 +13,28 @@ const staticPath = "/ui/static/"
 //go:embed static
 var files embed.FS
 
-// versionOf returns a hash of one of the console's files, or "" if there is no such file.
-func versionOf(name string) string {
-	text, err := files.ReadFile("static/" + name)
-	if err != nil {
-		return ""
+// fileVersions returns a hash of each of the console's files, by name.
+var fileVersions = sync.OnceValue(func() map[string]string {
+	versions := map[string]string{}
+	entries, _ := files.ReadDir("static") // embedded files can always be read
+	for _, entry := range entries {
+		text, _ := files.ReadFile("static/" + entry.Name())
+		sum := sha256.Sum256(text)
+		versions[entry.Name()] = hex.EncodeToString(sum[:8])
 	}
-	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:8])
-}
+	return versions
+})
 
 // staticLink returns an address of a file that changes with its content. Browsers keep the file, so
 // they need no further request before they paint a page.
-func staticLink(name string) string { return staticPath + name + "?v=" + versionOf(name) }
+func staticLink(name string) string { return staticPath + name + "?v=" + fileVersions()[name] }
 
 // static answers with one of the console's own files. They hold no data, so the page of another
 // node may request one to see whether this node answers.
 func static(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("file")
-	version := versionOf(name)
-	if version == "" {
+	version, known := fileVersions()[name]
+	if !known {
 		http.NotFound(w, r)
 		return
 	}
