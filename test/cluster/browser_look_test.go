@@ -22,9 +22,9 @@ const measure = `return (async () => {
 	const files = [...document.querySelectorAll('link, script, img')].map((e) => e.href ?? e.src);
 	const sizes = [...new Set(files)].map(async (file) => (await (await fetch(file)).blob()).size);
 	const {responseStart: answered, responseEnd: complete} = performance.getEntriesByType('navigation')[0];
-	const painted = new Promise((seen) => new PerformanceObserver((list) => seen(list.getEntries().at(-1).startTime)).observe({type: 'paint', buffered: true}));
+	const painted = performance.getEntriesByType('paint').at(-1).startTime;
 	const bytes = (await Promise.all(sizes)).reduce((a, b) => a + b, new Blob([document.documentElement.outerHTML]).size);
-	return {bytes, answered, complete, painted: await painted};
+	return {bytes, answered, complete, painted};
 })()`
 
 // hidden returns the buttons in tables that people see only after scrolling sideways.
