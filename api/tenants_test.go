@@ -22,7 +22,7 @@ import (
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/search"
+	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/test/apitest"
 )

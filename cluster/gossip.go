@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 )
 
 const (

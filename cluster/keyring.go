@@ -17,7 +17,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/floeberg/floeberg/internal/disk"
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // keyIDBytes is the length of a key's id. It is enough to distinguish the keys of a

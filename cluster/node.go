@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/fsm"
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 )
 
 // maxAppendEntries bounds the entries that are sent to a follower, synced and applied at

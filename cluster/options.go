@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/trace"
+	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 // Dial opens a connection to another node's cluster address.

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 )
 
 // peers knows the addresses of the other nodes, and calls them.

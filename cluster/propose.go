@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/internal/trace"
+	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 // proposals takes transactions to the leader, from any node.

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/trace"
+	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 // Consistency is how current a read must be.

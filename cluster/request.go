@@ -3,7 +3,7 @@ package cluster
 import (
 	"context"
 
-	"github.com/floeberg/floeberg/internal/trace"
+	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 // WithRequestID adds a client's request with this id to a context. Calls to other nodes send the id.

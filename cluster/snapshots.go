@@ -17,7 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/zeebo/xxh3"
 
-	"github.com/floeberg/floeberg/internal/disk"
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/disk"
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // stoppedFile has the reason why a node was stopped for good.

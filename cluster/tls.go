@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/tlsfiles"
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
 // TLSFiles are PEM files for mutual TLS between nodes. CA must sign the certificates of all nodes

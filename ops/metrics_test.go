@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/ops"
 )
 

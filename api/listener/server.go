@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/tlsfiles"
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
 // Limits of the HTTP server. Request bodies and answers have limits of their own in api/serve.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/internal/search"
+	"github.com/floeberg/floeberg/internal/catalog/search"
 )
 
 // SearchResult is one page of hits. Those whose names have the words come first.

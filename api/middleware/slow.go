@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/internal/trace"
+	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 // maxSlowLines limits the lines about slow requests per second.

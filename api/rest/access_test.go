@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api/rest/wire"
-	"github.com/floeberg/floeberg/internal/access"
+	"github.com/floeberg/floeberg/internal/catalog/access"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops/audit"

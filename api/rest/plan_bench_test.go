@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/floeberg/floeberg/internal/planner"
+	"github.com/floeberg/floeberg/internal/catalog/planner"
 	"github.com/floeberg/floeberg/test/manifesttest"
 )
 

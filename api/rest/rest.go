@@ -10,8 +10,8 @@ import (
 	"github.com/maypok86/otter/v2"
 
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/internal/access"
-	"github.com/floeberg/floeberg/internal/planner"
+	"github.com/floeberg/floeberg/internal/catalog/access"
+	"github.com/floeberg/floeberg/internal/catalog/planner"
 )
 
 // Options configure the protocol.

@@ -17,9 +17,9 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/trace"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/trace"
-	"github.com/floeberg/floeberg/internal/usertext"
 )
 
 // IndexHeader carries the log index of the state that an answer shows.

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/internal/trace"
+	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 // Options configure the handler.

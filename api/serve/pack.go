@@ -13,8 +13,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/floeberg/floeberg/internal/gzipjoin"
-	"github.com/floeberg/floeberg/internal/newest"
+	"github.com/floeberg/floeberg/internal/base/gzipjoin"
+	"github.com/floeberg/floeberg/internal/base/newest"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/internal/trace"
+	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 // streamBuffer is the size up to which a body is buffered and sent in one piece.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/newest"
+	"github.com/floeberg/floeberg/internal/base/newest"
 )
 
 // The errors. Metrics show the exact reason. Clients get the same answer for every

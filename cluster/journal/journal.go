@@ -9,7 +9,7 @@ import (
 	"sort"
 	"sync"
 
-	"github.com/floeberg/floeberg/internal/disk"
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // The file consists of blocks, as large as the pages that a disk writes. Each batch begins with a block of its own, so

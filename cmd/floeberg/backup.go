@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/internal/snapshots"
+	"github.com/floeberg/floeberg/internal/app/backups"
 )
 
 const (
@@ -66,7 +66,7 @@ func snapshotsFlags(cmd *cobra.Command, connect connect) func(cmd *cobra.Command
 		if err != nil {
 			return nil, err
 		}
-		s, err := snapshots.OpenReader(cmd.Context(), cfg, *id)
+		s, err := backups.OpenReader(cmd.Context(), cfg, *id)
 		if err != nil {
 			return nil, err
 		}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/floeberg/floeberg/internal/bench"
+	"github.com/floeberg/floeberg/cmd/floeberg/bench"
 )
 
 // credentialEnv is the default of --credential.

@@ -20,7 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/internal/bench"
+	"github.com/floeberg/floeberg/cmd/floeberg/bench"
 	"github.com/floeberg/floeberg/test/port"
 )
 

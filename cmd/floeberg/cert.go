@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/floeberg/floeberg/internal/certs"
+	"github.com/floeberg/floeberg/cmd/floeberg/certs"
 )
 
 func certCommand() *cobra.Command {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/internal/certs"
+	"github.com/floeberg/floeberg/cmd/floeberg/certs"
 )
 
 func TestCertCommands(t *testing.T) {

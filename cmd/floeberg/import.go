@@ -13,8 +13,8 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/internal/importer"
-	"github.com/floeberg/floeberg/internal/usertext"
+	"github.com/floeberg/floeberg/cmd/floeberg/importer"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // The defaults of --source-token and --source-credential.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/floeberg/floeberg/internal/disk"
+	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/ops/backup"
 )

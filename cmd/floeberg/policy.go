@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/internal/usertext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 const policiesPath = "/management/v1/policies"

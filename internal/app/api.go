@@ -17,14 +17,14 @@ import (
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/internal/access"
-	"github.com/floeberg/floeberg/internal/bootstrap"
+	"github.com/floeberg/floeberg/internal/app/bootstrap"
+	"github.com/floeberg/floeberg/internal/app/metrics"
+	"github.com/floeberg/floeberg/internal/app/operator"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/access"
+	"github.com/floeberg/floeberg/internal/catalog/planner"
+	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/config"
-	"github.com/floeberg/floeberg/internal/nodemetrics"
-	"github.com/floeberg/floeberg/internal/operator"
-	"github.com/floeberg/floeberg/internal/planner"
-	"github.com/floeberg/floeberg/internal/search"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops"
@@ -53,7 +53,7 @@ func (a *App) serveAPI(context.Context) error {
 		},
 		CacheBytes: a.config.MemoryShare(16),
 		Node:       a.config.NodeID,
-		Observer: nodemetrics.CatalogObserver(a.metrics, func(task []byte) {
+		Observer: metrics.CatalogObserver(a.metrics, func(task []byte) {
 			if runner := a.tasks.Load(); runner != nil {
 				runner.Begin(task)
 			}
@@ -109,7 +109,7 @@ func (a *App) serveAPI(context.Context) error {
 		Authorizer:       bootstrap.Authorizer{Judge: authorizer},
 		NodeID:           a.config.NodeID,
 		Logger:           logger,
-		Events:           nodemetrics.APIEvents(a.metrics),
+		Events:           metrics.APIEvents(a.metrics),
 		Ready:            a.Ready,
 		Audit:            a.audit,
 		Warnings:         a.warnings,
@@ -185,13 +185,13 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 		Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	var figures []func() ops.Figures
-	if a.snapshots != nil {
-		opts.Backups, operated.Snapshots = a.snapshots, a.snapshots.ClusterStatus
-		figures = append(figures, a.snapshots.Figures)
+	if a.backups != nil {
+		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus
+		figures = append(figures, a.backups.Figures)
 	}
-	status := nodemetrics.NewClusterStatus(operated.Status)
+	status := metrics.NewClusterStatus(operated.Status)
 	a.cleanup.background("reading the cluster's status for metrics", a.logger, status.Run)
-	a.metrics.Watch((&nodemetrics.Node{
+	a.metrics.Watch((&metrics.Node{
 		Cluster: a.node, Machine: a.machine, HTTP: a.http, Secrets: a.secrets, Planner: plans, Status: status, DataDir: a.config.DataDir, Tracer: a.tracer,
 	}).Sources(figures...))
 	return management.Routes(opts)
@@ -222,8 +222,8 @@ func warehouseLocations(c *config.Config) (out warehouse.Places, err error) {
 // read them.
 func (a *App) warnings() []string {
 	out := auditWarnings(a.audit, a.config.Audit.OnFailure)
-	if a.snapshots != nil {
-		out = append(a.snapshots.Status().Hints, out...)
+	if a.backups != nil {
+		out = append(a.backups.Status().Hints, out...)
 	}
 	for _, hint := range []string{a.secrets.Hint(), a.monitor.Hint()} {
 		if hint != "" {

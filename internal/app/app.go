@@ -14,15 +14,15 @@ import (
 	"github.com/floeberg/floeberg/authz/authn/oidc"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
-	"github.com/floeberg/floeberg/internal/bootstrap"
+	"github.com/floeberg/floeberg/internal/app/backups"
+	"github.com/floeberg/floeberg/internal/app/bootstrap"
+	"github.com/floeberg/floeberg/internal/app/operator"
+	"github.com/floeberg/floeberg/internal/base/trace"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/datadir"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/operator"
 	"github.com/floeberg/floeberg/internal/secret"
-	"github.com/floeberg/floeberg/internal/snapshots"
 	"github.com/floeberg/floeberg/internal/tasks"
-	"github.com/floeberg/floeberg/internal/trace"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops"
 	"github.com/floeberg/floeberg/ops/audit"
@@ -61,21 +61,21 @@ type App struct {
 
 	// The parts of the node, set by the steps of Start in this order. Those that may be needed
 	// before their step are atomic.
-	dir       *datadir.Dir
-	audit     *audit.Log
-	http      *listener.Server
-	machine   *fsm.Machine
-	node      *cluster.Node
-	ledger    *ledger.Ledger
-	secrets   *secret.Encrypter
-	stores    *warehouse.Stores
-	monitor   *warehouse.Monitor
-	setup     atomic.Pointer[bootstrap.Setup]
-	settings  *operator.Settings
-	snapshots *snapshots.Store // nil without a snapshot store
-	restorer  *restore.Restorer
-	issuers   *oidc.Client // nil without identity providers
-	tasks     atomic.Pointer[tasks.Runner]
+	dir      *datadir.Dir
+	audit    *audit.Log
+	http     *listener.Server
+	machine  *fsm.Machine
+	node     *cluster.Node
+	ledger   *ledger.Ledger
+	secrets  *secret.Encrypter
+	stores   *warehouse.Stores
+	monitor  *warehouse.Monitor
+	setup    atomic.Pointer[bootstrap.Setup]
+	settings *operator.Settings
+	backups  *backups.Store // nil without a snapshot store
+	restorer *restore.Restorer
+	issuers  *oidc.Client // nil without identity providers
+	tasks    atomic.Pointer[tasks.Runner]
 }
 
 // logTailBytes is how much of the log a node keeps in memory for support.

@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/floeberg/floeberg/internal/app/metrics"
 	"github.com/floeberg/floeberg/internal/config"
-	"github.com/floeberg/floeberg/internal/nodemetrics"
 	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/ops/audit/heads"
 )
@@ -25,7 +25,7 @@ func (a *App) openAudit(ctx context.Context) error {
 	a.audit, err = audit.Open(audit.Options{
 		Node: a.config.NodeID, Sinks: sinks, OnFailure: a.config.Audit.OnFailure, Version: a.opts.Version, NewFolder: newFolder,
 		Logger:   a.logger.With(slog.String("component", "audit")),
-		Observer: nodemetrics.AuditObserver(a.metrics, func() []audit.SinkStatus { return a.audit.Status() }),
+		Observer: metrics.AuditObserver(a.metrics, func() []audit.SinkStatus { return a.audit.Status() }),
 	})
 	if err != nil {
 		return fmt.Errorf("audit-log: %w", err)

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/authz/judge"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/bootstrap"
-	"github.com/floeberg/floeberg/internal/tlsfiles"
+	"github.com/floeberg/floeberg/internal/app/bootstrap"
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
 func (a *App) localView(context.Context) (*state.View, error) { return a.machine.View() }

@@ -8,9 +8,9 @@ import (
 
 	"github.com/floeberg/floeberg/api/listener"
 	"github.com/floeberg/floeberg/api/middleware"
+	"github.com/floeberg/floeberg/internal/app/metrics"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/datadir"
-	"github.com/floeberg/floeberg/internal/nodemetrics"
 )
 
 // listen takes the HTTP port and answers probes while the node starts.
@@ -28,7 +28,7 @@ func (a *App) listen(ctx context.Context) error {
 		},
 		Logger:    a.logger.With(slog.String("component", "http")),
 		ConnState: a.metrics.ConnState,
-		Reloaded:  func(err error) { a.metrics.CertificatesRead(nodemetrics.UseHTTP, err == nil) },
+		Reloaded:  func(err error) { a.metrics.CertificatesRead(metrics.UseHTTP, err == nil) },
 		Failed:    a.halt,
 	}
 	if c := a.config.TLS; c.IsSet() {

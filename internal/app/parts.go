@@ -11,16 +11,16 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
-	"github.com/floeberg/floeberg/internal/bootstrap"
+	"github.com/floeberg/floeberg/internal/app/backups"
+	"github.com/floeberg/floeberg/internal/app/bootstrap"
+	"github.com/floeberg/floeberg/internal/app/metrics"
+	"github.com/floeberg/floeberg/internal/base/trace"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/datadir"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/nodemetrics"
 	"github.com/floeberg/floeberg/internal/secret"
-	"github.com/floeberg/floeberg/internal/snapshots"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
-	"github.com/floeberg/floeberg/internal/trace"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops/backup"
 	"github.com/floeberg/floeberg/ops/restore"
@@ -144,7 +144,7 @@ func (a *App) clusterOptions() cluster.Options {
 
 		Logger: a.logger,
 		Tracer: a.tracer,
-		Events: nodemetrics.ClusterEvents(a.metrics),
+		Events: metrics.ClusterEvents(a.metrics),
 		Halt:   a.halt,
 	}
 	if c.BootstrapExpect == 0 {
@@ -194,7 +194,7 @@ func (a *App) openSecrets(context.Context) error {
 // storageConfig returns the access to object stores, with metrics.
 func (a *App) storageConfig() storage.Config {
 	c := a.config.Storage()
-	c.Observe = nodemetrics.StoreCall(a.metrics)
+	c.Observe = metrics.StoreCall(a.metrics)
 	c.Logger = a.logger.With(slog.String("component", "storage"))
 	return c
 }
@@ -241,12 +241,12 @@ func (a *App) startSnapshots(context.Context) (err error) {
 	if a.config.SnapshotStore == "" {
 		return nil
 	}
-	a.snapshots, err = snapshots.Start(snapshots.Options{
+	a.backups, err = backups.Start(backups.Options{
 		Config: a.config, Version: a.opts.Version, Node: a.node, Machine: a.machine, Storage: a.storageConfig(),
 		Scratch: a.dir.Join(datadir.Scratch), Metrics: a.metrics, Logger: a.logger,
 	})
 	if err == nil {
-		a.cleanup.add("closing the snapshot store", a.snapshots.Stop)
+		a.cleanup.add("closing the snapshot store", a.backups.Stop)
 	}
 	return err
 }
@@ -263,8 +263,8 @@ func (a *App) startRestorer(context.Context) (err error) {
 			return store.Exists(ctx, location)
 		},
 		Restored: func() error {
-			if a.snapshots != nil {
-				a.snapshots.Request("a backup was restored")
+			if a.backups != nil {
+				a.backups.Request("a backup was restored")
 			}
 			return a.setup.Load().OpenWarehouse()
 		},
@@ -281,16 +281,16 @@ func (a *App) startRestorer(context.Context) (err error) {
 // openBackups opens the snapshot store at a URL, or this cluster's own for "".
 func (a *App) openBackups(_ context.Context, url string) (*restore.Place, error) {
 	if url == "" {
-		if a.snapshots == nil {
+		if a.backups == nil {
 			return nil, fmt.Errorf("%w: name the store of the backups", backup.ErrNoStore)
 		}
-		return a.snapshots.Place, nil
+		return a.backups.Place, nil
 	}
-	keys, err := snapshots.ReadKeys(a.config.SnapshotKey)
+	keys, err := backups.ReadKeys(a.config.SnapshotKey)
 	if err != nil {
 		return nil, err
 	}
-	place, err := snapshots.OpenExisting(url, keys, a.storageConfig())
+	place, err := backups.OpenExisting(url, keys, a.storageConfig())
 	if err != nil {
 		return nil, fmt.Errorf("%w: node %s can't open the snapshot store: %w", restore.ErrBadRequest, a.config.NodeID, err)
 	}
@@ -305,7 +305,7 @@ func (a *App) startTasks(context.Context) error {
 		Logger:   a.logger.With(slog.String("component", "tasks")),
 		Lease:    catalog.TaskLease,
 		Keep:     catalog.TaskKept,
-		Observer: nodemetrics.TaskObserver(a.metrics),
+		Observer: metrics.TaskObserver(a.metrics),
 	})
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/tlsfiles"
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/internal/tlsfiles"
 )
 
 // Config is the complete, checked settings of one node.

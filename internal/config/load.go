@@ -13,7 +13,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/floeberg/floeberg/internal/usertext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // EnvPrefix is the prefix of all environment variables for settings.

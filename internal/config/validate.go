@@ -4,7 +4,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/usertext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // validate refuses combinations of settings that are unsafe or have no effect.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/disk"
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // The contents of a data folder.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/disk"
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // Format is the newest format of data folders that this program knows: the names and the

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/floeberg/floeberg/internal/trace"
+	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 // Queues serialize work by name: changes of one entity on one node wait for each

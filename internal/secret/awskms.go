@@ -10,7 +10,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/aws"
+	"github.com/floeberg/floeberg/internal/base/aws"
 )
 
 // awsKeeper is a key in AWS Key Management Service.

@@ -12,7 +12,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/usertext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/floeberg/floeberg/internal/peers"
+	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
 // question is a request from one node to another. During a rolling upgrade the other node

@@ -15,7 +15,7 @@ import (
 
 	"github.com/openbao/openbao/api/v2"
 
-	"github.com/floeberg/floeberg/internal/usertext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // vaultKeeper is a key in the transit engine of HashiCorp Vault or OpenBao.

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/google"
 
-	"github.com/floeberg/floeberg/internal/usertext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
-	"github.com/floeberg/floeberg/internal/gzipjoin"
+	"github.com/floeberg/floeberg/internal/base/gzipjoin"
 )
 
 // Compress returns the pieces of a gzip file with the given content. Metadata files are stored like

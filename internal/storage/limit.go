@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 )
 
 // limiter limits how many calls run in a store and how many wait.

@@ -18,7 +18,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 	"github.com/minio/minio-go/v7/pkg/signer"
 
-	"github.com/floeberg/floeberg/internal/aws"
+	"github.com/floeberg/floeberg/internal/base/aws"
 )
 
 // fallbackRegion is the region that stores other than AWS expect in a signature by default.

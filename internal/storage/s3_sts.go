@@ -15,8 +15,8 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/floeberg/floeberg/internal/aws"
-	"github.com/floeberg/floeberg/internal/trace"
+	"github.com/floeberg/floeberg/internal/base/aws"
+	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 const (

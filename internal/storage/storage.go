@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/trace"
+	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 // Store reads and writes whole objects at absolute locations such as s3://bucket/key, gs://bucket/key or

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 

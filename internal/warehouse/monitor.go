@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/peers"
+	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm"
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 )
 
 // Entries are the committed entries of this node's log.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/disk"
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // rotate renames the current file and starts a new one.

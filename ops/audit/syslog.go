@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/tlsfiles"
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
 // Syslog sends lines to a collector according to RFC 5424: over UDP one datagram for each line; over TCP, TLS (RFC 5425)

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/tlsfiles"
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/test/port"
 )

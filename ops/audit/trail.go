@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/peers"
+	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
 // Trail searches the audit logs of all nodes.

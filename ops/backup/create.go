@@ -10,7 +10,7 @@ import (
 	"io"
 
 	"github.com/floeberg/floeberg/fsm"
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 )
 
 // Source writes the state as a snapshot stream; *fsm.Machine is one.

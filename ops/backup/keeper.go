@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/floeberg/floeberg/internal/usertext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // Keys encrypt and decrypt the objects in the store. A nil *Keys does not encrypt.

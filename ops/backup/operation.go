@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/background"
+	"github.com/floeberg/floeberg/internal/base/background"
 )
 
 // Operation is long work on snapshots and its current state. A client polls it, on any node, until it has ended. A

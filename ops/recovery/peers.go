@@ -9,7 +9,7 @@ import (
 	"net"
 	"strconv"
 
-	"github.com/floeberg/floeberg/internal/usertext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // Peer is a member of the recovered cluster. The file that --peers names is a JSON list of

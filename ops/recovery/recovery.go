@@ -16,8 +16,8 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/datadir"
-	"github.com/floeberg/floeberg/internal/disk"
 )
 
 // A recovery writes the new log and state into buildFolder and moves the old ones into a

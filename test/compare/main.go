@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/floeberg/floeberg/api/client"
-	"github.com/floeberg/floeberg/internal/bench"
+	"github.com/floeberg/floeberg/cmd/floeberg/bench"
 )
 
 func main() {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/bench"
+	"github.com/floeberg/floeberg/cmd/floeberg/bench"
 )
 
 // run is what one run has measured of a server.

@@ -22,7 +22,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
-	"github.com/floeberg/floeberg/internal/newest"
+	"github.com/floeberg/floeberg/internal/base/newest"
 )
 
 // Algorithms are the accepted signature algorithms. Unsigned tokens and shared secrets are not

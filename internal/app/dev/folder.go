@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/authz/authn"
-	"github.com/floeberg/floeberg/internal/disk"
+	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/secret"
 )
 

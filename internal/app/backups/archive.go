@@ -1,0 +1,121 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/ops"
+	"github.com/floeberg/floeberg/ops/archive"
+	"github.com/floeberg/floeberg/ops/backup"
+)
+
+// startArchiver makes this node archive the log while it leads.
+func (s *Store) startArchiver() error {
+	if s.opts.Config.LogArchiveInterval == 0 {
+		return nil
+	}
+	archiver, err := archive.StartArchiver(archive.ArchiverOptions{
+		Archive:  s.openArchive,
+		Log:      s.opts.Node,
+		LogCut:   cluster.ErrLogCut,
+		Bases:    s,
+		Interval: s.opts.Config.LogArchiveInterval,
+		Logger:   s.opts.Logger.With(slog.String("component", "archive")),
+	})
+	if err != nil {
+		return err
+	}
+	s.archiver.Store(archiver)
+	return nil
+}
+
+// openArchive opens the archive of this node's cluster, or fails while the node does not know
+// the cluster's id.
+func (s *Store) openArchive() (*archive.Archive, error) {
+	id := s.opts.Node.ClusterID()
+	if id == "" {
+		return nil, fmt.Errorf("%w: this node does not know its cluster yet", backup.ErrNotNow)
+	}
+	opts := archive.Options{Store: s.store, Folder: backup.ClusterFolder(s.Place.Root, id), ClusterID: id}
+	if s.Place.Keys != nil {
+		opts.Keys = s.Place.Keys
+	}
+	return archive.Open(opts)
+}
+
+// Bases implements archive.Bases.
+func (s *Store) Bases(ctx context.Context) (oldest, newest archive.Position, ok bool, err error) {
+	list, err := s.List(ctx)
+	if err != nil {
+		return oldest, newest, false, err
+	}
+	own := slices.DeleteFunc(list.Snapshots, func(m *backup.Manifest) bool { return m.ClusterID != s.opts.Node.ClusterID() })
+	if len(own) == 0 {
+		return oldest, newest, false, nil
+	}
+	first, last := own[len(own)-1], own[0]
+	return archive.Position{Index: first.Index, Term: first.Term}, archive.Position{Index: last.Index, Term: last.Term}, true, nil
+}
+
+// requestTimeout limits the start of a snapshot, not its duration.
+const requestTimeout = 10 * time.Second
+
+// Request implements archive.Bases. It does nothing if a snapshot is being written, or if there
+// is none: then the first one is due anyway.
+func (s *Store) Request(reason string) {
+	if status := s.Status(); status.Writing || status.Newest == nil || s.requesting.Swap(true) {
+		return
+	}
+	go func() {
+		defer s.requesting.Store(false)
+		defer background.Recover(s.opts.Logger, nil)
+		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+		defer cancel()
+		if _, err := s.Create(ctx, ""); err != nil {
+			s.opts.Logger.Warn("starting a snapshot for the log archive failed; retrying", slog.String("reason", reason), slog.Any("error", err))
+		}
+	}()
+}
+
+func (s *Store) archiveFigures() ops.Figures {
+	archiver := s.archiver.Load()
+	if archiver == nil {
+		return ops.Figures{}
+	}
+	status := archiver.Status()
+	out := ops.Figures{
+		ops.LogArchiveEntriesTotal:  float64(status.Entries),
+		ops.LogArchiveBytesTotal:    float64(status.Bytes),
+		ops.LogArchiveFailuresTotal: float64(status.Failed),
+	}
+	if status.Active {
+		out[ops.LogArchiveIndex], out[ops.LogArchivePending], out[ops.LogArchiveGap] = float64(status.Archived), float64(status.Pending), 0
+		if status.Gap != nil {
+			out[ops.LogArchiveGap] = 1
+		}
+	}
+	return out
+}
+
+// archiveWarnings returns the problems of the archive, without names and addresses, because
+// anybody may read them.
+func (s *Store) archiveWarnings() []string {
+	archiver := s.archiver.Load()
+	if archiver == nil {
+		return nil
+	}
+	var out []string
+	status := archiver.Status()
+	if status.Failures > 0 {
+		out = append(out, "the log can't be archived to the snapshot store")
+	}
+	if status.Gap != nil {
+		out = append(out, "entries are missing in the log archive until the next snapshot")
+	}
+	return out
+}

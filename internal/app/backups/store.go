@@ -1,0 +1,189 @@
+// Package backups connects a node to its snapshot store: the leader writes snapshots of the
+// state there and archives the log beside them.
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/ops"
+	"github.com/floeberg/floeberg/ops/archive"
+	"github.com/floeberg/floeberg/ops/backup"
+	"github.com/floeberg/floeberg/ops/restore"
+)
+
+// Options configure a Store. All fields are required.
+type Options struct {
+	Config  *config.Config
+	Version string
+	Node    *cluster.Node
+	Machine *fsm.Machine
+	// Storage is the access to object stores.
+	Storage storage.Config
+	// Scratch is the folder in which snapshots are test-restored.
+	Scratch string
+	Metrics *ops.Metrics
+	Logger  *slog.Logger
+}
+
+// Store is a node's connection to the snapshot store.
+type Store struct {
+	*backup.Keeper
+	// Place is the store as a restore reads it.
+	Place *restore.Place
+
+	opts       Options
+	store      storage.Store
+	archiver   atomic.Pointer[archive.Archiver] // nil if the log is not archived
+	requesting atomic.Bool                      // a snapshot that the archive needs
+}
+
+// service is the name of the service by which the nodes' keepers reach each other.
+const service = "backup"
+
+// Start starts this node's work on snapshots and the archive.
+func Start(opts Options) (_ *Store, err error) {
+	c := opts.Config
+	keys, err := ReadKeys(c.SnapshotKey)
+	if err != nil {
+		return nil, err
+	}
+	store, root, err := open(c.SnapshotStore, opts.Storage)
+	if err != nil {
+		return nil, fmt.Errorf("snapshot-store: %w", err)
+	}
+	s := &Store{Place: &restore.Place{Store: store, Root: root, Keys: keys}, opts: opts, store: store}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, s.Stop(context.Background()))
+		}
+	}()
+	if err := os.MkdirAll(opts.Scratch, 0o700); err != nil {
+		return nil, fmt.Errorf("data-dir: %w", err)
+	}
+	s.Keeper, err = backup.StartKeeper(backup.KeeperOptions{
+		Store: store, Root: root, Keys: keys,
+		ClusterID: opts.Node.ClusterID,
+		Source:    opts.Machine,
+		Revision: func() (uint64, error) {
+			f, err := opts.Machine.Metrics()
+			return f.Revision, err
+		},
+		About:         s.about,
+		Leading:       opts.Node.Leads,
+		Peers:         peers{opts.Node},
+		Now:           func() time.Time { return time.UnixMilli(int64(opts.Node.NowMs())) },
+		Interval:      c.SnapshotUploadInterval,
+		Retention:     backup.Retention{Keep: c.SnapshotKeep, MaxAge: c.SnapshotMaxAge},
+		Scratch:       opts.Scratch,
+		ExtraWarnings: s.archiveWarnings,
+		Room:          func() (int64, error) { return disk.Free(opts.Scratch) },
+		Logger:        opts.Logger.With(slog.String("component", "backup")),
+		Observer:      backup.Observer{Uploaded: opts.Metrics.SnapshotUploaded, UploadFailed: opts.Metrics.SnapshotUploadFailed},
+	})
+	if err != nil {
+		return nil, err
+	}
+	opts.Node.HandleService(service, s.Answer)
+	return s, s.startArchiver()
+}
+
+// Stop stops the work and closes the store. If this node leads, the new part of the log is
+// archived first.
+func (s *Store) Stop(ctx context.Context) error {
+	var errs []error
+	if archiver := s.archiver.Load(); archiver != nil {
+		errs = append(errs, archiver.Stop(ctx))
+	}
+	if s.Keeper != nil {
+		errs = append(errs, s.Keeper.Stop(ctx))
+	}
+	return errors.Join(append(errs, s.store.Close())...)
+}
+
+// about describes this node and its cluster in the manifests of snapshots.
+func (s *Store) about() backup.About {
+	about := backup.About{Node: s.opts.Node.ID(), Version: s.opts.Version}
+	for _, p := range s.opts.Node.Status().Peers {
+		if p.Member {
+			about.Members = append(about.Members, backup.Member{ID: p.ID, Address: p.Cluster, Voter: p.Voter})
+		}
+	}
+	if v, err := s.opts.Machine.View(); err == nil {
+		defer v.Close()
+		cluster, _, _ := v.Cluster()
+		about.Predecessors = cluster.GetPredecessors()
+	}
+	return about
+}
+
+// peers implements backup.Peers.
+type peers struct{ *cluster.Node }
+
+func (p peers) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
+	answer, err := p.AskService(ctx, node, service, question)
+	if errors.Is(err, cluster.ErrNoSuchNode) {
+		return nil, fmt.Errorf("%w: %s", backup.ErrNoNode, node)
+	}
+	return answer, err
+}
+
+// Figures returns the metrics of the snapshots and the archive.
+func (s *Store) Figures() ops.Figures {
+	out := s.archiveFigures()
+	if age := s.Status().AgeSeconds; age != nil {
+		out[ops.SnapshotAgeSeconds] = *age
+	}
+	return out
+}
+
+// ReadKeys reads the file with the keys of snapshots; without a file it returns nil.
+func ReadKeys(file string) (*backup.Keys, error) {
+	if file == "" {
+		return nil, nil
+	}
+	keys, err := backup.ReadKeys(file)
+	if err != nil {
+		return nil, fmt.Errorf("snapshot-key: %w", err)
+	}
+	return keys, nil
+}
+
+// OpenExisting opens a snapshot store to read it. Unlike Start it does not create the folder of
+// a local store.
+func OpenExisting(url string, keys *backup.Keys, config storage.Config) (*restore.Place, error) {
+	root, err := storage.Canonical(url)
+	if err != nil {
+		return nil, err
+	}
+	if folder, local := strings.CutPrefix(root, "file://"); local {
+		if _, err := os.Stat(folder); err != nil {
+			return nil, err
+		}
+	}
+	store, root, err := open(root, config)
+	if err != nil {
+		return nil, err
+	}
+	return &restore.Place{Store: store, Root: root, Keys: keys, Close: store.Close}, nil
+}
+
+func open(url string, config storage.Config) (store storage.Store, root string, err error) {
+	if root, err = storage.Canonical(url); err != nil {
+		return nil, "", err
+	}
+	config.Private = true
+	store, err = storage.Open(root, config)
+	return store, root, err
+}

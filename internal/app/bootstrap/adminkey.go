@@ -1,0 +1,67 @@
+package bootstrap
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/datadir"
+)
+
+// keyFile is the file of a generated admin key. The key is written to a pending file before
+// it is proposed, so no crash leaves a cluster with an admin key that nobody knows.
+type keyFile struct {
+	path string
+}
+
+func (f keyFile) pendingPath() string { return f.path + datadir.PendingSuffix }
+
+// proposal returns the key to propose. It is the pending key, if there is one, as the outcome
+// of its proposal may be unknown.
+func (f keyFile) proposal() (string, error) {
+	key, err := f.pending()
+	if err != nil {
+		return "", err
+	}
+	// A crash during the write leaves an invalid key. It was never proposed.
+	if authn.CheckKey(key) == nil {
+		return key, nil
+	}
+	key = authn.MintKey()
+	if err := disk.Write(f.pendingPath(), key+"\n"); err != nil {
+		return "", fmt.Errorf("writing the admin key: %w", err)
+	}
+	return key, nil
+}
+
+// pending returns the key in the pending file, or "".
+func (f keyFile) pending() (string, error) {
+	raw, err := os.ReadFile(f.pendingPath())
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	if err != nil {
+		return "", fmt.Errorf("reading the admin key: %w", err)
+	}
+	return strings.TrimSpace(string(raw)), nil
+}
+
+// accept turns the pending key into the admin key.
+func (f keyFile) accept() error {
+	if err := disk.Rename(f.pendingPath(), f.path); err != nil {
+		return fmt.Errorf("writing the admin key: %w", err)
+	}
+	return nil
+}
+
+// discard removes the pending key.
+func (f keyFile) discard() error {
+	if err := os.Remove(f.pendingPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("removing an unused admin key: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,382 @@
+// Package bootstrap creates the default warehouse and the first admin key of a new cluster, and
+// gives operators access before there is a key.
+package bootstrap
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/warehouse"
+)
+
+// Each attempt may take attemptTimeout. The pause between attempts doubles from minPause to
+// maxPause.
+const (
+	attemptTimeout = 10 * time.Second
+	minPause       = 200 * time.Millisecond
+	maxPause       = 3 * time.Second
+)
+
+var errNoWarehouse = errors.New("the default warehouse is not set up yet")
+
+// Options are the settings of a Setup. All are required.
+type Options struct {
+	Config *config.Config
+	Ledger *ledger.Ledger
+	Stores *warehouse.Stores
+	// KeyFile gets the first admin key, if this node generates it.
+	KeyFile string
+	Logger  *slog.Logger
+	// Out receives the generated key, for the user.
+	Out io.Writer
+}
+
+// Setup creates the default warehouse and the first admin key of a new cluster. All nodes
+// try. Each change is a transaction that applies only if the record is missing, so one wins.
+type Setup struct {
+	Options
+	key     keyFile
+	root    string // of the default warehouse
+	allowed []string
+
+	done   atomic.Bool            // the default warehouse exists and its store is open
+	name   atomic.Pointer[string] // of the cluster's default warehouse; nil until this node knows it
+	cancel context.CancelFunc
+	ended  sync.WaitGroup
+}
+
+// New checks the settings of the default warehouse.
+func New(opts Options) (*Setup, error) {
+	s := &Setup{Options: opts, key: keyFile{opts.KeyFile}, cancel: func() {}}
+	var err error
+	if s.root, err = storage.Canonical(s.Config.Warehouse); err != nil {
+		return nil, fmt.Errorf("warehouse: %w", err)
+	}
+	if own := "file://" + s.Config.DataDir + "/"; strings.HasPrefix(s.root, own) && (s.Config.BootstrapExpect != 1 || len(s.Config.Join) > 0) {
+		s.Logger.Warn("the warehouse is in this node's data folder, which other machines can't reach; name a shared one with --warehouse",
+			slog.String("root", s.root))
+	}
+	for _, location := range s.Config.AllowLocations {
+		canonical, err := storage.Canonical(location)
+		if err != nil {
+			return nil, fmt.Errorf("allow-locations: %w", err)
+		}
+		s.allowed = append(s.allowed, canonical)
+	}
+	return s, nil
+}
+
+// Ready returns an error until tables can be served from the default warehouse. Anybody can
+// read it through /ready, so it names no path and no bucket.
+func (s *Setup) Ready() error {
+	if s.done.Load() {
+		return nil
+	}
+	return errNoWarehouse
+}
+
+// DefaultWarehouse returns the name of the cluster's default warehouse. Until this node knows it,
+// that is the one in its settings.
+func (s *Setup) DefaultWarehouse() string {
+	if name := s.name.Load(); name != nil {
+		return *name
+	}
+	return s.Config.WarehouseName
+}
+
+// findWarehouse returns the cluster's default warehouse, or nil if there is none yet. It is the
+// oldest one that was created from the settings of a node: those have no id.
+func (s *Setup) findWarehouse(v *state.View) (*state.Warehouse, error) {
+	var oldest *state.Warehouse
+	for e, err := range state.All[state.Warehouse](v, state.SpaceRange(state.SpaceWarehouse)) {
+		if err != nil {
+			return nil, err
+		}
+		if len(e.Record.GetId()) == 0 && (oldest == nil || e.Record.GetCreatedMs() < oldest.GetCreatedMs()) {
+			oldest = e.Record
+		}
+	}
+	if oldest != nil {
+		return oldest, nil
+	}
+	rec, _, ok, err := v.Warehouse(s.Config.WarehouseName)
+	if !ok {
+		return nil, err
+	}
+	return rec, err
+}
+
+// OpenWarehouse opens the store of the default warehouse if this node's own state has it.
+func (s *Setup) OpenWarehouse() error {
+	v, err := s.Ledger.Local()
+	if errors.Is(err, cluster.ErrRemoved) {
+		return nil // this node serves nothing
+	}
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	rec, err := s.findWarehouse(v)
+	if err != nil || rec == nil {
+		return err
+	}
+	return s.openStore(context.Background(), rec)
+}
+
+func (s *Setup) openStore(ctx context.Context, rec *state.Warehouse) error {
+	name := rec.GetName()
+	s.name.Store(&name)
+	if _, err := s.Stores.Of(ctx, name); err != nil {
+		return err
+	}
+	if !s.done.Swap(true) && (name != s.Config.WarehouseName || rec.Root != s.root || !slices.Equal(rec.AllowedRoots, s.allowed)) {
+		s.Logger.Warn("this node's settings of the default warehouse differ from the cluster's and have no effect",
+			slog.String("warehouse", rec.Name), slog.String("root", rec.Root), slog.Any("allowed", rec.AllowedRoots),
+			slog.String("set_warehouse", s.Config.WarehouseName), slog.String("set_root", s.root), slog.Any("set_allowed", s.allowed))
+	}
+	return nil
+}
+
+// Start sets the cluster up in the background: it may have no leader for a long time.
+func (s *Setup) Start(ctx context.Context) {
+	ctx, s.cancel = context.WithCancel(ctx)
+	s.ended.Go(func() { background.Run(ctx, s.Logger, s.run) })
+}
+
+// Stop ends the background work.
+func (s *Setup) Stop() {
+	s.cancel()
+	s.ended.Wait()
+}
+
+func (s *Setup) run(ctx context.Context) {
+	for pause := minPause; ; pause = min(2*pause, maxPause) {
+		err := s.attempt(ctx)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		level := slog.LevelDebug
+		if !errors.Is(err, cluster.ErrUnavailable) && !errors.Is(err, context.DeadlineExceeded) {
+			level = slog.LevelWarn
+		}
+		s.Logger.Log(ctx, level, "setting up the cluster failed; retrying", slog.Any("error", err))
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+	}
+}
+
+func (s *Setup) attempt(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	if err := s.createKey(ctx); err != nil {
+		return err
+	}
+	if err := s.indexKeys(ctx); err != nil {
+		return err
+	}
+	return s.createWarehouse(ctx)
+}
+
+// read calls f with a linearizable view of the state.
+func (s *Setup) read(ctx context.Context, f func(*state.View) error) error {
+	v, err := s.Ledger.View(ctx, ledger.Read{})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	return f(v)
+}
+
+// createWarehouse creates the default warehouse if it is missing.
+func (s *Setup) createWarehouse(ctx context.Context) error {
+	name := s.Config.WarehouseName
+	for {
+		var found bool
+		var changed uint64
+		err := s.read(ctx, func(v *state.View) error {
+			rec, err := s.findWarehouse(v)
+			if err != nil {
+				return err
+			}
+			if found = rec != nil; found {
+				return s.openStore(ctx, rec)
+			}
+			value, _, err := v.Get(state.WarehousesChangedKey())
+			changed = value.Revision
+			return err
+		})
+		if err != nil || found {
+			return err
+		}
+		value, err := state.Encode(&state.Warehouse{
+			Name: name, Root: s.root, AllowedRoots: s.allowed, CreatedMs: s.Ledger.NowMs(),
+		})
+		if err != nil {
+			return err
+		}
+		key := state.WarehouseKey(name)
+		revision, err := s.Ledger.Apply(ctx, &command.Transaction{
+			// Another node may be creating one with another name.
+			Preconditions: []*command.Precondition{command.KeyUnchanged(state.WarehousesChangedKey(), changed)},
+			Writes:        []*command.Write{command.PutValue(key, value), command.PutValue(state.WarehousesChangedKey(), nil)},
+		})
+		if err != nil {
+			return err
+		}
+		if revision > 0 {
+			s.Logger.InfoContext(ctx, "created the default warehouse", slog.String("warehouse", name), slog.String("root", s.root))
+		}
+	}
+}
+
+// createKey creates the first admin key if the cluster needs one.
+func (s *Setup) createKey(ctx context.Context) error {
+	if err := s.settlePendingKey(ctx); err != nil {
+		return err
+	}
+	given := s.Config.BootstrapKey
+	if given == "" && !s.Config.Auth {
+		// The key is generated when authentication is switched on.
+		return nil
+	}
+	preconditions, err := s.needsKey(ctx, given)
+	if err != nil || preconditions == nil {
+		return err
+	}
+	key := given
+	if key == "" {
+		if key, err = s.key.proposal(); err != nil {
+			return err
+		}
+	}
+	writes, err := identity.BootstrapKey(key, s.Ledger.NowMs())
+	if err != nil {
+		return err
+	}
+	revision, err := s.Ledger.Apply(ctx, &command.Transaction{Preconditions: preconditions, Writes: writes})
+	if err != nil {
+		return err
+	}
+	if given != "" {
+		if revision > 0 {
+			s.Logger.InfoContext(ctx, "created the first admin key from --bootstrap-key", slog.String("key", authn.KeyID(key)))
+		}
+		return nil
+	}
+	return s.settlePendingKey(ctx)
+}
+
+// needsKey returns the preconditions for creating an admin key, or nil if the cluster needs
+// none. A cluster that never had a key needs one. A cluster whose admins have no valid key left
+// accepts a new --bootstrap-key, but never a revoked one.
+func (s *Setup) needsKey(ctx context.Context, given string) (preconditions []*command.Precondition, err error) {
+	err = s.read(ctx, func(v *state.View) error {
+		all := state.SpaceRange(state.SpaceAPIKey)
+		empty, err := v.Empty(all)
+		if err != nil {
+			return err
+		}
+		if empty {
+			preconditions = []*command.Precondition{command.RangeEmpty(all.Start, all.End)}
+			return nil
+		}
+		if given == "" {
+			return nil
+		}
+		rec, _, known, err := v.APIKey(authn.HashKey(given))
+		if err != nil {
+			return err
+		}
+		hasAdmin, err := identity.HasAdmin(v, s.Ledger.NowMs())
+		switch {
+		case err != nil:
+			return err
+		case known && rec.EndedMs() != 0:
+			s.Logger.WarnContext(ctx, "--bootstrap-key is not used: it was revoked or rotated", slog.String("key", rec.Id))
+		case known:
+		case hasAdmin:
+			s.Logger.InfoContext(ctx, "--bootstrap-key is not used: the cluster has an admin key already")
+		default:
+			s.Logger.WarnContext(ctx, "no admin has a valid key left; making --bootstrap-key an admin key")
+			changed, _, err := v.Get(state.KeysChangedKey())
+			if err != nil {
+				return err
+			}
+			preconditions = []*command.Precondition{
+				command.KeyAbsent(state.APIKeyKey(authn.HashKey(given))), command.KeyUnchanged(state.KeysChangedKey(), changed.Revision),
+			}
+		}
+		return nil
+	})
+	return preconditions, err
+}
+
+// indexKeys adds missing entries to the index from ids to keys: old programs did not write it.
+func (s *Setup) indexKeys(ctx context.Context) error {
+	var missing []*command.Transaction
+	err := s.read(ctx, func(v *state.View) (err error) {
+		missing, err = identity.MissingNames(v)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for _, tx := range missing {
+		// If the transaction is rejected, another node has added the entries.
+		if _, err := s.Ledger.Apply(ctx, tx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settlePendingKey finds out whether the key that this node generated, maybe before a restart,
+// became the admin key. It shows the key to the user if so.
+func (s *Setup) settlePendingKey(ctx context.Context) error {
+	key, err := s.key.pending()
+	if err != nil || key == "" {
+		return err
+	}
+	var accepted, empty bool
+	err = s.read(ctx, func(v *state.View) error {
+		if _, _, accepted, err = v.APIKey(authn.HashKey(key)); err != nil {
+			return err
+		}
+		empty, err = v.Empty(state.SpaceRange(state.SpaceAPIKey))
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case accepted:
+		if err := s.key.accept(); err != nil {
+			return err
+		}
+		s.Logger.InfoContext(ctx, "generated the first admin key", slog.String("key", authn.KeyID(key)), slog.String("file", s.key.path))
+		_, err := fmt.Fprintf(s.Out, "Admin key of the new cluster, shown this once and kept in %s:\n%s\n", s.key.path, key)
+		return err
+	case !empty:
+		return s.key.discard()
+	}
+	return nil
+}

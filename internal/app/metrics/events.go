@@ -1,0 +1,111 @@
+// Package metrics connects the parts of a node to its metrics: it records their events, and
+// reads their state for each scrape.
+package metrics
+
+import (
+	"errors"
+	"time"
+
+	"github.com/floeberg/floeberg/api/middleware"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
+	"github.com/floeberg/floeberg/ops"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+// ClusterEvents records the events of the cluster.
+func ClusterEvents(m *ops.Metrics) cluster.Events {
+	return cluster.Events{
+		LeaderChanged:    m.LeaderChanged,
+		Forwarded:        m.Forwarded,
+		Proposed:         m.Proposed,
+		Applied:          m.Applied,
+		ReadIndex:        func(took time.Duration, _ error) { m.ReadIndex(took) },
+		SnapshotTaken:    m.SnapshotTaken,
+		CertificatesRead: func(err error) { m.CertificatesRead("cluster", err == nil) },
+	}
+}
+
+// StoreCall records a call to an object store. A missing object is no failure.
+func StoreCall(m *ops.Metrics) func(operation string, took time.Duration, err error) {
+	return func(operation string, took time.Duration, err error) {
+		m.ObjectStore(operation, took, err != nil && !errors.Is(err, storage.ErrNotFound))
+	}
+}
+
+// CatalogObserver records the events of the catalog. taskMade is called with the id of each new
+// background task.
+func CatalogObserver(m *ops.Metrics, taskMade func(id []byte)) catalog.Observer {
+	return catalog.Observer{
+		CacheLookup: m.CacheLookup,
+		Reported:    func(r *catalog.Report) { tableReported(m, r) },
+		OrphanKept:  func(string) { m.OrphanKept() },
+		TaskMade:    taskMade,
+	}
+}
+
+// TaskObserver records the events of background tasks.
+func TaskObserver(m *ops.Metrics) tasks.Observer {
+	return tasks.Observer{
+		RunEnded:    func(result tasks.Result, took time.Duration) { m.TaskRun(string(result), took) },
+		FilesPurged: m.FilesPurged,
+	}
+}
+
+// AuditObserver records the events of the audit log, and reads the state of its sinks for each
+// scrape.
+func AuditObserver(m *ops.Metrics, sinks func() []audit.SinkStatus) audit.Observer {
+	metrics := m.WatchAudit(func() []ops.AuditFigure {
+		var out []ops.AuditFigure
+		for _, s := range sinks() {
+			out = append(out, ops.AuditFigure{Sink: s.Sink, Up: s.Problem == nil, Waiting: s.Waiting})
+		}
+		return out
+	})
+	return audit.Observer{
+		Recorded: func(e audit.Event) { metrics.Recorded(string(e)) },
+		Lost:     metrics.Lost,
+		Refused:  metrics.Refused,
+		Wrote:    func(sink string, took time.Duration, err error) { metrics.Wrote(sink, took, err != nil) },
+	}
+}
+
+// APIEvents records the events of HTTP requests.
+func APIEvents(m *ops.Metrics) middleware.Events {
+	return middleware.Events{
+		RequestDone: func(d middleware.Done) { m.Request(d.Method, d.Route, d.Status, d.Elapsed) },
+		AuthFailed:  m.AuthFailure,
+		Denied:      func(string) { m.AuthFailure("denied") },
+		Panicked:    m.Panicked,
+	}
+}
+
+// tableReported records those figures of a client's report that have a metric.
+func tableReported(m *ops.Metrics, r *catalog.Report) {
+	timer := func(name string) *time.Duration {
+		if t, ok := r.Timers[name]; ok {
+			return &t.Total
+		}
+		return nil
+	}
+	counter := func(names ...string) *int64 {
+		for _, name := range names {
+			if n, ok := r.Counters[name]; ok {
+				return &n
+			}
+		}
+		return nil
+	}
+	switch r.Kind {
+	case catalog.ScanReport:
+		m.ScanReported(ops.ScanFigures{
+			Planning: timer("total-planning-duration"), DataFiles: counter("result-data-files"),
+			// The name that Iceberg's clients write, and the one in its specification.
+			FileBytes: counter("total-file-size-in-bytes", "total-file-size-bytes"),
+		})
+	case catalog.CommitReport:
+		m.CommitReported(ops.CommitFigures{Duration: timer("total-duration"), Attempts: counter("attempts")})
+	}
+}

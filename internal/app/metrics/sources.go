@@ -1,0 +1,176 @@
+package metrics
+
+import (
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/api/listener"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/base/trace"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/planner"
+	"github.com/floeberg/floeberg/internal/secret"
+	"github.com/floeberg/floeberg/ops"
+)
+
+// UseHTTP is the label of the HTTP listener's certificate.
+const UseHTTP = "http"
+
+// Node has the parts of a node whose state is read at each scrape.
+type Node struct {
+	Cluster *cluster.Node
+	Machine *fsm.Machine
+	HTTP    *listener.Server
+	Secrets *secret.Encrypter
+	Planner *planner.Planner
+	Status  *ClusterStatus
+	// DataDir is the data folder.
+	DataDir string
+	Tracer  *trace.Tracer
+}
+
+// Sources returns the values of the node's metrics, and those of more.
+func (n *Node) Sources(more ...func() ops.Figures) ops.Sources {
+	return ops.Sources{
+		Raft:         n.raft,
+		Cluster:      n.Status.figures,
+		Entities:     n.countEntities,
+		Certificates: n.certificates,
+		Figures:      append(more, n.raftLog, n.stateMachine, n.dataKeys, n.planCache, n.freeSpace, n.spans),
+	}
+}
+
+func (n *Node) raft() ops.RaftFigures {
+	f, _ := n.Cluster.Figures() // the error only concerns the log; see raftLog
+	return ops.RaftFigures{
+		State: f.State, Term: f.Term, CommitIndex: f.CommitIndex, AppliedIndex: f.AppliedIndex, LastContact: f.LastContact,
+	}
+}
+
+// certificates returns the remaining validity of the node's certificates.
+func (n *Node) certificates() []ops.CertificateFigure {
+	var out []ops.CertificateFigure
+	if at, ok := n.HTTP.CertificateExpiry(); ok {
+		out = append(out, ops.CertificateFigure{Use: UseHTTP, Left: time.Until(at)})
+	}
+	for _, c := range n.Cluster.Certificates() {
+		out = append(out, ops.CertificateFigure{Use: c.Use, Left: time.Until(c.Expires)})
+	}
+	return out
+}
+
+// raftLog returns the figures of the Raft log and of the queues before it.
+func (n *Node) raftLog() ops.Figures {
+	f, err := n.Cluster.Figures()
+	out := ops.Figures{
+		ops.RaftEntriesTotal:               float64(f.Entries),
+		ops.RaftTransactionsTotal:          float64(f.Transactions),
+		ops.RaftQueueLength:                float64(f.WaitingLocal),
+		ops.ForwardQueueLength:             float64(f.WaitingForward),
+		ops.RaftLogLastIndex:               float64(f.LogLast),
+		ops.ClockDifference:                f.ClockDifference.Seconds(),
+		ops.StateDivergence:                float64(f.Different),
+		ops.StateVerifiedIndex:             float64(f.VerifiedIndex),
+		ops.BboltOpenTransactions:          float64(f.LogStore.OpenTxN),
+		ops.BboltFreePages:                 float64(f.LogStore.FreePageN),
+		ops.BboltPendingPages:              float64(f.LogStore.PendingPageN),
+		ops.BboltFreeBytes:                 float64(f.LogStore.FreeAlloc),
+		ops.BboltReadTransactionsTotal:     float64(f.LogStore.TxN),
+		ops.BboltWritesTotal:               float64(f.LogStore.TxStats.GetWrite()),
+		ops.BboltWriteSecondsTotal:         f.LogStore.TxStats.GetWriteTime().Seconds(),
+		ops.BboltPageAllocationsBytesTotal: float64(f.LogStore.TxStats.GetPageAlloc()),
+	}
+	if err == nil {
+		out[ops.RaftLogFirstIndex] = float64(f.LogFirst)
+	}
+	return out
+}
+
+// stateMachine returns the figures of the state machine and its database.
+func (n *Node) stateMachine() ops.Figures {
+	f, err := n.Machine.Metrics()
+	if err != nil {
+		return nil // the state is being closed
+	}
+	halted := 0.0
+	if f.Halted {
+		halted = 1
+	}
+	inUse, newest := n.Machine.CommandVersions()
+	total := f.Engine.Total()
+	return ops.Figures{
+		ops.StateHalted:                 halted,
+		ops.CommandVersion:              float64(inUse),
+		ops.NewestCommandVersion:        float64(newest),
+		ops.StateRevision:               float64(f.Revision),
+		ops.StateEventsTotal:            float64(f.Events),
+		ops.StateOpenViews:              float64(f.Engine.Snapshots.Count),
+		ops.PebbleDiskBytes:             float64(f.Engine.DiskSpaceUsage()),
+		ops.PebbleMemtableBytes:         float64(f.Engine.MemTable.Size),
+		ops.PebbleBlockCacheBytes:       float64(f.Engine.BlockCache.Size),
+		ops.PebbleBlockCacheHitsTotal:   float64(f.Engine.BlockCache.Hits),
+		ops.PebbleBlockCacheMissesTotal: float64(f.Engine.BlockCache.Misses),
+		ops.PebbleFilterHitsTotal:       float64(f.Engine.Filter.Hits),
+		ops.PebbleFilterMissesTotal:     float64(f.Engine.Filter.Misses),
+		ops.PebbleFlushesTotal:          float64(f.Engine.Flush.Count),
+		ops.PebbleCompactionsTotal:      float64(f.Engine.Compact.Count),
+		ops.PebbleCompactionDebtBytes:   float64(f.Engine.Compact.EstimatedDebt),
+		ops.PebbleTables:                float64(total.TablesCount),
+		ops.PebbleReadAmplification:     float64(f.Engine.ReadAmp()),
+	}
+}
+
+// dataKeys returns how many of the keys that encrypt secrets this node can use.
+func (n *Node) dataKeys() ops.Figures {
+	open, closed := n.Secrets.Counts()
+	return ops.Figures{ops.SecretDataKeys: float64(open), ops.SecretDataKeysClosed: float64(closed)}
+}
+
+func (n *Node) planCache() ops.Figures {
+	hits, misses, bytes := n.Planner.CacheFigures()
+	return ops.Figures{ops.PlanCacheHitsTotal: float64(hits), ops.PlanCacheMissesTotal: float64(misses), ops.PlanCacheBytes: float64(bytes)}
+}
+
+func (n *Node) spans() ops.Figures {
+	return ops.Figures{ops.SpansDroppedTotal: float64(n.Tracer.Dropped())}
+}
+
+func (n *Node) freeSpace() ops.Figures {
+	free, err := disk.Free(n.DataDir)
+	if err != nil {
+		return nil
+	}
+	return ops.Figures{ops.DataDirFreeBytes: float64(free)}
+}
+
+// countEntities counts the records in this node's state.
+func (n *Node) countEntities(ctx context.Context) (ops.EntityFigures, error) {
+	v, err := n.Machine.View()
+	if err != nil {
+		return ops.EntityFigures{}, err
+	}
+	defer v.Close()
+	var out ops.EntityFigures
+	for _, kind := range []struct {
+		space state.Space
+		count *int
+	}{
+		{state.SpaceNamespace, &out.Namespaces}, {state.SpaceTable, &out.Tables}, {state.SpaceView, &out.Views},
+	} {
+		if *kind.count, err = v.Count(ctx, state.SpaceRange(kind.space)); err != nil {
+			return out, err
+		}
+	}
+	counts, err := catalog.CountTasks(v)
+	if err != nil {
+		return out, err
+	}
+	out.Tasks = make(map[string]int, len(counts))
+	for status, count := range counts {
+		out.Tasks[string(status)] = count
+	}
+	return out, nil
+}

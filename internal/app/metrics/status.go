@@ -1,0 +1,69 @@
+package metrics
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/ops"
+)
+
+// statusPause is the minimum time between two reads of the cluster's status.
+const statusPause = 2 * time.Second
+
+// ClusterStatus summarizes the status of the cluster for scrapes. To read the status, a node asks all members, which
+// takes seconds if one does not answer. So a scrape gets the last summary and starts the next read.
+type ClusterStatus struct {
+	read   func(context.Context) (*management.ClusterStatus, error)
+	wanted chan struct{}
+	last   atomic.Pointer[ops.ClusterFigures]
+}
+
+// NewClusterStatus returns a summary of what read returns.
+func NewClusterStatus(read func(context.Context) (*management.ClusterStatus, error)) *ClusterStatus {
+	s := &ClusterStatus{read: read, wanted: make(chan struct{}, 1)}
+	s.last.Store(summarize(&management.ClusterStatus{}))
+	return s
+}
+
+// Run reads the status after each scrape, until the context ends.
+func (s *ClusterStatus) Run(ctx context.Context) {
+	for {
+		select {
+		case <-s.wanted:
+		case <-ctx.Done():
+			return
+		}
+		status, err := s.read(ctx)
+		if err != nil {
+			status = &management.ClusterStatus{} // such as on a node that was removed
+		}
+		s.last.Store(summarize(status))
+		select {
+		case <-time.After(statusPause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (s *ClusterStatus) figures() ops.ClusterFigures {
+	select {
+	case s.wanted <- struct{}{}:
+	default: // a read is due already
+	}
+	return *s.last.Load()
+}
+
+func summarize(s *management.ClusterStatus) *ops.ClusterFigures {
+	out := &ops.ClusterFigures{
+		FailureTolerance: s.FailureTolerance, Warnings: len(s.Warnings),
+		Members: map[string]int{cluster.HealthHealthy: 0, cluster.HealthUnhealthy: 0, cluster.HealthUnreachable: 0},
+	}
+	for i := range s.Members {
+		out.Members[s.Members[i].Health]++
+	}
+	return out
+}

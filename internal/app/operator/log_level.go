@@ -1,0 +1,65 @@
+package operator
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// LogLevelService is the name of the service that answers with Cluster.AnswerLogLevel.
+const LogLevelService = "log-level"
+
+// ApplyLogLevel implements management.LogLevels.
+func (c *Cluster) ApplyLogLevel(ctx context.Context, change management.LogLevelChange) ([]management.NodeLogLevel, error) {
+	var wanted *slog.Level // nil only reads the levels
+	if change.Level != "" {
+		level, err := config.ParseLogLevel(change.Level)
+		if err != nil {
+			return nil, &ledger.Error{Kind: ledger.KindInvalid, Message: "Invalid log level: " + err.Error()}
+		}
+		wanted = &level
+	}
+	all := cluster.ServicePeers{Node: c.Node, Service: LogLevelService}
+	nodes := all.Nodes()
+	for _, id := range change.Nodes {
+		if !slices.Contains(nodes, id) {
+			return nil, membershipError(id, cluster.ErrNoSuchNode)
+		}
+	}
+	if len(change.Nodes) > 0 {
+		nodes = slices.Compact(slices.Sorted(slices.Values(change.Nodes)))
+	}
+	out := []management.NodeLogLevel{}
+	for _, r := range peers.Ask[slog.Level](ctx, supportTimeout, all, nodes, wanted) {
+		node := management.NodeLogLevel{Node: r.Node}
+		if r.Err == nil {
+			node.Level = optional(strings.ToLower(r.Answer.String()))
+		} else {
+			node.Error = optional(r.Err.Error())
+		}
+		out = append(out, node)
+	}
+	return out, nil
+}
+
+// AnswerLogLevel sets the log level of this node, unless the question is null, and returns it.
+func (c *Cluster) AnswerLogLevel(ctx context.Context, question []byte) ([]byte, error) {
+	var level *slog.Level
+	if err := json.Unmarshal(question, &level); err != nil {
+		return nil, err
+	}
+	if level != nil {
+		c.LogLevel.Set(min(c.LogLevel.Level(), *level)) // so that the line is written if either level includes it
+		c.Logger.InfoContext(ctx, "log level changed until this node restarts", "log_level", *level)
+		c.LogLevel.Set(*level)
+	}
+	return json.Marshal(c.LogLevel.Level())
+}

@@ -1,0 +1,48 @@
+package tlsfiles
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+
+	"github.com/floeberg/floeberg/internal/base/usertext"
+)
+
+// ReadPEM returns the text of a PEM file. Files that were joined can have byte-order marks inside, too. The parser would
+// skip the block after each without an error.
+func ReadPEM(path string) ([]byte, error) {
+	text, err := usertext.ReadFile(path)
+	return bytes.ReplaceAll(text, []byte("\ufeff"), nil), err
+}
+
+// ReadPair reads the certificate and its key.
+func (f Files) ReadPair() (*tls.Certificate, error) {
+	cert, err := ReadPEM(f.Cert)
+	if err != nil {
+		return nil, err
+	}
+	key, err := ReadPEM(f.Key)
+	if err != nil {
+		return nil, err
+	}
+	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil {
+		return nil, fmt.Errorf("%s, %s: %w", f.Cert, f.Key, err)
+	}
+	return &pair, nil
+}
+
+// ReadAuthorities reads a file of authorities.
+func ReadAuthorities(path string) (*x509.CertPool, error) {
+	text, err := ReadPEM(path)
+	if err != nil {
+		return nil, err
+	}
+	authorities := x509.NewCertPool()
+	if !authorities.AppendCertsFromPEM(text) {
+		return nil, errors.New("the file holds no certificate")
+	}
+	return authorities, nil
+}

@@ -1,0 +1,79 @@
+package tlsfiles_test
+
+import (
+	"crypto/x509"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/certs"
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
+)
+
+// TestSavedInAnEditor reads PEM files as editors on Windows and old Macs save them.
+func TestSavedInAnEditor(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	read := func(path string) string {
+		t.Helper()
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	var files []tlsfiles.Files // of two authorities
+	for _, name := range []string{"a", "b"} {
+		made, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: filepath.Join(dir, name), Now: time.Now()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, tlsfiles.Files{CA: made.Certificate, Cert: made.Certificate, Key: made.Key})
+	}
+	for name, save := range map[string]func(string) string{
+		"as written":           func(text string) string { return text },
+		"a byte-order mark":    func(text string) string { return "\ufeff" + text },
+		"Windows":              func(text string) string { return "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n") },
+		"an old Mac":           func(text string) string { return strings.ReplaceAll(text, "\n", "\r") },
+		"no line break at end": strings.TrimSpace,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			saved := tlsfiles.Files{CA: filepath.Join(t.TempDir(), "ca"), Cert: filepath.Join(t.TempDir(), "cert"), Key: filepath.Join(t.TempDir(), "key")}
+			for path, text := range map[string]string{
+				saved.CA: save(read(files[0].CA)) + "\n" + save(read(files[1].CA)), saved.Cert: save(read(files[0].Cert)), saved.Key: save(read(files[0].Key)),
+			} {
+				if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			pair, err := saved.ReadPair()
+			if err != nil {
+				t.Fatal(err)
+			}
+			want := x509.NewCertPool()
+			for _, f := range files {
+				want.AppendCertsFromPEM([]byte(read(f.CA)))
+			}
+			got, err := tlsfiles.ReadAuthorities(saved.CA)
+			if err != nil || !got.Equal(want) {
+				t.Errorf("not both authorities are read: %v", err)
+			}
+			if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: got, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
+				t.Error(err)
+			}
+			if shown, err := certs.Describe(saved.CA, time.Now()); err != nil || len(shown) != 2 {
+				t.Errorf("%d certificates are shown: %v", len(shown), err)
+			}
+		})
+	}
+	utf16 := filepath.Join(dir, "utf16")
+	if err := os.WriteFile(utf16, []byte("\xff\xfe-\x00"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := tlsfiles.ReadAuthorities(utf16); err == nil || !strings.Contains(err.Error(), utf16+": the text is UTF-16: save it as UTF-8") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,0 +1,90 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/base/aws"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// SignRequest is a request to an object store that a client wants to have signed.
+type SignRequest struct {
+	Region  string      `json:"region"`
+	URI     string      `json:"uri"`
+	Method  string      `json:"method"`
+	Headers http.Header `json:"headers"` // in any spelling
+	// Body is only that of a batch delete.
+	Body string `json:"body"`
+	// Properties are those that the client was told to send.
+	Properties map[string]string `json:"properties"`
+}
+
+// Reads reports whether the request changes nothing.
+func (r *SignRequest) Reads() bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
+
+// Signed is a signed request: the client sends these headers besides its own.
+type Signed struct {
+	URI     string      `json:"uri"`
+	Headers http.Header `json:"headers"`
+}
+
+// Sign signs a request with the credentials of the warehouse's store if the request concerns
+// only files below the locations of a table, which are canonical. It refuses every other one.
+//
+// It signs and returns a canonical form, so that the store can't understand the request in
+// another way than this check.
+func (a *Access) Sign(ctx context.Context, warehouse string, locations []string, r *SignRequest) (*Signed, error) {
+	store, err := a.stores.Of(ctx, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	region := cmp.Or(store.Settings["s3.region"], r.Region)
+	if strings.Trim(region, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" || region == "" {
+		return nil, refuse("%q is not a region", region)
+	}
+	files := &tableFiles{
+		endpoints: endpoints(cmp.Or(store.Settings["s3.endpoint"], store.Config.S3.Endpoint), region),
+		hostNames: store.Settings["s3.path-style-access"] == "false",
+	}
+	for _, location := range locations {
+		if place, ok := strings.CutPrefix(location, "s3://"); ok {
+			files.folders = append(files.folders, place+"/")
+		}
+	}
+	if len(files.folders) == 0 {
+		return nil, ledger.Refuse(ledger.KindUnsupported, "Requests are signed only for tables in an S3 store")
+	}
+	checked, err := files.check(r)
+	if err != nil {
+		return nil, err
+	}
+	signed, err := storage.SignS3(store.Store, checked, region)
+	if err != nil {
+		return nil, err
+	}
+	// Some clients add these headers to their own, so the answer must not repeat those.
+	for name, values := range r.Headers {
+		if slices.Equal(values, signed.Header.Values(name)) {
+			signed.Header.Del(name)
+		}
+	}
+	return &Signed{URI: signed.URL.String(), Headers: signed.Header}, nil
+}
+
+// endpoints returns the addresses of a store. AWS has several for each region.
+func endpoints(configured, region string) []string {
+	if configured != "" {
+		return []string{strings.TrimSuffix(configured, "/")}
+	}
+	return []string{"https://" + aws.Host("s3", region), "https://" + aws.Host("s3.dualstack", region), "https://s3.amazonaws.com"}
+}
+
+// refuse returns the error for a request that is not signed.
+func refuse(format string, args ...any) error {
+	return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: the request is not signed: "+format, args...)
+}
