@@ -1,0 +1,56 @@
+// Package await waits for a condition that has no event to wait for. It works in real time and in the
+// virtual time of testing/synctest.
+package await
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+)
+
+const (
+	// Patience is how long a test waits. It is no limit of speed: it only ends a test that would hang.
+	Patience = 2 * time.Minute
+	// longestPause is the longest time between two checks.
+	longestPause = 50 * time.Millisecond
+)
+
+// Check calls holds until it returns nil or ctx ends. Its error then says what was missing, with the last error
+// of holds. It is for code without a testing.TB, and for waits with a limit of their own.
+func Check(ctx context.Context, what string, holds func(context.Context) error) error {
+	began := time.Now()
+	for {
+		err := holds(ctx)
+		if err == nil {
+			return nil
+		}
+		// Short waits end soon after their condition holds, and long ones take little processor time.
+		time.Sleep(min(max(time.Since(began)/10, time.Millisecond), longestPause))
+		if ctx.Err() != nil {
+			return fmt.Errorf("waited %s for %s: %w", time.Since(began).Round(time.Millisecond), what, err)
+		}
+	}
+}
+
+// Success calls holds until it returns nil. After Patience it fails the test with the last error.
+func Success(t testing.TB, what string, holds func() error) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), Patience)
+	defer cancel()
+	if err := Check(ctx, what, func(context.Context) error { return holds() }); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// True calls holds until it returns true. After Patience it fails the test.
+func True(t testing.TB, what string, holds func() bool) {
+	t.Helper()
+	Success(t, what, func() error {
+		if holds() {
+			return nil
+		}
+		return errors.New("it did not happen")
+	})
+}
