@@ -149,6 +149,11 @@ func (g *gossip) open(ctx context.Context, conf *memberlist.Config) (err error) 
 	if conf.AdvertiseAddr, conf.AdvertisePort, err = resolve(ctx, g.opts.GossipAdvertise); err != nil {
 		return fmt.Errorf("cluster: advertised gossip address: %w", err)
 	}
+	if g.opts.OpenGossip != nil {
+		if conf.Transport, err = g.opts.OpenGossip(g.opts.GossipListen); err != nil {
+			return fmt.Errorf("cluster: gossip: %w", err)
+		}
+	}
 	list, err := memberlist.Create(conf)
 	if err != nil {
 		return fmt.Errorf("cluster: gossip: %w", err)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/memberlist"
+
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
@@ -116,9 +118,13 @@ type Options struct {
 	// Halt is called once after a fatal error, in a goroutine of its own. The program must
 	// stop the node then. Default: the error is only logged.
 	Halt func(error)
-	// Dial opens outgoing connections, below TLS. Tests use it to cut the network.
-	// Default: TCP.
+	// Dial opens outgoing connections, below TLS. Tests set it, OpenListener and OpenGossip to run
+	// nodes on a network in memory. Default: TCP.
 	Dial Dial
+	// OpenListener opens the cluster port at Listen, below TLS. Default: TCP.
+	OpenListener func(address string) (net.Listener, error)
+	// OpenGossip opens the transport of gossip at GossipListen. Default: UDP and TCP.
+	OpenGossip func(address string) (memberlist.Transport, error)
 	// Wall reads this machine's clock, which may be wrong. Default: time.Now.
 	Wall func() time.Time
 }
@@ -177,6 +183,9 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if o.Dial == nil {
 		o.Dial = dialTCP
+	}
+	if o.OpenListener == nil {
+		o.OpenListener = listenTCP
 	}
 	if o.Wall == nil {
 		o.Wall = time.Now

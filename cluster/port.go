@@ -40,6 +40,13 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 	return d.DialContext(ctx, "tcp", address)
 }
 
+func listenTCP(address string) (net.Listener, error) {
+	lc := net.ListenConfig{KeepAliveConfig: net.KeepAliveConfig{
+		Enable: true, Idle: idleProbe, Interval: probeInterval, Count: probeCount,
+	}}
+	return lc.Listen(context.Background(), "tcp", address)
+}
+
 // port is the cluster port. It accepts connections with TLS and gives them to the listener
 // of their kind, and it dials other nodes the same way.
 type port struct {
@@ -78,10 +85,7 @@ func openPort(opts Options, accepts func(hash []byte, node string) error) (*port
 		}
 		p.tls = creds
 	}
-	lc := net.ListenConfig{KeepAliveConfig: net.KeepAliveConfig{
-		Enable: true, Idle: idleProbe, Interval: probeInterval, Count: probeCount,
-	}}
-	l, err := lc.Listen(context.Background(), "tcp", opts.Listen)
+	l, err := opts.OpenListener(opts.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: cluster address: %w", err)
 	}
