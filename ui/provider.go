@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"log/slog"
 	"net/http"
 	"net/url"
 	"time"
@@ -98,7 +97,7 @@ func (c *console) finishAtProvider(w http.ResponseWriter, r *http.Request) {
 // providerFailed shows why the provider can't sign anybody in. The log has the details, which can
 // contain internal addresses.
 func (c *console) providerFailed(w http.ResponseWriter, r *http.Request, next string, err error) {
-	c.Logger.WarnContext(r.Context(), "sign-in at the identity provider failed", slog.String("provider", c.Provider.Name()), slog.Any("error", err))
+	c.Logger.WarnContext(r.Context(), "sign-in at the identity provider failed", "provider", c.Provider.Name(), "error", err)
 	status, why := http.StatusBadGateway, c.Provider.Name()+" did not confirm the sign-in. Sign in again. If that fails too, the node's log has the reason."
 	if errors.Is(err, authn.ErrUnavailable) {
 		status, why = http.StatusServiceUnavailable, c.Provider.Name()+" does not answer. Try again later, or sign in with an API key."

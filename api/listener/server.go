@@ -210,7 +210,7 @@ func (s *Server) AwaitReady(ctx context.Context, ready func() error, progress fu
 		}
 		if now.After(nextLog) {
 			nextLog = now.Add(logInterval)
-			s.opts.Logger.InfoContext(ctx, "refusing connections until this node is ready", slog.Any("reason", reason))
+			s.opts.Logger.InfoContext(ctx, "refusing connections until this node is ready", "reason", reason)
 		}
 		select {
 		case <-ticker.C:
@@ -248,10 +248,10 @@ func expiry(c *tls.Config) time.Time { return c.Certificates[0].Leaf.NotAfter }
 func (s *Server) reloaded(c *tls.Config, err error) {
 	s.opts.Reloaded(err)
 	if err != nil {
-		s.opts.Logger.Error("the new HTTP certificate is invalid and not used; the old one stays in force", slog.Any("error", err))
+		s.opts.Logger.Error("the new HTTP certificate is invalid and not used; the old one stays in force", "error", err)
 		return
 	}
-	s.opts.Logger.Info("HTTP certificate reloaded", slog.Time("expires", expiry(c)))
+	s.opts.Logger.Info("HTTP certificate reloaded", "expires", expiry(c))
 }
 
 // Shutdown stops accepting connections and waits for the requests under way. It cancels them

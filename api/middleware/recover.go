@@ -29,12 +29,12 @@ func Recover(logger *slog.Logger, events Events) gin.HandlerFunc {
 				panic(http.ErrAbortHandler)
 			}
 			ctx := c.Request.Context()
-			logger.LogAttrs(ctx, slog.LevelError, "panic while answering a request",
-				slog.String("request_id", cluster.RequestID(ctx)),
-				slog.String("method", knownMethod(c.Request.Method)),
-				slog.String("path", c.Request.URL.EscapedPath()),
-				slog.Any("panic", v),
-				slog.String("stack", string(debug.Stack())))
+			logger.ErrorContext(ctx, "panic while answering a request",
+				"request_id", cluster.RequestID(ctx),
+				"method", knownMethod(c.Request.Method),
+				"path", c.Request.URL.EscapedPath(),
+				"panic", v,
+				"stack", string(debug.Stack()))
 			if events.Panicked != nil {
 				events.Panicked()
 			}

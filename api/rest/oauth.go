@@ -261,7 +261,7 @@ func (o OpenOptions) writeOAuthError(g *gin.Context, err error) {
 		refusal = &oauthError{
 			status: http.StatusServiceUnavailable, code: "temporarily_unavailable", description: "No token can be issued now; try again", retryAfter: 1,
 		}
-		o.Logger.WarnContext(g.Request.Context(), "could not issue a token", slog.Any("error", err))
+		o.Logger.WarnContext(g.Request.Context(), "could not issue a token", "error", err)
 	}
 	middleware.SetErrorType(g, refusal.code)
 	if refusal.status == http.StatusUnauthorized {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log/slog"
 	"net/http"
 	"strconv"
 	"time"
@@ -277,7 +276,7 @@ func (s *server) tagOf(h http.Header, rep *Reply, e encoding) string {
 }
 
 func (s *server) logWriteError(ctx context.Context, start time.Time, err error) {
-	s.opts.Logger.LogAttrs(ctx, slog.LevelDebug, "could not write the answer: the client closed the connection or read too slowly",
-		slog.String("request_id", cluster.RequestID(ctx)),
-		slog.Duration("after", time.Since(start)), slog.Any("error", err))
+	s.opts.Logger.DebugContext(ctx, "could not write the answer: the client closed the connection or read too slowly",
+		"request_id", cluster.RequestID(ctx),
+		"after", time.Since(start), "error", err)
 }

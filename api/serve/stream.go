@@ -3,7 +3,6 @@ package serve
 import (
 	"bytes"
 	"context"
-	"log/slog"
 	"time"
 
 	"github.com/gin-gonic/gin"
@@ -44,8 +43,8 @@ func (s *server) stream(g *gin.Context, c *Call, rep *Reply) {
 }
 
 func (s *server) logAborted(ctx context.Context, err error) {
-	s.opts.Logger.LogAttrs(ctx, slog.LevelWarn, "answer aborted after a part of it was sent",
-		slog.String("request_id", cluster.RequestID(ctx)), slog.Any("error", err))
+	s.opts.Logger.WarnContext(ctx, "answer aborted after a part of it was sent",
+		"request_id", cluster.RequestID(ctx), "error", err)
 }
 
 // streamWriter buffers the start of a body and sends everything once the buffer is

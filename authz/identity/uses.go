@@ -56,7 +56,7 @@ func (u *Uses) Run(ctx context.Context) {
 		case <-tick.C:
 		}
 		if err := u.Flush(ctx); err != nil && ctx.Err() == nil {
-			u.logger.DebugContext(ctx, "failed to store when API keys were last used; retrying", slog.Any("error", err))
+			u.logger.DebugContext(ctx, "failed to store when API keys were last used; retrying", "error", err)
 		}
 	}
 }

@@ -47,10 +47,10 @@ func (s *setCache) get(v *state.View, scope string, version, revision uint64) (*
 	c := &compiled{revision: revision}
 	switch {
 	case !ok:
-		s.logger.Error("a policy set is missing from the state; denying all requests that depend on it", slog.String("scope", scope), slog.Uint64("version", version))
+		s.logger.Error("a policy set is missing from the state; denying all requests that depend on it", "scope", scope, "version", version)
 	default:
 		if c.set, err = cedar.Load(text.Text, scope); err != nil {
-			s.logger.Error("can't parse a policy set; denying all requests that depend on it", slog.String("scope", scope), slog.Uint64("version", version), slog.Any("error", err))
+			s.logger.Error("can't parse a policy set; denying all requests that depend on it", "scope", scope, "version", version, "error", err)
 		}
 	}
 	// A request on an older state must not replace a newer set.

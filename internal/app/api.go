@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/google/uuid"
@@ -43,7 +42,7 @@ func (a *App) serveAPI(context.Context) error {
 	cat, err := catalog.New(catalog.Options{
 		Ledger:           a.ledger,
 		Stores:           func(ctx context.Context, name string) (catalog.Store, error) { return a.stores.Of(ctx, name) },
-		Logger:           a.logger.With(slog.String("component", "catalog")),
+		Logger:           a.logger.With("component", "catalog"),
 		NewUUID:          uuid.NewString,
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
 		VerifyMetadata:   a.config.VerifyMetadata,
@@ -78,7 +77,7 @@ func (a *App) serveAPI(context.Context) error {
 	if err != nil {
 		return err
 	}
-	files.Logger = a.logger.With(slog.String("component", "access"))
+	files.Logger = a.logger.With("component", "access")
 	plans, err := planner.New(a.stores, int64(a.config.PlanCacheMB)<<20)
 	if err != nil {
 		return err
@@ -96,7 +95,7 @@ func (a *App) serveAPI(context.Context) error {
 		return err
 	}
 	rates := a.rates()
-	logger := a.logger.With(slog.String("component", "api"))
+	logger := a.logger.With("component", "api")
 	open := rest.OpenOptions{Rates: rates, AuthFailed: a.metrics.AuthFailure, Audit: a.audit, Logger: logger}
 	if grants != nil {
 		open.Tokens = grants
@@ -132,7 +131,7 @@ func (a *App) serveAPI(context.Context) error {
 }
 
 func (a *App) consoleOptions() ui.Options {
-	opts := ui.Options{SignIn: a.config.Auth, NodeID: a.config.NodeID, Proxies: a.proxies(), Logger: a.logger.With(slog.String("component", "ui"))}
+	opts := ui.Options{SignIn: a.config.Auth, NodeID: a.config.NodeID, Proxies: a.proxies(), Logger: a.logger.With("component", "ui")}
 	if c := a.config.OIDC; c.ClientID != "" {
 		opts.Provider = &oidc.SignIn{Issuer: c.Issuers[0], ClientID: c.ClientID, ClientSecret: c.ClientSecret, Scopes: c.Scopes, Client: a.issuers}
 	}

@@ -108,7 +108,7 @@ func New(opts Options) (*App, error) {
 	if err != nil {
 		return nil, err
 	}
-	a.logger = logger.With(slog.String("node", opts.Config.NodeID))
+	a.logger = logger.With("node", opts.Config.NodeID)
 	return a, nil
 }
 
@@ -153,7 +153,7 @@ func (a *App) Start(ctx context.Context) (err error) {
 	}
 	a.cleanup.background("returning memory", a.logger, returnMemory)
 	a.logger.InfoContext(ctx, "the node has started",
-		slog.String("http", a.Addr()), slog.String("version", a.opts.Version), slog.String("data_dir", a.config.DataDir))
+		"http", a.Addr(), "version", a.opts.Version, "data_dir", a.config.DataDir)
 	return nil
 }
 

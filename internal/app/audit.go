@@ -24,7 +24,7 @@ func (a *App) openAudit(ctx context.Context) error {
 	}
 	a.audit, err = audit.Open(audit.Options{
 		Node: a.config.NodeID, Sinks: sinks, OnFailure: a.config.Audit.OnFailure, Version: a.opts.Version, NewFolder: newFolder,
-		Logger:   a.logger.With(slog.String("component", "audit")),
+		Logger:   a.logger.With("component", "audit"),
 		Observer: metrics.AuditObserver(a.metrics, func() []audit.SinkStatus { return a.audit.Status() }),
 	})
 	if err != nil {
@@ -48,7 +48,7 @@ func auditSinks(c config.Audit, logger *slog.Logger) ([]audit.Sink, error) {
 		}
 		if n := file.Torn(); n > 0 {
 			logger.Warn("removed an incomplete record from the end of the audit log; the node or the machine crashed while writing it",
-				slog.String("file", c.File), slog.Int64("bytes", n))
+				"file", c.File, "bytes", n)
 		}
 		sinks = append(sinks, file)
 	}

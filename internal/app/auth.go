@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -31,7 +30,7 @@ func (a *App) newAuthorizer() (*judge.Judge, error) {
 		Current:          a.currentView,
 		NowMs:            a.node.NowMs,
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
-		Logger:           a.logger.With(slog.String("component", "authz")),
+		Logger:           a.logger.With("component", "authz"),
 		Evaluated:        a.metrics.Authorized,
 	})
 }
@@ -58,7 +57,7 @@ func (a *App) newAuthenticator() (out authn.Authenticator, grants *identity.Gran
 }
 
 func (a *App) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
-	uses := identity.NewUses(a.ledger, a.logger.With(slog.String("component", "identity")))
+	uses := identity.NewUses(a.ledger, a.logger.With("component", "identity"))
 	a.cleanup.background("recording when API keys were used", a.logger, uses.Run)
 	keys, err := authn.NewKeys(authn.Options{
 		Local:   a.localView,
@@ -107,7 +106,7 @@ func (a *App) acceptTokens(others authn.Authenticator) (authn.Authenticator, err
 			Tenant: c.TenantClaim, Groups: c.GroupsClaim, Names: c.GroupsMap, Type: c.TypeClaim, Types: c.TypeMap,
 		},
 		Client: a.issuers,
-		Logger: a.logger.With(slog.String("component", "oidc")),
+		Logger: a.logger.With("component", "oidc"),
 	})
 	if err != nil {
 		return nil, err

@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"crypto/tls"
-	"log/slog"
 	"os"
 
 	"github.com/floeberg/floeberg/api/listener"
@@ -26,7 +25,7 @@ func (a *App) listen(ctx context.Context) error {
 			Connections: a.config.Limits.MaxConnections, PerAddress: a.config.Limits.MaxConnectionsPerAddress,
 			Proxies: a.proxies(), Refused: a.metrics.ConnectionRefused,
 		},
-		Logger:    a.logger.With(slog.String("component", "http")),
+		Logger:    a.logger.With("component", "http"),
 		ConnState: a.metrics.ConnState,
 		Reloaded:  func(err error) { a.metrics.CertificatesRead(metrics.UseHTTP, err == nil) },
 		Failed:    a.halt,

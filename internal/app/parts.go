@@ -71,7 +71,7 @@ func (a *App) openState(ctx context.Context) error {
 	begun := time.Now()
 	machine, err := fsm.Open(fsm.Options{
 		Dir:        a.dir.Join(datadir.State),
-		Logger:     a.logger.With(slog.String("component", "fsm")),
+		Logger:     a.logger.With("component", "fsm"),
 		CacheBytes: a.config.MemoryShare(32),
 		Halt:       a.halt,
 		Restored:   a.stateReplaced,
@@ -82,7 +82,7 @@ func (a *App) openState(ctx context.Context) error {
 	a.machine = machine
 	a.cleanup.add("closing the state", func(context.Context) error { return machine.Close() })
 	index, _ := machine.Applied()
-	a.logger.DebugContext(ctx, "state opened", slog.Uint64("applied_index", index), slog.Duration("took", time.Since(begun)))
+	a.logger.DebugContext(ctx, "state opened", "applied_index", index, "took", time.Since(begun))
 	return nil
 }
 
@@ -94,7 +94,7 @@ func (a *App) stateReplaced() {
 		return // the node is starting, and opens the warehouse later
 	}
 	if err := setup.OpenWarehouse(); err != nil {
-		a.logger.Error("opening the default warehouse failed after the state was replaced", slog.Any("error", err))
+		a.logger.Error("opening the default warehouse failed after the state was replaced", "error", err)
 	}
 }
 
@@ -109,7 +109,7 @@ func (a *App) joinCluster(ctx context.Context) error {
 		// No error of the stop: leadership is already handed over, all acknowledged changes are
 		// on disk, and the other nodes notice that this one is gone.
 		if err := node.Shutdown(ctx); err != nil {
-			a.logger.WarnContext(ctx, "leaving the cluster failed; the other nodes notice the absence by themselves", slog.Any("error", err))
+			a.logger.WarnContext(ctx, "leaving the cluster failed; the other nodes notice the absence by themselves", "error", err)
 		}
 		return nil
 	})
@@ -170,7 +170,7 @@ func (a *App) openSecrets(context.Context) error {
 	a.secrets, err = secret.New(secret.Options{
 		Ledger:   a.ledger,
 		Leads:    a.node.Leads,
-		Logger:   a.logger.With(slog.String("component", "secret")),
+		Logger:   a.logger.With("component", "secret"),
 		Node:     a.config.NodeID,
 		Key:      a.config.SecretKey,
 		Previous: a.config.SecretKeysPrevious,
@@ -195,7 +195,7 @@ func (a *App) openSecrets(context.Context) error {
 func (a *App) storageConfig() storage.Config {
 	c := a.config.Storage()
 	c.Observe = metrics.StoreCall(a.metrics)
-	c.Logger = a.logger.With(slog.String("component", "storage"))
+	c.Logger = a.logger.With("component", "storage")
 	return c
 }
 
@@ -230,7 +230,7 @@ func (a *App) openStores(ctx context.Context) (err error) {
 	a.monitor = warehouse.NewMonitor(warehouse.MonitorOptions{
 		Stores: a.stores, NewID: func() [16]byte { return uuid.New() },
 		Peers:  cluster.ServicePeers{Node: a.node, Service: storeService, MembersOnly: true},
-		Logger: a.logger.With(slog.String("component", "warehouse")),
+		Logger: a.logger.With("component", "warehouse"),
 	})
 	a.node.HandleService(storeService, a.monitor.Answer)
 	a.cleanup.background("checking the object stores", a.logger, a.monitor.Run)
@@ -270,7 +270,7 @@ func (a *App) startRestorer(context.Context) (err error) {
 		},
 		Node:    a.config.NodeID,
 		Scratch: filepath.Join(a.dir.Join(datadir.Scratch), "restore"),
-		Logger:  a.logger.With(slog.String("component", "restore")),
+		Logger:  a.logger.With("component", "restore"),
 	})
 	if err == nil {
 		a.cleanup.add("stopping a restore", a.restorer.Stop)
@@ -302,7 +302,7 @@ func (a *App) startTasks(context.Context) error {
 		Ledger:   a.ledger,
 		Stores:   func(ctx context.Context, warehouse string) (tasks.Store, error) { return a.stores.Of(ctx, warehouse) },
 		Node:     a.config.NodeID,
-		Logger:   a.logger.With(slog.String("component", "tasks")),
+		Logger:   a.logger.With("component", "tasks"),
 		Lease:    catalog.TaskLease,
 		Keep:     catalog.TaskKept,
 		Observer: metrics.TaskObserver(a.metrics),

@@ -2,7 +2,6 @@ package app
 
 import (
 	"errors"
-	"log/slog"
 )
 
 // reload applies the settings that can change while the node runs, the log level and TLS files,
@@ -15,7 +14,7 @@ func (a *App) reload() {
 	}
 	next, err := a.opts.Reload()
 	if err != nil {
-		a.logger.Error("reloading the settings failed; the old ones stay in force", slog.Any("error", err))
+		a.logger.Error("reloading the settings failed; the old ones stay in force", "error", err)
 		return
 	}
 	a.level.Set(next.LogLevel)
@@ -24,10 +23,10 @@ func (a *App) reload() {
 		err = errors.Join(err, a.node.ReloadCertificates(next.ClusterTLS))
 	}
 	if err != nil {
-		a.logger.Error("reloading TLS files failed; the old ones stay in force", slog.Any("error", err))
+		a.logger.Error("reloading TLS files failed; the old ones stay in force", "error", err)
 		return
 	}
-	a.logger.Info("log level and TLS files reloaded; other settings need a restart", slog.String("log_level", next.LogLevel.String()))
+	a.logger.Info("log level and TLS files reloaded; other settings need a restart", "log_level", next.LogLevel.String())
 }
 
 // reloadIssuers reads the authorities of identity providers again.

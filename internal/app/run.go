@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"syscall"
 	"time"
@@ -55,7 +54,7 @@ func (a *App) Run(ctx context.Context, signals <-chan os.Signal) error {
 				a.reload()
 				continue
 			}
-			a.logger.Info("draining", slog.String("signal", s.String()))
+			a.logger.Info("draining", "signal", s.String())
 			return a.drain(signals)
 		}
 	}
@@ -81,7 +80,7 @@ func (a *App) begin(ctx context.Context, signals <-chan os.Signal) (done bool, e
 		case err := <-started:
 			switch {
 			case reason != nil && errors.Is(err, context.Canceled):
-				a.logger.Info("start cancelled after a fatal error", slog.Any("error", err))
+				a.logger.Info("start cancelled after a fatal error", "error", err)
 				return true, reason
 			case err != nil && interrupted != nil:
 				err = errors.Join(fmt.Errorf("%w while starting", ErrInterrupted), err)
@@ -141,7 +140,7 @@ func (a *App) drain(signals <-chan os.Signal) error {
 			return err
 		case reason = <-a.Halted():
 			// The part that failed may never stop.
-			a.logger.Error("fatal error during shutdown; exiting without finishing it", slog.Any("reason", reason))
+			a.logger.Error("fatal error during shutdown; exiting without finishing it", "reason", reason)
 			late = time.After(a.haltGrace)
 		case <-late:
 			return errors.Join(reason, errStopHangs)
@@ -155,7 +154,7 @@ func (a *App) drain(signals <-chan os.Signal) error {
 
 // afterHalt logs a fatal error and stops the node.
 func (a *App) afterHalt(reason error) error {
-	a.logger.Error("fatal error; stopping this node", slog.Any("reason", reason))
+	a.logger.Error("fatal error; stopping this node", "reason", reason)
 	ctx, cancel := context.WithTimeout(context.Background(), a.haltGrace)
 	defer cancel()
 	stopped := make(chan error, 1)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math"
 	"time"
 
@@ -42,7 +41,7 @@ func (c *Catalog) KeepUpgrading(ctx context.Context) {
 			continue
 		}
 		if err := c.UpgradeFolders(ctx); err != nil && ctx.Err() == nil && c.opts.Leads() {
-			c.opts.Logger.Warn("failed to record the folders of some tables; retrying", slog.Any("error", err))
+			c.opts.Logger.Warn("failed to record the folders of some tables; retrying", "error", err)
 			pause = upgradeRetry
 		}
 	}
@@ -75,7 +74,7 @@ func (c *Catalog) UpgradeFolders(ctx context.Context) error {
 		if found == 0 {
 			break
 		}
-		c.opts.Logger.Info("recorded the folders of tables from before the upgrade", slog.Int("tables", found))
+		c.opts.Logger.Info("recorded the folders of tables from before the upgrade", "tables", found)
 	}
 	_, err = c.recordUpgrade(ctx, begun, true)
 	return err

@@ -65,7 +65,7 @@ func (m *Monitor) Run(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		if err := m.poll(ctx); err != nil && ctx.Err() == nil {
-			m.opts.Logger.Debug("reading the warehouses from the state failed; retrying", slog.Any("error", err))
+			m.opts.Logger.Debug("reading the warehouses from the state failed; retrying", "error", err)
 		}
 		select {
 		case <-tick.C:
@@ -147,9 +147,9 @@ func (m *Monitor) check(ctx context.Context, name, record string) error {
 	switch {
 	case err != nil && last.err == nil:
 		m.opts.Logger.Warn("this node can't use the store of a warehouse; its tables can't be changed through this node",
-			slog.String("warehouse", name), slog.Any("error", err))
+			"warehouse", name, "error", err)
 	case err == nil && last.err != nil:
-		m.opts.Logger.Info("this node can use the store of the warehouse again", slog.String("warehouse", name))
+		m.opts.Logger.Info("this node can use the store of the warehouse again", "warehouse", name)
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -186,12 +185,11 @@ func (k *keySet) startFetch() (flight <-chan struct{}) {
 		keys, err := k.fetch(ctx)
 		k.mu.Lock()
 		defer k.mu.Unlock()
-		issuer := slog.String("issuer", k.issuer)
 		switch {
 		case err == nil && k.failure != nil:
-			k.opts.Logger.Info("fetching the keys of an identity provider works again", issuer)
+			k.opts.Logger.Info("fetching the keys of an identity provider works again", "issuer", k.issuer)
 		case err != nil && k.failure == nil:
-			k.opts.Logger.Warn("can't fetch the keys of an identity provider; using the cached ones and retrying", issuer, slog.Any("error", err))
+			k.opts.Logger.Warn("can't fetch the keys of an identity provider; using the cached ones and retrying", "issuer", k.issuer, "error", err)
 		}
 		if k.failure = err; err == nil {
 			k.keys, k.got = keys, now

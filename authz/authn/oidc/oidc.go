@@ -207,7 +207,7 @@ func (t *Tokens) Authenticate(ctx context.Context, c authn.Credentials) (authz.P
 func (t *Tokens) warnOnce(issuer, subject string, problem error) {
 	if _, logged := t.warned.LoadOrStore(issuer+" "+problem.Error(), true); !logged {
 		t.opts.Logger.Warn("groups are missing in tokens of an identity provider; each problem is logged once",
-			slog.String("issuer", issuer), slog.String("first_subject", subject), slog.Any("error", problem))
+			"issuer", issuer, "first_subject", subject, "error", problem)
 	}
 }
 

@@ -3,7 +3,6 @@ package backups
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -25,7 +24,7 @@ func (s *Store) startArchiver() error {
 		LogCut:   cluster.ErrLogCut,
 		Bases:    s,
 		Interval: s.opts.Config.LogArchiveInterval,
-		Logger:   s.opts.Logger.With(slog.String("component", "archive")),
+		Logger:   s.opts.Logger.With("component", "archive"),
 	})
 	if err != nil {
 		return err
@@ -77,7 +76,7 @@ func (s *Store) Request(reason string) {
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
 		if _, err := s.Create(ctx, ""); err != nil {
-			s.opts.Logger.Warn("starting a snapshot for the log archive failed; retrying", slog.String("reason", reason), slog.Any("error", err))
+			s.opts.Logger.Warn("starting a snapshot for the log archive failed; retrying", "reason", reason, "error", err)
 		}
 	}()
 }

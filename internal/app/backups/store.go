@@ -89,7 +89,7 @@ func Start(opts Options) (_ *Store, err error) {
 		Scratch:       opts.Scratch,
 		ExtraWarnings: s.archiveWarnings,
 		Room:          func() (int64, error) { return disk.Free(opts.Scratch) },
-		Logger:        opts.Logger.With(slog.String("component", "backup")),
+		Logger:        opts.Logger.With("component", "backup"),
 		Observer:      backup.Observer{Uploaded: opts.Metrics.SnapshotUploaded, UploadFailed: opts.Metrics.SnapshotUploadFailed},
 	})
 	if err != nil {

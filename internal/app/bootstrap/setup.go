@@ -71,7 +71,7 @@ func New(opts Options) (*Setup, error) {
 	}
 	if own := "file://" + s.Config.DataDir + "/"; strings.HasPrefix(s.root, own) && (s.Config.BootstrapExpect != 1 || len(s.Config.Join) > 0) {
 		s.Logger.Warn("the warehouse is in this node's data folder, which other machines can't reach; name a shared one with --warehouse",
-			slog.String("root", s.root))
+			"root", s.root)
 	}
 	for _, location := range s.Config.AllowLocations {
 		canonical, err := storage.Canonical(location)
@@ -148,8 +148,8 @@ func (s *Setup) openStore(ctx context.Context, rec *state.Warehouse) error {
 	}
 	if !s.done.Swap(true) && (name != s.Config.WarehouseName || rec.Root != s.root || !slices.Equal(rec.AllowedRoots, s.allowed)) {
 		s.Logger.Warn("this node's settings of the default warehouse differ from the cluster's and have no effect",
-			slog.String("warehouse", rec.Name), slog.String("root", rec.Root), slog.Any("allowed", rec.AllowedRoots),
-			slog.String("set_warehouse", s.Config.WarehouseName), slog.String("set_root", s.root), slog.Any("set_allowed", s.allowed))
+			"warehouse", rec.Name, "root", rec.Root, "allowed", rec.AllowedRoots,
+			"set_warehouse", s.Config.WarehouseName, "set_root", s.root, "set_allowed", s.allowed)
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (s *Setup) run(ctx context.Context) {
 		if !errors.Is(err, cluster.ErrUnavailable) && !errors.Is(err, context.DeadlineExceeded) {
 			level = slog.LevelWarn
 		}
-		s.Logger.Log(ctx, level, "setting up the cluster failed; retrying", slog.Any("error", err))
+		s.Logger.Log(ctx, level, "setting up the cluster failed; retrying", "error", err)
 		select {
 		case <-ctx.Done():
 			return
@@ -244,7 +244,7 @@ func (s *Setup) createWarehouse(ctx context.Context) error {
 			return err
 		}
 		if revision > 0 {
-			s.Logger.InfoContext(ctx, "created the default warehouse", slog.String("warehouse", name), slog.String("root", s.root))
+			s.Logger.InfoContext(ctx, "created the default warehouse", "warehouse", name, "root", s.root)
 		}
 	}
 }
@@ -279,7 +279,7 @@ func (s *Setup) createKey(ctx context.Context) error {
 	}
 	if given != "" {
 		if revision > 0 {
-			s.Logger.InfoContext(ctx, "created the first admin key from --bootstrap-key", slog.String("key", authn.KeyID(key)))
+			s.Logger.InfoContext(ctx, "created the first admin key from --bootstrap-key", "key", authn.KeyID(key))
 		}
 		return nil
 	}
@@ -312,7 +312,7 @@ func (s *Setup) needsKey(ctx context.Context, given string) (preconditions []*co
 		case err != nil:
 			return err
 		case known && rec.EndedMs() != 0:
-			s.Logger.WarnContext(ctx, "--bootstrap-key is not used: it was revoked or rotated", slog.String("key", rec.Id))
+			s.Logger.WarnContext(ctx, "--bootstrap-key is not used: it was revoked or rotated", "key", rec.Id)
 		case known:
 		case hasAdmin:
 			s.Logger.InfoContext(ctx, "--bootstrap-key is not used: the cluster has an admin key already")
@@ -372,7 +372,7 @@ func (s *Setup) settlePendingKey(ctx context.Context) error {
 		if err := s.key.accept(); err != nil {
 			return err
 		}
-		s.Logger.InfoContext(ctx, "generated the first admin key", slog.String("key", authn.KeyID(key)), slog.String("file", s.key.path))
+		s.Logger.InfoContext(ctx, "generated the first admin key", "key", authn.KeyID(key), "file", s.key.path)
 		_, err := fmt.Fprintf(s.Out, "Admin key of the new cluster, shown this once and kept in %s:\n%s\n", s.key.path, key)
 		return err
 	case !empty:

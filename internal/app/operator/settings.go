@@ -67,7 +67,7 @@ func (s *Settings) Run(ctx context.Context) {
 		found := s.Problems(ctx)
 		for _, line := range found {
 			if !slices.Contains(before, line) {
-				s.Logger.Warn("a setting differs between nodes", slog.String("difference", line))
+				s.Logger.Warn("a setting differs between nodes", "difference", line)
 			}
 		}
 		before = found

@@ -53,7 +53,7 @@ func Recover(logger *slog.Logger, err *error) {
 	if logger == nil {
 		logger = slog.Default()
 	}
-	logger.Error("panic in background work", slog.Any("panic", p), slog.String("stack", string(debug.Stack())))
+	logger.Error("panic in background work", "panic", p, "stack", string(debug.Stack()))
 	if err != nil {
 		*err = fmt.Errorf("panic: %v", p)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"hash/crc32"
-	"log/slog"
 	"math/bits"
 	"slices"
 	"strconv"
@@ -92,7 +91,7 @@ func (o *Offer) issue(ctx context.Context, g storage.Grant, needed int) (Credent
 		}
 		if err == nil && len(missing) > 0 {
 			o.access.Logger.WarnContext(ctx, "a credential can't reach all earlier folders of a table, because of their number or their names; "+
-				"rewrite the files there and release the folders (floeberg table folders)", slog.String("location", g.Locations[0]), slog.Any("folders", missing))
+				"rewrite the files there and release the folders (floeberg table folders)", "location", g.Locations[0], "folders", missing)
 		}
 		return Credentials{issued, g.Locations}, err
 	}

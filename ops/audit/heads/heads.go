@@ -122,7 +122,7 @@ func (p *Publisher) publish(ctx context.Context, timeout time.Duration, marks []
 		return nil
 	})
 	if err != nil {
-		p.Logger.DebugContext(ctx, "failed to store the audit log's position in the cluster; retrying", slog.Any("error", err))
+		p.Logger.DebugContext(ctx, "failed to store the audit log's position in the cluster; retrying", "error", err)
 		return
 	}
 	for _, m := range marks {
