@@ -1,4 +1,4 @@
-package cluster_test
+package console_test
 
 import (
 	"net/http"
@@ -84,6 +84,9 @@ func TestConsolePolicies(t *testing.T) {
 	b.read("fleet")
 	b.checkErrors()
 }
+
+const adminsMay = `permit (principal in Floeberg::Group::"admin", action, resource);
+`
 
 const pilotsMay = `permit (principal in Floeberg::Group::"pilots", action in Floeberg::Action::"Read", resource == Floeberg::Warehouse::"default");
 permit (principal in Floeberg::Group::"pilots", action in Floeberg::Action::"Read", resource in Floeberg::Namespace::"default/harbour");

@@ -1,4 +1,4 @@
-package cluster_test
+package console_test
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/chromedp/cdproto/css"
 	"github.com/chromedp/cdproto/dom"
@@ -18,15 +17,12 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/process"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // alias is a name for this machine in the browser. It trusts a plain HTTP page less under a name
 // than under a loopback address.
 const alias = "node.test"
-
-const stepTimeout = 20 * time.Second
 
 // browser is Chromium with one page. It reaches this machine only.
 type browser struct {
@@ -41,9 +37,10 @@ type browser struct {
 
 func newBrowser(t *testing.T) *browser {
 	t.Helper()
+	skipIfShort(t)
 	path, err := exec.LookPath("chromium")
 	if err != nil {
-		process.Missing(t, "not installed (run test/tools/chromium.sh): "+err.Error())
+		t.Fatalf("not installed (run test/tools/chromium.sh): %v", err)
 	}
 	options := []chromedp.ExecAllocatorOption{chromedp.ExecPath(path), chromedp.WindowSize(1280, 900)}
 	for _, flag := range []string{"headless", "disable-gpu", "no-sandbox", "disable-quic", "no-first-run", "disable-background-networking"} {
@@ -115,7 +112,7 @@ next:
 // fail if the page is loading: use await.
 func (b *browser) do(what string, actions ...chromedp.Action) {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, stepTimeout)
+	ctx, cancel := context.WithTimeout(b.ctx, await.Patience)
 	defer cancel()
 	if err := chromedp.Run(ctx, actions...); err != nil {
 		b.t.Fatalf("%s: %v", what, err)
@@ -139,10 +136,10 @@ const inLoadedPage = `(() => {
 // await runs the body of a function in the loaded page until it throws nothing. It must not leave the page.
 func (b *browser) await(what, body string, result any) {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, stepTimeout)
+	ctx, cancel := context.WithTimeout(b.ctx, await.Patience)
 	defer cancel()
 	script := chromedp.Evaluate(fmt.Sprintf(inLoadedPage, body), result, func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) })
-	if err := cluster.Await(ctx, what, func(ctx context.Context) error { return chromedp.Run(ctx, script) }); err != nil {
+	if err := await.Check(ctx, what, func(ctx context.Context) error { return chromedp.Run(ctx, script) }); err != nil {
 		b.t.Fatal(err)
 	}
 }

@@ -1,4 +1,4 @@
-package cluster_test
+package console_test
 
 import (
 	"net/http"

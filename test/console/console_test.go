@@ -1,4 +1,4 @@
-package cluster_test
+package console_test
 
 import (
 	"net/http"
@@ -18,11 +18,11 @@ const hostile = `"><script>alert(1)</script>`
 // TestConsole uses the web console in a real browser, while the leader is killed.
 func TestConsole(t *testing.T) {
 	t.Parallel()
+	b := newBrowser(t)
 	provider := dexserver.Start(t)
 	c := start(t, cluster.Options{Args: []string{
 		"--oidc-issuer", provider.Issuer, "--oidc-client-id", dexserver.Console, "--oidc-client-secret", dexserver.ConsoleSecret, "--oidc-groups-map", dexserver.Group + "=reader",
 	}})
-	b := newBrowser(t)
 	addTable(t, c)
 	addHistory(t, c, 10_000)
 	leader := c.MustLeader(t)
@@ -123,7 +123,10 @@ func addTable(t *testing.T, c *cluster.Cluster) {
 	body := r.Body.(client.Object)
 	body["partition-spec"] = client.Object{"spec-id": 0, "fields": []client.Object{{"name": "b", "transform": "bucket[16]", "source-id": 1}}}
 	body["properties"] = client.Object{"comment": hostile}
-	table := tableOf(t, do(t, all, http.StatusOK, r))
+	table, err := do(t, all, http.StatusOK, r).Table()
+	if err != nil {
+		t.Fatal(err)
+	}
 	requirements, updates := table.Append("main", client.NewSnapshotID())
 	do(t, all, http.StatusOK, client.CommitRequest(all, "fleet", "ships", requirements, updates))
 }

@@ -1,18 +1,15 @@
-package cluster_test
+package console_test
 
 import (
-	"context"
+	"errors"
 	"fmt"
 	"maps"
-	"net/http"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/prometheus"
 )
@@ -31,45 +28,6 @@ var emptyPanels = map[string]string{
 	"Certificates":     "the nodes have no certificates",
 }
 
-// TestCountersBeginWithZero checks that no counter appears with its first event, which a rate would miss. Only those of
-// single warehouses do, because their number has no limit.
-func TestCountersBeginWithZero(t *testing.T) {
-	t.Parallel()
-	s := start(t, cluster.Options{Nodes: 1})
-	scrape := func() cluster.Metrics {
-		t.Helper()
-		m, err := s.Nodes[0].Metrics(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return m
-	}
-	scrape() // the first one finds the sinks of the audit log
-	before := scrape()
-	c := s.Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
-	commitAppend(t, c, ns, name)
-	do(t, client.New(client.Options{URLs: s.URLs(), Token: "wrong"}), http.StatusUnauthorized, get(c.TablePath(ns, name)))
-	if err := os.RemoveAll(s.WarehouseDir()); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(s.WarehouseDir(), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	do(t, c, http.StatusServiceUnavailable, client.CreateTableRequest(c, ns, fresh("t")))
-	after := scrape()
-	if after.Sum("floeberg_object_store_errors_total") == 0 || after.Sum("floeberg_auth_failures_total") == 0 {
-		t.Error("no failures were counted")
-	}
-	for series := range after {
-		_, there := before[series]
-		if !there && strings.Contains(series, "_total") && !strings.HasPrefix(series, "floeberg_warehouse_store_errors_total") {
-			t.Errorf("%s appeared with its first event", series)
-		}
-	}
-}
-
 // TestAlerts lets Prometheus watch a cluster. All series of the alerts and of the dashboard exist. After the loss of a
 // node, only the right alerts fire.
 func TestAlerts(t *testing.T) {
@@ -81,10 +39,7 @@ func TestAlerts(t *testing.T) {
 	for _, n := range s.Nodes {
 		nodes = append(nodes, strings.TrimPrefix(n.URL, "http://"))
 	}
-	c := s.Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
-	commitAppend(t, c, ns, name)
+	addTable(t, s)
 	server := prometheus.Start(t, nodes, true)
 
 	queries := []string{
@@ -112,23 +67,20 @@ func TestAlerts(t *testing.T) {
 			continue
 		}
 		// After one slow write on a busy machine, the nodes have a warning for a minute.
-		err := cluster.Await(within(t, 2*time.Minute), "a result of "+query, func(ctx context.Context) error {
-			found, err := server.Query(ctx, query)
+		await.Success(t, "a result of "+query, func() error {
+			found, err := server.Query(t.Context(), query)
 			if err == nil && len(found) == 0 {
-				err = fmt.Errorf("there is none")
+				err = errors.New("there is none")
 			}
 			return err
 		})
-		if err != nil {
-			t.Error(err)
-		}
 	}
 
 	fires := func(want ...string) {
 		t.Helper()
-		err := cluster.Await(within(t, time.Minute), fmt.Sprintf("the alerts %v", want), func(ctx context.Context) error {
+		await.Success(t, fmt.Sprintf("the alerts %v", want), func() error {
 			// The speed of a busy machine is not tested.
-			found, err := server.Query(ctx, `ALERTS{alertname!="FloebergCommitsSlow"}`)
+			found, err := server.Query(t.Context(), `ALERTS{alertname!="FloebergCommitsSlow"}`)
 			var got []string
 			for _, a := range found {
 				got = append(got, strings.TrimSpace(a["alertname"]+" "+a["alertstate"]+" "+a["instance"]))
@@ -139,9 +91,6 @@ func TestAlerts(t *testing.T) {
 			}
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
 	}
 	fires()
 	lost := s.Follower(t)
