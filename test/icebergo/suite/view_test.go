@@ -1,4 +1,4 @@
-package icebergo_test
+package suite_test
 
 import (
 	"errors"

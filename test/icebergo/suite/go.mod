@@ -1,4 +1,4 @@
-module github.com/floeberg/floeberg/test/conformance/icebergo
+module github.com/floeberg/floeberg/test/icebergo/suite
 
 go 1.26
 
