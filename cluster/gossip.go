@@ -48,7 +48,7 @@ type gossip struct {
 	opened chan struct{} // closed when list is set, or never will be
 	own    string        // this node's gossip address; valid if list is set
 
-	refreshing sync.Mutex // memberlist allows one update of a node at a time
+	refreshing chan struct{} // has a value during an update of this node; memberlist allows one at a time
 
 	// These are copies: memberlist changes its own nodes, and allows reading them only
 	// during its callbacks.
@@ -94,7 +94,7 @@ func startGossip(ctx context.Context, opts *Options, meta func() *NodeMeta, halt
 	}
 	g := &gossip{
 		opts: opts, meta: meta, logger: opts.Logger.With("component", "gossip"),
-		changed: newSignal(), warnings: newRepeatFilter(), opened: make(chan struct{}),
+		changed: newSignal(), warnings: newRepeatFilter(), opened: make(chan struct{}), refreshing: make(chan struct{}, 1),
 		live: make(map[string]member), known: make(map[string]member), moved: make(map[string]string), foreign: make(map[string]sighting),
 	}
 	conf := memberlist.DefaultLANConfig()
@@ -310,8 +310,8 @@ func (g *gossip) refresh() {
 	if list == nil {
 		return
 	}
-	g.refreshing.Lock()
-	defer g.refreshing.Unlock()
+	g.refreshing <- struct{}{}
+	defer func() { <-g.refreshing }()
 	if err := list.UpdateNode(leaveTimeout); err != nil {
 		g.logger.Debug("sending changed metadata failed; the next exchange includes it", "error", err)
 	}

@@ -21,7 +21,7 @@ import (
 //     come from another leader.
 //   - The commit index was read while this node led in the request's term: the term is
 //     compared after the reading, and terms only grow.
-//   - One mutex keeps the order of requests: an announcement never overtakes its entries.
+//   - One lock keeps the order of requests: an announcement never overtakes its entries.
 type pipeline struct {
 	inner     raft.AppendPipeline
 	peer      raft.ServerID
@@ -33,8 +33,9 @@ type pipeline struct {
 	closed chan struct{}
 	once   sync.Once
 
-	// sending is held while a request is sent. Lock it before mu.
-	sending sync.Mutex
+	// sending has a value while a request is sent. Take it before mu. It is no mutex, because a
+	// request can wait for a timeout, and virtual time stands still while a goroutine waits for a mutex.
+	sending chan struct{}
 
 	mu        sync.Mutex
 	underWay  []flight
@@ -57,9 +58,10 @@ const outRoom = 64
 func newPipeline(inner raft.AppendPipeline, peer raft.ServerID, t *transport) *pipeline {
 	p := &pipeline{
 		inner: inner, peer: peer, transport: t,
-		out:    make(chan raft.AppendFuture, outRoom),
-		kick:   make(chan struct{}, 1),
-		closed: make(chan struct{}),
+		out:     make(chan raft.AppendFuture, outRoom),
+		kick:    make(chan struct{}, 1),
+		sending: make(chan struct{}, 1),
+		closed:  make(chan struct{}),
 	}
 	go p.relay()
 	go p.announceLoop()
@@ -69,8 +71,8 @@ func newPipeline(inner raft.AppendPipeline, peer raft.ServerID, t *transport) *p
 // AppendEntries implements raft.AppendPipeline. It splits a request with much data. Raft only gets
 // the last response: the follower accepts that part only if it has accepted the ones before.
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	p.sending.Lock()
-	defer p.sending.Unlock()
+	p.sending <- struct{}{}
+	defer func() { <-p.sending }()
 	for part := *args; ; {
 		entries, err := p.transport.log.load(part.Entries, 0)
 		if err != nil {
@@ -176,8 +178,8 @@ func (p *pipeline) announceLoop() {
 // announce sends the commit index if the follower does not have it yet and no other request
 // is under way. Otherwise relay wakes the loop again after the last response.
 func (p *pipeline) announce() {
-	p.sending.Lock()
-	defer p.sending.Unlock()
+	p.sending <- struct{}{}
+	defer func() { <-p.sending }()
 	p.mu.Lock()
 	last, prev, announced, busy := p.last, p.prev, p.announced, len(p.underWay) > 0
 	p.mu.Unlock()
