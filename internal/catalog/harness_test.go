@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -26,16 +25,6 @@ import (
 	"github.com/floeberg/floeberg/test/ledgertest"
 	_ "github.com/floeberg/floeberg/test/seed"
 )
-
-// skipIfSlow skips a test with documents of many MB in short runs, and with the race detector, which
-// makes it ten times slower.
-func skipIfSlow(t testing.TB) {
-	t.Helper()
-	build, ok := debug.ReadBuildInfo()
-	if testing.Short() || ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		t.Skip("too slow with the race detector or in a short run")
-	}
-}
 
 // sharedLog is one log in front of one real state machine. Several catalogs on
 // it are several nodes; hooks stand for what weather does to a proposal.

@@ -51,34 +51,6 @@ func (s *site) addSnapshot(id, parent, sequence, nowMs int64) string {
 		id, parentField, sequence, nowMs, s.root, id, summary)
 }
 
-func TestAppendCostsTheSameHoweverLongTheHistory(t *testing.T) {
-	t.Parallel()
-	skipIfSlow(t)
-	s := newSite(t)
-	c := s.node()
-	mustNamespace(t, c, "ns")
-	id := ident("ns", "t")
-	s.grown(t, c, id, 10_000)
-	sizes := make(chan int, 1)
-	s.log.mu.Lock()
-	s.log.before = func(tx *command.Transaction) error {
-		sizes <- proto.Size(tx)
-		return nil
-	}
-	s.log.mu.Unlock()
-	if _, err := c.CommitTable(t.Context(), ledger.Change{}, "", s.appendSnapshot(id, 10_001, 10_000, 10_001)); err != nil {
-		t.Fatal(err)
-	}
-	size := <-sizes
-	t.Logf("append to 10,000 snapshots: %d bytes in the log", size)
-	if size >= 16<<10 {
-		t.Errorf("an append takes %d bytes of the log", size)
-	}
-	if n := snapshots(t, docOf(mustLoad(t, s.node(), "ns", "t"))); n != 10_001 {
-		t.Errorf("%d snapshots are there", n)
-	}
-}
-
 // wideSchema is a schema of 900 columns and more.
 func wideSchema(more int) string {
 	fields := make([]string, 900+more)

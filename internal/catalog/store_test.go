@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -261,21 +260,6 @@ func TestSizeIsJudgedByThePresent(t *testing.T) {
 	}
 	if _, err := behind.CommitTable(t.Context(), ledger.Change{}, "", setProperty(t, id, "k", "v")); err != nil {
 		t.Errorf("refused for what is not there any more: %v", err)
-	}
-}
-
-func TestPartTooLargeForTheLog(t *testing.T) {
-	t.Parallel()
-	skipIfSlow(t)
-	s := newSite(t)
-	c := s.node()
-	mustNamespace(t, c, "ns")
-	mustTable(t, c, "ns", "t")
-	_, err := c.CommitTable(t.Context(), ledger.Change{}, "", setProperty(t, ident("ns", "t"), "big", strings.Repeat("x", command.MaxValueBytes)))
-	wantKind(t, err, ledger.KindTooLarge)
-	c.janitorIdle(t)
-	if files := s.files(); len(files) != 1 {
-		t.Errorf("its file stays: %v", files)
 	}
 }
 

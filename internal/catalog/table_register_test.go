@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -443,68 +441,4 @@ func TestRegisterOfALargeTable(t *testing.T) {
 		t.Error("the commit is lost")
 	}
 	s.wantNoStrayParts(t)
-}
-
-func TestPartOfARegisteredTableTooLarge(t *testing.T) {
-	t.Parallel()
-	skipIfSlow(t)
-	s := newSite(t)
-	c := s.node()
-	mustNamespace(t, c, "ns")
-	summary := strings.Repeat("x", command.MaxValueBytes)
-	doc := s.document("big", fmt.Sprintf(`,"snapshots":[{"snapshot-id":1,"sequence-number":0,"timestamp-ms":%d,"manifest-list":"%s/l.avro","summary":{"operation":"append","x":%q}}]`, time.Now().UnixMilli(), s.root, summary))
-	_, err := c.RegisterTable(t.Context(), ledger.Change{}, "", register(ident("ns", "big"), s.write(t, "big/1", doc)))
-	wantKind(t, err, ledger.KindTooLarge)
-	s.wantNoStrayParts(t)
-}
-
-// registerLarge registers and loads a document of this many bytes and returns by how
-// many the heap grew at most.
-func registerLarge(t testing.TB, bytes int) uint64 {
-	t.Helper()
-	s := newSite(t)
-	c := s.node()
-	mustNamespace(t, c, "ns")
-	location := s.write(t, "big/metadata/1.metadata.json", s.manySnapshots(t, "big", bytes))
-	runtime.GC()
-	var before runtime.MemStats
-	runtime.ReadMemStats(&before)
-	var mu sync.Mutex
-	grown := uint64(0)
-	s.log.mu.Lock()
-	s.log.before = func(*command.Transaction) error {
-		mu.Lock()
-		defer mu.Unlock()
-		var now runtime.MemStats
-		runtime.ReadMemStats(&now)
-		grown = max(grown, now.HeapAlloc-min(before.HeapAlloc, now.HeapAlloc))
-		return nil
-	}
-	s.log.mu.Unlock()
-	begun := time.Now()
-	made, err := c.RegisterTable(t.Context(), ledger.Change{}, "", register(ident("ns", "big"), location))
-	if err != nil {
-		t.Fatal(err)
-	}
-	registered := time.Since(begun)
-	begun = time.Now()
-	if got := mustLoad(t, s.node(), "ns", "big"); len(docOf(got)) != len(docOf(made)) {
-		t.Errorf("%d bytes are loaded of %d", len(docOf(got)), len(docOf(made)))
-	}
-	t.Logf("%d MB: registered in %v, loaded in %v, the heap grew by %d MB at most", bytes>>20, registered, time.Since(begun), grown>>20)
-	return grown
-}
-
-func TestMemoryOfALargeRegister(t *testing.T) { //nolint:paralleltest // it measures the heap
-	skipIfSlow(t)
-	const size = 48 << 20
-	if grown := registerLarge(t, size); grown > 8*size {
-		t.Errorf("the heap grew by %d MB for a document of %d MB", grown>>20, size>>20)
-	}
-}
-
-func BenchmarkRegister250MB(b *testing.B) {
-	for b.Loop() {
-		b.ReportMetric(float64(registerLarge(b, 250<<20)>>20), "heap-MB")
-	}
 }

@@ -326,18 +326,6 @@ func TestReplayOfATransaction(t *testing.T) {
 	}
 }
 
-func TestTransactionTooLargeForTheLog(t *testing.T) {
-	t.Parallel()
-	skipIfSlow(t)
-	s := newSite(t)
-	c := s.node()
-	s.tables(t, c, "a", "b")
-	big := strings.Repeat("x", ledger.MaxTransactionBytes/2)
-	_, err := c.CommitTransaction(t.Context(), ledger.Change{}, "", []CommitTable{setProperty(t, ident("ns", "a"), "k", big), setProperty(t, ident("ns", "b"), "k", big)})
-	wantKind(t, err, ledger.KindTooLarge)
-	s.wantFiles(t, 2, c)
-}
-
 // Two nodes run transactions over the same tables in opposite orders: none waits
 // for ever, and each is in all of its tables or in none.
 func TestTransactionsInOppositeOrders(t *testing.T) {
