@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -28,8 +29,8 @@ func TestGeneratedAdminKey(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "admin.key")
 	n := startReady(t, dir, nil)
-	await(t, "the key's file", func() bool { return exists(t, path) })
-	await(t, "the key to be shown", func() bool { return n.out.String() != "" })
+	await.True(t, "the key's file", func() bool { return exists(t, path) })
+	await.True(t, "the key to be shown", func() bool { return n.out.String() != "" })
 	key := readKey(t, dir)
 	if strings.Count(n.out.String(), key) != 1 || strings.Contains(n.log.String(), key) {
 		t.Errorf("shown: %q", n.out)
@@ -105,9 +106,9 @@ func TestThreeNodesGenerateOneKey(t *testing.T) {
 		}
 		return out
 	}
-	await(t, "the key", func() bool { return len(holders()) > 0 })
+	await.True(t, "the key", func() bool { return len(holders()) > 0 })
 	for _, n := range nodes {
-		await(t, "all candidates to be settled", func() bool { return !exists(t, filepath.Join(n.dir, "admin.key.pending")) })
+		await.True(t, "all candidates to be settled", func() bool { return !exists(t, filepath.Join(n.dir, "admin.key.pending")) })
 	}
 	have := holders()
 	if len(have) != 1 {
@@ -163,7 +164,7 @@ func TestAdminKeyAfterACrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := startReady(t, dir, nil)
-	await(t, "the key's file", func() bool { return exists(t, filepath.Join(dir, "admin.key")) })
+	await.True(t, "the key's file", func() bool { return exists(t, filepath.Join(dir, "admin.key")) })
 	n.key = key
 	n.must(t, 200, "GET", namespaces, "")
 	if readKey(t, dir) != key || exists(t, pending) {
@@ -176,8 +177,8 @@ func TestAdminKeyAfterACrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	won := startReady(t, dir, nil)
-	await(t, "the key's file", func() bool { return exists(t, filepath.Join(dir, "admin.key")) })
-	await(t, "the key to be shown", func() bool { return strings.Contains(won.out.String(), key) })
+	await.True(t, "the key's file", func() bool { return exists(t, filepath.Join(dir, "admin.key")) })
+	await.True(t, "the key to be shown", func() bool { return strings.Contains(won.out.String(), key) })
 	won.stop(t)
 
 	// The cluster accepted another key, but the node crashed before it knew.
@@ -185,7 +186,7 @@ func TestAdminKeyAfterACrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	lost := startReady(t, dir, nil)
-	await(t, "the candidate to go", func() bool { return !exists(t, pending) })
+	await.True(t, "the candidate to go", func() bool { return !exists(t, pending) })
 	if readKey(t, dir) != key || lost.out.String() != "" {
 		t.Errorf("shown: %q", lost.out)
 	}
@@ -197,7 +198,7 @@ func TestAdminKeyAfterACrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	cut := startReady(t, fresh, nil)
-	await(t, "the key's file", func() bool { return exists(t, filepath.Join(fresh, "admin.key")) })
+	await.True(t, "the key's file", func() bool { return exists(t, filepath.Join(fresh, "admin.key")) })
 	cut.key = readKey(t, fresh)
 	if authn.CheckKey(cut.key) != nil {
 		t.Errorf("half a key: %q", cut.key)
@@ -253,16 +254,16 @@ func TestNewBootstrapKeyAfterLockout(t *testing.T) {
 	n.stop(t)
 
 	same := startReady(t, dir, flags{"bootstrap-key": adminKey})
-	await(t, "a word on the revoked key", func() bool { return strings.Contains(same.log.String(), "it was revoked") })
+	await.True(t, "a word on the revoked key", func() bool { return strings.Contains(same.log.String(), "it was revoked") })
 	same.must(t, 401, "GET", keysPath, "")
 	same.stop(t)
 
 	const mend = "fb_another_0123456789abcdef"
 	other := startReady(t, dir, flags{"bootstrap-key": mend})
-	await(t, "the new key", func() bool { code, _ := other.try(t, "GET", keysPath, ""); return code == 200 })
+	await.True(t, "the new key", func() bool { code, _ := other.try(t, "GET", keysPath, ""); return code == 200 })
 	other.stop(t)
 	// The new key is an admin key like others, so a third one is not created.
 	third := startReady(t, dir, flags{"bootstrap-key": "fb_third_0123456789abcdef"})
-	await(t, "a word on the third key", func() bool { return strings.Contains(third.log.String(), "is not used") })
+	await.True(t, "a word on the third key", func() bool { return strings.Contains(third.log.String(), "is not used") })
 	third.must(t, 401, "GET", keysPath, "")
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/datadir"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -110,7 +111,7 @@ func TestStopCompletesRequests(t *testing.T) {
 		defer cancel()
 		stopped <- n.Stop(ctx)
 	}()
-	await(t, "the listener to close", func() bool {
+	await.True(t, "the listener to close", func() bool {
 		c, err := net.Dial("tcp", n.Addr())
 		if err == nil {
 			c.Close()
@@ -174,7 +175,7 @@ func TestAuthOff(t *testing.T) {
 	// If authentication is enabled later, the cluster gets its first key then.
 	on := startReady(t, dir, nil)
 	on.must(t, 401, "GET", "/v1/default/namespaces", "")
-	await(t, "the key", func() bool { return exists(t, filepath.Join(dir, "admin.key")) })
+	await.True(t, "the key", func() bool { return exists(t, filepath.Join(dir, "admin.key")) })
 }
 
 func TestWarehouseSettings(t *testing.T) {
@@ -246,7 +247,7 @@ func TestRequestIDInEveryLine(t *testing.T) {
 	if res.Header.Get("X-Request-Id") != "look-for-me" {
 		t.Error(res.Header)
 	}
-	await(t, "the line", func() bool { return strings.Contains(n.log.String(), `"request_id":"look-for-me"`) })
+	await.True(t, "the line", func() bool { return strings.Contains(n.log.String(), `"request_id":"look-for-me"`) })
 }
 
 func TestVerifyMetadata(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/ops/audit"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -47,7 +48,7 @@ func TestAuditOfACluster(t *testing.T) {
 			t.Errorf("of the nodes %v", seen)
 		}
 	}
-	await(t, "the cluster to know all logs", func() bool {
+	await.True(t, "the cluster to know all logs", func() bool {
 		return len(read[management.AuditHeads](t, nodes[0], "/management/v1/audit/heads").Heads) == 3
 	})
 	v := read[management.AuditVerification](t, nodes[1], "/management/v1/audit/verify")
@@ -141,7 +142,7 @@ func TestEmptiedDataFolder(t *testing.T) {
 		}
 	}
 	n := startReady(t, dir, replica)
-	await(t, "a sound log", func() bool { return verify().OK })
+	await.True(t, "a sound log", func() bool { return verify().OK })
 	if v := verify(); !strings.Contains(strings.Join(v.Notes, "\n"), "a new log began at ") {
 		t.Errorf("got %+v", v)
 	}
@@ -150,7 +151,7 @@ func TestEmptiedDataFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	startReady(t, dir, replica)
-	await(t, "the position of the new log", func() bool {
+	await.True(t, "the position of the new log", func() bool {
 		v := verify()
 		return len(v.Nodes) == 1 && v.Nodes[0].ProvenTo > 0
 	})
@@ -170,7 +171,7 @@ func TestUnwritableAuditLog(t *testing.T) {
 			n := startReady(t, t.TempDir(), flags{
 				"bootstrap-key": adminKey, "audit-log": "syslog+unix://" + socket, "audit-on-failure": way,
 			})
-			await(t, "the warning", func() bool {
+			await.True(t, "the warning", func() bool {
 				return strings.Contains(n.must(t, 200, "GET", "/ready", ""), "the audit log (syslog) can't be written")
 			})
 			n.must(t, status, "POST", namespaces, `{"namespace":["a"]}`)
@@ -200,7 +201,7 @@ func TestAuditLogIsReopened(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.signals <- syscall.SIGHUP
-	await(t, "another file", func() bool { return exists(t, path) })
+	await.True(t, "another file", func() bool { return exists(t, path) })
 	n.must(t, 200, "POST", namespaces, `{"namespace":["a"]}`)
 	n.signals <- syscall.SIGTERM
 	if err := n.wait(t); err != nil {

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // overHTTP2 returns a client that only uses HTTP/2, on as few connections as possible.
@@ -142,7 +144,7 @@ func TestStopWithHTTP2(t *testing.T) {
 			defer cancel()
 			stopped <- n.Stop(ctx)
 		}()
-		await(t, "the drain", func() bool { return n.Ready() != nil })
+		await.True(t, "the drain", func() bool { return n.Ready() != nil })
 		if _, err := io.WriteString(send, `["late"]}`); err != nil {
 			t.Fatal(err)
 		}

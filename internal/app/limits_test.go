@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // secured starts a node with TLS, and returns its certificate authority.
@@ -109,14 +111,14 @@ func TestCertificateReload(t *testing.T) {
 		return state.PeerCertificates[0].Subject.CommonName
 	}
 	write(t, keyFile, []byte("half a file"))
-	await(t, "the failure to be counted", func() bool {
+	await.True(t, "the failure to be counted", func() bool {
 		return n.scrape(t)[`floeberg_certificate_reloads_total{result="failed",use="http"}`] == 1
 	})
 	if got := shown(); got != "first" {
 		t.Errorf("%s is shown", got)
 	}
 	ca.issue(t, certFile, keyFile, "second")
-	await(t, "the new certificate", func() bool { return shown() == "second" })
+	await.True(t, "the new certificate", func() bool { return shown() == "second" })
 	if got := n.scrape(t)[`floeberg_certificate_reloads_total{result="failed",use="http"}`]; got != 1 {
 		t.Errorf("%v failures", got)
 	}
@@ -202,7 +204,7 @@ func TestConnectionLimits(t *testing.T) {
 		n := startReady(t, t.TempDir(), flags{"bootstrap-key": adminKey, setting: "3"})
 		n.client.CloseIdleConnections()
 		var first []net.Conn
-		await(t, "all places to be taken", func() bool {
+		await.True(t, "all places to be taken", func() bool {
 			conn := n.dial(t, "GET /health HTTP/1.1\r\nHost: h\r\n\r\n")
 			if err := conn.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
 				t.Fatal(err)
@@ -214,7 +216,7 @@ func TestConnectionLimits(t *testing.T) {
 			return len(first) == 3
 		})
 		first[0].Close()
-		await(t, "a place", func() bool {
+		await.True(t, "a place", func() bool {
 			code, _ := n.try(t, "GET", "/health", "")
 			return code == 200
 		})
@@ -230,7 +232,7 @@ func TestNodesShareRateLimits(t *testing.T) {
 	nodes := threeNodes(t, flags{"bootstrap-key": adminKey, "rate-limit-principal": "3"})
 	for i, n := range nodes {
 		var policy string
-		await(t, "a refusal", func() bool {
+		await.True(t, "a refusal", func() bool {
 			req, err := http.NewRequestWithContext(t.Context(), "GET", n.URL()+"/v1/config", nil)
 			if err != nil {
 				t.Fatal(err)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // scrape returns all metrics of a node, by name with labels.
@@ -78,13 +80,13 @@ func TestMetrics(t *testing.T) {
 	}
 	f.must(t, 200, "POST", namespaces+"/a/tables", strings.Replace(table, "floes", "melted", 1))
 	f.must(t, 204, "DELETE", namespaces+"/a/tables/melted?purgeRequested=true", "")
-	await(t, "the dropped table's file to be deleted", func() bool { return purged() > 0 })
+	await.True(t, "the dropped table's file to be deleted", func() bool { return purged() > 0 })
 	if err := nodes[leader].Snapshot(); err != nil {
 		t.Fatal(err)
 	}
 
 	const logWrites = "floeberg_bbolt_writes_total"
-	await(t, "new log entries to move from the journal to bbolt", func() bool { return f.scrape(t)[logWrites] > before[follower][logWrites] })
+	await.True(t, "new log entries to move from the journal to bbolt", func() bool { return f.scrape(t)[logWrites] > before[follower][logWrites] })
 
 	onFollower, onLeader := f.scrape(t), nodes[leader].scrape(t)
 	third := nodes[3-leader-follower]
@@ -151,7 +153,7 @@ func TestSnapshotStoreMetrics(t *testing.T) {
 		`floeberg_state_verified_index`, `floeberg_command_version`, `floeberg_newest_command_version`,
 		`floeberg_audit_records_total{event="decision"}`, `floeberg_audit_write_duration_seconds_count{sink="file"}`, `floeberg_audit_sink_up{sink="file"}`,
 	} {
-		await(t, series, func() bool { return n.scrape(t)[series] > 0 })
+		await.True(t, series, func() bool { return n.scrape(t)[series] > 0 })
 	}
 	all := n.scrape(t)
 	for _, series := range []string{

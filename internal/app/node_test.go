@@ -14,6 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/app"
 	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 )
 
@@ -99,23 +100,9 @@ func (n *node) stop(t *testing.T) {
 	}
 }
 
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	awaitPolling(t, 5*time.Millisecond, what, done)
-}
-
-func awaitPolling(t *testing.T, every time.Duration, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !done(); time.Sleep(every) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
-
 func (n *node) awaitReady(t *testing.T) {
 	t.Helper()
-	await(t, "the node to be ready", func() bool {
+	await.True(t, "the node to be ready", func() bool {
 		code, _ := n.try(t, http.MethodGet, "/ready", "")
 		return code == http.StatusOK
 	})
@@ -163,7 +150,7 @@ func (n *node) sendHalf(t *testing.T, path, body string) net.Conn {
 	defer transport.CloseIdleConnections()
 	probe := &node{App: n.App, client: &http.Client{Transport: transport}}
 	connections := func(want int) {
-		await(t, fmt.Sprintf("%d connections", want), func() bool {
+		await.True(t, fmt.Sprintf("%d connections", want), func() bool {
 			_, metrics := probe.try(t, http.MethodGet, "/metrics", "")
 			return strings.Contains(metrics, fmt.Sprintf("floeberg_active_connections %d\n", want))
 		})

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -23,7 +24,7 @@ func TestProbesRevealNoNames(t *testing.T) {
 	n.must(t, 200, "POST", "/v1/planted-warehouse/namespaces", `{"namespace":["planted-namespace"]}`)
 	unauthorized := &node{App: n.App, client: n.client}
 	var ready string
-	await(t, "both to be told of", func() bool {
+	await.True(t, "both to be told of", func() bool {
 		ready = unauthorized.must(t, 200, "GET", "/ready", "")
 		return strings.Contains(ready, "audit log") && strings.Contains(ready, "snapshot store")
 	})

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/floeberg/floeberg/test/await"
 )
 
 const (
@@ -24,7 +26,7 @@ func TestRestore(t *testing.T) {
 		"bootstrap-key": adminKey, "warehouse": "file://" + filepath.Join(dir, "warehouse"), "snapshot-store": store, "log-archive-interval": "1s",
 	})
 	old.must(t, 200, "POST", namespaces, `{"namespace":["a"]}`)
-	await(t, "a snapshot", func() bool {
+	await.True(t, "a snapshot", func() bool {
 		_, answer := old.try(t, "GET", backupsPath, "")
 		return strings.Contains(answer, `"cluster_id"`)
 	})
@@ -37,7 +39,7 @@ func TestRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	old.must(t, 200, "POST", namespaces+"/a/tables", table)
-	await(t, "the log archived", func() bool {
+	await.True(t, "the log archived", func() bool {
 		series := old.scrape(t)
 		at, ok := series["floeberg_log_archive_index"]
 		return ok && series["floeberg_log_archive_pending"] == 0 && at >= series["floeberg_raft_applied_index"]
@@ -64,7 +66,7 @@ func TestRestore(t *testing.T) {
 		Tables       int    `json:"tables"`
 		MissingCount int    `json:"missing_count"`
 	}
-	await(t, "the restore", func() bool {
+	await.True(t, "the restore", func() bool {
 		if err := json.Unmarshal([]byte(n.must(t, 200, "GET", restoresPath+"/mine", "")), &got); err != nil {
 			t.Fatal(err)
 		}

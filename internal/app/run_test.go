@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/app"
 	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // running is a node started by Run.
@@ -29,7 +30,7 @@ func run(t *testing.T, dir string, more flags, reload func() (*config.Config, er
 	}
 	r.App = a
 	go func() { r.ended <- a.Run(context.WithoutCancel(t.Context()), r.signals) }()
-	await(t, "the node to start", func() bool { return strings.Contains(r.log.String(), "the node has started") })
+	await.True(t, "the node to start", func() bool { return strings.Contains(r.log.String(), "the node has started") })
 	r.awaitReady(t)
 	return r
 }
@@ -66,7 +67,7 @@ func TestSecondSignal(t *testing.T) {
 	// A request that never ends blocks the stop.
 	conn := r.sendHalf(t, namespaces, `{"namespace":["a"]}`)
 	r.signals <- syscall.SIGTERM
-	await(t, "the drain", func() bool { return r.Ready() != nil })
+	await.True(t, "the drain", func() bool { return r.Ready() != nil })
 	r.signals <- syscall.SIGTERM
 	if err := r.wait(t); !errors.Is(err, app.ErrInterrupted) {
 		t.Errorf("it ended with %v", err)
@@ -114,12 +115,12 @@ func TestSIGHUPReloadsTheLogLevel(t *testing.T) {
 	}
 	r.signals <- syscall.SIGHUP
 	<-asked
-	await(t, "reads to be logged", func() bool { line(); return strings.Contains(r.log.String(), "level=DEBUG msg=request") })
+	await.True(t, "reads to be logged", func() bool { line(); return strings.Contains(r.log.String(), "level=DEBUG msg=request") })
 
 	fail = errors.New("the file is gone")
 	r.signals <- syscall.SIGHUP
 	<-asked
-	await(t, "the failure to be logged", func() bool { return strings.Contains(r.log.String(), "the file is gone") })
+	await.True(t, "the failure to be logged", func() bool { return strings.Contains(r.log.String(), "the file is gone") })
 	r.must(t, 200, "GET", namespaces, "")
 	r.signals <- os.Interrupt
 	if err := r.wait(t); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/secret"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/clustertest"
 )
 
@@ -33,7 +34,7 @@ func TestSecretKeys(t *testing.T) {
 	file, name := makeKey(t)
 	nodes := threeNodes(t, flags{"bootstrap-key": adminKey, "secret-key": "file://" + file})
 	opened := func() (id string) {
-		await(t, "all nodes to open the data key", func() bool {
+		await.True(t, "all nodes to open the data key", func() bool {
 			s := read[management.SecretStatus](t, nodes[1], secretsPath)
 			if len(s.DataKeys) != 1 || len(s.Nodes) != 3 {
 				return false
@@ -83,13 +84,13 @@ func TestWrongSecretKey(t *testing.T) {
 	file, name := makeKey(t)
 	more := flags{"bootstrap-key": adminKey, "secret-key": "file://" + file}
 	n := startReady(t, dir, more)
-	await(t, "a data key", func() bool { return len(read[management.SecretStatus](t, n, secretsPath).DataKeys) == 1 })
+	await.True(t, "a data key", func() bool { return len(read[management.SecretStatus](t, n, secretsPath).DataKeys) == 1 })
 	n.stop(t)
 
 	other, otherName := makeKey(t)
 	more["secret-key"] = "file://" + other
 	n = startReady(t, dir, more)
-	await(t, "the node to say so", func() bool {
+	await.True(t, "the node to say so", func() bool {
 		_, body := n.try(t, "GET", "/ready", "")
 		return strings.Contains(body, "cluster key is another one")
 	})
@@ -115,12 +116,12 @@ func TestWrongSecretKey(t *testing.T) {
 	// The node works with both keys, and after a rotation with the new one alone.
 	more["secret-key-previous"] = "file://" + file
 	n = startReady(t, dir, more)
-	await(t, "the data key to be opened", func() bool { return n.scrape(t)["floeberg_secret_data_keys"] == 1 })
+	await.True(t, "the data key to be opened", func() bool { return n.scrape(t)["floeberg_secret_data_keys"] == 1 })
 	n.must(t, http.StatusOK, "POST", secretsPath+"/rotate", "")
 	n.stop(t)
 	delete(more, "secret-key-previous")
 	n = startReady(t, dir, more)
-	await(t, "the data key to be opened", func() bool { return n.scrape(t)["floeberg_secret_data_keys"] == 1 })
+	await.True(t, "the data key to be opened", func() bool { return n.scrape(t)["floeberg_secret_data_keys"] == 1 })
 }
 
 // A node without a key works until there is a secret.

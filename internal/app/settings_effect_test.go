@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/ops/audit"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -59,7 +60,7 @@ func TestDeadNodesAreRemoved(t *testing.T) {
 		n.awaitReady(t)
 	}
 	nodes[3].stop(t)
-	await(t, "the dead node to be removed", func() bool {
+	await.True(t, "the dead node to be removed", func() bool {
 		members := read[management.ClusterStatus](t, nodes[0], "/management/v1/cluster").Members
 		return len(members) == 3
 	})
@@ -79,13 +80,13 @@ func TestOldSnapshotsAreRemoved(t *testing.T) {
 		return read[management.BackupList](t, n, "/management/v1/backups").Backups
 	}
 	first := ""
-	await(t, "a snapshot", func() bool {
+	await.True(t, "a snapshot", func() bool {
 		if all := list(); len(all) > 0 {
 			first = all[len(all)-1].ID
 		}
 		return first != ""
 	})
-	await(t, "the first snapshot to go", func() bool {
+	await.True(t, "the first snapshot to go", func() bool {
 		all := list()
 		for _, b := range all {
 			if b.ID == first {
@@ -126,7 +127,7 @@ func TestAuditLogRotation(t *testing.T) {
 			}
 			// Refused, and recorded with the whole name.
 			path := namespaces + "/" + strings.Repeat("x", 250) + "%1F" + strings.Repeat("y", 250)
-			await(t, "the files", func() bool {
+			await.True(t, "the files", func() bool {
 				n.must(t, 404, "DELETE", path, "")
 				return test.satisfied(files())
 			})

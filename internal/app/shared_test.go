@@ -5,6 +5,8 @@ import (
 	"maps"
 	"strings"
 	"testing"
+
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // A setting that differs between nodes is reported on all of them until it is the same again.
@@ -22,7 +24,7 @@ func TestSettingsThatDiffer(t *testing.T) {
 	awaitAll := func(differ bool) {
 		t.Helper()
 		for i := range nodes {
-			await(t, fmt.Sprintf("%s to find differences: %v", nodes[i].dir, differ), func() bool {
+			await.True(t, fmt.Sprintf("%s to find differences: %v", nodes[i].dir, differ), func() bool {
 				return strings.Contains(nodes[i].must(t, 200, "GET", "/ready", ""), "settings differ") == differ && strings.Contains(status(i), " differs ") == differ
 			})
 		}
@@ -40,8 +42,8 @@ func TestSettingsThatDiffer(t *testing.T) {
 			"--read-restrictions differs (n1: off; n2: off; n3: on)", "--s3-endpoint differs (n1: http://(hidden)@127.0.0.1:1; n2: http://(hidden)@127.0.0.1:1; n3",
 		} {
 			// A node that does not answer in time is missing in a status.
-			await(t, want+" in the status", func() bool { return strings.Contains(status(i), want) })
-			await(t, want+" in the log", func() bool { return strings.Contains(n.log.String(), want) })
+			await.True(t, want+" in the status", func() bool { return strings.Contains(status(i), want) })
+			await.True(t, want+" in the log", func() bool { return strings.Contains(n.log.String(), want) })
 		}
 		if got := status(i) + n.log.String(); strings.Contains(got, "--verify-metadata differs") || strings.Contains(got, "planted") {
 			t.Errorf("got %s", got)

@@ -3,6 +3,8 @@ package app_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // The line of a slow change names what it waited for. The time is so short that every request is slow.
@@ -13,7 +15,7 @@ func TestSlowRequests(t *testing.T) {
 	n.must(t, 200, "POST", namespaces+"/a/tables", table)
 	n.must(t, 200, "GET", "/management/v1/cluster", "")
 	slow := func(part string) (found string) {
-		await(t, "the line about "+part, func() bool {
+		await.True(t, "the line about "+part, func() bool {
 			for line := range strings.Lines(n.log.String()) {
 				if strings.Contains(line, "slow request") && strings.Contains(line, part) {
 					found = line

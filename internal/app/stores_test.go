@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // A node whose credentials the object store refuses is ready, and reports the problem before a
@@ -22,7 +23,7 @@ func TestRefusingStore(t *testing.T) {
 		"s3-access-key-id": "key", "s3-secret-access-key": "secret", "s3-path-style": "true",
 	})
 	var ready string
-	await(t, "/ready to report the store", func() bool {
+	await.True(t, "/ready to report the store", func() bool {
 		ready = n.must(t, http.StatusOK, "GET", "/ready", "")
 		return strings.Contains(ready, "object store of a warehouse")
 	})

@@ -22,6 +22,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/app"
 	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // authority is a certificate authority.
@@ -115,7 +116,7 @@ func TestTLS(t *testing.T) {
 	}
 	r.App = a
 	go func() { r.ended <- a.Run(context.WithoutCancel(t.Context()), r.signals) }()
-	await(t, "the node to start", func() bool { return strings.Contains(r.log.String(), "the node has started") })
+	await.True(t, "the node to start", func() bool { return strings.Contains(r.log.String(), "the node has started") })
 	r.awaitReady(t)
 	r.must(t, 200, "GET", namespaces, "")
 
@@ -145,13 +146,13 @@ func TestTLS(t *testing.T) {
 	}
 	write(t, keyFile, []byte("half a file"))
 	r.signals <- syscall.SIGHUP
-	await(t, "the failure to be logged", func() bool { return strings.Contains(r.log.String(), "the old ones stay in force") })
+	await.True(t, "the failure to be logged", func() bool { return strings.Contains(r.log.String(), "the old ones stay in force") })
 	if shown() != "first" {
 		t.Error(shown())
 	}
 	ca.issue(t, certFile, keyFile, "second")
 	r.signals <- syscall.SIGHUP
-	await(t, "the new certificate", func() bool { return shown() == "second" })
+	await.True(t, "the new certificate", func() bool { return shown() == "second" })
 
 	r.signals <- syscall.SIGTERM
 	if err := r.wait(t); err != nil {

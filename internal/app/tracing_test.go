@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 )
 
@@ -34,7 +35,7 @@ func TestTracing(t *testing.T) {
 		t.Fatal(res, err)
 	}
 	_ = res.Body.Close()
-	await(t, "the trace", func() bool { return strings.Contains(sent.String(), traceID) })
+	await.True(t, "the trace", func() bool { return strings.Contains(sent.String(), traceID) })
 	for _, part := range []string{
 		`"POST /v1/{prefix}/namespaces"`, `"consensus"`, `"raft"`, `"authorization"`, `"body"`, `"answer"`, `"parentSpanId":"00f067aa0ba902b7"`,
 		`{"key":"service.name","value":{"stringValue":"catalog"}}`, `{"key":"http.response.status_code","value":{"intValue":"200"}}`,
@@ -47,7 +48,7 @@ func TestTracing(t *testing.T) {
 		t.Errorf("more than the traced request: %s", sent.String())
 	}
 	for _, message := range []string{`msg="slow request"`, "msg=request"} {
-		await(t, message+" with the trace's ID", func() bool {
+		await.True(t, message+" with the trace's ID", func() bool {
 			for line := range strings.Lines(n.log.String()) {
 				if strings.Contains(line, message) && strings.Contains(line, "trace_id="+traceID) {
 					return true

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 func TestSealAndOpen(t *testing.T) {
@@ -83,7 +84,7 @@ func TestWithoutKey(t *testing.T) {
 	}
 	_, err = ownNotes.read(t.Context(), none, log, "a")
 	is(t, "to open", err, ErrNoKey)
-	await(t, "the node to say what it lacks", func() bool { return none.Hint() != "" })
+	await.True(t, "the node to say what it lacks", func() bool { return none.Hint() != "" })
 	if problems := none.Problems(t.Context()); len(problems) != 1 || !strings.Contains(problems[0], "node n1") || !strings.Contains(problems[0], "--secret-key") {
 		t.Errorf("problems %q", problems)
 	}
@@ -170,7 +171,7 @@ func TestServiceIsDown(t *testing.T) {
 	s := &farKeeper{keeper: local}
 	s.down.Store(true)
 	b := startWith(t, log, s)
-	await(t, "the first attempt", func() bool { return b.Hint() != "" })
+	await.True(t, "the first attempt", func() bool { return b.Hint() != "" })
 	_, err = b.Seal(t.Context(), "note/a", []byte("x"))
 	is(t, "to seal", err, ErrUnavailable)
 	is(t, "its reason", err, errDown)
@@ -181,7 +182,7 @@ func TestServiceIsDown(t *testing.T) {
 		t.Errorf("everybody is told too much: %q", b.Hint())
 	}
 	s.down.Store(false)
-	await(t, "another attempt", func() bool { return b.Hint() == "" })
+	await.True(t, "another attempt", func() bool { return b.Hint() == "" })
 	if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
 		t.Fatal(err)
 	}
@@ -190,11 +191,11 @@ func TestServiceIsDown(t *testing.T) {
 	later := &farKeeper{keeper: local}
 	later.down.Store(true)
 	second := startWith(t, log, later)
-	await(t, "the attempt to open", func() bool { return second.Hint() != "" })
+	await.True(t, "the attempt to open", func() bool { return second.Hint() != "" })
 	_, err = ownNotes.read(t.Context(), second, log, "a")
 	is(t, "to open", err, ErrUnavailable)
 	later.down.Store(false)
-	await(t, "another attempt to open", func() bool { return second.Hint() == "" })
+	await.True(t, "another attempt to open", func() bool { return second.Hint() == "" })
 	before := later.asked.Load()
 	for range 100 {
 		if got, err := ownNotes.read(t.Context(), second, log, "a"); err != nil || got != "the secret" {

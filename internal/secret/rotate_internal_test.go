@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/floeberg/floeberg/test/await"
 )
 
 func keepAll(t *testing.T, b *Encrypter, log testLog, owner notes, n int) {
@@ -53,7 +55,7 @@ func TestRotate(t *testing.T) {
 		t.Errorf("data keys: %v", keys)
 	}
 	// What was kept of a secret before can't be opened any more.
-	await(t, "the node to forget", func() bool { open, closed := b.Counts(); return open == 1 && closed == 0 })
+	await.True(t, "the node to forget", func() bool { open, closed := b.Counts(); return open == 1 && closed == 0 })
 }
 
 // Another cluster key comes in the place of the first one without a secret being out
@@ -146,7 +148,7 @@ func TestRotationIsResumed(t *testing.T) {
 	}
 	readAll(t, b, log, ownNotes, 5)
 	leader := newBox(t, options(testLog{Log: log.Log}, key))
-	await(t, "the old data key to be forgotten", func() bool { return len(known(t, log).Keys) == 1 })
+	await.True(t, "the old data key to be forgotten", func() bool { return len(known(t, log).Keys) == 1 })
 	if string(known(t, log).Seals) != string(rec.GetId()) {
 		t.Error("another data key seals")
 	}
@@ -229,7 +231,7 @@ func TestRotationLeavesNobodyBehind(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	peers["n2"] = held
-	await(t, "the node to say that it is left behind", func() bool { return len(b.Problems(t.Context())) == 1 })
+	await.True(t, "the node to say that it is left behind", func() bool { return len(b.Problems(t.Context())) == 1 })
 }
 
 // Where the cluster key is lost, what it kept is too, and stays as it is; secrets to

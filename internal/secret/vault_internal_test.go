@@ -17,6 +17,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 )
 
@@ -102,7 +103,7 @@ func TestVaultTokenIsRenewed(t *testing.T) {
 	t.Setenv("VAULT_ADDR", f.URL)
 	t.Setenv("VAULT_TOKEN", "hvs.token")
 	newBox(t, options(newTestLog(t), "hashivault://floeberg"))
-	await(t, "a second renewal", func() bool { return f.count("/v1/auth/token/renew-self") > 1 })
+	await.True(t, "a second renewal", func() bool { return f.count("/v1/auth/token/renew-self") > 1 })
 }
 
 // Vault refuses to renew some tokens, such as root tokens, which never expire.
@@ -187,7 +188,7 @@ func TestLostKeyFileIsLogged(t *testing.T) {
 	if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "a warning", func() bool {
+	await.True(t, "a warning", func() bool {
 		return strings.Contains(logged.String(), "failed to use the cluster key") && strings.Contains(logged.String(), "no such file")
 	})
 }

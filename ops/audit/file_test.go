@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/ops/audit"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // wantChain insists that lines follow each other, from number first on.
@@ -200,7 +201,7 @@ func TestReopen(t *testing.T) {
 	}
 	write() // where it was
 	log.Reopen()
-	await(t, "another file", func() bool { _, err := os.Stat(path); return err == nil })
+	await.True(t, "another file", func() bool { _, err := os.Stat(path); return err == nil })
 	write()
 	all := lines(t, moved, path)
 	wantChain(t, all, 1)
@@ -229,7 +230,7 @@ func TestAFullDisk(t *testing.T) {
 	}
 	defer out.Close()
 	log := open(t, audit.Options{Sinks: []audit.Sink{audit.NewStream("stdout", out)}, OnFailure: audit.Refuse})
-	await(t, "the failure to be noticed", func() bool {
+	await.True(t, "the failure to be noticed", func() bool {
 		return log.AddBefore(t.Context(), audit.Record{Event: audit.Decision}) != nil && len(log.Problems()) == 1
 	})
 }

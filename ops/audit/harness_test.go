@@ -95,15 +95,6 @@ func parse(t testing.TB, raw string) *audit.Line {
 	return line
 }
 
-func await(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
-
 // open opens a log that ends with the test.
 func open(t testing.TB, opts audit.Options) *audit.Log {
 	t.Helper()

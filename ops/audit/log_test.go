@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/ops/audit"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 func TestARecordKeepsAllThatItHas(t *testing.T) {
@@ -112,7 +113,7 @@ func TestRefuse(t *testing.T) {
 	}
 	sink.setFail(true)
 	log.Add(audit.Record{Event: audit.Decision, Decision: audit.Deny})
-	await(t, "the failure to be noticed", func() bool { return len(log.Problems()) == 1 })
+	await.True(t, "the failure to be noticed", func() bool { return len(log.Problems()) == 1 })
 	if err := log.AddBefore(t.Context(), change); !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, errTrial) {
 		t.Fatalf("got %v", err)
 	}
@@ -120,7 +121,7 @@ func TestRefuse(t *testing.T) {
 		t.Errorf("%d were counted as refused", refused.Load())
 	}
 	sink.setFail(false)
-	await(t, "the sink to be well again", func() bool { return len(log.Problems()) == 0 })
+	await.True(t, "the sink to be well again", func() bool { return len(log.Problems()) == 0 })
 	if err := log.AddBefore(t.Context(), change); err != nil {
 		t.Fatal(err)
 	}
@@ -154,14 +155,14 @@ func TestASinkThatHangs(t *testing.T) {
 			if lost.Load() == 0 {
 				t.Error("nothing was lost, or not counted")
 			}
-			await(t, "the hanging write to be noticed", func() bool { return len(log.Problems()) == 1 })
+			await.True(t, "the hanging write to be noticed", func() bool { return len(log.Problems()) == 1 })
 			close(sink.hold)
-			await(t, "the sink to be well again", func() bool {
+			await.True(t, "the sink to be well again", func() bool {
 				s := log.Status()
 				return len(log.Problems()) == 0 && s[0].Waiting+s[1].Waiting == 0
 			})
 			log.Add(audit.Record{Event: audit.Outcome})
-			await(t, "the record of what was lost", func() bool {
+			await.True(t, "the record of what was lost", func() bool {
 				events := sink.events(t)
 				return slices.Contains(events, audit.Lost) && slices.Contains(events, audit.Outcome)
 			})
@@ -244,7 +245,7 @@ func TestFailuresAreTakenTogether(t *testing.T) {
 		fail(fmt.Sprintf("10.1.%d.%d", i/250, i%250), "unknown", 1)
 	}
 	c.advance(2 * time.Minute)
-	await(t, "all failures to be on record", func() bool {
+	await.True(t, "all failures to be on record", func() bool {
 		told := uint64(0)
 		sink.mu.Lock()
 		defer sink.mu.Unlock()

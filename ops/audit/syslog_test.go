@@ -19,6 +19,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 	"github.com/floeberg/floeberg/ops/audit"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -290,7 +291,7 @@ func TestSyslogIdleConnection(t *testing.T) {
 	if err := conn.Close(); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "another connection", func() bool {
+	await.True(t, "another connection", func() bool {
 		if err := errors.Join(sink.Sync(), collector.SetDeadline(time.Now().Add(time.Millisecond))); err != nil {
 			t.Fatal(err)
 		}
@@ -311,7 +312,7 @@ func TestSyslogThatComesLate(t *testing.T) {
 	t.Parallel()
 	address := filepath.Join(t.TempDir(), "log")
 	log := open(t, audit.Options{Sinks: []audit.Sink{syslog(t, "syslog+unix://"+address)}, OnFailure: audit.Refuse})
-	await(t, "the failure to be noticed", func() bool { return len(log.Problems()) == 1 })
+	await.True(t, "the failure to be noticed", func() bool { return len(log.Problems()) == 1 })
 	if err := log.AddBefore(t.Context(), audit.Record{Event: audit.Decision}); err == nil {
 		t.Error("a change is let through")
 	}
@@ -320,7 +321,7 @@ func TestSyslogThatComesLate(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer collector.Close()
-	await(t, "the sink to be well", func() bool { return len(log.Problems()) == 0 })
+	await.True(t, "the sink to be well", func() bool { return len(log.Problems()) == 0 })
 	buf := make([]byte, 64<<10)
 	var messages []string
 	for range 2 {

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/ops/backup"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // crew is the keepers of some nodes over one state and one store.
@@ -125,15 +126,6 @@ func (c *crew) list() []*backup.Manifest {
 	return l.Snapshots
 }
 
-func await(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
-
 // looks lets keepers look at what is to be done for a while.
 func looks() { time.Sleep(30 * time.Millisecond) }
 
@@ -145,7 +137,7 @@ func TestLeaderWritesEachInterval(t *testing.T) {
 		t.Fatalf("%d snapshots without a leader", n)
 	}
 	c.elect("a")
-	await(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
+	await.True(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
 	c.addRows(1)
 	looks()
 	// A successor goes by what is there, and not by when it came to office.
@@ -155,7 +147,7 @@ func TestLeaderWritesEachInterval(t *testing.T) {
 		t.Fatalf("%d snapshots within the interval", n)
 	}
 	c.pass(time.Hour)
-	await(t, "the second snapshot", func() bool { return len(c.list()) == 2 })
+	await.True(t, "the second snapshot", func() bool { return len(c.list()) == 2 })
 	newest := c.list()[0]
 	if newest.Node != "b" {
 		t.Errorf("%s wrote it, b leads", newest.Node)
@@ -168,7 +160,7 @@ func TestLeaderWritesEachInterval(t *testing.T) {
 	}
 	// It is in the store a moment before its writer knows that all is well.
 	var s backup.Status
-	await(t, "the status", func() bool {
+	await.True(t, "the status", func() bool {
 		s = c.keepers["b"].Status()
 		return s.Newest != nil && s.Newest.ID == newest.ID
 	})
@@ -176,8 +168,8 @@ func TestLeaderWritesEachInterval(t *testing.T) {
 		t.Errorf("status %+v", s)
 	}
 	c.addRows(1)
-	await(t, "the third snapshot", func() bool { return len(c.list()) == 3 })
-	await(t, "all of them to be told", func() bool { return c.uploaded.Load() == 3 })
+	await.True(t, "the third snapshot", func() bool { return len(c.list()) == 3 })
+	await.True(t, "all of them to be told", func() bool { return c.uploaded.Load() == 3 })
 	if c.failed.Load() != 0 {
 		t.Errorf("%d failed", c.failed.Load())
 	}
@@ -187,13 +179,13 @@ func TestStoreAwayAndBack(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t, "a", "b")
 	c.elect("a")
-	await(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
+	await.True(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
 	first := c.list()[0]
-	await(t, "the status", func() bool { return c.keepers["a"].Status().AgeSeconds != nil })
+	await.True(t, "the status", func() bool { return c.keepers["a"].Status().AgeSeconds != nil })
 	c.store.set(func(f *faultyStore) { f.down = true })
 	c.addRows(1)
 	c.pass(2 * time.Hour)
-	await(t, "three failures", func() bool { return c.failed.Load() >= 3 })
+	await.True(t, "three failures", func() bool { return c.failed.Load() >= 3 })
 	s := c.keepers["a"].Status()
 	if s.Failures == 0 || s.LastError == nil || *s.AgeSeconds < 7000 || s.Newest.ID != first.ID {
 		t.Errorf("status %+v", s)
@@ -221,8 +213,8 @@ func TestStoreAwayAndBack(t *testing.T) {
 	}
 
 	c.store.set(func(f *faultyStore) { f.down = false })
-	await(t, "the second snapshot", func() bool { return len(c.list()) == 2 })
-	await(t, "an end of warnings", func() bool { return len(c.keepers["a"].Status().Warnings) == 0 })
+	await.True(t, "the second snapshot", func() bool { return len(c.list()) == 2 })
+	await.True(t, "an end of warnings", func() bool { return len(c.keepers["a"].Status().Warnings) == 0 })
 	if s := c.keepers["a"].Status(); s.Failures != 0 || s.LastError != nil {
 		t.Errorf("status %+v", s)
 	}
@@ -237,7 +229,7 @@ func TestStoreAwayAndBack(t *testing.T) {
 func (c *crew) end(node, id string) *backup.Operation {
 	c.t.Helper()
 	var op *backup.Operation
-	await(c.t, "the end of "+id, func() bool {
+	await.True(c.t, "the end of "+id, func() bool {
 		var err error
 		if op, err = c.keepers[node].Operation(c.t.Context(), id); err != nil {
 			c.t.Fatal(err)
@@ -254,7 +246,7 @@ func TestOperations(t *testing.T) {
 		t.Fatalf("without a leader: %v", err)
 	}
 	c.elect("a")
-	await(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
+	await.True(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
 	c.addRows(3)
 	op, err := c.keepers["b"].Create(t.Context(), "key1")
 	if err != nil {
@@ -329,7 +321,7 @@ func TestUploadConflict(t *testing.T) {
 	c := newCrew(t, "a")
 	c.store.set(func(f *faultyStore) { f.conflict = true })
 	c.elect("a")
-	await(t, "the first snapshot", func() bool { return c.uploaded.Load() == 1 })
+	await.True(t, "the first snapshot", func() bool { return c.uploaded.Load() == 1 })
 	if failed := c.failed.Load(); failed != 0 || len(c.list()) != 1 {
 		t.Errorf("%d failures, snapshots %v", failed, c.list())
 	}
@@ -343,7 +335,7 @@ func TestRequestsShareTheNext(t *testing.T) {
 	hold := make(chan struct{})
 	c.store.set(func(f *faultyStore) { f.during = func() { <-hold } })
 	c.elect("a")
-	await(t, "the first upload", func() bool { return c.keepers["a"].Status().Writing })
+	await.True(t, "the first upload", func() bool { return c.keepers["a"].Status().Writing })
 	c.addRows(1)
 	ids := map[string]bool{}
 	for range 5 {
@@ -397,13 +389,13 @@ func TestFailureEndsWithAnothersSuccess(t *testing.T) {
 	c := newCrew(t, "a")
 	c.store.set(func(f *faultyStore) { f.noManifest = true })
 	c.elect("a")
-	await(t, "a failure", func() bool { return c.failed.Load() > 0 })
+	await.True(t, "a failure", func() bool { return c.failed.Load() > 0 })
 	c.elect("")
 	c.store.set(func(f *faultyStore) { f.noManifest = false })
 	m := c.create(c.repository())
 	// It looks again when it leads again, at the latest.
 	c.elect("a")
-	await(t, "an end of warnings", func() bool { return len(c.keepers["a"].Status().Warnings) == 0 })
+	await.True(t, "an end of warnings", func() bool { return len(c.keepers["a"].Status().Warnings) == 0 })
 	if !slices.ContainsFunc(c.list(), func(o *backup.Manifest) bool { return o.ID == m.ID }) {
 		t.Error("it is gone")
 	}
@@ -471,16 +463,16 @@ func TestFailuresEnd(t *testing.T) {
 	t.Parallel()
 	c := newCrew(t, "a", "b")
 	c.elect("a")
-	await(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
+	await.True(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
 	c.store.set(func(f *faultyStore) { f.down = true })
 	c.addRows(1)
 	c.pass(2 * time.Hour)
 	c.start("c")
-	await(t, "a failed snapshot", func() bool { return c.keepers["a"].Status().Failures > 0 })
+	await.True(t, "a failed snapshot", func() bool { return c.keepers["a"].Status().Failures > 0 })
 	reported := func(node string) string { return strings.Join(c.keepers[node].Status().Hints, "; ") }
-	await(t, "a failed listing", func() bool { return strings.Contains(reported("c"), "can't be read") })
+	await.True(t, "a failed listing", func() bool { return strings.Contains(reported("c"), "can't be read") })
 	c.elect("b")
-	await(t, "the former leader to report nothing of its own", func() bool { return !strings.Contains(reported("a"), "can't be written") })
+	await.True(t, "the former leader to report nothing of its own", func() bool { return !strings.Contains(reported("a"), "can't be written") })
 	c.store.set(func(f *faultyStore) { f.down = false })
-	await(t, "the store to be back", func() bool { return !strings.Contains(reported("c"), "can't be read") })
+	await.True(t, "the store to be back", func() bool { return !strings.Contains(reported("c"), "can't be read") })
 }
