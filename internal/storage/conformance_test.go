@@ -15,8 +15,6 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/azurite"
-	"github.com/floeberg/floeberg/test/gcsserver"
 	"github.com/floeberg/floeberg/test/s3server"
 )
 
@@ -45,11 +43,10 @@ var conformance = map[string]func(t *testing.T, store storage.Store, root string
 	"download of what changes": testDownloadOfWhatChanges,
 }
 
-// TestConformance runs the same tests over a local folder and over servers that
-// speak each protocol.
+// TestConformance runs the same tests over a local folder and an S3 server.
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	stores := map[string]func(t *testing.T) (root string, cfg storage.Config){
+	checkConformance(t, storeMakers{
 		"file": func(t *testing.T) (string, storage.Config) {
 			return "file://" + filepath.Join(t.TempDir(), "warehouse"), storage.Config{}
 		},
@@ -67,18 +64,13 @@ func TestConformance(t *testing.T) {
 				PathStyle:       true,
 			}}
 		},
-		"gs": func(t *testing.T) (string, storage.Config) {
-			server := gcsserver.Start(t, "my-bucket")
-			return "gs://my-bucket/ware house", storage.Config{GCS: storage.GCSConfig{Endpoint: server.Endpoint, NoAuth: true}}
-		},
-		"abfss": func(t *testing.T) (string, storage.Config) {
-			server := azurite.Start(t, "my-container")
-			return server.Location("my-container") + "/ware house", storage.Config{Azure: storage.AzureConfig{
-				Endpoint:   server.Endpoint,
-				AccountKey: server.AccountKey,
-			}}
-		},
-	}
+	})
+}
+
+// storeMakers has a function for each kind of store, which starts it.
+type storeMakers map[string]func(t *testing.T) (root string, cfg storage.Config)
+
+func checkConformance(t *testing.T, stores storeMakers) {
 	for kind, start := range stores {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()

@@ -153,7 +153,7 @@ func TestReadOnlyFolder(t *testing.T) {
 		// Permissions do not hold root back, but nobody makes files here.
 		path = "/sys/kernel"
 		if _, err := os.Stat(path); err != nil {
-			t.Skip("no folder that root can't write to")
+			t.Fatalf("as root, this test needs a folder that root can't write to: %v", err)
 		}
 	}
 	root := "file://" + path

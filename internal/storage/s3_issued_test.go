@@ -1,3 +1,5 @@
+//go:build engines
+
 package storage_test
 
 import (
@@ -24,9 +26,6 @@ func TestIssuedCredentialsReachOnlyTheirTable(t *testing.T) {
 	})
 	t.Run("SeaweedFS", func(t *testing.T) {
 		t.Parallel()
-		if testing.Short() {
-			t.Skip("SeaweedFS takes 15 seconds to start")
-		}
 		server := seaweedfs.Start(t, "lake", "other")
 		checkIssued(t, storage.S3Config{
 			Endpoint: server.Endpoint, AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey, STS: storage.STSConfig{Role: seaweedfs.Role},
