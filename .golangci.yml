@@ -3,6 +3,7 @@ version: "2"
 
 run:
   timeout: 10m
+  build-tags: [engines, faults]
 
 linters:
   default: none
@@ -18,6 +19,7 @@ linters:
     - nilerr # returning nil although err is not nil
     - nolintlint # each exception names its linter and gives a reason
     - revive # exported names need doc comments
+    - sloglint # one style of log calls
     - staticcheck
     - unconvert # needless conversions
     - unused # dead code
@@ -43,6 +45,8 @@ linters:
         - name: exported
           arguments: [disableStutteringCheck]
         - name: package-comments
+    sloglint:
+      kv-only: true
     staticcheck:
       # QF checks are matters of taste; revive does the work of ST1000.
       checks: [all, -QF*, -ST1000]

@@ -6,7 +6,7 @@ SHELL := /usr/bin/env bash
 .DELETE_ON_ERROR:
 MAKEFLAGS += --no-print-directory
 
-# Tools are built from source at fixed versions, outside of the checkout.
+# Tools are installed at fixed versions, outside of the checkout. Packages of the system are only installed with INSTALL_PACKAGES=yes.
 export FLOEBERG_TOOLS ?= $(HOME)/.cache/floeberg-tools
 
 # All builds share compiled packages, whatever folder the checkout is in.
@@ -19,18 +19,28 @@ VERSION ?= $(lastword $(SOURCE))
 LDFLAGS := -s -w -X "main.version=$(wordlist 1,2,$(SOURCE)) $(VERSION)"
 BIN     := bin/floeberg
 
-# Tests that start processes. Most of them wait more than they compute, so three run at a time.
-# Tests that need all processors, or that measure times, don't call t.Parallel: they run alone.
-PROCESS_TESTS := ./test/cluster ./test/faults ./test/scale ./test/conformance ./test/release
-# Packages in which goroutines share data. Their tests run with the race detector, and only with
-# it. LARGE also has tests that are too large for it. The packages that take longest come first.
-RACE := ./cluster/... ./internal/app/... ./internal/storage/... ./internal/catalog/... ./api/... ./authz/identity/... ./fsm/... \
-	./internal/secret/... ./ops/...
-LARGE := ./internal/catalog
+# Only the race detector needs a C compiler.
+export CGO_ENABLED := 0
+
+# The target that runs a test (docs/testing.md). A test file with the build tag "faults" or "engines" belongs to that target, like
+# these folders. `make test` runs all others.
+FAULTS  := ./test/faults
+ENGINES := ./test/conformance ./test/console
+# Tests of the built program. They run after the unit tests, one package at a time.
+PROCESSES := ./test/cluster ./test/icebergo ./test/scale ./test/release
+UNIT       = $$(go list ./... | grep -vxFf <(go list $(FAULTS) $(ENGINES) $(PROCESSES)))
+# Packages in which goroutines share data. The packages that take longest come first.
+RACE := ./internal/app/... ./cluster/... ./internal/catalog/... ./api/... ./internal/storage/... ./fsm/... ./internal/tasks/... \
+	./authz/identity/... ./internal/secret/... ./ops/...
+
+# Most tests wait more than they compute, so more of them run at a time than two processors would allow.
+# Tests that need all processors don't call t.Parallel.
+UNIT_TEST    := go test -p 3 -parallel 4 -timeout 15m
+PROCESS_TEST := FLOEBERG_BIN=$(CURDIR)/$(BIN) go test -v -count=1 -p 1 -parallel 3 -timeout 30m
 
 .PHONY: help
 help: ## List the targets
-	@sed -nE 's/^([a-z]+):.*## (.*)/\1\t\2/p' $(MAKEFILE_LIST) | expand -t 16
+	@sed -nE 's/^([a-z-]+):.*## (.*)/\1\t\2/p' $(MAKEFILE_LIST) | expand -t 16
 
 .PHONY: run
 run: build ## Start three nodes on this machine to try things out; Ctrl-C stops them
@@ -38,14 +48,41 @@ run: build ## Start three nodes on this machine to try things out; Ctrl-C stops 
 
 .PHONY: build
 build: ## Build the static, stripped program in bin/
-	CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/floeberg
+	go build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/floeberg
 
 .PHONY: check
-check: format lint ## Run the fast checks: format, linters (with go vet), short unit tests
-	CGO_ENABLED=0 go test -short -timeout 5m ./...
+check: format lint test-tools ## Run the fast checks: format, linters (with go vet), short unit tests
+	$(UNIT_TEST) -short $(UNIT)
 
 .PHONY: test
-test: format lint generated unit race processes ## Run all checks and tests
+test: format lint generated assigned unit processes ## Run the checks and tests that need only Go, make and git
+	@echo 'make test passed. It did not run: make race, make faults, make engines (see docs/testing.md).'
+
+# Without the threshold, the race detector maps its memory anew for each large allocation. The page
+# faults then take as long as the tests, and leaders lose their leases.
+.PHONY: race
+race: test-tools ## Run the race detector; needs a C compiler
+	@test/tools/compiler.sh
+	GORACE='suppressions=$(CURDIR)/test/tools/race-suppressions.txt clear_shadow_mmap_threshold=1073741824' \
+		CGO_ENABLED=1 $(UNIT_TEST) -race -skip '^Fuzz' $(RACE)
+
+.PHONY: faults
+faults: faults-tools build ## Test with partitions, failing disks and wrong clocks; needs Linux and root
+	tests=$$(test/tools/tagged.sh faults $(FAULTS)); $(PROCESS_TEST) -p 3 -tags faults $$tests
+	$(PROCESS_TEST) -tags faults $(FAULTS)
+
+.PHONY: engines
+engines: scripts engines-tools build ## Test with query engines, cloud emulators and a browser; needs Java, Python, Node.js, Chromium
+	tests=$$(test/tools/tagged.sh engines $(ENGINES)); $(PROCESS_TEST) -p 3 -tags engines $$tests
+	$(PROCESS_TEST) -tags engines $(ENGINES)
+
+# One after the other, also with make -j: they would compete for the processors.
+.PHONY: test-all
+test-all: ## Run test, race, faults and engines
+	$(MAKE) test
+	$(MAKE) race
+	$(MAKE) faults
+	$(MAKE) engines
 
 .PHONY: format
 format:
@@ -54,73 +91,84 @@ format:
 
 .PHONY: lint
 lint:
-	@linter=$$(test/tools/golangci-lint.sh); CGO_ENABLED=0 "$$linter" run ./...
+	@linter=$$(test/tools/golangci-lint.sh); "$$linter" run ./...
+
+.PHONY: scripts
+scripts: ## Check the Python and shell files; a part of engines
+	test/tools/scripts.sh
+
+.PHONY: assigned
+assigned:
+	test/tools/assigned.sh $(RACE)
+
+.PHONY: unit
+unit: test-tools
+	$(UNIT_TEST) $(UNIT)
+
+.PHONY: processes
+processes: test-tools build
+	$(PROCESS_TEST) $(PROCESSES)
 
 .PHONY: tools
-tools: ## Install the tools that the tests need
-	@test/tools/golangci-lint.sh
+tools: test-tools engines-tools ## Install the tools of all tests
+
+# Go builds all of these.
+.PHONY: test-tools
+test-tools:
 	@test/tools/s3server.sh
+	@test/tools/oidcserver.sh
+	@test/tools/dex.sh
+	@test/tools/otelcol.sh
+
+.PHONY: faults-tools
+faults-tools:
+	@[ "$$(uname) $$(id -u)" = 'Linux 0' ] || { echo 'the fault tests need Linux and root' >&2; exit 1; }
+	@test/tools/s3server.sh
+
+.PHONY: engines-tools
+engines-tools: test-tools
 	@test/tools/minio.sh
 	@test/tools/seaweedfs.sh
 	@test/tools/gcsserver.sh
 	@test/tools/azurite.sh
-	@test/tools/oidcserver.sh
-	@test/tools/python.sh test/awskms/requirements.txt
-	@test/tools/dex.sh
-	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt
-	@test/tools/python.sh test/conformance/pyiceberg/requirements-old.txt
-	@test/tools/python.sh test/conformance/schemathesis/requirements.txt
-	@test/tools/compiler.sh
-	@test/tools/protoc.sh
 	@test/tools/haproxy.sh
 	@test/tools/prometheus.sh
-	@test/tools/otelcol.sh
 	@test/tools/chromium.sh
+	@test/tools/java25.sh
 	@test/tools/maven.sh test/conformance/rck/pom.xml
 	@test/tools/maven.sh test/conformance/spark/pom.xml
 	@test/tools/maven.sh test/conformance/trino/pom.xml
-	@test/tools/java25.sh
+	@test/tools/python.sh test/awskms/requirements.txt
+	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt
+	@test/tools/python.sh test/conformance/pyiceberg/requirements-old.txt
+	@test/tools/python.sh test/conformance/schemathesis/requirements.txt
 	@test/tools/python.sh test/conformance/spark/requirements.txt test/conformance/pyiceberg/requirements.txt
 	@test/tools/python.sh test/conformance/duckdb/requirements.txt
 	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt test/conformance/duckdb/requirements.txt
 	@test/tools/python.sh test/conformance/clickhouse/requirements.txt
 
-# With FLOEBERG_TOOLS_REQUIRED, a test fails instead of being skipped if its tool is missing.
-.PHONY: unit
-unit: tools
-	CGO_ENABLED=0 FLOEBERG_TOOLS_REQUIRED=1 go test -timeout 10m \
-		$$(go list ./... | grep -vxFf <(go list $(PROCESS_TESTS) $(RACE))) $(LARGE)
-
-# Without the threshold, the race detector maps its memory anew for each large allocation. The page
-# faults then take as long as the tests, and leaders lose their leases.
-.PHONY: race
-race: tools
-	GORACE='suppressions=$(CURDIR)/test/tools/race-suppressions.txt clear_shadow_mmap_threshold=1073741824' \
-		CGO_ENABLED=1 FLOEBERG_TOOLS_REQUIRED=1 go test -race -p 3 -timeout 15m $(RACE)
-
-.PHONY: processes
-processes: tools build
-	CGO_ENABLED=0 FLOEBERG_TOOLS_REQUIRED=1 FLOEBERG_BIN=$(CURDIR)/$(BIN) \
-		go test -v -count=1 -p 1 -parallel 3 -timeout 30m $(PROCESS_TESTS)
-
 .PHONY: chaos
-chaos: tools build ## Inject random faults for CHAOS_FOR (10m)
-	CGO_ENABLED=0 FLOEBERG_TOOLS_REQUIRED=1 FLOEBERG_BIN=$(CURDIR)/$(BIN) \
-		go test -v -count=1 -timeout 0 ./test/faults -run '^TestChaos$$' -chaos $(or $(CHAOS_FOR),10m)
+chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m)
+	$(PROCESS_TEST) -timeout 0 -tags faults ./test/faults -run '^TestChaos$$' -chaos $(or $(CHAOS_FOR),10m)
 
 .PHONY: scale
 scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables
-	CGO_ENABLED=0 SCALE_TABLES=$(or $(SCALE_TABLES),1000000) FLOEBERG_BIN=$(CURDIR)/$(BIN) \
-		go test -v -count=1 -timeout 6h ./test/scale
+	SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/scale
 
 # COMPARE has more arguments, such as "-operations append,table-load -rounds 6".
 BENCHSTAT := v0.0.0-20260929162123-406019bb8b68
 
 .PHONY: bench
-bench: build ## Compare the speed of this program with the last release's
+bench: limits ## Check the limits of time, and compare the speed of this program with the last release's
 	@benchstat=$$(test/tools/gotool.sh benchstat golang.org/x/perf/cmd/benchstat $(BENCHSTAT)); \
 	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/compare -released $(COMPARE) >bin/bench.txt; \
 	"$$benchstat" -col '/program@(released this)' bin/bench.txt
+
+# A benchmark named BenchmarkLimit… fails if something takes too long. It needs a calm machine.
+.PHONY: limits
+limits: test-tools build
+	$(PROCESS_TEST) -tags faults,engines -run '^$$' -bench '^BenchmarkLimit' -benchtime 1x \
+		$$(git grep -l '^func BenchmarkLimit' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 
 .PHONY: rival
 rival: build ## Measure beside rustberg and write the tables into docs/benchmarks.md
@@ -131,7 +179,7 @@ PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 .PHONY: release
 release: dist ## Build the archives and packages of a release in dist/, and test them
-	CGO_ENABLED=0 go test -v -count=1 -timeout 30m ./test/release -run 'Reproducible|GoInstall|Packages|Runbook|Container|Compose|Chart' -dist $(CURDIR)/dist
+	go test -v -count=1 -timeout 30m ./test/release -run 'Reproducible|GoInstall|Packages|Runbook|Container|Compose|Chart' -dist $(CURDIR)/dist
 
 .PHONY: dist
 dist:
@@ -145,16 +193,16 @@ fuzz: ## Run each fuzz target for FUZZTIME (30s)
 # database, from the network or a local copy (VULNDB=file:///…).
 .PHONY: vulnerabilities
 vulnerabilities: ## Look for known vulnerabilities in the code that the program calls
-	@checker=$$(test/tools/govulncheck.sh); CGO_ENABLED=0 "$$checker" $(if $(VULNDB),-db '$(VULNDB)') ./...
+	@checker=$$(test/tools/govulncheck.sh); "$$checker" $(if $(VULNDB),-db '$(VULNDB)') ./...
 
 .PHONY: generate
 generate: ## Generate the Go code of all .proto and .templ files, and two pages of the manual
 	test/tools/generate.sh
-	CGO_ENABLED=0 go test ./cmd/floeberg -run '^TestGeneratedPages$$' -update
+	go test ./cmd/floeberg -run '^TestGeneratedPages$$' -update
 
 .PHONY: man
 man: ## Write the man pages into dist/man
-	CGO_ENABLED=0 go test -count=1 -ldflags '-X github.com/floeberg/floeberg/cmd/floeberg.version=$(VERSION)' \
+	go test -count=1 -ldflags '-X github.com/floeberg/floeberg/cmd/floeberg.version=$(VERSION)' \
 		./cmd/floeberg -run '^TestManPages$$' -man '$(CURDIR)/dist/man'
 
 .PHONY: generated

@@ -10,7 +10,7 @@ import statistics
 import sys
 import time
 
-import pyarrow as pa
+import pyarrow as pa  # type: ignore[import-untyped]
 from pyiceberg.catalog import load_catalog
 
 count = int(sys.argv[1]) if len(sys.argv) > 1 else 100
@@ -19,7 +19,7 @@ rows = pa.table({"id": list(range(1000)), "kind": ["click"] * 1000})
 catalog.create_namespace_if_not_exists("db")
 table = catalog.create_table_if_not_exists("db.events", schema=rows.schema)
 
-times = {"append": [], "load": []}
+times: dict[str, list[float]] = {"append": [], "load": []}
 for _ in range(count):
     began = time.perf_counter()
     table.append(rows)

@@ -469,7 +469,7 @@ func TestWhatIsAllowed(t *testing.T) {
 		})
 	}
 	environ := []string{
-		"FLOEBERG_ADDR=http://x", "FLOEBERG_KEY=k", "FLOEBERG_TOOLS_REQUIRED=1", "PATH=/bin",
+		"FLOEBERG_ADDR=http://x", "FLOEBERG_KEY=k", "FLOEBERG_TOOLS=/tools", "PATH=/bin",
 		// What Kubernetes adds for a service called floeberg.
 		"FLOEBERG_SERVICE_HOST=10.0.0.1", "FLOEBERG_SERVICE_PORT_HTTP=1", "FLOEBERG_PORT=tcp://10.0.0.1:1",
 		"FLOEBERG_PORT_8181_TCP_ADDR=10.0.0.1", "FLOEBERG_HEADLESS_PORT_8181_TCP=tcp://10.0.0.1:1",

@@ -26,8 +26,7 @@ type Server struct {
 	Endpoint string
 }
 
-// Start runs a server until the test ends. If it is not installed, the test is skipped, or
-// fails if FLOEBERG_TOOLS_REQUIRED is set.
+// Start runs a server until the test ends.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	python := process.Tool(t, "python.sh test/awskms/requirements.txt", "python-"+sum(t), "bin", "python")
@@ -54,7 +53,7 @@ func sum(t testing.TB) string {
 	}
 	version, err := exec.Command(python, "-V").Output()
 	if err != nil {
-		process.Missing(t, "there is no "+python+": "+err.Error())
+		t.Fatal("there is no " + python + ": " + err.Error())
 	}
 	sum := sha256.Sum256(append(append([]byte{}, requirements...), version...))
 	return hex.EncodeToString(sum[:])[:16]

@@ -33,13 +33,12 @@ type Server struct {
 	Account, AccountKey string
 }
 
-// Start runs an emulator with these containers until the test ends. If it is not installed, the
-// test is skipped, or fails if FLOEBERG_TOOLS_REQUIRED is set.
+// Start runs an emulator with these containers until the test ends.
 func Start(t testing.TB, containers ...string) *Server {
 	t.Helper()
 	node, err := exec.LookPath("node")
 	if err != nil {
-		process.Missing(t, "Azurite needs Node.js: there is no node in PATH (Debian: apt-get install nodejs npm)")
+		t.Fatal("Azurite needs Node.js: there is no node in PATH (Debian: apt-get install nodejs npm)")
 	}
 	program := process.Tool(t, "azurite.sh", "azurite-"+lockSum(), "node_modules", "azurite", "dist", "src", "blob", "main.js")
 	folder := t.TempDir()

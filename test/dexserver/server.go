@@ -51,8 +51,7 @@ type Server struct {
 	Issuer string
 }
 
-// Start runs a provider until the test ends. If the program is not installed, the test is
-// skipped, or fails if FLOEBERG_TOOLS_REQUIRED is set.
+// Start runs a provider until the test ends.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	binary := process.Tool(t, "dex.sh", "dex-"+Version, "dex")

@@ -26,8 +26,7 @@ type Server struct {
 	folder string
 }
 
-// Start runs a server with these buckets until the test ends. If the program is not installed,
-// the test is skipped, or fails if FLOEBERG_TOOLS_REQUIRED is set.
+// Start runs a server with these buckets until the test ends.
 func Start(t testing.TB, buckets ...string) *Server {
 	t.Helper()
 	binary := process.Tool(t, "gcsserver.sh", "fake-gcs-server-"+Version, "fake-gcs-server")

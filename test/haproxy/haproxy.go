@@ -33,8 +33,7 @@ type Proxy struct {
 	printed output.Buffer
 }
 
-// Start runs HAProxy in front of three nodes, given as host:port, until the test ends. If it is
-// not installed, the test is skipped, or fails if FLOEBERG_TOOLS_REQUIRED is set.
+// Start runs HAProxy in front of three nodes, given as host:port, until the test ends.
 func Start(t testing.TB, nodes [3]string) *Proxy {
 	t.Helper()
 	program := program(t)
@@ -158,9 +157,6 @@ func program(t testing.TB) string {
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
-		if os.Getenv("FLOEBERG_TOOLS_REQUIRED") == "" {
-			t.Skipf("no HAProxy: %v", err)
-		}
 		t.Fatalf("looking for HAProxy: %v", err)
 	}
 	return strings.TrimSpace(string(out))

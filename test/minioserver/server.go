@@ -30,8 +30,7 @@ type Server struct {
 	AccessKey, SecretKey string
 }
 
-// Start runs a server until the test ends. If the program is not installed, the test is skipped,
-// or fails if FLOEBERG_TOOLS_REQUIRED is set.
+// Start runs a server until the test ends.
 func Start(t testing.TB, buckets ...string) *Server {
 	t.Helper()
 	program := process.Tool(t, "minio.sh", "minio-"+Version, "minio")

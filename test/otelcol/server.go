@@ -32,8 +32,7 @@ type Collector struct {
 	spans []Span
 }
 
-// Start runs a Collector until the test ends. If the program is not installed, the test is skipped, or fails if
-// FLOEBERG_TOOLS_REQUIRED is set.
+// Start runs a Collector until the test ends.
 func Start(t testing.TB) *Collector {
 	t.Helper()
 	program := process.Tool(t, "otelcol.sh", "otelcol-"+Version, "collector")

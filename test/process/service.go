@@ -1,9 +1,9 @@
 package process
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -14,18 +14,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
 )
 
-const (
-	// startPatience is long because the machine may be busy; a service needs a second or two.
-	startPatience = 2 * time.Minute
-
-	stopPatience = 5 * time.Second
-
-	freezeTimeout = 10 * time.Second
-)
+// stopPatience is how long a service may take to exit before it is killed.
+const stopPatience = 5 * time.Second
 
 // Service is a server that a test starts and can stop at any time.
 type Service struct {
@@ -82,13 +77,7 @@ func (s *Service) Freeze(t testing.TB) {
 	t.Helper()
 	s.signal(t, syscall.SIGSTOP)
 	// The signal takes effect some time after it was sent.
-	deadline := time.Now().Add(freezeTimeout)
-	for !s.stopped(t) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%s still runs %v after SIGSTOP", s.name, freezeTimeout)
-		}
-		time.Sleep(time.Millisecond)
-	}
+	await.True(t, s.name+" to stop after SIGSTOP", func() bool { return s.stopped(t) })
 }
 
 // stopped reports whether every thread of the process is stopped. The state is the field after the
@@ -170,75 +159,26 @@ func (s *Service) stop() {
 	s.cmd = nil
 }
 
+// awaitAnswer waits until the URL answers with the status, or the process has exited.
 func awaitAnswer(url string, status int, exited <-chan struct{}) error {
 	client := &http.Client{Timeout: time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	deadline := time.Now().Add(startPatience)
-	for {
-		response, err := client.Get(url)
-		if err == nil {
-			_, _ = io.Copy(io.Discard, response.Body)
-			_ = response.Body.Close()
-			if response.StatusCode == status {
-				return nil
-			}
-			err = fmt.Errorf("%s: %s", url, response.Status)
-		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("no answer within %s: %w", startPatience, err)
-		}
+	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+	defer cancel()
+	return await.Check(ctx, "an answer", func(context.Context) error {
 		select {
 		case <-exited:
+			cancel()
 			return errors.New("the process exited")
-		case <-time.After(20 * time.Millisecond):
+		default:
 		}
-	}
-}
-
-// Tool returns the path of a program that a script in test/tools installs. If it is missing, the
-// test is skipped, or fails if FLOEBERG_TOOLS_REQUIRED is set.
-func Tool(t testing.TB, script string, path ...string) string {
-	t.Helper()
-	program, err := findTool(t, script, path)
-	if err != nil {
-		Missing(t, err.Error())
-	}
-	return program
-}
-
-// OptionalTool is Tool for a program that not every machine can install. Without it, the test is
-// always skipped.
-func OptionalTool(t testing.TB, script string, path ...string) string {
-	t.Helper()
-	program, err := findTool(t, script, path)
-	if err != nil {
-		t.Skip(err)
-	}
-	return program
-}
-
-func findTool(t testing.TB, script string, path []string) (string, error) {
-	t.Helper()
-	tools := os.Getenv("FLOEBERG_TOOLS")
-	if tools == "" {
-		home, err := os.UserHomeDir()
+		response, err := client.Get(url)
 		if err != nil {
-			t.Fatalf("neither FLOEBERG_TOOLS nor a home folder is set: %v", err)
+			return err
 		}
-		tools = filepath.Join(home, ".cache", "floeberg-tools")
-	}
-	program := filepath.Join(append([]string{tools}, path...)...)
-	if _, err := os.Stat(program); err != nil {
-		return "", fmt.Errorf("not installed (run test/tools/%s): %w", script, err)
-	}
-	return program, nil
-}
-
-// Missing skips a test because the machine lacks something, or fails it if FLOEBERG_TOOLS_REQUIRED
-// is set.
-func Missing(t testing.TB, what string) {
-	t.Helper()
-	if os.Getenv("FLOEBERG_TOOLS_REQUIRED") != "" {
-		t.Fatal(what)
-	}
-	t.Skip(what)
+		defer response.Body.Close()
+		if response.StatusCode != status {
+			return fmt.Errorf("%s: %s", url, response.Status)
+		}
+		return nil
+	})
 }

@@ -101,17 +101,13 @@ func Rules(t testing.TB) []Rule {
 	return out
 }
 
-// Program returns the path of prometheus or promtool. Without them the test is skipped, or fails if
-// FLOEBERG_TOOLS_REQUIRED is set.
+// Program returns the path of prometheus or promtool.
 func Program(t testing.TB, name string) string {
 	t.Helper()
 	cmd := exec.Command(filepath.Join(root(t), "test", "tools", "prometheus.sh"))
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
-		if os.Getenv("FLOEBERG_TOOLS_REQUIRED") == "" {
-			t.Skipf("no Prometheus: %v", err)
-		}
 		t.Fatalf("looking for Prometheus: %v", err)
 	}
 	return filepath.Join(strings.TrimSpace(string(out)), name)

@@ -83,7 +83,7 @@ func TestChartPods(t *testing.T) {
 func runPods(t *testing.T, ipv6 bool, user, group int, values ...string) {
 	_, objects := render(t, values...)
 	if os.Getuid() != 0 {
-		t.Skip("running a program as another user needs root")
+		t.Fatal("running a program as another user needs root")
 	}
 	const hosts = 4
 	p := &pods{t: t, network: network.Start(t, hosts)}

@@ -16,7 +16,7 @@ const bundle = "/etc/ssl/certs/ca-certificates.crt"
 func TestContainer(t *testing.T) {
 	archive := built(t, *dist, ".tar.gz")
 	if os.Getuid() != 0 {
-		t.Skip("running a container without an engine needs root")
+		t.Fatal("running a container without an engine needs root")
 	}
 	root, dir := moduleRoot(t), t.TempDir()
 	if _, err := exec.LookPath("buildah"); err != nil {

@@ -18,7 +18,7 @@ type system struct {
 func debian(t *testing.T) *system {
 	t.Helper()
 	if os.Getuid() != 0 {
-		t.Skip("installing packages in a folder needs root")
+		t.Fatal("installing packages in a folder needs root")
 	}
 	s := &system{t: t, root: filepath.Join(t.TempDir(), "root")}
 	run(t, moduleRoot(t), "cp", "-a", run(t, moduleRoot(t), "test/tools/debian.sh"), s.root)

@@ -34,8 +34,7 @@ type Server struct {
 	folder string
 }
 
-// Start runs a server until the test ends. If the program is not installed, the test is
-// skipped, or fails if FLOEBERG_TOOLS_REQUIRED is set.
+// Start runs a server until the test ends.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	binary := process.Tool(t, "s3server.sh", "versitygw-"+Version, "versitygw")

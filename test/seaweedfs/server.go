@@ -44,11 +44,10 @@ type Server struct {
 	client *minio.Client
 }
 
-// Start runs a server with at least one bucket until the test ends. The test is skipped if the
-// program is not installed, even if FLOEBERG_TOOLS_REQUIRED is set: not every machine can install it.
+// Start runs a server with at least one bucket until the test ends.
 func Start(t testing.TB, buckets ...string) *Server {
 	t.Helper()
-	program := process.OptionalTool(t, "seaweedfs.sh", "seaweedfs-"+Version, "bin", "weed")
+	program := process.Tool(t, "seaweedfs.sh", "seaweedfs-"+Version, "bin", "weed")
 	folder := t.TempDir()
 	config := filepath.Join(folder, "iam.json")
 	if err := os.WriteFile(config, iam, 0o600); err != nil {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs Chromium if it is missing and prints its path.
+# Prints the path of Chromium. If it is missing, apt.sh installs it or says how to.
 set -euo pipefail
 
 command -v chromium >/dev/null || "$(dirname "$0")/apt.sh" chromium

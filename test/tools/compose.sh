@@ -4,5 +4,5 @@ set -euo pipefail
 
 command -v docker-compose && exit
 folder=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}/docker-compose-5.1.4
-[ -x "$folder/bin/docker-compose" ] || micromamba create -y -q -p "$folder" -c conda-forge docker-compose=5.1.4 >&2
+[ -x "$folder/bin/docker-compose" ] || "$(dirname "$0")/conda.sh" "$folder" docker-compose=5.1.4
 echo "$folder/bin/docker-compose"

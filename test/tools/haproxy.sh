@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs HAProxy if it is missing and prints its path.
+# Prints the path of HAProxy. If it is missing, apt.sh installs it or says how to.
 set -euo pipefail
 
 export PATH=$PATH:/usr/sbin:/usr/local/sbin # often only in root's PATH

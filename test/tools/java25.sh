@@ -11,7 +11,8 @@ for java in "$(command -v java || true)" "${JAVA_HOME:-}"/bin/java /usr/lib/jvm/
 		exit
 	fi
 done
+mkdir -p "$(dirname "$folder")"
 exec 9>"$folder.lock"
 flock 9
-[ -x "$folder/bin/java" ] || micromamba create -y -q -p "$folder" -c conda-forge 'openjdk>=25' >&2
+[ -x "$folder/bin/java" ] || "$(dirname "$0")/conda.sh" "$folder" 'openjdk>=25'
 echo "$folder/bin/java"

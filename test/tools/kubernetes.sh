@@ -5,5 +5,5 @@ set -euo pipefail
 
 version=1.34.3
 folder=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}/kubernetes-$version
-[ -x "$folder/bin/kubectl" ] || micromamba create -y -q -p "$folder" -c conda-forge "kubernetes-server=$version" "kubernetes-client=$version" etcd >&2
+[ -x "$folder/bin/kubectl" ] || "$(dirname "$0")/conda.sh" "$folder" "kubernetes-server=$version" "kubernetes-client=$version" etcd
 echo "$folder/bin"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Downloads the jars that a pom lists, outside of the checkout, and prints their folder:
 # maven.sh POM. The folder's name has the hash of the list, so a second run returns at once.
-# It also installs Java 17 or later if that is missing.
+# If Maven or Java 17 or later is missing, apt.sh installs it or says how to.
 set -euo pipefail
 
 list=${1:?usage: maven.sh POM}
