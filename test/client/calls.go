@@ -2,9 +2,11 @@ package client
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 )
 
 // Object is a JSON object.
@@ -94,3 +96,11 @@ func CommitRequest(c *Client, namespace, table string, requirements, updates []O
 		Body:   Object{"requirements": requirements, "updates": updates},
 	}
 }
+
+// Get returns the GET request of a path.
+func Get(path string) Request { return Request{Method: http.MethodGet, Path: path} }
+
+var names atomic.Int64
+
+// NewName returns a name that this process has not used before.
+func NewName(prefix string) string { return fmt.Sprintf("%s_%d", prefix, names.Add(1)) }

@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
+	"reflect"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -129,6 +130,12 @@ func (r *Response) Decode(into any) error {
 		return fmt.Errorf("reading %s: %w", r, err)
 	}
 	return nil
+}
+
+// SameBody reports whether two answers have the same bytes or the same JSON value.
+func (r *Response) SameBody(other *Response) bool {
+	var a, b any
+	return bytes.Equal(r.Body, other.Body) || r.Decode(&a) == nil && other.Decode(&b) == nil && reflect.DeepEqual(a, b)
 }
 
 // Do sends a request to the next node. While connections are refused or break, it goes on to the

@@ -119,3 +119,8 @@ func (t *Table) NewSnapshot(id, parent, sequence int64) Object {
 	}
 	return s
 }
+
+// SetProperty sets a property of a table.
+func SetProperty(name, value string) Object {
+	return Object{"action": "set-properties", "updates": Object{name: value}}
+}

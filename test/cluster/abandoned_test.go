@@ -14,6 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestWorkEndsWithItsRequest closes the connections of requests that take minutes. The node must not
@@ -23,7 +24,7 @@ func TestWorkEndsWithItsRequest(t *testing.T) {
 	const snapshots, bodyLimit = 100_000, 64 << 20
 	c := start(t, cluster.Options{Nodes: 1})
 	at, node := c.At(0), c.Nodes[0]
-	ns := namespace(t, at)
+	ns := must.Namespace(t, at)
 	file := c.Warehouse() + "/" + ns + "/streamed/metadata/v1.metadata.json"
 	store, err := c.Store()
 	if err != nil {
@@ -33,7 +34,7 @@ func TestWorkEndsWithItsRequest(t *testing.T) {
 	if err := store.Put(t.Context(), file, manySnapshots(strings.TrimSuffix(file, "/metadata/v1.metadata.json"), snapshots+1)); err != nil {
 		t.Fatal(err)
 	}
-	do(t, at, http.StatusOK, client.Request{
+	must.Do(t, at, http.StatusOK, client.Request{
 		Method: http.MethodPost, Path: at.NamespacePath(ns) + "/register", Body: client.Object{"name": "streamed", "metadata-location": file},
 	})
 	commit := func(each string) client.Request {
@@ -51,14 +52,14 @@ func TestWorkEndsWithItsRequest(t *testing.T) {
 	t.Run("listing that policies filter", func(t *testing.T) {
 		fillNamespace(t, c, ns, 10_000)
 		team := at.With(func(o *client.Options) { o.Token = teamOfManyPolicies(t, at, ns) })
-		abandon(t, team, node, get(at.NamespacePath(ns)+"/tables"))
+		abandon(t, team, node, client.Get(at.NamespacePath(ns)+"/tables"))
 	})
 	t.Run("one update for each snapshot", func(t *testing.T) {
 		before := computed(t, node)
-		do(t, at, http.StatusOK, commit(""))
+		must.Do(t, at, http.StatusOK, commit(""))
 		took := computed(t, node) - before
 		t.Logf("expired %d snapshots in %s of processor time", snapshots, took)
-		if left := load(t, at, ns, "streamed").Metadata.Snapshots; took > 5*time.Second || len(left) != 1 {
+		if left := must.Load(t, at, ns, "streamed").Metadata.Snapshots; took > 5*time.Second || len(left) != 1 {
 			t.Errorf("it took %s of processor time and left %d snapshots", took, len(left))
 		}
 	})
@@ -85,10 +86,10 @@ func teamOfManyPolicies(t *testing.T, at *client.Client, ns string) string {
 	t.Helper()
 	text := adminsMay + `permit (principal in Floeberg::Group::"team", action == Floeberg::Action::"ListTables", resource == Floeberg::Namespace::"default/` + ns + `");` + "\n"
 	text += strings.Repeat(`permit (principal in Floeberg::Group::"team", action, resource is Floeberg::Table) when { [resource.name].containsAll(["none"]) };`+"\n", 5000)
-	do(t, at, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": text}})
+	must.Do(t, at, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": text}})
 	var made struct{ Key string }
 	key := client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{"name": "team", "groups": []string{"team"}}}
-	if err := do(t, at, http.StatusOK, key).Decode(&made); err != nil {
+	if err := must.Do(t, at, http.StatusOK, key).Decode(&made); err != nil {
 		t.Fatal(err)
 	}
 	return made.Key

@@ -19,6 +19,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 	"github.com/floeberg/floeberg/test/port"
 	"github.com/floeberg/floeberg/test/s3server"
 )
@@ -71,8 +72,8 @@ func TestSnapshotsToAFolder(t *testing.T) {
 	url := "file://" + store
 	s := start(t, cluster.Options{Args: []string{"--snapshot-store", url, "--snapshot-key", key, "--snapshot-keep", "2"}})
 	c := s.Client()
-	ns := namespace(t, c)
-	table(t, c, ns)
+	ns := must.Namespace(t, c)
+	must.Table(t, c, ns)
 	addr := strings.Join(s.URLs(), ",")
 	var first []listed
 	awaitBackup(t, "the first snapshot", func() error {
@@ -82,7 +83,7 @@ func TestSnapshotsToAFolder(t *testing.T) {
 		return nil
 	})
 
-	table(t, c, ns)
+	must.Table(t, c, ns)
 	var made listed
 	for i := range s.Nodes { // Whichever is asked, the leader does it.
 		asJSON(t, &made, s.Nodes[i].URL, "backup", "create")
@@ -145,13 +146,13 @@ func TestSnapshotStoreAway(t *testing.T) {
 		Args: []string{"--snapshot-store", "s3://vault/floeberg", "--snapshot-upload-interval", "1s", "--snapshot-keep", "3"},
 	})
 	c := s.Client()
-	ns := namespace(t, c)
+	ns := must.Namespace(t, c)
 	addr := strings.Join(s.URLs(), ",")
 	written := func(after uint64) listed {
 		t.Helper()
 		var newest listed
 		awaitBackup(t, fmt.Sprintf("a snapshot after index %d", after), func() error {
-			table(t, c, ns) // There is only something to do where something changes.
+			must.Table(t, c, ns) // There is only something to do where something changes.
 			list := backups(t, addr)
 			if len(list) == 0 || list[0].Index <= after {
 				return fmt.Errorf("got %+v", list)
@@ -166,7 +167,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 	store.Stop()
 	// Ask the current leader: a busy machine may have an election meanwhile.
 	awaitBackup(t, "failures to be reported", func() error {
-		table(t, c, ns)
+		must.Table(t, c, ns)
 		leader := s.Nodes[s.MustLeader(t)]
 		m, err := leader.Metrics(t.Context())
 		if err != nil {
@@ -229,7 +230,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 	if code, _, stderr := floeberg(t, addr, "backup", "verify", last.ID); code != 0 {
 		t.Errorf("verifying %s: %s", last.ID, stderr)
 	}
-	do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, fresh("after")))
+	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, client.NewName("after")))
 }
 
 // withoutRanges starts a proxy in front of an S3 server. It answers each GET of an object as stores do that know no ranges:
@@ -290,8 +291,8 @@ func TestSnapshotStoreWithoutRanges(t *testing.T) {
 	}
 	s := start(t, options)
 	c := s.Client()
-	ns := namespace(t, c)
-	early, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	early, _ := must.Table(t, c, ns)
 	var made listed
 	for _, n := range s.Nodes {
 		asJSON(t, &made, n.URL, "backup", "create")
@@ -299,7 +300,7 @@ func TestSnapshotStoreWithoutRanges(t *testing.T) {
 			t.Errorf("verifying on %s: exit code %d, %s", n.ID, code, stderr)
 		}
 	}
-	late, _ := table(t, c, ns)
+	late, _ := must.Table(t, c, ns)
 	archived(t, s, indexNow(t, c, ns))
 	for _, n := range s.Nodes {
 		if err := n.Ready(t.Context()); err != nil {
@@ -315,7 +316,7 @@ func TestSnapshotStoreWithoutRanges(t *testing.T) {
 	var got restored
 	asJSON(t, &got, fresh.Nodes[0].URL, "backup", "restore", "--yes", "--cluster-id", made.ClusterID, "--to-index", "latest")
 	for _, name := range []string{early, late} {
-		do(t, fresh.Client(), http.StatusOK, get(c.TablePath(ns, name)))
+		must.Do(t, fresh.Client(), http.StatusOK, client.Get(c.TablePath(ns, name)))
 	}
 	if got.Checked != 2 || whole.Load() == 0 {
 		t.Errorf("%d ranges were answered with the whole object; restored: %+v", whole.Load(), got)

@@ -1,3 +1,5 @@
+//go:build engines
+
 package cluster_test
 
 import (
@@ -13,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/gcsserver"
 	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/must"
 	"github.com/floeberg/floeberg/test/process"
 )
 
@@ -52,8 +55,8 @@ func TestClouds(t *testing.T) {
 			o.Warehouse = root
 			s := start(t, o)
 			c := s.Client()
-			ns := namespace(t, c)
-			name, made := table(t, c, ns)
+			ns := must.Namespace(t, c)
+			name, made := must.Table(t, c, ns)
 			if !strings.HasPrefix(made.MetadataLocation, root+"/") {
 				t.Fatalf("the table's metadata is at %s", made.MetadataLocation)
 			}
@@ -64,9 +67,9 @@ func TestClouds(t *testing.T) {
 			file := manifesttest.File{Path: put(fmt.Sprintf("%s/metadata/%d-m0.avro", place, id), manifest), Length: int64(len(manifest))}
 			put(fmt.Sprintf("%s/metadata/snap-%d.avro", place, id), manifesttest.List(id, []manifesttest.File{file}))
 			requirements, updates := made.Append("main", id)
-			landed := tableOf(t, do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates)))
+			landed := must.TableOf(t, must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates)))
 			for i := range s.Nodes {
-				if got := load(t, s.At(i), ns, name); got.MetadataLocation != landed.MetadataLocation {
+				if got := must.Load(t, s.At(i), ns, name); got.MetadataLocation != landed.MetadataLocation {
 					t.Errorf("node %d shows %s, not %s", i, got.MetadataLocation, landed.MetadataLocation)
 				}
 			}
@@ -79,19 +82,19 @@ func TestClouds(t *testing.T) {
 			commit := client.CommitRequest(c, ns, name, requirements, updates)
 			commit.Key = client.NoKey
 			began := time.Now()
-			res := do(t, c, http.StatusServiceUnavailable, commit)
+			res := must.Do(t, c, http.StatusServiceUnavailable, commit)
 			t.Logf("a commit without the store was refused after %s", time.Since(began).Round(time.Millisecond))
 			if res.Header.Get("Retry-After") == "" || res.Error().Code != http.StatusServiceUnavailable {
 				t.Errorf("want Retry-After and an Iceberg error body, got %s %v", res, res.Header)
 			}
-			load(t, c, ns, name)
+			must.Load(t, c, ns, name)
 			server.Restart(t)
-			if after := tableOf(t, do(t, c, http.StatusOK, commit)); len(after.Metadata.Snapshots) != 2 {
+			if after := must.TableOf(t, must.Do(t, c, http.StatusOK, commit)); len(after.Metadata.Snapshots) != 2 {
 				t.Errorf("with the store back the table has %d snapshots, want 2", len(after.Metadata.Snapshots))
 			}
 
-			_, other := table(t, c, ns)
-			do(t, c, http.StatusNoContent, purgeRequest(c, ns, name))
+			_, other := must.Table(t, c, ns)
+			must.Do(t, c, http.StatusNoContent, purgeRequest(c, ns, name))
 			done := awaitTask(t, c, ns, name, "done", 30*time.Second)
 			t.Logf("the purge ended as %+v", done)
 			var left []string

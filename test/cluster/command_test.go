@@ -14,6 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // floeberg runs the program with the address and key in the environment.
@@ -43,8 +44,8 @@ func TestCommandsWithOneNodeGone(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})
 	c := s.Client()
-	ns := namespace(t, c)
-	name, made := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, made := must.Table(t, c, ns)
 	leader := s.Nodes[s.MustLeader(t)]
 	if err := leader.Kill9(); err != nil {
 		t.Fatal(err)
@@ -78,7 +79,7 @@ func TestCommandsWithOneNodeGone(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &shown); err != nil || shown.MetadataLocation != made.MetadataLocation {
 		t.Errorf("%v, %q, want %s", err, stdout, made.MetadataLocation)
 	}
-	do(t, s.Client(), http.StatusOK, client.NamespaceRequest(c, nil, fresh("ns")))
+	must.Do(t, s.Client(), http.StatusOK, client.NamespaceRequest(c, nil, client.NewName("ns")))
 
 	code, _, stderr = floeberg(t, leader.URL, "namespace", "list")
 	if code != 1 || strings.Count(stderr, "\n") != 1 || !strings.Contains(stderr, leader.URL) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestCountersBeginWithZero checks that no counter appears with its first event, which a rate would miss. Only those of
@@ -26,17 +27,17 @@ func TestCountersBeginWithZero(t *testing.T) {
 	scrape() // the first one finds the sinks of the audit log
 	before := scrape()
 	c := s.Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
-	commitAppend(t, c, ns, name)
-	do(t, client.New(client.Options{URLs: s.URLs(), Token: "wrong"}), http.StatusUnauthorized, get(c.TablePath(ns, name)))
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
+	must.Append(t, c, ns, name)
+	must.Do(t, client.New(client.Options{URLs: s.URLs(), Token: "wrong"}), http.StatusUnauthorized, client.Get(c.TablePath(ns, name)))
 	if err := os.RemoveAll(s.WarehouseDir()); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(s.WarehouseDir(), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	do(t, c, http.StatusServiceUnavailable, client.CreateTableRequest(c, ns, fresh("t")))
+	must.Do(t, c, http.StatusServiceUnavailable, client.CreateTableRequest(c, ns, client.NewName("t")))
 	after := scrape()
 	if after.Sum("floeberg_object_store_errors_total") == 0 || after.Sum("floeberg_auth_failures_total") == 0 {
 		t.Error("no failures were counted")

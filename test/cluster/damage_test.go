@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/fsmtest"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // flipAt flips a bit of a file in place, even if a program has it open.
@@ -93,10 +94,10 @@ func TestDamagedFiles(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})
 	c := s.Client()
-	ns := namespace(t, c)
+	ns := must.Namespace(t, c)
 	var tables []string
 	for range 8 {
-		name, _ := table(t, c, ns)
+		name, _ := must.Table(t, c, ns)
 		tables = append(tables, name)
 	}
 	i := (s.MustLeader(t) + 1) % 3
@@ -167,14 +168,14 @@ func TestDamagedFiles(t *testing.T) {
 			if err := n.Start(); err != nil {
 				t.Fatal(err)
 			}
-			added, _ := table(t, c, ns) // meanwhile
+			added, _ := must.Table(t, c, ns) // meanwhile
 			ready, words := readyOrEnded(t, n)
 			if tc.ends != "" && (ready || !strings.Contains(words, tc.ends)) {
 				t.Errorf("ready: %t, last log line: %s", ready, words)
 			}
 			if ready {
 				for _, name := range append(tables, added) {
-					if got, want := load(t, s.At(i), ns, name), load(t, c, ns, name); got.MetadataLocation != want.MetadataLocation {
+					if got, want := must.Load(t, s.At(i), ns, name), must.Load(t, c, ns, name); got.MetadataLocation != want.MetadataLocation {
 						t.Errorf("got %s, want %s", got.MetadataLocation, want.MetadataLocation)
 					}
 				}
@@ -226,8 +227,8 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Args: []string{"--verify-interval", "200ms", "--stabilize-after", "200ms"}})
 	c := s.Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
 	if v, results := verifyAt(t, s.Nodes[0], 0, "--deep"); !v.OK || !v.Deep || results != "n1 ok, n2 ok, n3 ok" || v.Checksum == nil {
 		t.Errorf("before the damage: %+v", v)
 	}
@@ -272,7 +273,7 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 	if v, results := verifyAt(t, odd, 0, "--deep"); !v.OK {
 		t.Errorf("after the replacement: %s", results)
 	}
-	if got, want := load(t, s.At((leader+1)%3), ns, name), load(t, c, ns, name); got.MetadataLocation != want.MetadataLocation {
+	if got, want := must.Load(t, s.At((leader+1)%3), ns, name), must.Load(t, c, ns, name); got.MetadataLocation != want.MetadataLocation {
 		t.Errorf("got %s, want %s", got.MetadataLocation, want.MetadataLocation)
 	}
 

@@ -1,3 +1,5 @@
+//go:build engines
+
 package cluster_test
 
 import (
@@ -16,10 +18,10 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/minioserver"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 var folderSeeds = flag.Int("folder-seeds", 3, "number of random sequences in TestRandomFolders")
@@ -44,7 +46,7 @@ func startLake(t *testing.T, o cluster.Options) (*cluster.Cluster, *minioserver.
 }
 
 func newLake(t *testing.T, c *client.Client, store *minioserver.Server) *lake {
-	return &lake{t: t, c: c, store: store, ns: namespace(t, c), files: map[string]map[string]string{}}
+	return &lake{t: t, c: c, store: store, ns: must.Namespace(t, c), files: map[string]map[string]string{}}
 }
 
 func (l *lake) location(folder string) string { return "s3://lake/wh/" + l.ns + "-files/" + folder }
@@ -71,7 +73,7 @@ func (l *lake) change(name string, r client.Request) bool {
 	if res.Status != http.StatusOK {
 		return false
 	}
-	m := tableOf(l.t, res).Metadata
+	m := must.TableOf(l.t, res).Metadata
 	if l.files[name] == nil {
 		l.files[name] = map[string]string{}
 	}
@@ -121,7 +123,7 @@ func (l *lake) check() {
 	l.t.Helper()
 	for reader := range l.files {
 		var loaded struct{ Config map[string]string }
-		if err := do(l.t, l.c, http.StatusOK, get(l.c.TablePath(l.ns, reader))).Decode(&loaded); err != nil {
+		if err := must.Do(l.t, l.c, http.StatusOK, client.Get(l.c.TablePath(l.ns, reader))).Decode(&loaded); err != nil {
 			l.t.Fatal(err)
 		}
 		vended := l.s3(loaded.Config["s3.access-key-id"], loaded.Config["s3.secret-access-key"], loaded.Config["s3.session-token"])
@@ -185,18 +187,18 @@ func TestRandomFolders(t *testing.T) {
 				case 2, 3:
 					l.move(name, folder())
 				case 4, 5:
-					l.commit(name, setProperty(property(), l.location(folder())))
+					l.commit(name, client.SetProperty(property(), l.location(folder())))
 				case 6:
 					l.commit(name, client.Object{"action": "remove-properties", "removals": []string{property()}})
 				case 7:
-					do(t, l.c, http.StatusNoContent, client.Request{Method: http.MethodPost, Path: "/v1/default/tables/rename", Body: client.Object{
+					must.Do(t, l.c, http.StatusNoContent, client.Request{Method: http.MethodPost, Path: "/v1/default/tables/rename", Body: client.Object{
 						"source": client.Object{"namespace": []string{l.ns}, "name": name}, "destination": client.Object{"namespace": []string{l.ns}, "name": fresh},
 					}})
 					l.files[fresh] = l.files[name]
 					delete(l.files, name)
 				case 8:
-					unregistered[load(t, l.c, l.ns, name).MetadataLocation] = l.files[name]
-					do(t, l.c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: l.c.TablePath(l.ns, name)})
+					unregistered[must.Load(t, l.c, l.ns, name).MetadataLocation] = l.files[name]
+					must.Do(t, l.c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: l.c.TablePath(l.ns, name)})
 					delete(l.files, name)
 				case 9:
 					for i, file := range slices.Sorted(maps.Keys(unregistered)) {
@@ -213,22 +215,6 @@ func TestRandomFolders(t *testing.T) {
 	}
 }
 
-// awaitFolders waits until a table has a number of folders.
-func awaitFolders(t *testing.T, c *client.Client, ns, name string, want int) {
-	t.Helper()
-	err := cluster.Await(within(t, time.Minute), "the folders of table "+name, func(context.Context) error {
-		var got management.Folders
-		err := do(t, c, http.StatusOK, get("/management/v1/warehouses/default/namespaces/"+ns+"/tables/"+name+"/folders")).Decode(&got)
-		if err == nil && len(got.Folders) != want {
-			err = fmt.Errorf("it has %+v", got.Folders)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // TestFoldersOfTheLastRelease upgrades a cluster node by node whose tables have moved, and go on
 // moving, and share a folder. The last release knows only their current locations.
 func TestFoldersOfTheLastRelease(t *testing.T) {
@@ -239,8 +225,8 @@ func TestFoldersOfTheLastRelease(t *testing.T) {
 	shared := client.Object{"write.data.path": l.location("shared")}
 	done := l.create("salaries", "salaries", shared) && l.create("clicks", "clicks", shared) &&
 		l.create("moved", "first", client.Object{"write.data.path": l.location("data1")}) && l.move("moved", "second") &&
-		l.commit("moved", setProperty("write.data.path", l.location("data2"))) &&
-		l.commit("clicks", setProperty("write.data.path", l.location("clicks-data")))
+		l.commit("moved", client.SetProperty("write.data.path", l.location("data2"))) &&
+		l.commit("clicks", client.SetProperty("write.data.path", l.location("clicks-data")))
 	for i, n := range s.Nodes {
 		if err := n.Term(time.Minute); err != nil {
 			t.Fatal(err)
@@ -282,7 +268,7 @@ func TestFoldersOfTheLastRelease(t *testing.T) {
 	}
 
 	// MinIO takes a star for a wildcard, so no credential can have that folder. The others are not affected.
-	if !l.commit("moved", setProperty("write.data.path", l.location("st*r"))) || !l.commit("moved", setProperty("write.data.path", l.location("data2"))) {
+	if !l.commit("moved", client.SetProperty("write.data.path", l.location("st*r"))) || !l.commit("moved", client.SetProperty("write.data.path", l.location("data2"))) {
 		t.Fatal("a change was refused")
 	}
 	delete(l.files["moved"], l.location("st*r"))

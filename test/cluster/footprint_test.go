@@ -13,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestFootprint measures the start of a node with data, the memory of an idle node, and the
@@ -20,9 +21,9 @@ import (
 func TestFootprint(t *testing.T) {
 	c := start(t, cluster.Options{})
 	all := c.Client()
-	ns := namespace(t, all)
+	ns := must.Namespace(t, all)
 	for i := range 300 {
-		do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, fmt.Sprintf("t%d", i)))
+		must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, fmt.Sprintf("t%d", i)))
 	}
 	node := c.Nodes[c.Follower(t)]
 	if err := node.Term(20 * time.Second); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestReadAtOnceThroughAnotherNode writes through one node and reads at once through another,
@@ -30,7 +31,7 @@ func TestReadAtOnceThroughAnotherNode(t *testing.T) {
 	var wg sync.WaitGroup
 	for w := range workers {
 		wg.Go(func() {
-			f := freshness{t: t, nodes: nodes, ns: namespace(t, nodes[0])}
+			f := freshness{t: t, nodes: nodes, ns: must.Namespace(t, nodes[0])}
 			for n := next.Add(1); n <= writes && errs[w] == nil; n = next.Add(1) {
 				errs[w] = f.writeThenRead(int(n))
 			}
@@ -71,7 +72,7 @@ func (f *freshness) writeThenRead(n int) error {
 		if err := f.expect(w, http.StatusOK, client.NamespaceRequest(w, nil, "n"+value)); err != nil {
 			return err
 		}
-		return f.expect(r, http.StatusOK, get(r.NamespacePath("n"+value)))
+		return f.expect(r, http.StatusOK, client.Get(r.NamespacePath("n"+value)))
 	case 1: // something changed must not be old
 		request := client.Request{Method: http.MethodPost, Path: w.NamespacePath(f.ns) + "/properties", Body: client.Object{"updates": client.Object{mine: value}}}
 		if err := f.expect(w, http.StatusOK, request); err != nil {
@@ -79,7 +80,7 @@ func (f *freshness) writeThenRead(n int) error {
 		}
 		return f.property(r, r.NamespacePath(f.ns), mine, value)
 	default:
-		request := client.CommitRequest(w, f.ns, mine, nil, []client.Object{setProperty("n", value)})
+		request := client.CommitRequest(w, f.ns, mine, nil, []client.Object{client.SetProperty("n", value)})
 		if err := f.expect(w, http.StatusOK, request); err != nil {
 			return err
 		}
@@ -100,7 +101,7 @@ func (f *freshness) expect(c *client.Client, status int, r client.Request) error
 
 // property loads a namespace or table and checks one of its properties.
 func (f *freshness) property(c *client.Client, path, name, want string) error {
-	res, err := c.Do(f.t.Context(), get(path))
+	res, err := c.Do(f.t.Context(), client.Get(path))
 	if err != nil {
 		return err
 	}

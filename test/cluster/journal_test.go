@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestKilledAgainAndAgain kills a single node while clients write. No other node has a copy, so each acknowledged change
@@ -55,7 +56,7 @@ func TestKilledAgainAndAgain(t *testing.T) {
 		}
 	}
 	for _, ns := range made {
-		do(t, c, http.StatusNoContent, client.Request{Method: http.MethodHead, Path: c.NamespacePath(ns)})
+		must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodHead, Path: c.NamespacePath(ns)})
 	}
 	t.Logf("%d changes", len(made))
 }
@@ -69,15 +70,15 @@ func TestReturnToTheFirstRelease(t *testing.T) {
 	s := start(t, cluster.Options{Program: released})
 	c, i := s.Client(), s.Follower(t)
 	n := s.Nodes[i]
-	ns := namespace(t, c)
+	ns := must.Namespace(t, c)
 	run := func(program string) {
 		t.Helper()
 		n.Program = program
 		if err := errors.Join(n.Start(), s.AwaitReady(within(t, 40*time.Second))); err != nil {
 			t.Fatal(err)
 		}
-		name, _ := table(t, s.At(i), ns)
-		if got := load(t, s.At(i), ns, name); got.MetadataLocation != load(t, c, ns, name).MetadataLocation {
+		name, _ := must.Table(t, s.At(i), ns)
+		if got := must.Load(t, s.At(i), ns, name); got.MetadataLocation != must.Load(t, c, ns, name).MetadataLocation {
 			t.Errorf("with %q the node has another table", program)
 		}
 	}

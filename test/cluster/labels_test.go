@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestLabelsHoldAtOnce sets and removes a label through one node after the other. Policies hide a table with the label,
@@ -17,15 +18,15 @@ func TestLabelsHoldAtOnce(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Args: []string{"--read-restrictions"}})
 	admin := c.Client()
-	ns := namespace(t, admin)
-	name, _ := table(t, admin, ns)
-	do(t, admin, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": adminsMay + `
+	ns := must.Namespace(t, admin)
+	name, _ := must.Table(t, admin, ns)
+	must.Do(t, admin, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": adminsMay + `
 		@column_mask("{\"labels\":{\"pii\":\"replace-with-null\"}}")
 		permit (principal in Floeberg::Group::"team", action in Floeberg::Action::"Read", resource);
 		forbid (principal in Floeberg::Group::"team", action, resource) when { resource has labels && resource.labels.contains("secret=yes") };`}})
 	var made struct{ Key string }
 	key := client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{"name": "team", "groups": []string{"team"}}}
-	if err := do(t, admin, http.StatusOK, key).Decode(&made); err != nil {
+	if err := must.Do(t, admin, http.StatusOK, key).Decode(&made); err != nil {
 		t.Fatal(err)
 	}
 	label := client.Request{Method: http.MethodPatch, Path: "/management/v1/labels?namespace=" + ns + "&table=" + name, Body: client.Object{"labels": client.Object{"a": "b"}}}
@@ -46,15 +47,15 @@ func TestLabelsHoldAtOnce(t *testing.T) {
 			pii = ""
 		}
 		label.Body = client.Object{"labels": client.Object{"secret": secret}, "fields": []client.Object{{"field_id": 1, "labels": client.Object{"pii": pii}}}}
-		do(t, c.At(n%len(c.Nodes)), http.StatusNoContent, label)
+		must.Do(t, c.At(n%len(c.Nodes)), http.StatusNoContent, label)
 		for i := range c.Nodes {
 			team := c.At(i).With(func(o *client.Options) { o.Token = made.Key })
-			listed := bytes.Contains(do(t, team, http.StatusOK, get(team.NamespacePath(ns)+"/tables")).Body, []byte(name))
+			listed := bytes.Contains(must.Do(t, team, http.StatusOK, client.Get(team.NamespacePath(ns)+"/tables")).Body, []byte(name))
 			want := http.StatusOK
 			if hidden {
 				want = http.StatusNotFound
 			}
-			body := do(t, team, want, client.Request{Method: http.MethodGet, Path: team.TablePath(ns, name), Header: capable}).Body
+			body := must.Do(t, team, want, client.Request{Method: http.MethodGet, Path: team.TablePath(ns, name), Header: capable}).Body
 			if listed == hidden || bytes.Contains(body, []byte(`"required-column-projections":[{"field-id":1,`)) != masked {
 				t.Fatalf("change %d, node %d: listed %v, %s", n, i, listed, body)
 			}

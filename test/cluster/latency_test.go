@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // The limits are high, so that only broken code exceeds them on a busy machine. The measured
@@ -26,17 +27,17 @@ func TestLoadOnFollower(t *testing.T) {
 	c := start(t, cluster.Options{})
 	follower := c.Follower(t)
 	at := c.At(follower)
-	ns := namespace(t, at)
-	name, _ := table(t, at, ns)
-	commitAppend(t, at, ns, name)
-	load(t, at, ns, name)
+	ns := must.Namespace(t, at)
+	name, _ := must.Table(t, at, ns)
+	must.Append(t, at, ns, name)
+	must.Load(t, at, ns, name)
 	awaitStoreChecks(t, c)
 
 	const loads = 2000
 	calls := storeCalls(t, c)
 	took := make([]time.Duration, 0, loads)
 	for range loads {
-		took = append(took, timed(t, at, get(at.TablePath(ns, name))))
+		took = append(took, timed(t, at, client.Get(at.TablePath(ns, name))))
 	}
 	if after := storeCalls(t, c); after != calls {
 		t.Errorf("%d loads made %v calls to the object store", loads, after-calls)
@@ -48,7 +49,7 @@ func TestLoadOnFollower(t *testing.T) {
 	}
 
 	took = took[:0]
-	stale := get(at.TablePath(ns, name))
+	stale := client.Get(at.TablePath(ns, name))
 	stale.Header = http.Header{"Floeberg-Consistency": {"stale"}}
 	for range loads {
 		took = append(took, timed(t, at, stale))
@@ -63,15 +64,15 @@ func TestLoadRightAfterCommitOnAnotherNode(t *testing.T) {
 	c := start(t, cluster.Options{})
 	reader := c.Follower(t)
 	writer := c.MustLeader(t)
-	ns := namespace(t, c.At(writer))
-	name, _ := table(t, c.At(writer), ns)
+	ns := must.Namespace(t, c.At(writer))
+	name, _ := must.Table(t, c.At(writer), ns)
 	w, r := c.At(writer), c.At(reader)
 
 	const rounds = 200
 	var commits, loads []time.Duration
 	for i := range rounds {
-		commits = append(commits, timed(t, w, client.CommitRequest(w, ns, name, nil, []client.Object{setProperty("n", strconv.Itoa(i))})))
-		loads = append(loads, timed(t, r, get(r.TablePath(ns, name))))
+		commits = append(commits, timed(t, w, client.CommitRequest(w, ns, name, nil, []client.Object{client.SetProperty("n", strconv.Itoa(i))})))
+		loads = append(loads, timed(t, r, client.Get(r.TablePath(ns, name))))
 	}
 	p50, p99 := quantiles(commits)
 	t.Logf("commit through the leader, one client: P50 %s, P99 %s", p50, p99)
@@ -137,11 +138,4 @@ func storeCalls(t testing.TB, c *cluster.Cluster) float64 {
 		t.Fatal("no call to the object store is counted, and a table was made")
 	}
 	return calls
-}
-
-// commitAppend appends a snapshot to a table that has no other writer.
-func commitAppend(t testing.TB, c *client.Client, ns, name string) *client.Table {
-	t.Helper()
-	requirements, updates := load(t, c, ns, name).Append("main", client.NewSnapshotID())
-	return tableOf(t, do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates)))
 }

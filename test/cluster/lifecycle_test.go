@@ -7,8 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestStateOutlivesAllNodes kills all nodes at once and starts them in another order. All
@@ -17,9 +20,9 @@ func TestStateOutlivesAllNodes(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})
 	c := s.Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
-	want := commitAppend(t, c, ns, name)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
+	want := must.Append(t, c, ns, name)
 	for _, n := range s.Nodes {
 		if err := n.Kill9(); err != nil {
 			t.Fatal(err)
@@ -34,7 +37,7 @@ func TestStateOutlivesAllNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range s.Nodes {
-		if got := load(t, s.At(i), ns, name); got.MetadataLocation != want.MetadataLocation || got.Metadata.Current() != want.Metadata.Current() {
+		if got := must.Load(t, s.At(i), ns, name); got.MetadataLocation != want.MetadataLocation || got.Metadata.Current() != want.Metadata.Current() {
 			t.Errorf("node %d has %s, want %s", i, got.MetadataLocation, want.MetadataLocation)
 		}
 	}
@@ -46,8 +49,8 @@ func TestLeaderLeavesInOrder(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})
 	c := s.Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	var longest time.Duration
@@ -55,7 +58,7 @@ func TestLeaderLeavesInOrder(t *testing.T) {
 		var errs []error
 		for ctx.Err() == nil {
 			began := time.Now()
-			res, err := c.Commit(t.Context(), ns, name, nil, []client.Object{setProperty("at", began.String())})
+			res, err := c.Commit(t.Context(), ns, name, nil, []client.Object{client.SetProperty("at", began.String())})
 			longest = max(longest, time.Since(began))
 			if err != nil {
 				errs = append(errs, err)
@@ -84,7 +87,7 @@ func TestWithoutMajority(t *testing.T) {
 	s := start(t, cluster.Options{})
 	alone := s.MustLeader(t)
 	c := s.At(alone)
-	ns := namespace(t, c)
+	ns := must.Namespace(t, c)
 	for i, n := range s.Nodes {
 		if i != alone {
 			if err := n.Kill9(); err != nil {
@@ -98,7 +101,7 @@ func TestWithoutMajority(t *testing.T) {
 		return r
 	}
 	read := func(consistency string) client.Request {
-		r := get(c.NamespacePath(ns))
+		r := client.Get(c.NamespacePath(ns))
 		r.Header = http.Header{"Floeberg-Consistency": {consistency}}
 		return r
 	}
@@ -143,7 +146,7 @@ func TestWithoutMajority(t *testing.T) {
 	} else if a.res.Status != http.StatusServiceUnavailable {
 		t.Errorf("a bounded read after more than 5 s: %s", a.res)
 	}
-	do(t, c, http.StatusOK, read("stale"))
+	must.Do(t, c, http.StatusOK, read("stale"))
 	for path, want := range map[string]int{"/health": http.StatusOK, "/ready": http.StatusServiceUnavailable} {
 		if status, _, err := s.Nodes[alone].Get(t.Context(), path); err != nil || status != want {
 			t.Errorf("%s without a majority: %d %v, want %d", path, status, err, want)
@@ -160,10 +163,10 @@ func TestWithoutMajority(t *testing.T) {
 	if err := s.AwaitReady(within(t, 30*time.Second)); err != nil {
 		t.Fatal(err)
 	}
-	do(t, s.Client(), http.StatusOK, client.NamespaceRequest(c, nil, fresh("after")))
-	do(t, s.Client(), http.StatusNotFound, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "left")})
+	must.Do(t, s.Client(), http.StatusOK, client.NamespaceRequest(c, nil, client.NewName("after")))
+	must.Do(t, s.Client(), http.StatusNotFound, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "left")})
 	for name, status := range outcomes {
-		res := send(t, s.Client(), client.Request{Method: http.MethodHead, Path: c.TablePath(ns, name)})
+		res := must.Send(t, s.Client(), client.Request{Method: http.MethodHead, Path: c.TablePath(ns, name)})
 		if status == http.StatusServiceUnavailable && res.Status != http.StatusNotFound {
 			t.Errorf("%s was refused with 503, but was made", name)
 		}
@@ -197,7 +200,7 @@ func TestPausedLeader(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})
 	c := s.Client()
-	ns := namespace(t, c)
+	ns := must.Namespace(t, c)
 	leader := s.Nodes[s.MustLeader(t)]
 	if err := leader.Pause(); err != nil {
 		t.Fatal(err)
@@ -209,12 +212,12 @@ func TestPausedLeader(t *testing.T) {
 		}
 	}
 	rest := c.With(func(o *client.Options) { o.URLs = others })
-	name, _ := table(t, rest, ns)
+	name, _ := must.Table(t, rest, ns)
 	if err := leader.Resume(); err != nil {
 		t.Fatal(err)
 	}
 	deposed := c.With(func(o *client.Options) { o.URLs = []string{leader.URL} })
-	load(t, deposed, ns, name)
+	must.Load(t, deposed, ns, name)
 }
 
 // TestFirstStartInPieces starts the nodes of a new cluster one by one, and stops and restarts
@@ -261,8 +264,51 @@ func TestFirstStartInPieces(t *testing.T) {
 		t.Fatal(err)
 	}
 	// There must be one cluster: all nodes have a change made through one of them.
-	ns := namespace(t, s.At(0))
+	ns := must.Namespace(t, s.At(0))
 	for i := range s.Nodes {
-		do(t, s.At(i), http.StatusOK, get(s.At(i).NamespacePath(ns)))
+		must.Do(t, s.At(i), http.StatusOK, client.Get(s.At(i).NamespacePath(ns)))
+	}
+}
+
+// TestKeyOutlivesNodes repeats a change after a leadership transfer, and after all nodes were
+// killed and restarted.
+func TestKeyOutlivesNodes(t *testing.T) {
+	t.Parallel()
+	s := start(t, cluster.Options{})
+	c := s.Client()
+	ns := must.Namespace(t, c)
+	r := client.CreateTableRequest(c, ns, "once")
+	r.Key = uuid.NewString()
+	first := must.Do(t, c, http.StatusOK, r)
+
+	leader := s.Nodes[s.MustLeader(t)]
+	if err := leader.Term(20 * time.Second); err != nil {
+		t.Fatal(err)
+	}
+	if again := must.Do(t, c, http.StatusOK, r); !first.SameBody(again) {
+		t.Errorf("after the leader left: first %s\nagain %s", first, again)
+	}
+	if err := leader.Start(); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range s.Nodes {
+		if err := n.Kill9(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, n := range s.Nodes {
+		if err := n.Start(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := s.AwaitReady(within(t, 30*time.Second)); err != nil {
+		t.Fatal(err)
+	}
+	for i := range s.Nodes {
+		again := must.Do(t, s.At(i), http.StatusOK, r)
+		if !first.SameBody(again) {
+			t.Errorf("after all were killed: first %s\nagain %s", first, again)
+		}
+		must.Load(t, s.At(i), ns, "once")
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // shown has the fields that `cluster members --output json` prints for a member.
@@ -93,8 +94,8 @@ func TestMembership(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Nodes: 1, Args: []string{"--stabilize-after", "200ms"}})
 	c := s.Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
 
 	var ids []string
 	for range 4 {
@@ -124,9 +125,9 @@ func TestMembership(t *testing.T) {
 			t.Errorf("%+v", m)
 		}
 	}
-	want := commitAppend(t, c, ns, name)
+	want := must.Append(t, c, ns, name)
 	for i := range s.Nodes {
-		if got := load(t, s.At(i), ns, name); got.MetadataLocation != want.MetadataLocation {
+		if got := must.Load(t, s.At(i), ns, name); got.MetadataLocation != want.MetadataLocation {
 			t.Errorf("%s has %s, want %s", s.Nodes[i].ID, got.MetadataLocation, want.MetadataLocation)
 		}
 	}
@@ -145,7 +146,7 @@ func TestMembership(t *testing.T) {
 	done := make(chan error, 1)
 	go func() {
 		for ctx.Err() == nil {
-			res, err := writer.Commit(t.Context(), ns, name, nil, []client.Object{setProperty("at", time.Now().String())})
+			res, err := writer.Commit(t.Context(), ns, name, nil, []client.Object{client.SetProperty("at", time.Now().String())})
 			if err == nil && res.Status != http.StatusOK {
 				err = fmt.Errorf("%s", res)
 			}
@@ -215,15 +216,15 @@ func TestNodesComeAndGo(t *testing.T) {
 	t.Parallel() // it mostly waits
 	s := start(t, cluster.Options{Args: []string{"--stabilize-after", "200ms"}})
 	c := s.Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
 
 	replica := addNode(t, s, "--nonvoter")
 	if err := cluster.Await(within(t, 60*time.Second), "the replica to be ready", replica.Ready); err != nil {
 		t.Fatal(err)
 	}
-	want := commitAppend(t, c, ns, name)
-	if got := load(t, s.At(3), ns, name); got.MetadataLocation != want.MetadataLocation {
+	want := must.Append(t, c, ns, name)
+	if got := must.Load(t, s.At(3), ns, name); got.MetadataLocation != want.MetadataLocation {
 		t.Errorf("the replica has %s, want %s", got.MetadataLocation, want.MetadataLocation)
 	}
 
@@ -271,11 +272,11 @@ func TestNodesComeAndGo(t *testing.T) {
 	}
 	left := c.With(func(o *client.Options) { o.URLs = []string{leader.URL} })
 	for _, consistency := range []string{"linearizable", "stale"} {
-		r := get(left.TablePath(ns, name))
+		r := client.Get(left.TablePath(ns, name))
 		r.Header = http.Header{"Floeberg-Consistency": {consistency}}
-		do(t, left, http.StatusServiceUnavailable, r)
+		must.Do(t, left, http.StatusServiceUnavailable, r)
 	}
-	do(t, left, http.StatusServiceUnavailable, client.NamespaceRequest(left, nil, fresh("ns")))
+	must.Do(t, left, http.StatusServiceUnavailable, client.NamespaceRequest(left, nil, client.NewName("ns")))
 	refusedRun(t, leader, "was removed", "cluster", "status")
 	refusedRun(t, leader, "was removed", "namespace", "list", "--timeout", "5s")
 	refusedRun(t, replica, "has no vote", "cluster", "transfer", replica.ID)
@@ -317,7 +318,7 @@ func TestNodesComeAndGo(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitVoters(t, replica, stay...)
-	commitAppend(t, c.With(func(o *client.Options) { o.URLs = []string{moved.URL} }), ns, name)
+	must.Append(t, c.With(func(o *client.Options) { o.URLs = []string{moved.URL} }), ns, name)
 }
 
 // address returns the cluster address of a member as one node reports it.

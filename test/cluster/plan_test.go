@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // scanPart has the fields of a planned scan that the test needs.
@@ -26,20 +27,20 @@ func TestPlanFromAllNodes(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{})
 	c := nodes.Client()
-	do(t, c, http.StatusOK, client.Request{Method: http.MethodPatch, Path: warehousesPath + "/default", Body: client.Object{"server_planning": true}})
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
+	must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPatch, Path: warehousesPath + "/default", Body: client.Object{"server_planning": true}})
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
 	const manifests, files = 20, 400
 	fill(t, c, ns, name, manifests, files)
 	for i := range nodes.Nodes {
 		var loaded struct{ Config map[string]string }
-		if err := do(t, nodes.At(i), http.StatusOK, get(c.TablePath(ns, name))).Decode(&loaded); err != nil || loaded.Config["scan-planning-mode"] != "server" {
+		if err := must.Do(t, nodes.At(i), http.StatusOK, client.Get(c.TablePath(ns, name))).Decode(&loaded); err != nil || loaded.Config["scan-planning-mode"] != "server" {
 			t.Errorf("node %d: %v %v", i, loaded.Config, err)
 		}
 	}
 	read := func(node int, r client.Request) (part scanPart) {
 		t.Helper()
-		if err := do(t, nodes.At(node), http.StatusOK, r).Decode(&part); err != nil {
+		if err := must.Do(t, nodes.At(node), http.StatusOK, r).Decode(&part); err != nil {
 			t.Fatal(err)
 		}
 		return part
@@ -81,7 +82,7 @@ func TestPlanFromAllNodes(t *testing.T) {
 	if len(found) != manifests*files {
 		t.Errorf("%d files, want %d", len(found), manifests*files)
 	}
-	if again := read(2, get(c.TablePath(ns, name)+"/plan/"+first.PlanID)); len(again.Tasks) == 0 {
+	if again := read(2, client.Get(c.TablePath(ns, name)+"/plan/"+first.PlanID)); len(again.Tasks) == 0 {
 		t.Error("the plan has no files by its id")
 	}
 }

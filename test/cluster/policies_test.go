@@ -13,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // policyChangesEnv sets how many policies TestPoliciesHoldAtOnce changes.
@@ -65,8 +66,8 @@ func TestPoliciesHoldAtOnce(t *testing.T) {
 	t.Parallel()
 	total := policyChanges(t)
 	c := start(t, cluster.Options{})
-	ns := namespace(t, c.Client())
-	name, _ := table(t, c.Client(), ns)
+	ns := must.Namespace(t, c.Client())
+	name, _ := must.Table(t, c.Client(), ns)
 	ctx, cancel := context.WithCancel(t.Context())
 	var others sync.WaitGroup
 	load := underLoad(ctx, t, c, ns, &others)

@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // task has the fields of a background task that tests need.
@@ -35,7 +36,7 @@ const tasksPath = "/management/v1/tasks"
 
 // taskOf returns the newest task for a table.
 func taskOf(ctx context.Context, c *client.Client, ns, name string) (task, error) {
-	res, err := c.Do(ctx, get(tasksPath))
+	res, err := c.Do(ctx, client.Get(tasksPath))
 	if err != nil {
 		return task{}, err
 	}
@@ -83,7 +84,7 @@ func fill(t testing.TB, c *client.Client, ns, name string, manifests, files int)
 	}
 	var listed []manifesttest.File
 	for m := range manifests {
-		now := load(t, c, ns, name)
+		now := must.Load(t, c, ns, name)
 		folder := fmt.Sprintf("%s/data/p=%d", now.Metadata.Location, m)
 		if err := os.MkdirAll(strings.TrimPrefix(folder, "file://"), 0o755); err != nil {
 			t.Fatal(err)
@@ -97,7 +98,7 @@ func fill(t testing.TB, c *client.Client, ns, name string, manifests, files int)
 		listed = append(listed, manifesttest.File{Path: put(fmt.Sprintf("%s/metadata/%d-m0.avro", now.Metadata.Location, id), body), Length: int64(len(body))})
 		put(fmt.Sprintf("%s/metadata/snap-%d.avro", now.Metadata.Location, id), manifesttest.List(id, listed))
 		requirements, updates := now.Append("main", id)
-		do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates))
+		must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates))
 	}
 	return written
 }
@@ -132,15 +133,15 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{})
 	all := c.Client()
-	ns := namespace(t, all)
-	do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, ns, "events"))
+	ns := must.Namespace(t, all)
+	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, ns, "events"))
 	var siblings []string
 	for _, sibling := range [][2]string{{ns, "events-archive"}, {ns, "events_2"}, {ns, "event"}, {ns + "\x1fevents", "events"}} {
-		made := tableOf(t, do(t, all, http.StatusOK, client.CreateTableRequest(all, sibling[0], sibling[1])))
+		made := must.TableOf(t, must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, sibling[0], sibling[1])))
 		fill(t, all, sibling[0], sibling[1], 2, 10)
 		siblings = append(siblings, made.Metadata.Location)
 	}
-	made := tableOf(t, do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, "events")))
+	made := must.TableOf(t, must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, "events")))
 	const manifests, perManifest, kills = 50, 1000, 3
 	fill(t, all, ns, "events", manifests, perManifest)
 	location := made.Metadata.Location
@@ -151,9 +152,9 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 	}
 
 	began := time.Now()
-	do(t, all, http.StatusNoContent, purgeRequest(all, ns, "events"))
+	must.Do(t, all, http.StatusNoContent, purgeRequest(all, ns, "events"))
 	answered := time.Since(began)
-	refused(t, all, http.StatusNotFound, "NoSuchTableException", get(all.TablePath(ns, "events")))
+	must.Refuse(t, all, http.StatusNotFound, "NoSuchTableException", client.Get(all.TablePath(ns, "events")))
 
 	for kill := range kills {
 		// Kill each worker after it has deleted its share.
@@ -228,10 +229,10 @@ func TestPurgeIsGivenBackOnDrain(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{})
 	all := c.Client()
-	ns := namespace(t, all)
-	do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, "t"))
+	ns := must.Namespace(t, all)
+	must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, "t"))
 	fill(t, all, ns, "t", 15, 1000)
-	do(t, all, http.StatusNoContent, purgeRequest(all, ns, "t"))
+	must.Do(t, all, http.StatusNoContent, purgeRequest(all, ns, "t"))
 	var worker *cluster.Node
 	err := cluster.Await(within(t, 30*time.Second), "a worker", func(ctx context.Context) error {
 		i, err := taskOf(ctx, all, ns, "t")
@@ -260,18 +261,18 @@ func TestPurgeIsGivenBackOnDrain(t *testing.T) {
 // table was gone.
 func TestPurgeTraps(t *testing.T) {
 	t.Parallel()
-	c := shared(t)
+	c := start(t, cluster.Options{})
 	all := c.Client()
-	ns := namespace(t, all)
+	ns := must.Namespace(t, all)
 	t.Run("dropping t deletes nothing of t_other, nor of what it names there", func(t *testing.T) {
 		t.Parallel()
-		other := tableOf(t, do(t, all, http.StatusOK, client.Request{
+		other := must.TableOf(t, must.Do(t, all, http.StatusOK, client.Request{
 			Method: http.MethodPost, Path: all.NamespacePath(ns) + "/tables",
 			Body: client.Object{"name": "t_other", "schema": client.Schema(), "location": c.Warehouse() + "/" + ns + "/t_other"},
 		}))
 		fill(t, all, ns, "t_other", 1, 5)
 		stays := filesBelow(t, other.Metadata.Location)
-		own := tableOf(t, do(t, all, http.StatusOK, client.Request{
+		own := must.TableOf(t, must.Do(t, all, http.StatusOK, client.Request{
 			Method: http.MethodPost, Path: all.NamespacePath(ns) + "/tables",
 			Body: client.Object{"name": "t", "schema": client.Schema(), "location": c.Warehouse() + "/" + ns + "/t"},
 		}))
@@ -290,8 +291,8 @@ func TestPurgeTraps(t *testing.T) {
 			}
 		}
 		requirements, updates := own.Append("main", id)
-		do(t, all, http.StatusOK, client.CommitRequest(all, ns, "t", requirements, updates))
-		do(t, all, http.StatusNoContent, purgeRequest(all, ns, "t"))
+		must.Do(t, all, http.StatusOK, client.CommitRequest(all, ns, "t", requirements, updates))
+		must.Do(t, all, http.StatusNoContent, purgeRequest(all, ns, "t"))
 		done := awaitTask(t, all, ns, "t", "done", 30*time.Second)
 		if done.FilesKept != len(stays) || done.FilesDeleted != 4 {
 			t.Errorf("the task ended as %+v", done)
@@ -305,14 +306,14 @@ func TestPurgeTraps(t *testing.T) {
 	})
 	t.Run("an unreadable manifest is no 500 and then a 404, but a task that says so", func(t *testing.T) {
 		t.Parallel()
-		do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, "broken"))
+		must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, "broken"))
 		fill(t, all, ns, "broken", 1, 2)
-		now := load(t, all, ns, "broken")
+		now := must.Load(t, all, ns, "broken")
 		list := strings.TrimPrefix(now.Metadata.Snapshots[0].ManifestList, "file://")
 		if err := os.WriteFile(list, []byte("not Avro"), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		do(t, all, http.StatusNoContent, purgeRequest(all, ns, "broken"))
+		must.Do(t, all, http.StatusNoContent, purgeRequest(all, ns, "broken"))
 		var last task
 		err := cluster.Await(within(t, 30*time.Second), "the task to fail", func(ctx context.Context) (err error) {
 			if last, err = taskOf(ctx, all, ns, "broken"); err == nil && last.Failures == 0 {
@@ -329,8 +330,8 @@ func TestPurgeTraps(t *testing.T) {
 		if len(filesBelow(t, now.Metadata.Location)) != 6 {
 			t.Error("files were deleted although the manifest list is unreadable")
 		}
-		refused(t, all, http.StatusNotFound, "NoSuchTableException", get(all.TablePath(ns, "broken")))
-		res := do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: tasksPath + "/" + last.ID + "/cancel"})
+		must.Refuse(t, all, http.StatusNotFound, "NoSuchTableException", client.Get(all.TablePath(ns, "broken")))
+		res := must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: tasksPath + "/" + last.ID + "/cancel"})
 		var cancelled task
 		if err := res.Decode(&cancelled); err != nil || cancelled.Status != "cancelled" {
 			t.Errorf("cancelled: %s, %v", res, err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestRestoreAcrossARecovery recovers a cluster from one node and restores points from before and after the recovery. The
@@ -31,10 +32,10 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	// moment creates two namespaces, and returns their names, and a time and an index in between.
 	moment := func(c *client.Client) (wanted, later, at, index string) {
 		t.Helper()
-		wanted = namespace(t, c)
+		wanted = must.Namespace(t, c)
 		index = fmt.Sprint(indexNow(t, c, wanted))
 		at = passedMoment(t, c, wanted).Format(time.RFC3339Nano)
-		return wanted, namespace(t, c), at, index
+		return wanted, must.Namespace(t, c), at, index
 	}
 	before, later, beforeAt, _ := moment(c)
 	archived(t, s, indexNow(t, c, later))
@@ -101,13 +102,13 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 		if got.ClusterID != from {
 			t.Errorf("%v restored %+v, want a point of cluster %s", args, got, from)
 		}
-		do(t, c, http.StatusOK, get(c.NamespacePath(want)))
-		do(t, c, http.StatusNotFound, get(c.NamespacePath(not)))
+		must.Do(t, c, http.StatusOK, client.Get(c.NamespacePath(want)))
+		must.Do(t, c, http.StatusNotFound, client.Get(c.NamespacePath(not)))
 	}
 	clear := func(names ...string) {
 		t.Helper()
 		for _, name := range names {
-			do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.NamespacePath(name)})
+			must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.NamespacePath(name)})
 		}
 	}
 	clear(before, later, after, last)
@@ -129,6 +130,6 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	if code, _, stderr := floeberg(t, "", args...); code != 0 {
 		t.Fatalf("%s: exit code %d, %s", offered, code, stderr)
 	}
-	do(t, fresh.Client(), http.StatusOK, get(c.NamespacePath(before)))
-	do(t, fresh.Client(), http.StatusNotFound, get(c.NamespacePath(later)))
+	must.Do(t, fresh.Client(), http.StatusOK, client.Get(c.NamespacePath(before)))
+	must.Do(t, fresh.Client(), http.StatusNotFound, client.Get(c.NamespacePath(later)))
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestRecover loses two of three nodes and their disks while clients write, and recovers the
@@ -32,7 +33,7 @@ func TestRecover(t *testing.T) {
 	for range 4 {
 		writers.Go(func() {
 			for ctx.Err() == nil {
-				name := fresh("acknowledged")
+				name := client.NewName("acknowledged")
 				res, err := c.Do(ctx, client.NamespaceRequest(c, nil, name))
 				if err == nil && res.Status == http.StatusOK {
 					mu.Lock()
@@ -118,11 +119,11 @@ func TestRecover(t *testing.T) {
 	}
 	alone := s.At(survivor)
 	for _, name := range acknowledged {
-		do(t, alone, http.StatusOK, get(alone.NamespacePath(name)))
+		must.Do(t, alone, http.StatusOK, client.Get(alone.NamespacePath(name)))
 	}
-	ns := namespace(t, alone)
-	name, _ := table(t, alone, ns)
-	want := commitAppend(t, alone, ns, name)
+	ns := must.Namespace(t, alone)
+	name, _ := must.Table(t, alone, ns)
+	want := must.Append(t, alone, ns, name)
 
 	var ids []string
 	for _, n := range s.Nodes {
@@ -138,7 +139,7 @@ func TestRecover(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range s.Nodes {
-		if got := load(t, s.At(i), ns, name); got.MetadataLocation != want.MetadataLocation {
+		if got := must.Load(t, s.At(i), ns, name); got.MetadataLocation != want.MetadataLocation {
 			t.Errorf("%s has %s, want %s", s.Nodes[i].ID, got.MetadataLocation, want.MetadataLocation)
 		}
 	}
@@ -146,7 +147,7 @@ func TestRecover(t *testing.T) {
 	if err := left.Kill9(); err != nil {
 		t.Fatal(err)
 	}
-	commitAppend(t, s.But(survivor), ns, name)
+	must.Append(t, s.But(survivor), ns, name)
 	t.Logf("all %d acknowledged writes are there", len(acknowledged))
 }
 
@@ -168,7 +169,7 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 	if code, _, stderr := floeberg(t, "", append(recover, "--force")...); code != 0 {
 		t.Fatalf("forced: %d %s", code, stderr)
 	}
-	before := namespace(t, others)
+	before := must.Namespace(t, others)
 	if err := lone.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -178,7 +179,7 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 	for _, side := range []*client.Client{s.At(i), others} {
 		err := cluster.Await(within(t, 60*time.Second), "a warning of the other cluster", func(context.Context) error {
 			var status struct{ Warnings []string }
-			if err := do(t, side, http.StatusOK, get("/management/v1/cluster")).Decode(&status); err != nil {
+			if err := must.Do(t, side, http.StatusOK, client.Get("/management/v1/cluster")).Decode(&status); err != nil {
 				return err
 			}
 			if text := strings.Join(status.Warnings, "\n"); !strings.Contains(text, "another cluster answers here") {
@@ -190,8 +191,8 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	do(t, others, http.StatusOK, get(others.NamespacePath(before)))
-	do(t, s.At(i), http.StatusNotFound, get(others.NamespacePath(before)))
-	namespace(t, others)
-	namespace(t, s.At(i))
+	must.Do(t, others, http.StatusOK, client.Get(others.NamespacePath(before)))
+	must.Do(t, s.At(i), http.StatusNotFound, client.Get(others.NamespacePath(before)))
+	must.Namespace(t, others)
+	must.Namespace(t, s.At(i))
 }

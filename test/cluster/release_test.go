@@ -1,13 +1,18 @@
 package cluster_test
 
 import (
+	"context"
+	"fmt"
 	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestRestoreAcrossReleases restores a snapshot and the archive of each release into a new cluster, and that cluster's
@@ -36,13 +41,13 @@ func restoreAcross(t *testing.T, released string) {
 	}
 	old := start(t, options(1, released))
 	c := old.Client()
-	ns := namespace(t, c)
-	name, made := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, made := must.Table(t, c, ns)
 	var first, second listed
 	asJSON(t, &first, old.Nodes[0].URL, "backup", "create")
 	requirements, updates := made.Append("main", 7)
 	updates = append(updates, client.Object{"action": "set-location", "location": made.Metadata.Location + "-moved"})
-	do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates))
+	must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates))
 	archived(t, old, indexNow(t, c, ns))
 
 	var got restored
@@ -50,17 +55,17 @@ func restoreAcross(t *testing.T, released string) {
 	addr := strings.Join(next.URLs(), ",")
 	asJSON(t, &got, addr, "backup", "restore", "--yes", "--cluster-id", first.ClusterID, "--to-index", "latest")
 	c = next.Client()
-	if current := load(t, c, ns, name).Metadata.Current(); got.Backup != first.ID || current != 7 {
+	if current := must.Load(t, c, ns, name).Metadata.Current(); got.Backup != first.ID || current != 7 {
 		t.Errorf("%+v, snapshot %d", got, current)
 	}
 	awaitFolders(t, c, ns, name, 2) // the snapshot has only the table's last location
-	do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{setProperty("a", "b")}))
+	must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{client.SetProperty("a", "b")}))
 	asJSON(t, &second, addr, "backup", "create")
 
 	last := start(t, options(3, ""))
 	addr = strings.Join(last.URLs(), ",")
 	asJSON(t, &got, addr, "backup", "restore", "--yes", "--cluster-id", second.ClusterID, second.ID)
-	if restored := load(t, last.Client(), ns, name).Metadata; restored.Properties["a"] != "b" || restored.Current() != 7 {
+	if restored := must.Load(t, last.Client(), ns, name).Metadata; restored.Properties["a"] != "b" || restored.Current() != 7 {
 		t.Errorf("%+v", restored)
 	}
 	older := start(t, options(1, released))
@@ -68,5 +73,21 @@ func restoreAcross(t *testing.T, released string) {
 	if code != 1 || !strings.Contains(stderr, "newer commands") {
 		t.Errorf("the release restores a newer snapshot: exit code %d, %s", code, stderr)
 	}
-	do(t, older.Client(), http.StatusNotFound, get(c.NamespacePath(ns)))
+	must.Do(t, older.Client(), http.StatusNotFound, client.Get(c.NamespacePath(ns)))
+}
+
+// awaitFolders waits until a table has a number of folders.
+func awaitFolders(t *testing.T, c *client.Client, ns, name string, want int) {
+	t.Helper()
+	err := cluster.Await(within(t, time.Minute), "the folders of table "+name, func(context.Context) error {
+		var got management.Folders
+		err := must.Do(t, c, http.StatusOK, client.Get("/management/v1/warehouses/default/namespaces/"+ns+"/tables/"+name+"/folders")).Decode(&got)
+		if err == nil && len(got.Folders) != want {
+			err = fmt.Errorf("it has %+v", got.Folders)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 }

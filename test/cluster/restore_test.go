@@ -14,6 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // restored has the fields that a restore prints.
@@ -60,10 +61,10 @@ func archived(t *testing.T, s *cluster.Cluster, index uint64) {
 func passedMoment(t *testing.T, c *client.Client, ns string) time.Time {
 	t.Helper()
 	moment := time.Now().UTC()
-	stage := client.CreateTableRequest(c, ns, fresh("staged"))
+	stage := client.CreateTableRequest(c, ns, client.NewName("staged"))
 	stage.Body.(client.Object)["stage-create"] = true
 	awaitBackup(t, "replicated time to pass "+moment.String(), func() error {
-		if now := time.UnixMilli(tableOf(t, do(t, c, http.StatusOK, stage)).Metadata.LastUpdatedMs); !now.After(moment) {
+		if now := time.UnixMilli(must.TableOf(t, must.Do(t, c, http.StatusOK, stage)).Metadata.LastUpdatedMs); !now.After(moment) {
 			return fmt.Errorf("it is %s", now)
 		}
 		return nil
@@ -74,7 +75,7 @@ func passedMoment(t *testing.T, c *client.Client, ns string) time.Time {
 // indexNow returns the log index that a read reflects.
 func indexNow(t *testing.T, c *client.Client, ns string) uint64 {
 	t.Helper()
-	index, err := strconv.ParseUint(do(t, c, http.StatusOK, get(c.NamespacePath(ns))).Header.Get("Floeberg-Index"), 10, 64)
+	index, err := strconv.ParseUint(must.Do(t, c, http.StatusOK, client.Get(c.NamespacePath(ns))).Header.Get("Floeberg-Index"), 10, 64)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,16 +102,16 @@ func TestLoseAllMachines(t *testing.T) {
 	lost := start(t, options(3, key))
 	c := lost.Client()
 	addr := strings.Join(lost.URLs(), ",")
-	ns := namespace(t, c)
-	kept, _ := table(t, c, ns)
-	victim, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	kept, _ := must.Table(t, c, ns)
+	victim, _ := must.Table(t, c, ns)
 	var first, second listed
 	asJSON(t, &first, addr, "backup", "create")
-	early, _ := table(t, c, ns)
+	early, _ := must.Table(t, c, ns)
 	moment := passedMoment(t, c, ns)
-	do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.TablePath(ns, victim)})
+	must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.TablePath(ns, victim)})
 	asJSON(t, &second, addr, "backup", "create")
-	late, made := table(t, c, ns)
+	late, made := must.Table(t, c, ns)
 	end := indexNow(t, c, ns)
 	archived(t, lost, end)
 	for _, n := range lost.Nodes {
@@ -150,14 +151,14 @@ func TestLoseAllMachines(t *testing.T) {
 	}
 	for i := range s.Nodes {
 		for name, want := range map[string]int{kept: http.StatusOK, victim: http.StatusOK, early: http.StatusOK, late: http.StatusNotFound} {
-			res, err := c.DoAt(within(t, 30*time.Second), i, get(c.TablePath(ns, name)))
+			res, err := c.DoAt(within(t, 30*time.Second), i, client.Get(c.TablePath(ns, name)))
 			if err != nil || res.Status != want {
 				t.Errorf("%s on node %d: want %d, %v, %s", name, i, want, err, res)
 			}
 		}
 	}
 	// The restored cluster accepts tables and makes backups, and refuses another restore.
-	table(t, c, ns)
+	must.Table(t, c, ns)
 	if err := s.Verify(within(t, 30*time.Second)); err != nil {
 		t.Error(err)
 	}
@@ -193,7 +194,7 @@ func TestLoseAllMachines(t *testing.T) {
 	if got.Index < end || got.MissingCount != 1 || len(got.Missing) != 1 || got.Missing[0].Name != late {
 		t.Errorf("restoring everything up to %d: %+v", end, got)
 	}
-	do(t, whole.Client(), http.StatusOK, get(c.TablePath(ns, kept)))
+	must.Do(t, whole.Client(), http.StatusOK, client.Get(c.TablePath(ns, kept)))
 }
 
 // TestRestoreSurvivesItsNode stops the node that works on a restore. The command must continue
@@ -205,8 +206,8 @@ func TestRestoreSurvivesItsNode(t *testing.T) {
 	args := []string{"--snapshot-store", "file://" + filepath.Join(dir, "store")}
 	old := start(t, cluster.Options{Nodes: 1, Args: args})
 	c := old.Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
 	var made listed
 	asJSON(t, &made, old.Nodes[0].URL, "backup", "create")
 	s := start(t, cluster.Options{Args: args})
@@ -227,7 +228,7 @@ func TestRestoreSurvivesItsNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := cluster.Await(within(t, 30*time.Second), "the table", func(ctx context.Context) error {
-		res, err := s.Client().Do(ctx, get(c.TablePath(ns, name)))
+		res, err := s.Client().Do(ctx, client.Get(c.TablePath(ns, name)))
 		if err != nil {
 			return err
 		}

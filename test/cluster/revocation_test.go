@@ -14,6 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // revocationsEnv sets how many keys TestRevokedKeysAreNotHonoured revokes.
@@ -42,8 +43,8 @@ func TestRevokedKeysAreNotHonoured(t *testing.T) {
 	total := revocations(t)
 	// So many requests with revoked keys would otherwise hit the rate limit.
 	c := start(t, cluster.Options{Args: []string{"--rate-limit-failures", "0"}})
-	ns := namespace(t, c.Client())
-	name, _ := table(t, c.Client(), ns)
+	ns := must.Namespace(t, c.Client())
+	name, _ := must.Table(t, c.Client(), ns)
 	ctx, cancel := context.WithCancel(t.Context())
 	var others sync.WaitGroup
 	load := underLoad(ctx, t, c, ns, &others)
@@ -197,7 +198,7 @@ func (r revoker) token(n int, id, secret string) (string, error) {
 	if err := res.Decode(&given); err != nil {
 		return "", err
 	}
-	res, err = r.again(n+1, given.Token, get(r.nodes[0].TablePath(r.ns, r.table)))
+	res, err = r.again(n+1, given.Token, client.Get(r.nodes[0].TablePath(r.ns, r.table)))
 	if err := status(res, err, http.StatusOK); err != nil {
 		return "", fmt.Errorf("a new token: %w", err)
 	}
@@ -208,11 +209,11 @@ func (r revoker) token(n int, id, secret string) (string, error) {
 // guarantee, and changes.
 func (r revoker) uses(n int) map[string]client.Request {
 	at := r.nodes[0]
-	change := client.CommitRequest(at, r.ns, r.table, nil, []client.Object{setProperty("by", fmt.Sprint(n))})
+	change := client.CommitRequest(at, r.ns, r.table, nil, []client.Object{client.SetProperty("by", fmt.Sprint(n))})
 	made := client.NamespaceRequest(at, nil, r.ns, fmt.Sprint("n", n))
 	return map[string]client.Request{
-		"load":   get(at.TablePath(r.ns, r.table)),
-		"list":   get(at.NamespacePath(r.ns) + "/tables"),
+		"load":   client.Get(at.TablePath(r.ns, r.table)),
+		"list":   client.Get(at.NamespacePath(r.ns) + "/tables"),
 		"head":   {Method: http.MethodHead, Path: at.TablePath(r.ns, r.table)},
 		"commit": change,
 		"create": made,
@@ -227,7 +228,7 @@ func (r revoker) revoke(n int) error {
 		return err
 	}
 	for i := range r.nodes {
-		res, err := r.again(i, secret, get(r.nodes[i].TablePath(r.ns, r.table)))
+		res, err := r.again(i, secret, client.Get(r.nodes[i].TablePath(r.ns, r.table)))
 		if err := status(res, err, http.StatusOK); err != nil {
 			return fmt.Errorf("a new key on node %d: %w", i, err)
 		}

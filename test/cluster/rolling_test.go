@@ -10,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestPlannedRestartsLogNoWarnings restarts all nodes one by one with SIGTERM while a client writes,
@@ -17,8 +18,8 @@ import (
 func TestPlannedRestartsLogNoWarnings(t *testing.T) {
 	s := start(t, cluster.Options{})
 	c := s.Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	done := make(chan error, 1)
@@ -26,7 +27,7 @@ func TestPlannedRestartsLogNoWarnings(t *testing.T) {
 	go func() {
 		var errs []error
 		for ctx.Err() == nil {
-			res, err := c.Commit(t.Context(), ns, name, nil, []client.Object{setProperty("at", time.Now().String())})
+			res, err := c.Commit(t.Context(), ns, name, nil, []client.Object{client.SetProperty("at", time.Now().String())})
 			if err == nil && res.Status != http.StatusOK {
 				err = errors.New(res.String())
 			}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // keyFiles are the cluster keys of each node, which an operator changes between restarts.
@@ -165,7 +166,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
-	namespace(t, c.At(1))
+	must.Namespace(t, c.At(1))
 	restart(c.Nodes[1], next, next)
 	opened(nextName)
 

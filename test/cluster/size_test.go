@@ -16,6 +16,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestLogEntryDoesNotGrowWithHistory appends to a table with ten snapshots and to one with ten
@@ -23,24 +24,24 @@ import (
 func TestLogEntryDoesNotGrowWithHistory(t *testing.T) {
 	c := start(t, cluster.Options{Nodes: 1})
 	at := c.At(0)
-	ns := namespace(t, at)
-	small, large := fresh("small"), fresh("large")
+	ns := must.Namespace(t, at)
+	small, large := client.NewName("small"), client.NewName("large")
 	for name, snapshots := range map[string]int{small: 10, large: 10_000} {
-		do(t, at, http.StatusOK, client.CreateTableRequest(at, ns, name))
+		must.Do(t, at, http.StatusOK, client.CreateTableRequest(at, ns, name))
 		grow(t, at, ns, name, snapshots)
 	}
 
 	began := time.Now()
-	res := do(t, at, http.StatusOK, get(at.TablePath(ns, large)+"?snapshots=all"))
+	res := must.Do(t, at, http.StatusOK, client.Get(at.TablePath(ns, large)+"?snapshots=all"))
 	t.Logf("load of all of 10,000 snapshots: %s, %d KiB", time.Since(began).Round(time.Microsecond), len(res.Body)>>10)
-	if n := len(tableOf(t, res).Metadata.Snapshots); n != 10_000 {
+	if n := len(must.TableOf(t, res).Metadata.Snapshots); n != 10_000 {
 		t.Fatalf("the table has %d snapshots", n)
 	}
 	began = time.Now()
-	res = do(t, at, http.StatusOK, get(at.TablePath(ns, large)+"?snapshots=refs"))
+	res = must.Do(t, at, http.StatusOK, client.Get(at.TablePath(ns, large)+"?snapshots=refs"))
 	refs := time.Since(began)
 	t.Logf("load of referenced snapshots only: %s, %d KiB", refs.Round(time.Microsecond), len(res.Body)>>10)
-	if n := len(tableOf(t, res).Metadata.Snapshots); n != 1 {
+	if n := len(must.TableOf(t, res).Metadata.Snapshots); n != 1 {
 		t.Errorf("snapshots=refs gave %d snapshots", n)
 	}
 	if refs > time.Second {
@@ -49,7 +50,7 @@ func TestLogEntryDoesNotGrowWithHistory(t *testing.T) {
 
 	appends := map[string][2]uint64{}
 	for _, name := range []string{small, large} {
-		requirements, updates := load(t, at, ns, name).Append("main", client.NewSnapshotID())
+		requirements, updates := must.Load(t, at, ns, name).Append("main", client.NewSnapshotID())
 		before := logIndex(t, at, ns)
 		took := timed(t, at, client.CommitRequest(at, ns, name, requirements, updates))
 		appends[name] = [2]uint64{before, logIndex(t, at, ns)}
@@ -75,13 +76,13 @@ func TestLongHistory(t *testing.T) {
 		t.Skip("LONG_HISTORY is not set")
 	}
 	at := start(t, cluster.Options{Nodes: 1}).At(0)
-	ns := namespace(t, at)
+	ns := must.Namespace(t, at)
 	for _, codec := range []string{"none", "gzip"} {
-		name := fresh(codec)
-		do(t, at, http.StatusOK, client.CreateTableRequest(at, ns, name))
-		do(t, at, http.StatusOK, client.CommitRequest(at, ns, name, nil, []client.Object{setProperty("write.metadata.compression-codec", codec)}))
+		name := client.NewName(codec)
+		must.Do(t, at, http.StatusOK, client.CreateTableRequest(at, ns, name))
+		must.Do(t, at, http.StatusOK, client.CommitRequest(at, ns, name, nil, []client.Object{client.SetProperty("write.metadata.compression-codec", codec)}))
 		grow(t, at, ns, name, snapshots)
-		now := load(t, at, ns, name)
+		now := must.Load(t, at, ns, name)
 		for _, encoding := range []string{"identity", "gzip"} {
 			took := make([]time.Duration, 25)
 			for i := range took {
@@ -102,7 +103,7 @@ func TestLongHistory(t *testing.T) {
 // logIndex returns the log index that a read reflects.
 func logIndex(t *testing.T, c *client.Client, ns string) uint64 {
 	t.Helper()
-	res := do(t, c, http.StatusOK, get(c.NamespacePath(ns)))
+	res := must.Do(t, c, http.StatusOK, client.Get(c.NamespacePath(ns)))
 	index, err := strconv.ParseUint(res.Header.Get("Floeberg-Index"), 10, 64)
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +114,7 @@ func logIndex(t *testing.T, c *client.Client, ns string) uint64 {
 // grow appends snapshots, many in each commit, which is faster.
 func grow(t *testing.T, c *client.Client, ns, name string, snapshots int) {
 	t.Helper()
-	now := load(t, c, ns, name)
+	now := must.Load(t, c, ns, name)
 	parent, sequence := now.Metadata.Current(), now.Metadata.LastSequenceNumber
 	for left := snapshots; left > 0; {
 		n := min(left, 1000)
@@ -127,7 +128,7 @@ func grow(t *testing.T, c *client.Client, ns, name string, snapshots int) {
 			parent = id
 		}
 		updates = append(updates, client.SetRef("main", parent))
-		do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates))
+		must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates))
 	}
 }
 
@@ -186,15 +187,15 @@ func TestLargeCommitBody(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})
 	at := c.At(0)
-	ns := namespace(t, at)
-	name, _ := table(t, at, ns)
+	ns := must.Namespace(t, at)
+	name, _ := must.Table(t, at, ns)
 	body := func(size int) string {
 		pad := strings.Repeat(" ", size)
 		return `{"requirements":[],` + pad + `"updates":[{"action":"set-properties","updates":{"size":"` + strconv.Itoa(size) + `"}}]}`
 	}
 	r := client.Request{Method: http.MethodPost, Path: at.TablePath(ns, name), Body: body(32_000_000)}
-	do(t, at, http.StatusOK, r)
-	if got := load(t, at, ns, name).Metadata.Properties["size"]; got != "32000000" {
+	must.Do(t, at, http.StatusOK, r)
+	if got := must.Load(t, at, ns, name).Metadata.Properties["size"]; got != "32000000" {
 		t.Errorf("the property of the large commit is %q", got)
 	}
 	r.Body = body(80 << 20)
@@ -205,7 +206,7 @@ func TestLargeCommitBody(t *testing.T) {
 	} else if res.Status != http.StatusRequestEntityTooLarge || res.Error().Code != http.StatusRequestEntityTooLarge {
 		t.Errorf("a body of 80 MiB: want 413 in an Iceberg error body, got %s", res)
 	}
-	if got := load(t, at, ns, name).Metadata.Properties["size"]; got != "32000000" {
+	if got := must.Load(t, at, ns, name).Metadata.Properties["size"]; got != "32000000" {
 		t.Errorf("the refused commit changed the property to %q", got)
 	}
 }
@@ -217,12 +218,12 @@ func TestLogStaysBelowItsLimit(t *testing.T) {
 	const limit = 64
 	c := start(t, cluster.Options{Nodes: 1, Args: []string{"--raft-log-mb", strconv.Itoa(limit)}})
 	at := c.At(0)
-	ns := namespace(t, at)
-	name, _ := table(t, at, ns)
+	ns := must.Namespace(t, at)
+	name, _ := must.Table(t, at, ns)
 	large := strings.Repeat("x", 4<<20)
 	for i := range 4 * limit >> 2 {
-		updates := []client.Object{setProperty("large", strconv.Itoa(i)+large)}
-		do(t, at, http.StatusOK, client.CommitRequest(at, ns, name, nil, updates))
+		updates := []client.Object{client.SetProperty("large", strconv.Itoa(i)+large)}
+		must.Do(t, at, http.StatusOK, client.CommitRequest(at, ns, name, nil, updates))
 	}
 	info, err := os.Stat(logFile(t, c.Nodes[0].Dir))
 	if err != nil {
@@ -241,7 +242,7 @@ func TestLogStaysBelowItsLimit(t *testing.T) {
 	if err := c.AwaitReady(within(t, 30*time.Second)); err != nil {
 		t.Fatal(err)
 	}
-	if got := load(t, at, ns, name).Metadata.Properties["large"]; len(got) < len(large) {
+	if got := must.Load(t, at, ns, name).Metadata.Properties["large"]; len(got) < len(large) {
 		t.Errorf("after a restart the property has %d bytes", len(got))
 	}
 }

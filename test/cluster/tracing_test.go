@@ -1,3 +1,5 @@
+//go:build engines
+
 package cluster_test
 
 import (
@@ -11,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 	"github.com/floeberg/floeberg/test/otelcol"
 	"github.com/floeberg/floeberg/test/s3server"
 )
@@ -34,15 +37,15 @@ func TestTraceOfACommit(t *testing.T) {
 	}
 	own, other := s.Nodes[follower].ID, s.Nodes[leader].ID
 	c := s.At(follower)
-	ns := namespace(t, c)
-	name, created := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, created := must.Table(t, c, ns)
 
 	requirements, updates := created.Append("main", client.NewSnapshotID())
 	for i, test := range []struct {
 		commit client.Request
 		spans  []string // NODE SPAN < PARENT
 	}{
-		{client.CommitRequest(c, ns, name, nil, []client.Object{setProperty("floeberg.rebase-appends", "true")}), []string{
+		{client.CommitRequest(c, ns, name, nil, []client.Object{client.SetProperty("floeberg.rebase-appends", "true")}), []string{
 			own + " object_store put < POST", own + " consensus < POST", other + " propose < consensus", other + " raft < propose",
 		}},
 		{client.CommitRequest(c, ns, name, requirements, updates), []string{
@@ -51,7 +54,7 @@ func TestTraceOfACommit(t *testing.T) {
 	} {
 		traceID := fmt.Sprintf("4bf92f3577b34da6a3ce929d0e0e473%d", i)
 		test.commit.Header = http.Header{"Traceparent": {"00-" + traceID + "-00f067aa0ba902b7-01"}}
-		do(t, c, http.StatusOK, test.commit)
+		must.Do(t, c, http.StatusOK, test.commit)
 		if err := cluster.Await(within(t, 20*time.Second), "the spans of both nodes", func(context.Context) error {
 			spans := collector.Spans(traceID)
 			names := make(map[string]string)

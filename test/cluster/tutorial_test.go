@@ -1,3 +1,5 @@
+//go:build engines
+
 package cluster_test
 
 import (
@@ -47,11 +49,9 @@ func tutorial(t *testing.T) []block {
 // with the page.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
-	// The page's commands need tools from the reader's distribution, which no make target
-	// installs.
 	for _, tool := range []string{"jq", "curl"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("the commands use %s, which is not installed: %v", tool, err)
+			t.Fatalf("the commands of the page use %s; install it: %v", tool, err)
 		}
 	}
 	c := start(t, cluster.Options{})

@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 	"github.com/floeberg/floeberg/test/s3server"
 )
 
@@ -100,30 +101,30 @@ func change(body client.Object) client.Request {
 	return client.Request{Method: http.MethodPatch, Path: warehousesPath + "/w", Body: body}
 }
 
-func config() client.Request { return get("/v1/config?warehouse=w") }
+func config() client.Request { return client.Get("/v1/config?warehouse=w") }
 
 // begin creates the warehouse through one node and uses it through the others at once.
 func (y *yard) begin() {
 	y.t.Helper()
-	refused(y.t, y.nodes.At(0), http.StatusNotFound, "NoSuchWarehouseException", config())
+	must.Refuse(y.t, y.nodes.At(0), http.StatusNotFound, "NoSuchWarehouseException", config())
 	wrong := y.create()
 	wrong.Body.(client.Object)["root"] = "s3://nowhere/made/w"
 	if y.own {
-		refused(y.t, y.nodes.At(0), http.StatusBadRequest, "StoreRefusedException", wrong)
+		must.Refuse(y.t, y.nodes.At(0), http.StatusBadRequest, "StoreRefusedException", wrong)
 	} else {
-		refused(y.t, y.nodes.At(0), http.StatusBadRequest, "IllegalArgumentException", wrong)
+		must.Refuse(y.t, y.nodes.At(0), http.StatusBadRequest, "IllegalArgumentException", wrong)
 	}
-	do(y.t, y.nodes.At(0), http.StatusOK, y.create())
-	do(y.t, y.nodes.At(1), http.StatusOK, config())
-	y.ns = namespace(y.t, y.in(1))
-	y.table, _ = table(y.t, y.in(2), y.ns)
+	must.Do(y.t, y.nodes.At(0), http.StatusOK, y.create())
+	must.Do(y.t, y.nodes.At(1), http.StatusOK, config())
+	y.ns = must.Namespace(y.t, y.in(1))
+	y.table, _ = must.Table(y.t, y.in(2), y.ns)
 	for i := range y.nodes.Nodes {
-		commitAppend(y.t, y.in(i), y.ns, y.table)
+		must.Append(y.t, y.in(i), y.ns, y.table)
 	}
-	if got := load(y.t, y.in(0), y.ns, y.table); len(got.Metadata.Snapshots) != len(y.nodes.Nodes) {
+	if got := must.Load(y.t, y.in(0), y.ns, y.table); len(got.Metadata.Snapshots) != len(y.nodes.Nodes) {
 		y.t.Errorf("the table has %d snapshots", len(got.Metadata.Snapshots))
 	}
-	refused(y.t, y.nodes.At(2), http.StatusConflict, "AlreadyExistsException", y.create())
+	must.Refuse(y.t, y.nodes.At(2), http.StatusConflict, "AlreadyExistsException", y.create())
 }
 
 // narrow removes an allowed location through one node, which applies on every node.
@@ -131,16 +132,16 @@ func (y *yard) narrow() {
 	y.t.Helper()
 	create := client.CreateTableRequest(y.in(1), y.ns, "elsewhere")
 	create.Body.(client.Object)["location"] = "s3://lake/made/more/t"
-	do(y.t, y.in(1), http.StatusOK, create)
+	must.Do(y.t, y.in(1), http.StatusOK, create)
 	for i := range y.nodes.Nodes {
-		load(y.t, y.in(i), y.ns, "elsewhere")
+		must.Load(y.t, y.in(i), y.ns, "elsewhere")
 	}
-	do(y.t, y.nodes.At(2), http.StatusOK, change(client.Object{"allowed_roots": []string{}}))
+	must.Do(y.t, y.nodes.At(2), http.StatusOK, change(client.Object{"allowed_roots": []string{}}))
 	for i := range y.nodes.Nodes {
-		refused(y.t, y.in(i), http.StatusForbidden, "ForbiddenException", get(y.in(i).TablePath(y.ns, "elsewhere")))
-		refused(y.t, y.in(i), http.StatusForbidden, "ForbiddenException",
-			client.CommitRequest(y.in(i), y.ns, "elsewhere", nil, []client.Object{setProperty("k", "v")}))
-		commitAppend(y.t, y.in(i), y.ns, y.table)
+		must.Refuse(y.t, y.in(i), http.StatusForbidden, "ForbiddenException", client.Get(y.in(i).TablePath(y.ns, "elsewhere")))
+		must.Refuse(y.t, y.in(i), http.StatusForbidden, "ForbiddenException",
+			client.CommitRequest(y.in(i), y.ns, "elsewhere", nil, []client.Object{client.SetProperty("k", "v")}))
+		must.Append(y.t, y.in(i), y.ns, y.table)
 	}
 }
 
@@ -148,27 +149,27 @@ func (y *yard) narrow() {
 func (y *yard) end() {
 	y.t.Helper()
 	policies := "/management/v1/policies?warehouse=w"
-	do(y.t, y.nodes.At(1), http.StatusOK, client.Request{
+	must.Do(y.t, y.nodes.At(1), http.StatusOK, client.Request{
 		Method: http.MethodPut, Path: policies, Body: client.Object{"text": "forbid (principal, action, resource is Floeberg::View);\n"},
 	})
 	remove := client.Request{Method: http.MethodDelete, Path: warehousesPath + "/w"}
-	refused(y.t, y.nodes.At(0), http.StatusConflict, "WarehouseRefusedException", remove)
+	must.Refuse(y.t, y.nodes.At(0), http.StatusConflict, "WarehouseRefusedException", remove)
 	for i, name := range []string{"elsewhere", y.table} {
-		do(y.t, y.in(i), http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: y.in(i).TablePath(y.ns, name)})
+		must.Do(y.t, y.in(i), http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: y.in(i).TablePath(y.ns, name)})
 	}
-	do(y.t, y.in(2), http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: y.in(2).NamespacePath(y.ns)})
-	do(y.t, y.nodes.At(0), http.StatusNoContent, remove)
+	must.Do(y.t, y.in(2), http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: y.in(2).NamespacePath(y.ns)})
+	must.Do(y.t, y.nodes.At(0), http.StatusNoContent, remove)
 	for i := range y.nodes.Nodes {
-		refused(y.t, y.nodes.At(i), http.StatusNotFound, "NoSuchWarehouseException", config())
-		refused(y.t, y.in(i), http.StatusNotFound, "NoSuchWarehouseException", client.NamespaceRequest(y.in(i), nil, "late"))
+		must.Refuse(y.t, y.nodes.At(i), http.StatusNotFound, "NoSuchWarehouseException", config())
+		must.Refuse(y.t, y.in(i), http.StatusNotFound, "NoSuchWarehouseException", client.NamespaceRequest(y.in(i), nil, "late"))
 	}
-	do(y.t, y.nodes.At(1), http.StatusOK, y.create())
+	must.Do(y.t, y.nodes.At(1), http.StatusOK, y.create())
 	for i := range y.nodes.Nodes {
 		var p struct {
 			Version int
 			Text    string
 		}
-		if err := do(y.t, y.nodes.At(i), http.StatusOK, get(policies)).Decode(&p); err != nil || p.Version != 0 || p.Text != "" {
+		if err := must.Do(y.t, y.nodes.At(i), http.StatusOK, client.Get(policies)).Decode(&p); err != nil || p.Version != 0 || p.Text != "" {
 			y.t.Errorf("node %d: the new warehouse has the old one's policies: %+v, %v", i, p, err)
 		}
 	}
@@ -177,8 +178,8 @@ func (y *yard) end() {
 // comeBack restarts all nodes, which load the warehouse from the state.
 func (y *yard) comeBack() {
 	y.t.Helper()
-	y.ns = namespace(y.t, y.in(0))
-	y.table, _ = table(y.t, y.in(1), y.ns)
+	y.ns = must.Namespace(y.t, y.in(0))
+	y.table, _ = must.Table(y.t, y.in(1), y.ns)
 	for _, n := range y.nodes.Nodes {
 		if err := n.Term(20 * time.Second); err != nil {
 			y.t.Fatal(err)
@@ -193,7 +194,7 @@ func (y *yard) comeBack() {
 		y.t.Fatal(err)
 	}
 	for i := range y.nodes.Nodes {
-		commitAppend(y.t, y.in(i), y.ns, y.table)
+		must.Append(y.t, y.in(i), y.ns, y.table)
 	}
 	if err := y.nodes.Verify(within(y.t, 30*time.Second)); err != nil {
 		y.t.Error(err)
@@ -205,17 +206,17 @@ func (y *yard) comeBack() {
 func (y *yard) replaceKey() {
 	y.t.Helper()
 	wrong := client.Object{"credentials": client.Object{"access_key_id": y.store.AccessKey, "secret_access_key": "wrong-secret"}}
-	e := refused(y.t, y.nodes.At(0), http.StatusBadRequest, "StoreRefusedException", change(wrong))
+	e := must.Refuse(y.t, y.nodes.At(0), http.StatusBadRequest, "StoreRefusedException", change(wrong))
 	if bytes.Contains([]byte(e.Message), []byte("wrong-secret")) {
 		y.t.Errorf("the error contains the secret: %s", e.Message)
 	}
-	do(y.t, y.nodes.At(1), http.StatusOK, change(y.access(client.Object{})))
+	must.Do(y.t, y.nodes.At(1), http.StatusOK, change(y.access(client.Object{})))
 	// The key that encrypts the credentials is rotated too.
-	do(y.t, y.nodes.At(2), http.StatusOK, client.Request{Method: http.MethodPost, Path: "/management/v1/secrets/rotate"})
+	must.Do(y.t, y.nodes.At(2), http.StatusOK, client.Request{Method: http.MethodPost, Path: "/management/v1/secrets/rotate"})
 	for i := range y.nodes.Nodes {
-		commitAppend(y.t, y.in(i), y.ns, y.table)
+		must.Append(y.t, y.in(i), y.ns, y.table)
 		for _, path := range []string{warehousesPath, warehousesPath + "/w", "/management/v1/audit", "/management/v1/support"} {
-			if body := do(y.t, y.nodes.At(i), http.StatusOK, get(path)).Body; bytes.Contains(body, []byte(y.store.SecretKey)) {
+			if body := must.Do(y.t, y.nodes.At(i), http.StatusOK, client.Get(path)).Body; bytes.Contains(body, []byte(y.store.SecretKey)) {
 				y.t.Errorf("%s of node %d contains the secret", path, i)
 			}
 		}

@@ -1,6 +1,7 @@
-package cluster_test
+package protocol_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,7 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestManyWritersOneTable has 64 writers append to one table through all nodes as engines do:
@@ -19,8 +22,8 @@ import (
 func TestManyWritersOneTable(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
 	const writers, appends = 64, 3
 	var (
 		landed    sync.Map
@@ -48,7 +51,7 @@ func TestManyWritersOneTable(t *testing.T) {
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
-	got := load(t, c, ns, name)
+	got := must.Load(t, c, ns, name)
 	if int64(len(got.Metadata.Snapshots)) != ok.Load() {
 		t.Errorf("the table has %d snapshots, %d commits succeeded", len(got.Metadata.Snapshots), ok.Load())
 	}
@@ -65,7 +68,8 @@ func TestManyWritersOneTable(t *testing.T) {
 
 // appendUntilLanded appends one snapshot and starts again after each conflict.
 func appendUntilLanded(t *testing.T, c *client.Client, ns, name string) (id int64, conflicts int, err error) {
-	ctx := within(t, 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+	defer cancel()
 	for {
 		res, err := c.LoadTable(ctx, ns, name)
 		if err != nil {
@@ -99,7 +103,7 @@ func appendUntilLanded(t *testing.T, c *client.Client, ns, name string) (id int6
 func TestOneCreateOfManyWins(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	parent := namespace(t, c)
+	parent := must.Namespace(t, c)
 	for _, kind := range []struct {
 		what    string
 		request func(name string) client.Request
@@ -126,7 +130,7 @@ func TestOneCreateOfManyWins(t *testing.T) {
 	} {
 		t.Run(kind.what, func(t *testing.T) {
 			const creators = 50
-			name := fresh("race")
+			name := client.NewName("race")
 			var won, lost atomic.Int64
 			errs := make([]error, creators)
 			var wg sync.WaitGroup
@@ -156,7 +160,7 @@ func TestOneCreateOfManyWins(t *testing.T) {
 				t.Errorf("%d creates succeeded and %d conflicted, want 1 and %d", won.Load(), lost.Load(), creators-1)
 			}
 			var list map[string]any
-			if err := do(t, c, http.StatusOK, get(kind.listed)).Decode(&list); err != nil {
+			if err := must.Do(t, c, http.StatusOK, client.Get(kind.listed)).Decode(&list); err != nil {
 				t.Fatal(err)
 			}
 			entries, _ := list["identifiers"].([]any)
@@ -181,9 +185,9 @@ func TestOneCreateOfManyWins(t *testing.T) {
 func TestOneDropOfManyWins(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
+	ns := must.Namespace(t, c)
 	for range 5 {
-		name, _ := table(t, c, ns)
+		name, _ := must.Table(t, c, ns)
 		statuses := together(t, 6, func(int) client.Request {
 			return client.Request{Method: http.MethodDelete, Path: c.TablePath(ns, name)}
 		}, c)
@@ -199,7 +203,7 @@ func TestCreateAgainstDropOfNamespace(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
 	for range 20 {
-		ns := namespace(t, c)
+		ns := must.Namespace(t, c)
 		statuses := make([]int, 2)
 		var wg sync.WaitGroup
 		for i, r := range []client.Request{
@@ -215,12 +219,12 @@ func TestCreateAgainstDropOfNamespace(t *testing.T) {
 		wg.Wait()
 		switch [2]int(statuses) {
 		case [2]int{http.StatusOK, http.StatusConflict}: // the table was first
-			do(t, c, http.StatusNoContent, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "t")})
-			do(t, c, http.StatusOK, get(c.NamespacePath(ns)))
+			must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "t")})
+			must.Do(t, c, http.StatusOK, client.Get(c.NamespacePath(ns)))
 		case [2]int{http.StatusNotFound, http.StatusNoContent}: // the drop was first
-			do(t, c, http.StatusNotFound, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "t")})
-			do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, ns))
-			do(t, c, http.StatusNotFound, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "t")})
+			must.Do(t, c, http.StatusNotFound, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "t")})
+			must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, ns))
+			must.Do(t, c, http.StatusNotFound, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "t")})
 		default:
 			t.Fatalf("create and drop at once: %v", statuses)
 		}
@@ -232,7 +236,7 @@ func TestCreateAgainstDropOfNamespace(t *testing.T) {
 func TestConcurrentNamespacePropertiesKeepAllKeys(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
+	ns := must.Namespace(t, c)
 	const updates = 30
 	var mu sync.Mutex
 	want := map[string]string{}
@@ -264,7 +268,7 @@ func TestConcurrentNamespacePropertiesKeepAllKeys(t *testing.T) {
 	var got struct {
 		Properties map[string]string `json:"properties"`
 	}
-	if err := do(t, c, http.StatusOK, get(c.NamespacePath(ns))).Decode(&got); err != nil {
+	if err := must.Do(t, c, http.StatusOK, client.Get(c.NamespacePath(ns))).Decode(&got); err != nil {
 		t.Fatal(err)
 	}
 	for key, value := range want {

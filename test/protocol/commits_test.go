@@ -1,4 +1,4 @@
-package cluster_test
+package protocol_test
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // This file tests mistakes that other catalogs made with commits.
@@ -20,26 +21,26 @@ import (
 func TestRepeatedCommitThatLanded(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	name, created := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, created := must.Table(t, c, ns)
 	requirements, updates := created.Append("main", client.NewSnapshotID())
 	r := client.CommitRequest(c, ns, name, requirements, updates)
-	first := tableOf(t, do(t, c, http.StatusOK, r))
+	first := must.TableOf(t, must.Do(t, c, http.StatusOK, r))
 	for range 3 {
-		again := tableOf(t, do(t, c, http.StatusOK, r))
+		again := must.TableOf(t, must.Do(t, c, http.StatusOK, r))
 		if diff := cmp.Diff(first.Metadata.Snapshots, again.Metadata.Snapshots); diff != "" {
 			t.Fatalf("the repeat changed the snapshots (-first +again):\n%s", diff)
 		}
 	}
 	// A later snapshot does not turn the repetition into a conflict.
-	commitAppend(t, c, ns, name)
-	again := tableOf(t, do(t, c, http.StatusOK, r))
+	must.Append(t, c, ns, name)
+	again := must.TableOf(t, must.Do(t, c, http.StatusOK, r))
 	if n := len(again.Metadata.Snapshots); n != 2 {
 		t.Errorf("after the repeat the table has %d snapshots, want 2", n)
 	}
 	// Another snapshot with the old parent is a conflict.
 	requirements, updates = created.Append("main", client.NewSnapshotID())
-	refused(t, c, http.StatusConflict, "CommitFailedException", client.CommitRequest(c, ns, name, requirements, updates))
+	must.Refuse(t, c, http.StatusConflict, "CommitFailedException", client.CommitRequest(c, ns, name, requirements, updates))
 }
 
 // TestBranchesWithOneSequenceNumber has two writers of different branches use the same sequence
@@ -47,12 +48,12 @@ func TestRepeatedCommitThatLanded(t *testing.T) {
 func TestBranchesWithOneSequenceNumber(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
-	base := commitAppend(t, c, ns, name)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
+	base := must.Append(t, c, ns, name)
 	root := base.Metadata.Current()
 	for _, branch := range []string{"a", "b"} {
-		do(t, c, http.StatusOK, client.CommitRequest(c, ns, name,
+		must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name,
 			[]client.Object{client.AssertRef(branch, 0)}, []client.Object{client.SetRef(branch, root)}))
 	}
 	sequence := base.Metadata.LastSequenceNumber + 1
@@ -62,8 +63,8 @@ func TestBranchesWithOneSequenceNumber(t *testing.T) {
 			{"action": "add-snapshot", "snapshot": base.NewSnapshot(id, root, sequence)}, client.SetRef(branch, id),
 		})
 	}
-	do(t, c, http.StatusOK, onto("a"))
-	refused(t, c, http.StatusConflict, "CommitFailedException", onto("b"))
+	must.Do(t, c, http.StatusOK, onto("a"))
+	must.Refuse(t, c, http.StatusConflict, "CommitFailedException", onto("b"))
 }
 
 // TestStaleFirstRowID commits to a v3 table with row ids that another commit has taken. The
@@ -71,11 +72,11 @@ func TestBranchesWithOneSequenceNumber(t *testing.T) {
 func TestStaleFirstRowID(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	name := fresh("v3")
+	ns := must.Namespace(t, c)
+	name := client.NewName("v3")
 	r := client.CreateTableRequest(c, ns, name)
 	r.Body.(client.Object)["properties"] = client.Object{"format-version": "3"}
-	created := tableOf(t, do(t, c, http.StatusOK, r))
+	created := must.TableOf(t, must.Do(t, c, http.StatusOK, r))
 	if created.Metadata.FormatVersion != 3 {
 		t.Fatalf("asked for version 3, got %d", created.Metadata.FormatVersion)
 	}
@@ -86,8 +87,8 @@ func TestStaleFirstRowID(t *testing.T) {
 		return client.CommitRequest(c, ns, name, []client.Object{client.AssertRef(branch, 0)},
 			[]client.Object{{"action": "add-snapshot", "snapshot": s}, client.SetRef(branch, id)})
 	}
-	do(t, c, http.StatusOK, onto(created, "main"))
-	refused(t, c, http.StatusConflict, "CommitFailedException", onto(load(t, c, ns, name), "other"))
+	must.Do(t, c, http.StatusOK, onto(created, "main"))
+	must.Refuse(t, c, http.StatusConflict, "CommitFailedException", onto(must.Load(t, c, ns, name), "other"))
 }
 
 // TestUnknownUpdateOrRequirement sends unknown updates and requirements. The whole commit must
@@ -95,18 +96,18 @@ func TestStaleFirstRowID(t *testing.T) {
 func TestUnknownUpdateOrRequirement(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	name, created := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, created := must.Table(t, c, ns)
 	for _, r := range []client.Request{
-		client.CommitRequest(c, ns, name, nil, []client.Object{setProperty("a", "1"), {"action": "make-coffee"}}),
-		client.CommitRequest(c, ns, name, []client.Object{{"type": "assert-coffee"}}, []client.Object{setProperty("a", "1")}),
-		client.CommitRequest(c, ns, name, []client.Object{{"type": "assert-view-uuid", "uuid": created.Metadata.UUID}}, []client.Object{setProperty("a", "1")}),
+		client.CommitRequest(c, ns, name, nil, []client.Object{client.SetProperty("a", "1"), {"action": "make-coffee"}}),
+		client.CommitRequest(c, ns, name, []client.Object{{"type": "assert-coffee"}}, []client.Object{client.SetProperty("a", "1")}),
+		client.CommitRequest(c, ns, name, []client.Object{{"type": "assert-view-uuid", "uuid": created.Metadata.UUID}}, []client.Object{client.SetProperty("a", "1")}),
 	} {
-		if res := do(t, c, http.StatusBadRequest, r); res.Error().Code != http.StatusBadRequest {
+		if res := must.Do(t, c, http.StatusBadRequest, r); res.Error().Code != http.StatusBadRequest {
 			t.Errorf("no Iceberg error body: %s", res)
 		}
 	}
-	if after := load(t, c, ns, name); after.MetadataLocation != created.MetadataLocation {
+	if after := must.Load(t, c, ns, name); after.MetadataLocation != created.MetadataLocation {
 		t.Error("a refused commit changed the table")
 	}
 }
@@ -115,16 +116,16 @@ func TestUnknownUpdateOrRequirement(t *testing.T) {
 func TestPropertiesOfTables(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
-	do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{setProperty("a", "1"), setProperty("b", "2"), setProperty("a", "3")}))
-	properties := load(t, c, ns, name).Metadata.Properties
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
+	must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{client.SetProperty("a", "1"), client.SetProperty("b", "2"), client.SetProperty("a", "3")}))
+	properties := must.Load(t, c, ns, name).Metadata.Properties
 	if properties["a"] != "3" || properties["b"] != "2" {
 		t.Errorf("properties are %v", properties)
 	}
 	all := slices.Collect(maps.Keys(properties)) // a new table has some of its own
-	do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{{"action": "remove-properties", "removals": all}}))
-	if got := load(t, c, ns, name).Metadata.Properties; len(got) != 0 {
+	must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{{"action": "remove-properties", "removals": all}}))
+	if got := must.Load(t, c, ns, name).Metadata.Properties; len(got) != 0 {
 		t.Errorf("after the last one was removed: %v", got)
 	}
 }
@@ -134,16 +135,16 @@ func TestPropertiesOfTables(t *testing.T) {
 func TestReAddedSchema(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
 	schema := client.Schema()
 	wider := client.Schema()
 	wider["fields"] = append(wider["fields"].([]client.Object), client.Object{"id": 3, "name": "more", "type": "int", "required": false})
 	use := func(schema client.Object) int {
-		res := do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{
+		res := must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{
 			{"action": "add-schema", "schema": schema, "last-column-id": 3}, {"action": "set-current-schema", "schema-id": -1},
 		}))
-		return tableOf(t, res).Metadata.CurrentSchemaID
+		return must.TableOf(t, res).Metadata.CurrentSchemaID
 	}
 	if got := use(wider); got != 1 {
 		t.Errorf("a new schema has id %d, want 1", got)
@@ -161,8 +162,8 @@ func TestReAddedSchema(t *testing.T) {
 func TestReAddedSpecAndOrder(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	name, _ := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
 	use := func(updates ...client.Object) (spec, order int) {
 		t.Helper()
 		var shown struct {
@@ -171,7 +172,7 @@ func TestReAddedSpecAndOrder(t *testing.T) {
 				Order int `json:"default-sort-order-id"`
 			} `json:"metadata"`
 		}
-		if err := do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, updates)).Decode(&shown); err != nil {
+		if err := must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, updates)).Decode(&shown); err != nil {
 			t.Fatal(err)
 		}
 		return shown.Metadata.Spec, shown.Metadata.Order
@@ -207,8 +208,8 @@ func TestReAddedSpecAndOrder(t *testing.T) {
 func TestFieldsInsideStructs(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	do(t, c, http.StatusOK, client.Request{Method: http.MethodPost, Path: c.NamespacePath(ns) + "/tables", Body: client.Object{
+	ns := must.Namespace(t, c)
+	must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPost, Path: c.NamespacePath(ns) + "/tables", Body: client.Object{
 		"name": "nested",
 		"schema": client.Object{"type": "struct", "schema-id": 0, "identifier-field-ids": []int{2}, "fields": []client.Object{{
 			"id": 1, "name": "s", "required": true,
@@ -225,8 +226,8 @@ func TestFieldsInsideStructs(t *testing.T) {
 func TestVersionOfMetadataFiles(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	name, now := table(t, c, ns)
+	ns := must.Namespace(t, c)
+	name, now := must.Table(t, c, ns)
 	pattern := regexp.MustCompile(`/metadata/(\d{5})-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\.metadata\.json$`)
 	for want := range 12 {
 		m := pattern.FindStringSubmatch(now.MetadataLocation)
@@ -236,7 +237,7 @@ func TestVersionOfMetadataFiles(t *testing.T) {
 		if n := len(now.Metadata.MetadataLog); n != want {
 			t.Errorf("the metadata log of version %d has %d entries", want, n)
 		}
-		now = tableOf(t, do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{setProperty("n", fmt.Sprint(want))})))
+		now = must.TableOf(t, must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{client.SetProperty("n", fmt.Sprint(want))})))
 	}
 }
 
@@ -246,75 +247,36 @@ func TestStagedCreate(t *testing.T) {
 	t.Parallel()
 	s := shared(t)
 	c := s.Client()
-	ns := namespace(t, c)
+	ns := must.Namespace(t, c)
 	stage := client.CreateTableRequest(s.At(0), ns, "staged")
 	stage.Body.(client.Object)["stage-create"] = true
 
-	staged := tableOf(t, do(t, s.At(0), http.StatusOK, stage))
+	staged := must.TableOf(t, must.Do(t, s.At(0), http.StatusOK, stage))
 	if staged.MetadataLocation != "" {
 		t.Errorf("a staged table has a metadata file: %s", staged.MetadataLocation)
 	}
-	do(t, c, http.StatusNotFound, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "staged")})
-	do(t, s.At(1), http.StatusOK, stage) // no claim: another may stage as well
+	must.Do(t, c, http.StatusNotFound, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "staged")})
+	must.Do(t, s.At(1), http.StatusOK, stage) // no claim: another may stage as well
 
 	var create = []client.Object{{"type": "assert-create"}}
-	updates := append(createUpdates(staged), setProperty("made", "by a staged create"))
-	landed := tableOf(t, do(t, s.At(1), http.StatusOK, client.CommitRequest(c, ns, "staged", create, updates)))
+	updates := append(createUpdates(staged), client.SetProperty("made", "by a staged create"))
+	landed := must.TableOf(t, must.Do(t, s.At(1), http.StatusOK, client.CommitRequest(c, ns, "staged", create, updates)))
 	if landed.Metadata.UUID != staged.Metadata.UUID || landed.Metadata.Location != staged.Metadata.Location {
 		t.Errorf("staged %s at %s, committed %s at %s", staged.Metadata.UUID, staged.Metadata.Location, landed.Metadata.UUID, landed.Metadata.Location)
 	}
 	// Now the name is taken on every node.
-	refused(t, c, http.StatusConflict, "AlreadyExistsException", stage)
+	must.Refuse(t, c, http.StatusConflict, "AlreadyExistsException", stage)
 	updates[0]["uuid"] = "11111111-2222-3333-4444-555555555555"
-	if res := do(t, c, http.StatusConflict, client.CommitRequest(c, ns, "staged", create, updates)); res.Error().Code != http.StatusConflict {
+	if res := must.Do(t, c, http.StatusConflict, client.CommitRequest(c, ns, "staged", create, updates)); res.Error().Code != http.StatusConflict {
 		t.Errorf("no Iceberg error body: %s", res)
 	}
 
 	// A namespace with only staged tables is empty. After it is dropped, the commit must fail.
-	ns = namespace(t, c)
+	ns = must.Namespace(t, c)
 	stage = client.CreateTableRequest(c, ns, "never")
 	stage.Body.(client.Object)["stage-create"] = true
-	staged = tableOf(t, do(t, c, http.StatusOK, stage))
-	do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.NamespacePath(ns)})
+	staged = must.TableOf(t, must.Do(t, c, http.StatusOK, stage))
+	must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.NamespacePath(ns)})
 	updates[0]["uuid"], updates[8]["location"] = staged.Metadata.UUID, staged.Metadata.Location
-	refused(t, c, http.StatusNotFound, "NoSuchNamespaceException", client.CommitRequest(c, ns, "never", create, updates))
-}
-
-// TestMessagesThatClientsRead checks the error messages that Iceberg's compatibility kit
-// compares.
-func TestMessagesThatClientsRead(t *testing.T) {
-	t.Parallel()
-	c := shared(t).Client()
-	ns := namespace(t, c)
-	name, created := table(t, c, ns)
-	absent := fresh("absent")
-	uuid := "11111111-2222-3333-4444-555555555555"
-	for _, test := range []struct {
-		request client.Request
-		status  int
-		kind    string
-		message string
-	}{
-		{client.NamespaceRequest(c, nil, ns), 409, "AlreadyExistsException", "Namespace already exists"},
-		{get(c.NamespacePath(absent)), 404, "NoSuchNamespaceException", "Namespace does not exist: " + absent},
-		{client.Request{Method: http.MethodDelete, Path: c.NamespacePath(ns)}, 409, "NamespaceNotEmptyException", "is not empty"},
-		{client.CreateTableRequest(c, ns, name), 409, "AlreadyExistsException", "Table already exists: " + ns + "." + name},
-		{client.CreateTableRequest(c, absent, name), 404, "NoSuchNamespaceException", "Namespace does not exist: " + absent},
-		{get(c.TablePath(ns, absent)), 404, "NoSuchTableException", "Table does not exist: " + ns + "." + absent},
-		{client.CommitRequest(c, ns, name, []client.Object{{"type": "assert-table-uuid", "uuid": uuid}}, nil), 409, "CommitFailedException",
-			"Requirement failed: UUID does not match: expected " + created.Metadata.UUID + " != " + uuid},
-		{client.CommitRequest(c, ns, name, []client.Object{{"type": "assert-create"}}, nil), 409, "CommitFailedException", "Requirement failed: table already exists"},
-		{client.CommitRequest(c, ns, name, []client.Object{{"type": "assert-last-assigned-field-id", "last-assigned-field-id": 9}}, nil), 409, "CommitFailedException",
-			"Requirement failed: last assigned field id changed: expected id 9 != 2"},
-		{client.CommitRequest(c, ns, name, []client.Object{{"type": "assert-current-schema-id", "current-schema-id": 9}}, nil), 409, "CommitFailedException",
-			"Requirement failed: current schema changed: expected id 9 != 0"},
-		{client.Request{Method: http.MethodPost, Path: c.NamespacePath(ns) + "/properties", Body: client.Object{
-			"removals": []string{"a"}, "updates": client.Object{"a": "1"},
-		}}, 422, "UnprocessableEntityException", ""},
-	} {
-		got := refused(t, c, test.status, test.kind, test.request)
-		if !regexp.MustCompile(regexp.QuoteMeta(test.message)).MatchString(got.Message) {
-			t.Errorf("%s %s: message %q, want %q in it", test.request.Method, test.request.Path, got.Message, test.message)
-		}
-	}
+	must.Refuse(t, c, http.StatusNotFound, "NoSuchNamespaceException", client.CommitRequest(c, ns, "never", create, updates))
 }

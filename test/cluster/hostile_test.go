@@ -18,6 +18,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // raw is the text to send over a connection, and the expected answers.
@@ -43,7 +44,7 @@ func raws(t *testing.T, c *client.Client, ns string) []raw {
 	sized := func(encoding, body string) string {
 		return post(fmt.Sprintf("Content-Encoding: %s\r\nContent-Length: %d\r\n", encoding, len(body)), body)
 	}
-	get := func(path string) string { return "GET " + path + " HTTP/1.1\r\n" + auth + "\r\n" }
+	read := func(path string) string { return "GET " + path + " HTTP/1.1\r\n" + auth + "\r\n" }
 	bomb := gzipped(t, `{"namespace":["`, 80<<20)
 	return []raw{
 		{what: "no HTTP", text: "\x16\x03\x01\x02\x00\x01\x00\r\n\r\n", statuses: []int{400}, plain: true},
@@ -57,7 +58,7 @@ func raws(t *testing.T, c *client.Client, ns string) []raw {
 		{what: "a head that is cut", text: "GET / HTTP/1.1\r\nHost", cut: true},
 		{what: "HTTP/2 that is none", text: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + strings.Repeat("junk", 100)},
 		{what: "no key", text: "GET " + path + " HTTP/1.1\r\nHost: h\r\n\r\n", statuses: []int{401}},
-		{what: "a path of nobody", text: get("/none"), statuses: []int{404}},
+		{what: "a path of nobody", text: read("/none"), statuses: []int{404}},
 		{what: "a method of nobody", text: "BREW " + path + " HTTP/1.1\r\n" + auth + "\r\n", statuses: []int{405}},
 		{what: "a body that is cut", text: post("Content-Length: 100\r\n", `{"name`), statuses: []int{400}, cut: true},
 		{what: "chunks that are none", text: post("Transfer-Encoding: chunked\r\n", "zz\r\n{}\r\n0\r\n\r\n"), statuses: []int{400}},
@@ -68,8 +69,8 @@ func raws(t *testing.T, c *client.Client, ns string) []raw {
 		{what: "half a gzip", text: sized("gzip", bomb[:1000]), statuses: []int{400}},
 		{what: "a bomb", text: sized("gzip", bomb), statuses: []int{413}},
 		{what: "another encoding", text: sized("br", "{}"), statuses: []int{415}},
-		{what: "several at once", text: get(path+"/"+ns) + get("/none") + get("/v1/config") + get(path+"/none"), statuses: []int{200, 404, 200, 404}},
-		{what: "several, the second with a body", text: get(path+"/"+ns) + sized("identity", "{") + get("/v1/config"), statuses: []int{200, 400, 200}},
+		{what: "several at once", text: read(path+"/"+ns) + read("/none") + read("/v1/config") + read(path+"/none"), statuses: []int{200, 404, 200, 404}},
+		{what: "several, the second with a body", text: read(path+"/"+ns) + sized("identity", "{") + read("/v1/config"), statuses: []int{200, 400, 200}},
 	}
 }
 
@@ -134,9 +135,9 @@ func TestHostileRequests(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})
 	at, node := c.At(0), c.Nodes[0]
-	ns := namespace(t, at)
-	name, _ := table(t, at, ns)
-	load(t, at, ns, name)
+	ns := must.Namespace(t, at)
+	name, _ := must.Table(t, at, ns)
+	must.Load(t, at, ns, name)
 	address := strings.TrimPrefix(node.URL, "http://")
 	before, err := node.Metrics(t.Context())
 	if err != nil {
@@ -147,7 +148,7 @@ func TestHostileRequests(t *testing.T) {
 	var good sync.WaitGroup
 	good.Go(func() {
 		for storm.Err() == nil {
-			if res, err := at.Do(t.Context(), get(at.TablePath(ns, name))); err != nil || res.Status != http.StatusOK {
+			if res, err := at.Do(t.Context(), client.Get(at.TablePath(ns, name))); err != nil || res.Status != http.StatusOK {
 				t.Errorf("a valid request meanwhile: %s, %v", res, err)
 				return
 			}

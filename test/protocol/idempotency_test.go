@@ -1,16 +1,13 @@
-package cluster_test
+package protocol_test
 
 import (
-	"bytes"
-	"encoding/json"
 	"net/http"
 	"testing"
-	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // This file tests mistakes that other catalogs made with the Idempotency-Key.
@@ -21,16 +18,16 @@ func TestKeyRunsOnce(t *testing.T) {
 	t.Parallel()
 	s := shared(t)
 	c := s.Client()
-	ns := namespace(t, c)
-	name, created := table(t, c, ns)
-	gone, _ := table(t, c, ns)
-	empty := namespace(t, c)
+	ns := must.Namespace(t, c)
+	name, created := must.Table(t, c, ns)
+	gone, _ := must.Table(t, c, ns)
+	empty := must.Namespace(t, c)
 	requirements, updates := created.Append("main", client.NewSnapshotID())
 	stage := client.CreateTableRequest(c, ns, "staged")
 	stage.Body.(client.Object)["stage-create"] = true
 	for what, r := range map[string]client.Request{
-		"create a namespace": client.NamespaceRequest(c, map[string]string{"a": "1"}, fresh("once")),
-		"create a table":     client.CreateTableRequest(c, ns, fresh("once")),
+		"create a namespace": client.NamespaceRequest(c, map[string]string{"a": "1"}, client.NewName("once")),
+		"create a table":     client.CreateTableRequest(c, ns, client.NewName("once")),
 		"stage a table":      stage,
 		"commit":             client.CommitRequest(c, ns, name, requirements, updates),
 		"drop a table":       {Method: http.MethodDelete, Path: c.TablePath(ns, gone)},
@@ -44,41 +41,18 @@ func TestKeyRunsOnce(t *testing.T) {
 	} {
 		t.Run(what, func(t *testing.T) {
 			r.Key = uuid.NewString()
-			first, err := c.DoAt(within(t, time.Minute), 0, r)
-			if err != nil {
-				t.Fatal(err)
-			}
+			first := must.Send(t, s.At(0), r)
 			for i := range 2 * len(s.Nodes) {
-				again, err := c.DoAt(within(t, time.Minute), i, r)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if again.Status != first.Status || !sameAnswer(first.Body, again.Body) {
+				again := must.Send(t, s.At(i%len(s.Nodes)), r)
+				if again.Status != first.Status || !first.SameBody(again) {
 					t.Fatalf("first %s\nagain %s", first, again)
 				}
 			}
 		})
 	}
-	if n := len(load(t, c, ns, name).Metadata.Snapshots); n != 1 {
+	if n := len(must.Load(t, c, ns, name).Metadata.Snapshots); n != 1 {
 		t.Errorf("one append under one key made %d snapshots", n)
 	}
-}
-
-// sameAnswer compares JSON, not bytes.
-func sameAnswer(a, b []byte) bool {
-	if bytes.Equal(a, b) {
-		return true
-	}
-	var x, y any
-	if json.Unmarshal(a, &x) != nil || json.Unmarshal(b, &y) != nil {
-		return false
-	}
-	p, err := json.Marshal(x)
-	if err != nil {
-		return false
-	}
-	q, err := json.Marshal(y)
-	return err == nil && bytes.Equal(p, q)
 }
 
 // TestKeyAtOnce sends one change with one key many times at once to all nodes. It must be made
@@ -86,9 +60,9 @@ func sameAnswer(a, b []byte) bool {
 func TestKeyAtOnce(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
+	ns := must.Namespace(t, c)
 	for range 5 {
-		r := client.CreateTableRequest(c, ns, fresh("once"))
+		r := client.CreateTableRequest(c, ns, client.NewName("once"))
 		r.Key = uuid.NewString()
 		if statuses := together(t, 12, func(int) client.Request { return r }, c); statuses[http.StatusOK] != 12 {
 			t.Fatalf("want twelve 200, got %v", statuses)
@@ -100,26 +74,26 @@ func TestKeyAtOnce(t *testing.T) {
 func TestKeyOfSomethingElse(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	ns := namespace(t, c)
-	one, _ := table(t, c, ns)
-	other, _ := table(t, c, ns)
-	r := client.CommitRequest(c, ns, one, nil, []client.Object{setProperty("a", "1")})
+	ns := must.Namespace(t, c)
+	one, _ := must.Table(t, c, ns)
+	other, _ := must.Table(t, c, ns)
+	r := client.CommitRequest(c, ns, one, nil, []client.Object{client.SetProperty("a", "1")})
 	r.Key = uuid.NewString()
-	do(t, c, http.StatusOK, r)
+	must.Do(t, c, http.StatusOK, r)
 	elsewhere := []client.Request{
-		client.CommitRequest(c, ns, other, nil, []client.Object{setProperty("a", "1")}),
-		client.CommitRequest(c, ns, one, nil, []client.Object{setProperty("a", "2")}),
-		client.NamespaceRequest(c, nil, fresh("other")),
+		client.CommitRequest(c, ns, other, nil, []client.Object{client.SetProperty("a", "1")}),
+		client.CommitRequest(c, ns, one, nil, []client.Object{client.SetProperty("a", "2")}),
+		client.NamespaceRequest(c, nil, client.NewName("other")),
 		{Method: http.MethodDelete, Path: c.TablePath(ns, one)},
 	}
 	for _, e := range elsewhere {
 		e.Key = r.Key
-		if res := do(t, c, http.StatusUnprocessableEntity, e); res.Error().Code != http.StatusUnprocessableEntity {
+		if res := must.Do(t, c, http.StatusUnprocessableEntity, e); res.Error().Code != http.StatusUnprocessableEntity {
 			t.Errorf("no Iceberg error body: %s", res)
 		}
 	}
-	do(t, c, http.StatusOK, r)
-	if got := load(t, c, ns, other).Metadata.Properties["a"]; got != "" {
+	must.Do(t, c, http.StatusOK, r)
+	if got := must.Load(t, c, ns, other).Metadata.Properties["a"]; got != "" {
 		t.Errorf("the other table was changed: %q", got)
 	}
 }
@@ -128,11 +102,11 @@ func TestKeyOfSomethingElse(t *testing.T) {
 func TestKeysAsTheyCome(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
-	send := func(keys ...string) (*client.Response, error) {
-		r := client.NamespaceRequest(c, nil, fresh("key"))
+	send := func(keys ...string) *client.Response {
+		r := client.NamespaceRequest(c, nil, client.NewName("key"))
 		r.Key = client.NoKey
 		r.Header = http.Header{"Idempotency-Key": keys}
-		return c.Do(within(t, time.Minute), r)
+		return must.Send(t, c, r)
 	}
 	v1, v7 := uuid.Must(uuid.NewUUID()).String(), uuid.Must(uuid.NewV7()).String()
 	for _, test := range []struct {
@@ -149,63 +123,16 @@ func TestKeysAsTheyCome(t *testing.T) {
 		{"not a UUID", []string{"tuesday"}, 400},
 		{"not ASCII", []string{"\xff\xfe"}, 400},
 	} {
-		res, err := send(test.keys...)
-		if err != nil {
-			t.Errorf("%s: %v", test.what, err)
-			continue
-		}
+		res := send(test.keys...)
 		if res.Status != test.status {
 			t.Errorf("%s: want %d, got %s", test.what, test.status, res)
 		}
 	}
 	var config map[string]any
-	if err := do(t, c, http.StatusOK, get("/v1/config")).Decode(&config); err != nil {
+	if err := must.Do(t, c, http.StatusOK, client.Get("/v1/config")).Decode(&config); err != nil {
 		t.Fatal(err)
 	}
 	if lifetime, _ := config["idempotency-key-lifetime"].(string); lifetime == "" {
 		t.Errorf("no idempotency-key-lifetime at the top level of %v", config)
-	}
-}
-
-// TestKeyOutlivesNodes repeats a change after a leadership transfer, and after all nodes were
-// killed and restarted.
-func TestKeyOutlivesNodes(t *testing.T) {
-	t.Parallel()
-	s := start(t, cluster.Options{})
-	c := s.Client()
-	ns := namespace(t, c)
-	r := client.CreateTableRequest(c, ns, "once")
-	r.Key = uuid.NewString()
-	first := do(t, c, http.StatusOK, r)
-
-	leader := s.Nodes[s.MustLeader(t)]
-	if err := leader.Term(20 * time.Second); err != nil {
-		t.Fatal(err)
-	}
-	if again := do(t, c, http.StatusOK, r); !sameAnswer(first.Body, again.Body) {
-		t.Errorf("after the leader left: first %s\nagain %s", first, again)
-	}
-	if err := leader.Start(); err != nil {
-		t.Fatal(err)
-	}
-	for _, n := range s.Nodes {
-		if err := n.Kill9(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, n := range s.Nodes {
-		if err := n.Start(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := s.AwaitReady(within(t, 30*time.Second)); err != nil {
-		t.Fatal(err)
-	}
-	for i := range s.Nodes {
-		again := do(t, s.At(i), http.StatusOK, r)
-		if !sameAnswer(first.Body, again.Body) {
-			t.Errorf("after all were killed: first %s\nagain %s", first, again)
-		}
-		load(t, s.At(i), ns, "once")
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 	"github.com/floeberg/floeberg/test/scale"
 )
 
@@ -26,7 +27,7 @@ func TestPagesWhileTablesComeAndGo(t *testing.T) {
 	const stay = 10_000
 	c := start(t, cluster.Options{})
 	all := c.Client()
-	ns := namespace(t, all)
+	ns := must.Namespace(t, all)
 	fillNamespace(t, c, ns, stay)
 	for _, perSecond := range []int{200, 50} {
 		began := time.Now()
@@ -58,7 +59,7 @@ func fillNamespace(t *testing.T, c *cluster.Cluster, ns string, tables int) {
 	t.Helper()
 	all := c.Client()
 	var template struct{ Metadata json.RawMessage }
-	if err := do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, "template")).Decode(&template); err != nil {
+	if err := must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, "template")).Decode(&template); err != nil {
 		t.Fatal(err)
 	}
 	var ports []string
@@ -119,9 +120,9 @@ func readPages(t *testing.T, c *cluster.Cluster, ns string, first int, took *[]t
 	seen = make(map[string]int)
 	for token, page := "", 0; page == 0 || token != ""; page++ {
 		at := c.At((first + page) % len(c.Nodes))
-		r := get(at.NamespacePath(ns) + "/tables?pageSize=1000&pageToken=" + client.Escape(token))
+		r := client.Get(at.NamespacePath(ns) + "/tables?pageSize=1000&pageToken=" + client.Escape(token))
 		began := time.Now()
-		res := do(t, at, http.StatusOK, r)
+		res := must.Do(t, at, http.StatusOK, r)
 		*took = append(*took, time.Since(began))
 		var list struct {
 			Identifiers []struct{ Name string }
