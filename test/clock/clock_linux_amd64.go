@@ -40,7 +40,7 @@ const jump = 5
 func Take(pid int) (*Clock, error) {
 	c, err := take(pid)
 	if err != nil {
-		return nil, fmt.Errorf("replacing the clock of process %d: %w", pid, err)
+		return nil, fmt.Errorf("replacing the clock of process %d (needs root): %w", pid, err)
 	}
 	return c, nil
 }

@@ -1,3 +1,5 @@
+//go:build faults
+
 package clock_test
 
 import (
@@ -31,9 +33,6 @@ func TestMain(m *testing.M) {
 
 func TestClock(t *testing.T) {
 	t.Parallel()
-	if os.Geteuid() != 0 && os.Getenv("FLOEBERG_TOOLS_REQUIRED") == "" {
-		t.Skip("changing the clock of another process needs root")
-	}
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,6 +13,8 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
+
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // name marks the mounts of this package in /proc/self/mounts.
@@ -27,16 +30,13 @@ type Disk struct {
 }
 
 // Start mounts a disk at dir until the test ends. Its files are stored in the folder contents,
-// which must be on a working disk. If mounting is not possible, the test is skipped, or fails if
-// FLOEBERG_TOOLS_REQUIRED is set. Processes that use the disk must end before the test does.
+// which must be on a working disk. The test fails if mounting is not possible.
+// Processes that use the disk must end before the test does.
 func Start(t testing.TB, dir, contents string) *Disk {
 	t.Helper()
 	d, err := mount(dir, contents)
 	if err != nil {
-		if os.Getenv("FLOEBERG_TOOLS_REQUIRED") != "" {
-			t.Fatalf("mounting a test disk: %v", err)
-		}
-		t.Skipf("mounting a test disk: %v", err)
+		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		if err := d.close(); err != nil {
@@ -87,10 +87,9 @@ const releaseTimeout = 10 * time.Second
 
 func (d *Disk) close() error {
 	d.Set(Faults{})
-	err := d.server.Unmount()
-	for began := time.Now(); errors.Is(err, syscall.EBUSY) && time.Since(began) < releaseTimeout; err = d.server.Unmount() {
-		time.Sleep(20 * time.Millisecond)
-	}
+	ctx, cancel := context.WithTimeout(context.Background(), releaseTimeout)
+	defer cancel()
+	err := await.Check(ctx, "the disk to be released", func(context.Context) error { return d.server.Unmount() })
 	if err != nil {
 		// A process still uses the disk. A lazy unmount frees the folder now, and the mount when
 		// the process ends.

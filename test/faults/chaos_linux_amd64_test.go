@@ -10,47 +10,48 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/clock"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/disk"
 	"github.com/floeberg/floeberg/test/load"
 	"github.com/floeberg/floeberg/test/network"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
 var (
-	chaosFor  = flag.Duration("chaos", 45*time.Second, "how long faults of all kinds come by chance")
-	chaosSeed = flag.Uint64("seed", 0, "of the chance; 0 is a new one, which is printed")
+	chaosFor  = flag.Duration("chaos", 0, "how long TestChaos begins new rounds; there is at least one")
+	chaosSeed = flag.Uint64("seed", 1, "seed of the first round of TestChaos; 0 draws one, which is printed")
 )
 
-// maxRound is the longest run of one load: a longer history takes too long to check.
-const maxRound = time.Minute
+// repeats is how many faults a round has in addition to one of each kind.
+const repeats = 4
 
-// TestChaos injects random faults, some before the cluster has recovered from the last one,
-// while a node joins and leaves, leadership is transferred and snapshots are written. Then it
-// removes all faults and checks the cluster like the other tests. That is one round, and all rounds use
-// the same cluster. A seed gives the same faults in the same order, but not the same timing. Prometheus
-// watches the nodes, and only alerts that have a cause may fire.
+// TestChaos injects every kind of fault in a random order, some before the cluster has recovered from
+// the last one, while a node joins and leaves, leadership is transferred and snapshots are written. Then
+// it removes all faults and checks the cluster like the other tests. That is one round, and all rounds
+// use the same cluster. A seed gives the same faults in the same order, but not the same timing.
+// Prometheus watches the nodes, and the alerts for which no fault gives a cause must not fire.
 func TestChaos(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	parallel(t)
 	seed := *chaosSeed
 	if seed == 0 {
 		seed = uint64(time.Now().UnixNano())
 	}
+	t.Logf("repeat these faults with -seed %d", seed)
 	c := newChaos(t)
 	w := newWatch(t, c.Nodes)
-	for end := time.Now().Add(*chaosFor); time.Now().Before(end); seed++ {
+	for end, first := time.Now().Add(*chaosFor), seed; seed == first || time.Now().Before(end); seed++ {
 		passed := t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			c.round(t, seed, min(maxRound, time.Until(end)))
+			c.round(t, seed)
 			w.awaitEnd(t)
 		})
 		if !passed {
 			return
 		}
 	}
-	w.judge(t, c.begun)
+	w.judge(t)
 }
 
 // chaos is a cluster with all kinds of faults.
@@ -60,7 +61,6 @@ type chaos struct {
 	nodes  *supervisor
 	clocks [3]takenClock
 	random *rand.Rand
-	begun  []string // the names of the faults
 }
 
 // takenClock is the clock of a process. Each life of a node has its own.
@@ -82,36 +82,36 @@ func newChaos(t *testing.T) *chaos {
 	return c
 }
 
-func (c *chaos) round(t *testing.T, seed uint64, d time.Duration) {
+func (c *chaos) round(t *testing.T, seed uint64) {
 	c.t, c.random = t, rand.New(rand.NewPCG(seed, seed))
-	l, err := load.New(within(t, time.Minute), c.Client(), load.Options{Namespace: fmt.Sprintf("load%d", seed)})
-	must(t, err)
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	l.Go(ctx, c.Client(), workers+workers/2)
-	for end := time.Now().Add(d); time.Now().Before(end); {
-		if c.one(ctx); t.Failed() {
+	tr := trial.New(t, c.Cluster, c.Client(), load.Options{Namespace: fmt.Sprintf("load%d", seed)})
+	tr.Go(c.Client(), trial.Workers+trial.Workers/2)
+	faults := c.kinds()
+	for range repeats {
+		faults = append(faults, faults[c.random.IntN(len(faults))])
+	}
+	c.random.Shuffle(len(faults), func(i, j int) { faults[i], faults[j] = faults[j], faults[i] })
+	for k, f := range faults {
+		if c.inject(tr.Load, f, k == 0 || c.random.IntN(4) > 0); t.Failed() {
 			return
 		}
 	}
-	c.mend()
-	c.nodes.awaitReady(t, 2*time.Minute)
-	must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
-	cancel()
-	l.Wait()
-	t.Logf("%d faults so far; %s", len(c.begun), c.network)
-	judge(t, c.Cluster, l, trouble)
+	c.awaitProgress(tr.Load)
+	c.nodes.awaitReady(t)
+	tr.Verify(trial.Trouble)
+	t.Log(c.network)
 }
 
-// one injects a fault and removes it. In most cases it then waits until the cluster has
-// recovered.
-func (c *chaos) one(ctx context.Context) {
-	faults := []struct {
-		name  string
-		begin func(ctx context.Context, node int) error
-	}{
+// fault is a kind of fault. It begins at a node, and mend ends it.
+type fault struct {
+	name  string
+	begin func(ctx context.Context, node int) error
+}
+
+func (c *chaos) kinds() []fault {
+	return []fault{
 		{"kill", func(_ context.Context, i int) error { return c.Nodes[i].Kill9() }},
-		{"kill all", func(context.Context, int) error { kill(c.t, c.Cluster, every(c.Cluster)...); return nil }},
+		{"kill all", func(context.Context, int) error { return kill(c.Cluster, every(c.Cluster)...) }},
 		{"stop", func(_ context.Context, i int) error { c.nodes.stop(c.t, i); return nil }},
 		{"pause", c.pause},
 		{"cut off", func(_ context.Context, i int) error { c.network.Isolate(i); return nil }},
@@ -130,22 +130,37 @@ func (c *chaos) one(ctx context.Context) {
 		{"hand over", c.handOver},
 		{"join and leave", c.joinAndLeave},
 	}
-	f := faults[c.random.IntN(len(faults))]
-	node, hold := c.random.IntN(len(c.Nodes)), time.Duration(500+c.random.IntN(2500))*time.Millisecond
-	leader, patient := c.random.IntN(2) == 0, c.random.IntN(4) > 0
-	if leader {
-		if i, err := c.Leader(within(c.t, time.Second)); err == nil {
+}
+
+// inject begins a fault during a burst, and removes it after a while. If patient is set, it first waits
+// until the cluster has recovered from the last fault.
+func (c *chaos) inject(l *load.Load, f fault, patient bool) {
+	if patient {
+		c.nodes.awaitReady(c.t)
+	}
+	endBurst := l.Burst()
+	if patient {
+		c.awaitProgress(l)
+	}
+	node, lasts := c.random.IntN(len(c.Nodes)), time.Duration(500+c.random.IntN(2500))*time.Millisecond
+	if c.random.IntN(2) == 0 {
+		// There may be no leader.
+		ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
+		if i, err := c.Leader(ctx); err == nil {
 			node = i
 		}
+		cancel()
 	}
-	c.t.Logf("%s: %s, %s, for %s", time.Now().Format("15:04:05.000"), f.name, c.Nodes[node].ID, hold)
-	c.begun = append(c.begun, f.name)
-	must(c.t, f.begin(ctx, node))
-	rest(ctx, hold)
+	c.t.Logf("%s: %s, %s, for %s", time.Now().Format("15:04:05.000"), f.name, c.Nodes[node].ID, lasts)
+	must(c.t, f.begin(c.t.Context(), node))
+	endBurst()
+	hold(lasts)
 	c.mend()
-	if patient {
-		c.nodes.awaitReady(c.t, 2*time.Minute)
-	}
+}
+
+// awaitProgress waits until enough new changes and reads have succeeded.
+func (c *chaos) awaitProgress(l *load.Load) {
+	must(c.t, c.nodes.during(c.t, func() error { return l.AwaitProgress(trial.Context(c.t)) }))
 }
 
 // mend removes all faults except wrong clocks, and starts the nodes that have ended.
@@ -186,7 +201,7 @@ func (c *chaos) setClock(_ context.Context, i int) error {
 
 // handOver asks a node to become the leader. The cluster may refuse.
 func (c *chaos) handOver(ctx context.Context, i int) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, await.Patience)
 	defer cancel()
 	return c.ask(ctx, c.Client(), "transfer", client.Object{"to": c.Nodes[i].ID})
 }
@@ -199,12 +214,12 @@ func (c *chaos) joinAndLeave(ctx context.Context, _ int) error {
 		return err
 	}
 	defer func() { c.Nodes = was }()
-	joined := within(c.t, 2*time.Minute)
-	err = c.nodes.during(c.t, func() error { return cluster.Await(joined, n.ID+" to join", n.Ready) })
+	joined := trial.Context(c.t)
+	err = c.nodes.during(c.t, func() error { return await.Check(joined, n.ID+" to join", n.Ready) })
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, await.Patience)
 	defer cancel()
 	if err := c.ask(ctx, c.At(len(was)), "leave", client.Object{}); err != nil {
 		return err

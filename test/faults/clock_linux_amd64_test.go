@@ -1,85 +1,67 @@
 package faults
 
 import (
-	"context"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/clock"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
 // TestClocks changes the wall clocks of the leader and the followers by hours, ahead and
 // behind, under load. Then a node with a wrong clock takes over from one with a right clock,
 // and the other way round.
 func TestClocks(t *testing.T) {
-	if os.Geteuid() != 0 && os.Getenv("FLOEBERG_TOOLS_REQUIRED") == "" {
-		t.Skip("changing the clock of another process needs root")
-	}
-	c, l := start(t, cluster.Options{}, load.Options{Names: -1})
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	began := time.Now()
-	l.Go(ctx, c.Client(), workers)
-
-	leader := c.MustLeader(t)
-	followers := others(c, leader)
+	parallel(t)
+	c := cluster.Start(t, cluster.Options{})
+	tr := trial.New(t, c, c.Client(), load.Options{Names: -1})
+	tr.Go(c.Client(), trial.Workers)
 	set := func(i int, offset time.Duration) {
 		t.Helper()
 		taken, err := clock.Take(c.Nodes[i].PID())
 		must(t, err)
-		jump(t, l, c.Nodes[i].ID, taken, offset)
+		tr.Inject(func() error { return taken.Set(offset) })
+		tr.AwaitProgress()
 	}
+	killAndStart := func(i int) {
+		t.Helper()
+		tr.Inject(c.Nodes[i].Kill9)
+		tr.AwaitProgress()
+		must(t, c.Nodes[i].Start())
+		must(t, c.AwaitReady(trial.Context(t)))
+	}
+	leader := c.MustLeader(t)
+	followers := others(c, leader)
 	// Take works once per process, so each call is for another one.
 	set(followers[0], 5*time.Hour)
 	set(leader, -3*time.Hour)
 	set(followers[1], -26*time.Hour)
 	// The next leader has a wrong clock. The old one restarts with a right clock.
-	must(t, c.Nodes[leader].Kill9())
-	must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
-	must(t, c.Nodes[leader].Start())
-	must(t, c.AwaitReady(within(t, time.Minute)))
+	killAndStart(leader)
 	set(leader, 8*time.Hour)
-	next := c.MustLeader(t)
-	must(t, c.Nodes[next].Kill9())
-	must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
-	must(t, c.Nodes[next].Start())
-	must(t, c.AwaitReady(within(t, time.Minute)))
-	cancel()
-	l.Wait()
-	t.Logf("longest time without a write: %s", l.LongestGap(began, time.Now()))
-	judge(t, c, l, trouble)
-}
-
-// jump changes a clock and waits until the cluster accepts writes again.
-func jump(t *testing.T, l *load.Load, node string, c *clock.Clock, offset time.Duration) {
-	t.Helper()
-	began := time.Now()
-	must(t, c.Set(offset))
-	must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
-	t.Logf("%s is off by %s; longest time without a write %s", node, offset, l.LongestGap(began, time.Now()))
+	killAndStart(c.MustLeader(t))
+	tr.Verify(trial.Trouble)
 }
 
 // TestClockOfLeader sets the leader's clock ten minutes ahead. New tables must get the right time,
 // and the status and the metrics must show the node with the wrong clock.
 func TestClockOfLeader(t *testing.T) {
-	if testing.Short() || os.Geteuid() != 0 && os.Getenv("FLOEBERG_TOOLS_REQUIRED") == "" {
-		t.Skip("starts processes, and needs root to change their clock")
-	}
+	parallel(t)
 	c := cluster.Start(t, cluster.Options{})
 	leader := c.MustLeader(t)
 	node := c.Nodes[leader]
 	taken, err := clock.Take(node.PID())
 	must(t, err)
 	must(t, taken.Set(10*time.Minute))
-	must(t, cluster.Await(within(t, 20*time.Second), "a warning of the clock", func(ctx context.Context) error {
-		res, err := c.Client().Do(ctx, client.Request{Method: http.MethodGet, Path: "/management/v1/cluster"})
+	await.Success(t, "a warning of the clock", func() error {
+		res, err := c.Client().Do(trial.Context(t), client.Request{Method: http.MethodGet, Path: "/management/v1/cluster"})
 		if err != nil {
 			return err
 		}
@@ -87,22 +69,26 @@ func TestClockOfLeader(t *testing.T) {
 			return fmt.Errorf("%s", res)
 		}
 		return nil
-	}))
-	metrics, err := node.Metrics(t.Context())
-	must(t, err)
-	if got := metrics["floeberg_clock_difference_seconds"]; got < 599 || got > 601 {
-		t.Errorf("the metric shows %v seconds", got)
-	}
+	})
+	await.Success(t, "the metric to show the difference", func() error {
+		metrics, err := node.Metrics(t.Context())
+		if got := metrics["floeberg_clock_difference_seconds"]; err == nil && (got < 599 || got > 601) {
+			err = fmt.Errorf("it shows %v seconds", got)
+		}
+		return err
+	})
 
 	_, err = c.Client().CreateNamespace(t.Context(), nil, "clocks")
 	must(t, err)
 	for i := range c.Nodes {
+		asked := time.Now()
 		res, err := c.At(i).CreateTable(t.Context(), "clocks", fmt.Sprintf("t%d", i))
 		must(t, err)
 		table, err := res.Table()
 		must(t, err)
-		if off := time.Until(time.UnixMilli(table.Metadata.LastUpdatedMs)); off.Abs() > time.Second {
-			t.Errorf("%s created a table %s ahead", c.Nodes[i].ID, off)
+		created := time.UnixMilli(table.Metadata.LastUpdatedMs)
+		if created.Before(asked.Add(-time.Second)) || time.Until(created) > time.Second {
+			t.Errorf("%s was asked at %s, and created a table at %s", c.Nodes[i].ID, asked, created)
 		}
 	}
 }

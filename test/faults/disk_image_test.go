@@ -1,14 +1,12 @@
 package faults
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
 // TestOldDisk restarts a follower from an old copy of its disk. The node has lost entries that
@@ -16,35 +14,27 @@ import (
 // all other nodes are up: they have everything that was acknowledged, the node catches up, and
 // it can't become the leader before.
 func TestOldDisk(t *testing.T) {
-	c, l := start(t, cluster.Options{}, load.Options{})
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	l.Go(ctx, c.Client(), workers)
-	must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
-
+	parallel(t)
+	c, tr := trial.Start(t, cluster.Options{})
 	victim := c.Nodes[c.Follower(t)]
-	must(t, victim.Kill9())
+	tr.Inject(victim.Kill9)
 	image := filepath.Join(t.TempDir(), "image")
 	must(t, os.CopyFS(image, os.DirFS(victim.Dir)))
 	must(t, victim.Start())
-	must(t, c.AwaitReady(within(t, time.Minute)))
-	must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
+	must(t, c.AwaitReady(trial.Context(t)))
 
-	must(t, victim.Kill9())
+	tr.Inject(victim.Kill9)
 	// Changes that are acknowledged now are on both other nodes.
-	must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
+	tr.AwaitProgress()
 	must(t, os.RemoveAll(victim.Dir))
 	must(t, os.CopyFS(victim.Dir, os.DirFS(image)))
 	must(t, os.Chmod(victim.Dir, 0o700))
 	must(t, victim.Start())
-	must(t, c.AwaitReady(within(t, time.Minute)))
+	must(t, c.AwaitReady(trial.Context(t)))
 
 	leader := c.Nodes[c.MustLeader(t)]
-	must(t, leader.Kill9())
-	must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
+	tr.Inject(leader.Kill9)
+	tr.AwaitProgress()
 	must(t, leader.Start())
-	must(t, c.AwaitReady(within(t, time.Minute)))
-	cancel()
-	l.Wait()
-	judge(t, c, l, noFailure)
+	tr.Verify(trial.NoFailure)
 }

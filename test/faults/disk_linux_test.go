@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/disk"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
 // TestDisks makes the disk of the leader, and then of a follower, fail in different ways under
@@ -20,9 +22,7 @@ import (
 // serves its own state. A node with a damaged disk may exit instead, and logs the reason. With
 // good disks, all nodes have the same state again.
 func TestDisks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	parallel(t)
 	dir := t.TempDir()
 	disks := mountDisks(t, dir)
 	c := cluster.Start(t, cluster.Options{Dir: dir})
@@ -40,25 +40,21 @@ func TestDisks(t *testing.T) {
 	} {
 		for role, pick := range map[string]func(testing.TB) int{"leader": c.MustLeader, "follower": c.Follower} {
 			t.Run(bad.name+"_"+role, func(t *testing.T) {
-				l, err := load.New(within(t, time.Minute), c.Client(), load.Options{Namespace: bad.name + "_" + role})
-				must(t, err)
+				tr := trial.New(t, c, c.Client(), load.Options{Namespace: bad.name + "_" + role})
 				i := pick(t)
 				n := c.Nodes[i]
-				ctx, cancel := context.WithCancel(t.Context())
-				defer cancel()
-				l.Go(ctx, c.But(i), workers)
-				must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
-				began := time.Now()
-				disks[i].Set(bad.faults)
-				must(t, l.AwaitWrites(within(t, time.Minute), began.Add(time.Second)))
+				tr.Go(c.But(i), trial.Workers)
+				tr.Inject(func() error { disks[i].Set(bad.faults); return nil })
+				hold(time.Second)
+				tr.AwaitProgress()
 				if bad.stays && !n.Running() {
 					t.Errorf("%s exited: %s", n.ID, n.Log(5))
 				}
 				if !bad.ready {
-					must(t, cluster.Await(within(t, time.Minute), n.ID+" to notice the bad disk", noticed(n)))
+					must(t, await.Check(trial.Context(t), n.ID+" to notice the bad disk", noticed(n)))
 				}
 				if n.Running() {
-					err := ownCopy(t, c, i, l)
+					err := ownCopy(t, c, i, tr.Load)
 					if !bad.stays {
 						err = nodes.unlessExited(t, i, err)
 					}
@@ -68,41 +64,34 @@ func TestDisks(t *testing.T) {
 				}
 				disks[i].Set(disk.Faults{})
 				if bad.stays {
-					must(t, c.AwaitReady(within(t, time.Minute)))
+					must(t, c.AwaitReady(trial.Context(t)))
 				} else {
-					nodes.awaitReady(t, time.Minute)
+					nodes.awaitReady(t)
 				}
-				must(t, cluster.Await(within(t, time.Minute), n.ID+" to accept changes", recovered(n)))
-				must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
-				cancel()
-				l.Wait()
-				t.Logf("longest time without a write: %s; %d requests to the disk failed", l.LongestGap(began, time.Now()), disks[i].Met())
-				judge(t, c, l, noFailure)
+				must(t, await.Check(trial.Context(t), n.ID+" to accept changes", recovered(n)))
+				tr.Verify(trial.NoFailure)
+				t.Logf("%d requests to the disk have failed", disks[i].Met())
 			})
 		}
 	}
 	t.Run("syncs_fail_during_a_start", func(t *testing.T) {
-		l, err := load.New(within(t, time.Minute), c.Client(), load.Options{Namespace: "start"})
-		must(t, err)
+		tr := trial.New(t, c, c.Client(), load.Options{Namespace: "start"})
 		i := c.Follower(t)
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		l.Go(ctx, c.But(i), workers)
-		nodes.stop(t, i)
+		tr.Go(c.But(i), trial.Workers)
+		tr.Inject(func() error { nodes.stop(t, i); return nil })
 		disks[i].Set(disk.Faults{SyncFails: true})
 		nodes.start(t, i)
-		rest(ctx, 500*time.Millisecond)
-		// The process exits a few seconds after this.
+		await.True(t, "a sync to fail", func() bool { return nodes.diskFailed(i) })
+		tr.AwaitProgress()
+		// The process may exit a few seconds after this.
 		disks[i].Set(disk.Faults{})
-		nodes.awaitReady(t, time.Minute)
-		cancel()
-		l.Wait()
-		judge(t, c, l, noFailure)
+		nodes.awaitReady(t)
+		tr.Verify(trial.NoFailure)
 	})
 }
 
 // mountDisks mounts a disk that can fail for each node of a cluster.
-func mountDisks(t *testing.T, dir string) []*disk.Disk {
+func mountDisks(t testing.TB, dir string) []*disk.Disk {
 	t.Helper()
 	disks := make([]*disk.Disk, 3)
 	for i := range disks {
@@ -143,7 +132,7 @@ func recovered(n *cluster.Node) func(context.Context) error {
 func ownCopy(t *testing.T, c *cluster.Cluster, i int, l *load.Load) error {
 	t.Helper()
 	own := c.At(i)
-	res, err := own.Do(within(t, 30*time.Second), client.Request{
+	res, err := own.Do(trial.Context(t), client.Request{
 		Method: http.MethodGet, Path: own.TablePath(l.Namespace(), l.Tables()[0]),
 		Header: http.Header{"Floeberg-Consistency": {"stale"}},
 	})

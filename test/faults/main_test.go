@@ -2,45 +2,36 @@
 // fail. Each test runs a cluster of real processes, puts load on all nodes, injects a fault,
 // and finally checks the history and the state.
 //
-// `make test` runs the tests for a limited time; flags make them run longer.
+// The tests need Linux and root. `make faults` runs them for a limited time; flags make them run longer.
 package faults
 
 import (
-	"context"
+	"errors"
 	"fmt"
-	"net/http"
+	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/load"
 )
 
-// workers is the number of clients of a load, enough to keep every node busy.
-const workers = 8
+// TestPlatform fails on a system for which most of the tests are not compiled.
+func TestPlatform(t *testing.T) {
+	parallel(t)
+	if runtime.GOOS != "linux" {
+		t.Fatal("the tests of networks, disks and clocks need Linux")
+	}
+}
 
-// start starts a cluster and prepares a load for it.
-func start(t *testing.T, co cluster.Options, lo load.Options) (*cluster.Cluster, *load.Load) {
+// parallel lets a test run beside the others, or skips it with -short.
+func parallel(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
-	c := cluster.Start(t, co)
-	l, err := load.New(within(t, time.Minute), c.Client(), lo)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c, l
-}
-
-// within returns a context with a timeout for one step of a test.
-func within(t testing.TB, d time.Duration) context.Context {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), d)
-	t.Cleanup(cancel)
-	return ctx
+	t.Parallel()
 }
 
 // must stops the test if there is an error.
@@ -71,84 +62,26 @@ func others(c *cluster.Cluster, but int) []int {
 	return list
 }
 
-// rest waits, or returns early if the test ends.
-func rest(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
+// kill kills nodes at the same moment.
+func kill(c *cluster.Cluster, nodes ...int) error {
+	errs := make([]error, len(nodes))
+	var wg sync.WaitGroup
+	for k, i := range nodes {
+		wg.Go(func() { errs[k] = c.Nodes[i].Kill9() })
 	}
+	wg.Wait()
+	return errors.Join(errs...)
 }
 
-// expectation is the effect of a fault that clients may notice.
-type expectation int
-
-const (
-	// noFailure means that every request must succeed as if there was no fault.
-	noFailure expectation = iota
-	// trouble means that requests may be refused, or have an unknown outcome, with the right
-	// error.
-	trouble
-)
-
-// judge checks a cluster after a fault. All nodes and no workers must be running. It checks
-// that all answers were valid, that the history is linearizable, that no acknowledged change is
-// lost, that all nodes have the same state, and that all metadata files exist.
-func judge(t *testing.T, c *cluster.Cluster, l *load.Load, expect expectation) {
+func restart(t testing.TB, c *cluster.Cluster, nodes ...int) {
 	t.Helper()
-	must(t, c.AwaitReady(within(t, time.Minute)))
-	if _, err := l.Last(within(t, time.Minute), c.Client()); err != nil {
-		t.Error(err)
-	}
-	report := l.Report()
-	t.Log(report)
-	complain(t, "wrong answer", report.Wrong)
-	if expect == noFailure {
-		complain(t, "failed request", report.Failed)
-	}
-	if report.Codes["200"] == 0 {
-		t.Error("no request succeeded")
-	}
-	began := time.Now()
-	if err := l.History.Check(2 * time.Minute); err != nil {
-		t.Error(err)
-	}
-	t.Logf("checked %d operations in %s", l.History.Len(), time.Since(began).Round(time.Millisecond))
-	if err := c.Verify(within(t, time.Minute)); err != nil {
-		t.Error(err)
-	}
-	judgeFiles(t, c, l)
-}
-
-func complain(t *testing.T, what string, errs []error) {
-	t.Helper()
-	for i, err := range errs {
-		if i == 10 {
-			t.Errorf("… %d in total: %s", len(errs), what)
-			return
-		}
-		t.Errorf("%s: %v", what, err)
+	for _, i := range nodes {
+		must(t, c.Nodes[i].Start())
 	}
 }
 
-// judgeFiles checks that the metadata file of every table exists.
-func judgeFiles(t *testing.T, c *cluster.Cluster, l *load.Load) {
-	t.Helper()
-	ctx := within(t, time.Minute)
-	store, err := c.Store()
-	must(t, err)
-	defer store.Close()
-	paths, err := c.Tables(ctx, l.Namespace())
-	must(t, err)
-	for _, path := range paths {
-		res, err := c.Client().Do(ctx, client.Request{Method: http.MethodGet, Path: path})
-		must(t, err)
-		table, err := res.Table()
-		must(t, err)
-		if found, err := store.Exists(ctx, table.MetadataLocation); err != nil || !found {
-			t.Errorf("metadata file of %s, %s: exists: %v, %v", path, table.MetadataLocation, found, err)
-		}
-	}
-}
+// hold lets a fault last, so that the nodes' timeouts pass. Tests wait for its effects in other ways.
+func hold(d time.Duration) { time.Sleep(d) }
 
 // unexpected returns an error for the answer of a probe that is not the expected one yet.
 func unexpected(status int, body string, err error) error {

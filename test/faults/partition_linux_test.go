@@ -1,13 +1,13 @@
 package faults
 
 import (
-	"context"
 	"testing"
 	"time"
 
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
 	"github.com/floeberg/floeberg/test/network"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
 // cutFor is how long a connection is cut: long enough for several elections, and less than a
@@ -22,11 +22,8 @@ type meshed struct {
 
 // mesh starts a cluster on a network that can fail. Clients run on the nodes' hosts, so that
 // only the connections between nodes fail.
-func mesh(t *testing.T, hosts int, co cluster.Options) meshed {
+func mesh(t testing.TB, hosts int, co cluster.Options) meshed {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
 	n := network.Start(t, hosts)
 	for i := range hosts {
 		co.Hosts = append(co.Hosts, n.Host(i))
@@ -37,90 +34,55 @@ func mesh(t *testing.T, hosts int, co cluster.Options) meshed {
 // TestPartitions breaks the network between the nodes in different ways, under load through all
 // of them.
 func TestPartitions(t *testing.T) {
+	parallel(t)
 	m := mesh(t, 3, cluster.Options{})
-	down := network.Link{Down: true}
+	n, down := m.network, network.Link{Down: true}
 	for _, cut := range []struct {
 		name string
 		// progress means that a majority must accept writes meanwhile.
 		progress bool
-		cut      func(ctx context.Context, leader, follower int)
+		begin    func(leader, follower int)
 	}{
-		{"leader_alone", true, func(ctx context.Context, leader, _ int) {
-			m.network.Isolate(leader)
-			rest(ctx, cutFor)
-		}},
-		{"follower_alone", true, func(ctx context.Context, _, follower int) {
-			m.network.Isolate(follower)
-			rest(ctx, cutFor)
-		}},
-		{"leader_is_not_heard", true, func(ctx context.Context, leader, _ int) {
-			m.network.From(leader, down)
-			rest(ctx, cutFor)
-		}},
-		{"leader_does_not_hear", true, func(ctx context.Context, leader, _ int) {
-			m.network.To(leader, down)
-			rest(ctx, cutFor)
-		}},
-		{"follower_is_not_heard", true, func(ctx context.Context, _, follower int) {
-			m.network.From(follower, down)
-			rest(ctx, cutFor)
-		}},
-		{"follower_does_not_hear", true, func(ctx context.Context, _, follower int) {
-			m.network.To(follower, down)
-			rest(ctx, cutFor)
-		}},
-		{"one_wire", true, func(ctx context.Context, leader, follower int) {
-			m.network.Between(leader, follower, down)
-			rest(ctx, cutFor)
-		}},
-		{"everybody_alone", false, func(ctx context.Context, _, _ int) {
-			m.network.Everywhere(down)
-			rest(ctx, cutFor)
-		}},
-		{"flapping", false, func(ctx context.Context, leader, _ int) {
+		{"leader_alone", true, func(leader, _ int) { n.Isolate(leader) }},
+		{"follower_alone", true, func(_, follower int) { n.Isolate(follower) }},
+		{"leader_is_not_heard", true, func(leader, _ int) { n.From(leader, down) }},
+		{"leader_does_not_hear", true, func(leader, _ int) { n.To(leader, down) }},
+		{"follower_is_not_heard", true, func(_, follower int) { n.From(follower, down) }},
+		{"follower_does_not_hear", true, func(_, follower int) { n.To(follower, down) }},
+		{"one_wire", true, func(leader, follower int) { n.Between(leader, follower, down) }},
+		{"everybody_alone", false, func(_, _ int) { n.Everywhere(down) }},
+		{"flapping", false, func(leader, _ int) {
 			for range 5 {
-				m.network.Isolate(leader)
-				rest(ctx, cutFor/8)
-				m.network.Heal()
-				rest(ctx, cutFor/8)
+				n.Isolate(leader)
+				hold(cutFor / 8)
+				n.Heal()
+				hold(cutFor / 8)
 			}
 		}},
-		{"slow", true, func(ctx context.Context, _, _ int) {
-			m.network.Everywhere(network.Link{Delay: 40 * time.Millisecond})
-			rest(ctx, cutFor)
-		}},
-		{"lossy_and_out_of_order", true, func(ctx context.Context, _, _ int) {
-			m.network.Everywhere(network.Link{Loss: 0.1, Jitter: 20 * time.Millisecond})
-			rest(ctx, cutFor)
-		}},
+		{"slow", true, func(_, _ int) { n.Everywhere(network.Link{Delay: 40 * time.Millisecond}) }},
+		{"lossy_and_out_of_order", true, func(_, _ int) { n.Everywhere(network.Link{Loss: 0.1, Jitter: 20 * time.Millisecond}) }},
 	} {
 		t.Run(cut.name, func(t *testing.T) {
-			l, err := load.New(within(t, time.Minute), m.Client(), load.Options{Namespace: cut.name})
-			must(t, err)
-			leader := m.MustLeader(t)
-			followers := others(m.Cluster, leader)
-			ctx, cancel := context.WithCancel(t.Context())
-			defer cancel()
+			defer n.Heal() // for the next subtest, if this one fails
+			tr := trial.New(t, m.Cluster, m.Client(), load.Options{Namespace: cut.name})
 			for _, i := range every(m.Cluster) {
-				l.Go(ctx, m.At(i), workers/2)
+				tr.Go(m.At(i), trial.Workers/2)
 			}
-			must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
-			began := time.Now()
-			cut.cut(ctx, leader, followers[0])
+			leader := m.MustLeader(t)
+			var began time.Time
+			tr.Inject(func() error {
+				began = time.Now()
+				cut.begin(leader, others(m.Cluster, leader)[0])
+				return nil
+			})
 			if cut.progress {
-				// Writes that were in progress at the cut don't count.
-				if err := l.AwaitWrites(within(t, 20*time.Second), began.Add(cutFor/4)); err != nil {
-					t.Errorf("a connected majority must accept writes: %v", err)
-				}
+				tr.AwaitProgress()
 			}
-			healed := time.Now()
-			m.network.Heal()
-			must(t, m.AwaitReady(within(t, time.Minute)))
-			must(t, l.AwaitWrites(within(t, time.Minute), healed))
-			cancel()
-			l.Wait()
-			t.Logf("%d writes during the fault, longest time without one %s; %s", len(l.History.Written(began, healed)), l.LongestGap(began, healed), m.network)
-			judge(t, m.Cluster, l, noFailure)
+			hold(cutFor - time.Since(began))
+			n.Heal()
+			tr.AwaitProgress()
+			tr.Verify(trial.NoFailure)
+			t.Log(n)
 		})
 	}
 }

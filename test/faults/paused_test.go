@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
 // pauseFor is long enough for several elections, and for the others to close their connections
@@ -18,55 +19,44 @@ const pauseFor = 3 * time.Second
 // old answers of the followers in its sockets. Its answers must include all acknowledged
 // writes, and no write that it acknowledges may be lost.
 func TestPaused(t *testing.T) {
-	c, l := start(t, cluster.Options{}, load.Options{})
+	parallel(t)
+	c := cluster.Start(t, cluster.Options{})
+	tr := trial.New(t, c, c.Client(), load.Options{})
 	old := c.MustLeader(t)
-	others := c.But(old)
 
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
 	// The paused leader answers its open requests when it continues.
-	before, stop := context.WithCancel(ctx)
+	before, stop := context.WithCancel(t.Context())
 	defer stop()
-	l.Go(before, c.Client(), workers/2)
-	l.Go(ctx, others, workers/2)
-	rest(ctx, time.Second) // the load that the pause falls into
-	must(t, c.Nodes[old].Pause())
-	paused := time.Now()
+	tr.Load.Go(before, c.Client(), trial.Workers/2)
+	tr.Go(c.But(old), trial.Workers/2)
+	tr.Inject(c.Nodes[old].Pause)
 	stop()
-	rest(ctx, pauseFor)
+	hold(pauseFor)
+	// The others acknowledge writes up to the moment at which the old leader continues.
+	defer tr.Load.Burst()()
+	tr.AwaitProgress()
 	// These requests are in its sockets when it continues, so it answers them before it can
 	// learn of the new leader.
-	l.LoadAtOnce(ctx, c.At(old), 16)
-	rest(ctx, 100*time.Millisecond)
+	tr.Load.LoadAtOnce(t.Context(), c.At(old), 16)
+	hold(100 * time.Millisecond)
 	must(t, c.Nodes[old].Resume())
-	resumed := time.Now()
-	l.Go(ctx, c.At(old), 2)
-	rest(ctx, 4*time.Second)
-	cancel()
-	l.Wait()
-
-	meanwhile := len(l.History.Written(paused.Add(time.Second), resumed))
-	t.Logf("%d writes through the others while the leader was paused", meanwhile)
-	if meanwhile == 0 {
-		t.Error("no write succeeded while the leader was paused")
-	}
-	judge(t, c, l, noFailure)
+	tr.Go(c.At(old), 2)
+	tr.AwaitProgress()
+	must(t, c.AwaitReady(trial.Context(t)))
+	tr.AwaitProgress()
+	tr.Verify(trial.NoFailure)
 }
 
 // TestPausedAgain pauses the leader repeatedly, also for about as long as an election timeout.
 func TestPausedAgain(t *testing.T) {
-	c, l := start(t, cluster.Options{}, load.Options{})
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	l.Go(ctx, c.Client(), workers)
+	parallel(t)
+	c, tr := trial.Start(t, cluster.Options{})
 	for _, pause := range []time.Duration{250, 500, 750, 1000, 1500, 3000} {
+		tr.AwaitProgress() // the last pause may have changed the leader
 		leader := c.Nodes[c.MustLeader(t)]
-		must(t, leader.Pause())
-		rest(ctx, pause*time.Millisecond)
+		tr.Inject(leader.Pause)
+		hold(pause * time.Millisecond)
 		must(t, leader.Resume())
-		rest(ctx, 500*time.Millisecond)
 	}
-	cancel()
-	l.Wait()
-	judge(t, c, l, noFailure)
+	tr.Verify(trial.NoFailure)
 }

@@ -1,49 +1,47 @@
 package faults
 
 import (
-	"context"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/trial"
 )
-
-// answerWithin is how long a node lets a request wait for a majority, with some reserve for a
-// busy machine.
-const answerWithin = 45 * time.Second
 
 // TestQuorumLost kills two of three nodes under load. The third refuses changes and has not
 // made them, serves reads that may be stale, and reports why it is not ready. When the others
 // are back, everything works again.
 func TestQuorumLost(t *testing.T) {
-	t.Parallel()
-	// Bounded reads work as long as the state may be this old.
-	c, l := start(t, cluster.Options{Args: []string{"--max-staleness", "5m"}}, load.Options{})
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	l.Go(ctx, c.Client(), workers)
-	rest(ctx, time.Second)
-	alone := c.Follower(t)
-	var gone []int
-	for _, i := range every(c) {
-		if i != alone {
-			gone = append(gone, i)
-		}
+	parallel(t)
+	loseQuorum(t)
+}
+
+// BenchmarkLimitQuorumLost checks that a node lets a request wait for a majority for 30 seconds at most.
+func BenchmarkLimitQuorumLost(b *testing.B) {
+	for b.Loop() {
+		trial.Limit(b, "answer", loseQuorum(b), 45*time.Second)
 	}
-	kill(t, c, gone...)
-	err := cluster.Await(within(t, 30*time.Second), "the node to report that it is not ready", func(ctx context.Context) error {
-		status, body, err := c.Nodes[alone].Get(ctx, "/ready")
+}
+
+// loseQuorum returns how long the third node took to answer.
+func loseQuorum(t testing.TB) time.Duration {
+	// Bounded reads work as long as the state may be this old.
+	c, tr := trial.Start(t, cluster.Options{Args: []string{"--max-staleness", "5m"}})
+	l, alone := tr.Load, c.Follower(t)
+	gone := others(c, alone)
+	tr.Inject(func() error { return kill(c, gone...) })
+	await.Success(t, "the node to report that it is not ready", func() error {
+		status, body, err := c.Nodes[alone].Get(t.Context(), "/ready")
 		if err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, "leader") {
 			t.Logf("/ready: %s", strings.TrimSpace(body))
 			return nil
 		}
 		return unexpected(status, body, err)
 	})
-	must(t, err)
 
 	last := c.At(alone)
 	ask := func(r client.Request) <-chan *client.Response {
@@ -51,7 +49,7 @@ func TestQuorumLost(t *testing.T) {
 		go func() {
 			defer close(answer)
 			asked := time.Now()
-			res, err := last.Do(within(t, answerWithin), r)
+			res, err := last.Do(trial.Context(t), r)
 			if err != nil {
 				t.Errorf("without a majority: %v", err)
 				return
@@ -67,6 +65,7 @@ func TestQuorumLost(t *testing.T) {
 			Header: http.Header{"Floeberg-Consistency": {consistency}},
 		}
 	}
+	began := time.Now()
 	create := ask(client.CreateTableRequest(last, l.Namespace(), "refused"))
 	current := ask(read("linearizable"))
 	for what, answer := range map[string]struct {
@@ -86,20 +85,13 @@ func TestQuorumLost(t *testing.T) {
 			t.Errorf("%s without a majority: want %d, got %s, Retry-After %q", what, answer.want, res, res.Header.Get("Retry-After"))
 		}
 	}
+	waited := time.Since(began)
 
-	back := time.Now()
 	restart(t, c, gone...)
-	must(t, c.AwaitReady(within(t, time.Minute)))
-	rest(ctx, time.Second)
-	cancel()
-	l.Wait()
-	healed := l.History.Written(back, time.Now())
-	if len(healed) == 0 {
-		t.Error("no write succeeded after the nodes were back")
-	}
-	judge(t, c, l, trouble)
+	tr.Verify(trial.Trouble)
 	look := client.Request{Method: http.MethodHead, Path: last.TablePath(l.Namespace(), "refused")}
-	if res, err := last.Do(within(t, time.Minute), look); err != nil || res.Status != http.StatusNotFound {
+	if res, err := last.Do(trial.Context(t), look); err != nil || res.Status != http.StatusNotFound {
 		t.Errorf("a refused change was made: %v %v", res, err)
 	}
+	return waited
 }

@@ -11,14 +11,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
 	"github.com/floeberg/floeberg/test/network"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
 var (
-	away    = flag.Duration("away", 3*time.Second, "how long a node is away under load before it comes back")
+	away    = flag.Duration("away", 3*time.Second, "how long a node is at least away under load before it comes back")
 	returns = flag.Int("returns", 1, "how often one does")
 )
 
@@ -35,36 +37,83 @@ var shortLogs = []string{
 // TestLongAway kills a follower and restarts it long after. It gets the missing entries from
 // the log or by a snapshot, and accepts no client before it has them.
 func TestLongAway(t *testing.T) {
-	for name, args := range map[string][]string{"log": nil, "snapshot": shortLogs} {
+	parallel(t)
+	for name, snapshot := range catchUps {
 		t.Run(name, func(t *testing.T) {
-			c, l := start(t, cluster.Options{Args: args}, load.Options{})
-			ctx, cancel := context.WithCancel(t.Context())
-			defer cancel()
-			l.Go(ctx, c.Client(), workers)
-			var gaps load.Gaps
-			for range *returns {
-				must(t, c.AwaitReady(within(t, time.Minute)))
-				i := c.Follower(t)
-				had := look(t, c.At(i)).Commit
-				must(t, c.Nodes[i].Kill9())
-				rest(ctx, *away)
-				lacks := look(t, c.But(i)).Commit - had
-				began := time.Now()
-				must(t, c.Nodes[i].Start())
-				opened := shutUntilReady(t, c.Nodes[i])
-				rest(ctx, time.Second)
-				gap := l.LongestGap(began, time.Now())
-				t.Logf("down for %s, then %d entries behind: clients refused for %s, longest time without a write %s",
-					*away, lacks, opened.Sub(began).Round(time.Millisecond), gap)
-				gaps = append(gaps, gap)
+			t.Parallel()
+			longAway(t, snapshot)
+		})
+	}
+}
+
+func BenchmarkLimitLongAway(b *testing.B) {
+	for name, snapshot := range catchUps {
+		b.Run(name, func(b *testing.B) {
+			trial.LimitGaps(b, func(t testing.TB) load.Gaps { return longAway(t, snapshot) })
+		})
+	}
+}
+
+// catchUps are the ways to catch up, and whether each needs a snapshot.
+var catchUps = map[string]bool{"log": false, "snapshot": true}
+
+// longAway returns the longest time without a write during each return.
+func longAway(t testing.TB, snapshot bool) (gaps load.Gaps) {
+	var o cluster.Options
+	if snapshot {
+		o.Args = shortLogs
+	}
+	c, tr := trial.Start(t, o)
+	for range *returns {
+		must(t, c.AwaitReady(trial.Context(t)))
+		i := c.Follower(t)
+		tr.Inject(c.Nodes[i].Kill9)
+		killed, had := time.Now(), readStanding(t, c.But(i)).Commit
+		awaitEntries(t, tr, c.But(i), had+lackedOnReturn)
+		if snapshot {
+			awaitTruncated(t, c, had+lackedOnReturn/2)
+		}
+		hold(*away - time.Since(killed))
+		lacks := readStanding(t, c.But(i)).Commit - had
+		began := time.Now()
+		must(t, c.Nodes[i].Start())
+		opened := shutUntilReady(t, c.Nodes[i])
+		tr.AwaitProgress()
+		t.Logf("%d entries behind: clients were refused for %s", lacks, opened.Sub(began).Round(time.Millisecond))
+		gaps = append(gaps, tr.Load.LongestGap(began, time.Now()))
+	}
+	tr.Verify(trial.NoFailure)
+	if snapshot && !strings.Contains(c.Logs(1<<20), "Installed remote snapshot") {
+		t.Error("the node got no snapshot")
+	}
+	return gaps
+}
+
+// awaitEntries waits, in a burst, until the cluster has committed an index.
+func awaitEntries(t testing.TB, tr *trial.Trial, c *client.Client, index uint64) {
+	t.Helper()
+	defer tr.Load.Burst()()
+	await.Success(t, fmt.Sprintf("entry %d", index), func() error {
+		if commit := readStanding(t, c).Commit; commit < index {
+			return fmt.Errorf("the last entry is %d", commit)
+		}
+		return nil
+	})
+}
+
+// awaitTruncated waits until no running node has an index in its log.
+func awaitTruncated(t testing.TB, c *cluster.Cluster, index uint64) {
+	t.Helper()
+	for _, n := range c.Nodes {
+		if !n.Running() {
+			continue
+		}
+		await.Success(t, n.ID+" to truncate its log", func() error {
+			metrics, err := n.Metrics(t.Context())
+			if first := metrics["floeberg_raft_log_first_index"]; err == nil && first <= float64(index) {
+				err = fmt.Errorf("it begins at %v, not after %d", first, index)
 			}
-			cancel()
-			l.Wait()
-			judgeGaps(t, gaps)
-			judge(t, c, l, noFailure)
-			if args != nil && !strings.Contains(c.Logs(1<<20), "Installed remote snapshot") {
-				t.Error("the node got no snapshot")
-			}
+			return err
 		})
 	}
 }
@@ -78,9 +127,9 @@ type standing struct {
 	} `json:"members"`
 }
 
-func look(t *testing.T, c *client.Client) (s standing) {
+func readStanding(t testing.TB, c *client.Client) (s standing) {
 	t.Helper()
-	res, err := c.Do(within(t, time.Minute), client.Request{Method: http.MethodGet, Path: "/management/v1/cluster"})
+	res, err := c.Do(trial.Context(t), client.Request{Method: http.MethodGet, Path: "/management/v1/cluster"})
 	must(t, err)
 	must(t, res.Decode(&s))
 	return s
@@ -98,7 +147,7 @@ func (s standing) applied(id string) uint64 {
 
 // shutUntilReady waits until a restarted node accepts clients, and checks that it is ready
 // then.
-func shutUntilReady(t *testing.T, n *cluster.Node) (opened time.Time) {
+func shutUntilReady(t testing.TB, n *cluster.Node) (opened time.Time) {
 	t.Helper()
 	status, body := letIn(t, n)
 	opened = time.Now()
@@ -109,9 +158,9 @@ func shutUntilReady(t *testing.T, n *cluster.Node) (opened time.Time) {
 }
 
 // letIn waits until a node answers. Until then it must refuse connections.
-func letIn(t *testing.T, n *cluster.Node) (status int, body string) {
+func letIn(t testing.TB, n *cluster.Node) (status int, body string) {
 	t.Helper()
-	must(t, cluster.Await(within(t, time.Minute), n.ID+" to accept clients", func(ctx context.Context) (err error) {
+	must(t, await.Check(trial.Context(t), n.ID+" to accept clients", func(ctx context.Context) (err error) {
 		status, body, err = n.Get(ctx, "/ready")
 		if err != nil && !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Errorf("%s must refuse connections, got %v", n.ID, err)
@@ -125,25 +174,23 @@ func letIn(t *testing.T, n *cluster.Node) (status int, body string) {
 // for a leader. While it makes progress, it refuses connections and the others report its
 // index. It can be stopped meanwhile, and if the others are lost, it serves its own state.
 func TestSlowReturn(t *testing.T) {
+	parallel(t)
+	slowReturn(t)
+}
+
+func BenchmarkLimitSlowReturn(b *testing.B) { trial.LimitGaps(b, slowReturn) }
+
+func slowReturn(t testing.TB) load.Gaps {
 	m := mesh(t, 3, cluster.Options{})
 	i := m.Follower(t)
 	n, but := m.Nodes[i], m.But(i)
-	had := look(t, but).Commit
+	had := readStanding(t, but).Commit
 	must(t, n.Kill9())
 
-	busy, err := load.New(within(t, time.Minute), but, load.Options{Namespace: "busy"})
-	must(t, err)
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	busy.Go(ctx, but, 4*workers)
-	must(t, cluster.Await(within(t, time.Minute), "the node to be far behind", func(context.Context) error {
-		if lacks := look(t, but).Commit - had; lacks < lackedOnReturn {
-			return fmt.Errorf("%d entries behind", lacks)
-		}
-		return nil
-	}))
-	cancel()
-	busy.Wait()
+	busy := trial.New(t, m.Cluster, but, load.Options{Namespace: "busy"})
+	busy.Go(but, 4*trial.Workers)
+	awaitEntries(t, busy, but, had+lackedOnReturn)
+	busy.Stop()
 
 	far := others(m.Cluster, i)
 	for _, other := range far {
@@ -154,8 +201,8 @@ func TestSlowReturn(t *testing.T) {
 		t.Helper()
 		must(t, n.Start())
 		from := had
-		must(t, cluster.Await(within(t, time.Minute), n.ID+" to catch up", func(context.Context) error {
-			if now := look(t, but).applied(n.ID); now > from {
+		must(t, await.Check(trial.Context(t), n.ID+" to catch up", func(context.Context) error {
+			if now := readStanding(t, but).applied(n.ID); now > from {
 				had = now
 				return nil
 			}
@@ -167,12 +214,12 @@ func TestSlowReturn(t *testing.T) {
 		}
 	}
 	comingBack()
-	kill(t, m.Cluster, far...)
+	must(t, kill(m.Cluster, far...))
 	if status, body := letIn(t, n); status != http.StatusServiceUnavailable || !strings.Contains(body, "leader") {
 		t.Errorf("without the others: %d %s", status, body)
 	}
 	own := m.At(i)
-	res, err := own.Do(within(t, 10*time.Second), client.Request{
+	res, err := own.Do(trial.Context(t), client.Request{
 		Method: http.MethodGet, Path: own.NamespacePath(), Header: http.Header{"Floeberg-Consistency": {"stale"}},
 	})
 	if err != nil || res.Status != http.StatusOK {
@@ -181,25 +228,23 @@ func TestSlowReturn(t *testing.T) {
 	must(t, n.Kill9())
 	restart(t, m.Cluster, far...)
 	for _, other := range far {
-		must(t, cluster.Await(within(t, time.Minute), "the others to be ready", m.Nodes[other].Ready))
+		must(t, await.Check(trial.Context(t), "the others to be ready", m.Nodes[other].Ready))
 	}
 
-	calm, err := load.New(within(t, time.Minute), but, load.Options{Namespace: "calm", Pause: 100 * time.Millisecond})
-	must(t, err)
-	ctx, cancel = context.WithCancel(t.Context())
-	defer cancel()
-	calm.Go(ctx, m.Client(), workers)
+	calm := trial.New(t, m.Cluster, but, load.Options{Namespace: "calm", Pause: 100 * time.Millisecond})
+	calm.Go(m.Client(), trial.Workers)
+	calm.AwaitProgress()
 	comingBack()
-	must(t, n.Term(10*time.Second))
+	must(t, n.Term(await.Patience))
+	calm.AwaitProgress()
 	began := time.Now()
 	comingBack()
 	opened := shutUntilReady(t, n)
 	m.network.Heal() // what was slow from now on would be the wires
 	t.Logf("clients were refused for %s", opened.Sub(began).Round(time.Millisecond))
-	rest(ctx, time.Second)
-	cancel()
-	calm.Wait()
-	judgeGaps(t, load.Gaps{calm.LongestGap(began, time.Now())})
-	judge(t, m.Cluster, busy, noFailure)
-	judge(t, m.Cluster, calm, noFailure)
+	calm.Stop()
+	gap := calm.Load.LongestGap(began, time.Now())
+	busy.Verify(trial.NoFailure)
+	calm.Verify(trial.NoFailure)
+	return load.Gaps{gap}
 }

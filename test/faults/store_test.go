@@ -9,11 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
 	"github.com/floeberg/floeberg/test/s3server"
 	"github.com/floeberg/floeberg/test/storeproxy"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
 // storeBadFor is how long the object store fails: long enough for several commits, and less
@@ -27,9 +29,6 @@ var puts = []string{http.MethodPut}
 // nodes.
 func behindProxy(t *testing.T, bucket string) (*storeproxy.Proxy, *cluster.S3) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
 	server := s3server.Start(t)
 	server.CreateBucket(t, bucket)
 	p := storeproxy.Start(t, server.Endpoint)
@@ -40,7 +39,7 @@ func behindProxy(t *testing.T, bucket string) (*storeproxy.Proxy, *cluster.S3) {
 // through all nodes. If a commit can't write its metadata file, it is refused and not made.
 // Everything else goes on.
 func TestWarehouseStore(t *testing.T) {
-	t.Parallel()
+	parallel(t)
 	p, s3 := behindProxy(t, "lake")
 	c := cluster.Start(t, cluster.Options{Warehouse: "s3://lake/warehouse", S3: s3})
 	for _, bad := range []struct {
@@ -60,63 +59,63 @@ func TestWarehouseStore(t *testing.T) {
 		{name: "writes_long_after_it_was_asked", faults: []storeproxy.Fault{{Methods: puts, Lands: 8 * time.Second}}, hidden: true},
 	} {
 		t.Run(bad.name, func(t *testing.T) {
-			l, err := load.New(within(t, time.Minute), c.Client(), load.Options{Namespace: bad.name})
-			must(t, err)
-			ctx, cancel := context.WithCancel(t.Context())
-			defer cancel()
+			tr := trial.New(t, c, c.Client(), load.Options{Namespace: bad.name})
 			for _, i := range every(c) {
-				l.Go(ctx, c.At(i), workers/2)
+				tr.Go(c.At(i), trial.Workers/2)
 			}
-			must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
-			before, metBefore := l.Report(), p.Met()
-			began := time.Now()
-			p.Set(bad.faults...)
-			if bad.down {
-				p.Down()
-			}
-			goesOn(ctx, t, c, storeBadFor)
+			metBefore := p.Met()
+			tr.Inject(func() error {
+				p.Set(bad.faults...)
+				if bad.down {
+					p.Down()
+				}
+				return nil
+			})
+			goesOn(t, c, bad.name)
 			if bad.down {
 				p.Up(t)
+			} else {
+				awaitAffected(t, p, metBefore)
 			}
 			p.Set()
-			healed := time.Now()
-			must(t, l.AwaitWrites(within(t, time.Minute), healed))
-			cancel()
-			l.Wait()
+			tr.Stop()
 			p.Settle()
-			report := l.Report()
-			t.Logf("%d requests were affected; longest time without a write %s", p.Met()-metBefore, l.LongestGap(began, healed))
-			for code, n := range report.Codes {
+			t.Logf("%d requests were affected", p.Met()-metBefore)
+			for code, n := range tr.Load.Report().Codes {
 				// A commit without its file is not proposed, so its outcome can't be unknown.
 				if strings.HasPrefix(code, "500") {
-					t.Errorf("%d times %s", n-before.Codes[code], code)
+					t.Errorf("%d times %s", n, code)
 				}
 			}
-			expect := trouble
+			expect := trial.Trouble
 			if bad.hidden {
-				expect = noFailure
+				expect = trial.NoFailure
 			}
-			judge(t, c, l, expect)
+			tr.Verify(expect)
 		})
 	}
 }
 
-// goesOn creates namespaces through all nodes for a while. That needs no object store.
-func goesOn(ctx context.Context, t *testing.T, c *cluster.Cluster, d time.Duration) {
+// awaitAffected waits until the faults of the proxy have affected more requests than before.
+func awaitAffected(t *testing.T, p *storeproxy.Proxy, before int) {
 	t.Helper()
-	all := c.Client()
-	var made int
-	var slowest time.Duration
-	for end := time.Now().Add(d); time.Now().Before(end); made++ {
-		asked := time.Now()
-		res, err := all.CreateNamespace(within(t, 30*time.Second), nil, fmt.Sprintf("goes_on_%d", asked.UnixNano()))
-		if err != nil || res.Status != http.StatusOK {
-			t.Fatalf("a change that needs no object store failed: %v %v", res, err)
+	await.True(t, "a request to meet the fault", func() bool { return p.Met() > before })
+}
+
+// goesOn creates and reads namespaces through all nodes, for storeBadFor or longer. That needs no object store.
+func goesOn(t *testing.T, c *cluster.Cluster, prefix string) {
+	t.Helper()
+	const changes = 20
+	all, began := c.Client(), time.Now()
+	for i := range changes {
+		name := fmt.Sprintf("%s_%d", prefix, i)
+		for _, r := range []client.Request{client.NamespaceRequest(all, nil, name), {Method: http.MethodGet, Path: all.NamespacePath(name)}} {
+			if res, err := all.Do(trial.Context(t), r); err != nil || res.Status != http.StatusOK {
+				t.Fatalf("a request that needs no object store failed: %v %v", res, err)
+			}
 		}
-		slowest = max(slowest, time.Since(asked))
-		rest(ctx, 10*time.Millisecond)
+		hold(storeBadFor*time.Duration(i+1)/changes - time.Since(began))
 	}
-	t.Logf("meanwhile %d changes without the object store, the slowest took %s", made, slowest.Round(time.Millisecond))
 }
 
 // snapshots is the list of snapshots, newest first.
@@ -144,7 +143,7 @@ func listSnapshots(ctx context.Context, c *client.Client) (snapshots, error) {
 func awaitSnapshot(t *testing.T, c *client.Client, after uint64) uint64 {
 	t.Helper()
 	var newest uint64
-	must(t, cluster.Await(within(t, time.Minute), fmt.Sprintf("a snapshot after index %d", after), func(ctx context.Context) error {
+	must(t, await.Check(trial.Context(t), fmt.Sprintf("a snapshot after index %d", after), func(ctx context.Context) error {
 		list, err := listSnapshots(ctx, c)
 		switch {
 		case err != nil:
@@ -164,14 +163,11 @@ func awaitSnapshot(t *testing.T, c *client.Client, after uint64) uint64 {
 // snapshots are delayed. Failures are counted and reported, and snapshots continue when the
 // store works again.
 func TestSnapshotStore(t *testing.T) {
-	t.Parallel()
+	parallel(t)
 	p, s3 := behindProxy(t, "vault")
-	c, l := start(t, cluster.Options{S3: s3, Args: []string{
+	c, tr := trial.Start(t, cluster.Options{S3: s3, Args: []string{
 		"--snapshot-store", "s3://vault/floeberg", "--snapshot-upload-interval", "1s", "--snapshot-keep", "3",
-	}}, load.Options{})
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	l.Go(ctx, c.Client(), workers/2)
+	}})
 	index := awaitSnapshot(t, c.Client(), 0)
 	for _, bad := range []struct {
 		name   string
@@ -186,10 +182,11 @@ func TestSnapshotStore(t *testing.T) {
 		leader := c.Nodes[c.MustLeader(t)]
 		before, err := leader.Metrics(t.Context())
 		must(t, err)
-		began := time.Now()
-		p.Set(bad.faults...)
+		metBefore := p.Met()
+		tr.Inject(func() error { p.Set(bad.faults...); return nil })
+		awaitAffected(t, p, metBefore)
 		if bad.told {
-			must(t, cluster.Await(within(t, time.Minute), "failures to be reported", func(ctx context.Context) error {
+			must(t, await.Check(trial.Context(t), "failures to be reported", func(ctx context.Context) error {
 				now, err := leader.Metrics(ctx)
 				if err != nil {
 					return err
@@ -202,14 +199,14 @@ func TestSnapshotStore(t *testing.T) {
 				return unexpected(status, body, err)
 			}))
 		} else {
-			rest(ctx, storeBadFor)
+			hold(storeBadFor)
 		}
-		must(t, l.AwaitWrites(within(t, time.Minute), began))
+		tr.AwaitProgress()
 		p.Set()
 		healed := time.Now()
 		index = awaitSnapshot(t, c.Client(), index)
-		t.Logf("longest time without a write %s; next snapshot after %s", l.LongestGap(began, healed), time.Since(healed).Round(time.Millisecond))
-		must(t, cluster.Await(within(t, time.Minute), "the warning to disappear", func(ctx context.Context) error {
+		t.Logf("next snapshot after %s", time.Since(healed).Round(time.Millisecond))
+		must(t, await.Check(trial.Context(t), "the warning to disappear", func(ctx context.Context) error {
 			status, body, err := leader.Get(ctx, "/ready")
 			if err == nil && status == http.StatusOK && !strings.Contains(body, "can't be written") {
 				return nil
@@ -217,13 +214,12 @@ func TestSnapshotStore(t *testing.T) {
 			return unexpected(status, body, err)
 		}))
 	}
-	cancel()
-	l.Wait()
+	tr.Stop()
 	p.Settle()
-	list, err := listSnapshots(within(t, time.Minute), c.Client())
+	list, err := listSnapshots(trial.Context(t), c.Client())
 	must(t, err)
 	if len(list.Damaged) > 0 || len(list.Backups) == 0 {
 		t.Errorf("final snapshots: %+v", list)
 	}
-	judge(t, c, l, noFailure)
+	tr.Verify(trial.NoFailure)
 }

@@ -9,8 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/disk"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
 // supervisor restarts nodes that exit by themselves, as systemd does. A node may do so only if
@@ -45,7 +47,7 @@ func (s *supervisor) restart(t testing.TB) {
 		if n.PID() == 0 || n.Running() {
 			continue
 		}
-		code, err := n.Exit(within(t, time.Minute))
+		code, err := n.Exit(trial.Context(t))
 		must(t, err)
 		t.Logf("%s exited with code %d: %s", n.ID, code, lastWords(n))
 		if !s.diskFailed(i) {
@@ -76,11 +78,11 @@ func (s *supervisor) during(t testing.TB, f func() error) error {
 }
 
 // awaitReady waits until all nodes are ready.
-func (s *supervisor) awaitReady(t testing.TB, d time.Duration) {
+func (s *supervisor) awaitReady(t testing.TB) {
 	t.Helper()
-	ctx := within(t, d)
+	ctx := trial.Context(t)
 	must(t, s.during(t, func() error {
-		return cluster.Await(ctx, "all nodes to be ready", func(ctx context.Context) error {
+		return await.Check(ctx, "all nodes to be ready", func(ctx context.Context) error {
 			for _, n := range s.cluster.Nodes {
 				if err := n.Ready(ctx); err != nil {
 					return err
@@ -98,7 +100,7 @@ func (s *supervisor) unlessExited(t testing.TB, i int, err error) error {
 	if err == nil {
 		return nil
 	}
-	return cluster.Await(within(t, 10*time.Second), "the process to exit", func(context.Context) error {
+	return await.Check(trial.Context(t), "the process to exit", func(context.Context) error {
 		if s.cluster.Nodes[i].Running() {
 			return err
 		}
@@ -113,7 +115,7 @@ func (s *supervisor) stop(t testing.TB, i int) {
 	n := s.cluster.Nodes[i]
 	status, _, err := n.Get(t.Context(), "/metrics")
 	starting := errors.Is(err, syscall.ECONNREFUSED) || err == nil && status == http.StatusServiceUnavailable
-	err = n.Term(time.Minute)
+	err = n.Term(await.Patience)
 	var exit *exec.ExitError
 	if errors.As(err, &exit) && (starting || s.diskFailed(i)) {
 		t.Logf("%v, starting: %t, disk failed: %t", err, starting, s.diskFailed(i))

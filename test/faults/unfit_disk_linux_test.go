@@ -10,71 +10,101 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/disk"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/trial"
 )
+
+// unfitDisk is a disk with which a node can't follow the others.
+type unfitDisk struct {
+	name   string
+	faults disk.Faults
+	pick   func(*cluster.Cluster, testing.TB) int
+	reason string // of the node
+	warned string // what the status says of the disk
+}
+
+var unfitDisks = []unfitDisk{
+	{"slow", disk.Faults{Slow: 300 * time.Millisecond}, (*cluster.Cluster).Follower, "behind the leader", "slow disk"},
+	{"full", disk.Faults{Full: true}, (*cluster.Cluster).MustLeader, "no space left on device", "no space left on device"},
+}
 
 // TestUnfitDisk makes a node unable to follow the others: the disk of a follower gets too slow, or
 // the disk of the leader gets full. The node must report that it is not ready, the status must
-// give the reason, and every request to the node must be answered soon.
+// give the reason, and every request to the node must be answered.
 func TestUnfitDisk(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
-	const (
-		noticedWithin  = 5 * time.Second
-		answeredWithin = 3 * time.Second
-	)
-	for _, unfit := range []struct {
-		name   string
-		faults disk.Faults
-		pick   func(*cluster.Cluster, testing.TB) int
-		reason string // of the node
-		warned string // what the status says of the disk
-	}{
-		{"slow", disk.Faults{Slow: 300 * time.Millisecond}, (*cluster.Cluster).Follower, "behind the leader", "slow disk"},
-		{"full", disk.Faults{Full: true}, (*cluster.Cluster).MustLeader, "no space left on device", "no space left on device"},
-	} {
+	parallel(t)
+	for _, unfit := range unfitDisks {
 		t.Run(unfit.name, func(t *testing.T) {
-			// A new cluster has too little data to flush its state. A node exits if its disk gets full during a flush.
-			dir := t.TempDir()
-			disks := mountDisks(t, dir)
-			c := cluster.Start(t, cluster.Options{Dir: dir})
-			l, err := load.New(within(t, time.Minute), c.Client(), load.Options{Namespace: unfit.name})
-			must(t, err)
-			i := unfit.pick(c, t)
-			ctx, cancel := context.WithCancel(t.Context())
-			defer cancel()
-			l.Go(ctx, c.But(i), workers)
-			must(t, l.AwaitWrites(within(t, time.Minute), time.Now()))
-
-			disks[i].Set(unfit.faults)
-			began := time.Now()
-			requests := make(chan error, 1)
-			go func() { requests <- askUntil(t, c.At(i), l, began.Add(15*time.Second), answeredWithin) }()
-			must(t, cluster.Await(within(t, noticedWithin), "the node to be unready", func(ctx context.Context) error {
-				status, body, err := c.Nodes[i].Get(ctx, "/ready")
-				if err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, unfit.reason) {
-					return nil
-				}
-				return unexpected(status, body, err)
-			}))
-			t.Logf("unready after %s", time.Since(began).Round(time.Millisecond))
-			must(t, cluster.Await(within(t, noticedWithin), "the status to give the reason", func(ctx context.Context) error {
-				return warned(ctx, c.But(i), c.Nodes[i].ID, unfit.warned)
-			}))
-			if err := <-requests; err != nil {
-				t.Error(err)
-			}
-			disks[i].Set(disk.Faults{})
-			must(t, c.AwaitReady(within(t, time.Minute)))
-			cancel()
-			l.Wait()
-			judge(t, c, l, noFailure)
+			t.Parallel()
+			t.Logf("%+v", unfit.run(t))
 		})
 	}
+}
+
+func BenchmarkLimitUnfitDisk(b *testing.B) {
+	for _, unfit := range unfitDisks {
+		b.Run(unfit.name, func(b *testing.B) {
+			for b.Loop() {
+				took := unfit.run(b)
+				trial.Limit(b, "unready", took.Unready, 5*time.Second)
+				trial.Limit(b, "warning", took.Warning, 5*time.Second)
+				trial.Limit(b, "answer", took.Answer, 3*time.Second)
+			}
+		})
+	}
+}
+
+// reactions are the times until a node was not ready, from then until the status gave the reason, and
+// until the node's slowest answer.
+type reactions struct{ Unready, Warning, Answer time.Duration }
+
+func (u unfitDisk) run(t testing.TB) (took reactions) {
+	// A new cluster has too little data to flush its state. A node exits if its disk gets full during a flush.
+	dir := t.TempDir()
+	disks := mountDisks(t, dir)
+	c := cluster.Start(t, cluster.Options{Dir: dir})
+	tr := trial.New(t, c, c.Client(), load.Options{Namespace: u.name})
+	i := u.pick(c, t)
+	tr.Go(c.But(i), trial.Workers)
+
+	// A slow disk may keep up with a paced load.
+	endBurst := tr.Load.Burst()
+	tr.Inject(func() error { disks[i].Set(u.faults); return nil })
+	began := time.Now()
+	asking, stop := context.WithCancel(t.Context())
+	defer stop()
+	var slowest time.Duration
+	asked := make(chan error, 1)
+	go func() {
+		var err error
+		slowest, err = askUntilDone(asking, c.At(i), tr.Load)
+		asked <- err
+	}()
+	await.Success(t, "the node to be unready", func() error {
+		status, body, err := c.Nodes[i].Get(t.Context(), "/ready")
+		if err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, u.reason) {
+			return nil
+		}
+		return unexpected(status, body, err)
+	})
+	took.Unready = time.Since(began)
+	await.Success(t, "the status to give the reason", func() error { return warned(trial.Context(t), c.But(i), c.Nodes[i].ID, u.warned) })
+	took.Warning = time.Since(began) - took.Unready
+	endBurst()
+	tr.AwaitProgress()
+	hold(15*time.Second - time.Since(began))
+	stop()
+	if err := <-asked; err != nil {
+		t.Error(err)
+	}
+	took.Answer = slowest
+	disks[i].Set(disk.Faults{})
+	tr.Verify(trial.NoFailure)
+	return took
 }
 
 // warned returns an error unless the cluster's status shows a node as unhealthy and has a warning
@@ -96,37 +126,31 @@ func warned(ctx context.Context, c *client.Client, id, text string) error {
 	return nil
 }
 
-// askUntil reads and changes tables until the given time. It returns an error if an answer takes
-// longer than limit, or is neither a success nor a refusal with Retry-After.
-func askUntil(t *testing.T, c *client.Client, l *load.Load, end time.Time, limit time.Duration) error {
+// askUntilDone reads a table and creates namespaces until ctx ends, and returns the longest time until an
+// answer. It returns an error if an answer is neither a success nor a refusal with Retry-After.
+func askUntilDone(ctx context.Context, c *client.Client, l *load.Load) (slowest time.Duration, err error) {
 	table := c.TablePath(l.Namespace(), l.Tables()[0])
-	answers := make(map[int]int)
-	slowest := time.Duration(0)
-	for i := 0; time.Now().Before(end); i++ {
+	for i := 0; ctx.Err() == nil; i++ {
 		request := client.Request{Method: http.MethodGet, Path: table}
 		if i%2 == 1 {
 			request = client.NamespaceRequest(c, nil, fmt.Sprintf("slow_%d", i))
 		}
 		began := time.Now()
-		res, err := c.Do(t.Context(), request)
+		own, cancel := context.WithTimeout(context.WithoutCancel(ctx), await.Patience)
+		res, err := c.Do(own, request)
+		cancel()
 		if err != nil {
-			return err
+			return 0, err
 		}
-		took := time.Since(began)
-		slowest = max(slowest, took)
-		answers[res.Status]++
-		if took > limit {
-			return fmt.Errorf("%s %s took %s: %s", request.Method, request.Path, took, res)
-		}
+		slowest = max(slowest, time.Since(began))
 		refused := res.Status == http.StatusServiceUnavailable && res.Header.Get("Retry-After") != ""
 		if res.Status != http.StatusOK && !refused {
-			return fmt.Errorf("%s %s: %s", request.Method, request.Path, res)
+			return 0, fmt.Errorf("%s %s: %s", request.Method, request.Path, res)
 		}
 		if refused && request.Method == http.MethodGet && !strings.Contains(res.Error().Message, "ask another node") {
-			return fmt.Errorf("a refusal that does not name the reason: %s", res)
+			return 0, fmt.Errorf("a refusal that does not name the reason: %s", res)
 		}
-		rest(t.Context(), 20*time.Millisecond)
+		time.Sleep(20 * time.Millisecond) // the pace of the requests
 	}
-	t.Logf("answers of the follower: %v, the slowest after %s", answers, slowest.Round(time.Millisecond))
-	return nil
+	return slowest, nil
 }

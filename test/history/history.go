@@ -41,14 +41,31 @@ func (h *History) Written(from, to time.Time) []time.Time {
 	defer h.mu.Unlock()
 	var at []time.Time
 	for _, op := range h.operations {
-		if op.writes() && op.Fate == Done && op.Returned.After(from) && op.Returned.Before(to) {
+		if op.Writes() && op.Fate == Done && op.Returned.After(from) && op.Returned.Before(to) {
 			at = append(at, op.Returned)
 		}
 	}
 	return at
 }
 
-func (op Operation) writes() bool { return op.Kind != Load && op.Kind != Look }
+// Succeeded counts the acknowledged changes and the answered reads that began after a moment.
+func (h *History) Succeeded(after time.Time) (writes, reads int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, op := range h.operations {
+		switch {
+		case op.Fate != Done || !op.Called.After(after):
+		case op.Writes():
+			writes++
+		default:
+			reads++
+		}
+	}
+	return writes, reads
+}
+
+// Writes reports whether the operation is a change.
+func (op Operation) Writes() bool { return op.Kind != Load && op.Kind != Look }
 
 // String formats the operation for test output.
 func (op Operation) String() string {

@@ -35,7 +35,7 @@ type reading struct {
 // that the node did nothing and says when to retry, 500 means that the outcome of a change is
 // unknown, and 409 and 404 depend on the state. All other codes are wrong.
 func (a answer) read() reading {
-	write := a.op.Kind != history.Load && a.op.Kind != history.Look
+	write := a.op.Writes()
 	if a.err != nil {
 		return reading{code: "no answer", recorded: write, fate: history.Unknown}
 	}

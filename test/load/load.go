@@ -25,7 +25,7 @@ type Options struct {
 	// Keyless sends no Idempotency-Key, as old clients do. The outcome of a change is then
 	// unknown if its connection breaks.
 	Keyless bool
-	// Pause is the time between two requests of a worker.
+	// Pause is the time between two requests of a worker, except in a burst.
 	Pause time.Duration
 }
 
@@ -42,6 +42,7 @@ type Load struct {
 	names   names
 	answers answers
 	clients atomic.Int64
+	bursts  atomic.Int64
 	workers sync.WaitGroup
 }
 

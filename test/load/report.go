@@ -18,6 +18,8 @@ type Report struct {
 	// Failed has the errors of a cluster in trouble, Wrong the answers that no cluster may ever
 	// give.
 	Failed, Wrong []error
+	// Repeated is the number of changes that were sent again because their connection broke.
+	Repeated int
 	// Slowest is the longest time until an answer.
 	Slowest time.Duration
 }
@@ -36,7 +38,7 @@ func (l *Load) Report() Report {
 // String formats the report as one line.
 func (r Report) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d requests, slowest %s:", r.Requests, r.Slowest.Round(time.Millisecond))
+	fmt.Fprintf(&b, "%d requests, %d changes repeated, slowest %s:", r.Requests, r.Repeated, r.Slowest.Round(time.Millisecond))
 	for _, code := range slices.Sorted(maps.Keys(r.Codes)) {
 		fmt.Fprintf(&b, " %d× %s,", r.Codes[code], code)
 	}
@@ -58,6 +60,9 @@ func (a *answers) add(got answer, said reading) {
 	}
 	r.Requests++
 	r.Codes[said.code]++
+	if got.err == nil && got.response.Unsure && got.op.Writes() {
+		r.Repeated++
+	}
 	r.Slowest = max(r.Slowest, got.op.Returned.Sub(got.op.Called))
 	switch {
 	case said.wrong != "":
@@ -71,7 +76,7 @@ func (a *answers) add(got answer, said reading) {
 func (a *answers) last() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if all := append(a.report.Failed, a.report.Wrong...); len(all) > 0 {
+	if all := slices.Concat(a.report.Failed, a.report.Wrong); len(all) > 0 {
 		return all[len(all)-1]
 	}
 	return errors.New("all answers were good")

@@ -11,9 +11,9 @@ import (
 	"github.com/floeberg/floeberg/test/history"
 )
 
-// breath is the pause after a failed request. It is shorter than the Retry-After of the answer,
+// afterFailure is the pause after a failed request. It is shorter than the Retry-After of the answer,
 // so that the load notices at once when the cluster has recovered.
-const breath = 50 * time.Millisecond
+const afterFailure = 50 * time.Millisecond
 
 // worker is one client. It sends one request at a time.
 type worker struct {
@@ -46,14 +46,10 @@ func (w *worker) run(ctx context.Context) {
 			good = w.dropOrLook(own, name)
 		}
 		cancel()
-		rest := l.options.Pause
-		if !good {
-			rest = max(rest, breath)
-		}
-		if rest > 0 {
+		if pause := l.pause(good); pause > 0 {
 			select {
 			case <-ctx.Done():
-			case <-time.After(rest):
+			case <-time.After(pause):
 			}
 		}
 	}

@@ -71,7 +71,7 @@ func TestRunbook(t *testing.T) {
 	writes.Go(working, all, 4)
 	await := func() {
 		t.Helper()
-		if err := writes.AwaitWrites(ctx, time.Now()); err != nil {
+		if err := writes.AwaitProgress(ctx); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/storeproxy"
 )
 
@@ -97,11 +98,7 @@ func TestProxy(t *testing.T) {
 		ended <- err
 	}()
 	landed := "PUT " + strings.TrimPrefix(p.Endpoint, "http://") + "/late body"
-	for deadline := time.Now().Add(20 * time.Second); !behind.heard(landed); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("the late request was not sent: %q", behind.asked)
-		}
-	}
+	await.True(t, "the late request to reach the store", func() bool { return behind.heard(landed) })
 	p.Settle()
 	giveUp()
 	if err := <-ended; !errors.Is(err, context.Canceled) {

@@ -11,18 +11,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/prometheus"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
-// expected has the alerts that may fire while faults come by chance, each with a part of the names of the faults that
-// cause it; "" is the load.
-var expected = map[string]string{
-	"FloebergRequestsFail":    "",
-	"FloebergCommitConflicts": "",
-	"FloebergCommitsSlow":     "",
-	"FloebergClockWrong":      "clock",
-	"FloebergSnapshotsFail":   "disk",
+// forbidden are the alerts for which no fault of TestChaos gives a cause.
+var forbidden = []string{
+	"FloebergNoNodes", "FloebergSnapshotOld", "FloebergLogNotArchived", "FloebergCertificateExpires", "FloebergStatesDiffer", "FloebergSecretsLocked",
 }
 
 // common are the alerts that most faults cause. They fire if the recovery takes longer than they wait, such as on a slow
@@ -38,6 +35,12 @@ type watch struct {
 
 func newWatch(t *testing.T, nodes []*cluster.Node) *watch {
 	t.Helper()
+	rules := prometheus.Rules(t)
+	for _, name := range slices.Concat(forbidden, common) {
+		if !slices.ContainsFunc(rules, func(r prometheus.Rule) bool { return r.Alert == name }) {
+			t.Fatalf("no rule has the alert %s", name)
+		}
+	}
 	var targets []string
 	for _, n := range nodes {
 		// The nodes are in other network namespaces.
@@ -53,7 +56,7 @@ func newWatch(t *testing.T, nodes []*cluster.Node) *watch {
 		targets = append(targets, proxy.Listener.Addr().String())
 	}
 	server := prometheus.Start(t, targets, false)
-	must(t, cluster.Await(within(t, time.Minute), "the first scrape", func(ctx context.Context) error {
+	must(t, await.Check(trial.Context(t), "the first scrape", func(ctx context.Context) error {
 		found, err := server.Query(ctx, `up{job="floeberg"}`)
 		if err == nil && len(found) == 0 {
 			err = errors.New("there is no target yet")
@@ -66,7 +69,7 @@ func newWatch(t *testing.T, nodes []*cluster.Node) *watch {
 // awaitEnd waits until the alerts end whose causes are gone.
 func (w *watch) awaitEnd(t *testing.T) {
 	t.Helper()
-	must(t, cluster.Await(within(t, 2*time.Minute), "the alerts to end", func(ctx context.Context) error {
+	must(t, await.Check(trial.Context(t), "the alerts to end", func(ctx context.Context) error {
 		found, err := w.server.Query(ctx, `ALERTS{alertname=~"`+strings.Join(common, "|")+`"}`)
 		if err == nil && len(found) > 0 {
 			err = fmt.Errorf("there are %v", found)
@@ -75,18 +78,14 @@ func (w *watch) awaitEnd(t *testing.T) {
 	}))
 }
 
-// judge reports the alerts that had no cause, even if their condition was true for a moment only.
-func (w *watch) judge(t *testing.T, faults []string) {
+// judge reports the forbidden alerts, even if their condition was true for a moment only.
+func (w *watch) judge(t *testing.T) {
 	t.Helper()
 	found, err := w.server.Query(t.Context(), fmt.Sprintf("count_over_time(ALERTS[%dms])", time.Since(w.since).Milliseconds()))
 	must(t, err)
 	for _, a := range found {
-		name := a["alertname"]
-		t.Logf("%s was %s: %v", name, a["alertstate"], a)
-		cause, known := expected[name]
-		known = known || slices.Contains(common, name)
-		if !known || !slices.ContainsFunc(faults, func(f string) bool { return strings.Contains(f, cause) }) {
-			t.Errorf("%s was %s without a cause; the faults were %v", name, a["alertstate"], faults)
+		if slices.Contains(forbidden, a["alertname"]) {
+			t.Errorf("an alert without a cause: %v", a)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package faults
+package failover
 
 import (
 	"bytes"
@@ -12,9 +12,10 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/trial"
 )
 
 // wideSchema returns a schema of many columns.
@@ -29,17 +30,15 @@ func wideSchema(columns int) client.Object {
 // TestUpgradeFromTheFirstRelease fills a cluster of the first release with a wide table and a view, and upgrades it node by
 // node while a client appends to the table. No append may fail or get lost. Afterwards an append writes little to the log.
 func TestUpgradeFromTheFirstRelease(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	parallel(t)
 	released := cluster.FirstRelease.Program(t)
 	_, err := cluster.Binary() // so that no node waits for it
 	must(t, err)
 	c := cluster.Start(t, cluster.Options{Program: released})
-	ctx, all := within(t, 2*time.Minute), c.Client()
+	ctx, all := t.Context(), c.Client()
 	do := func(request client.Request) *client.Response {
 		t.Helper()
-		res, err := all.Do(ctx, request)
+		res, err := all.Do(trial.Context(t), request)
 		must(t, err)
 		if res.Status != http.StatusOK {
 			t.Fatal(res)
@@ -91,8 +90,8 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 		for range 10 {
 			before, err := leader.Metrics(ctx)
 			must(t, err)
-			must(t, appendOnce(ctx))
-			must(t, cluster.Await(ctx, "the entry to get into the log's database", func(ctx context.Context) error {
+			must(t, appendOnce(trial.Context(t)))
+			await.Success(t, "the entry to get into the log's database", func() error {
 				after, err := leader.Metrics(ctx)
 				const series = "floeberg_bbolt_page_allocations_bytes_total"
 				if err == nil && after[series] == before[series] {
@@ -102,7 +101,7 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 					least = min(least, after[series]-before[series])
 				}
 				return err
-			}))
+			})
 		}
 		return least
 	}
@@ -125,10 +124,10 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 	}()
 	label := client.Request{Method: http.MethodPatch, Path: "/management/v1/labels?namespace=ns&table=wide", Body: client.Object{"labels": client.Object{"pii": "yes"}}}
 	for i, n := range c.Nodes {
-		must(t, n.Term(time.Minute))
+		must(t, n.Term(await.Patience))
 		n.Program = ""
 		must(t, n.Start())
-		must(t, c.AwaitReady(ctx))
+		must(t, c.AwaitReady(trial.Context(t)))
 		if i+1 == len(c.Nodes) {
 			break
 		}
@@ -138,11 +137,7 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 			t.Errorf("labels while %s is the last with the new program: %s", n.ID, refused)
 		}
 	}
-	for i := range c.Nodes {
-		must(t, cluster.Await(ctx, "every node to use the new command version", func(ctx context.Context) error {
-			return uses(ctx, c, i, float64(command.NewestVersion))
-		}))
-	}
+	awaitVersion(t, c, float64(command.NewestVersion))
 	close(upgraded)
 	must(t, <-failed)
 	labelled, err := all.Do(ctx, label)
@@ -177,43 +172,44 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 	if !bytes.Contains(verified.Body, []byte(`"matches":true`)) {
 		t.Errorf("the table differs from its metadata file: %s", verified)
 	}
-	must(t, c.Verify(ctx))
+	must(t, c.Verify(trial.Context(t)))
 }
 
 // TestReadsBesideTheFirstRelease upgrades one node of three, under load. The leader is first a node of the first release, then
 // the upgraded one, which is also paused. All reads must show every acknowledged write.
 func TestReadsBesideTheFirstRelease(t *testing.T) {
-	released := cluster.FirstRelease.Program(t)
-	c, l := start(t, cluster.Options{Program: released}, load.Options{})
+	parallel(t)
+	_, err := cluster.Binary() // so that no node waits for it
+	must(t, err)
+	c, tr := trial.Start(t, cluster.Options{Program: cluster.FirstRelease.Program(t)})
 	upgraded := c.Follower(t)
-	must(t, c.Nodes[upgraded].Term(time.Minute))
-	c.Nodes[upgraded].Program = ""
-	must(t, c.Nodes[upgraded].Start())
-	must(t, c.AwaitReady(within(t, time.Minute)))
+	n := c.Nodes[upgraded]
+	must(t, n.Term(await.Patience))
+	n.Program = ""
+	must(t, n.Start())
+	must(t, c.AwaitReady(trial.Context(t)))
 
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	l.Go(ctx, c.Client(), workers)
-	rest(ctx, 2*time.Second)
-	must(t, cluster.Await(within(t, time.Minute), "the upgraded node to lead", func(ctx context.Context) error {
-		res, err := c.Client().Do(ctx, client.Request{
-			Method: http.MethodPost, Path: "/management/v1/cluster/transfer", Body: client.Object{"to": c.Nodes[upgraded].ID},
-		})
-		if err != nil {
+	tr.AwaitProgress()
+	tr.Inject(func() error {
+		return await.Check(trial.Context(t), "the upgraded node to lead", func(ctx context.Context) error {
+			res, err := c.Client().Do(ctx, client.Request{
+				Method: http.MethodPost, Path: "/management/v1/cluster/transfer", Body: client.Object{"to": n.ID},
+			})
+			if err != nil {
+				return err
+			}
+			leader, err := c.Leader(ctx)
+			if err == nil && leader != upgraded {
+				err = fmt.Errorf("node %d leads: %s", leader, res)
+			}
 			return err
-		}
-		leader, err := c.Leader(ctx)
-		if err == nil && leader != upgraded {
-			err = fmt.Errorf("node %d leads: %s", leader, res)
-		}
-		return err
-	}))
-	rest(ctx, 2*time.Second)
-	must(t, c.Nodes[upgraded].Pause())
-	rest(ctx, 1500*time.Millisecond)
-	must(t, c.Nodes[upgraded].Resume())
-	rest(ctx, time.Second)
-	cancel()
-	l.Wait()
-	judge(t, c, l, noFailure)
+		})
+	})
+	// The first workers will all wait for the paused node.
+	tr.Go(c.But(upgraded), trial.Workers/2)
+	tr.AwaitProgress()
+	tr.Inject(n.Pause)
+	tr.AwaitProgress()
+	must(t, n.Resume())
+	tr.Verify(trial.NoFailure)
 }
