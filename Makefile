@@ -27,7 +27,7 @@ export CGO_ENABLED := 0
 FAULTS  := ./test/faults
 ENGINES := ./test/conformance ./test/console
 # Tests of the built program. They run after the unit tests, one package at a time.
-PROCESSES := ./test/cluster ./test/icebergo ./test/scale ./test/release
+PROCESSES := ./test/cluster ./test/failover ./test/icebergo ./test/scale ./test/release
 UNIT       = $$(go list ./... | grep -vxFf <(go list $(FAULTS) $(ENGINES) $(PROCESSES)))
 # Packages in which goroutines share data. The packages that take longest come first.
 RACE := ./internal/app/... ./cluster/... ./internal/catalog/... ./api/... ./internal/storage/... ./fsm/... ./internal/tasks/... \
@@ -69,7 +69,7 @@ race: test-tools ## Run the race detector; needs a C compiler
 .PHONY: faults
 faults: faults-tools build ## Test with partitions, failing disks and wrong clocks; needs Linux and root
 	tests=$$(test/tools/tagged.sh faults $(FAULTS)); $(PROCESS_TEST) -p 3 -tags faults $$tests
-	$(PROCESS_TEST) -tags faults $(FAULTS)
+	$(PROCESS_TEST) -parallel 4 -tags faults $(FAULTS)
 
 .PHONY: engines
 engines: scripts engines-tools build ## Test with query engines, cloud emulators and a browser; needs Java, Python, Node.js, Chromium
@@ -124,6 +124,7 @@ test-tools:
 faults-tools:
 	@[ "$$(uname) $$(id -u)" = 'Linux 0' ] || { echo 'the fault tests need Linux and root' >&2; exit 1; }
 	@test/tools/s3server.sh
+	@test/tools/prometheus.sh
 
 .PHONY: engines-tools
 engines-tools: test-tools
@@ -148,8 +149,8 @@ engines-tools: test-tools
 	@test/tools/python.sh test/conformance/clickhouse/requirements.txt
 
 .PHONY: chaos
-chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m)
-	$(PROCESS_TEST) -timeout 0 -tags faults ./test/faults -run '^TestChaos$$' -chaos $(or $(CHAOS_FOR),10m)
+chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m); CHAOS_SEED repeats a printed seed
+	$(PROCESS_TEST) -timeout 0 -tags faults ./test/faults -run '^TestChaos$$' -chaos $(or $(CHAOS_FOR),10m) -seed $(or $(CHAOS_SEED),0)
 
 .PHONY: scale
 scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables
