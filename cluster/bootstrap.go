@@ -31,7 +31,7 @@ type joining struct {
 	// found is gossip once it has started. Before that, other nodes can connect already.
 	found *atomic.Pointer[gossip]
 	// recoveredAt returns the last entry that this node had when the cluster was
-	// recovered from its data; see keyRecovered.
+	// recovered from its data.
 	recoveredAt func() (uint64, error)
 	// admitted is set if this node takes part in Raft; see accepts.
 	admitted atomic.Bool

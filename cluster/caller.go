@@ -14,6 +14,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/floeberg/floeberg/cluster/transport"
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
@@ -75,7 +76,7 @@ func newCaller(p *port, clusterID func() string) *caller {
 		toLeader:  make(map[*leaderCall]struct{}),
 		transport: &http.Transport{
 			Protocols: callProtocols(),
-			HTTP2:     &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout, WriteByteTimeout: transportTimeout},
+			HTTP2:     &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout, WriteByteTimeout: transport.Timeout},
 			DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
 				ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 				defer cancel()

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/floeberg/floeberg/cluster/internal/logging"
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
@@ -49,7 +50,7 @@ func (n *Node) serveCalls() *callServer {
 				MaxConcurrentStreams: maxStreams,
 				SendPingTimeout:      pingAfter, PingTimeout: pingTimeout,
 			},
-			ErrorLog: newStdLogger(n.opts.Logger, "calls"),
+			ErrorLog: logging.NewStandard(n.opts.Logger, "calls"),
 		},
 		done: make(chan struct{}),
 	}

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"io"
 	"math"
 	"slices"
 	"sync"
@@ -11,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/raftstore"
 )
 
 // catchUp knows how far this node is behind its leader: in entries after a start, until its log
@@ -96,7 +97,7 @@ func (c *catchUp) run(ctx context.Context, r *reads) {
 		if err != nil {
 			// The log can't be written.
 			select {
-			case <-time.After(failureGrace):
+			case <-time.After(raftstore.FailureGrace):
 			case <-ctx.Done():
 			}
 			continue
@@ -151,19 +152,4 @@ func (c *catchUp) deliver(logs []*raft.Log) {
 	if len(logs) > 0 {
 		c.delivered.Store(logs[len(logs)-1].Index)
 	}
-}
-
-// receivedSink counts the bytes of a snapshot that the leader sends.
-type receivedSink struct {
-	raft.SnapshotSink
-	catchUp *catchUp
-}
-
-var _ io.Writer = (*receivedSink)(nil)
-
-// Write implements io.Writer.
-func (s *receivedSink) Write(p []byte) (int, error) {
-	n, err := s.SnapshotSink.Write(p)
-	s.catchUp.received.Add(int64(n))
-	return n, err
 }

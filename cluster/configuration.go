@@ -5,6 +5,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/internal/wake"
 )
 
 // configuration is the last committed configuration that this node knows, with the index
@@ -15,10 +17,10 @@ type configuration struct {
 	mu      sync.Mutex
 	index   uint64
 	servers []raft.Server
-	changed *signal
+	changed *wake.Signal
 }
 
-func newConfiguration() *configuration { return &configuration{changed: newSignal()} }
+func newConfiguration() *configuration { return &configuration{changed: wake.NewSignal()} }
 
 // update takes over a committed configuration unless a newer one is known.
 func (c *configuration) update(index uint64, servers []raft.Server) {
@@ -28,7 +30,7 @@ func (c *configuration) update(index uint64, servers []raft.Server) {
 		return
 	}
 	c.index, c.servers = index, slices.Clone(servers)
-	c.changed.changed()
+	c.changed.Changed()
 }
 
 // applyEntries takes over the configurations in committed log entries.

@@ -4,36 +4,15 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/internal/wake"
+	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm/state"
 )
-
-// signal wakes all goroutines that wait for a change.
-type signal struct {
-	mu sync.Mutex
-	ch chan struct{}
-}
-
-func newSignal() *signal { return &signal{ch: make(chan struct{})} }
-
-// next returns a channel that is closed at the next change.
-func (s *signal) next() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.ch
-}
-
-func (s *signal) changed() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	close(s.ch)
-	s.ch = make(chan struct{})
-}
 
 // consensus is this node's Raft instance with its state machine. It knows the leader and
 // whether this node is a member. The parts of a node embed it.
@@ -45,13 +24,13 @@ type consensus struct {
 	raft    *raft.Raft
 	// configuration is the last committed one.
 	configuration *configuration
-	writes        *logWrites
+	writes        *raftstore.Writes
 
 	// openTerm is the term in which this node, as leader, has applied an entry of
 	// its own; 0 if none. The commit index is valid for reads in that term only.
 	openTerm atomic.Uint64
 	// leaderChanged signals a new leader, or a new role of this node.
-	leaderChanged *signal
+	leaderChanged *wake.Signal
 	clusterID     atomic.Pointer[string]
 
 	ctx       context.Context // ends when the node shuts down
@@ -64,7 +43,7 @@ func newConsensus(ctx context.Context, opts *Options, machine Machine) *consensu
 	return &consensus{
 		clock: &clock{machine: machine, wall: opts.Wall, logger: logger},
 		opts:  opts, logger: logger, machine: machine, ctx: ctx,
-		leaderChanged: newSignal(), removed: make(chan struct{}), raftEnded: make(chan struct{}),
+		leaderChanged: wake.NewSignal(), removed: make(chan struct{}), raftEnded: make(chan struct{}),
 	}
 }
 
@@ -94,20 +73,20 @@ func (c *consensus) hearsLeader() bool {
 // checkLog returns an error if this node can't write its log and has lost its leader. It can't
 // take part in an election then, and does not learn of the next leader.
 func (c *consensus) checkLog() error {
-	if !c.writes.failing() {
+	if !c.writes.Failing() {
 		return nil // each read and each change asks this
 	}
 	if id, _ := c.leader(); id != "" && c.hearsLeader() {
 		return nil
 	}
-	return fmt.Errorf("%w: %w: %s", ErrDisk, errNoLeader, c.writes.failed())
+	return fmt.Errorf("%w: %w: %s", ErrDisk, errNoLeader, c.writes.Failed())
 }
 
 // awaitOpen waits while this node is the leader and has not opened its term. It
 // returns false if the node does not lead.
 func (c *consensus) awaitOpen(ctx context.Context) bool {
 	for {
-		changed := c.leaderChanged.next()
+		changed := c.leaderChanged.Next()
 		if c.leads() {
 			return true
 		}

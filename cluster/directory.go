@@ -153,7 +153,7 @@ func (g *gossip) NotifyJoin(node *memberlist.Node) {
 	if node.Name != g.opts.ID {
 		g.logger.Info("node joined gossip", "id", node.Name, "address", node.Address())
 	}
-	g.changed.changed()
+	g.changed.Changed()
 }
 
 // NotifyLeave implements memberlist.EventDelegate.
@@ -162,13 +162,13 @@ func (g *gossip) NotifyLeave(node *memberlist.Node) {
 	delete(g.live, node.Name)
 	g.mu.Unlock()
 	g.logger.Info("node left gossip", "id", node.Name, "address", node.Address())
-	g.changed.changed()
+	g.changed.Changed()
 }
 
 // NotifyUpdate implements memberlist.EventDelegate.
 func (g *gossip) NotifyUpdate(node *memberlist.Node) {
 	g.update(node)
-	g.changed.changed()
+	g.changed.Changed()
 }
 
 // NotifyAlive implements memberlist.AliveDelegate. It refuses nodes of another cluster,
@@ -246,7 +246,7 @@ func (g *gossip) NotifyConflict(existing, other *memberlist.Node) {
 	g.mu.Lock()
 	g.moved[existing.Name] = meta.GetClusterAddress()
 	g.mu.Unlock()
-	if _, ok := g.warnings.pass("moved " + existing.Name); ok {
+	if _, ok := g.warnings.Pass("moved " + existing.Name); ok {
 		g.logger.Warn("a node is seen at two addresses: it has moved, or two nodes have the same --node-id",
 			"id", existing.Name, "one", existing.Address(), "other", other.Address())
 	}

@@ -1,6 +1,10 @@
 package cluster
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/floeberg/floeberg/cluster/raftstore"
+)
 
 var (
 	// ErrUnavailable is returned when no leader answered before the deadline. The proposal
@@ -17,20 +21,20 @@ var (
 	// ErrClosed is returned once the node is shut down.
 	ErrClosed = errors.New("cluster: the node is shut down")
 	// ErrInUse is returned when another process holds the data folder.
-	ErrInUse = errors.New("cluster: the data folder is in use by another process")
+	ErrInUse = raftstore.ErrInUse
 	// ErrLogLost is returned when the state machine is ahead of the log.
-	ErrLogLost = errors.New("cluster: the raft log is behind the state machine")
+	ErrLogLost = raftstore.ErrLogLost
 	// ErrLogCut is returned when a snapshot has replaced entries of the log.
 	ErrLogCut = errors.New("cluster: the entry was cut off the log")
 	// ErrTooOld is returned when the log holds commands that this program does not know.
 	ErrTooOld = errors.New("cluster: this program is too old for its data folder")
 	// ErrDamaged is returned when a file of this node does not match its checksum, or when further writes could damage it.
-	ErrDamaged = errors.New("cluster: damaged file")
+	ErrDamaged = raftstore.ErrDamaged
 	// ErrDiverged is the reason of a node that stops because its state differs from the
 	// others'.
 	ErrDiverged = errors.New("its state is not that of the others")
 	// ErrStopped is returned when a node must not run with its data folder.
-	ErrStopped = errors.New("cluster: this node was stopped for good")
+	ErrStopped = raftstore.ErrStopped
 	// ErrNoRemains is returned when a cluster can't be recovered from a folder.
 	ErrNoRemains = errors.New("cluster: nothing to recover from")
 	// ErrRemoved is returned when the node is no longer a member of its cluster.
@@ -56,3 +60,6 @@ var (
 	errNotDialled   = errors.New("no connection")
 	errOtherCluster = errors.New("the node belongs to another cluster")
 )
+
+// foreignDataHint follows the name of a node that has the data of another cluster.
+const foreignDataHint = `its data folder may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, empty its data folder except audit/`

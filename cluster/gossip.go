@@ -15,6 +15,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/floeberg/floeberg/cluster/internal/logging"
+	"github.com/floeberg/floeberg/cluster/internal/wake"
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
@@ -39,9 +41,9 @@ type gossip struct {
 	logger *slog.Logger
 	ring   *keyring
 	// changed signals that a node has joined, left or changed.
-	changed *signal
+	changed *wake.Signal
 	// warnings limits how often key mismatches are logged.
-	warnings *repeatFilter
+	warnings *logging.Repeats
 
 	// list is nil until the advertised address resolves. Until then, this node sees no other.
 	list   atomic.Pointer[memberlist.Memberlist]
@@ -94,7 +96,7 @@ func startGossip(ctx context.Context, opts *Options, meta func() *NodeMeta, halt
 	}
 	g := &gossip{
 		opts: opts, meta: meta, logger: opts.Logger.With("component", "gossip"),
-		changed: newSignal(), warnings: newRepeatFilter(), opened: make(chan struct{}), refreshing: make(chan struct{}, 1),
+		changed: wake.NewSignal(), warnings: logging.NewRepeats(), opened: make(chan struct{}), refreshing: make(chan struct{}, 1),
 		live: make(map[string]member), known: make(map[string]member), moved: make(map[string]string), foreign: make(map[string]sighting),
 	}
 	conf := memberlist.DefaultLANConfig()
@@ -115,7 +117,7 @@ func startGossip(ctx context.Context, opts *Options, meta func() *NodeMeta, halt
 	}
 	conf.DeadNodeReclaimTime = reclaimAfter
 	conf.TCPTimeout = gossipTCP
-	conf.Logger = newStdLogger(opts.Logger, "gossip",
+	conf.Logger = logging.NewStandard(opts.Logger, "gossip",
 		// This node stops.
 		"use of closed network connection",
 		// This node has returned, and the others still know its last life.
@@ -174,7 +176,7 @@ func isUnresolved(err error) bool {
 func (g *gossip) awaitAddress(ctx context.Context, conf *memberlist.Config, err error) error {
 	began, pause := time.Now(), firstJoinPause
 	for isUnresolved(err) {
-		if _, ok := g.warnings.pass("gossip-advertise"); ok {
+		if _, ok := g.warnings.Pass("gossip-advertise"); ok {
 			level := slog.LevelInfo
 			if time.Since(began) > lastJoinPause {
 				level = slog.LevelWarn
@@ -235,7 +237,7 @@ func (g *gossip) join(ctx context.Context, list *memberlist.Memberlist) {
 			case err != nil:
 				g.logger.Debug("no other node reached by gossip", "addresses", missing, "error", err)
 				if why := keyMismatch(err); why != "" {
-					if _, ok := g.warnings.pass(why); ok {
+					if _, ok := g.warnings.Pass(why); ok {
 						g.logger.Warn(why, "addresses", missing, "keys", g.ring.ids())
 					}
 				}
@@ -280,7 +282,7 @@ func (g *gossip) nextChange() <-chan struct{} {
 	if g == nil {
 		return nil
 	}
-	return g.changed.next()
+	return g.changed.Next()
 }
 
 // find tries to join nodes at addresses, once. It returns errOtherCluster if it finds only

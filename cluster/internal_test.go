@@ -5,14 +5,12 @@ import (
 	"errors"
 	"log/slog"
 	"math"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -195,28 +193,6 @@ func TestCloseOfRounds(t *testing.T) {
 	}
 }
 
-func TestAcks(t *testing.T) {
-	t.Parallel()
-	a := newAcks()
-	early := a.mark()
-	asked := a.mark()
-	check := func(what string, want bool) {
-		t.Helper()
-		if got := a.since("b", 7, asked); got != want {
-			t.Errorf("%s: %v, want %v", what, got, want)
-		}
-	}
-	check("no answer", false)
-	a.accepted("b", 7, early)
-	check("the answer to an earlier request", false)
-	a.accepted("b", 6, a.mark())
-	check("an answer in an older term", false)
-	a.accepted("b", 7, a.mark())
-	check("the answer to a later request", true)
-	a.accepted("b", 7, early)
-	check("an answer that came out of order", true)
-}
-
 type fixedTime struct {
 	Machine
 	ms uint64
@@ -368,62 +344,6 @@ func TestFateOf(t *testing.T) {
 	for _, err := range []error{raft.ErrLeadershipLost, raft.ErrRaftShutdown, raft.ErrAbortedByRestore, errors.New("disk full")} {
 		if got := fateOf(err); got != Verdict_FATE_UNKNOWN {
 			t.Errorf("%v: %v", err, got)
-		}
-	}
-}
-
-func TestRepeatedWarningsAreDropped(t *testing.T) {
-	t.Parallel()
-	var out strings.Builder
-	l := newRaftLogger(slog.New(slog.NewTextHandler(&out, nil)))
-	for range 50 {
-		l.Error("failed to heartbeat to", "peer", "a", "error", errors.New("refused"))
-		l.Error("failed to heartbeat to", "peer", "b", "error", errors.New("refused"))
-		l.Info("entering follower state", "follower", hclog.Fmt("%v", "x"))
-		l.Warn("no known peers, aborting election")
-	}
-	if lines := strings.Count(out.String(), "\n"); lines != 2 {
-		t.Errorf("%d lines:\n%s", lines, out.String())
-	}
-	w := newStdLogger(slog.New(slog.NewTextHandler(&out, nil)), "gossip")
-	out.Reset()
-	w.Print("[WARN] memberlist: Was able to connect to n1 over TCP but UDP probes failed")
-	w.Print("[DEBUG] memberlist: nothing of interest")
-	if got := out.String(); !strings.Contains(got, "level=WARN") || strings.Count(got, "\n") != 1 {
-		t.Errorf("memberlist's lines became %q", got)
-	}
-}
-
-// Warnings about a node that was stopped in order are no warnings. All others stay.
-func TestExpectedWarningsAreDebug(t *testing.T) {
-	t.Parallel()
-	var out strings.Builder
-	l := newRaftLogger(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug})))
-	l.isStopped = func(node string) bool { return node == "n1" || node == "10.0.0.1:8182" }
-	refused := errors.New("refused")
-	for _, tc := range []struct {
-		msg      string
-		args     []any
-		expected bool
-	}{
-		{"failed to appendEntries to", []any{"peer", raft.Server{ID: "n1"}, "error", refused}, true},
-		{"failed to appendEntries to", []any{"peer", raft.Server{ID: "n2"}, "error", refused}, false},
-		{"failed to heartbeat to", []any{"peer", raft.ServerAddress("10.0.0.1:8182"), "error", refused}, true},
-		{"failed to heartbeat to", []any{"peer", raft.ServerAddress("10.0.0.2:8182"), "error", refused}, false},
-		{"failed to contact", []any{"server-id", raft.ServerID("n1")}, true},
-		{"failed to contact", []any{"server-id", raft.ServerID("n2")}, false},
-		{"heartbeat timeout reached, starting election", []any{"last-leader-id", raft.ServerID("")}, true},
-		{"heartbeat timeout reached, starting election", []any{"last-leader-id", raft.ServerID("n2")}, false},
-		{"failed to get previous log", []any{"error", raft.ErrLogNotFound}, true},
-		{"failed to get previous log", []any{"error", errNoSpace}, false},
-		{"failed to decode incoming command", []any{"error", raft.ErrTransportShutdown}, true},
-		{"failed to decode incoming command", []any{"error", errors.New("msgpack: invalid")}, false},
-		{"failed to contact quorum of nodes, stepping down", nil, false},
-	} {
-		out.Reset()
-		l.Error(tc.msg, tc.args...)
-		if got := strings.Contains(out.String(), "level=DEBUG"); out.Len() == 0 || got != tc.expected {
-			t.Errorf("%s %v: %q", tc.msg, tc.args, out.String())
 		}
 	}
 }

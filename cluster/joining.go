@@ -100,7 +100,7 @@ func (m *Membership) Join(ctx context.Context, addresses []string) error {
 	ctx, cancel := m.withDeadline(ctx)
 	defer cancel()
 	for {
-		changed := m.configuration.changed.next()
+		changed := m.configuration.changed.Next()
 		if m.isMember() {
 			return nil
 		}

@@ -71,7 +71,7 @@ func (l *leaderLog) open() bool {
 		return false
 	}
 	l.openTerm.Store(term)
-	l.leaderChanged.changed()
+	l.leaderChanged.Changed()
 	l.logger.Info("this node leads", "term", term)
 	return true
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/state"
 )
@@ -40,7 +41,7 @@ type Machine interface {
 // announces the commit to the followers, so that they apply the batch at the same time.
 type watchedMachine struct {
 	Machine
-	log *logs
+	log *raftstore.Log
 	// configuration gets a committed change before raft answers the caller that made it.
 	configuration *configuration
 	catchUp       *catchUp
@@ -60,7 +61,7 @@ func (m *watchedMachine) ApplyBatch(logs []*raft.Log) []any {
 	results := make([]any, 0, len(logs))
 	for len(results) < len(logs) {
 		applied, _ := m.Applied()
-		part := m.log.loadCommitted(logs[len(results):], applied)
+		part := m.log.LoadCommitted(logs[len(results):], applied)
 		results = append(results, m.Machine.ApplyBatch(part)...)
 		m.configuration.applyEntries(part)
 		m.catchUp.deliver(part)

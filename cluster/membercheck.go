@@ -159,5 +159,5 @@ func (m *memberCheck) end() {
 	if err := m.raft.Shutdown().Error(); err != nil {
 		m.logger.Error("stopping raft failed", "error", err)
 	}
-	m.leaderChanged.changed()
+	m.leaderChanged.Changed()
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/transport"
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
@@ -20,8 +21,7 @@ import (
 type Membership struct {
 	*peers
 	joining   *joining
-	acks      *acks
-	transport *transport
+	transport *transport.Transport
 	proposals interface {
 		Propose(ctx context.Context, tx *command.Transaction) (command.Result, error)
 	}
@@ -89,7 +89,7 @@ func (m *Membership) request(ctx context.Context, req *MembershipRequest) error 
 	formerLeader := ""
 	toAnyNode := req.GetKind() == MembershipRequest_KIND_TRANSFER && req.GetId() == ""
 	for {
-		changed := m.leaderChanged.next()
+		changed := m.leaderChanged.Next()
 		if leader, _ := m.leader(); formerLeader != "" && leader != "" && leader != formerLeader {
 			return nil
 		}
@@ -214,7 +214,7 @@ func (m *Membership) respondingVoters(ctx context.Context, servers []raft.Server
 func (m *Membership) acceptsLeader(ctx context.Context, voter raft.ServerID, deadline time.Time) bool {
 	pause := firstPause
 	for {
-		last := m.acks.lastContact(voter, m.raft.CurrentTerm())
+		last := m.transport.LastContact(voter, m.raft.CurrentTerm())
 		if !last.IsZero() {
 			return time.Since(last) < silenceBound*m.opts.HeartbeatTimeout
 		}

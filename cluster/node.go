@@ -10,6 +10,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/internal/logging"
+	"github.com/floeberg/floeberg/cluster/raftstore"
+	"github.com/floeberg/floeberg/cluster/transport"
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/internal/base/background"
 )
@@ -30,13 +33,13 @@ type Node struct {
 	*Verifier
 	*KeyRotation
 
-	store     *store
-	port      *port
-	transport *transport
-	acks      *acks
-	leaderLog *leaderLog
-	joining   *joining
-	upgrades  *upgrades
+	store      *raftstore.Store
+	port       *port
+	transport  *transport.Transport
+	compaction *compaction
+	leaderLog  *leaderLog
+	joining    *joining
+	upgrades   *upgrades
 	// memberCheck finds out whether this node was removed.
 	memberCheck *memberCheck
 	calls       *callServer
@@ -61,7 +64,7 @@ func Start(ctx context.Context, opts Options, machine Machine) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{acks: newAcks()}
+	n := &Node{}
 	running, cancel := context.WithCancel(context.Background())
 	n.cancel = cancel
 	n.consensus = newConsensus(running, &opts, machine)
@@ -77,25 +80,30 @@ func Start(ctx context.Context, opts Options, machine Machine) (*Node, error) {
 // of other nodes, and last gossip, by which others find this node.
 func (n *Node) start(ctx context.Context) error {
 	var found atomic.Pointer[gossip] // some parts need gossip and start before it
-	logger := newRaftLogger(n.opts.Logger)
-	logger.isStopped = func(node string) bool { return found.Load().isStopped(node) }
+	logger := logging.NewRaft(n.opts.Logger)
+	logger.IsStopped = func(node string) bool { return found.Load().isStopped(node) }
 	var err error
-	if n.store, err = openStore(n.opts, logger, n.halt); err != nil {
-		return err
-	}
-	n.configuration, n.catchUp, n.writes = n.store.configuration, n.store.catchUp, n.store.writes
-	noRestore, err := n.store.check(n.machine)
+	n.configuration, n.catchUp = newConfiguration(), new(catchUp)
+	n.store, err = raftstore.Open(raftstore.Options{
+		Dir: n.opts.Dir, Logger: logger, Damaged: n.halt, Configured: n.configuration.update,
+		Received: func(bytes int) { n.catchUp.received.Add(int64(bytes)) }, SnapshotTaken: n.opts.Events.SnapshotTaken,
+	})
 	if err != nil {
 		return err
 	}
-	if err := n.store.checkKnown(n.newestCommand()); err != nil {
+	n.writes = n.store.Writes()
+	noRestore, err := n.store.Check(n.machine)
+	if err != nil {
+		return err
+	}
+	if err := checkKnown(n.store.Log(), n.newestCommand()); err != nil {
 		return err
 	}
 	// Before the port opens, so that nodes of another cluster are refused.
 	if err := n.learnClusterID(); err != nil {
 		return err
 	}
-	n.joining = &joining{peers: n.peers, found: &found, recoveredAt: func() (uint64, error) { return n.store.getUint64(keyRecovered) }}
+	n.joining = &joining{peers: n.peers, found: &found, recoveredAt: n.store.RecoveredAt}
 	if n.port, err = openPort(*n.opts, n.joining.accepts); err != nil {
 		return err
 	}
@@ -107,21 +115,29 @@ func (n *Node) start(ctx context.Context) error {
 		lane: n.port.raft, peers: n.peers, port: n.port,
 		addresses: func(node, configured string) []string { return found.Load().addresses(node, configured) },
 	}
-	n.transport = newTransport(streams, n.acks, logger, leading{
-		committed: func(term uint64) (uint64, bool) { return committedIn(ref.Load(), term) },
-		follows:   func(term uint64) bool { return followsIn(ref.Load(), term) },
-		member:    func(id raft.ServerID) bool { return isServer(ref.Load(), id) },
-	}, &logs{n.store})
+	n.transport, err = transport.New(transport.Options{
+		Streams: streams, Closed: streams.closed, Load: n.store.Log().Load, Logger: logger,
+		Committed: func(term uint64) (uint64, bool) { return committedIn(ref.Load(), term) },
+		Follows:   func(term uint64) bool { return followsIn(ref.Load(), term) },
+		IsMember:  func(id raft.ServerID) bool { return isServer(ref.Load(), id) },
+	})
+	if err != nil {
+		return fmt.Errorf("cluster: %w", err)
+	}
 	n.makeParts(streams)
 	watched := &watchedMachine{
-		Machine: n.machine, log: &logs{n.store}, configuration: n.configuration, catchUp: n.catchUp,
-		before: n.transport.announce, after: n.opts.Events.Applied,
+		Machine: n.machine, log: n.store.Log(), configuration: n.configuration, catchUp: n.catchUp,
+		before: n.transport.Announce, after: n.opts.Events.Applied,
 		damaged: n.stopForGood,
 	}
-	if n.raft, err = n.store.start(n.raftConfig(logger, noRestore), watched, n.transport); err != nil {
+	if n.raft, err = n.store.Start(n.raftConfig(logger, noRestore), watched, n.transport); err != nil {
 		return fmt.Errorf("cluster: raft: %w", err)
 	}
 	ref.Store(n.raft)
+	n.compaction = &compaction{
+		store: n.store, raft: n.raft, machine: n.machine, progress: n.catchUp, logger: n.logger,
+		threshold: n.opts.SnapshotThreshold, trailing: n.opts.TrailingLogs, logBytes: n.opts.LogBytes, interval: n.opts.SnapshotInterval,
+	}
 	// A node that has voted has a term. One without a term has a new disk, and does not
 	// know what it voted on an old one.
 	n.joining.admitted.Store(n.InCluster() || n.raft.CurrentTerm() > 0)
@@ -148,8 +164,8 @@ func (n *Node) start(ctx context.Context) error {
 	n.goRun(n.watchClusterID)
 	n.goRun(n.joining.run)
 	n.goRun(func(ctx context.Context) { n.catchUp.run(ctx, n.reads) })
-	n.goRun(n.replaceSnapshots)
-	n.goRun(n.limitLog)
+	n.goRun(n.compaction.replaceDamaged)
+	n.goRun(n.compaction.limitLog)
 	n.goRun(n.upgrades.run)
 	n.goRun((&autopilot{Membership: n.Membership}).run)
 	n.goRun(n.Verifier.run)
@@ -163,11 +179,11 @@ func (n *Node) makeParts(streams *raftStreams) {
 	n.reads = newReads(n.peers, streams, n.catchUp)
 	n.proposals = newProposals(n.peers, n.reads, n.leaderLog)
 	n.Membership = &Membership{
-		peers: n.peers, joining: n.joining, acks: n.acks, transport: n.transport, proposals: n.proposals, changing: make(chan struct{}, 1),
+		peers: n.peers, joining: n.joining, transport: n.transport, proposals: n.proposals, changing: make(chan struct{}, 1),
 	}
 	n.memberCheck = &memberCheck{Membership: n.Membership, reads: n.reads}
 	n.upgrades = &upgrades{Membership: n.Membership, log: n.leaderLog}
-	n.Verifier = &Verifier{peers: n.peers, log: &logs{n.store}, stop: n.stopForGood}
+	n.Verifier = &Verifier{peers: n.peers, log: n.store.Log(), stop: n.stopForGood}
 	n.KeyRotation = &KeyRotation{peers: n.peers}
 }
 
@@ -193,14 +209,14 @@ func (n *Node) observe(ctx context.Context, seen <-chan raft.Observation) {
 					n.logger.Info("no leader", "term", term)
 				}
 			}
-			n.leaderChanged.changed()
+			n.leaderChanged.Changed()
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-func (n *Node) raftConfig(logger *raftLogger, noRestore bool) *raft.Config {
+func (n *Node) raftConfig(logger *logging.Raft, noRestore bool) *raft.Config {
 	conf := raft.DefaultConfig()
 	conf.LocalID = raft.ServerID(n.opts.ID)
 	conf.HeartbeatTimeout = n.opts.HeartbeatTimeout
@@ -277,7 +293,27 @@ func (n *Node) CommitIndex() uint64 { return n.raft.CommitIndex() }
 // after the first, maxBytes; none if from is not committed yet. It returns ErrLogCut if
 // a snapshot has replaced the entries.
 func (n *Node) Committed(from uint64, maxEntries, maxBytes int) ([]fsm.Entry, error) {
-	return (&logs{n.store}).committed(from, n.raft.CommitIndex(), maxEntries, maxBytes)
+	log, commit := n.store.Log(), n.raft.CommitIndex()
+	var out []fsm.Entry
+	size := 0
+	for index := from; index <= commit && len(out) < maxEntries; index++ {
+		var entry raft.Log
+		err := log.Read(index, &entry)
+		if errors.Is(err, raft.ErrLogNotFound) {
+			if len(out) > 0 {
+				return out, nil
+			}
+			return nil, fmt.Errorf("%w: entry %d", ErrLogCut, index)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if size += len(entry.Data); size > maxBytes && len(out) > 0 {
+			break
+		}
+		out = append(out, fsm.EntryOf(&entry))
+	}
+	return out, nil
 }
 
 // NowMs returns replicated time in milliseconds since the Unix epoch: documents are
@@ -293,19 +329,24 @@ func (n *Node) halt(err error) {
 	})
 }
 
-// Snapshot takes a snapshot now and cuts the log.
-func (n *Node) Snapshot() error {
-	if err := n.raft.Snapshot().Error(); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
-		return fmt.Errorf("cluster: snapshot: %w", err)
+// stopForGood stops this node because its state must not be used, and keeps it from
+// starting again with that state.
+func (n *Node) stopForGood(reason error) {
+	if err := raftstore.MarkStopped(n.opts.Dir, reason); err != nil {
+		// It stops anyway. If it is started again, the fault is found again.
+		n.logger.Error("writing "+raftstore.StoppedFile+" failed", "error", err)
 	}
-	return nil
+	n.halt(fmt.Errorf("%w: %w; %s", ErrStopped, reason, raftstore.RepairHint))
 }
+
+// Snapshot takes a snapshot now and cuts the log.
+func (n *Node) Snapshot() error { return n.compaction.snapshot() }
 
 // HandOver makes the node not ready, and hands leadership over if it leads. The node
 // still serves and forwards, so that requests under way can finish. Shutdown includes it.
 func (n *Node) HandOver(ctx context.Context) {
 	n.draining.Store(true)
-	if n.raft.State() != raft.Leader || n.isOnlyVoter() || n.store.damage.ended.Load() {
+	if n.raft.State() != raft.Leader || n.isOnlyVoter() || n.store.EndedRaft() {
 		// After damage, raft has ended and would never answer.
 		return
 	}
@@ -354,7 +395,7 @@ func (n *Node) stop() error {
 		n.forwarder.close()
 	}
 	if n.raft != nil {
-		n.store.release()
+		n.store.Release()
 		// Raft answers what is under way, and the coalescer waits for those answers.
 		errs = append(errs, n.raft.Shutdown().Error(), n.transport.Close())
 		close(n.raftEnded)
@@ -365,7 +406,7 @@ func (n *Node) stop() error {
 	if n.proposals != nil {
 		n.coalescer.close()
 	}
-	n.leaderChanged.changed()
+	n.leaderChanged.Changed()
 	if n.calls != nil {
 		n.calls.close()
 	}
@@ -375,7 +416,7 @@ func (n *Node) stop() error {
 	}
 	n.background.Wait()
 	if n.store != nil {
-		errs = append(errs, n.store.close())
+		errs = append(errs, n.store.Close())
 	}
 	return errors.Join(errs...)
 }

@@ -178,6 +178,7 @@ func (o Options) withDefaults() (Options, error) {
 	orDefault(&o.SurveyInterval, defaultSurvey)
 	orDefault(&o.StabilizeAfter, defaultStabilize)
 	orDefault(&o.Logger, slog.Default())
+	o.Events.setDefaults()
 	if o.Halt == nil {
 		o.Halt = func(error) {}
 	}

@@ -205,7 +205,7 @@ func (n *Node) lastContact(s memberStatus, leader string) *time.Duration {
 		}
 		ago = time.Duration(s.status.GetLastContactMs()) * time.Millisecond
 	case string(s.server.ID) != leader:
-		at := n.acks.lastContact(s.server.ID, n.raft.CurrentTerm())
+		at := n.transport.LastContact(s.server.ID, n.raft.CurrentTerm())
 		if at.IsZero() {
 			return nil
 		}

@@ -61,7 +61,7 @@ func (q *proposals) Propose(ctx context.Context, tx *command.Transaction) (comma
 	defer wait.End()
 	t := &attempts{proposals: q, tx: tx, ownDeadline: ownDeadline, requestID: RequestID(ctx), span: wait.Span, pause: firstPause}
 	for {
-		changed := q.leaderChanged.next()
+		changed := q.leaderChanged.Next()
 		result, done, err := t.next(ctx)
 		if done {
 			return result, err

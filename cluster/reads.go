@@ -151,11 +151,11 @@ func (r *reads) WaitApplied(ctx context.Context, index uint64) error {
 // cannotFollow returns why this node's disk keeps it from following the leader; "" if it does not.
 // An entry is missing at least since the caller began to wait.
 func (r *reads) cannotFollow(waited time.Duration) string {
-	if r.writes.failing() {
-		return r.writes.failed()
+	if r.writes.Failing() {
+		return r.writes.Failed()
 	}
 	delay := max(waited, r.progress.delay(r.machine))
-	if r.progress.done.Load() && r.writes.tooSlow() && delay > r.opts.ReadyDelay {
+	if r.progress.done.Load() && r.writes.TooSlow() && delay > r.opts.ReadyDelay {
 		return "slow disk, " + behindText(delay)
 	}
 	return ""
@@ -186,7 +186,7 @@ func (r *reads) readIndex(ctx context.Context) (uint64, error) {
 	defer trace.Begin(ctx, trace.Freshness).End()
 	pause := firstPause
 	for {
-		changed := r.leaderChanged.next()
+		changed := r.leaderChanged.Next()
 		start := time.Now()
 		ask := r.asking.join
 		if r.raft.State() == raft.Leader {

@@ -3,7 +3,6 @@ package cluster
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -13,8 +12,9 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
+	"github.com/floeberg/floeberg/cluster/internal/logging"
+	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -23,7 +23,8 @@ import (
 // Remains are the Raft files of a stopped node: log, term, vote and snapshots. A cluster
 // that has lost its majority for good is recovered from them.
 type Remains struct {
-	store *store
+	store *raftstore.Store
+	opts  raftstore.Options
 	facts Facts
 }
 
@@ -43,10 +44,6 @@ type Facts struct {
 	Servers []Server
 }
 
-// keyRecovered has the last entry that a node had when the cluster was recovered from its
-// data. While that is still the last entry, the cluster has had no leader since.
-var keyRecovered = []byte("floeberg.founded-anew-at")
-
 // Server is a member in a configuration.
 type Server struct {
 	ID, Address string
@@ -55,18 +52,18 @@ type Server struct {
 
 // OpenRemains opens the Raft files in a folder. No other process may have them open.
 func OpenRemains(dir string, logger *slog.Logger) (_ *Remains, err error) {
-	if _, err := os.Stat(filepath.Join(dir, logFile)); errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("%w: there is no %s in %s", ErrNoRemains, logFile, dir)
+	if _, err := os.Stat(filepath.Join(dir, raftstore.LogFile)); errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("%w: there is no %s in %s", ErrNoRemains, raftstore.LogFile, dir)
 	}
-	if err := checkStopped(dir); err != nil {
+	if err := raftstore.CheckStopped(dir); err != nil {
 		return nil, fmt.Errorf("%w; if no better node is left, remove that file", err)
 	}
-	opts := &Options{Dir: dir, Logger: logger}
-	s, err := openStore(opts, newRaftLogger(logger), func(error) {})
+	opts := raftstore.Options{Dir: dir, Logger: logging.NewRaft(logger)}
+	s, err := raftstore.Open(opts)
 	if err != nil {
 		return nil, err
 	}
-	r := &Remains{store: s}
+	r := &Remains{store: s, opts: opts}
 	if err := r.read(); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
@@ -74,19 +71,19 @@ func OpenRemains(dir string, logger *slog.Logger) (_ *Remains, err error) {
 }
 
 // Close closes the files.
-func (r *Remains) Close() error { return r.store.close() }
+func (r *Remains) Close() error { return r.store.Close() }
 
 // Facts returns the end of the log and the members.
 func (r *Remains) Facts() Facts { return r.facts }
 
 func (r *Remains) read() error {
 	f := &r.facts
-	term, err := r.store.getUint64(keyTerm)
-	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
-		return logError(err)
+	term, err := r.store.Term()
+	if err != nil {
+		return err
 	}
 	f.Term = term
-	snaps, err := r.store.snapshots.List()
+	snaps, err := r.store.Snapshots().List()
 	if err != nil {
 		return fmt.Errorf("cluster: snapshots: %w", err)
 	}
@@ -96,7 +93,7 @@ func (r *Remains) read() error {
 		f.Servers = serversOf(snaps[0].Configuration)
 	}
 	configured := false
-	err = r.store.backwards(func(entry *raft.Log) (done bool, err error) {
+	err = r.store.Log().Backwards(func(entry *raft.Log) (done bool, err error) {
 		if entry.Index > f.LastIndex {
 			f.LastIndex, f.LastTerm = entry.Index, entry.Term
 		}
@@ -110,7 +107,7 @@ func (r *Remains) read() error {
 		return configured && f.ChangedMs > 0, err
 	})
 	if err == nil && f.LastIndex == 0 {
-		err = fmt.Errorf("%w: %s belongs to no cluster yet", ErrNoRemains, r.store.dir)
+		err = fmt.Errorf("%w: %s belongs to no cluster yet", ErrNoRemains, r.opts.Dir)
 	}
 	return err
 }
@@ -145,8 +142,8 @@ func (r *Remains) ClusterID(machine *fsm.Machine) (string, error) {
 	// One of the first entries has the id, and without a snapshot the log has them all.
 	for index := uint64(1); index <= r.facts.LastIndex; index++ {
 		var entry raft.Log
-		if err := (&logs{r.store}).read(index, &entry); err != nil {
-			return "", fmt.Errorf("entry %d: %w", index, logError(err))
+		if err := r.store.Log().Read(index, &entry); err != nil {
+			return "", fmt.Errorf("entry %d: %w", index, err)
 		}
 		if entry.Type != raft.LogCommand {
 			continue
@@ -179,20 +176,20 @@ func clusterIDIn(data []byte) (string, error) {
 // Check returns an error if the state machine does not match the log. needsRestore is set
 // if the state must be restored from the snapshot before the log can be replayed.
 func (r *Remains) Check(machine *fsm.Machine) (needsRestore bool, err error) {
-	noRestore, err := r.store.check(machine)
+	noRestore, err := r.store.Check(machine)
 	return !noRestore, err
 }
 
 // Snapshot opens the newest snapshot.
 func (r *Remains) Snapshot() (io.ReadCloser, error) {
-	snaps, err := r.store.snapshots.List()
+	snaps, err := r.store.Snapshots().List()
 	if err == nil && len(snaps) == 0 {
 		err = ErrLogLost
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cluster: snapshots: %w", err)
 	}
-	_, stream, err := r.store.snapshots.Open(snaps[0].ID)
+	_, stream, err := r.store.Snapshots().Open(snaps[0].ID)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: snapshots: %w", err)
 	}
@@ -207,9 +204,9 @@ const replayBatch = 64
 // recovery.
 func (r *Remains) Replay(ctx context.Context, machine *fsm.Machine) error {
 	applied, _ := machine.Applied()
-	last, err := (&logs{r.store}).LastIndex()
+	_, last, err := r.store.Log().Bounds()
 	if err != nil {
-		return logError(err)
+		return err
 	}
 	for next := applied + 1; next <= last; {
 		if err := ctx.Err(); err != nil {
@@ -218,8 +215,8 @@ func (r *Remains) Replay(ctx context.Context, machine *fsm.Machine) error {
 		var entries []fsm.Entry
 		for ; next <= last && len(entries) < replayBatch; next++ {
 			var entry raft.Log
-			if err := (&logs{r.store}).read(next, &entry); err != nil {
-				return fmt.Errorf("entry %d: %w", next, logError(err))
+			if err := r.store.Log().Read(next, &entry); err != nil {
+				return fmt.Errorf("entry %d: %w", next, err)
 			}
 			entries = append(entries, fsm.EntryOf(&entry))
 		}
@@ -274,25 +271,13 @@ func (r *Remains) Found(dir string, machine *fsm.Machine, servers []Server) (err
 	if err != nil {
 		return err
 	}
-	s, err := openStore(&Options{Dir: dir}, r.store.logger, func(error) {})
+	s, err := raftstore.Open(raftstore.Options{Dir: dir, Logger: r.opts.Logger})
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, s.close()) }()
-	for _, key := range voteKeys {
-		value, err := r.store.get(key)
-		if errors.Is(err, raftboltdb.ErrKeyNotFound) {
-			continue
-		}
-		if err == nil {
-			err = s.set(key, value)
-		}
-		if err != nil {
-			return logError(err)
-		}
-	}
-	if err := s.set(keyRecovered, binary.BigEndian.AppendUint64(nil, lastIndex)); err != nil {
-		return logError(err)
+	defer func() { err = errors.Join(err, s.Close()) }()
+	if err := s.Succeed(r.store, lastIndex); err != nil {
+		return err
 	}
 	var config raft.Configuration
 	for _, server := range servers {
@@ -314,7 +299,7 @@ func (r *Remains) Found(dir string, machine *fsm.Machine, servers []Server) (err
 	// The configuration counts from the first entry on, as in raft's own recovery, so every
 	// later change is newer.
 	const configuredAt = 1
-	sink, err := s.snapshots.Create(raft.SnapshotVersionMax, lastIndex, r.facts.LastTerm, config, configuredAt, addresses)
+	sink, err := s.Snapshots().Create(raft.SnapshotVersionMax, lastIndex, r.facts.LastTerm, config, configuredAt, addresses)
 	if err != nil {
 		return fmt.Errorf("cluster: snapshots: %w", err)
 	}

@@ -51,7 +51,7 @@ func TestReadyContainsNoPaths(t *testing.T) {
 	t.Parallel()
 	n := single(t, func(m Machine) Machine { return m })
 	failed := &fs.PathError{Op: "write", Path: "/secret/raft.db", Err: syscall.ENOSPC}
-	if err := n.store.writes.observe(func() error { return failed }); !errors.Is(err, failed) {
+	if err := n.store.Writes().Observe(func() error { return failed }); !errors.Is(err, failed) {
 		t.Fatal(err)
 	}
 	err := n.Ready()

@@ -80,7 +80,7 @@ func (n *Node) Ready() error {
 func (n *Node) notReady() string {
 	state := n.raft.State()
 	leader, _ := n.leader()
-	failed := n.writes.failed()
+	failed := n.writes.Failed()
 	behind := n.catchUp.delay(n.machine)
 	switch {
 	case n.draining.Load():
@@ -126,7 +126,7 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 	if s.State != raft.Leader.String() && !s.LastContact.IsZero() {
 		resp.LastContactMs = uint64(max(time.Since(s.LastContact).Milliseconds(), 0))
 	}
-	if text := n.writes.warning(); text != "" {
+	if text := n.writes.Warning(); text != "" {
 		resp.Warnings = append(resp.Warnings, text)
 	}
 	for _, c := range n.Certificates() {
@@ -177,7 +177,7 @@ func (n *Node) Figures() (Figures, error) {
 		LeaderChanges: n.leaderChanges.Load(),
 		Entries:       n.leaderLog.entries.Load(), Transactions: n.leaderLog.transactions.Load(),
 		WaitingLocal: n.coalescer.waiting(), WaitingForward: n.forwarder.waiting(),
-		ClockDifference: n.clock.ahead(), LogStore: n.store.bolt.Stats(),
+		ClockDifference: n.clock.ahead(), LogStore: n.store.Stats(),
 	}
 	if last := n.raft.LastContact(); f.State != raft.Leader.String() && !last.IsZero() {
 		f.LastContact = time.Since(last)
@@ -186,8 +186,8 @@ func (n *Node) Figures() (Figures, error) {
 		f.Different, f.VerifiedIndex = len(v.Different()), v.Index
 	}
 	var err error
-	if f.LogFirst, err = (&logs{n.store}).FirstIndex(); err != nil {
-		return f, logError(err)
+	if f.LogFirst, _, err = n.store.Log().Bounds(); err != nil {
+		return f, err
 	}
 	f.LogLast = n.raft.LastIndex()
 	return f, nil

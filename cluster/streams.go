@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/transport"
 )
 
 // Raft streams and term streams begin with a header: the hash of the cluster's id, zeros
@@ -83,15 +84,9 @@ type raftStreams struct {
 
 var _ raft.StreamLayer = (*raftStreams)(nil)
 
-// withID puts a node's id before its address, so that Dial knows which node it calls.
-func withID(id raft.ServerID, address raft.ServerAddress) raft.ServerAddress {
-	return raft.ServerAddress(string(id) + "@" + string(address))
-}
-
 // Dial implements raft.StreamLayer.
 func (s *raftStreams) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	at := strings.LastIndexByte(string(to), '@')
-	node, address := string(to[:max(at, 0)]), string(to[at+1:])
+	node, address := transport.SplitAddress(to)
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	return s.open(ctx, streamHeader(streamRaft, s.ClusterID(), node), node, address)

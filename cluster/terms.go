@@ -36,13 +36,13 @@ type termAnswer struct {
 type termStream struct {
 	streams *raftStreams
 	conn    net.Conn
-	to      raft.ServerAddress
+	to      string // id@address
 }
 
 // ask sends this node's term to another node, to get a read index if that is the leader. If the term is 0,
 // it only asks for the other node's term.
 func (s *termStream) ask(ctx context.Context, id, address string, term uint64) (a termAnswer, err error) {
-	if to := withID(raft.ServerID(id), raft.ServerAddress(address)); s.conn == nil || s.to != to {
+	if to := id + "@" + address; s.conn == nil || s.to != to {
 		s.close()
 		header := appendName(streamHeader(streamTerm, s.streams.ClusterID(), id), s.streams.opts.ID)
 		if s.conn, err = s.streams.open(ctx, header, id, address); err != nil {

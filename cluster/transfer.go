@@ -36,12 +36,12 @@ func (m *Membership) handOverOnce(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	m.transport.handingOver.Store(true)
+	m.transport.SetHandingOver(true)
 	future := m.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Cluster))
 	done := make(chan error, 1)
 	go func() { // raft bounds it by the election timeout
 		err := future.Error()
-		m.transport.handingOver.Store(false)
+		m.transport.SetHandingOver(false)
 		done <- err
 	}()
 	select {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
@@ -33,7 +34,7 @@ func (u *upgrades) why() string {
 func (u *upgrades) run(ctx context.Context) {
 	logged := ""
 	for {
-		members, leader := u.gossip.nextChange(), u.leaderChanged.next()
+		members, leader := u.gossip.nextChange(), u.leaderChanged.Next()
 		reason := ""
 		if inUse, newest := u.machine.CommandVersions(); u.leads() && inUse < newest {
 			reason = u.raise(ctx, inUse)
@@ -118,8 +119,8 @@ func checkCompatible(hello *HelloResponse, inUse uint32) error {
 
 // checkKnown refuses a log that ends with a command which this program does not know.
 // The state machine would stop there as well, but only after the node has joined.
-func (s *store) checkKnown(newest uint32) error {
-	return s.backwards(func(entry *raft.Log) (done bool, err error) {
+func checkKnown(log *raftstore.Log, newest uint32) error {
+	return log.Backwards(func(entry *raft.Log) (done bool, err error) {
 		if entry.Type != raft.LogCommand {
 			return false, nil
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm"
 )
 
@@ -97,7 +98,7 @@ func (v *Verification) node(id string) *NodeVerification {
 // Verifier compares the states of all members, and stops a node whose state is wrong.
 type Verifier struct {
 	*peers
-	log *logs
+	log *raftstore.Log
 	// stop stops this node for good.
 	stop func(error)
 	last atomic.Pointer[Verification]
@@ -265,7 +266,7 @@ func (v *Verifier) verifyDisk(ctx context.Context) error {
 	if _, _, err := v.machine.VerifyDisk(ctx); err != nil {
 		return err
 	}
-	first, last, err := v.log.bounds()
+	first, last, err := v.log.Bounds()
 	if err != nil {
 		return err
 	}
@@ -274,8 +275,8 @@ func (v *Verifier) verifyDisk(ctx context.Context) error {
 			return err
 		}
 		var entry raft.Log
-		if err := v.log.read(index, &entry); err != nil && !errors.Is(err, raft.ErrLogNotFound) {
-			return logError(err)
+		if err := v.log.Read(index, &entry); err != nil && !errors.Is(err, raft.ErrLogNotFound) {
+			return err
 		}
 	}
 	return nil

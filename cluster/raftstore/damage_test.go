@@ -1,11 +1,10 @@
-package cluster
+package raftstore
 
 import (
 	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -26,8 +25,8 @@ func entryOf(index uint64) *raft.Log {
 	}
 }
 
-func openIn(dir string) (*store, error) {
-	return openStore(&Options{Dir: dir}, newRaftLogger(slog.New(slog.DiscardHandler)), nil)
+func openIn(dir string) (*Store, error) {
+	return Open(Options{Dir: dir})
 }
 
 // wholeLog returns a folder with a vote and a log of some entries.
@@ -44,7 +43,7 @@ func wholeLog(t *testing.T, entries uint64) string {
 	}
 	votes := &stable{s}
 	if err := errors.Join(
-		(&logs{s}).StoreLogs(all), votes.SetUint64(keyTerm, 3), votes.Set([]byte("LastVoteCand"), []byte("node-2")), s.close(),
+		s.Log().StoreLogs(all), votes.SetUint64(keyTerm, 3), votes.Set([]byte("LastVoteCand"), []byte("node-2")), s.Close(),
 	); err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +55,7 @@ func copyWith(t *testing.T, whole []byte, change func([]byte) []byte) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "raft")
 	if err := errors.Join(
-		os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, logFile), change(bytes.Clone(whole)), 0o600),
+		os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, LogFile), change(bytes.Clone(whole)), 0o600),
 	); err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +71,7 @@ func readBack(t *testing.T, dir, what string, entries uint64) error {
 		return err
 	}
 	defer func() {
-		if err := s.close(); err != nil {
+		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
 	}()
@@ -87,7 +86,7 @@ func readBack(t *testing.T, dir, what string, entries uint64) error {
 	if term != 3 || string(candidate) != "node-2" {
 		t.Errorf("%s: term %d, vote for %q", what, term, candidate)
 	}
-	log := &logs{s}
+	log := s.Log()
 	for i := range entries {
 		got := &raft.Log{}
 		if err := log.GetLog(i+1, got); err != nil {
@@ -105,7 +104,7 @@ func readBack(t *testing.T, dir, what string, entries uint64) error {
 func TestFlippedByteOfTheLog(t *testing.T) {
 	t.Parallel()
 	const entries = 60
-	whole, err := os.ReadFile(filepath.Join(wholeLog(t, entries), logFile))
+	whole, err := os.ReadFile(filepath.Join(wholeLog(t, entries), LogFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,10 +121,10 @@ func TestFlippedByteOfTheLog(t *testing.T) {
 		what := fmt.Sprintf("byte %d of %d", at, len(whole))
 		err := readBack(t, copyWith(t, whole, func(b []byte) []byte { b[at] ^= 0x41; return b }), what, entries)
 		switch {
-		case err == nil, errors.Is(err, raft.ErrLogNotFound), errors.Is(err, raftboltdb.ErrKeyNotFound):
+		case err == nil, errors.Is(err, raft.ErrLogNotFound), errors.Is(err, errNoKey):
 			// Not in use; or the log is shorter than the state, see TestShortLog.
 			continue
-		case !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), logFile):
+		case !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), LogFile):
 			t.Errorf("%s: %v", what, err)
 		}
 		noticed++
@@ -139,7 +138,7 @@ func TestFlippedByteOfTheLog(t *testing.T) {
 // Every flipped byte of an entry is detected, including those of its checksum.
 func TestFlippedByteOfAnEntry(t *testing.T) {
 	t.Parallel()
-	whole, err := os.ReadFile(filepath.Join(wholeLog(t, 3), logFile))
+	whole, err := os.ReadFile(filepath.Join(wholeLog(t, 3), LogFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +160,7 @@ func TestFlippedByteOfAnEntry(t *testing.T) {
 func TestTruncatedLog(t *testing.T) {
 	t.Parallel()
 	const entries = 60
-	whole, err := os.ReadFile(filepath.Join(wholeLog(t, entries), logFile))
+	whole, err := os.ReadFile(filepath.Join(wholeLog(t, entries), LogFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,9 +168,9 @@ func TestTruncatedLog(t *testing.T) {
 	for _, size := range []int{1, 100, 4096, 8192, 8193, 12288, 16384, 20480, 24576, 28672, len(whole) - 1} {
 		err := readBack(t, copyWith(t, whole, func(b []byte) []byte { return b[:min(size, len(b))] }), fmt.Sprint(size, " bytes"), entries)
 		switch {
-		case errors.Is(err, ErrDamaged) && strings.Contains(err.Error(), logFile):
+		case errors.Is(err, ErrDamaged) && strings.Contains(err.Error(), LogFile):
 			damaged++
-		case err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound):
+		case err != nil && !errors.Is(err, errNoKey):
 			t.Errorf("%d bytes: %v", size, err)
 		}
 	}
@@ -182,7 +181,6 @@ func TestTruncatedLog(t *testing.T) {
 
 // behind is a state machine that has applied the log up to an index.
 type behind struct {
-	Machine
 	applied uint64
 }
 
@@ -192,24 +190,24 @@ func (b *behind) NeedsRestore(latest uint64) bool { return b.applied < latest }
 // A node does not start if its log lacks the beginning or the end.
 func TestShortLog(t *testing.T) {
 	t.Parallel()
-	for what, cut := range map[string]func(*logs) error{
-		"end":       func(l *logs) error { return l.DeleteRange(40, 60) },
-		"beginning": func(l *logs) error { return l.DeleteRange(1, 20) },
+	for what, cut := range map[string]func(*Log) error{
+		"end":       func(l *Log) error { return l.DeleteRange(40, 60) },
+		"beginning": func(l *Log) error { return l.DeleteRange(1, 20) },
 	} {
 		s, err := openIn(wholeLog(t, 60))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.check(&behind{applied: 60}); err != nil {
+		if _, err := s.Check(&behind{applied: 60}); err != nil {
 			t.Errorf("whole: %v", err)
 		}
-		if err := cut(&logs{s}); err != nil {
+		if err := cut(s.Log()); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.check(&behind{applied: 60}); !errors.Is(err, ErrLogLost) || !strings.Contains(err.Error(), logFile) {
+		if _, err := s.Check(&behind{applied: 60}); !errors.Is(err, ErrLogLost) || !strings.Contains(err.Error(), LogFile) {
 			t.Errorf("without its %s: %v", what, err)
 		}
-		if err := s.close(); err != nil {
+		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
 	}
@@ -224,8 +222,8 @@ func TestMissingEntry(t *testing.T) {
 	}
 	applied := func() uint64 { return 30 }
 	s.applied.Store(&applied)
-	log := &logs{s}
-	if err := errors.Join(log.DeleteRange(1, 10), s.bolt.DeleteRange(50, 50)); err != nil {
+	log := s.Log()
+	if err := errors.Join(log.DeleteRange(1, 10), deleteEntries(s.db, 50, 50)); err != nil {
 		t.Fatal(err)
 	}
 	var entry raft.Log
@@ -244,7 +242,7 @@ func TestMissingEntry(t *testing.T) {
 	if err := log.StoreLog(entryOf(61)); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a write: %v", err)
 	}
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -256,7 +254,7 @@ func TestLogWithoutChecksums(t *testing.T) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	bolt, err := raftboltdb.NewBoltStore(filepath.Join(dir, logFile))
+	bolt, err := raftboltdb.NewBoltStore(filepath.Join(dir, LogFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -275,10 +273,20 @@ func TestLogWithoutChecksums(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	log := &logs{s}
-	if err := errors.Join(log.StoreLog(entryOf(3)), s.bolt.StoreLog(entryOf(4))); err != nil {
+	if err := errors.Join(s.Log().StoreLog(entryOf(3)), s.Close()); err != nil {
 		t.Fatal(err)
 	}
+	if bolt, err = raftboltdb.NewBoltStore(filepath.Join(dir, LogFile)); err != nil {
+		t.Fatal(err)
+	}
+	var read raft.Log
+	if err := errors.Join(bolt.GetLog(3, &read), bolt.StoreLog(entryOf(4)), bolt.Close()); err != nil || !bytes.Equal(read.Data, entryOf(3).Data) {
+		t.Fatalf("an earlier program reads entry 3 as %v: %v", read, err)
+	}
+	if s, err = openIn(dir); err != nil {
+		t.Fatal(err)
+	}
+	log := s.Log()
 	var entry raft.Log
 	if err := log.read(3, &entry); err != nil || len(entry.Extensions) != 0 {
 		t.Errorf("entry 3: %v, %v", entry, err)
@@ -286,11 +294,11 @@ func TestLogWithoutChecksums(t *testing.T) {
 	if err := log.read(4, &entry); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "log entry 4 has no checksum") {
 		t.Errorf("entry 4 was written without a checksum: %v", err)
 	}
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 	// Programs from before can go on with the term.
-	if bolt, err = raftboltdb.NewBoltStore(filepath.Join(dir, logFile)); err != nil {
+	if bolt, err = raftboltdb.NewBoltStore(filepath.Join(dir, LogFile)); err != nil {
 		t.Fatal(err)
 	}
 	if term, err := bolt.GetUint64(keyTerm); err != nil || term != 3 {
@@ -337,7 +345,7 @@ func TestSealKeepsExtensions(t *testing.T) {
 func TestDamageEndsRaftWithoutAPanic(t *testing.T) {
 	t.Parallel()
 	dir := wholeLog(t, 60)
-	damageFile(t, filepath.Join(dir, logFile), func(b []byte) []byte {
+	damageFile(t, filepath.Join(dir, LogFile), func(b []byte) []byte {
 		for at := 0; ; at++ {
 			next := bytes.Index(b[at:], []byte("payload of entry"))
 			if next < 0 {
@@ -356,7 +364,7 @@ func TestDamageEndsRaftWithoutAPanic(t *testing.T) {
 	s.damage.running.Store(true)
 	applied := func() uint64 { return 30 }
 	s.applied.Store(&applied)
-	log := &logs{s}
+	log := s.Log()
 	if err := log.GetLog(20, &raft.Log{}); !errors.Is(err, ErrDamaged) {
 		t.Errorf("entry 20: %v", err)
 	}
@@ -369,7 +377,7 @@ func TestDamageEndsRaftWithoutAPanic(t *testing.T) {
 	if len(told) != 1 || !strings.Contains(told[0].Error(), "log entry 20 fails its checksum") || !s.damage.ended.Load() {
 		t.Errorf("told %v", told)
 	}
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }

@@ -1,16 +1,14 @@
-package cluster
+package transport
 
 import (
 	"bytes"
-	"io"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
 
-	ports "github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // wire is the other side of a pipeline, controlled by the test.
@@ -53,7 +51,7 @@ func (w *wire) next(t *testing.T) *reply {
 	select {
 	case r := <-w.calls:
 		return r
-	case <-time.After(10 * time.Second):
+	case <-time.After(await.Patience):
 		t.Fatal("nothing was sent")
 		return nil
 	}
@@ -78,7 +76,7 @@ type stage struct {
 func newStage(t *testing.T) *stage {
 	t.Helper()
 	s := &stage{wire: newWire(), acks: newAcks(), term: 3}
-	tr := &transport{acks: s.acks, pipelines: make(map[*pipeline]struct{}), leading: leading{committed: func(term uint64) (uint64, bool) {
+	tr := &Transport{acks: s.acks, pipelines: make(map[*pipeline]struct{}), opts: Options{Load: unchanged, Committed: func(term uint64) (uint64, bool) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		return s.commit, term == s.term
@@ -112,7 +110,7 @@ func (s *stage) received(t *testing.T) raft.AppendFuture {
 	select {
 	case f := <-s.p.Consumer():
 		return f
-	case <-time.After(10 * time.Second):
+	case <-time.After(await.Patience):
 		t.Fatal("raft got no answer")
 		return nil
 	}
@@ -138,16 +136,7 @@ func (s *stage) quiet(t *testing.T, what string) {
 // Raft reads the entries of a request without their data. They are sent with it, in parts.
 func TestLargeRequestIsSentInParts(t *testing.T) {
 	t.Parallel()
-	store, err := openIn(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := store.close(); err != nil {
-			t.Error(err)
-		}
-	})
-	log := &logs{store}
+	log := openStore(t).Log()
 	whole := entries(3, 1, 2, 3, 4, 5)
 	for _, i := range []int{1, 2, 3} {
 		whole[i].Data = bytes.Repeat([]byte{byte(i)}, 3<<20)
@@ -158,14 +147,14 @@ func TestLargeRequestIsSentInParts(t *testing.T) {
 	req := &raft.AppendEntriesRequest{Term: 3, LeaderCommitIndex: 1}
 	for i := range whole {
 		entry := new(raft.Log)
-		if err := log.GetLog(uint64(i+1), entry); err != nil || len(entry.Data) >= largeData {
+		if err := log.GetLog(uint64(i+1), entry); err != nil || len(entry.Data) >= 64<<10 {
 			t.Fatalf("entry %d for raft has %d bytes, %v", i+1, len(entry.Data), err)
 		}
 		req.Entries = append(req.Entries, entry)
 	}
 
 	s := newStage(t)
-	s.p.transport.log = log
+	s.p.transport.opts.Load = log.Load
 	first := s.send(t, req)
 	second := s.next(t)
 	s.accept(first)
@@ -275,97 +264,4 @@ func TestSafeAnnouncements(t *testing.T) {
 			t.Errorf("announced commit index %d to a follower that has 2 entries", said.req.LeaderCommitIndex)
 		}
 	})
-}
-
-// Raft silently turns pre-vote off if its transport lacks the method.
-func TestTransportInterfaces(t *testing.T) {
-	t.Parallel()
-	var tr any = &transport{}
-	if _, ok := tr.(raft.WithPreVote); !ok {
-		t.Error("pre-vote is hidden")
-	}
-	if _, ok := tr.(raft.WithClose); !ok {
-		t.Error("Close is hidden")
-	}
-}
-
-// A heartbeat that changes this node's term or role must not overtake raft's main loop.
-func TestHeartbeatsThatChangeTheTerm(t *testing.T) {
-	t.Parallel()
-	open := func() *raft.NetworkTransport {
-		address := ports.Address(t)
-		tr, err := raft.NewTCPTransport(address, nil, 1, 10*time.Second, io.Discard)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			tr.CloseStreams()
-			_ = tr.Close()
-		})
-		return tr
-	}
-	tr := &transport{NetworkTransport: open(), leading: leading{follows: func(term uint64) bool { return term == 3 }}}
-	const beside, mainLoop = 1, 2
-	tr.SetHeartbeatHandler(func(rpc raft.RPC) { rpc.Respond(&raft.AppendEntriesResponse{LastLog: beside}, nil) })
-	go func() {
-		select {
-		case rpc := <-tr.Consumer():
-			rpc.Respond(&raft.AppendEntriesResponse{LastLog: mainLoop}, nil)
-		case <-t.Context().Done():
-		}
-	}()
-	leader := open()
-	for term, want := range map[uint64]uint64{3: beside, 4: mainLoop} {
-		req, resp := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("leader")}, Term: term}, &raft.AppendEntriesResponse{}
-		if err := leader.AppendEntries("n1", tr.LocalAddr(), req, resp); err != nil || resp.LastLog != want {
-			t.Errorf("a heartbeat of term %d was handled by %d (%v), want %d", term, resp.LastLog, err, want)
-		}
-	}
-}
-
-func TestReplicationWaitsForHeartbeats(t *testing.T) {
-	t.Parallel()
-	var leads, member atomic.Bool
-	newTransport := func() *transport {
-		return &transport{
-			acks: newAcks(),
-			leading: leading{
-				committed: func(uint64) (uint64, bool) { return 0, leads.Load() },
-				member:    func(raft.ServerID) bool { return member.Load() },
-			},
-		}
-	}
-	leads.Store(true)
-	member.Store(true)
-	tr := newTransport()
-	before := tr.acks.mark()
-	back := make(chan bool, 1)
-	go func() { back <- tr.awaitReturn("peer", 3) }()
-	for tr.acks.count.Load() == before {
-		time.Sleep(time.Millisecond)
-	}
-	tr.acks.accepted("peer", 3, before) // sent before the peer went
-	tr.acks.accepted("other", 3, tr.acks.mark())
-	select {
-	case <-back:
-		t.Fatal("it did not wait")
-	case <-time.After(3 * returnPoll):
-	}
-	tr.acks.accepted("peer", 3, tr.acks.mark())
-	if !<-back {
-		t.Error("the peer is back and was not found")
-	}
-	for name, change := range map[string]func(){
-		"yields":              func() { tr.handingOver.Store(true) },
-		"leads no more":       func() { tr.handingOver.Store(false); leads.Store(false) },
-		"the peer is no more": func() { leads.Store(true); tr.handingOver.Store(false); member.Store(false) },
-	} {
-		change()
-		if tr.awaitReturn("peer", 3) {
-			t.Errorf("%s: it waited", name)
-		}
-		leads.Store(true)
-		member.Store(true)
-		tr.handingOver.Store(false)
-	}
 }

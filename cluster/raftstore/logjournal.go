@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"encoding/binary"
@@ -11,9 +11,9 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 
+	"github.com/floeberg/floeberg/cluster/internal/wake"
 	"github.com/floeberg/floeberg/cluster/journal"
 )
 
@@ -32,9 +32,6 @@ const moveInterval = time.Second
 // keyJournal has the position up to which the journal has moved. There is no such key if there is no journal.
 var keyJournal = []byte("floeberg.journal")
 
-// valueBucket is the bucket of bolt that has term, vote and keyJournal.
-var valueBucket = []byte("conf")
-
 // storedFormat is how raft-boltdb writes entries.
 var storedFormat = func() *codec.MsgpackHandle {
 	format := new(codec.MsgpackHandle)
@@ -42,12 +39,12 @@ var storedFormat = func() *codec.MsgpackHandle {
 	return format
 }()
 
-func (s *store) journalPath() string { return filepath.Join(s.dir, journalFile) }
+func (s *Store) journalPath() string { return filepath.Join(s.dir, journalFile) }
 
 // recoverJournal moves the entries that a crash has left in the journal.
-func (s *store) recoverJournal() error {
+func (s *Store) recoverJournal() error {
 	position, err := s.get(keyJournal)
-	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+	if errors.Is(err, errNoKey) {
 		return os.RemoveAll(s.journalPath()) // its entries have moved
 	}
 	if err != nil {
@@ -73,7 +70,7 @@ func (s *store) recoverJournal() error {
 }
 
 // put writes batches of encoded entries to bolt, and the position up to which the journal has moved.
-func (s *store) put(batches []journal.Batch, moved journal.Position) error {
+func (s *Store) put(batches []journal.Batch, moved journal.Position) error {
 	total, largest := 0, 0
 	err := s.update(func() error {
 		return s.db.Update(func(tx *bbolt.Tx) error {
@@ -98,7 +95,7 @@ func (s *store) put(batches []journal.Batch, moved journal.Position) error {
 }
 
 // move moves everything in the journal to bolt, and after it more entries that are not in the journal.
-func (s *store) move(more ...journal.Batch) error {
+func (s *Store) move(more ...journal.Batch) error {
 	s.moving.Lock()
 	defer s.moving.Unlock()
 	batches, last, moved := s.journal.Pending()
@@ -115,7 +112,7 @@ func (s *store) move(more ...journal.Batch) error {
 }
 
 // storeEntries makes entries durable.
-func (s *store) storeEntries(entries []*raft.Log) error {
+func (s *Store) storeEntries(entries []*raft.Log) error {
 	batch := journal.Batch{First: entries[0].Index, Values: make([][]byte, len(entries))}
 	for i, entry := range entries {
 		value := make([]byte, 0, len(entry.Data)+256)
@@ -130,7 +127,7 @@ func (s *store) storeEntries(entries []*raft.Log) error {
 	err := s.journal.Append(batch.First, batch.Values)
 	if err == nil {
 		if s.journal.IsCrowded() {
-			wake(s.moveSoon)
+			wake.One(s.moveSoon)
 		}
 		return nil
 	}
@@ -141,7 +138,7 @@ func (s *store) storeEntries(entries []*raft.Log) error {
 }
 
 // runJournal creates the journal and moves its entries until the store is closed.
-func (s *store) runJournal() {
+func (s *Store) runJournal() {
 	created := false
 	for {
 		var err error
@@ -168,7 +165,7 @@ func (s *store) runJournal() {
 }
 
 // closeJournal moves all entries to bolt. If that fails, the next start does it.
-func (s *store) closeJournal() error {
+func (s *Store) closeJournal() error {
 	batches, last, _ := s.journal.Pending()
 	if last == (journal.Position{}) || s.damage.err() != nil {
 		return s.journal.Close()

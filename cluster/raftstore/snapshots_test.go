@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"bytes"
@@ -33,13 +33,13 @@ func withSnapshots(t *testing.T, entries uint64, indexes ...uint64) string {
 			t.Fatal(err)
 		}
 	}
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	return dir
 }
 
-func indexes(t *testing.T, s *store) (out []uint64) {
+func indexes(t *testing.T, s *Store) (out []uint64) {
 	t.Helper()
 	metas, err := s.snapshots.List()
 	if err != nil {
@@ -87,7 +87,7 @@ func TestSnapshotsAreListedMeanwhile(t *testing.T) {
 	}
 	close(done)
 	listing.Wait()
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -115,7 +115,7 @@ func TestNewSnapshotIsKept(t *testing.T) {
 			if ids, err := s.files.ids(); err != nil || len(ids) != len(c.want) {
 				t.Errorf("on disk are %v, %v; want %v", ids, err, c.want)
 			}
-			if err := s.close(); err != nil {
+			if err := s.Close(); err != nil {
 				t.Error(err)
 			}
 		})
@@ -172,7 +172,7 @@ func TestDamagedSnapshots(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			noRestore, err := s.check(&behind{applied: c.applied})
+			noRestore, err := s.Check(&behind{applied: c.applied})
 			if err != nil || noRestore != (c.applied > 0) {
 				t.Errorf("no restore %t, %v", noRestore, err)
 			}
@@ -183,7 +183,7 @@ func TestDamagedSnapshots(t *testing.T) {
 			if err != nil || len(c.want) == 1 && len(kept) < 2 {
 				t.Errorf("kept: %v, %v", kept, err)
 			}
-			if err := s.close(); err != nil {
+			if err := s.Close(); err != nil {
 				t.Error(err)
 			}
 		})
@@ -199,20 +199,20 @@ func TestNoUsableSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join((&logs{s}).DeleteRange(1, 40), s.close()); err != nil {
+	if err := errors.Join(s.Log().DeleteRange(1, 40), s.Close()); err != nil {
 		t.Fatal(err)
 	}
 	damageFile(t, filepath.Join(dir, snapshotFolder, "*", stateFile), func(b []byte) []byte { b[1] ^= 1; return b })
 	if s, err = openIn(dir); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.check(&behind{applied: 60}); err != nil {
+	if _, err := s.Check(&behind{applied: 60}); err != nil {
 		t.Errorf("the state is newer, and needs no snapshot: %v", err)
 	}
-	if _, err := s.check(&behind{}); !errors.Is(err, ErrLogLost) {
+	if _, err := s.Check(&behind{}); !errors.Is(err, ErrLogLost) {
 		t.Errorf("the state is lost: %v", err)
 	}
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -241,7 +241,28 @@ func TestDamagedSnapshotIsNotSent(t *testing.T) {
 	if got := indexes(t, s); len(got) != 0 {
 		t.Errorf("it is still there: %v", got)
 	}
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
+// If raft reports an error after it has moved a snapshot into its place, the snapshot keeps its content.
+func TestCompleteSnapshotIsNotDiscarded(t *testing.T) {
+	t.Parallel()
+	s := newTestStore(t)
+	sink, err := s.files.Create(1, 5, 3, raft.Configuration{}, 1, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sealing := sink.(*sealingSink)
+	_, err = io.WriteString(sink, "the state")
+	if err := errors.Join(err, sealing.SnapshotSink.Close(), sealing.discard(), sink.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if state, err := os.ReadFile(s.files.path(sink.ID(), stateFile)); string(state) != "the state" {
+		t.Errorf("the snapshot has %q: %v", state, err)
+	}
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }

@@ -1,8 +1,7 @@
-package cluster
+package raftstore
 
 import (
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
@@ -11,7 +10,7 @@ import (
 )
 
 // storeEntries appends entries to the log, in batches of 200 KB or one entry.
-func storeEntries(tb testing.TB, l *logs, from, to uint64, size int) {
+func storeEntries(tb testing.TB, l *Log, from, to uint64, size int) {
 	tb.Helper()
 	for from <= to {
 		var batch []*raft.Log
@@ -36,7 +35,7 @@ func TestCutLeavesFewFreePages(t *testing.T) {
 // bytes in free pages.
 func testCut(t *testing.T, entries uint64, size, maxFree int) {
 	s := newTestStore(t)
-	l := &logs{s}
+	l := s.Log()
 	fileSize := func() int64 {
 		info, err := os.Stat(s.path())
 		if err != nil {
@@ -50,11 +49,11 @@ func testCut(t *testing.T, entries uint64, size, maxFree int) {
 		t.Fatal(err)
 	}
 	for end := entries; end < 2*entries; end += entries / 100 {
-		if free := s.bolt.Stats().FreeAlloc; free > maxFree {
+		if free := s.db.Stats().FreeAlloc; free > maxFree {
 			t.Fatalf("%d KB are free after entry %d", free>>10, end)
 		}
 		storeEntries(t, l, end+1, end+entries/100, size)
-		if err := l.trim(); err != nil {
+		if err := l.Trim(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -62,10 +61,10 @@ func testCut(t *testing.T, entries uint64, size, maxFree int) {
 		t.Errorf("the file grew from %d to %d MB", full>>20, now>>20)
 	}
 	// The last entry before the cut stays, so that the end of a snapshot can be looked up.
-	if first, last, err := l.bounds(); err != nil || first != entries/10*9 || last != 2*entries {
+	if first, last, err := l.Bounds(); err != nil || first != entries/10*9 || last != 2*entries {
 		t.Errorf("the log has entries %d to %d, %v", first, last, err)
 	}
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -75,11 +74,11 @@ func testCut(t *testing.T, entries uint64, size, maxFree int) {
 func BenchmarkStoreLog(b *testing.B) {
 	for _, entries := range []uint64{0, 100_000} {
 		b.Run(fmt.Sprint("after ", entries), func(b *testing.B) {
-			s, err := openStore(&Options{Dir: filepath.Join(b.TempDir(), "raft")}, newRaftLogger(slog.New(slog.DiscardHandler)), nil)
+			s, err := openIn(filepath.Join(b.TempDir(), "raft"))
 			if err != nil {
 				b.Fatal(err)
 			}
-			l := &logs{s}
+			l := s.Log()
 			storeEntries(b, l, 1, entries, 2<<10)
 			if entries > 0 {
 				if err := l.DeleteRange(1, entries-1000); err != nil {
@@ -91,7 +90,7 @@ func BenchmarkStoreLog(b *testing.B) {
 			for next := entries + 1; b.Loop(); next++ {
 				storeEntries(b, l, next, next, 2<<10)
 			}
-			if err := s.close(); err != nil {
+			if err := s.Close(); err != nil {
 				b.Error(err)
 			}
 		})

@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ type failingDisk struct {
 
 // failTransactions puts a store on a failingDisk. If written is set, the transaction that fails takes effect, as it does if
 // its last sync fails.
-func failTransactions(s *store, written bool) *failingDisk {
+func failTransactions(s *Store, written bool) *failingDisk {
 	d := &failingDisk{}
 	field := reflect.ValueOf(s.db).Elem().FieldByName("ops").FieldByName("writeAt")
 	writeAt := (*func([]byte, int64) (int, error))(unsafe.Pointer(field.UnsafeAddr()))
@@ -62,10 +62,10 @@ func TestFailedReplacementOfEntries(t *testing.T) {
 // After a transaction that failed and took effect, another one could damage the file. The node stops, and can start again.
 func TestNoWriteAfterUnfinishedWrite(t *testing.T) {
 	t.Parallel()
-	writes := map[string]func(s *store) error{
-		"entry":    func(s *store) error { return (&logs{s}).StoreLog(entryOf(6)) },
-		"deletion": func(s *store) error { return (&logs{s}).DeleteRange(4, 5) },
-		"term":     func(s *store) error { return s.set(keyTerm, make([]byte, 8)) },
+	writes := map[string]func(s *Store) error{
+		"entry":    func(s *Store) error { return s.Log().StoreLog(entryOf(6)) },
+		"deletion": func(s *Store) error { return s.Log().DeleteRange(4, 5) },
+		"term":     func(s *Store) error { return s.set(keyTerm, make([]byte, 8)) },
 	}
 	for name, write := range writes {
 		s, err := openIn(wholeLog(t, 5))
@@ -86,13 +86,13 @@ func TestNoWriteAfterUnfinishedWrite(t *testing.T) {
 				t.Errorf("%s: the next %s was written", name, next)
 			}
 		}
-		if err := s.close(); err != nil {
+		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
 		if s, err = openIn(s.dir); err != nil {
 			t.Fatalf("%s: the next start: %v", name, err)
 		}
-		if err := errors.Join(write(s), s.close()); err != nil {
+		if err := errors.Join(write(s), s.Close()); err != nil {
 			t.Errorf("%s: after the next start: %v", name, err)
 		}
 	}

@@ -1,9 +1,8 @@
-package cluster
+package raftstore
 
 import (
 	"encoding/binary"
 	"errors"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -12,10 +11,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-func newTestStore(t *testing.T) *store {
+func newTestStore(t *testing.T) *Store {
 	t.Helper()
-	opts := &Options{Dir: filepath.Join(t.TempDir(), "raft")}
-	s, err := openStore(opts, newRaftLogger(slog.New(slog.DiscardHandler)), nil)
+	opts := Options{Dir: filepath.Join(t.TempDir(), "raft")}
+	s, err := Open(opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +34,7 @@ func TestTermOnAFullDisk(t *testing.T) {
 		if tries < 3 {
 			return errNoSpace
 		}
-		if s.writes.failed() == "" {
+		if s.writes.Failed() == "" {
 			t.Error("the failure was not noted")
 		}
 		return s.set(keyTerm, binary.BigEndian.AppendUint64(nil, 7))
@@ -43,13 +42,13 @@ func TestTermOnAFullDisk(t *testing.T) {
 	if err != nil || tries != 3 {
 		t.Errorf("%d tries, error %v", tries, err)
 	}
-	if s.writes.failed() != "" {
+	if s.writes.Failed() != "" {
 		t.Error("it counts as failed after it worked")
 	}
 	if got, err := st.GetUint64([]byte("CurrentTerm")); err != nil || got != 7 {
 		t.Errorf("term %d, %v", got, err)
 	}
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -71,9 +70,9 @@ func TestShutdownWithAFullDisk(t *testing.T) {
 		t.Errorf("raft got %v, at which it panics", err)
 	}()
 	<-began
-	s.release()
+	s.Release()
 	<-ended
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -81,24 +80,23 @@ func TestShutdownWithAFullDisk(t *testing.T) {
 func TestFailedLogWrites(t *testing.T) {
 	t.Parallel()
 	s := newTestStore(t)
-	l := &logs{s}
-	if err := l.StoreLog(&raft.Log{Index: 1, Term: 1}); err != nil || s.writes.failed() != "" {
-		t.Fatalf("a good write: %v, failure %q", err, s.writes.failed())
+	l := s.Log()
+	if err := l.StoreLog(&raft.Log{Index: 1, Term: 1}); err != nil || s.writes.Failed() != "" {
+		t.Fatalf("a good write: %v, failure %q", err, s.writes.Failed())
 	}
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.StoreLog(&raft.Log{Index: 2, Term: 1}); err == nil || s.writes.failed() == "" {
-		t.Errorf("a write into a closed file: %v, failure %q", err, s.writes.failed())
+	if err := l.StoreLog(&raft.Log{Index: 2, Term: 1}); err == nil || s.writes.Failed() == "" {
+		t.Errorf("a write into a closed file: %v, failure %q", err, s.writes.Failed())
 	}
 }
 
 // A node that is killed while it writes a snapshot leaves a partial one, which Raft never removes.
 func TestPartialSnapshotsAreRemoved(t *testing.T) {
 	t.Parallel()
-	opts := &Options{Dir: t.TempDir()}
-	logger := newRaftLogger(slog.New(slog.DiscardHandler))
-	s, err := openStore(opts, logger, nil)
+	opts := Options{Dir: t.TempDir()}
+	s, err := Open(opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,10 +111,10 @@ func TestPartialSnapshotsAreRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	create(2) // and the process ends
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if s, err = openStore(opts, logger, nil); err != nil {
+	if s, err = Open(opts); err != nil {
 		t.Fatal(err)
 	}
 	left, err := os.ReadDir(filepath.Join(opts.Dir, "snapshots"))
@@ -127,7 +125,7 @@ func TestPartialSnapshotsAreRemoved(t *testing.T) {
 	if err != nil || len(whole) != 1 || len(left) != 1 || left[0].Name() != whole[0].ID {
 		t.Errorf("%v is left, whole are %v, %v", left, whole, err)
 	}
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }

@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"errors"
@@ -64,7 +64,7 @@ func TestFailedSnapshotsAreRemoved(t *testing.T) {
 			if open := openPartialFiles(t); len(open) > 0 {
 				t.Errorf("open files keep their space: %v", open)
 			}
-			if err := s.close(); err != nil {
+			if err := s.Close(); err != nil {
 				t.Error(err)
 			}
 		})
@@ -87,7 +87,7 @@ func limitFileSize(t *testing.T, size uint64) {
 	t.Cleanup(func() { set(before.Cur) })
 }
 
-// openPartialFiles returns the files of unfinished snapshots that this process has open.
+// openPartialFiles returns the files of unfinished snapshots that this process has open, and that are not empty.
 func openPartialFiles(t *testing.T) (paths []string) {
 	t.Helper()
 	links, err := filepath.Glob("/proc/self/fd/*")
@@ -95,7 +95,11 @@ func openPartialFiles(t *testing.T) (paths []string) {
 		t.Fatal(links, err)
 	}
 	for _, link := range links {
-		if path, err := os.Readlink(link); err == nil && strings.Contains(path, partialSuffix+"/"+stateFile) {
+		path, err := os.Readlink(link)
+		if err != nil || !strings.Contains(path, partialSuffix+"/"+stateFile) {
+			continue
+		}
+		if info, err := os.Stat(link); err != nil || info.Size() > 0 {
 			paths = append(paths, path)
 		}
 	}

@@ -1,7 +1,6 @@
-package cluster
+package raftstore
 
 import (
-	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -10,13 +9,14 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"syscall"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	"github.com/zeebo/xxh3"
 
+	"github.com/floeberg/floeberg/cluster/internal/wake"
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
@@ -39,12 +39,12 @@ const (
 type snapshotFiles struct {
 	raft.SnapshotStore
 	dir    string
-	logger *raftLogger
+	logger hclog.Logger
 	// lost gets a message when a damaged snapshot was moved away.
 	lost chan struct{}
 }
 
-func openSnapshots(dir string, logger *raftLogger) (*snapshotFiles, error) {
+func openSnapshots(dir string, logger hclog.Logger) (*snapshotFiles, error) {
 	// Raft retains all snapshots, and removeOld removes them.
 	files, err := raft.NewFileSnapshotStoreWithLogger(dir, math.MaxInt, logger)
 	if err != nil {
@@ -164,7 +164,7 @@ func (f *snapshotFiles) quarantine(id, name string, cause error) error {
 	}
 	f.logger.Error("damaged snapshot found; it is neither used nor sent, and can be removed",
 		"error", err, "kept_in", kept)
-	wake(f.lost)
+	wake.One(f.lost)
 	return err
 }
 
@@ -182,7 +182,11 @@ func (f *snapshotFiles) Create(version raft.SnapshotVersion, index, term uint64,
 	if err != nil {
 		return nil, err
 	}
-	return &sealingSink{SnapshotSink: sink, files: f}, nil
+	sealing := &sealingSink{SnapshotSink: sink, files: f}
+	if sealing.state, err = os.OpenFile(f.path(sink.ID()+partialSuffix, stateFile), os.O_WRONLY, 0); err != nil {
+		return nil, errors.Join(err, sink.Cancel(), f.removePartial(sink.ID()))
+	}
+	return sealing, nil
 }
 
 // removePartial removes the folder of an unfinished snapshot. Raft leaves it behind if a write fails.
@@ -194,26 +198,32 @@ func (f *snapshotFiles) removePartial(id string) error {
 type sealingSink struct {
 	raft.SnapshotSink
 	files *snapshotFiles
+	// state is stateFile, opened a second time for discard.
+	state *os.File
 }
 
 // Cancel implements raft.SnapshotSink.
 func (s *sealingSink) Cancel() error {
+	defer s.state.Close()
 	if err := s.SnapshotSink.Cancel(); err != nil {
 		return errors.Join(err, s.discard())
 	}
 	return nil
 }
 
-// discard releases the space of a failed snapshot. Raft leaves stateFile open after a failed write, and an open file
-// keeps its space. The sink does not give out the file, so discard takes it by reflection.
-func (s *sealingSink) discard() error {
-	state := (*os.File)(reflect.ValueOf(s.SnapshotSink).Elem().FieldByName("stateFile").UnsafePointer())
-	_ = state.Close() // raft may have closed it
-	return s.files.removePartial(s.ID())
+// discard releases the space of a failed snapshot. After a failed write, raft leaves stateFile open until the garbage
+// collector closes it. An open file keeps its space even if it is removed, so discard empties it.
+func (s *sealingSink) discard() (err error) {
+	// If only the last sync has failed, the snapshot is complete and in its place.
+	if _, missing := os.Lstat(s.files.path(s.ID(), "")); errors.Is(missing, os.ErrNotExist) {
+		err = s.state.Truncate(0)
+	}
+	return errors.Join(err, s.files.removePartial(s.ID()))
 }
 
 // Close implements raft.SnapshotSink.
 func (s *sealingSink) Close() error {
+	defer s.state.Close()
 	if err := s.SnapshotSink.Close(); err != nil {
 		return errors.Join(err, s.discard())
 	}
@@ -232,24 +242,18 @@ func (f *snapshotFiles) removeOld(written string) error {
 	return err
 }
 
-// replaceSnapshots takes a new snapshot after a damaged one was moved away. Without it, a
-// leader could not help a node that needs older entries than the log has.
-func (n *Node) replaceSnapshots(ctx context.Context) {
-	for {
-		select {
-		case <-n.store.files.lost:
-		case <-ctx.Done():
-			return
-		}
-		for {
-			applied, _ := n.machine.Applied()
-			err := n.raft.Snapshot().Error()
-			if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
-				n.logger.Error("replacing the damaged snapshot failed; the next regular snapshot will replace it", "error", err)
-			}
-			if !errors.Is(err, raft.ErrNothingNewToSnapshot) || n.machine.WaitApplied(ctx, applied+1) != nil {
-				break
-			}
+// removePartialSnapshots removes snapshots that a crash has interrupted. Raft ignores them
+// and never removes them.
+func removePartialSnapshots(dir string) error {
+	dir = filepath.Join(dir, snapshotFolder)
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	for _, entry := range entries {
+		if strings.HasSuffix(entry.Name(), partialSuffix) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, entry.Name())))
 		}
 	}
+	return err
 }

@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"errors"
@@ -8,15 +8,18 @@ import (
 
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
+
+	"github.com/floeberg/floeberg/cluster/internal/wake"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 // StoreLog implements raft.LogStore.
-func (l *logs) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
+func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
 // StoreLogs implements raft.LogStore. If the entries replace deleted ones, it retries until they are written:
 // after an error, raft would look for the deleted ones forever.
-func (l *logs) StoreLogs(entries []*raft.Log) error {
-	write := l.store.writes.observe
+func (l *Log) StoreLogs(entries []*raft.Log) error {
+	write := l.store.writes.Observe
 	if l.store.replacing.Swap(false) {
 		write = l.store.persist
 	}
@@ -27,14 +30,14 @@ func (l *logs) StoreLogs(entries []*raft.Log) error {
 		return l.store.storeEntries(entries)
 	})
 	if l.needsTrim() {
-		wake(l.store.trimSoon)
+		wake.One(l.store.trimSoon)
 	}
 	return err
 }
 
 // dropBeforeGap deletes all entries if the next one does not follow them. A snapshot from the leader has then replaced
 // them. Raft would keep them, although the last ones may never have been committed.
-func (l *logs) dropBeforeGap(next uint64) error {
+func (l *Log) dropBeforeGap(next uint64) error {
 	last, err := l.LastIndex()
 	if err != nil || last == 0 || next <= last+1 {
 		return err
@@ -43,17 +46,17 @@ func (l *logs) dropBeforeGap(next uint64) error {
 }
 
 // DeleteRange implements raft.LogStore. It deletes entries at the end at once, because others replace
-// them, and those at the beginning step by step: see trim. The last one at the beginning stays: a follower with entries
+// them, and those at the beginning step by step: see Trim. The last one at the beginning stays: a follower with entries
 // after a snapshot refuses the leader's next ones if it can't look up the snapshot's last entry, and would get
 // the same snapshot forever.
-func (l *logs) DeleteRange(low, high uint64) error {
-	first, last, err := l.bounds()
+func (l *Log) DeleteRange(low, high uint64) error {
+	first, last, err := l.Bounds()
 	if err != nil {
 		return err
 	}
 	if low <= first && high < last {
 		l.store.obsolete.Store(high - 1)
-		return l.trim()
+		return l.Trim()
 	}
 	if applied := l.store.applied.Load(); applied == nil || low <= (*applied)() {
 		return l.deleteNow(low, high) // a snapshot replaces the whole log
@@ -64,16 +67,16 @@ func (l *logs) DeleteRange(low, high uint64) error {
 	return err
 }
 
-func (l *logs) deleteNow(low, high uint64) error {
+func (l *Log) deleteNow(low, high uint64) error {
 	if err := l.store.move(); err != nil {
 		return err
 	}
-	return l.store.update(func() error { return l.store.bolt.DeleteRange(low, high) })
+	return l.store.update(func() error { return deleteEntries(l.store.db, low, high) })
 }
 
 // update carries out a transaction of bolt. If it fails and takes effect, the node stops. The next transaction could
 // damage the file: bolt would reuse the pages of the state before, which may still be the state on disk.
-func (s *store) update(transaction func() error) error {
+func (s *Store) update(transaction func() error) error {
 	s.updating.Lock()
 	defer s.updating.Unlock()
 	return s.guard(func() error {
@@ -87,7 +90,7 @@ func (s *store) update(transaction func() error) error {
 }
 
 // lastTransaction returns the id of the last transaction that has taken effect; 0 if the file is closed.
-func (s *store) lastTransaction() (id int) {
+func (s *Store) lastTransaction() (id int) {
 	_ = s.db.View(func(tx *bbolt.Tx) error { // each write fails too if the file is closed
 		id = tx.ID()
 		return nil
@@ -116,10 +119,10 @@ const (
 )
 
 // persist retries a write whose error raft can't handle. Meanwhile the node takes no part in elections.
-func (s *store) persist(write func() error) error {
-	pause := firstRetry
+func (s *Store) persist(write func() error) error {
+	pauses := backoff.Pauses{First: firstRetry, Longest: lastRetry}
 	for {
-		err := s.writes.observe(write)
+		err := s.writes.Observe(write)
 		if err == nil {
 			return nil
 		}
@@ -129,8 +132,7 @@ func (s *store) persist(write func() error) error {
 		}
 		s.logger.Error("writing the Raft log failed; retrying", "error", err)
 		select {
-		case <-time.After(pause):
-			pause = min(2*pause, lastRetry)
+		case <-time.After(pauses.Next()):
 		case <-s.closed:
 			// The node is being shut down. Ending raft's goroutine leaves the file as after a crash.
 			runtime.Goexit()

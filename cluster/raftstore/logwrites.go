@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"errors"
@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	// failureGrace is how long writes must have failed before the node refuses requests. A
+	// FailureGrace is how long writes must have failed before the node refuses requests. A
 	// single failure only costs a retry.
-	failureGrace = time.Second
+	FailureGrace = time.Second
 	// slowWrite is how long a write to the raft log takes on a slow disk.
 	slowWrite = 250 * time.Millisecond
 	// slowWriteShown is how long the status warns of a slow write.
 	slowWriteShown = time.Minute
 )
 
-// logWrites observes the writes to the raft log: whether they fail and how long they take.
-type logWrites struct {
+// Writes observes the writes to the raft log: whether they fail and how long they take.
+type Writes struct {
 	mu sync.Mutex
 	// began is when the latest write began; zero if it has ended.
 	began time.Time
@@ -35,8 +35,8 @@ type logWrites struct {
 	failedSince time.Time
 }
 
-// observe carries out a write.
-func (w *logWrites) observe(write func() error) error {
+// Observe carries out a write.
+func (w *Writes) Observe(write func() error) error {
 	began := time.Now()
 	w.mu.Lock()
 	w.began = began
@@ -59,9 +59,9 @@ func (w *logWrites) observe(write func() error) error {
 	return err
 }
 
-// failed describes the failure of the last write; "" if it succeeded. Anybody can read the
+// Failed describes the failure of the last write; "" if it succeeded. Anybody can read the
 // description, so it has no path. The full error is in this node's log.
-func (w *logWrites) failed() string {
+func (w *Writes) Failed() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.failure == nil {
@@ -77,26 +77,26 @@ func (w *logWrites) failed() string {
 	return failed
 }
 
-// failing reports whether writes have failed for longer than failureGrace.
-func (w *logWrites) failing() bool {
+// Failing reports whether writes have failed for longer than FailureGrace.
+func (w *Writes) Failing() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.failure != nil && time.Since(w.failedSince) > failureGrace
+	return w.failure != nil && time.Since(w.failedSince) > FailureGrace
 }
 
 // slowWrites is how many slow writes one after the other show that the disk is slow, and not only
 // busy for a moment.
 const slowWrites = 3
 
-// tooSlow reports whether the disk is too slow to follow a busy leader.
-func (w *logWrites) tooSlow() bool {
+// TooSlow reports whether the disk is too slow to follow a busy leader.
+func (w *Writes) TooSlow() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.slowRun >= slowWrites || !w.began.IsZero() && time.Since(w.began) >= slowWrites*slowWrite
 }
 
-// warning names a slow disk; "" if the disk is fast enough.
-func (w *logWrites) warning() string {
+// Warning names a slow disk; "" if the disk is fast enough.
+func (w *Writes) Warning() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	took := w.slow

@@ -1,9 +1,11 @@
-package cluster
+package transport
 
 import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/internal/wake"
 )
 
 // pipeline is raft's pipeline to one follower. It also announces commits.
@@ -25,7 +27,7 @@ import (
 type pipeline struct {
 	inner     raft.AppendPipeline
 	peer      raft.ServerID
-	transport *transport
+	transport *Transport
 
 	// out has room for all responses, because raft stops reading at the first refusal.
 	out    chan raft.AppendFuture
@@ -55,7 +57,7 @@ type flight struct {
 // outRoom is more than a pipeline can have under way.
 const outRoom = 64
 
-func newPipeline(inner raft.AppendPipeline, peer raft.ServerID, t *transport) *pipeline {
+func newPipeline(inner raft.AppendPipeline, peer raft.ServerID, t *Transport) *pipeline {
 	p := &pipeline{
 		inner: inner, peer: peer, transport: t,
 		out:     make(chan raft.AppendFuture, outRoom),
@@ -74,7 +76,7 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
 	for part := *args; ; {
-		entries, err := p.transport.log.load(part.Entries, 0)
+		entries, err := p.transport.opts.Load(part.Entries, 0)
 		if err != nil {
 			return nil, err
 		}
@@ -162,7 +164,7 @@ func (p *pipeline) relay() {
 	}
 }
 
-func (p *pipeline) wake() { wake(p.kick) }
+func (p *pipeline) wake() { wake.One(p.kick) }
 
 func (p *pipeline) announceLoop() {
 	for {
@@ -186,7 +188,7 @@ func (p *pipeline) announce() {
 	if last == nil || busy {
 		return
 	}
-	commit, ok := p.transport.committed(last.Term)
+	commit, ok := p.transport.opts.Committed(last.Term)
 	commit = min(commit, prev.index)
 	if !ok || commit <= announced {
 		return

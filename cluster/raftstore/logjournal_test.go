@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"bytes"
@@ -7,25 +7,21 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/test/await"
 )
 
-// startJournal starts the journal as start does, and waits until it takes entries.
-func startJournal(t testing.TB, s *store) {
+// startJournal starts the journal as Start does, and waits until it takes entries.
+func startJournal(t testing.TB, s *Store) {
 	t.Helper()
 	s.mover.Go(s.runJournal)
-	for began := time.Now(); ; time.Sleep(time.Millisecond) {
-		if _, last, moved := s.journal.Pending(); moved && last.Journal > 0 {
-			return
-		}
-		if time.Since(began) > 20*time.Second {
-			t.Fatal("the journal does not get ready")
-		}
-	}
+	await.True(t, "the journal", func() bool {
+		_, last, moved := s.journal.Pending()
+		return moved && last.Journal > 0
+	})
 }
 
 func hasJournal(dir string) bool {
@@ -34,7 +30,7 @@ func hasJournal(dir string) bool {
 }
 
 // crashed opens a copy of the store's files, as a process does that starts after another one was killed.
-func crashed(t testing.TB, s *store) *store {
+func crashed(t testing.TB, s *Store) *Store {
 	t.Helper()
 	s.moving.Lock() // no file changes meanwhile
 	defer s.moving.Unlock()
@@ -58,10 +54,10 @@ func TestLogAfterCrashes(t *testing.T) {
 	startJournal(t, s)
 	want := make(map[uint64]*raft.Log)
 	first, last, term := uint64(1), uint64(0), uint64(1)
-	check := func(s *store, when string) {
+	check := func(s *Store, when string) {
 		t.Helper()
-		log := &logs{s}
-		from, to, err := log.bounds()
+		log := s.Log()
+		from, to, err := log.Bounds()
 		if err != nil || to != last || last > 0 && from > first {
 			t.Fatalf("%s: entries %d to %d instead of %d to %d, %v", when, from, to, first, last, err)
 		}
@@ -83,23 +79,23 @@ func TestLogAfterCrashes(t *testing.T) {
 				want[last] = &raft.Log{Index: last, Term: term, Data: bytes.Repeat([]byte{byte(step)}, size)}
 				batch = append(batch, want[last])
 			}
-			err = (&logs{s}).StoreLogs(batch)
+			err = s.Log().StoreLogs(batch)
 		case do < 14: // another leader replaces the end
 			from := first + 1 + random.Uint64N(last-first)
-			err = (&logs{s}).DeleteRange(from, last)
+			err = s.Log().DeleteRange(from, last)
 			last, term = from-1, term+1
 		case do < 15:
 			first += random.Uint64N(last - first)
-			err = (&logs{s}).DeleteRange(0, first-1)
+			err = s.Log().DeleteRange(0, first-1)
 		case do < 16:
 			err = s.move()
 		case do < 19:
 			after := crashed(t, s)
 			check(after, "after a crash")
-			err = after.close()
+			err = after.Close()
 		default: // and go on with what the crash has left
 			after := crashed(t, s)
-			err = errors.Join(s.close(), os.RemoveAll(s.dir), after.close(), os.Rename(after.dir, s.dir))
+			err = errors.Join(s.Close(), os.RemoveAll(s.dir), after.Close(), os.Rename(after.dir, s.dir))
 			if err == nil {
 				s, err = openIn(s.dir)
 			}
@@ -112,7 +108,7 @@ func TestLogAfterCrashes(t *testing.T) {
 		}
 	}
 	check(s, "at the end")
-	if err := s.close(); err != nil || hasJournal(s.dir) {
+	if err := s.Close(); err != nil || hasJournal(s.dir) {
 		t.Errorf("a clean stop leaves a journal, or %v", err)
 	}
 	s, err := openIn(s.dir)
@@ -120,7 +116,7 @@ func TestLogAfterCrashes(t *testing.T) {
 		t.Fatal(err)
 	}
 	check(s, "after a clean stop")
-	if err := s.close(); err != nil {
+	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -144,7 +140,7 @@ func TestDamagedJournal(t *testing.T) {
 		startJournal(t, s)
 		s.moving.Lock()
 		for i := range uint64(3) {
-			if err := (&logs{s}).StoreLog(entryOf(i + 1)); err != nil {
+			if err := s.Log().StoreLog(entryOf(i + 1)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -153,73 +149,12 @@ func TestDamagedJournal(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.moving.Unlock()
-		if err := s.close(); err != nil {
+		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
 		_, err := openIn(dir)
-		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "raft-crashed/journal: ") || !strings.Contains(err.Error(), repairHint) {
+		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "raft-crashed/journal: ") || !strings.Contains(err.Error(), RepairHint) {
 			t.Errorf("%s: %v", what, err)
 		}
-	}
-}
-
-// The journal's space exists, so it can still be written when the disk is full. The node must notice before the
-// journal is full, and lose nothing.
-func TestJournalOnAFullDisk(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=24m"); err != nil {
-		t.Skipf("mounting a small disk (needs root): %v", err)
-	}
-	defer func() {
-		if err := syscall.Unmount(dir, 0); err != nil {
-			t.Error(err)
-		}
-	}()
-	s, err := openIn(filepath.Join(dir, "raft"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	startJournal(t, s)
-	filler := filepath.Join(dir, "filler")
-	if err := os.WriteFile(filler, make([]byte, 24<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
-		t.Fatal(err)
-	}
-	log, last := &logs{s}, uint64(0)
-	for err == nil {
-		if err = log.StoreLog(entryOf(last + 1)); err == nil {
-			last++
-		}
-		if last > 10_000 {
-			t.Fatal("the full disk was not noticed")
-		}
-	}
-	if !strings.Contains(s.writes.failed(), "no space left") {
-		t.Errorf("entry %d: %v, failure %q", last+1, err, s.writes.failed())
-	}
-	for i := range last {
-		if err := log.GetLog(i+1, new(raft.Log)); err != nil {
-			t.Fatalf("entry %d: %v", i+1, err)
-		}
-	}
-	if err := log.StoreLog(entryOf(last + 1)); err == nil {
-		t.Error("the disk is still full")
-	}
-	// A stop keeps the entries in the journal, and the next start finds them.
-	if err := s.close(); err != nil || !hasJournal(s.dir) {
-		t.Errorf("close: %v", err)
-	}
-	if err := os.Remove(filler); err != nil {
-		t.Fatal(err)
-	}
-	if s, err = openIn(s.dir); err != nil {
-		t.Fatal(err)
-	}
-	log = &logs{s}
-	if first, end, err := log.bounds(); err != nil || first != 1 || end != last {
-		t.Errorf("entries %d to %d, not to %d: %v", first, end, last, err)
-	}
-	if err := errors.Join(log.StoreLog(entryOf(last+1)), s.close()); err != nil || s.writes.failed() != "" {
-		t.Errorf("with space again: %v", err)
 	}
 }

@@ -1,22 +1,16 @@
-package cluster
+package raftstore
 
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"sync/atomic"
-
-	"github.com/hashicorp/raft"
 )
 
-// foreignDataHint follows the name of a node that has the data of another cluster.
-const foreignDataHint = `its data folder may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, empty its data folder except audit/`
-
-// repairHint explains how to repair a node with damaged files. The node must be
+// RepairHint explains how to repair a node with damaged files. The node must be
 // removed first: a voter without its term and vote could vote twice.
-const repairHint = `take this node out of the cluster ("floeberg cluster remove" with its id, on another node); if that succeeds, the others ` +
+const RepairHint = `take this node out of the cluster ("floeberg cluster remove" with its id, on another node); if that succeeds, the others ` +
 	`have every acknowledged change: empty its data folder except audit/ and start it again, and it gets all data from them`
 
 // damage is the first damage that was found in raft's files. After it, nothing is read or
@@ -41,7 +35,7 @@ func (d *damage) err() error {
 
 // report records damage to a file. It returns the first damage that was recorded.
 func (d *damage) report(path string, what error) error {
-	return d.record(fmt.Errorf("%w: %s: %w; %s", ErrDamaged, path, what, repairHint))
+	return d.record(fmt.Errorf("%w: %s: %w; %s", ErrDamaged, path, what, RepairHint))
 }
 
 // record is report for an error that has its whole text.
@@ -79,7 +73,7 @@ func catchPanic(do func() error) (err error) {
 }
 
 // guard calls into bolt unless damage was found before.
-func (s *store) guard(do func() error) error {
+func (s *Store) guard(do func() error) error {
 	if err := s.damage.err(); err != nil {
 		return err
 	}
@@ -88,27 +82,4 @@ func (s *store) guard(do func() error) error {
 		return s.damage.report(s.path(), err)
 	}
 	return err
-}
-
-func (s *store) path() string { return filepath.Join(s.dir, logFile) }
-
-// start starts raft with these files. Raft panics if it can't read its log then, and start
-// returns that as damage.
-func (s *store) start(conf *raft.Config, machine raft.FSM, transport raft.Transport) (r *raft.Raft, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = s.damage.report(s.path(), fmt.Errorf("raft can't start from it: %v", p))
-		} else if found := s.damage.err(); found != nil {
-			err = found
-		}
-	}()
-	r, err = raft.NewRaft(conf, machine, &logs{s}, &stable{s}, s.snapshots, transport)
-	if err != nil {
-		return nil, err
-	}
-	applied := r.AppliedIndex
-	s.applied.Store(&applied)
-	s.damage.running.Store(true)
-	s.mover.Go(s.runJournal)
-	return r, nil
 }

@@ -1,4 +1,4 @@
-package cluster
+package raftstore
 
 import (
 	"encoding/binary"
@@ -10,13 +10,13 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// Raft reads up to maxAppendEntries entries for one request to a follower, and keeps up to 128
+// Raft reads up to 64 entries for one request to a follower, and keeps up to 128
 // batches of them for the state machine. With large entries that would be gigabytes. So raft gets
-// large entries without their data, and load reads the data just before it is sent or applied.
+// large entries without their data, and Load reads the data just before it is sent or applied.
 const (
 	// largeData is the size from which raft does not get an entry's data.
 	largeData = 64 << 10
-	// loadBytes is the size after which load stops.
+	// loadBytes is the size after which Load stops.
 	loadBytes = 4 << 20
 )
 
@@ -26,7 +26,7 @@ var entryFormat codec.MsgpackHandle
 // leaveOut returns the size from which raft does not get the data of an entry. After a start, raft applies
 // all entries since the last snapshot again. The state has them already, so it gets none of their data.
 // Before that, raft reads them whole, which finds damage.
-func (l *logs) leaveOut(index uint64) int {
+func (l *Log) leaveOut(index uint64) int {
 	if index <= l.store.appliedBefore && l.store.applied.Load() != nil {
 		return 0
 	}
@@ -46,7 +46,7 @@ func decodeHeader(index uint64, value []byte) *raft.Log {
 }
 
 // view calls use with an entry as it is stored, or with nil, and returns its error. The value is valid only then.
-func (l *logs) view(index uint64, use func(value []byte) error) error {
+func (l *Log) view(index uint64, use func(value []byte) error) error {
 	return l.store.guard(func() error {
 		if value := l.store.journal.Get(index); value != nil {
 			return use(value)
@@ -69,9 +69,9 @@ func loadPages(value []byte) []byte {
 	return make([]byte, 0, len(value))
 }
 
-// load returns the first of the entries with their data, until they have loadBytes. Entries up to
+// Load returns the first of the entries with their data, until they have loadBytes. Entries up to
 // applied stay as they are, because the state machine skips them.
-func (l *logs) load(entries []*raft.Log, applied uint64) ([]*raft.Log, error) {
+func (l *Log) Load(entries []*raft.Log, applied uint64) ([]*raft.Log, error) {
 	var loaded []*raft.Log
 	for size := 0; len(loaded) < len(entries) && size < loadBytes; {
 		entry := entries[len(loaded)]
@@ -91,9 +91,9 @@ func (l *logs) load(entries []*raft.Log, applied uint64) ([]*raft.Log, error) {
 	return loaded, nil
 }
 
-// loadCommitted is load for the state machine. An entry that it lacks is damage.
-func (l *logs) loadCommitted(entries []*raft.Log, applied uint64) []*raft.Log {
-	loaded, err := l.load(entries, applied)
+// LoadCommitted is Load for the state machine. An entry that it lacks is damage.
+func (l *Log) LoadCommitted(entries []*raft.Log, applied uint64) []*raft.Log {
+	loaded, err := l.Load(entries, applied)
 	if err != nil {
 		if !errors.Is(err, ErrDamaged) {
 			err = l.store.damage.report(l.store.path(), err)

@@ -1,0 +1,116 @@
+package raftstore
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/test/await"
+)
+
+// follower is Raft on a store. The test is its leader.
+type follower struct {
+	t      *testing.T
+	store  *Store
+	raft   *raft.Raft
+	leader *raft.InmemTransport
+}
+
+// newFollower starts a follower with entries of the terms 1, 1, 2, 2 and 2. It has no journal, so each write is a transaction.
+func newFollower(t *testing.T, s *Store) *follower {
+	t.Helper()
+	f := &follower{t: t, store: s}
+	conf := raft.DefaultConfig()
+	conf.LocalID, conf.Logger = "follower", hclog.NewNullLogger()
+	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour
+	_, network := raft.NewInmemTransportWithTimeout("follower", await.Patience)
+	network.Connect("follower", network)
+	f.leader = network
+	var err error
+	if f.raft, err = raft.NewRaft(conf, &raft.MockFSM{}, s.Log(), &stable{s}, s.snapshots, network); err != nil {
+		t.Fatal(err)
+	}
+	applied := f.raft.AppliedIndex
+	s.applied.Store(&applied)
+	if !f.send(0, 1, 1, 2, 2, 2) {
+		t.Fatal("the first entries were refused")
+	}
+	return f
+}
+
+// send sends an appendRequest.
+func (f *follower) send(after int, terms ...uint64) (accepted bool) {
+	f.t.Helper()
+	var resp raft.AppendEntriesResponse
+	if err := f.leader.AppendEntries("follower", "follower", appendRequest(after, terms...), &resp); err != nil {
+		f.t.Fatal(err)
+	}
+	return resp.Success
+}
+
+// expectAfterRestart stops the follower and compares the terms of the entries on its disk.
+func (f *follower) expectAfterRestart(terms ...uint64) {
+	f.t.Helper()
+	if err := f.raft.Shutdown().Error(); err != nil {
+		f.t.Error(err)
+	}
+	after := crashed(f.t, f.store)
+	var got []uint64
+	err := after.Log().Backwards(func(entry *raft.Log) (bool, error) {
+		got = slices.Insert(got, 0, entry.Term)
+		return false, nil
+	})
+	if err != nil || !slices.Equal(got, terms) {
+		f.t.Errorf("the log has the terms %v instead of %v: %v", got, terms, err)
+	}
+	for _, s := range []*Store{after, f.store} {
+		if err := s.Close(); err != nil {
+			f.t.Error(err)
+		}
+	}
+}
+
+// A snapshot says nothing about the follower's own entries before it. If they stayed in its log, it would later send
+// them to new nodes, and archive them, although they may never have been committed.
+func TestFollowerDropsEntriesBeforeAGap(t *testing.T) {
+	t.Parallel()
+	f := newFollower(t, newTestStore(t))
+	log := []uint64{1, 1, 3, 3, 3, 3, 3, 3, 3, 4}
+	const index, emptyState = 8, "\x90"
+	req := &raft.InstallSnapshotRequest{
+		RPCHeader: appendRequest(0).RPCHeader, SnapshotVersion: raft.SnapshotVersionMax, Term: 9,
+		LastLogIndex: index, LastLogTerm: log[index-1], Size: int64(len(emptyState)),
+		Configuration: raft.EncodeConfiguration(raft.Configuration{}),
+	}
+	var resp raft.InstallSnapshotResponse
+	if err := f.leader.InstallSnapshot("follower", "follower", req, &resp, strings.NewReader(emptyState)); err != nil || !resp.Success {
+		t.Fatalf("the snapshot was refused: %v", err)
+	}
+	if !f.send(index, log...) {
+		t.Error("the entries after the snapshot were refused")
+	}
+	if first, _, err := f.store.Log().Bounds(); err != nil || first != index+1 {
+		t.Fatalf("the log begins with entry %d instead of %d: %v", first, index+1, err)
+	}
+	f.expectAfterRestart(log[index:]...)
+}
+
+// appendRequest has the entries of a leader's log that come after an index. The log is given by the terms of its entries.
+func appendRequest(after int, terms ...uint64) *raft.AppendEntriesRequest {
+	req := &raft.AppendEntriesRequest{
+		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"), Addr: []byte("leader")},
+		Term:      9, PrevLogEntry: uint64(after),
+	}
+	for i, term := range terms {
+		if i < after {
+			req.PrevLogTerm = term
+		} else {
+			req.Entries = append(req.Entries, &raft.Log{Index: uint64(i + 1), Term: term, Data: []byte("data")})
+		}
+	}
+	return req
+}

@@ -1,0 +1,154 @@
+package raftstore
+
+import (
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+	"github.com/hashicorp/raft"
+	"go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
+)
+
+// Log is the log store that raft gets. It checks the seal of each entry that it reads. A
+// leader steps down if a write fails, and the node gives that as the reason why it is not
+// ready.
+type Log struct{ store *Store }
+
+var _ raft.LogStore = (*Log)(nil)
+
+// FirstIndex implements raft.LogStore.
+func (l *Log) FirstIndex() (index uint64, err error) {
+	inJournal, _ := l.store.journal.Bounds() // first, because its entries move to bolt
+	err = l.store.guard(func() error {
+		index, err = edgeIndex(l.store.db, (*bbolt.Cursor).First)
+		return err
+	})
+	if index == 0 {
+		index = inJournal
+	}
+	return index, err
+}
+
+// LastIndex implements raft.LogStore.
+func (l *Log) LastIndex() (index uint64, err error) {
+	_, inJournal := l.store.journal.Bounds()
+	err = l.store.guard(func() error {
+		index, err = edgeIndex(l.store.db, (*bbolt.Cursor).Last)
+		return err
+	})
+	return max(index, inJournal), err
+}
+
+// GetLog implements raft.LogStore. It leaves out large data: see largeData. Raft handles an
+// error if it reads the entry to send it. If it reads the entry to apply it, it would panic, so
+// GetLog ends its goroutine.
+func (l *Log) GetLog(index uint64, entry *raft.Log) error {
+	err := l.readBelow(l.leaveOut(index), index, entry)
+	if !errors.Is(err, ErrDamaged) {
+		return err
+	}
+	if applied := l.store.applied.Load(); applied != nil && index > (*applied)() {
+		l.store.damage.endRaft()
+	}
+	return err
+}
+
+// Read is GetLog for callers other than raft. It returns the entry with all its data.
+func (l *Log) Read(index uint64, entry *raft.Log) error {
+	if err := l.read(index, entry); err != nil {
+		return logError(err)
+	}
+	return nil
+}
+
+func (l *Log) read(index uint64, entry *raft.Log) error {
+	return l.readBelow(math.MaxInt, index, entry)
+}
+
+// readBelow reads an entry, without its data if that has a size or more.
+func (l *Log) readBelow(size int, index uint64, entry *raft.Log) error {
+	s := l.store
+	var found raft.Log
+	var header *raft.Log
+	err := l.view(index, func(value []byte) error {
+		if value == nil {
+			return raft.ErrLogNotFound
+		}
+		if len(value) >= size {
+			if header = decodeHeader(index, value); header != nil {
+				return nil
+			}
+		}
+		found.Data = loadPages(value)
+		return codec.NewDecoderBytes(value, &entryFormat).Decode(&found)
+	})
+	switch {
+	case err == nil && header != nil:
+		*entry = *header
+		return nil
+	case err == nil:
+		err = unsealEntry(&found, index, index >= s.sealedFrom)
+	case errors.Is(err, raft.ErrLogNotFound):
+		return l.missing(index)
+	case errors.Is(err, bolterrors.ErrDatabaseNotOpen), errors.Is(err, ErrDamaged):
+		return err
+	}
+	if err != nil {
+		return s.damage.report(s.path(), fmt.Errorf("log entry %d %w", index, err))
+	}
+	*entry = found
+	return nil
+}
+
+// missing returns the error for an entry that is not in the log. If raft has applied it, a
+// snapshot has replaced it. Otherwise the file is damaged.
+func (l *Log) missing(index uint64) error {
+	last, err := l.LastIndex()
+	if err != nil {
+		return err
+	}
+	if applied := l.store.applied.Load(); applied == nil || index <= (*applied)() || index > last {
+		return raft.ErrLogNotFound
+	}
+	// Read again: raft may have replaced it meanwhile with another leader's entry.
+	found := false
+	err = l.view(index, func(value []byte) error {
+		found = value != nil
+		return nil
+	})
+	if found || err != nil {
+		return err
+	}
+	return l.store.damage.report(l.store.path(), fmt.Errorf("log entry %d is missing", index))
+}
+
+// Bounds returns the first and the last index of the log; 0 if it is empty.
+func (l *Log) Bounds() (first, last uint64, err error) {
+	if first, err = l.FirstIndex(); err == nil {
+		last, err = l.LastIndex()
+	}
+	if err != nil {
+		return 0, 0, logError(err)
+	}
+	return first, last, nil
+}
+
+// Backwards reads the log from its end until visit returns done.
+func (l *Log) Backwards(visit func(entry *raft.Log) (done bool, err error)) error {
+	first, last, err := l.Bounds()
+	if err != nil {
+		return err
+	}
+	for index := last; index > 0 && index >= first; index-- {
+		var entry raft.Log
+		if err := l.Read(index, &entry); err != nil {
+			return err
+		}
+		if done, err := visit(&entry); done || err != nil {
+			return err
+		}
+	}
+	return nil
+}

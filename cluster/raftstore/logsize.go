@@ -1,0 +1,91 @@
+package raftstore
+
+import (
+	"encoding/binary"
+
+	"go.etcd.io/bbolt"
+)
+
+const (
+	// Each transaction of bolt writes a list of all free pages, so there should be few. They have room for minSpare
+	// bytes, for spareEntries large entries, or for two transactions like the last one, whichever is the most.
+	minSpare     = 1 << 20
+	spareEntries = 20
+)
+
+// needsTrim reports whether obsolete entries should make room for new ones.
+func (l *Log) needsTrim() bool {
+	return l.store.obsolete.Load() > 0 && int64(l.store.db.Stats().FreeAlloc) < l.store.spare.Load()
+}
+
+// Trim deletes obsolete entries if new ones need their space.
+func (l *Log) Trim() error {
+	if !l.needsTrim() {
+		return nil
+	}
+	if err := l.store.move(); err != nil {
+		return err
+	}
+	obsolete := l.store.obsolete.Load()
+	var last uint64 // to delete
+	err := l.store.guard(func() error {
+		return l.store.db.View(func(tx *bbolt.Tx) error {
+			entries := tx.Bucket(logBucket).Cursor()
+			left := l.store.spare.Load()
+			for key, value := entries.First(); key != nil && left > 0; key, value = entries.Next() {
+				index := binary.BigEndian.Uint64(key)
+				if index > obsolete {
+					l.store.obsolete.CompareAndSwap(obsolete, 0)
+					break
+				}
+				last = index
+				left -= int64(len(value))
+			}
+			return nil
+		})
+	})
+	if err != nil || last == 0 {
+		return err
+	}
+	return l.deleteNow(0, last)
+}
+
+// Cut removes old entries when the log has three quarters of a size. Half of the size remains for nodes that are a
+// little behind. It first calls cover, which reports whether a snapshot includes the last entry to remove.
+func (l *Log) Cut(size int64, cover func(last uint64) (bool, error)) error {
+	remove, limit := l.DeleteRange, size/4*3
+	if l.store.obsolete.Load() > 0 {
+		// After the last cut, Trim makes room for new entries. A large entry needs free pages in a row, so
+		// there may still be too few.
+		remove, limit = l.deleteNow, size
+	}
+	var last uint64 // to remove
+	err := l.store.guard(func() error {
+		return l.store.db.View(func(tx *bbolt.Tx) error {
+			if tx.Size()-int64(l.store.db.Stats().FreeAlloc) < limit {
+				return nil
+			}
+			log := tx.Bucket(logBucket)
+			pages := log.Stats() // not full, depending on the size of the entries
+			keep := float64(size) / 2 * float64(pages.LeafInuse) / float64(pages.LeafAlloc)
+			entries := log.Cursor()
+			for key, value := entries.Last(); key != nil && last == 0; key, value = entries.Prev() {
+				if keep <= 0 {
+					last = binary.BigEndian.Uint64(key)
+				}
+				keep -= float64(len(value))
+			}
+			return nil
+		})
+	})
+	if err != nil || last == 0 {
+		return err
+	}
+	if covered, err := cover(last); err != nil || !covered {
+		return err
+	}
+	return remove(0, last)
+}
+
+// TrimSoon gets a message when Trim should be called.
+func (l *Log) TrimSoon() <-chan struct{} { return l.store.trimSoon }

@@ -1,0 +1,142 @@
+package raftstore
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+)
+
+// stable is the store for term and vote that raft gets. Raft panics if it can't save a new
+// term. But on a full disk the process can still serve reads until an operator makes room.
+// So stable retries until the write succeeds. Meanwhile the node takes no part in
+// elections, as Raft requires.
+type stable struct{ store *Store }
+
+var _ raft.StableStore = (*stable)(nil)
+
+// Set implements raft.StableStore.
+func (s *stable) Set(key, value []byte) error {
+	return s.store.persist(func() error { return s.store.set(key, value) })
+}
+
+// SetUint64 implements raft.StableStore.
+func (s *stable) SetUint64(key []byte, value uint64) error {
+	return s.Set(key, binary.BigEndian.AppendUint64(nil, value))
+}
+
+// Get implements raft.StableStore.
+func (s *stable) Get(key []byte) ([]byte, error) { return s.store.get(key) }
+
+// GetUint64 implements raft.StableStore.
+func (s *stable) GetUint64(key []byte) (uint64, error) { return s.store.getUint64(key) }
+
+func (s *Store) set(key, value []byte) error {
+	return s.update(func() error { return putValue(s.db, key, sealValue(key, value)) })
+}
+
+// get returns the value of a key, or errNoKey.
+func (s *Store) get(key []byte) ([]byte, error) {
+	var stored []byte
+	err := s.guard(func() (err error) {
+		stored, err = getValue(s.db, key)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	value, err := unsealValue(key, stored, s.sealedFrom > 0)
+	if err != nil {
+		return nil, s.damage.report(s.path(), fmt.Errorf("%s %w", key, err))
+	}
+	return value, nil
+}
+
+func (s *Store) getUint64(key []byte) (uint64, error) {
+	value, err := s.get(key)
+	if err != nil {
+		return 0, err
+	}
+	if len(value) != 8 {
+		return 0, s.damage.report(s.path(), fmt.Errorf("%s has %d bytes, not 8", key, len(value)))
+	}
+	return binary.BigEndian.Uint64(value), nil
+}
+
+// keySealed has the first entry that must have a seal. Earlier entries may have been
+// written by an older program.
+var keySealed = []byte("floeberg.sealed-from")
+
+// voteKeys are the keys of raft's term and vote.
+var voteKeys = [][]byte{keyTerm, []byte("LastVoteTerm"), []byte("LastVoteCand")}
+
+// seal reads the first entry that must have a seal. In a new folder, or one of an older
+// program, that is the next entry, and term and vote get their seals now.
+func (s *Store) seal() error {
+	from, err := s.getUint64(keySealed)
+	if err == nil {
+		s.sealedFrom = from
+		return nil
+	}
+	if !errors.Is(err, errNoKey) {
+		return err
+	}
+	if err := s.copyVote(s); err != nil {
+		return err
+	}
+	last, err := s.Log().LastIndex()
+	if err != nil {
+		return err
+	}
+	if err := s.set(keySealed, binary.BigEndian.AppendUint64(nil, last+1)); err != nil {
+		return err
+	}
+	s.sealedFrom = last + 1
+	return nil
+}
+
+// keyRecovered has the last entry that a node had when the cluster was recovered from its
+// data. While that is still the last entry, the cluster has had no leader since.
+var keyRecovered = []byte("floeberg.founded-anew-at")
+
+// Term returns the newest term that the node knows; 0 if there is none.
+func (s *Store) Term() (uint64, error) {
+	term, err := s.getUint64(keyTerm)
+	if err != nil && !errors.Is(err, errNoKey) {
+		return 0, logError(err)
+	}
+	return term, nil
+}
+
+// RecoveredAt returns the index that Succeed has recorded, and an error if there is none.
+func (s *Store) RecoveredAt() (uint64, error) { return s.getUint64(keyRecovered) }
+
+// Succeed takes over term and vote of the store from which a cluster is recovered, and records its last entry.
+func (s *Store) Succeed(old *Store, lastIndex uint64) error {
+	err := s.copyVote(old)
+	if err == nil {
+		err = s.set(keyRecovered, binary.BigEndian.AppendUint64(nil, lastIndex))
+	}
+	if err != nil {
+		return logError(err)
+	}
+	return nil
+}
+
+// copyVote writes term and vote of a store, which may be this one, with their seals.
+func (s *Store) copyVote(from *Store) error {
+	for _, key := range voteKeys {
+		value, err := from.get(key)
+		if errors.Is(err, errNoKey) {
+			continue
+		}
+		if err == nil {
+			err = s.set(key, value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,37 @@
+package raftstore
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
+)
+
+// StoppedFile has the reason why a node was stopped for good.
+const StoppedFile = "STOPPED"
+
+// MarkStopped records why the node of a folder must not start again.
+func MarkStopped(dir string, reason error) error {
+	path := filepath.Join(dir, StoppedFile)
+	if _, err := os.Stat(path); err == nil {
+		return nil // the first reason counts
+	}
+	text := time.Now().UTC().Format(time.RFC3339) + " " + strings.ReplaceAll(reason.Error(), "\n", "; ") + "\n"
+	return disk.Replace(path, text)
+}
+
+// CheckStopped returns an error if the node of this folder was stopped for good.
+func CheckStopped(dir string) error {
+	reason, err := os.ReadFile(filepath.Join(dir, StoppedFile))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("cluster: data folder: %w", err)
+	}
+	return fmt.Errorf("%w, as %s says: %s; %s", ErrStopped, filepath.Join(dir, StoppedFile), strings.TrimSpace(string(reason)), RepairHint)
+}

@@ -1,0 +1,257 @@
+// Package raftstore keeps Raft's files: log, term, vote and snapshots. It adds checksums to them, finds damage, and
+// keeps Raft from panicking on a failing disk. The section "Disk" of ../DESIGN.md has the reasons.
+package raftstore
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+	"go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/floeberg/floeberg/cluster/journal"
+	"github.com/floeberg/floeberg/internal/base/disk"
+)
+
+const (
+	// LogFile is the name of the file with log, term and vote.
+	LogFile         = "raft.db"
+	lockTimeout     = time.Second
+	retainSnapshots = 2
+	// bootstrapTerm is the term of the configuration that a cluster begins with.
+	bootstrapTerm = 1
+)
+
+// keyTerm is the key of raft's term.
+var keyTerm = []byte("CurrentTerm")
+
+var (
+	// ErrInUse is returned when another process holds the folder.
+	ErrInUse = errors.New("cluster: the data folder is in use by another process")
+	// ErrLogLost is returned when the state machine is ahead of the log.
+	ErrLogLost = errors.New("cluster: the raft log is behind the state machine")
+	// ErrDamaged is returned when a file does not match its checksum, or when further writes could damage it.
+	ErrDamaged = errors.New("cluster: damaged file")
+	// ErrStopped is returned when a node must not run with the folder; see MarkStopped.
+	ErrStopped = errors.New("cluster: this node was stopped for good")
+)
+
+// Options configure a store. Only Dir is required.
+type Options struct {
+	// Dir is the folder of the files.
+	Dir string
+	// Logger receives the log.
+	Logger hclog.Logger
+	// Damaged is called once if damage is found while raft runs.
+	Damaged func(error)
+	// Configured is called with the configuration of a snapshot, which is always committed.
+	Configured func(index uint64, servers []raft.Server)
+	// Received is called for each part of a snapshot that the leader sends.
+	Received func(bytes int)
+	// SnapshotTaken is called after each snapshot that was written.
+	SnapshotTaken func(took time.Duration, bytes int64)
+}
+
+func (o *Options) setDefaults() {
+	if o.Logger == nil {
+		o.Logger = hclog.NewNullLogger()
+	}
+	if o.Damaged == nil {
+		o.Damaged = func(error) {}
+	}
+	if o.Configured == nil {
+		o.Configured = func(uint64, []raft.Server) {}
+	}
+	if o.Received == nil {
+		o.Received = func(int) {}
+	}
+	if o.SnapshotTaken == nil {
+		o.SnapshotTaken = func(time.Duration, int64) {}
+	}
+}
+
+// Store has raft's files: log, term and vote in one bolt file, and the snapshots.
+type Store struct {
+	dir string
+	db  *bbolt.DB
+	// journal has the newest entries until they move to bolt. moving is held meanwhile, and moveSoon wakes mover.
+	journal   journal.Journal
+	moving    sync.Mutex
+	moveSoon  chan struct{}
+	mover     sync.WaitGroup
+	snapshots raft.SnapshotStore
+	files     *snapshotFiles
+	opts      Options
+	logger    hclog.Logger
+	// sealedFrom is the first entry that must have a seal; 0 until it is known.
+	sealedFrom uint64
+	damage     damage
+	// appliedBefore is the last entry that the state had when the node started.
+	appliedBefore uint64
+	// obsolete is the last entry that the log no longer needs; 0 if none is left to delete. trimSoon
+	// wakes the caller of Trim.
+	obsolete atomic.Uint64
+	// spare is how many bytes in free pages new entries need.
+	spare    atomic.Int64
+	trimSoon chan struct{}
+	// updating is held during each write to bolt.
+	updating sync.Mutex
+	// replacing is set from the deletion of the log's end until the entries that replace it are written.
+	replacing atomic.Bool
+	// applied returns the last entry that raft has applied; nil until raft runs.
+	applied atomic.Pointer[func() uint64]
+	writes  *Writes
+	closed  chan struct{}
+	once    sync.Once
+}
+
+// Open opens the files, and creates them if they don't exist.
+func Open(opts Options) (_ *Store, err error) {
+	opts.setDefaults()
+	s := &Store{
+		dir: opts.Dir, opts: opts, logger: opts.Logger, closed: make(chan struct{}),
+		writes: new(Writes), trimSoon: make(chan struct{}, 1), moveSoon: make(chan struct{}),
+	}
+	s.damage.onFound = opts.Damaged
+	s.spare.Store(minSpare)
+	if err := os.MkdirAll(opts.Dir, 0o700); err != nil {
+		return nil, fmt.Errorf("cluster: data folder: %w", err)
+	}
+	if err := CheckStopped(opts.Dir); err != nil {
+		return nil, err
+	}
+	if err := s.openLog(); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, s.Close())
+		}
+	}()
+	if err := s.recoverJournal(); err != nil {
+		return nil, logError(err)
+	}
+	if err := s.seal(); err != nil {
+		return nil, logError(err)
+	}
+	// After openLog: its lock makes sure that no other process writes snapshots.
+	if err := removePartialSnapshots(opts.Dir); err != nil {
+		return nil, fmt.Errorf("cluster: snapshots in %s: %w", opts.Dir, err)
+	}
+	if s.files, err = openSnapshots(opts.Dir, s.logger); err != nil {
+		return nil, fmt.Errorf("cluster: snapshots in %s: %w", opts.Dir, err)
+	}
+	s.snapshots = &watchedSnapshots{SnapshotStore: s.files, store: s}
+	// After a power loss a synced file can lack its name. So sync the folders that have the
+	// names of the log, the snapshots and this folder.
+	if err := errors.Join(disk.SyncParent(filepath.Join(opts.Dir, LogFile)), disk.SyncParent(opts.Dir)); err != nil {
+		return nil, fmt.Errorf("cluster: data folder: %w", err)
+	}
+	return s, nil
+}
+
+// Log returns the log.
+func (s *Store) Log() *Log { return &Log{s} }
+
+// Snapshots returns the snapshots.
+func (s *Store) Snapshots() raft.SnapshotStore { return s.snapshots }
+
+// SnapshotLost gets a message when a damaged snapshot was moved away.
+func (s *Store) SnapshotLost() <-chan struct{} { return s.files.lost }
+
+// Writes returns the health of the writes to the log.
+func (s *Store) Writes() *Writes { return s.writes }
+
+// Stats returns the statistics of the log's database.
+func (s *Store) Stats() bbolt.Stats { return s.db.Stats() }
+
+// EndedRaft reports whether damage has ended raft, which then answers no more calls.
+func (s *Store) EndedRaft() bool { return s.damage.ended.Load() }
+
+func (s *Store) openLog() error {
+	err := s.guard(func() (err error) {
+		s.db, err = openBolt(s.path())
+		return err
+	})
+	var refused *fs.PathError
+	var failed syscall.Errno
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, bolterrors.ErrTimeout):
+		return fmt.Errorf("%w: %s", ErrInUse, s.path())
+	case errors.Is(err, ErrDamaged):
+		return err
+	case errors.As(err, &refused), errors.As(err, &failed):
+		return fmt.Errorf("cluster: raft log %s: %w", s.path(), err)
+	}
+	// Bolt has found damage in the file's first pages.
+	return s.damage.report(s.path(), err)
+}
+
+func logError(err error) error {
+	if errors.Is(err, ErrDamaged) {
+		return err // it has the path
+	}
+	return fmt.Errorf("cluster: raft log: %w", err)
+}
+
+// closeTimeout bounds the closing of a damaged file: a panic in bolt may have left a lock
+// that is never released.
+const closeTimeout = time.Second
+
+// Close moves the entries of the journal and closes the files.
+func (s *Store) Close() error {
+	s.Release()
+	done := make(chan error, 1)
+	go func() {
+		done <- catchPanic(func() error {
+			s.mover.Wait()
+			return errors.Join(s.closeJournal(), s.db.Close())
+		})
+	}()
+	if s.damage.err() == nil {
+		return <-done
+	}
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(closeTimeout):
+		return nil // the lock ends with the process
+	}
+}
+
+// Release ends the retries of failed writes, so that raft can stop.
+func (s *Store) Release() { s.once.Do(func() { close(s.closed) }) }
+
+func (s *Store) path() string { return filepath.Join(s.dir, LogFile) }
+
+// Start starts raft with these files. Raft panics if it can't read its log then, and start
+// returns that as damage.
+func (s *Store) Start(conf *raft.Config, machine raft.FSM, transport raft.Transport) (r *raft.Raft, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = s.damage.report(s.path(), fmt.Errorf("raft can't start from it: %v", p))
+		} else if found := s.damage.err(); found != nil {
+			err = found
+		}
+	}()
+	r, err = raft.NewRaft(conf, machine, s.Log(), &stable{s}, s.snapshots, transport)
+	if err != nil {
+		return nil, err
+	}
+	applied := r.AppliedIndex
+	s.applied.Store(&applied)
+	s.damage.running.Store(true)
+	s.mover.Go(s.runJournal)
+	return r, nil
+}

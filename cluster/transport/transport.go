@@ -1,0 +1,248 @@
+// Package transport carries Raft's messages between nodes. The section "Replication" of ../DESIGN.md has the reasons
+// for its additions to the library's transport.
+package transport
+
+import (
+	"errors"
+	"io"
+	"reflect"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+)
+
+const (
+	// Timeout bounds one Raft call: longer than any healthy sync, and short enough
+	// to close connections that a partition has broken on one side only.
+	Timeout = 3 * time.Second
+	// connPool is the number of idle connections to a peer.
+	connPool = 3
+	// maxInFlight is how many requests a pipeline has under way: one is prepared while
+	// another one is answered. More was slower.
+	maxInFlight = 2
+)
+
+// Transport is raft's network transport with three additions: it records which peers accept
+// this node as leader (see acks), it announces commits (see pipeline), and it waits for
+// peers that are down (see awaitReturn). It must have RequestPreVote: without it, raft
+// silently turns pre-vote off.
+type Transport struct {
+	*raft.NetworkTransport
+	acks     *acks
+	opts     Options
+	mainLoop chan<- raft.RPC
+	// handingOver is set during a transfer of leadership. Then awaitReturn must not wait.
+	handingOver atomic.Bool
+
+	mu        sync.Mutex
+	pipelines map[*pipeline]struct{}
+}
+
+var (
+	_ raft.Transport   = (*Transport)(nil)
+	_ raft.WithPreVote = (*Transport)(nil)
+	_ raft.WithClose   = (*Transport)(nil)
+)
+
+// Options configure a transport. All are required. The functions ask raft, which is made after the transport.
+type Options struct {
+	// Streams are the connections. Their Dial gets addresses that SplitAddress understands.
+	Streams raft.StreamLayer
+	// Closed is closed with the streams.
+	Closed <-chan struct{}
+	// Load returns the first of the entries with their data, which the log store may have left out.
+	Load   func(entries []*raft.Log, applied uint64) ([]*raft.Log, error)
+	Logger hclog.Logger
+	// Committed returns the commit index; ok is false if this node does not lead in the term.
+	Committed func(term uint64) (index uint64, ok bool)
+	// Follows reports whether this node is a follower in the term.
+	Follows func(term uint64) bool
+	// IsMember reports whether a server is in the configuration.
+	IsMember func(id raft.ServerID) bool
+}
+
+// New returns a transport that accepts streams.
+func New(opts Options) (*Transport, error) {
+	network := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+		Stream:          opts.Streams,
+		MaxPool:         connPool,
+		MaxRPCsInFlight: maxInFlight,
+		Timeout:         Timeout,
+		Logger:          opts.Logger,
+	})
+	mainLoop, err := sendingEnd(network, network.Consumer())
+	if err != nil {
+		return nil, errors.Join(err, network.Close())
+	}
+	return &Transport{NetworkTransport: network, opts: opts, mainLoop: mainLoop, acks: newAcks(), pipelines: make(map[*pipeline]struct{})}, nil
+}
+
+// sendingEnd returns the channel of requests to raft's main loop, which is a private field of its transport. The
+// library only gives out the receiving end. With a channel of our own, a goroutine would have to pass on every request.
+func sendingEnd(network any, receiving <-chan raft.RPC) (chan<- raft.RPC, error) {
+	field := reflect.ValueOf(network).Elem().FieldByName("consumeCh")
+	if field.IsValid() && field.Type() == reflect.TypeFor[chan raft.RPC]() {
+		if requests := *(*chan raft.RPC)(field.Addr().UnsafePointer()); requests == receiving {
+			return requests, nil
+		}
+	}
+	return nil, errors.New("this program was built with an unsupported version of hashicorp/raft: NetworkTransport.consumeCh is not its channel of requests")
+}
+
+// withID puts a node's id before its address, so that the streams know which node they dial.
+func withID(id raft.ServerID, address raft.ServerAddress) raft.ServerAddress {
+	return raft.ServerAddress(string(id) + "@" + string(address))
+}
+
+// SplitAddress returns the id and the address of the node that a transport dials.
+func SplitAddress(to raft.ServerAddress) (id, address string) {
+	at := strings.LastIndexByte(string(to), '@')
+	return string(to[:max(at, 0)]), string(to[at+1:])
+}
+
+// LastContact returns when a peer last accepted a request of the term; zero if never.
+func (t *Transport) LastContact(peer raft.ServerID, term uint64) time.Time {
+	return t.acks.lastContact(peer, term)
+}
+
+// SetHandingOver marks the beginning and the end of a transfer of leadership.
+func (t *Transport) SetHandingOver(is bool) { t.handingOver.Store(is) }
+
+// AppendEntries implements raft.Transport. Heartbeats come this way. It may send only the first
+// entries, and raft continues after the last one that args has then.
+func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (err error) {
+	if args.Entries, err = t.opts.Load(args.Entries, 0); err != nil {
+		return err
+	}
+	limitCommit(args)
+	err = t.appendEntries(id, target, args, resp)
+	if err == nil || isHeartbeat(args) || !t.awaitReturn(id, args.Term) {
+		return err
+	}
+	return t.appendEntries(id, target, args, resp)
+}
+
+// limitCommit lowers the commit index of a request to its last entry, because the follower compares its log only up to
+// there. Raft's follower would commit up to the end of its own log, which may have entries of a former leader.
+func limitCommit(args *raft.AppendEntriesRequest) {
+	args.LeaderCommitIndex = min(args.LeaderCommitIndex, args.PrevLogEntry+uint64(len(args.Entries)))
+}
+
+// SetHeartbeatHandler implements raft.Transport. Raft handles heartbeats beside its main loop, so that they
+// don't wait for the disk. If a heartbeat changes the term, that races with the main loop: the term could go
+// back below one in which this node has voted. So heartbeats that change the term or the role go through the
+// main loop.
+func (t *Transport) SetHeartbeatHandler(handle func(raft.RPC)) {
+	t.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
+		if args, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && t.opts.Follows(args.Term) {
+			handle(rpc)
+			return
+		}
+		select {
+		case t.mainLoop <- rpc:
+		case <-t.opts.Closed:
+		case <-time.After(Timeout):
+			rpc.Respond(nil, raft.ErrEnqueueTimeout)
+		}
+	})
+}
+
+// RequestVote implements raft.Transport.
+func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	return t.NetworkTransport.RequestVote(id, withID(id, target), args, resp)
+}
+
+// RequestPreVote implements raft.WithPreVote.
+func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	return t.NetworkTransport.RequestPreVote(id, withID(id, target), args, resp)
+}
+
+// TimeoutNow implements raft.Transport.
+func (t *Transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	return t.NetworkTransport.TimeoutNow(id, withID(id, target), args, resp)
+}
+
+// InstallSnapshot implements raft.Transport.
+func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	err := t.NetworkTransport.InstallSnapshot(id, withID(id, target), args, resp, data)
+	if err != nil {
+		// The stream can't be read again, so raft has to retry. It does when the peer is back.
+		t.awaitReturn(id, args.Term)
+	}
+	return err
+}
+
+// isHeartbeat reports whether a request is a heartbeat, by the same rule as its receiver.
+func isHeartbeat(args *raft.AppendEntriesRequest) bool {
+	return args.PrevLogEntry == 0 && args.PrevLogTerm == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0
+}
+
+// returnPoll is how often awaitReturn checks for a heartbeat.
+const returnPoll = 20 * time.Millisecond
+
+// awaitReturn waits until a peer answers a heartbeat again. It returns false if this node
+// stops leading in the term before. Raft's replication pauses after each failure, for up to
+// ten seconds, and nothing interrupts that pause: a restarted node would get no log for so
+// long. Heartbeats pause for half a heartbeat timeout at most. So replication waits for
+// them here, before raft counts another failure. It retries once after that: if a peer
+// answers heartbeats and refuses the rest, raft's own pauses are right.
+func (t *Transport) awaitReturn(id raft.ServerID, term uint64) bool {
+	since := t.acks.mark()
+	ticker := time.NewTicker(returnPoll)
+	defer ticker.Stop()
+	for {
+		if t.handingOver.Load() {
+			return false
+		}
+		if _, leads := t.opts.Committed(term); !leads || !t.opts.IsMember(id) {
+			return false
+		}
+		if t.acks.since(id, term, since) {
+			return true
+		}
+		<-ticker.C
+	}
+}
+
+func (t *Transport) appendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	sent := t.acks.mark()
+	if err := t.NetworkTransport.AppendEntries(id, withID(id, target), args, resp); err != nil {
+		return err
+	}
+	if resp.Success && resp.Term == args.Term {
+		t.acks.accepted(id, args.Term, sent)
+	}
+	return nil
+}
+
+// AppendEntriesPipeline implements raft.Transport.
+func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
+	inner, err := t.NetworkTransport.AppendEntriesPipeline(id, withID(id, target))
+	if err != nil {
+		return nil, err
+	}
+	p := newPipeline(inner, id, t)
+	t.mu.Lock()
+	t.pipelines[p] = struct{}{}
+	t.mu.Unlock()
+	return p, nil
+}
+
+// Announce has the pipelines send the commit index to all followers. It never blocks.
+func (t *Transport) Announce() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for p := range t.pipelines {
+		p.wake()
+	}
+}
+
+func (t *Transport) forget(p *pipeline) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.pipelines, p)
+}
