@@ -1,7 +1,6 @@
 package conformance_test
 
 import (
-	"maps"
 	"strings"
 	"testing"
 
@@ -15,12 +14,9 @@ func TestAppendsAtOnce(t *testing.T) {
 	spark := newSparkTools(t)
 	c := cluster.Start(t, cluster.Options{})
 	rotation := c.Rotate(t)
-	conf := spark.conf(t)
-	maps.Copy(conf, properties(t, snippet(t, "Spark", rotation.URL, cluster.Key)))
-	spark.useRuntime(t, conf)
+	conf := properties(t, snippet(t, "Spark", rotation.URL, cluster.Key))
 	conf["spark.sql.catalog.floeberg.header.Floeberg-Rebase-Appends"] = "true"
-	conf["spark.master"] = "local[8]"
-	runJob(t, spark.python, "spark/appends.py", map[string]any{"conf": conf})
+	runJob(t, spark.python, "spark/appends.py", map[string]any{"session": spark.session(t, conf)})
 	c.AllServed(t, rotation)
 }
 

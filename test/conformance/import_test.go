@@ -23,6 +23,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 )
 
@@ -92,7 +93,7 @@ func TestImport(t *testing.T) {
 		}
 		select {
 		case <-closed:
-		case <-time.After(2 * time.Minute):
+		case <-time.After(await.Patience):
 			t.Error("the import does not get to the point at which it is killed")
 		}
 		if err := cmd.Process.Kill(); err != nil {

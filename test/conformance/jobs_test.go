@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/haproxy"
 )
@@ -56,7 +57,7 @@ func (j *jobs) run(t *testing.T, python, program string, config map[string]any) 
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		err := cluster.Await(ctx, "the first round of "+program, func(context.Context) error {
+		err := await.Check(ctx, "the first round of "+program, func(context.Context) error {
 			_, err := os.Stat(begun)
 			return err
 		})
@@ -99,11 +100,9 @@ func (j *jobs) clickhouse(t *testing.T, python, pyiceberg string) {
 // spark runs Spark, which asks for credentials or for signatures.
 func (j *jobs) spark(t *testing.T, spark sparkTools, delegation string) {
 	t.Helper()
-	conf := spark.conf(t)
 	shown := snippet(t, "Spark without credentials for the store", j.proxy.URL, cluster.Key)
-	maps.Copy(conf, properties(t, strings.NewReplacer("key-0123456789abcdef", authn.KeyID(cluster.Key), "remote-signing", delegation).Replace(shown)))
-	spark.useRuntime(t, conf)
-	j.run(t, spark.python, "spark/without_credentials.py", map[string]any{"conf": conf, "catalog": "floeberg"})
+	conf := properties(t, strings.NewReplacer("key-0123456789abcdef", authn.KeyID(cluster.Key), "remote-signing", delegation).Replace(shown))
+	j.run(t, spark.python, "spark/without_credentials.py", map[string]any{"session": spark.session(t, conf), "catalog": "floeberg"})
 }
 
 // trino runs Trino with the configurations of docs/clients.md.

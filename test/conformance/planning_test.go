@@ -4,15 +4,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 )
@@ -30,21 +29,10 @@ func TestPlanning(t *testing.T) {
 	spark := newSparkTools(t)
 	c := cluster.Start(t, cluster.Options{})
 	rotation := c.Rotate(t)
-	conf := spark.conf(t)
-	runtime, err := filepath.Glob(filepath.Join(spark.jars, "iceberg-spark-runtime-*.jar"))
-	if err != nil || len(runtime) != 1 {
-		t.Fatalf("%s has the runtimes %v: %v", spark.jars, runtime, err)
-	}
-	conf["spark.jars"] = runtime[0]
-	maps.Copy(conf, map[string]string{
-		"spark.sql.extensions": "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions",
-		// The tables are tiny, so threads and generated code only cost time.
-		"spark.master": "local[1]", "spark.sql.shuffle.partitions": "1", "spark.default.parallelism": "1",
-		"spark.sql.adaptive.enabled": "false", "spark.sql.codegen.wholeStage": "false", "spark.sql.codegen.factoryMode": "NO_CODEGEN",
-		"spark.ui.showConsoleProgress": "false",
-	})
+	// The tables are tiny, so more tasks only cost time.
+	session := spark.session(t, map[string]string{"spark.sql.shuffle.partitions": "1", "spark.sql.leafNodeDefaultParallelism": "1"})
 	runJob(t, spark.python, "planning/job.py", map[string]any{
-		"conf": conf, "uri": rotation.URL, "token": cluster.Key, "seed": numberOf(t, "PLANNING_SEED", 1),
+		"session": session, "uri": rotation.URL, "token": cluster.Key, "seed": numberOf(t, "PLANNING_SEED", 1),
 		"statements": numberOf(t, "PLANNING_STATEMENTS", planningStatements), "only_statements": os.Getenv("PLANNING_STATEMENTS") != "",
 	})
 	c.AllServed(t, rotation)
@@ -77,7 +65,7 @@ func TestLargePlan(t *testing.T) {
 	}
 	runJob(t, python, "planning/large.py", config)
 	// A restarted node has no manifests in memory.
-	if err := c.Nodes[0].Term(20 * time.Second); err != nil {
+	if err := c.Nodes[0].Term(await.Patience); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Nodes[0].Start(); err != nil {

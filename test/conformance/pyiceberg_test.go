@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/s3server"
 )
@@ -124,16 +125,13 @@ func killLeader(ctx context.Context, t *testing.T, c *cluster.Cluster, pause tim
 	if err := victim.Start(); err != nil {
 		return err
 	}
-	ready, cancel := context.WithTimeout(context.Background(), patience)
+	ready, cancel := context.WithTimeout(context.Background(), await.Patience)
 	defer cancel()
 	return c.AwaitReady(ready)
 }
 
-// patience is how long an election, or the start of a node, may take.
-const patience = 20 * time.Second
-
 func awaitLeader(c *cluster.Cluster) (int, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
 	defer cancel()
 	return c.Leader(ctx)
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/process"
@@ -69,7 +70,7 @@ func TestRCKWhileLeadersDie(t *testing.T) {
 // term returns the Raft term, which every election increases.
 func term(t *testing.T, c *cluster.Cluster) int {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
 	defer cancel()
 	metrics, err := c.Nodes[c.MustLeader(t)].Metrics(ctx)
 	if err != nil {
@@ -171,8 +172,7 @@ type kitOutcome struct {
 func (k kit) run(t *testing.T, url string, want kitOutcome) {
 	t.Helper()
 	reports := t.TempDir()
-	// The first compiler is enough for a run of seconds, and the kit starts faster.
-	java := exec.Command("java", "-Xmx1g", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Djava.io.tmpdir="+k.temp,
+	java := exec.Command("java", javaFlags("-Xmx1g", "-XX:-UsePerfData", "-Djava.io.tmpdir="+k.temp,
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
 		// These are properties of the catalog's client and of the kit.
 		"-Drck.local=false",
@@ -186,7 +186,7 @@ func (k kit) run(t *testing.T, url string, want kitOutcome) {
 		"--reports-dir="+reports,
 		"--select-class=org.apache.iceberg.rest.RESTCompatibilityKitCatalogTests",
 		"--select-class=org.apache.iceberg.rest.RESTCompatibilityKitViewCatalogTests",
-	)
+	)...)
 	var out output.Buffer
 	java.Stdout, java.Stderr = &out, &out
 	began := time.Now()

@@ -2,7 +2,6 @@ package conformance_test
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
@@ -50,21 +50,14 @@ func TestReadme(t *testing.T) {
 	code := regexp.MustCompile(`(?ms)^import pyarrow.*?^print\(.*?$`)
 	pids := regexp.MustCompile(`kill -9 (\d+)`)
 	var snippet string
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	err = cluster.Await(ctx, "floeberg dev to print a snippet", func(context.Context) error {
-		if snippet = code.FindString(out.String()); snippet == "" {
-			return fmt.Errorf("printed so far: %s", out.String())
-		}
-		return nil
+	await.True(t, "floeberg dev to print a snippet", func() bool {
+		snippet = code.FindString(out.String())
+		return snippet != ""
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	followReadme(t, steps[1:], python, program, &out)
 	// Users run the program more than once.
 	for _, want := range []int{3, 6} {
-		printed, err := exec.CommandContext(ctx, python, "-c", snippet).CombinedOutput()
+		printed, err := exec.CommandContext(t.Context(), python, "-c", snippet).CombinedOutput()
 		if err != nil {
 			t.Fatalf("the snippet: %v\n%s\n%s", err, snippet, printed)
 		}
@@ -80,8 +73,8 @@ func TestReadme(t *testing.T) {
 		if err != nil {
 			t.Errorf("after Ctrl-C: %v", err)
 		}
-	case <-time.After(30 * time.Second):
-		t.Fatal("floeberg dev had not ended 30 s after Ctrl-C")
+	case <-time.After(await.Patience):
+		t.Fatal("floeberg dev does not end after Ctrl-C")
 	}
 	for _, m := range pids.FindAllStringSubmatch(out.String(), -1) {
 		if _, err := os.Stat(filepath.Join("/proc", m[1], "exe")); err == nil {
@@ -161,8 +154,6 @@ HOME=$3 "$2/python" -c 'import duckdb; duckdb.sql("SET autoinstall_known_extensi
 			t.Errorf("following the README: %v\n%s", err, screen.String())
 		}
 	}()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
 	for i, s := range steps {
 		began := time.Now()
 		if s.language == "" {
@@ -170,7 +161,7 @@ HOME=$3 "$2/python" -c 'import duckdb; duckdb.sql("SET autoinstall_known_extensi
 		}
 		if strings.HasPrefix(s.text, "kill ") {
 			// In another terminal, since Python runs in this one.
-			if printed, err := exec.CommandContext(ctx, "bash", "-c", s.text).CombinedOutput(); err != nil {
+			if printed, err := exec.CommandContext(t.Context(), "bash", "-c", s.text).CombinedOutput(); err != nil {
 				t.Fatalf("%s: %v\n%s", s.text, err, printed)
 			}
 			continue
@@ -187,15 +178,7 @@ HOME=$3 "$2/python" -c 'import duckdb; duckdb.sql("SET autoinstall_known_extensi
 		if _, err := io.WriteString(keyboard, s.text); err != nil {
 			t.Fatal(err)
 		}
-		err := cluster.Await(ctx, done, func(context.Context) error {
-			if !strings.Contains(screen.String(), done) {
-				return fmt.Errorf("not yet after:\n%s", s.text)
-			}
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		await.True(t, fmt.Sprintf("%q after %q", done, s.text), func() bool { return strings.Contains(screen.String(), done) })
 		t.Logf("%s: %q", time.Since(began).Round(time.Millisecond), s.text)
 	}
 	for _, want := range []string{"growler", " 6 │"} {

@@ -1,16 +1,14 @@
 package conformance_test
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
 	"strconv"
 	"testing"
-	"time"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
 	"github.com/floeberg/floeberg/test/process"
@@ -34,9 +32,8 @@ func startReference(t *testing.T) *reference {
 	}
 	r := &reference{URL: fmt.Sprintf("http://127.0.0.1:%d", number), Warehouse: "file://" + t.TempDir()}
 	var printed output.Buffer
-	// The first compiler is enough for a run of seconds, and the server starts faster.
-	server := exec.Command("java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
-		"-cp", jars+"/*", "org.apache.iceberg.rest.RESTCatalogServer")
+	server := exec.Command("java", javaFlags("-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
+		"-cp", jars+"/*", "org.apache.iceberg.rest.RESTCatalogServer")...)
 	server.Env = append(os.Environ(),
 		"CATALOG_REST_PORT="+strconv.Itoa(number),
 		"CATALOG_WAREHOUSE="+r.Warehouse,
@@ -63,15 +60,13 @@ func startReference(t *testing.T) *reference {
 			t.Logf("the reference server printed:\n%s", printed.String())
 		}
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	err = cluster.Await(ctx, "the reference server to answer", func(ctx context.Context) error {
+	await.Success(t, "the reference server to answer", func() error {
 		select {
 		case <-ended:
-			return fmt.Errorf("the process exited: %w", end)
+			t.Fatalf("the reference server exited: %v", end)
 		default:
 		}
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.URL+"/v1/config", nil)
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, r.URL+"/v1/config", nil)
 		if err != nil {
 			return err
 		}
@@ -87,8 +82,5 @@ func startReference(t *testing.T) *reference {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	return r
 }

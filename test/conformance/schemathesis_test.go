@@ -1,13 +1,11 @@
 package conformance_test
 
 import (
-	"context"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/test/cluster"
 )
@@ -19,8 +17,7 @@ func TestSchemathesis(t *testing.T) {
 	t.Parallel()
 	python := environment(t, "schemathesis")
 	c := cluster.Start(t, cluster.Options{Nodes: 1, Args: []string{"--snapshot-store", "file://" + t.TempDir()}})
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
-	defer cancel()
+	ctx := t.Context()
 	// The examples in the description use this name.
 	if res, err := c.Client().CreateNamespace(ctx, nil, "sales"); err != nil || res.Status != http.StatusOK {
 		t.Fatalf("%s, %v", res, err)

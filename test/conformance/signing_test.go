@@ -19,9 +19,8 @@ func TestSigning(t *testing.T) {
 		S3:        &cluster.S3{Endpoint: server.Endpoint, Region: server.Region, AccessKey: server.AccessKey, SecretKey: server.SecretKey},
 	})
 	jobs := newJobs(t, c)
-	t.Run("clients", func(t *testing.T) {
-		t.Run("PyIceberg", func(t *testing.T) {
-			t.Parallel()
+	together(t, map[string]func(*testing.T){
+		"PyIceberg": func(t *testing.T) {
 			suite{python: python, env: []string{
 				"FLOEBERG_TEST_CREDENTIAL=" + credential,
 				"FLOEBERG_TEST_OWN_ACCESS_KEY=" + server.AccessKey, "FLOEBERG_TEST_OWN_SECRET_KEY=" + server.SecretKey,
@@ -30,10 +29,7 @@ func TestSigning(t *testing.T) {
 			jobs.pyiceberg(t, python, map[string]string{
 				"py-io-impl": "pyiceberg.io.fsspec.FsspecFileIO", "header.X-Iceberg-Access-Delegation": "remote-signing",
 			})
-		})
-		t.Run("Spark", func(t *testing.T) {
-			t.Parallel()
-			jobs.spark(t, spark, "remote-signing")
-		})
+		},
+		"Spark": func(t *testing.T) { jobs.spark(t, spark, "remote-signing") },
 	})
 }

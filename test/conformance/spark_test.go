@@ -2,64 +2,12 @@ package conformance_test
 
 import (
 	"fmt"
-	"maps"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/test/cluster"
 )
-
-// sparkTools has the paths that are needed to run Spark.
-type sparkTools struct {
-	// python is an interpreter with PySpark and PyIceberg, and jars a folder with Iceberg's runtime.
-	python, jars string
-}
-
-func newSparkTools(t *testing.T) sparkTools {
-	t.Helper()
-	return sparkTools{python: tool(t, "python.sh", "spark/requirements.txt", "pyiceberg/requirements.txt"), jars: tool(t, "maven.sh", "spark/pom.xml")}
-}
-
-// conf returns the configuration of a small local Spark.
-func (s sparkTools) conf(t *testing.T) map[string]string {
-	t.Helper()
-	return map[string]string{
-		// The first compiler is enough for a run of a minute, and leaves more time to the job.
-		"spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1",
-
-		"spark.ui.enabled":             "false",
-		"spark.sql.shuffle.partitions": "2",
-		"spark.default.parallelism":    "2",
-		"spark.driver.memory":          "1g",
-		"spark.driver.host":            "127.0.0.1",
-		"spark.driver.bindAddress":     "127.0.0.1",
-		"spark.sql.warehouse.dir":      t.TempDir(),
-		"spark.local.dir":              t.TempDir(),
-		"spark.sql.session.timeZone":   "UTC",
-	}
-}
-
-// useRuntime uses the packages that were downloaded before. With the page's configuration, Spark
-// would download them.
-func (s sparkTools) useRuntime(t *testing.T, conf map[string]string) {
-	t.Helper()
-	var jars []string
-	for name := range strings.SplitSeq(conf["spark.jars.packages"], ",") {
-		parts := strings.Split(name, ":")
-		if len(parts) != 3 {
-			t.Fatalf("docs/clients.md names the package %q", name)
-		}
-		jar := filepath.Join(s.jars, parts[1]+"-"+parts[2]+".jar")
-		if _, err := os.Stat(jar); err != nil {
-			t.Fatalf("docs/clients.md names another package than spark/pom.xml: %v", err)
-		}
-		jars = append(jars, jar)
-	}
-	delete(conf, "spark.jars.packages")
-	conf["spark.jars"] = strings.Join(jars, ",")
-}
 
 // TestSpark runs one SQL job on the reference server and on floeberg, and compares the results.
 func TestSpark(t *testing.T) {
@@ -69,17 +17,20 @@ func TestSpark(t *testing.T) {
 	c := cluster.Start(t, cluster.Options{})
 	rotation := c.Rotate(t)
 
-	conf := spark.conf(t)
 	// The reference server gets the same configuration.
-	shown := snippet(t, "Spark", ref.URL, cluster.Key)
-	maps.Copy(conf, properties(t, strings.ReplaceAll(shown, ".floeberg", ".theirs")))
-	maps.Copy(conf, properties(t, snippet(t, "Spark", rotation.URL, cluster.Key)))
-	spark.useRuntime(t, conf)
-
-	out := filepath.Join(t.TempDir(), "results.json")
-	runJob(t, spark.python, "spark/job.py", map[string]any{"conf": conf, "catalogs": []string{"theirs", "floeberg"}, "out": out})
-	steps := readSteps(t, out)
-	compare(t, steps["theirs"], steps["floeberg"], sparkDifferences())
+	run := func(t *testing.T, catalog, url string) []step {
+		t.Helper()
+		conf := properties(t, strings.ReplaceAll(snippet(t, "Spark", url, cluster.Key), ".floeberg", "."+catalog))
+		out := filepath.Join(t.TempDir(), "results.json")
+		runJob(t, spark.python, "spark/job.py", map[string]any{"session": spark.session(t, conf), "catalog": catalog, "out": out})
+		return readSteps(t, out)[catalog]
+	}
+	var theirs, ours []step
+	together(t, map[string]func(*testing.T){
+		"reference": func(t *testing.T) { theirs = run(t, "theirs", ref.URL) },
+		"floeberg":  func(t *testing.T) { ours = run(t, "floeberg", rotation.URL) },
+	})
+	compare(t, theirs, ours, sparkDifferences())
 	c.AllServed(t, rotation)
 }
 

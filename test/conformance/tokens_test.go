@@ -47,9 +47,8 @@ func TestTokensOfAnIdentityProvider(t *testing.T) {
 		"--token-lifetime", "15s", "--oidc-issuer", provider.issuer, "--oidc-audience", providedID,
 		"--oidc-groups-claim", providedGroups, "--oidc-groups-map", providedID + "=writer",
 	}})
-	t.Run("clients", func(t *testing.T) {
-		t.Run("PyIceberg", func(t *testing.T) {
-			t.Parallel()
+	together(t, map[string]func(*testing.T){
+		"PyIceberg": func(t *testing.T) {
 			suite{python: python, env: []string{
 				fmt.Sprintf("FLOEBERG_TEST_SECONDS=%d", providedSeconds),
 				"FLOEBERG_TEST_TOKEN_URL=" + provider.tokenURL, "FLOEBERG_TEST_SCOPE=" + providedScope,
@@ -62,11 +61,8 @@ func TestTokensOfAnIdentityProvider(t *testing.T) {
 			if err != nil || !strings.Contains(string(printed), "given") {
 				t.Errorf("the snippet: %v\n%s\n%s", err, program, printed)
 			}
-		})
-		t.Run("Spark", func(t *testing.T) {
-			t.Parallel()
-			spark.renewTokens(t, c, provider)
-		})
+		},
+		"Spark": func(t *testing.T) { spark.renewTokens(t, c, provider) },
 	})
 }
 
@@ -74,7 +70,7 @@ func TestTokensOfAnIdentityProvider(t *testing.T) {
 func (s sparkTools) renewTokens(t *testing.T, c *cluster.Cluster, from *provider) {
 	t.Helper()
 	rotation := c.Rotate(t)
-	conf := s.conf(t)
+	conf := map[string]string{}
 	// as configures a catalog in Spark as a section of docs/clients.md shows.
 	as := func(name, heading string, shown ...string) {
 		maps.Copy(conf, properties(t, strings.NewReplacer(append(shown, ".floeberg", "."+name)...).Replace(snippet(t, heading, rotation.URL, cluster.Key))))
@@ -83,11 +79,10 @@ func (s sparkTools) renewTokens(t *testing.T, c *cluster.Cluster, from *provider
 	as("provided", "Spark with an identity provider",
 		"https://id.example/token", from.tokenURL, "lake-client:…", providedID+":"+providedSecret, "openid groups", providedScope)
 	as("given", "Spark")
-	s.useRuntime(t, conf)
 
 	out := filepath.Join(t.TempDir(), "seen.json")
 	runJob(t, s.python, "spark/tokens.py", map[string]any{
-		"conf": conf, "renewing": []string{"keyed", "provided"}, "given": "given", "seconds": providedSeconds, "out": out,
+		"session": s.session(t, conf), "renewing": []string{"keyed", "provided"}, "given": "given", "seconds": providedSeconds, "out": out,
 		"token_url": from.tokenURL, "client_id": providedID, "client_secret": providedSecret, "scope": providedScope,
 	})
 	raw, err := os.ReadFile(out)

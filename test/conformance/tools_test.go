@@ -4,11 +4,11 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"testing"
 )
 
-// tool runs a script of test/tools, which installs a program, and returns the path that it
-// prints. If that fails, the test is skipped, or fails if FLOEBERG_TOOLS_REQUIRED is set.
+// tool runs a script of test/tools, which installs a program, and returns the path that it prints.
 func tool(t *testing.T, script string, args ...string) string {
 	t.Helper()
 	if testing.Short() {
@@ -18,10 +18,30 @@ func tool(t *testing.T, script string, args ...string) string {
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
-		if os.Getenv("FLOEBERG_TOOLS_REQUIRED") == "" {
-			t.Skipf("%s: %v", script, err)
-		}
-		t.Fatalf("%s: %v", script, err)
+		t.Fatalf("test/tools/%s: %v", script, err)
 	}
 	return strings.TrimSpace(string(out))
+}
+
+// javaFlags returns the flags for a JVM that runs for minutes at most and shares two processors, and more arguments.
+func javaFlags(more ...string) []string {
+	return append([]string{
+		// The second compiler takes more time than its code saves. Without it, the JVM would choose a cache that Spark's code overflows.
+		"-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=256m",
+		"-XX:+UseSerialGC",
+		// The classes come from released jars.
+		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+		// Hadoop runs chmod for each local file. This starts it without a helper program.
+		"-Djdk.lang.Process.launchMechanism=VFORK",
+	}, more...)
+}
+
+// together runs subtests at the same time. With t.Parallel, each would queue behind all other tests.
+func together(t *testing.T, subtests map[string]func(*testing.T)) {
+	t.Helper()
+	var wg sync.WaitGroup
+	for name, subtest := range subtests {
+		wg.Go(func() { t.Run(name, subtest) })
+	}
+	wg.Wait()
 }

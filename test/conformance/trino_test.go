@@ -1,7 +1,6 @@
 package conformance_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,10 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/process"
 )
 
@@ -62,24 +60,18 @@ func (tools trinoTools) start(t *testing.T, catalogs map[string]string) string {
 		if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 			t.Error(err)
 		}
-		// The first compiler is enough for a run of a minute.
-		cmd := exec.Command(tools.java, "-Xmx1g", "-XX:TieredStopAtLevel=1", "-Dconfig="+config, "--class-path", tools.jars+"/*", "Trino.java")
+		cmd := exec.Command(tools.java, javaFlags("-Xmx1g", "-Dconfig="+config, "--class-path", tools.jars+"/*", "Trino.java")...)
 		cmd.Dir = folder
 		return cmd
 	}, func(port int) (string, int) { return fmt.Sprintf("http://127.0.0.1:%d/v1/info", port), http.StatusOK })
 	url := "http://" + service.Address()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
 	server := client.New(client.Options{URLs: []string{url}})
-	err = cluster.Await(ctx, "Trino to load its catalogs", func(ctx context.Context) error {
-		res, err := server.Do(ctx, client.Request{Method: http.MethodGet, Path: "/v1/info"})
+	await.Success(t, "Trino to load its catalogs", func() error {
+		res, err := server.Do(t.Context(), client.Request{Method: http.MethodGet, Path: "/v1/info"})
 		if err == nil && !strings.Contains(string(res.Body), `"starting":false`) {
 			err = errors.New(res.String())
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	return url
 }

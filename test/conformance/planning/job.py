@@ -2,7 +2,7 @@
 
 usage: job.py CONFIG
 
-CONFIG is a JSON file: "conf" is the configuration of Spark, "uri" and "token" are the catalog's
+CONFIG is a JSON file: "session" has the arguments for session.py, "uri" and "token" are the catalog's
 address and key. Spark runs "statements" drawn statements on tables from "seed" on; with "only_statements",
 that is all. "tables" and "step" are for looking into a fault in the files: they select tables by name, and
 each how many-th scan is planned.
@@ -31,8 +31,7 @@ _MAX_DIFFERENT = 0.03
 def main() -> None:
     with open(sys.argv[1]) as f:
         config = json.load(f)
-    spark = start(config["conf"])
-    spark.sparkContext.setLogLevel("OFF")
+    spark = start(**config["session"])
     at = config["uri"], config["token"]
     engines.connect(spark, *at)
     began = time.monotonic()

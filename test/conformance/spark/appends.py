@@ -2,7 +2,7 @@
 
 usage: appends.py CONFIG
 
-CONFIG is a JSON file: "conf" is the configuration of the session.
+CONFIG is a JSON file: "session" has the arguments for session.py.
 """
 
 import json
@@ -60,7 +60,7 @@ def check(spark: SparkSession, table: str, writers: int, compactions: int) -> No
 
 def main() -> None:
     with open(sys.argv[1]) as f:
-        spark = start(json.load(f)["conf"])
+        spark = start(**json.load(f)["session"])
     spark.sql("CREATE NAMESPACE floeberg.appends")
     for version in (2, 3):
         table = f"floeberg.appends.v{version}"

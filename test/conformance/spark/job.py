@@ -1,9 +1,9 @@
-"""Runs one SQL job with Spark on each catalog in its configuration.
+"""Runs one SQL job with Spark on a catalog.
 
 usage: job.py CONFIG
 
-CONFIG is a JSON file: "conf" is the configuration of the session, "catalogs"
-are the names of the catalogs, "out" is the file that gets what was seen.
+CONFIG is a JSON file: "session" has the arguments for session.py, "catalog"
+is the name of the catalog, "out" is the file that gets what was seen.
 """
 
 import json
@@ -32,6 +32,14 @@ def refusal(e: Exception) -> str:
         text = cause.toString()
         cause = cause.getCause()
     return text.splitlines()[0]
+
+
+class SparkSteps(Steps):
+    """The steps of a session."""
+
+    def __init__(self, spark: SparkSession, catalog: str):
+        super().__init__(catalog, lambda statement: spark.sql(statement).collect(), refusal)
+        self.spark = spark
 
 
 def snapshot(job: Steps, table: str, number: int) -> int:
@@ -168,7 +176,7 @@ def evolve(job: Steps) -> None:
     )
 
 
-def share(job: Steps) -> None:
+def share(job: SparkSteps) -> None:
     """Spark and PyIceberg read a table whose columns the other one has changed."""
     t = "@.lab.shared"
     job.all(
@@ -181,9 +189,9 @@ def share(job: Steps) -> None:
         f"ALTER TABLE {t} DROP COLUMN gone",
         f"ALTER TABLE {t} ADD COLUMN note STRING FIRST",
     )
-    session = SparkSession.active()
+    session = job.spark
     prefix = f"spark.sql.catalog.{job.catalog}."
-    config = {key.removeprefix(prefix): value for key, value in session.sparkContext.getConf().getAll() if key.startswith(prefix)}
+    config = {key.removeprefix(prefix): value for key, value in session.conf.getAll.items() if key.startswith(prefix)}
     table = load_catalog(job.catalog, **config).load_table("lab.shared")
     job.saw("shared, read by PyIceberg", table.scan().to_arrow().to_pylist())
     with table.update_schema() as change:
@@ -426,18 +434,12 @@ PARTS = [namespaces, create, change, evolve, share, references, history, views, 
 def main() -> None:
     with open(sys.argv[1]) as f:
         config = json.load(f)
-    spark = start(config["conf"])
     # Errors are results of the job; don't log them.
-    spark.sparkContext.setLogLevel("OFF")
     logging.getLogger("SQLQueryContextLogger").setLevel(logging.CRITICAL)
-    jobs = []
-    for catalog in config["catalogs"]:
-        job = Steps(catalog, lambda statement: spark.sql(statement).collect(), refusal)
-        for part in PARTS:
-            job.part(part)
-        jobs.append(job)
-    write(config["out"], jobs)
-    spark.stop()
+    job = SparkSteps(start(**config["session"]), config["catalog"])
+    for part in PARTS:
+        job.part(part)
+    write(config["out"], [job])
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 
 usage: tokens.py CONFIG
 
-CONFIG is a JSON file: "conf" is the configuration of the session; "renewing" are the
+CONFIG is a JSON file: "session" has the arguments for session.py; "renewing" are the
 catalogs whose clients get tokens by themselves; "given" is one whose client is given a
 token, of "token_url" for "client_id", "client_secret" and "scope"; "seconds" is for how long;
 "out" is the file that gets what was seen.
@@ -28,8 +28,7 @@ def token(config: dict) -> str:
 def main() -> None:
     with open(sys.argv[1]) as f:
         config = json.load(f)
-    spark = start(config["conf"])
-    spark.sparkContext.setLogLevel("ERROR")
+    spark = start(**config["session"])
 
     given = config["given"]
     spark.conf.set(f"spark.sql.catalog.{given}.token", token(config))
@@ -38,7 +37,7 @@ def main() -> None:
         spark.sql(f"CREATE NAMESPACE {catalog}.of_{catalog}")
         spark.sql(f"CREATE TABLE {catalog}.of_{catalog}.t (n INT) USING iceberg")
     count = 0
-    while time.monotonic() < began + config["seconds"]:
+    while time.monotonic() < began + config["seconds"] or count < 3:
         for catalog in config["renewing"]:
             spark.sql(f"INSERT INTO {catalog}.of_{catalog}.t VALUES ({count})")
         count += 1
@@ -53,7 +52,6 @@ def main() -> None:
         rows[catalog] = [row.n for row in spark.sql(f"SELECT n FROM {catalog}.of_{catalog}.t ORDER BY n").collect()]
     with open(config["out"], "w") as f:
         json.dump({"count": count, "rows": rows, "refused": refused}, f)
-    spark.stop()
 
 
 if __name__ == "__main__":

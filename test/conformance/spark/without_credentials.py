@@ -2,7 +2,7 @@
 
 usage: without_credentials.py CONFIG
 
-CONFIG is a JSON file: "conf" is the configuration of the session, "catalog" is the name of
+CONFIG is a JSON file: "session" has the arguments for session.py, "catalog" is the name of
 the catalog, which gives Spark access; "begun" and "end" are described in rounds.py.
 """
 
@@ -16,8 +16,7 @@ from session import start
 def main() -> None:
     with open(sys.argv[1]) as f:
         config = json.load(f)
-    spark = start(config["conf"])
-    spark.sparkContext.setLogLevel("ERROR")
+    spark = start(**config["session"])
 
     def rows(statement: str) -> list[tuple]:
         return [tuple(row) for row in spark.sql(statement.replace("@", config["catalog"])).collect()]
@@ -39,7 +38,6 @@ def main() -> None:
     rows("DROP TABLE @.signed.copy PURGE")
     rows("DROP TABLE @.signed.t PURGE")
     work(config, config["catalog"] + ".spark", rows)
-    spark.stop()
 
 
 if __name__ == "__main__":

@@ -1,0 +1,172 @@
+package conformance_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/output"
+	"github.com/floeberg/floeberg/test/process"
+)
+
+// sparkServer is the JVM that all jobs of Spark share, because each JVM needs 20 s of processor time to
+// start and warm up. The first job starts it, and TestMain ends it.
+//
+// Each job has its own session, and so its own catalogs with their tokens and S3 clients. Only Iceberg's
+// remote signer keeps its tokens and signatures for the whole JVM, so TestSigning must be the only test that signs.
+var sparkServer struct {
+	once    sync.Once
+	address map[string]string
+	err     error
+
+	folder  string
+	cmd     *exec.Cmd
+	input   io.Closer
+	printed output.Buffer
+}
+
+// sparkExtensions can only be set for the whole JVM.
+const sparkExtensions = "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions"
+
+func TestMain(m *testing.M) {
+	code := m.Run()
+	if err := stopSparkServer(); err != nil {
+		fmt.Fprintf(os.Stderr, "ending Spark: %v\n%s", err, sparkServer.printed.String())
+		code = 1
+	}
+	os.Exit(code)
+}
+
+// sparkTools has the paths that are needed to run Spark.
+type sparkTools struct {
+	// python is an interpreter with PySpark and PyIceberg, and jars a folder with Iceberg's runtime.
+	python, jars string
+}
+
+func newSparkTools(t *testing.T) sparkTools {
+	t.Helper()
+	return sparkTools{python: tool(t, "python.sh", "spark/requirements.txt", "pyiceberg/requirements.txt"), jars: tool(t, "maven.sh", "spark/pom.xml")}
+}
+
+// session returns the arguments with which spark/session.py opens a session with a configuration.
+func (s sparkTools) session(t *testing.T, conf map[string]string) map[string]any {
+	t.Helper()
+	sparkServer.once.Do(func() { sparkServer.err = s.startServer() })
+	if sparkServer.err != nil {
+		t.Fatalf("starting Spark: %v\n%s", sparkServer.err, sparkServer.printed.String())
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("Spark printed:\n%s", sparkServer.printed.String())
+		}
+	})
+	conf = maps.Clone(conf)
+	maps.DeleteFunc(conf, func(key, value string) bool { return s.setInServer(t, key, value) })
+	return map[string]any{"server": sparkServer.address, "conf": conf}
+}
+
+// setInServer reports whether a setting belongs to the whole JVM. It fails the test if the JVM has another value.
+func (s sparkTools) setInServer(t *testing.T, key, value string) bool {
+	t.Helper()
+	switch key {
+	case "spark.sql.extensions":
+		if value != sparkExtensions {
+			t.Fatalf("docs/clients.md names the extensions %q, want %q", value, sparkExtensions)
+		}
+	case "spark.jars.packages":
+		for name := range strings.SplitSeq(value, ",") {
+			parts := strings.Split(name, ":")
+			if len(parts) != 3 {
+				t.Fatalf("docs/clients.md names the package %q", name)
+			}
+			if _, err := os.Stat(filepath.Join(s.jars, parts[1]+"-"+parts[2]+".jar")); err != nil {
+				t.Fatalf("docs/clients.md names another package than spark/pom.xml: %v", err)
+			}
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+// serverConf returns the configuration of a small local Spark.
+func (s sparkTools) serverConf(folder string) map[string]string {
+	return map[string]string{
+		"spark.sql.extensions":        sparkExtensions,
+		"spark.driver.extraClassPath": filepath.Join(s.jars, "*"),
+		// The JVM begins with its whole memory: a full garbage collection could delay the renewal of a token.
+		"spark.driver.extraJavaOptions": strings.Join(javaFlags("-Xms2g", "-XX:MetaspaceSize=1g"), " "),
+		"spark.driver.memory":           "2g",
+		"spark.driver.host":             "127.0.0.1",
+		"spark.driver.bindAddress":      "127.0.0.1",
+		"spark.sql.warehouse.dir":       filepath.Join(folder, "warehouse"),
+		"spark.local.dir":               filepath.Join(folder, "local"),
+		"spark.sql.session.timeZone":    "UTC",
+		"spark.ui.enabled":              "false",
+		"spark.ui.showConsoleProgress":  "false",
+
+		// The eight writers of TestAppendsAtOnce run at once, whatever the other jobs do.
+		"spark.master":                 "local[16]",
+		"spark.default.parallelism":    "2",
+		"spark.sql.shuffle.partitions": "2",
+
+		// The tables are tiny, so these features only cost time.
+		"spark.sql.adaptive.enabled":           "false",
+		"spark.sql.codegen.wholeStage":         "false",
+		"spark.sql.codegen.factoryMode":        "NO_CODEGEN",
+		"spark.sql.artifact.isolation.enabled": "false",
+		"spark.sql.ui.explainMode":             "simple",
+		"spark.broadcast.compress":             "false",
+	}
+}
+
+// startServer runs spark/server.py and waits for its address.
+func (s sparkTools) startServer() (err error) {
+	server := &sparkServer
+	if server.folder, err = os.MkdirTemp("", "floeberg-spark-"); err != nil {
+		return err
+	}
+	raw, err := json.Marshal(s.serverConf(server.folder))
+	if err != nil {
+		return err
+	}
+	file := filepath.Join(server.folder, "config.json")
+	if err := os.WriteFile(file, raw, 0o600); err != nil {
+		return err
+	}
+	cmd := exec.Command(s.python, "spark/server.py", file)
+	cmd.Stderr = &server.printed
+	if server.input, err = cmd.StdinPipe(); err != nil {
+		return err
+	}
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := process.Start(cmd); err != nil {
+		return err
+	}
+	server.cmd = cmd
+	if err := json.NewDecoder(out).Decode(&server.address); err != nil {
+		return fmt.Errorf("reading the address: %w", err)
+	}
+	// The JVM must not block if it prints there too.
+	go func() { _, _ = io.Copy(&server.printed, out) }()
+	return nil
+}
+
+func stopSparkServer() error {
+	var err error
+	if sparkServer.cmd != nil {
+		err = errors.Join(sparkServer.input.Close(), sparkServer.cmd.Wait())
+	}
+	return errors.Join(err, os.RemoveAll(sparkServer.folder))
+}
