@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -25,6 +26,10 @@ import (
 const alias = "node.test"
 
 // browser is Chromium with one page. It reaches this machine only.
+//
+// Pages load, refresh themselves and leave while a test runs, so no step relies on timing. Each step waits for a
+// loaded page and for its element. An action ends when it has had its effect: the click has hit the element, and
+// the next page is loaded. A text that is shown only for a moment is recorded with watch.
 type browser struct {
 	t   *testing.T
 	ctx context.Context
@@ -33,6 +38,8 @@ type browser struct {
 	// expected are texts of errors that belong to the test.
 	expected []string
 	errors   []string
+	// seen are the texts of watch that a page has shown.
+	seen []string
 }
 
 func newBrowser(t *testing.T) *browser {
@@ -57,16 +64,24 @@ func newBrowser(t *testing.T) *browser {
 	chromedp.ListenTarget(ctx, b.listen)
 	// The browser lives as long as the context of its first action. No step needs the inspectors that
 	// chromedp enables, and they slow each page down.
-	if err := chromedp.Run(ctx, log.Enable(), css.Disable(), dom.Disable(), network.Disable()); err != nil {
+	if err := chromedp.Run(ctx, log.Enable(), runtime.AddBinding("reportSeen"), css.Disable(), dom.Disable(), network.Disable()); err != nil {
 		t.Fatalf("starting %s: %v", path, err)
 	}
 	return b
 }
 
-// listen records what the console of the browser shows as an error.
+// forbiddenWarnings are the sources of warnings that count as errors. Other warnings depend on the speed of the
+// machine and on the version of Chromium.
+var forbiddenWarnings = []log.Source{log.SourceSecurity, log.SourceNetwork, log.SourceJavascript, log.SourceRendering}
+
+// listen records the errors in the browser's console, and the reports of watch.
 func (b *browser) listen(event any) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	text := ""
 	switch e := event.(type) {
+	case *runtime.EventBindingCalled:
+		b.seen = append(b.seen, e.Payload)
 	case *runtime.EventExceptionThrown:
 		text = e.ExceptionDetails.Error()
 	case *runtime.EventConsoleAPICalled:
@@ -74,13 +89,11 @@ func (b *browser) listen(event any) {
 			text = fmt.Sprint("console: ", e.Args)
 		}
 	case *log.EventEntryAdded:
-		if e.Entry.Level == log.LevelError || e.Entry.Level == log.LevelWarning {
+		if e.Entry.Level == log.LevelError || e.Entry.Level == log.LevelWarning && slices.Contains(forbiddenWarnings, e.Entry.Source) {
 			text = fmt.Sprintf("%s: %s %s", e.Entry.Source, e.Entry.Text, e.Entry.URL)
 		}
 	}
 	if text != "" {
-		b.mu.Lock()
-		defer b.mu.Unlock()
 		b.errors = append(b.errors, text)
 	}
 }
@@ -180,6 +193,22 @@ func (b *browser) read(text string) {
 	b.await(fmt.Sprintf("the page to show %q", text), fmt.Sprintf(`if (!shown().includes(%q)) throw shown()`, text), nil)
 }
 
+// watch begins to look for a text that the page will show only for a moment, which read could miss. It returns
+// a function that waits until the page has shown it.
+func (b *browser) watch(text string) (awaitShown func()) {
+	b.t.Helper()
+	b.await("the page", fmt.Sprintf(`new MutationObserver(() => shown().includes(%[1]q) && reportSeen(%[1]q))
+		.observe(document.body, {subtree: true, childList: true, characterData: true, attributes: true})`, text), nil)
+	return func() {
+		b.t.Helper()
+		await.True(b.t, fmt.Sprintf("the page to show %q", text), func() bool {
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			return slices.Contains(b.seen, text)
+		})
+	}
+}
+
 // textOf returns the text of an element.
 func (b *browser) textOf(selector string) (text string) {
 	b.t.Helper()
@@ -193,28 +222,43 @@ func (b *browser) fill(selector, value string) {
 	b.await(selector, fmt.Sprintf(`find(%q).value = %q`, selector, value), nil)
 }
 
-// mouseOn scrolls to an element and returns a click on it.
-func (b *browser) mouseOn(selector string) chromedp.Action {
+// aim scrolls to an element and returns its middle. The page may refresh itself before the click comes, so a
+// click on another element is cancelled.
+const aim = `const e = find(%q);
+	e.scrollIntoView({block: "nearest", inline: "nearest"});
+	const box = e.getClientRects()[0], x = box.x + box.width / 2, y = box.y + box.height / 2;
+	if (!e.contains(document.elementFromPoint(x, y))) throw "another element covers it";
+	document.missed = true;
+	document.onclick = (click) => {
+		if (!e.contains(click.target)) return click.preventDefault();
+		Object.assign(document, {missed: false, left: %t, onclick: null});
+	};
+	return {x, y}`
+
+// hit clicks with the mouse until the element has got one click. If the element leads to another page, hit
+// waits until that page is loaded.
+func (b *browser) hit(selector string, leaves bool) {
 	b.t.Helper()
-	var at struct{ X, Y float64 }
-	b.await(selector, fmt.Sprintf(`const e = find(%q);
-		e.scrollIntoView({block: "nearest", inline: "nearest"});
-		const box = e.getClientRects()[0], x = box.x + box.width / 2, y = box.y + box.height / 2;
-		if (!e.contains(document.elementFromPoint(x, y))) throw "another element covers it";
-		return {x, y}`, selector), &at)
-	return chromedp.MouseClickXY(at.X, at.Y)
+	await.True(b.t, "a click to hit "+selector, func() bool {
+		var at struct{ X, Y float64 }
+		b.await(selector, fmt.Sprintf(aim, selector, leaves), &at)
+		b.do("click on "+selector, chromedp.MouseClickXY(at.X, at.Y))
+		missed := false
+		b.await("the page after a click on "+selector, `return document.missed === true`, &missed)
+		return !missed
+	})
 }
 
 // click clicks on an element that does not lead to another page.
 func (b *browser) click(selector string) {
 	b.t.Helper()
-	b.do("click on "+selector, b.mouseOn(selector))
+	b.hit(selector, false)
 }
 
 // followElement clicks on an element that leads to another page.
 func (b *browser) followElement(selector string) {
 	b.t.Helper()
-	b.leave("click on "+selector, b.mouseOn(selector))
+	b.hit(selector, true)
 }
 
 // follow clicks on the link or button with a text.

@@ -88,10 +88,11 @@ func TestConsole(t *testing.T) {
 	b.followElement("#node-" + other.ID)
 	b.read("Answered by\n" + other.ID)
 	b.expect(strings.TrimPrefix(other.URL, "http://"))
+	awaitNotice := b.watch("This node has not answered since")
 	if err := other.Kill9(); err != nil {
 		t.Fatal(err)
 	}
-	b.read("This node has not answered since")
+	awaitNotice()
 	b.read("unreachable")
 	b.read("the loss of one more voter stops all changes")
 	b.look("degraded")

@@ -53,8 +53,8 @@ func (b *browser) look(name string) {
 		width, height int64
 	}{{"phone", 375, 700}, {"desktop", 1280, 900}} {
 		tooWide := false
-		b.do("resize the page", chromedp.EmulateViewport(screen.width, screen.height),
-			chromedp.Evaluate(`document.documentElement.scrollWidth > innerWidth`, &tooWide))
+		b.do("resize the page", chromedp.EmulateViewport(screen.width, screen.height))
+		b.await("the width of the page", `return document.documentElement.scrollWidth > innerWidth`, &tooWide)
 		if tooWide {
 			b.t.Errorf("%s is too wide for a %s", name, screen.name)
 		}
