@@ -11,10 +11,8 @@ from pyiceberg.expressions.visitors import expression_evaluator, rewrite_not
 from pyiceberg.schema import Schema
 from pyiceberg.typedef import Record
 from pyiceberg.types import BinaryType, FixedType, StructType
-
 from scans import Scan
 from tables import Table
-
 
 
 class Comparison:

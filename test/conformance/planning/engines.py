@@ -5,15 +5,21 @@ from decimal import Decimal
 
 from pyiceberg.catalog import load_catalog
 from pyiceberg.expressions import EqualTo, GreaterThan, In, LessThan
-
 from twins import ALONE, ASKING
 
 
 def connect(spark, uri: str, token: str) -> None:
     """Gives Spark a catalog that plans by itself, and one that asks the server."""
     for name, mode in {ALONE: "client", ASKING: "server"}.items():
-        options = {"": "org.apache.iceberg.spark.SparkCatalog", ".type": "rest", ".uri": uri, ".token": token, ".cache-enabled": "false",
-                   ".scan-planning-mode": mode, ".rest-metrics-reporting-enabled": "false"}
+        options = {
+            "": "org.apache.iceberg.spark.SparkCatalog",
+            ".type": "rest",
+            ".uri": uri,
+            ".token": token,
+            ".cache-enabled": "false",
+            ".scan-planning-mode": mode,
+            ".rest-metrics-reporting-enabled": "false",
+        }
         for key, value in options.items():
             spark.conf.set(f"spark.sql.catalog.{name}{key}", value)
     spark.sql(f"CREATE NAMESPACE {ALONE}.planning")
@@ -45,8 +51,15 @@ def read_with_pyiceberg(spark, uri: str, token: str) -> None:
     )
     midnight = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
     for where in (
-        "price > 1.5", "id = '7'", "id in (3, 4, 5) or cost <= 0.50", "at >= '1970-01-01T02:00:00+02:00'", "even = true and day < '1970-01-09'",
-        LessThan("at", midnight), GreaterThan("day", midnight), EqualTo("cost", Decimal("1.25")), In("price", {0.25, 3}),
+        "price > 1.5",
+        "id = '7'",
+        "id in (3, 4, 5) or cost <= 0.50",
+        "at >= '1970-01-01T02:00:00+02:00'",
+        "even = true and day < '1970-01-09'",
+        LessThan("at", midnight),
+        GreaterThan("day", midnight),
+        EqualTo("cost", Decimal("1.25")),
+        In("price", {0.25, 3}),
     ):
         want, got = (sorted(t.scan(where).to_arrow()["id"].to_pylist()) for t in (client, server))
         assert got == want and 0 < len(want) < 18, f"{where}: {got}, want {want}"

@@ -22,8 +22,12 @@ from pyiceberg.typedef import Record
 from pyiceberg.types import DoubleType, IntegerType, LongType, NestedField, StringType
 
 _SCHEMA = Schema(
-    NestedField(1, "id", LongType()), NestedField(2, "day", IntegerType()), NestedField(3, "kind", IntegerType()),
-    NestedField(4, "name", StringType()), NestedField(5, "value", DoubleType()), NestedField(6, "note", StringType()),
+    NestedField(1, "id", LongType()),
+    NestedField(2, "day", IntegerType()),
+    NestedField(3, "kind", IntegerType()),
+    NestedField(4, "name", StringType()),
+    NestedField(5, "value", DoubleType()),
+    NestedField(6, "note", StringType()),
 )
 _SPEC = PartitionSpec(PartitionField(2, 1000, IdentityTransform(), "day"), PartitionField(3, 1001, IdentityTransform(), "kind"))
 
@@ -52,12 +56,20 @@ def _file(location: str, day: int, kind: int, rng: random.Random) -> DataFile:
     least = [day * 1_000_000 + kind * 10_000, day, kind, f"name {rng.getrandbits(32):08x}", rng.random(), "a"]
     greatest = [least[0] + 9_999, day, kind, "name z", 1 + rng.random(), "z"]
     file = DataFile.from_args(
-        content=DataFileContent.DATA, file_path=f"{location}/data/day={day}/kind={kind}/{rng.getrandbits(128):032x}.parquet", file_format=FileFormat.PARQUET,
-        partition=Record(day, kind), record_count=10_000, file_size_in_bytes=400_000, sort_order_id=0, split_offsets=[4],
-        column_sizes={n: 60_000 for n in range(1, 7)}, value_counts={n: 10_000 for n in range(1, 7)}, null_value_counts={n: 0 for n in range(1, 7)},
+        content=DataFileContent.DATA,
+        file_path=f"{location}/data/day={day}/kind={kind}/{rng.getrandbits(128):032x}.parquet",
+        file_format=FileFormat.PARQUET,
+        partition=Record(day, kind),
+        record_count=10_000,
+        file_size_in_bytes=400_000,
+        sort_order_id=0,
+        split_offsets=[4],
+        column_sizes={n: 60_000 for n in range(1, 7)},
+        value_counts={n: 10_000 for n in range(1, 7)},
+        null_value_counts={n: 0 for n in range(1, 7)},
         nan_value_counts={5: 0},
-        lower_bounds={f.field_id: to_bytes(f.field_type, v) for f, v in zip(_SCHEMA.fields, least)},
-        upper_bounds={f.field_id: to_bytes(f.field_type, v) for f, v in zip(_SCHEMA.fields, greatest)},
+        lower_bounds={f.field_id: to_bytes(f.field_type, v) for f, v in zip(_SCHEMA.fields, least, strict=True)},
+        upper_bounds={f.field_id: to_bytes(f.field_type, v) for f, v in zip(_SCHEMA.fields, greatest, strict=True)},
     )
     file.spec_id = 0
     return file

@@ -4,9 +4,8 @@ import json
 from collections.abc import Iterable
 
 import requests
-from pyiceberg.catalog import load_catalog
-
 from comparison import expression
+from pyiceberg.catalog import load_catalog
 from scans import Scan
 
 # The column of position deletes that has the paths of the data files.
@@ -138,7 +137,8 @@ def by_path(answer: dict) -> dict[str, dict]:
         file = _file(task["data-file"])
         assert file["file-path"] not in tasks, f"{file['file-path']} is planned twice"
         tasks[file["file-path"]] = {
-            "file": file, "deletes": sorted((deletes[i] for i in task.get("delete-file-references", [])), key=json.dumps),
+            "file": file,
+            "deletes": sorted((deletes[i] for i in task.get("delete-file-references", [])), key=json.dumps),
         }
     return tasks
 

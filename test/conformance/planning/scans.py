@@ -6,7 +6,6 @@ import random
 from dataclasses import dataclass
 
 from pyiceberg.types import DoubleType, FloatType, StringType
-
 from tables import Table, single
 
 _COMPARISONS = ["lt", "lt-eq", "gt", "gt-eq", "eq", "not-eq"]

@@ -7,10 +7,22 @@ from tables import Table, described
 
 # Each transform with each kind of column that it takes.
 _SPECS = [
-    ["identity name"], ["identity flag", "identity price"], ["bucket[3] big", "truncate[10] small"], ["bucket[3] price", "truncate[100] price"],
-    ["bucket[3] day", "month day"], ["year day", "truncate[10] big"], ["bucket[3] at", "year at"], ["hour at"], ["bucket[3] instant", "day instant"],
-    ["month instant"], ["bucket[3] clock", "identity day"], ["bucket[3] name", "truncate[2] name"], ["bucket[3] key", "identity place.city"],
-    ["bucket[3] hash", "identity key"], ["bucket[3] raw", "truncate[1] raw"], ["bucket[3] small"],
+    ["identity name"],
+    ["identity flag", "identity price"],
+    ["bucket[3] big", "truncate[10] small"],
+    ["bucket[3] price", "truncate[100] price"],
+    ["bucket[3] day", "month day"],
+    ["year day", "truncate[10] big"],
+    ["bucket[3] at", "year at"],
+    ["hour at"],
+    ["bucket[3] instant", "day instant"],
+    ["month instant"],
+    ["bucket[3] clock", "identity day"],
+    ["bucket[3] name", "truncate[2] name"],
+    ["bucket[3] key", "identity place.city"],
+    ["bucket[3] hash", "identity key"],
+    ["bucket[3] raw", "truncate[1] raw"],
+    ["bucket[3] small"],
 ]
 # The ids of the fields of position deletes.
 _PATH, _POSITION = 2147483546, 2147483545
@@ -152,7 +164,7 @@ def equality(table: Table, like: dict, ids: list[int]) -> dict:
     file = described(table.path("deletes"), table.java.spec().specId(), like["partition"], 1, "equality-deletes", equality_ids=ids)
     kept = {name: values for name, values in like.items() if name.endswith(("counts", "bounds"))}
     for name, values in kept.items():
-        pairs = [(key, value) for key, value in zip(values["keys"], values["values"]) if key in ids]
+        pairs = [(key, value) for key, value in zip(values["keys"], values["values"], strict=True) if key in ids]
         kept[name] = {"keys": [key for key, _ in pairs], "values": [value for _, value in pairs]}
     return file | kept
 
@@ -160,6 +172,13 @@ def equality(table: Table, like: dict, ids: list[int]) -> dict:
 def vector(table: Table, of: dict, place: int) -> dict:
     """Describes a deletion vector of a data file."""
     return described(
-        f"{table.java.location()}/data/vectors.puffin", of["spec-id"], of["partition"], 1, "position-deletes",
-        file_format="puffin", referenced_data_file=of["file-path"], content_offset=4 + 50 * place, content_size_in_bytes=50,
+        f"{table.java.location()}/data/vectors.puffin",
+        of["spec-id"],
+        of["partition"],
+        1,
+        "position-deletes",
+        file_format="puffin",
+        referenced_data_file=of["file-path"],
+        content_offset=4 + 50 * place,
+        content_size_in_bytes=50,
     )

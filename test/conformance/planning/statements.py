@@ -3,8 +3,17 @@
 import random
 from dataclasses import dataclass, replace
 
-_TIMES = ["1968-12-31 23:59:59", "1969-12-31 00:00:00", "1969-12-31 23:59:59.999999", "1970-01-01 00:00:00", "1970-01-01 01:00:00",
-          "1970-01-02 00:00:00", "2024-02-01 00:00:00", "2024-02-29 12:30:00", "2025-01-01 00:00:00"]
+_TIMES = [
+    "1968-12-31 23:59:59",
+    "1969-12-31 00:00:00",
+    "1969-12-31 23:59:59.999999",
+    "1970-01-01 00:00:00",
+    "1970-01-01 01:00:00",
+    "1970-01-02 00:00:00",
+    "2024-02-01 00:00:00",
+    "2024-02-29 12:30:00",
+    "2025-01-01 00:00:00",
+]
 _NUMBERS = ["-Infinity", "-1.5", "-0.0", "0.0", "0.1", "1.5", "Infinity", "NaN"]
 _LONG = "the same first sixteen characters, "
 _BUCKETS = ["bucket(2, {})", "bucket(3, {})"]
@@ -35,8 +44,10 @@ KINDS = {
     "date": Kind(_each("DATE '{}'", sorted({time[:10] for time in _TIMES})), _BUCKETS + _DAYS),
     "timestamp": Kind(_each("TIMESTAMP '{}'", _TIMES), [*_BUCKETS, *_DAYS, "hours({})"]),
     "timestamp_ntz": Kind(_each("TIMESTAMP_NTZ '{}'", _TIMES), [*_BUCKETS, *_DAYS, "hours({})"]),
-    "string": Kind(_each("'{}'", ["", "a", "ab", "abc", "b", "null", "a/b=&", _LONG + "a", _LONG + "b"]) + ["'\\u00e9'", "'\\uffff'", "'\\U00010348x'"],
-                   [*_BUCKETS, "truncate(1, {})", "truncate(2, {})"]),
+    "string": Kind(
+        _each("'{}'", ["", "a", "ab", "abc", "b", "null", "a/b=&", _LONG + "a", _LONG + "b"]) + ["'\\u00e9'", "'\\uffff'", "'\\U00010348x'"],
+        [*_BUCKETS, "truncate(1, {})", "truncate(2, {})"],
+    ),
     "binary": Kind(_each("X'{}'", ["", "00", "61", "6162", "7F", "80", "FFFF"]), [*_BUCKETS, "truncate(1, {})"]),
     "uuid": Kind(_each("'{}0000000-0000-0000-0000-000000000001'", list("078f")), _BUCKETS),
     "fixed[2]": Kind(_each("X'{}'", ["0000", "6162", "8000", "FFFF"]), _BUCKETS),
@@ -87,14 +98,18 @@ class Drawn:
         for column in rng.sample(self.columns, rng.choice([0, 1, 1, 1, 2, 2])):
             self.fields.append((self.transform(column), column))
         properties = {
-            "format-version": self.version, "write.format.default": rng.choice(["parquet", "parquet", "parquet", "orc", "avro"]),
+            "format-version": self.version,
+            "write.format.default": rng.choice(["parquet", "parquet", "parquet", "orc", "avro"]),
             "write.metadata.metrics.default": rng.choice(["truncate(16)", "full", "counts", "none"]),
-            "write.delete.granularity": rng.choice(["file", "partition"]), "write.parquet.compression-codec": "uncompressed",
+            "write.delete.granularity": rng.choice(["file", "partition"]),
+            "write.parquet.compression-codec": "uncompressed",
         } | {f"write.{what}.mode": rng.choice(["copy-on-write", "merge-on-read"]) for what in ("delete", "update", "merge")}
         partitions = ", ".join(transform.format(column.path) for transform, column in self.fields)
-        return (f"CREATE TABLE @ (id int, n int, {', '.join(c.definition for c in self.columns)}) USING iceberg "
-                + (f"PARTITIONED BY ({partitions}) " if partitions else "")
-                + f"TBLPROPERTIES ({', '.join(f'{key!r} = {str(value)!r}' for key, value in properties.items())})")
+        return (
+            f"CREATE TABLE @ (id int, n int, {', '.join(c.definition for c in self.columns)}) USING iceberg "
+            + (f"PARTITIONED BY ({partitions}) " if partitions else "")
+            + f"TBLPROPERTIES ({', '.join(f'{key!r} = {str(value)!r}' for key, value in properties.items())})"
+        )
 
     def transform(self, column: Column) -> str:
         others = KINDS[column.kind].transforms
@@ -136,19 +151,25 @@ class Drawn:
     def change_rows(self, condition: str) -> str:
         column = self.rng.choice(self.columns)
         merge = "MERGE INTO @ t USING (SELECT CAST(id AS int) AS k FROM range(1000)) s ON t.id = s.k AND " + condition
-        return self.rng.choice([
-            f"DELETE FROM @ WHERE {condition}", f"DELETE FROM @ WHERE {condition}", f"UPDATE @ SET n = n + 1 WHERE {condition}",
-            f"UPDATE @ SET n = n + 1, {column.name} = {self.value(column)} WHERE {condition}",
-            f"{merge} WHEN MATCHED AND t.id IN (1, 4, 9) THEN DELETE WHEN MATCHED THEN UPDATE SET n = n + 1",
-        ])
+        return self.rng.choice(
+            [
+                f"DELETE FROM @ WHERE {condition}",
+                f"DELETE FROM @ WHERE {condition}",
+                f"UPDATE @ SET n = n + 1 WHERE {condition}",
+                f"UPDATE @ SET n = n + 1, {column.name} = {self.value(column)} WHERE {condition}",
+                f"{merge} WHEN MATCHED AND t.id IN (1, 4, 9) THEN DELETE WHEN MATCHED THEN UPDATE SET n = n + 1",
+            ]
+        )
 
     def maintain(self) -> str:
-        return self.rng.choice([
-            "CALL %.system.rewrite_data_files(table => '@', options => map('rewrite-all', 'true'))",
-            "CALL %.system.rewrite_data_files(table => '@', options => map('rewrite-all', 'true'))",
-            "CALL %.system.rewrite_position_delete_files(table => '@', options => map('rewrite-all', 'true'))",
-            "CALL %.system.rewrite_manifests('@')",
-        ])
+        return self.rng.choice(
+            [
+                "CALL %.system.rewrite_data_files(table => '@', options => map('rewrite-all', 'true'))",
+                "CALL %.system.rewrite_data_files(table => '@', options => map('rewrite-all', 'true'))",
+                "CALL %.system.rewrite_position_delete_files(table => '@', options => map('rewrite-all', 'true'))",
+                "CALL %.system.rewrite_manifests('@')",
+            ]
+        )
 
     def alter(self) -> list[str | Column]:
         """Returns changes of the schema or the partitions. A column stands for adding it through Java's library."""

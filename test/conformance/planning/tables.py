@@ -44,6 +44,7 @@ NESTED = {"city": ("string", ["Bergen", "Oslo", "Tromsø"]), "zip": ("int", [150
 
 def schema_json() -> str:
     """Returns the schema of a new table. The catalog assigns other ids."""
+
     def field(number: int, name: str, kind) -> dict:
         return {"id": number, "name": name, "type": kind, "required": False}
 
@@ -137,8 +138,11 @@ class Table:
             value = field.transform.transform(kind)(value)
             partition.append(single(field.transform.result_type(kind), value))
         rows = self.rng.randint(1, 4)
-        columns = {number: [shared[number]] * rows if number in shared else [self._value(number) for _ in range(rows)]
-                   for number in self.values if schema.find_column_name(number)}
+        columns = {
+            number: [shared[number]] * rows if number in shared else [self._value(number) for _ in range(rows)]
+            for number in self.values
+            if schema.find_column_name(number)
+        }
         path = self.path("data")
         self.rows[path] = columns
         return described(path, spec.spec_id, partition, rows) | self._statistics(schema, columns)
@@ -179,8 +183,13 @@ class Table:
 def described(path: str, spec: int, partition: list, rows: int, content: str = "data", **more) -> dict:
     """Describes a file in the JSON of the REST specification."""
     return {
-        "spec-id": spec, "content": content, "file-path": path, "file-format": "parquet", "partition": partition,
-        "file-size-in-bytes": 1000 + rows, "record-count": rows,
+        "spec-id": spec,
+        "content": content,
+        "file-path": path,
+        "file-format": "parquet",
+        "partition": partition,
+        "file-size-in-bytes": 1000 + rows,
+        "record-count": rows,
     } | {name.replace("_", "-"): value for name, value in more.items()}
 
 

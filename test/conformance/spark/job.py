@@ -37,7 +37,7 @@ def refusal(e: Exception) -> str:
 class SparkSteps(Steps):
     """The steps of a session."""
 
-    def __init__(self, spark: SparkSession, catalog: str):
+    def __init__(self, spark: SparkSession, catalog: str) -> None:
         super().__init__(catalog, lambda statement: spark.sql(statement).collect(), refusal)
         self.spark = spark
 
@@ -273,11 +273,11 @@ def history(job: Steps) -> None:
         f"CALL @.system.rollback_to_snapshot('lab.travel', {second})",
         f"SELECT count(*) FROM {t}",
         f"SELECT is_current_ancestor, count(*) FROM {t}.history GROUP BY is_current_ancestor",
-        f"CALL @.system.rollback_to_snapshot('lab.travel', 42)",
+        "CALL @.system.rollback_to_snapshot('lab.travel', 42)",
         f"CALL @.system.set_current_snapshot('lab.travel', {snapshot(job, 'lab.travel', 3)})",
         f"CALL @.system.cherrypick_snapshot('lab.travel', {second})",
         f"SELECT count(*) FROM {t}",
-        f"CALL @.system.ancestors_of('lab.travel')",
+        "CALL @.system.ancestors_of('lab.travel')",
     )
 
 
@@ -349,7 +349,7 @@ def maintain(job: Steps) -> None:
         "procedures",
         "CALL @.system.rewrite_data_files(table => 'lab.travel', options => map('min-input-files', '2'))",
         f"SELECT count(*) FROM {t}.files",
-        f"CALL @.system.rewrite_manifests('lab.travel')",
+        "CALL @.system.rewrite_manifests('lab.travel')",
         "CALL @.system.expire_snapshots(table => 'lab.travel', older_than => TIMESTAMP '2100-01-01 00:00:00', retain_last => 1)",
         f"SELECT count(*) FROM {t}.snapshots",
         f"SELECT count(*), sum(id) FROM {t}",

@@ -21,7 +21,7 @@ class Steps:
     raised, and raises what is none of the catalog.
     """
 
-    def __init__(self, catalog: str, run: Callable[[str], list], refusal: Callable[[Exception], str]):
+    def __init__(self, catalog: str, run: Callable[[str], list], refusal: Callable[[Exception], str]) -> None:
         self.catalog = catalog
         self.results: list[list] = []
         self._run = run
@@ -45,7 +45,7 @@ class Steps:
         for i, statement in enumerate(statements):
             self.do(f"{step} {i + 1}", statement)
 
-    def saw(self, step: str, result) -> None:
+    def saw(self, step: str, result: object) -> None:
         self.results.append([step, self._canonical(result)])
 
     def part(self, part: Callable[["Steps"], None]) -> None:
@@ -57,7 +57,7 @@ class Steps:
             self.saw(f"the end of {part.__name__}", self._refusal(e))
         print(f"\n{self.catalog} {part.__name__}: {time.monotonic() - began:.1f} s", flush=True)
 
-    def _canonical(self, value):
+    def _canonical(self, value: object) -> object:
         """Removes the parts of a value that differ between any two catalogs."""
         if value is None or isinstance(value, (bool, float)):
             return value
