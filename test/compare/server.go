@@ -89,9 +89,6 @@ func startAll(ctx context.Context, released bool, rustberg string) (all []*serve
 		if paths[releasedProgram], err = cluster.LastRelease.Binary(); err != nil {
 			return nil, stop, err
 		}
-		if paths[releasedProgram] == "" {
-			return nil, stop, errors.New("the checkout lacks the commit of the last release: get its whole history with git fetch --unshallow")
-		}
 	}
 	for _, nodes := range []int{1, 3} {
 		for _, program := range programs {
