@@ -18,8 +18,8 @@ import (
 func TestAnswers(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
-	secured := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) { o.TLS = ca.issue(o.ID, 2) }})
-	plain := clustertest.Start(t, clustertest.Options{Nodes: 1})
+	secured := clustertest.Start(t, clustertest.Options{TCP: true, Nodes: 1, Adjust: func(_ int, o *cluster.Options) { o.TLS = ca.issue(o.ID, 2) }})
+	plain := clustertest.Start(t, clustertest.Options{TCP: true, Nodes: 1})
 	accepting := func(then func(net.Conn)) string {
 		l, err := net.Listen("tcp", port.Address(t))
 		if err != nil {

@@ -3,7 +3,6 @@ package cluster_test
 import (
 	"context"
 	"errors"
-	"sync"
 	"testing"
 	"time"
 
@@ -17,12 +16,12 @@ import (
 // heldMachine applies no entries while its gate is closed, like a node with a slow disk.
 type heldMachine struct {
 	*fsm.Machine
-	gate *sync.RWMutex
+	gate chan struct{} // closed while it has a value
 }
 
 func (h *heldMachine) ApplyBatch(logs []*raft.Log) []any {
-	h.gate.RLock()
-	defer h.gate.RUnlock()
+	h.gate <- struct{}{}
+	defer func() { <-h.gate }()
 	return h.Machine.ApplyBatch(logs)
 }
 
@@ -30,30 +29,37 @@ func (h *heldMachine) ApplyBatch(logs []*raft.Log) []any {
 // the read.
 func TestReadWaitsForApply(t *testing.T) {
 	t.Parallel()
-	var gates [3]sync.RWMutex
-	const follower = 2 // without a vote, so that it never has to lead
-	c := clustertest.Start(t, clustertest.Options{
-		Adjust:  quick(2, func(i int, o *cluster.Options) { o.Nonvoter = i == follower }),
-		Machine: func(i int, m *fsm.Machine) cluster.Machine { return &heldMachine{m, &gates[i]} },
-	})
-	n, leader := c.Node(follower), c.Node(c.Leader())
-	mustPropose(t, leader, put("a", "1"))
-	mustRead(t, n, "a")
+	clustertest.Run(t, func(t *testing.T) {
+		gate := make(chan struct{}, 1)
+		const follower = 2 // without a vote, so that it never has to lead
+		c := clustertest.Start(t, clustertest.Options{
+			Adjust: quick(2, func(i int, o *cluster.Options) { o.Nonvoter = i == follower }),
+			Machine: func(i int, m *fsm.Machine) cluster.Machine {
+				if i == follower {
+					return &heldMachine{m, gate}
+				}
+				return m
+			},
+		})
+		n, leader := c.Node(follower), c.Node(c.Leader())
+		mustPropose(t, leader, put("a", "1"))
+		mustRead(t, n, "a")
 
-	gates[follower].Lock()
-	mustPropose(t, leader, put("a", "2"))
-	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-	defer cancel()
-	got, _, err := read(ctx, n, cluster.Linearizable, "a")
-	stale, _, staleErr := read(t.Context(), n, cluster.Stale, "a")
-	gates[follower].Unlock()
-	if !errors.Is(err, cluster.ErrUnavailable) {
-		t.Errorf("linearizable read before the entry is applied: %q, %v, want ErrUnavailable", got, err)
-	}
-	if staleErr != nil || stale != "1" {
-		t.Errorf("stale read before the entry is applied: %q, %v", stale, staleErr)
-	}
-	if got := mustRead(t, n, "a"); got != "2" {
-		t.Errorf("read %q, written was 2", got)
-	}
+		gate <- struct{}{}
+		mustPropose(t, leader, put("a", "2"))
+		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		defer cancel()
+		got, _, err := read(ctx, n, cluster.Linearizable, "a")
+		stale, _, staleErr := read(t.Context(), n, cluster.Stale, "a")
+		<-gate
+		if !errors.Is(err, cluster.ErrUnavailable) {
+			t.Errorf("linearizable read before the entry is applied: %q, %v, want ErrUnavailable", got, err)
+		}
+		if staleErr != nil || stale != "1" {
+			t.Errorf("stale read before the entry is applied: %q, %v", stale, staleErr)
+		}
+		if got := mustRead(t, n, "a"); got != "2" {
+			t.Errorf("read %q, written was 2", got)
+		}
+	})
 }

@@ -26,7 +26,7 @@ func percentiles(b *testing.B, took []time.Duration) {
 
 // BenchmarkPropose measures proposals per second with three nodes on one disk and real syncs.
 func BenchmarkPropose(b *testing.B) {
-	c := clustertest.Start(b, clustertest.Options{})
+	c := clustertest.Start(b, clustertest.Options{TCP: true})
 	for _, via := range []string{"leader", "follower"} {
 		for _, clients := range []int{1, 10, 100} {
 			b.Run(fmt.Sprintf("%s/%d", via, clients), func(b *testing.B) {
@@ -79,7 +79,7 @@ func usedCPU(b *testing.B) time.Duration {
 
 // BenchmarkReadIndex measures a linearizable read in an idle cluster.
 func BenchmarkReadIndex(b *testing.B) {
-	c := clustertest.Start(b, clustertest.Options{})
+	c := clustertest.Start(b, clustertest.Options{TCP: true})
 	for _, via := range []string{"leader", "follower"} {
 		n := c.Node(c.Leader())
 		if via == "follower" {
@@ -124,7 +124,7 @@ func BenchmarkReadIndex(b *testing.B) {
 func BenchmarkReadAfterWrite(b *testing.B) {
 	for _, commit := range []time.Duration{0, 5 * time.Millisecond} {
 		b.Run(fmt.Sprintf("commit-timeout=%v", commit), func(b *testing.B) {
-			c := clustertest.Start(b, clustertest.Options{Adjust: func(_ int, o *cluster.Options) { o.CommitTimeout = commit }})
+			c := clustertest.Start(b, clustertest.Options{TCP: true, Adjust: func(_ int, o *cluster.Options) { o.CommitTimeout = commit }})
 			leader := c.Leader()
 			writer, reader := c.Node((leader+1)%3), c.Node((leader+2)%3)
 			var took []time.Duration
@@ -150,7 +150,7 @@ func BenchmarkReadAfterWrite(b *testing.B) {
 // BenchmarkReadAmongWrites measures a linearizable read on a follower while the leader commits 200
 // transactions per second.
 func BenchmarkReadAmongWrites(b *testing.B) {
-	c := clustertest.Start(b, clustertest.Options{})
+	c := clustertest.Start(b, clustertest.Options{TCP: true})
 	leader, reader := c.Node(c.Leader()), c.Node(c.Follower())
 	ctx, stop := context.WithCancel(context.Background())
 	var writes sync.WaitGroup
@@ -192,7 +192,7 @@ func BenchmarkReadAmongWrites(b *testing.B) {
 func BenchmarkIdle(b *testing.B) {
 	for _, commit := range []time.Duration{0, 5 * time.Millisecond} {
 		b.Run(fmt.Sprintf("commit-timeout=%v", commit), func(b *testing.B) {
-			clustertest.Start(b, clustertest.Options{Adjust: func(_ int, o *cluster.Options) { o.CommitTimeout = commit }})
+			clustertest.Start(b, clustertest.Options{TCP: true, Adjust: func(_ int, o *cluster.Options) { o.CommitTimeout = commit }})
 			time.Sleep(time.Second)
 			before, start := usedCPU(b), time.Now()
 			time.Sleep(5 * time.Second)
@@ -204,7 +204,7 @@ func BenchmarkIdle(b *testing.B) {
 
 // BenchmarkFailover measures the time from the death of a leader to the first write.
 func BenchmarkFailover(b *testing.B) {
-	c := clustertest.Start(b, clustertest.Options{})
+	c := clustertest.Start(b, clustertest.Options{TCP: true})
 	var took []time.Duration
 	for i := range b.N {
 		leader := c.Leader()

@@ -37,7 +37,7 @@ func rawClient(t *testing.T) *http.Client {
 
 func TestInvalidCalls(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1})
+	c := clustertest.Start(t, clustertest.Options{Nodes: 1, TCP: true})
 	c.Await("the identity", func() string {
 		if c.Node(0).ClusterID() == "" {
 			return "there is none"
@@ -80,7 +80,7 @@ func TestInvalidCalls(t *testing.T) {
 
 func TestInvalidConnections(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1})
+	c := clustertest.Start(t, clustertest.Options{Nodes: 1, TCP: true})
 	for name, bytes := range map[string]string{
 		"another protocol": "GET / HTTP/1.1\r\n\r\n",
 		"an unknown kind":  "\x7f",
@@ -110,22 +110,24 @@ func TestInvalidConnections(t *testing.T) {
 
 func TestStatus(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	leader := clustertest.ID(c.Leader())
-	o, err := c.Node(0).Overview(within(t, 10*time.Second))
-	if err != nil || o.Leader != leader || len(o.Members) != c.Len() {
-		t.Fatalf("%+v, %v", o, err)
-	}
-	for _, m := range o.Members {
-		if m.AppliedIndex == 0 || m.Version != "test" {
-			t.Errorf("%+v", m)
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		leader := clustertest.ID(c.Leader())
+		o, err := c.Node(0).Overview(within(t, 10*time.Second))
+		if err != nil || o.Leader != leader || len(o.Members) != c.Len() {
+			t.Fatalf("%+v, %v", o, err)
 		}
-	}
-	if got := c.Node(1).Status().LeaderHTTP; got != "http://"+leader {
-		t.Errorf("the leader's HTTP address is %q", got)
-	}
-	f, err := c.Node(0).Figures()
-	if err != nil || f.AppliedIndex == 0 || f.LogLast == 0 || f.LogFirst == 0 {
-		t.Errorf("figures %+v, %v", f, err)
-	}
+		for _, m := range o.Members {
+			if m.AppliedIndex == 0 || m.Version != "test" {
+				t.Errorf("%+v", m)
+			}
+		}
+		if got := c.Node(1).Status().LeaderHTTP; got != "http://"+leader {
+			t.Errorf("the leader's HTTP address is %q", got)
+		}
+		f, err := c.Node(0).Figures()
+		if err != nil || f.AppliedIndex == 0 || f.LogLast == 0 || f.LogFirst == 0 {
+			t.Errorf("figures %+v, %v", f, err)
+		}
+	})
 }

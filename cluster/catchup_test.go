@@ -114,84 +114,90 @@ func (r *returned) lookAgain() {
 // caught up.
 func TestCatchUp(t *testing.T) {
 	t.Parallel()
-	r := comeBack(t, func(*cluster.Options) {}, func(c *clustertest.Cluster) {
-		for i := range 300 {
-			mustPropose(t, c.Node(c.Leader()), put("a", fmt.Sprint(i)))
-		}
-	}, func(m *fsm.Machine, step <-chan struct{}) cluster.Machine { return stepMachine{m, step} })
-	defer r.goOn()
-	at := r.awaitNearer(time.Time{})
-	r.lookAgain()
-	if got := r.node.LastProgress(); got != at {
-		t.Errorf("it came nearer by nothing, at %v and %v", at, got)
-	}
-	if why := r.node.Status().NotReady; !strings.Contains(why, "catching up") || !strings.Contains(why, "entries behind") {
-		t.Errorf("it is not ready because %q", why)
-	}
-	for range 2 {
-		r.step <- struct{}{}
-		at = r.awaitNearer(at)
+	clustertest.Run(t, func(t *testing.T) {
+		r := comeBack(t, func(*cluster.Options) {}, func(c *clustertest.Cluster) {
+			for i := range 300 {
+				mustPropose(t, c.Node(c.Leader()), put("a", fmt.Sprint(i)))
+			}
+		}, func(m *fsm.Machine, step <-chan struct{}) cluster.Machine { return stepMachine{m, step} })
+		defer r.goOn()
+		at := r.awaitNearer(time.Time{})
 		r.lookAgain()
-	}
-	if r.node.Ready() == nil {
-		t.Error("it is ready, and lacks most of what the others have")
-	}
-	r.goOn()
-	r.WaitReady()
-	if got := mustRead(t, r.node, "a"); got != "299" {
-		t.Errorf("read %q, want 299", got)
-	}
+		if got := r.node.LastProgress(); got != at {
+			t.Errorf("it came nearer by nothing, at %v and %v", at, got)
+		}
+		if why := r.node.Status().NotReady; !strings.Contains(why, "catching up") || !strings.Contains(why, "entries behind") {
+			t.Errorf("it is not ready because %q", why)
+		}
+		for range 2 {
+			r.step <- struct{}{}
+			at = r.awaitNearer(at)
+			r.lookAgain()
+		}
+		if r.node.Ready() == nil {
+			t.Error("it is ready, and lacks most of what the others have")
+		}
+		r.goOn()
+		r.WaitReady()
+		if got := mustRead(t, r.node, "a"); got != "299" {
+			t.Errorf("read %q, want 299", got)
+		}
+	})
 }
 
 // Restoring a snapshot from the leader counts as progress.
 func TestCatchUpBySnapshot(t *testing.T) {
 	t.Parallel()
-	var given atomic.Int32
-	r := comeBack(t, func(o *cluster.Options) { o.TrailingLogs = 10 }, func(c *clustertest.Cluster) {
-		leader := c.Node(c.Leader())
-		for i := range 200 {
-			mustPropose(t, leader, put("a", fmt.Sprint(i)))
+	clustertest.Run(t, func(t *testing.T) {
+		var given atomic.Int32
+		r := comeBack(t, func(o *cluster.Options) { o.TrailingLogs = 10 }, func(c *clustertest.Cluster) {
+			leader := c.Node(c.Leader())
+			for i := range 200 {
+				mustPropose(t, leader, put("a", fmt.Sprint(i)))
+			}
+			if err := leader.Snapshot(); err != nil {
+				t.Fatal(err)
+			}
+		}, func(m *fsm.Machine, step <-chan struct{}) cluster.Machine { return restoreMachine{m, step, &given} })
+		defer r.goOn()
+		r.Await("the snapshot", func() string {
+			if given.Load() == 0 {
+				return "none has come"
+			}
+			return ""
+		})
+		at := r.awaitNearer(time.Time{})
+		for range 3 {
+			at = r.awaitNearer(at)
 		}
-		if err := leader.Snapshot(); err != nil {
-			t.Fatal(err)
+		if r.node.Ready() == nil {
+			t.Error("it is ready, and its snapshot is not in place")
 		}
-	}, func(m *fsm.Machine, step <-chan struct{}) cluster.Machine { return restoreMachine{m, step, &given} })
-	defer r.goOn()
-	r.Await("the snapshot", func() string {
-		if given.Load() == 0 {
-			return "none has come"
+		r.goOn()
+		r.WaitReady()
+		if got := mustRead(t, r.node, "a"); got != "199" {
+			t.Errorf("read %q, want 199", got)
 		}
-		return ""
 	})
-	at := r.awaitNearer(time.Time{})
-	for range 3 {
-		at = r.awaitNearer(at)
-	}
-	if r.node.Ready() == nil {
-		t.Error("it is ready, and its snapshot is not in place")
-	}
-	r.goOn()
-	r.WaitReady()
-	if got := mustRead(t, r.node, "a"); got != "199" {
-		t.Errorf("read %q, want 199", got)
-	}
 }
 
 // Without a leader there is no progress.
 func TestCatchUpWithoutALeader(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	for i := range c.Len() {
-		c.KillNode(i)
-	}
-	c.StartNode(0)
-	c.Await("the node to ask for votes", func() string {
-		if s := c.Node(0).Status(); s.State != "Candidate" {
-			return s.State
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		for i := range c.Len() {
+			c.KillNode(i)
 		}
-		return ""
+		c.StartNode(0)
+		c.Await("the node to ask for votes", func() string {
+			if s := c.Node(0).Status(); s.State != "Candidate" {
+				return s.State
+			}
+			return ""
+		})
+		if at := c.Node(0).LastProgress(); !at.IsZero() {
+			t.Errorf("it came nearer at %v", at)
+		}
 	})
-	if at := c.Node(0).LastProgress(); !at.IsZero() {
-		t.Errorf("it came nearer at %v", at)
-	}
 }

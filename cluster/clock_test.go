@@ -62,72 +62,76 @@ func awaitWarning(t *testing.T, c *clustertest.Cluster, texts ...string) {
 // nodes, and its clock jumps while it leads. Replicated time stays right.
 func TestWrongClock(t *testing.T) {
 	t.Parallel()
-	const wrong = 0
-	var off clocks
-	var log output.Buffer
-	off.set(wrong, 10*time.Minute)
-	c := clustertest.Start(t, clustertest.Options{Adjust: off.adjust, Logger: slog.New(slog.NewTextHandler(&log, nil))})
-	check := func(when string) {
-		t.Helper()
+	clustertest.Run(t, func(t *testing.T) {
+		const wrong = 0
+		var off clocks
+		var log output.Buffer
+		off.set(wrong, 10*time.Minute)
+		c := clustertest.Start(t, clustertest.Options{Adjust: off.adjust, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		check := func(when string) {
+			t.Helper()
+			for i := range c.Len() {
+				if got := ahead(t, c.Node(i)); got.Abs() > time.Second {
+					t.Errorf("%s: replicated time is %v ahead", when, got)
+				}
+				if got := time.Until(time.UnixMilli(int64(c.Node(i).NowMs()))); got.Abs() > time.Second {
+					t.Errorf("%s: the estimate of %s is %v ahead", when, clustertest.ID(i), got)
+				}
+			}
+		}
+		check("new cluster")
+		awaitWarning(t, c, clustertest.ID(wrong)+": ", "by 10m0s", "NTP")
+		for _, i := range []int{1, wrong} {
+			if err := c.Node(c.Leader()).Transfer(within(t, 10*time.Second), clustertest.ID(i)); err != nil {
+				t.Fatal(err)
+			}
+			check(clustertest.ID(i) + " leads")
+		}
+		off.set(wrong, time.Hour)
+		check("jump ahead")
+		off.set(wrong, -24*time.Hour)
+		check("jump back")
+		awaitWarning(t, c, clustertest.ID(wrong)+": ", "by -24h0m0s", "NTP")
+		if lines := strings.Count(log.String(), "NTP"); lines != 1 {
+			t.Errorf("%d lines of the log warn of one wrong clock", lines)
+		}
+
+		if f, err := c.Node(wrong).Figures(); err != nil || (f.ClockDifference+24*time.Hour).Abs() > time.Second {
+			t.Errorf("the clock of %s is a day behind; the metric is %v, %v", clustertest.ID(wrong), f.ClockDifference, err)
+		}
+
+		off.set(wrong, 10*time.Minute)
 		for i := range c.Len() {
-			if got := ahead(t, c.Node(i)); got.Abs() > time.Second {
-				t.Errorf("%s: replicated time is %v ahead", when, got)
-			}
-			if got := time.Until(time.UnixMilli(int64(c.Node(i).NowMs()))); got.Abs() > time.Second {
-				t.Errorf("%s: the estimate of %s is %v ahead", when, clustertest.ID(i), got)
-			}
+			c.StopNode(i)
 		}
-	}
-	check("new cluster")
-	awaitWarning(t, c, clustertest.ID(wrong)+": ", "by 10m0s", "NTP")
-	for _, i := range []int{1, wrong} {
-		if err := c.Node(c.Leader()).Transfer(within(t, 10*time.Second), clustertest.ID(i)); err != nil {
-			t.Fatal(err)
-		}
-		check(clustertest.ID(i) + " leads")
-	}
-	off.set(wrong, time.Hour)
-	check("jump ahead")
-	off.set(wrong, -24*time.Hour)
-	check("jump back")
-	awaitWarning(t, c, clustertest.ID(wrong)+": ", "by -24h0m0s", "NTP")
-	if lines := strings.Count(log.String(), "NTP"); lines != 1 {
-		t.Errorf("%d lines of the log warn of one wrong clock", lines)
-	}
-
-	if f, err := c.Node(wrong).Figures(); err != nil || (f.ClockDifference+24*time.Hour).Abs() > time.Second {
-		t.Errorf("the clock of %s is a day behind; the metric is %v, %v", clustertest.ID(wrong), f.ClockDifference, err)
-	}
-
-	off.set(wrong, 10*time.Minute)
-	for i := range c.Len() {
-		c.StopNode(i)
-	}
-	c.StartAll()
-	c.WaitReady()
-	check("restart of all nodes")
+		c.StartAll()
+		c.WaitReady()
+		check("restart of all nodes")
+	})
 }
 
 // A single node has only its own clock. After that was ahead, replicated time stays ahead, and the
 // status says so until the clock has caught up.
 func TestClockOfSingleNode(t *testing.T) {
 	t.Parallel()
-	var off clocks
-	off.set(0, time.Hour)
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: off.adjust})
-	if got := ahead(t, c.Node(0)); (got - time.Hour).Abs() > time.Second {
-		t.Errorf("replicated time is %v ahead, the node's clock an hour", got)
-	}
-	off.set(0, 0)
-	awaitWarning(t, c, "replicated time", "ahead")
-	if got := ahead(t, c.Node(0)); (got - time.Hour).Abs() > time.Minute {
-		t.Errorf("replicated time went back: it is %v ahead", got)
-	}
-	off.set(0, time.Hour)
-	c.Await("the end of the warning", func() string {
-		if o, err := c.Node(0).Overview(t.Context()); err != nil || len(clustertest.WithoutSlowDisk(o.Warnings)) > 0 {
-			return fmt.Sprint(o.Warnings, err)
+	clustertest.Run(t, func(t *testing.T) {
+		var off clocks
+		off.set(0, time.Hour)
+		c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: off.adjust})
+		if got := ahead(t, c.Node(0)); (got - time.Hour).Abs() > time.Second {
+			t.Errorf("replicated time is %v ahead, the node's clock an hour", got)
 		}
-		return ""
+		off.set(0, 0)
+		awaitWarning(t, c, "replicated time", "ahead")
+		if got := ahead(t, c.Node(0)); (got - time.Hour).Abs() > time.Minute {
+			t.Errorf("replicated time went back: it is %v ahead", got)
+		}
+		off.set(0, time.Hour)
+		c.Await("the end of the warning", func() string {
+			if o, err := c.Node(0).Overview(t.Context()); err != nil || len(o.Warnings) > 0 {
+				return fmt.Sprint(o.Warnings, err)
+			}
+			return ""
+		})
 	})
 }

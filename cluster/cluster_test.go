@@ -12,6 +12,9 @@ import (
 	"github.com/floeberg/floeberg/test/clustertest"
 )
 
+// seed draws the tests' schedules. Raft draws its timeouts itself, so each run still differs.
+const seed = 20261226
+
 func within(t testing.TB, d time.Duration) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), d)
@@ -72,40 +75,44 @@ func mustRead(t testing.TB, n *cluster.Node, name string) string {
 
 func TestWriteAnywhereReadAnywhere(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	for round := range 200 {
-		to, from := round%3, (round+1+round/3%2)%3
-		name, value := fmt.Sprintf("k%d", round%7), fmt.Sprint(round)
-		mustPropose(t, c.Node(to), put(name, value))
-		if got := mustRead(t, c.Node(from), name); got != value {
-			t.Fatalf("round %d: wrote %q through %s, read %q through %s", round, value, clustertest.ID(to), got, clustertest.ID(from))
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		for round := range 200 {
+			to, from := round%3, (round+1+round/3%2)%3
+			name, value := fmt.Sprintf("k%d", round%7), fmt.Sprint(round)
+			mustPropose(t, c.Node(to), put(name, value))
+			if got := mustRead(t, c.Node(from), name); got != value {
+				t.Fatalf("round %d: wrote %q through %s, read %q through %s", round, value, clustertest.ID(to), got, clustertest.ID(from))
+			}
 		}
-	}
+	})
 }
 
 func TestSingleNode(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
-		o.GossipListen = ""
-	}})
-	mustPropose(t, c.Node(0), put("a", "1"))
-	var id string
-	c.Await("an identity", func() string {
-		if id = c.Node(0).ClusterID(); id == "" {
-			return "there is none"
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
+			o.GossipListen = ""
+		}})
+		mustPropose(t, c.Node(0), put("a", "1"))
+		var id string
+		c.Await("an identity", func() string {
+			if id = c.Node(0).ClusterID(); id == "" {
+				return "there is none"
+			}
+			return ""
+		})
+		c.StopNode(0)
+		c.StartNode(0)
+		c.WaitReady()
+		if got := mustRead(t, c.Node(0), "a"); got != "1" {
+			t.Errorf("after the restart: %q, want 1", got)
 		}
-		return ""
-	})
-	c.StopNode(0)
-	c.StartNode(0)
-	c.WaitReady()
-	if got := mustRead(t, c.Node(0), "a"); got != "1" {
-		t.Errorf("after the restart: %q, want 1", got)
-	}
-	c.Await("the identity", func() string {
-		if got := c.Node(0).ClusterID(); got != id {
-			return fmt.Sprintf("cluster id %q, was %q", got, id)
-		}
-		return ""
+		c.Await("the identity", func() string {
+			if got := c.Node(0).ClusterID(); got != id {
+				return fmt.Sprintf("cluster id %q, was %q", got, id)
+			}
+			return ""
+		})
 	})
 }

@@ -70,7 +70,7 @@ func (s *nameServer) answer(conn net.Conn) {
 // The name in GossipAdvertise may get its address after the node has started.
 func TestAdvertisedNameResolvesLater(t *testing.T) {
 	names := serveNames(t)
-	c := clustertest.Start(t, clustertest.Options{Stopped: true, Adjust: func(i int, o *cluster.Options) {
+	c := clustertest.Start(t, clustertest.Options{TCP: true, Stopped: true, Adjust: func(i int, o *cluster.Options) {
 		if i == 0 {
 			_, port, err := net.SplitHostPort(o.GossipListen)
 			if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,7 +22,7 @@ func disturb(ctx context.Context, t *testing.T, c *clustertest.Cluster, random *
 	t.Helper()
 	for kind := 0; ; kind++ {
 		select {
-		case <-time.After(time.Duration(200+random.IntN(400)) * time.Millisecond):
+		case <-time.After(time.Duration(20+random.IntN(100)) * time.Millisecond):
 		case <-ctx.Done():
 			return
 		}
@@ -32,12 +33,12 @@ func disturb(ctx context.Context, t *testing.T, c *clustertest.Cluster, random *
 				t.Logf("transfer: %v", err) // another election came first
 			}
 		case 1:
-			c.Network.Isolate(c.Address(leader), others(c)...)
+			c.Isolate(leader)
 			select {
 			case <-time.After(800 * time.Millisecond):
 			case <-ctx.Done():
 			}
-			c.Network.Heal(c.Address(leader))
+			c.Heal(leader)
 		case 2:
 			c.KillNode(leader)
 			c.StartNode(leader)
@@ -45,51 +46,56 @@ func disturb(ctx context.Context, t *testing.T, c *clustertest.Cluster, random *
 	}
 }
 
+// think pauses a client between two requests. It limits the load, and lets time pass while a node refuses at once.
+func think(random *rand.Rand) { time.Sleep(time.Duration(random.Int64N(int64(8 * time.Millisecond)))) }
+
 // Each transaction requires that it is the first of its kind. If a retry were applied twice, the
 // second one would be rejected.
 func TestProposalsAreAppliedOnce(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
-	defer cancel()
-	var wg sync.WaitGroup
-	var mu sync.Mutex
-	unknown := make(map[string]bool)
-	total := 0
-	for client := range 6 {
-		wg.Go(func() {
-			for i := 0; ctx.Err() == nil; i++ {
-				n := c.Node((client + i) % 3)
-				if n == nil {
-					continue // killed at the moment; another one takes the next request
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
+		defer cancel()
+		var wg sync.WaitGroup
+		var mu sync.Mutex
+		unknown := make(map[string]bool)
+		total := 0
+		for client := range 6 {
+			random := rand.New(rand.NewPCG(seed, uint64(client)+10))
+			wg.Go(func() {
+				for i := 0; ctx.Err() == nil; i++ {
+					think(random)
+					n := c.Node((client + i) % 3)
+					if n == nil {
+						continue // killed at the moment; another one takes the next request
+					}
+					name := fmt.Sprintf("c%d-%d", client, i)
+					limit, done := context.WithTimeout(context.Background(), 10*time.Second)
+					r, err := n.Propose(limit, put(name, name, absent(name)))
+					done()
+					mu.Lock()
+					total++
+					switch {
+					case errors.Is(err, cluster.ErrUnknown):
+						unknown[name] = true // its node was killed while it waited
+					case errors.Is(err, cluster.ErrUnavailable):
+					case err != nil:
+						t.Errorf("%s: %v", name, err)
+					case r.Outcome != command.Applied:
+						t.Errorf("%s through %s: %v (precondition %d)", name, n.ID(), r.Outcome, r.Failed)
+					}
+					mu.Unlock()
 				}
-				name := fmt.Sprintf("c%d-%d", client, i)
-				limit, done := context.WithTimeout(context.Background(), 10*time.Second)
-				r, err := n.Propose(limit, put(name, name, absent(name)))
-				done()
-				mu.Lock()
-				total++
-				switch {
-				case errors.Is(err, cluster.ErrUnknown):
-					unknown[name] = true // its node was killed while it waited
-				case errors.Is(err, cluster.ErrUnavailable):
-				case err != nil:
-					t.Errorf("%s: %v", name, err)
-				case r.Outcome != command.Applied:
-					t.Errorf("%s through %s: %v (precondition %d)", name, n.ID(), r.Outcome, r.Failed)
-				}
-				mu.Unlock()
-			}
-		})
-	}
-	disturb(ctx, t, c, rand.New(rand.NewPCG(seed, 1)))
-	wg.Wait()
-	c.StartAll()
-	c.WaitReady()
-	t.Logf("%d proposals, %d of unknown outcome", total, len(unknown))
-	sumsAgree(t, c)
+			})
+		}
+		disturb(ctx, t, c, rand.New(rand.NewPCG(seed, 1)))
+		wg.Wait()
+		c.StartAll()
+		c.WaitReady()
+		t.Logf("%d proposals, %d of unknown outcome", total, len(unknown))
+		sumsAgree(t, c)
+	})
 }
 
 type access struct {
@@ -142,57 +148,58 @@ var register = porcupine.Model{
 // Reads and writes through all nodes are linearizable while leaders fail.
 func TestLinearizability(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
-	defer cancel()
-	start := time.Now()
-	var mu sync.Mutex
-	var history []porcupine.Operation
-	var forever []int // operations of unknown outcome have no end
-	record := func(client int, call time.Duration, in access, out answer) {
-		mu.Lock()
-		defer mu.Unlock()
-		if out.unknown {
-			forever = append(forever, len(history))
-		}
-		history = append(history, porcupine.Operation{
-			ClientId: client, Input: in, Call: int64(call), Output: out, Return: int64(time.Since(start)),
-		})
-	}
-	var wg sync.WaitGroup
-	for client := range 6 {
-		random := rand.New(rand.NewPCG(seed, uint64(client)+10))
-		wg.Go(func() {
-			for i := 0; ctx.Err() == nil; i++ {
-				n := c.Node(random.IntN(3))
-				if n == nil {
-					continue
-				}
-				name := fmt.Sprintf("k%d", random.IntN(4))
-				oneRound(t, n, client, i, name, start, record)
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		ctx, cancel := context.WithTimeout(context.Background(), 6*time.Second)
+		defer cancel()
+		var order atomic.Int64 // of calls and returns; many have the same virtual time
+		var mu sync.Mutex
+		var history []porcupine.Operation
+		var forever []int // operations of unknown outcome have no end
+		record := func(client int, call int64, in access, out answer) {
+			mu.Lock()
+			defer mu.Unlock()
+			if out.unknown {
+				forever = append(forever, len(history))
 			}
-		})
-	}
-	disturb(ctx, t, c, rand.New(rand.NewPCG(seed, 2)))
-	wg.Wait()
-	end := int64(time.Since(start)) + 1
-	for _, i := range forever {
-		history[i].Return = end
-	}
-	t.Logf("%d operations, %d of unknown outcome", len(history), len(forever))
-	if got := porcupine.CheckOperationsTimeout(register, history, 20*time.Second); got != porcupine.Ok {
-		t.Errorf("the history is not linearizable: %v", got)
-	}
+			history = append(history, porcupine.Operation{
+				ClientId: client, Input: in, Call: call, Output: out, Return: order.Add(1),
+			})
+		}
+		var wg sync.WaitGroup
+		for client := range 6 {
+			random := rand.New(rand.NewPCG(seed, uint64(client)+10))
+			wg.Go(func() {
+				for i := 0; ctx.Err() == nil; i++ {
+					think(random)
+					n := c.Node(random.IntN(3))
+					if n == nil {
+						continue
+					}
+					name := fmt.Sprintf("k%d", random.IntN(4))
+					oneRound(t, n, client, i, name, &order, record)
+				}
+			})
+		}
+		disturb(ctx, t, c, rand.New(rand.NewPCG(seed, 2)))
+		wg.Wait()
+		end := order.Add(1)
+		for _, i := range forever {
+			history[i].Return = end
+		}
+		t.Logf("%d operations, %d of unknown outcome", len(history), len(forever))
+		if !porcupine.CheckOperations(register, history) {
+			t.Error("the history is not linearizable")
+		}
+	})
 }
 
-func oneRound(t *testing.T, n *cluster.Node, client, i int, name string, start time.Time,
-	record func(int, time.Duration, access, answer),
+func oneRound(t *testing.T, n *cluster.Node, client, i int, name string, order *atomic.Int64,
+	record func(int, int64, access, answer),
 ) {
 	ctx, cancel := context.WithTimeout(context.Background(), 4*time.Second)
 	defer cancel()
-	call := time.Since(start)
+	call := order.Add(1)
 	value, revision, err := read(ctx, n, cluster.Linearizable, name)
 	if err != nil {
 		return // a read that gave nothing says nothing
@@ -206,7 +213,7 @@ func oneRound(t *testing.T, n *cluster.Node, client, i int, name string, start t
 		pre = atRevision(name, revision)
 	}
 	in := access{key: name, write: true, from: value, to: fmt.Sprintf("%d-%d", client, i)}
-	call = time.Since(start)
+	call = order.Add(1)
 	r, err := n.Propose(ctx, put(name, in.to, pre))
 	switch {
 	case errors.Is(err, cluster.ErrUnknown):

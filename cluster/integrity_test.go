@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/clustertest"
 )
 
@@ -21,15 +22,14 @@ import (
 func flipByte(t *testing.T, path, mark string) {
 	t.Helper()
 	var data []byte
-	clustertest.Await(t, mark+" in "+path, func() string {
-		var err error
+	await.Success(t, mark+" in "+path, func() (err error) {
 		if data, err = os.ReadFile(path); err != nil || !bytes.Contains(data, []byte(mark)) {
-			return fmt.Sprint("it is not there: ", err)
+			return errors.Join(errors.New("it is not there"), err)
 		}
 		if filepath.Base(path) == "raft.db" {
 			return inDatabase(t, data, mark)
 		}
-		return ""
+		return nil
 	})
 	file, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -49,9 +49,9 @@ func flipByte(t *testing.T, path, mark string) {
 	}
 }
 
-// inDatabase returns "" if a log's database has an entry with the mark. While a transaction writes the entry, the file
+// inDatabase returns nil if a log's database has an entry with the mark. While a transaction writes the entry, the file
 // has it too, but the node still reads it from its journal.
-func inDatabase(t *testing.T, file []byte, mark string) (missing string) {
+func inDatabase(t *testing.T, file []byte, mark string) error {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "copy")
 	if err := os.WriteFile(path, file, 0o600); err != nil {
@@ -59,196 +59,203 @@ func inDatabase(t *testing.T, file []byte, mark string) (missing string) {
 	}
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true})
 	if err != nil {
-		return err.Error() // it was being written
+		return err // it was being written
 	}
 	defer db.Close()
-	missing = "no transaction has written it"
+	missing := errors.New("no transaction has written it")
 	err = db.View(func(tx *bbolt.Tx) error {
 		return tx.Bucket([]byte("logs")).ForEach(func(_, entry []byte) error {
 			if bytes.Contains(entry, []byte(mark)) {
-				missing = ""
+				missing = nil
 			}
 			return nil
 		})
 	})
-	if err != nil {
-		return err.Error()
-	}
-	return missing
+	return errors.Join(err, missing)
 }
 
 // A leader that finds a damaged entry stops instead of sending it, and another node provides the
 // entry.
 func TestDamagedEntryIsNotSent(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	leader := c.Leader()
-	away, third := (leader+1)%3, (leader+2)%3
-	c.StopNode(away)
-	value := "damaged-on-one-node-" + strings.Repeat("x", 300)
-	mustPropose(t, c.Node(third), put("a", value))
-	flipByte(t, filepath.Join(c.Dir(leader), "raft", "raft.db"), "damaged-on-one-node-")
-	c.StartNode(away)
-	c.Await("the leader to stop", func() string {
-		if c.Halted(leader) == nil {
-			return "it goes on"
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		leader := c.Leader()
+		away, third := (leader+1)%3, (leader+2)%3
+		c.StopNode(away)
+		value := "damaged-on-one-node-" + strings.Repeat("x", 300)
+		mustPropose(t, c.Node(third), put("a", value))
+		flipByte(t, filepath.Join(c.Dir(leader), "raft", "raft.db"), "damaged-on-one-node-")
+		c.StartNode(away)
+		c.Await("the leader to stop", func() string {
+			if c.Halted(leader) == nil {
+				return "it goes on"
+			}
+			return ""
+		})
+		err := c.Halted(leader)
+		if !errors.Is(err, cluster.ErrDamaged) || !strings.Contains(err.Error(), "raft.db: log entry ") {
+			t.Errorf("halted with %v", err)
 		}
-		return ""
+		if c.Node(leader).Ready() == nil {
+			t.Error("it is still ready")
+		}
+		c.StopNode(leader) // as the program does
+		for _, i := range []int{away, third} {
+			if got := mustRead(t, c.Node(i), "a"); got != value {
+				t.Errorf("%s reads %.40q", clustertest.ID(i), got)
+			}
+		}
+		mustPropose(t, c.Node(away), put("b", "1"))
+		if err := c.TryStartNode(leader); err != nil && !errors.Is(err, cluster.ErrDamaged) {
+			t.Errorf("another start: %v", err)
+		}
 	})
-	err := c.Halted(leader)
-	if !errors.Is(err, cluster.ErrDamaged) || !strings.Contains(err.Error(), "raft.db: log entry ") {
-		t.Errorf("halted with %v", err)
-	}
-	if c.Node(leader).Ready() == nil {
-		t.Error("it is still ready")
-	}
-	c.StopNode(leader) // as the program does
-	for _, i := range []int{away, third} {
-		if got := mustRead(t, c.Node(i), "a"); got != value {
-			t.Errorf("%s reads %.40q", clustertest.ID(i), got)
-		}
-	}
-	mustPropose(t, c.Node(away), put("b", "1"))
-	if err := c.TryStartNode(leader); err != nil && !errors.Is(err, cluster.ErrDamaged) {
-		t.Errorf("another start: %v", err)
-	}
 }
 
 // A follower with a damaged log does not start.
 func TestDamagedLogDoesNotStart(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	i := c.Follower()
-	mustPropose(t, c.Node(i), put("a", "damaged-on-one-node-"+strings.Repeat("x", 300)))
-	mustPropose(t, c.Node(i), put("b", "1"))
-	c.Await("the follower to have it", func() string {
-		got, _, err := read(t.Context(), c.Node(i), cluster.Stale, "b")
-		if err != nil || got != "1" {
-			return "not yet"
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		i := c.Follower()
+		mustPropose(t, c.Node(i), put("a", "damaged-on-one-node-"+strings.Repeat("x", 300)))
+		mustPropose(t, c.Node(i), put("b", "1"))
+		c.Await("the follower to have it", func() string {
+			got, _, err := read(t.Context(), c.Node(i), cluster.Stale, "b")
+			if err != nil || got != "1" {
+				return "not yet"
+			}
+			return ""
+		})
+		c.StopNode(i)
+		path := filepath.Join(c.Dir(i), "raft", "raft.db")
+		flipByte(t, path, "damaged-on-one-node-")
+		err := c.TryStartNode(i)
+		if !errors.Is(err, cluster.ErrDamaged) || !strings.Contains(err.Error(), path+": log entry ") {
+			t.Errorf("started with %v", err)
 		}
-		return ""
+		mustPropose(t, c.Node(c.Leader()), put("b", "2"))
 	})
-	c.StopNode(i)
-	path := filepath.Join(c.Dir(i), "raft", "raft.db")
-	flipByte(t, path, "damaged-on-one-node-")
-	err := c.TryStartNode(i)
-	if !errors.Is(err, cluster.ErrDamaged) || !strings.Contains(err.Error(), path+": log entry ") {
-		t.Errorf("started with %v", err)
-	}
-	mustPropose(t, c.Node(c.Leader()), put("b", "2"))
 }
 
 // Raft gets a large entry without its data, so its damage is found when it is applied.
 func TestDamagedLargeEntryIsNotApplied(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	i := c.Follower()
-	res := mustPropose(t, c.Node(i), put("a", "damaged-on-one-node-"+strings.Repeat("x", 1<<20)))
-	last := mustPropose(t, c.Node(i), put("b", "1"))
-	if err := c.Node(i).WaitApplied(within(t, 20*time.Second), last.Index); err != nil {
-		t.Fatal(err)
-	}
-	c.StopNode(i)
-	loseState(t, c.Dir(i))
-	flipByte(t, filepath.Join(c.Dir(i), "raft", "raft.db"), "damaged-on-one-node-")
-	c.StartNode(i)
-	c.Await("the node to stop", func() string {
-		if err := c.Halted(i); !errors.Is(err, cluster.ErrDamaged) {
-			return fmt.Sprint(err)
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		i := c.Follower()
+		res := mustPropose(t, c.Node(i), put("a", "damaged-on-one-node-"+strings.Repeat("x", 1<<20)))
+		last := mustPropose(t, c.Node(i), put("b", "1"))
+		if err := c.Node(i).WaitApplied(within(t, 20*time.Second), last.Index); err != nil {
+			t.Fatal(err)
 		}
-		return ""
+		c.StopNode(i)
+		loseState(t, c.Dir(i))
+		flipByte(t, filepath.Join(c.Dir(i), "raft", "raft.db"), "damaged-on-one-node-")
+		c.StartNode(i)
+		c.Await("the node to stop", func() string {
+			if err := c.Halted(i); !errors.Is(err, cluster.ErrDamaged) {
+				return fmt.Sprint(err)
+			}
+			return ""
+		})
+		if index, _ := c.Machine(i).Applied(); index >= res.Index {
+			t.Errorf("entry %d is applied", index)
+		}
+		c.StopNode(i)
+		mustPropose(t, c.Node(c.Leader()), put("b", "2"))
 	})
-	if index, _ := c.Machine(i).Applied(); index >= res.Index {
-		t.Errorf("entry %d is applied", index)
-	}
-	c.StopNode(i)
-	mustPropose(t, c.Node(c.Leader()), put("b", "2"))
 }
 
 // A leader with a damaged snapshot takes and sends a new one.
 func TestDamagedSnapshotIsReplaced(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Adjust: func(_ int, o *cluster.Options) { o.TrailingLogs = 1 }})
-	away := c.Follower()
-	c.StopNode(away)
-	for i := range 20 {
-		mustPropose(t, c.Node(c.Leader()), put("a", strings.Repeat("x", i)))
-	}
-	// Either of the other two can lead when the node returns.
-	last := mustPropose(t, c.Node(c.Leader()), put("b", "y"))
-	for i := range 3 {
-		if i == away {
-			continue
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Adjust: func(_ int, o *cluster.Options) { o.TrailingLogs = 1 }})
+		away := c.Follower()
+		c.StopNode(away)
+		for i := range 20 {
+			mustPropose(t, c.Node(c.Leader()), put("a", strings.Repeat("x", i)))
 		}
-		if err := errors.Join(c.Node(i).WaitApplied(within(t, 20*time.Second), last.Index), c.Node(i).Snapshot()); err != nil {
-			t.Fatal(err)
-		}
-		files, err := filepath.Glob(filepath.Join(c.Dir(i), "raft", "snapshots", "*", "state.bin"))
-		if err != nil || len(files) != 1 {
-			t.Fatal(files, err)
-		}
-		flipByte(t, files[0], "floesnap")
-	}
-	c.StartNode(away)
-	c.Await("a damaged snapshot to be set aside", func() string {
+		// Either of the other two can lead when the node returns.
+		last := mustPropose(t, c.Node(c.Leader()), put("b", "y"))
 		for i := range 3 {
-			kept, err := filepath.Glob(filepath.Join(c.Dir(i), "raft", "damaged-snapshots", "*", "state.bin"))
-			if err == nil && len(kept) == 1 {
-				return ""
+			if i == away {
+				continue
+			}
+			if err := errors.Join(c.Node(i).WaitApplied(within(t, 20*time.Second), last.Index), c.Node(i).Snapshot()); err != nil {
+				t.Fatal(err)
+			}
+			files, err := filepath.Glob(filepath.Join(c.Dir(i), "raft", "snapshots", "*", "state.bin"))
+			if err != nil || len(files) != 1 {
+				t.Fatal(files, err)
+			}
+			flipByte(t, files[0], "floesnap")
+		}
+		c.StartNode(away)
+		c.Await("a damaged snapshot to be set aside", func() string {
+			for i := range 3 {
+				kept, err := filepath.Glob(filepath.Join(c.Dir(i), "raft", "damaged-snapshots", "*", "state.bin"))
+				if err == nil && len(kept) == 1 {
+					return ""
+				}
+			}
+			return "none is"
+		})
+		mustPropose(t, c.Node(c.Leader()), put("a", "last")) // without anything new there is nothing to take a snapshot of
+		c.Await("the node to get another one", func() string {
+			got, _, err := read(t.Context(), c.Node(away), cluster.Stale, "a")
+			if err != nil || got != "last" {
+				return "it reads " + got
+			}
+			return ""
+		})
+		for i := range 3 {
+			if err := c.Halted(i); err != nil {
+				t.Errorf("%s has ended: %v", clustertest.ID(i), err)
 			}
 		}
-		return "none is"
+		sumsAgree(t, c)
 	})
-	mustPropose(t, c.Node(c.Leader()), put("a", "last")) // without anything new there is nothing to take a snapshot of
-	c.Await("the node to get another one", func() string {
-		got, _, err := read(t.Context(), c.Node(away), cluster.Stale, "a")
-		if err != nil || got != "last" {
-			return "it reads " + got
-		}
-		return ""
-	})
-	for i := range 3 {
-		if err := c.Halted(i); err != nil {
-			t.Errorf("%s has ended: %v", clustertest.ID(i), err)
-		}
-	}
-	sumsAgree(t, c)
 }
 
 // A node without its state and with a damaged newest snapshot restores the one before and applies
 // the log.
 func TestOlderSnapshotIsUsed(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	i := c.Follower()
-	for round := range 2 {
-		for k := range 10 {
-			mustPropose(t, c.Node(i), put("a", strings.Repeat("x", 10*round+k)))
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		i := c.Follower()
+		for round := range 2 {
+			for k := range 10 {
+				mustPropose(t, c.Node(i), put("a", strings.Repeat("x", 10*round+k)))
+			}
+			res := mustPropose(t, c.Node(i), put("b", strings.Repeat("y", round+1)))
+			if err := errors.Join(c.Node(i).WaitApplied(within(t, 20*time.Second), res.Index), c.Node(i).Snapshot()); err != nil {
+				t.Fatal(err)
+			}
 		}
-		res := mustPropose(t, c.Node(i), put("b", strings.Repeat("y", round+1)))
-		if err := errors.Join(c.Node(i).WaitApplied(within(t, 20*time.Second), res.Index), c.Node(i).Snapshot()); err != nil {
-			t.Fatal(err)
+		c.StopNode(i)
+		loseState(t, c.Dir(i))
+		files, err := filepath.Glob(filepath.Join(c.Dir(i), "raft", "snapshots", "*", "state.bin"))
+		if err != nil || len(files) != 2 {
+			t.Fatal(files, err)
 		}
-	}
-	c.StopNode(i)
-	loseState(t, c.Dir(i))
-	files, err := filepath.Glob(filepath.Join(c.Dir(i), "raft", "snapshots", "*", "state.bin"))
-	if err != nil || len(files) != 2 {
-		t.Fatal(files, err)
-	}
-	newest := files[0]
-	for _, file := range files {
-		if indexOf(t, file) > indexOf(t, newest) {
-			newest = file
+		newest := files[0]
+		for _, file := range files {
+			if indexOf(t, file) > indexOf(t, newest) {
+				newest = file
+			}
 		}
-	}
-	flipByte(t, newest, "floesnap")
-	c.StartNode(i)
-	c.WaitReady()
-	if got := mustRead(t, c.Node(i), "b"); got != "yy" {
-		t.Errorf("read %q", got)
-	}
-	sumsAgree(t, c)
+		flipByte(t, newest, "floesnap")
+		c.StartNode(i)
+		c.WaitReady()
+		if got := mustRead(t, c.Node(i), "b"); got != "yy" {
+			t.Errorf("read %q", got)
+		}
+		sumsAgree(t, c)
+	})
 }
 
 // indexOf returns the index of a snapshot, which is the second number in its folder's name.

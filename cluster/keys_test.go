@@ -49,93 +49,95 @@ func wantKeyRefusal(t *testing.T, err error, says ...string) {
 
 func TestGossipKeyRotation(t *testing.T) {
 	t.Parallel()
-	var log output.Buffer
-	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
-	seeds := [][]byte{gossipKey(0), gossipKey(0), gossipKey(0)}
-	c := clustertest.Start(t, clustertest.Options{
-		Logger: slog.New(slog.NewTextHandler(&log, nil)),
-		Adjust: func(i int, o *cluster.Options) {
-			o.GossipKey, o.KeyringFile = seeds[i], filepath.Join(dirs[i], "gossip.keyring")
-		},
-	})
-	ctx := t.Context()
-	follower := c.Node(c.Follower())
-	seenByAll := func() {
-		t.Helper()
-		c.Await("every node to see all", func() string {
-			for i := range c.Len() {
-				for _, p := range c.Node(i).Status().Peers {
-					if !p.Seen {
-						return fmt.Sprintf("%s does not see %s", clustertest.ID(i), p.ID)
+	clustertest.Run(t, func(t *testing.T) {
+		var log output.Buffer
+		dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
+		seeds := [][]byte{gossipKey(0), gossipKey(0), gossipKey(0)}
+		c := clustertest.Start(t, clustertest.Options{
+			Logger: slog.New(slog.NewTextHandler(&log, nil)),
+			Adjust: func(i int, o *cluster.Options) {
+				o.GossipKey, o.KeyringFile = seeds[i], filepath.Join(dirs[i], "gossip.keyring")
+			},
+		})
+		ctx := t.Context()
+		follower := c.Node(c.Follower())
+		seenByAll := func() {
+			t.Helper()
+			c.Await("every node to see all", func() string {
+				for i := range c.Len() {
+					for _, p := range c.Node(i).Status().Peers {
+						if !p.Seen {
+							return fmt.Sprintf("%s does not see %s", clustertest.ID(i), p.ID)
+						}
 					}
 				}
+				return ""
+			})
+		}
+		checkKeyrings(t, follower.Keyring(ctx), 3, keyID(0))
+
+		_, err := follower.UseGossipKey(ctx, keyID(1))
+		wantKeyRefusal(t, err, keyID(1), "install it first")
+		_, err = follower.RemoveGossipKey(ctx, keyID(0))
+		wantKeyRefusal(t, err, keyID(0), "use another one first")
+
+		for range 2 {
+			got, err := follower.InstallGossipKey(ctx, gossipKey(1))
+			if err != nil {
+				t.Fatal(err)
 			}
-			return ""
-		})
-	}
-	checkKeyrings(t, follower.Keyring(ctx), 3, keyID(0))
-
-	_, err := follower.UseGossipKey(ctx, keyID(1))
-	wantKeyRefusal(t, err, keyID(1), "install it first")
-	_, err = follower.RemoveGossipKey(ctx, keyID(0))
-	wantKeyRefusal(t, err, keyID(0), "use another one first")
-
-	for range 2 {
-		got, err := follower.InstallGossipKey(ctx, gossipKey(1))
+			checkKeyrings(t, got, 3, keyID(0), keyID(1))
+		}
+		got, err := follower.UseGossipKey(ctx, keyID(1))
 		if err != nil {
 			t.Fatal(err)
 		}
-		checkKeyrings(t, got, 3, keyID(0), keyID(1))
-	}
-	got, err := follower.UseGossipKey(ctx, keyID(1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	checkKeyrings(t, got, 3, keyID(1), keyID(0))
+		checkKeyrings(t, got, 3, keyID(1), keyID(0))
 
-	// A node that is down would be left behind.
-	down := c.Follower()
-	c.StopNode(down)
-	asked := c.Node(c.Leader())
-	_, err = asked.RemoveGossipKey(ctx, keyID(0))
-	wantKeyRefusal(t, err, clustertest.ID(down), "start it")
-	for _, k := range asked.Keyring(ctx) {
-		if (k.Error != "") != (k.Node == clustertest.ID(down)) {
-			t.Errorf("%+v", k)
+		// A node that is down would be left behind.
+		down := c.Follower()
+		c.StopNode(down)
+		asked := c.Node(c.Leader())
+		_, err = asked.RemoveGossipKey(ctx, keyID(0))
+		wantKeyRefusal(t, err, clustertest.ID(down), "start it")
+		for _, k := range asked.Keyring(ctx) {
+			if (k.Error != "") != (k.Node == clustertest.ID(down)) {
+				t.Errorf("%+v", k)
+			}
 		}
-	}
-	// What it has is kept, and counts more than what it is told.
-	c.StartNode(down)
-	c.WaitReady()
-	seenByAll()
-	checkKeyrings(t, asked.Keyring(ctx), 3, keyID(1), keyID(0))
-	for range 2 {
-		got, err := asked.RemoveGossipKey(ctx, keyID(0))
-		if err != nil {
-			t.Fatal(err)
-		}
-		checkKeyrings(t, got, 3, keyID(1))
-	}
-	for i := range c.Len() {
-		c.StopNode(i)
-		c.StartNode(i)
+		// What it has is kept, and counts more than what it is told.
+		c.StartNode(down)
 		c.WaitReady()
-	}
-	seenByAll()
-	mustPropose(t, c.Node(0), put("a", "1"))
-	checkKeyrings(t, c.Node(0).Keyring(ctx), 3, keyID(1))
+		seenByAll()
+		checkKeyrings(t, asked.Keyring(ctx), 3, keyID(1), keyID(0))
+		for range 2 {
+			got, err := asked.RemoveGossipKey(ctx, keyID(0))
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkKeyrings(t, got, 3, keyID(1))
+		}
+		for i := range c.Len() {
+			c.StopNode(i)
+			c.StartNode(i)
+			c.WaitReady()
+		}
+		seenByAll()
+		mustPropose(t, c.Node(0), put("a", "1"))
+		checkKeyrings(t, c.Node(0).Keyring(ctx), 3, keyID(1))
 
-	text := log.String()
-	for i := range 2 {
-		for _, secret := range []string{string(gossipKey(i)), base64.StdEncoding.EncodeToString(gossipKey(i))} {
-			if strings.Contains(text, secret) {
-				t.Error("a key is in the log")
+		text := log.String()
+		for i := range 2 {
+			for _, secret := range []string{string(gossipKey(i)), base64.StdEncoding.EncodeToString(gossipKey(i))} {
+				if strings.Contains(text, secret) {
+					t.Error("a key is in the log")
+				}
+			}
+			if !strings.Contains(text, keyID(i)) {
+				t.Errorf("the change of %s is not in the log", keyID(i))
 			}
 		}
-		if !strings.Contains(text, keyID(i)) {
-			t.Errorf("the change of %s is not in the log", keyID(i))
-		}
-	}
+	})
 }
 
 // A node with other gossip keys than the rest logs that.
@@ -151,24 +153,32 @@ func TestDifferentGossipKeys(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var log output.Buffer
-			c := clustertest.Start(t, clustertest.Options{
-				Nodes: 2, Stopped: true, Logger: slog.New(slog.NewTextHandler(&log, nil)),
-				Adjust: func(i int, o *cluster.Options) { o.GossipKey = tc.seeds[i] },
-			})
-			c.StartAll()
-			c.Await("the second node to say what is wrong", func() string {
-				lines := strings.Split(log.String(), "\n")
-				if slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, "node=n2") && strings.Contains(l, tc.says) }) {
-					return ""
-				}
-				return "not yet"
+			clustertest.Run(t, func(t *testing.T) {
+				var log output.Buffer
+				c := clustertest.Start(t, clustertest.Options{
+					Nodes: 2, Stopped: true, Logger: slog.New(slog.NewTextHandler(&log, nil)),
+					Adjust: func(i int, o *cluster.Options) { o.GossipKey = tc.seeds[i] },
+				})
+				c.StartAll()
+				c.Await("the second node to say what is wrong", func() string {
+					lines := strings.Split(log.String(), "\n")
+					if slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, "node=n2") && strings.Contains(l, tc.says) }) {
+						return ""
+					}
+					return "not yet"
+				})
 			})
 		})
 	}
-	// Without encryption there is nothing to change.
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1})
-	_, err := c.Node(0).InstallGossipKey(t.Context(), gossipKey(0))
-	wantKeyRefusal(t, err, "--gossip-key")
-	checkKeyrings(t, c.Node(0).Keyring(t.Context()), 1)
+}
+
+// Without encryption there is no key to change.
+func TestGossipKeysWithoutEncryption(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 1})
+		_, err := c.Node(0).InstallGossipKey(t.Context(), gossipKey(0))
+		wantKeyRefusal(t, err, "--gossip-key")
+		checkKeyrings(t, c.Node(0).Keyring(t.Context()), 1)
+	})
 }

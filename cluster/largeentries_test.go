@@ -14,80 +14,87 @@ import (
 )
 
 // A node that was down gets many large entries from the log, applies them, and passes them on.
-// The test runs alone, because it needs all processors under the race detector.
 func TestLargeEntries(t *testing.T) {
-	c := clustertest.Start(t, clustertest.Options{})
-	late := c.Follower()
-	c.StopNode(late)
-	value := func(i int) string { return string(bytes.Repeat([]byte{byte('a' + i)}, 3<<20)) }
-	const entries = 12
-	for i := range entries {
-		mustPropose(t, c.Node(c.Leader()), put(fmt.Sprint("large", i), value(i)))
-	}
-	c.StartNode(late)
-	c.WaitReady()
-	for i := range entries {
-		got, _, err := read(t.Context(), c.Node(late), cluster.Linearizable, fmt.Sprint("large", i))
-		if err != nil || got != value(i) {
-			t.Errorf("entry %d: %d bytes, %v", i, len(got), err)
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		late := c.Follower()
+		c.StopNode(late)
+		value := func(i int) string { return string(bytes.Repeat([]byte{byte('a' + i)}, 3<<20)) }
+		const entries = 12
+		for i := range entries {
+			mustPropose(t, c.Node(c.Leader()), put(fmt.Sprint("large", i), value(i)))
 		}
-	}
+		c.StartNode(late)
+		c.WaitReady()
+		for i := range entries {
+			got, _, err := read(t.Context(), c.Node(late), cluster.Linearizable, fmt.Sprint("large", i))
+			if err != nil || got != value(i) {
+				t.Errorf("entry %d: %d bytes, %v", i, len(got), err)
+			}
+		}
+	})
 }
 
 // The log is cut by its size, long before it has TrailingLogs entries. Its end remains, and a snapshot
 // is not taken for each cut.
 func TestLogIsCutBySize(t *testing.T) {
 	t.Parallel()
-	var snapshots atomic.Int64
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
-		o.GossipListen, o.LogBytes = "", 8<<20
-		o.Events.SnapshotTaken = func(time.Duration, int64) { snapshots.Add(1) }
-	}})
-	n := c.Node(0)
-	value := strings.Repeat("x", 20<<10)
-	const entries = 1000
-	for i := range entries {
-		mustPropose(t, n, put(fmt.Sprint(i%10), value))
-	}
-	c.Await("a cut", func() string {
-		if _, err := n.Committed(1, 1, 1); !errors.Is(err, cluster.ErrLogCut) {
-			return fmt.Sprintf("entry 1: %v", err)
+	clustertest.Run(t, func(t *testing.T) {
+		var snapshots atomic.Int64
+		c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
+			o.GossipListen, o.LogBytes = "", 8<<20
+			o.Events.SnapshotTaken = func(time.Duration, int64) { snapshots.Add(1) }
+		}})
+		n := c.Node(0)
+		value := strings.Repeat("x", 20<<10)
+		const entries = 1000
+		for i := range entries {
+			mustPropose(t, n, put(fmt.Sprint(i%10), value))
+			time.Sleep(10 * time.Millisecond) // the node checks the size of its log meanwhile
 		}
-		return ""
+		c.Await("a cut", func() string {
+			if _, err := n.Committed(1, 1, 1); !errors.Is(err, cluster.ErrLogCut) {
+				return fmt.Sprintf("entry 1: %v", err)
+			}
+			return ""
+		})
+		// 100 entries have 2 MB, and 4 MB remain.
+		if _, err := n.Committed(n.CommitIndex()-100, 1, 1); err != nil {
+			t.Errorf("the end of the log: %v", err)
+		}
+		if got := snapshots.Load(); got == 0 || got > 20 {
+			t.Errorf("%d snapshots for 20 MB", got)
+		}
 	})
-	// 100 entries have 2 MB, and 4 MB remain.
-	if _, err := n.Committed(n.CommitIndex()-100, 1, 1); err != nil {
-		t.Errorf("the end of the log: %v", err)
-	}
-	if got := snapshots.Load(); got == 0 || got > 20 {
-		t.Errorf("%d snapshots for 20 MB", got)
-	}
 }
 
 // A node that restarts before raft's next check takes a snapshot soon. Otherwise the log that it reads
 // at the start would grow for ever.
 func TestSnapshotAfterRestart(t *testing.T) {
 	t.Parallel()
-	var snapshots atomic.Int64
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
-		o.GossipListen, o.SnapshotThreshold, o.SnapshotInterval = "", 20, time.Hour
-		o.Events.SnapshotTaken = func(time.Duration, int64) { snapshots.Add(1) }
-	}})
-	for i := range 30 {
-		mustPropose(t, c.Node(0), put(fmt.Sprint(i), "1"))
-	}
-	if got := snapshots.Load(); got != 0 {
-		t.Fatalf("%d snapshots before the restart", got)
-	}
-	c.KillNode(0)
-	c.StartNode(0)
-	c.Await("a snapshot", func() string {
-		if snapshots.Load() == 0 {
-			return "there is none"
+	clustertest.Run(t, func(t *testing.T) {
+		var snapshots atomic.Int64
+		c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
+			o.GossipListen, o.SnapshotThreshold, o.SnapshotInterval = "", 20, time.Hour
+			o.Events.SnapshotTaken = func(time.Duration, int64) { snapshots.Add(1) }
+		}})
+		for i := range 30 {
+			mustPropose(t, c.Node(0), put(fmt.Sprint(i), "1"))
 		}
-		return ""
+		if got := snapshots.Load(); got != 0 {
+			t.Fatalf("%d snapshots before the restart", got)
+		}
+		c.KillNode(0)
+		c.StartNode(0)
+		c.Await("a snapshot", func() string {
+			if snapshots.Load() == 0 {
+				return "there is none"
+			}
+			return ""
+		})
+		if got := mustRead(t, c.Node(0), "29"); got != "1" {
+			t.Errorf("read %q", got)
+		}
 	})
-	if got := mustRead(t, c.Node(0), "29"); got != "1" {
-		t.Errorf("read %q", got)
-	}
 }

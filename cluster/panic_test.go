@@ -17,21 +17,23 @@ import (
 // A panic in a node's background work does not end the node, and the work goes on.
 func TestBackgroundPanic(t *testing.T) {
 	t.Parallel()
-	var calls atomic.Int64
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
-		o.Events.LeaderChanged = func() {
-			if calls.Add(1) == 1 {
-				panic("a defect")
+	clustertest.Run(t, func(t *testing.T) {
+		var calls atomic.Int64
+		c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
+			o.Events.LeaderChanged = func() {
+				if calls.Add(1) == 1 {
+					panic("a defect")
+				}
 			}
+		}})
+		c.WaitReady()
+		if _, err := c.Node(0).Propose(t.Context(), put("a", "1")); err != nil {
+			t.Error(err)
 		}
-	}})
-	c.WaitReady()
-	if _, err := c.Node(0).Propose(t.Context(), put("a", "1")); err != nil {
-		t.Error(err)
-	}
-	if calls.Load() != 1 {
-		t.Errorf("LeaderChanged was called %d times, want once", calls.Load())
-	}
+		if calls.Load() != 1 {
+			t.Errorf("LeaderChanged was called %d times, want once", calls.Load())
+		}
+	})
 }
 
 // panickingMachine fails in the middle of an entry.

@@ -19,7 +19,9 @@ func TestLinearizableReads(t *testing.T) {
 	for name, newest := range map[string]uint32{"": 0, "before an upgrade is complete": command.TermStreamsVersion - 1} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testLinearizableReads(t, clustertest.Start(t, clustertest.Options{NewestCommand: func(int) uint32 { return newest }}))
+			clustertest.Run(t, func(t *testing.T) {
+				testLinearizableReads(t, clustertest.Start(t, clustertest.Options{NewestCommand: func(int) uint32 { return newest }}))
+			})
 		})
 	}
 }
@@ -47,59 +49,63 @@ func testLinearizableReads(t *testing.T, c *clustertest.Cluster) {
 
 func TestBoundedReads(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	follower := c.Follower()
-	n := c.Node(follower)
-	mustPropose(t, n, put("a", "1"))
-	if got := mustRead(t, n, "a"); got != "1" {
-		t.Fatalf("read %q", got)
-	}
-	proven := time.Now()
-	c.Network.Isolate(c.Address(follower), others(c)...)
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		follower := c.Follower()
+		n := c.Node(follower)
+		mustPropose(t, n, put("a", "1"))
+		if got := mustRead(t, n, "a"); got != "1" {
+			t.Fatalf("read %q", got)
+		}
+		proven := time.Now()
+		c.Isolate(follower)
 
-	// As long as the last proof is recent enough it needs nobody.
-	view, err := n.View(within(t, time.Second), cluster.Bounded, time.Hour)
-	if err != nil {
-		t.Fatalf("a bounded read within its bound: %v", err)
-	}
-	view.Close()
-	c.Await("the proof to be old", func() string {
-		if d := time.Since(proven); d < 50*time.Millisecond {
-			return d.String()
+		// As long as the last proof is recent enough it needs nobody.
+		view, err := n.View(within(t, time.Second), cluster.Bounded, time.Hour)
+		if err != nil {
+			t.Fatalf("a bounded read within its bound: %v", err)
 		}
-		return ""
+		view.Close()
+		c.Await("the proof to be old", func() string {
+			if d := time.Since(proven); d < 50*time.Millisecond {
+				return d.String()
+			}
+			return ""
+		})
+		ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
+		defer cancel()
+		if view, err := n.View(ctx, cluster.Bounded, 20*time.Millisecond); !errors.Is(err, cluster.ErrUnavailable) {
+			if err == nil {
+				view.Close()
+			}
+			t.Errorf("a bounded read beyond its bound: %v, want ErrUnavailable", err)
+		}
 	})
-	ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
-	defer cancel()
-	if view, err := n.View(ctx, cluster.Bounded, 20*time.Millisecond); !errors.Is(err, cluster.ErrUnavailable) {
-		if err == nil {
-			view.Close()
-		}
-		t.Errorf("a bounded read beyond its bound: %v, want ErrUnavailable", err)
-	}
 }
 
 func TestReplicatedTime(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	last := uint64(0)
-	for i := range 30 {
-		n := c.Node(i % 3)
-		mustPropose(t, n, put("a", fmt.Sprint(i)))
-		view, err := n.View(within(t, 10*time.Second), cluster.Linearizable, 0)
-		if err != nil {
-			t.Fatal(err)
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		last := uint64(0)
+		for i := range 30 {
+			n := c.Node(i % 3)
+			mustPropose(t, n, put("a", fmt.Sprint(i)))
+			view, err := n.View(within(t, 10*time.Second), cluster.Linearizable, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			at := view.TimeMs
+			view.Close()
+			if at < last {
+				t.Fatalf("replicated time went from %d back to %d", last, at)
+			}
+			last = at
+			if now := n.NowMs(); now < at || now > at+10_000 {
+				t.Errorf("%s estimates %d, the state says %d", n.ID(), now, at)
+			}
 		}
-		at := view.TimeMs
-		view.Close()
-		if at < last {
-			t.Fatalf("replicated time went from %d back to %d", last, at)
-		}
-		last = at
-		if now := n.NowMs(); now < at || now > at+10_000 {
-			t.Errorf("%s estimates %d, the state says %d", n.ID(), now, at)
-		}
-	}
+	})
 }
 
 func TestRequestID(t *testing.T) {

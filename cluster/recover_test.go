@@ -93,29 +93,31 @@ func recoverNode(t *testing.T, c *clustertest.Cluster, i int, others ...int) {
 // A recovered cluster with new, empty voters needs their votes from the start.
 func TestRecoverWithEmptyVoters(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Nodes: 3})
-	mustPropose(t, c.Node(0), put("a", "1"))
-	index := c.Node(c.Leader()).Status().AppliedIndex
-	if err := c.Node(1).WaitApplied(t.Context(), index); err != nil {
-		t.Fatal(err)
-	}
-	for i := range 3 {
-		c.KillNode(i)
-	}
-	recoverNode(t, c, 1, 0, 2)
-	for _, i := range []int{0, 2} {
-		if err := os.RemoveAll(c.Dir(i)); err != nil {
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 3})
+		mustPropose(t, c.Node(0), put("a", "1"))
+		index := c.Node(c.Leader()).Status().AppliedIndex
+		if err := c.Node(1).WaitApplied(t.Context(), index); err != nil {
 			t.Fatal(err)
 		}
-	}
-	c.StartAll()
-	sameCluster(t, c)
-	mustPropose(t, c.Node(2), put("b", "1"))
-	for i := range 3 {
-		if got := mustRead(t, c.Node(i), "a"); got != "1" {
-			t.Errorf("%s reads %q, want 1", clustertest.ID(i), got)
+		for i := range 3 {
+			c.KillNode(i)
 		}
-	}
+		recoverNode(t, c, 1, 0, 2)
+		for _, i := range []int{0, 2} {
+			if err := os.RemoveAll(c.Dir(i)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.StartAll()
+		sameCluster(t, c)
+		mustPropose(t, c.Node(2), put("b", "1"))
+		for i := range 3 {
+			if got := mustRead(t, c.Node(i), "a"); got != "1" {
+				t.Errorf("%s reads %q, want 1", clustertest.ID(i), got)
+			}
+		}
+	})
 }
 
 // leaveOneUntold stops all nodes, the leader last, with a write in its log that no other node has.
@@ -155,92 +157,96 @@ func TestRecover(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := clustertest.Start(t, clustertest.Options{})
-			identified(c)
-			leader := c.Leader()
-			n := c.Node(leader)
-			for i := range 20 {
-				mustPropose(t, n, put(fmt.Sprint("acknowledged ", i), "1"))
-				for j := 0; i == 10 && tc.snapshot && j < c.Len(); j++ {
-					if err := c.Node(j).Snapshot(); err != nil {
+			clustertest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{})
+				identified(c)
+				leader := c.Leader()
+				n := c.Node(leader)
+				for i := range 20 {
+					mustPropose(t, n, put(fmt.Sprint("acknowledged ", i), "1"))
+					for j := 0; i == 10 && tc.snapshot && j < c.Len(); j++ {
+						if err := c.Node(j).Snapshot(); err != nil {
+							t.Fatal(err)
+						}
+					}
+				}
+				id := n.ClusterID()
+				leader = leaveOneUntold(t, c, "nobody was told")
+
+				mine, theirs := openRemains(t, c.Dir(leader)), openRemains(t, c.Dir((leader+1)%c.Len()))
+				facts, other := mine.Facts(), theirs.Facts()
+				if err := errors.Join(mine.Close(), theirs.Close()); err != nil {
+					t.Fatal(err)
+				}
+				if facts.LastIndex <= other.LastIndex || facts.LastTerm < other.LastTerm || len(facts.Servers) != 3 || facts.ChangedMs == 0 || (facts.SnapshotIndex > 0) != tc.snapshot {
+					t.Errorf("the one that led has %+v, another %+v", facts, other)
+				}
+				if tc.stateLost {
+					if err := os.RemoveAll(filepath.Join(c.Dir(leader), "state")); err != nil {
 						t.Fatal(err)
 					}
 				}
-			}
-			id := n.ClusterID()
-			leader = leaveOneUntold(t, c, "nobody was told")
+				if got := identityOf(t, c.Dir(leader)); got != id {
+					t.Errorf("it is of cluster %q, not %q", got, id)
+				}
+				recoverNode(t, c, leader)
+				c.StartNode(leader)
+				c.WaitReady()
+				n = c.Node(leader)
+				for i := range 20 {
+					if v, _, err := read(t.Context(), n, cluster.Linearizable, fmt.Sprint("acknowledged ", i)); v != "1" || err != nil {
+						t.Errorf("entry %d: %q, %v", i, v, err)
+					}
+				}
+				if v, _, err := read(t.Context(), n, cluster.Linearizable, "nobody was told"); v != "1" || err != nil {
+					t.Errorf("the last entry: %q, %v", v, err)
+				}
+				// The old majority may still be alive, so the recovered cluster has an id of its own.
+				c.Await("the new id", func() string {
+					if got := n.ClusterID(); got == id || got == "" {
+						return fmt.Sprintf("cluster %s was recovered as %q", id, got)
+					}
+					return ""
+				})
+				mustPropose(t, n, put("goes on", "1"))
+				if _, _, err := c.Machine(leader).VerifyChecksum(t.Context()); err != nil {
+					t.Error(err)
+				}
+				c.StopNode(leader)
+				c.StartNode(leader)
+				c.WaitReady()
+				if v, _, err := read(t.Context(), c.Node(leader), cluster.Linearizable, "goes on"); v != "1" || err != nil {
+					t.Errorf("after another restart: %q, %v", v, err)
+				}
 
-			mine, theirs := openRemains(t, c.Dir(leader)), openRemains(t, c.Dir((leader+1)%c.Len()))
-			facts, other := mine.Facts(), theirs.Facts()
-			if err := errors.Join(mine.Close(), theirs.Close()); err != nil {
-				t.Fatal(err)
-			}
-			if facts.LastIndex <= other.LastIndex || facts.LastTerm < other.LastTerm || len(facts.Servers) != 3 || facts.ChangedMs == 0 || (facts.SnapshotIndex > 0) != tc.snapshot {
-				t.Errorf("the one that led has %+v, another %+v", facts, other)
-			}
-			if tc.stateLost {
-				if err := os.RemoveAll(filepath.Join(c.Dir(leader), "state")); err != nil {
-					t.Fatal(err)
+				// What was there before is whole.
+				c.StopNode(leader)
+				old := openRemains(t, filepath.Join(c.Dir(leader), "old"))
+				if again := old.Facts(); again.LastIndex != facts.LastIndex || again.LastTerm != facts.LastTerm {
+					t.Errorf("the old log goes to %d, not %d", again.LastIndex, facts.LastIndex)
 				}
-			}
-			if got := identityOf(t, c.Dir(leader)); got != id {
-				t.Errorf("it is of cluster %q, not %q", got, id)
-			}
-			recoverNode(t, c, leader)
-			c.StartNode(leader)
-			c.WaitReady()
-			n = c.Node(leader)
-			for i := range 20 {
-				if v, _, err := read(t.Context(), n, cluster.Linearizable, fmt.Sprint("acknowledged ", i)); v != "1" || err != nil {
-					t.Errorf("entry %d: %q, %v", i, v, err)
+				if err := old.Close(); err != nil {
+					t.Error(err)
 				}
-			}
-			if v, _, err := read(t.Context(), n, cluster.Linearizable, "nobody was told"); v != "1" || err != nil {
-				t.Errorf("the last entry: %q, %v", v, err)
-			}
-			// The old majority may still be alive, so the recovered cluster has an id of its own.
-			c.Await("the new id", func() string {
-				if got := n.ClusterID(); got == id || got == "" {
-					return fmt.Sprintf("cluster %s was recovered as %q", id, got)
-				}
-				return ""
 			})
-			mustPropose(t, n, put("goes on", "1"))
-			if _, _, err := c.Machine(leader).VerifyChecksum(t.Context()); err != nil {
-				t.Error(err)
-			}
-			c.StopNode(leader)
-			c.StartNode(leader)
-			c.WaitReady()
-			if v, _, err := read(t.Context(), c.Node(leader), cluster.Linearizable, "goes on"); v != "1" || err != nil {
-				t.Errorf("after another restart: %q, %v", v, err)
-			}
-
-			// What was there before is whole.
-			c.StopNode(leader)
-			old := openRemains(t, filepath.Join(c.Dir(leader), "old"))
-			if again := old.Facts(); again.LastIndex != facts.LastIndex || again.LastTerm != facts.LastTerm {
-				t.Errorf("the old log goes to %d, not %d", again.LastIndex, facts.LastIndex)
-			}
-			if err := old.Close(); err != nil {
-				t.Error(err)
-			}
 		})
 	}
 }
 
 func TestRecoverWithoutData(t *testing.T) {
 	t.Parallel()
-	logger := slog.New(slog.DiscardHandler)
-	if _, err := cluster.OpenRemains(t.TempDir(), logger); !errors.Is(err, cluster.ErrNoRemains) {
-		t.Errorf("an empty folder: %v", err)
-	}
-	c := clustertest.Start(t, clustertest.Options{Stopped: true})
-	c.StartNode(0)
-	c.StopNode(0)
-	if _, err := cluster.OpenRemains(filepath.Join(c.Dir(0), "raft"), logger); !errors.Is(err, cluster.ErrNoRemains) {
-		t.Errorf("a node that was in no cluster: %v", err)
-	}
+	clustertest.Run(t, func(t *testing.T) {
+		logger := slog.New(slog.DiscardHandler)
+		if _, err := cluster.OpenRemains(t.TempDir(), logger); !errors.Is(err, cluster.ErrNoRemains) {
+			t.Errorf("an empty folder: %v", err)
+		}
+		c := clustertest.Start(t, clustertest.Options{Stopped: true})
+		c.StartNode(0)
+		c.StopNode(0)
+		if _, err := cluster.OpenRemains(filepath.Join(c.Dir(0), "raft"), logger); !errors.Is(err, cluster.ErrNoRemains) {
+			t.Errorf("a node that was in no cluster: %v", err)
+		}
+	})
 }
 
 func awaitReady(c *clustertest.Cluster, i int) {
@@ -267,62 +273,64 @@ func TestRecoverWhileTheMajorityLives(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := clustertest.Start(t, clustertest.Options{Nodes: 3})
-			identified(c)
-			mustPropose(t, c.Node(c.Leader()), put("common", "1"))
-			cut := c.Follower()
-			one, other := (cut+1)%3, (cut+2)%3
-			c.StopNode(cut)
-			if tc.majorityStops {
-				c.StopNode(one)
-				c.StopNode(other)
-			} else {
-				mustPropose(t, c.Node(one), put("majority", "1"))
-			}
-			recoverNode(t, c, cut)
-			c.StartNode(cut)
-			awaitReady(c, cut)
-			mustPropose(t, c.Node(cut), put("recovered", "1"))
-			if o, err := c.Node(cut).Overview(t.Context()); err != nil || !strings.Contains(strings.Join(o.Warnings, "\n"), "has 1 voter") {
-				t.Errorf("warnings after the recovery: %q, %v", o.Warnings, err)
-			}
-			if tc.recoveredStops {
+			clustertest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{Nodes: 3})
+				identified(c)
+				mustPropose(t, c.Node(c.Leader()), put("common", "1"))
+				cut := c.Follower()
+				one, other := (cut+1)%3, (cut+2)%3
 				c.StopNode(cut)
-			}
-			if tc.bothRecovered {
-				recoverNode(t, c, one)
-				c.StartNode(one)
-				awaitReady(c, one)
-			} else if tc.majorityStops {
-				c.StartNode(one)
-				c.StartNode(other)
-				awaitReady(c, one)
-			}
-			mustPropose(t, c.Node(one), put("majority", "2"))
-			if tc.recoveredStops {
+				if tc.majorityStops {
+					c.StopNode(one)
+					c.StopNode(other)
+				} else {
+					mustPropose(t, c.Node(one), put("majority", "1"))
+				}
+				recoverNode(t, c, cut)
 				c.StartNode(cut)
 				awaitReady(c, cut)
-			}
-			for _, side := range []struct {
-				node                 int
-				own, ownValue, other string
-			}{{cut, "recovered", "1", "majority"}, {one, "majority", "2", "recovered"}} {
-				c.Await("a warning of the other cluster", func() string {
-					o, err := c.Node(side.node).Overview(t.Context())
-					if text := strings.Join(o.Warnings, "\n"); !strings.Contains(text, "another cluster answers here") {
-						return fmt.Sprint(text, err)
+				mustPropose(t, c.Node(cut), put("recovered", "1"))
+				if o, err := c.Node(cut).Overview(t.Context()); err != nil || !strings.Contains(strings.Join(o.Warnings, "\n"), "has 1 voter") {
+					t.Errorf("warnings after the recovery: %q, %v", o.Warnings, err)
+				}
+				if tc.recoveredStops {
+					c.StopNode(cut)
+				}
+				if tc.bothRecovered {
+					recoverNode(t, c, one)
+					c.StartNode(one)
+					awaitReady(c, one)
+				} else if tc.majorityStops {
+					c.StartNode(one)
+					c.StartNode(other)
+					awaitReady(c, one)
+				}
+				mustPropose(t, c.Node(one), put("majority", "2"))
+				if tc.recoveredStops {
+					c.StartNode(cut)
+					awaitReady(c, cut)
+				}
+				for _, side := range []struct {
+					node                 int
+					own, ownValue, other string
+				}{{cut, "recovered", "1", "majority"}, {one, "majority", "2", "recovered"}} {
+					c.Await("a warning of the other cluster", func() string {
+						o, err := c.Node(side.node).Overview(t.Context())
+						if text := strings.Join(o.Warnings, "\n"); !strings.Contains(text, "another cluster answers here") {
+							return fmt.Sprint(text, err)
+						}
+						return ""
+					})
+					n := c.Node(side.node)
+					if got := mustRead(t, n, side.own); got != side.ownValue {
+						t.Errorf("%s reads %q of its own side", clustertest.ID(side.node), got)
 					}
-					return ""
-				})
-				n := c.Node(side.node)
-				if got := mustRead(t, n, side.own); got != side.ownValue {
-					t.Errorf("%s reads %q of its own side", clustertest.ID(side.node), got)
+					if got := mustRead(t, n, side.other); got != "" {
+						t.Errorf("%s reads %q of the other side", clustertest.ID(side.node), got)
+					}
+					mustPropose(t, n, put("goes on", "1"))
 				}
-				if got := mustRead(t, n, side.other); got != "" {
-					t.Errorf("%s reads %q of the other side", clustertest.ID(side.node), got)
-				}
-				mustPropose(t, n, put("goes on", "1"))
-			}
+			})
 		})
 	}
 }

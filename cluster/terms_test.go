@@ -37,9 +37,9 @@ func (c *termCutter) Write(p []byte) (int, error) {
 }
 
 // askForIndex asks a node for a read index as another node would. The index is 0 if the node can't prove that it leads.
-func askForIndex(t *testing.T, address, node, asker string, clusterHash [8]byte, term uint64) (index uint64, err error) {
+func askForIndex(t *testing.T, c *clustertest.Cluster, address, node, asker string, clusterHash [8]byte, term uint64) (index uint64, err error) {
 	t.Helper()
-	conn, err := net.DialTimeout("tcp", address, 10*time.Second)
+	conn, err := c.Network.Dial(t.Context(), "client", address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,63 +64,65 @@ func askForIndex(t *testing.T, address, node, asker string, clusterHash [8]byte,
 // must be a voter and have the leader's term.
 func TestReadIndexNeedsQuorum(t *testing.T) {
 	t.Parallel()
-	var cut atomic.Bool
-	c := clustertest.Start(t, clustertest.Options{Nodes: 4, Adjust: quick(3, func(i int, o *cluster.Options) {
-		o.Nonvoter = i == 3
-		dial := o.Dial
-		o.Dial = func(ctx context.Context, to string) (net.Conn, error) {
-			conn, err := dial(ctx, to)
-			if err != nil {
-				return nil, err
+	clustertest.Run(t, func(t *testing.T) {
+		var cut atomic.Bool
+		c := clustertest.Start(t, clustertest.Options{Nodes: 4, Adjust: quick(3, func(i int, o *cluster.Options) {
+			o.Nonvoter = i == 3
+			dial := o.Dial
+			o.Dial = func(ctx context.Context, to string) (net.Conn, error) {
+				conn, err := dial(ctx, to)
+				if err != nil {
+					return nil, err
+				}
+				return &termCutter{Conn: conn, cut: &cut}, nil
 			}
-			return &termCutter{Conn: conn, cut: &cut}, nil
-		}
-	})})
-	want := voters("n1", "n2", "n3")
-	want["n4"] = cluster.RoleNonvoter
-	awaitRoles(t, c, 3, want)
-	c.Await("term streams", func() string {
-		for i := range c.Len() {
-			if c.Node(i).Status().CommandVersion < command.TermStreamsVersion {
-				return clustertest.ID(i) + " does not know that all nodes have them"
+		})})
+		want := voters("n1", "n2", "n3")
+		want["n4"] = cluster.RoleNonvoter
+		awaitRoles(t, c, 3, want)
+		c.Await("term streams", func() string {
+			for i := range c.Len() {
+				if c.Node(i).Status().CommandVersion < command.TermStreamsVersion {
+					return clustertest.ID(i) + " does not know that all nodes have them"
+				}
 			}
-		}
-		return ""
-	})
-	leader := c.Leader()
-	at, node, term := c.Address(leader), clustertest.ID(leader), c.Node(leader).Status().Term
-	voter := clustertest.ID((leader + 1) % 3)
-	written := mustPropose(t, c.Node(leader), put("a", "1")).Index
+			return ""
+		})
+		leader := c.Leader()
+		at, node, term := c.Address(leader), clustertest.ID(leader), c.Node(leader).Status().Term
+		voter := clustertest.ID((leader + 1) % 3)
+		written := mustPropose(t, c.Node(leader), put("a", "1")).Index
 
-	if index, err := askForIndex(t, at, node, "n4", [8]byte{}, term); err != nil || index < written {
-		t.Errorf("a nonvoter gets index %d (%v) while the leader can ask the voters, want at least %d", index, err, written)
-	}
-	cut.Store(true)
-	for what, tc := range map[string]struct {
-		asker string
-		term  uint64
-		given bool
-	}{
-		"a voter with the term":            {voter, term, true},
-		"a voter with an older term":       {voter, term - 1, false},
-		"a voter with a newer term":        {voter, term + 1, false},
-		"a nonvoter":                       {"n4", term, false},
-		"a node that is no member":         {"n9", term, false},
-		"the leader in the name of itself": {node, term, false},
-	} {
-		index, err := askForIndex(t, at, node, tc.asker, [8]byte{}, tc.term)
-		if err != nil || tc.given && index < written || !tc.given && index != 0 {
-			t.Errorf("%s gets index %d (%v), and %d is written", what, index, err, written)
+		if index, err := askForIndex(t, c, at, node, "n4", [8]byte{}, term); err != nil || index < written {
+			t.Errorf("a nonvoter gets index %d (%v) while the leader can ask the voters, want at least %d", index, err, written)
 		}
-	}
-	if index, err := askForIndex(t, at, node, voter, [8]byte{1}, term); err == nil {
-		t.Errorf("a node of another cluster gets index %d", index)
-	}
-	if index, err := askForIndex(t, at, voter, voter, [8]byte{}, term); err == nil {
-		t.Errorf("a question for another node gets index %d", index)
-	}
-	cut.Store(false)
-	if got := mustRead(t, c.Node(leader), "a"); got != "1" {
-		t.Errorf("the leader reads %q when it can ask again", got)
-	}
+		cut.Store(true)
+		for what, tc := range map[string]struct {
+			asker string
+			term  uint64
+			given bool
+		}{
+			"a voter with the term":            {voter, term, true},
+			"a voter with an older term":       {voter, term - 1, false},
+			"a voter with a newer term":        {voter, term + 1, false},
+			"a nonvoter":                       {"n4", term, false},
+			"a node that is no member":         {"n9", term, false},
+			"the leader in the name of itself": {node, term, false},
+		} {
+			index, err := askForIndex(t, c, at, node, tc.asker, [8]byte{}, tc.term)
+			if err != nil || tc.given && index < written || !tc.given && index != 0 {
+				t.Errorf("%s gets index %d (%v), and %d is written", what, index, err, written)
+			}
+		}
+		if index, err := askForIndex(t, c, at, node, voter, [8]byte{1}, term); err == nil {
+			t.Errorf("a node of another cluster gets index %d", index)
+		}
+		if index, err := askForIndex(t, c, at, voter, voter, [8]byte{}, term); err == nil {
+			t.Errorf("a question for another node gets index %d", index)
+		}
+		cut.Store(false)
+		if got := mustRead(t, c.Node(leader), "a"); got != "1" {
+			t.Errorf("the leader reads %q when it can ask again", got)
+		}
+	})
 }

@@ -122,7 +122,7 @@ const http2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 func TestMutualTLS(t *testing.T) {
 	t.Parallel()
 	ca, foreign := newAuthority(t), newAuthority(t)
-	c := clustertest.Start(t, clustertest.Options{Adjust: func(i int, o *cluster.Options) {
+	c := clustertest.Start(t, clustertest.Options{TCP: true, Adjust: func(i int, o *cluster.Options) {
 		o.TLS = ca.issue(o.ID, int64(i+2))
 	}})
 	mustPropose(t, c.Node(0), put("a", "1"))
@@ -197,28 +197,30 @@ func TestMutualTLS(t *testing.T) {
 // A node refuses a server whose certificate is of another authority.
 func TestForeignServerIsRefused(t *testing.T) {
 	t.Parallel()
-	ours, foreign := newAuthority(t), newAuthority(t)
-	c := clustertest.Start(t, clustertest.Options{Stopped: true, Adjust: func(i int, o *cluster.Options) {
-		o.TLS = ours.issue(o.ID, int64(i+2))
-		if i == 2 {
-			o.TLS = foreign.issue(o.ID, 2)
-		}
-	}})
-	c.StartAll()
-	c.Await("all to see each other", func() string {
-		for i := range 3 {
-			if n := len(c.Node(i).Status().Peers); n != 3 {
-				return fmt.Sprintf("%s sees %d", clustertest.ID(i), n)
+	clustertest.Run(t, func(t *testing.T) {
+		ours, foreign := newAuthority(t), newAuthority(t)
+		c := clustertest.Start(t, clustertest.Options{Stopped: true, Adjust: func(i int, o *cluster.Options) {
+			o.TLS = ours.issue(o.ID, int64(i+2))
+			if i == 2 {
+				o.TLS = foreign.issue(o.ID, 2)
 			}
+		}})
+		c.StartAll()
+		c.Await("all to see each other", func() string {
+			for i := range 3 {
+				if n := len(c.Node(i).Status().Peers); n != 3 {
+					return fmt.Sprintf("%s sees %d", clustertest.ID(i), n)
+				}
+			}
+			return ""
+		})
+		for range 10 {
+			for i := range 3 {
+				if c.Node(i).Status().Term != 0 {
+					t.Fatalf("%s is in a cluster with a foreign node", clustertest.ID(i))
+				}
+			}
+			time.Sleep(20 * time.Millisecond) // rounds of their bootstraps
 		}
-		return ""
 	})
-	for range 10 {
-		for i := range 3 {
-			if c.Node(i).Status().Term != 0 {
-				t.Fatalf("%s is in a cluster with a foreign node", clustertest.ID(i))
-			}
-		}
-		time.Sleep(20 * time.Millisecond) // rounds of their bootstraps
-	}
 }

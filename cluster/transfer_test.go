@@ -82,48 +82,51 @@ func TestTransferWithALostResponse(t *testing.T) {
 	for name, cutOff := range map[string]bool{"the next leader is heard of": false, "the next leader is not heard of at first": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			const asker = 2
-			var way lossyDialer
-			c := clustertest.Start(t, clustertest.Options{Adjust: quick(2, func(i int, o *cluster.Options) {
-				o.HeartbeatTimeout = 2 * time.Second // no election but the one that is asked for
-				if i == asker {
-					o.Nonvoter, o.HeartbeatTimeout = true, time.Minute // it clings to the leader that it knows
-					way.dial, o.Dial = o.Dial, way.Dial
+			clustertest.Run(t, func(t *testing.T) {
+				const asker = 2
+				var way lossyDialer
+				c := clustertest.Start(t, clustertest.Options{Adjust: quick(2, func(i int, o *cluster.Options) {
+					o.HeartbeatTimeout = 2 * time.Second // no election but the one that is asked for
+					if i == asker {
+						o.Nonvoter, o.HeartbeatTimeout = true, time.Minute // it clings to the leader that it knows
+						way.dial, o.Dial = o.Dial, way.Dial
+					}
+				})})
+				leader := c.Leader()
+				next := 1 - leader
+				was := c.Node(leader)
+				term := was.Status().Term
+				if cutOff {
+					c.Cut(asker, next)
+					c.Cut(next, asker)
 				}
-			})})
-			leader := c.Leader()
-			next := 1 - leader
-			was := c.Node(leader)
-			term := was.Status().Term
-			if cutOff {
-				c.Network.Cut(c.Address(asker), c.Address(next))
-			}
-			way.loseAnswer(c.Address(leader), func() bool { return was.Status().State != "Leader" })
-			ctx, done := within(t, 20*time.Second), make(chan error, 1)
-			go func() { done <- c.Node(asker).Transfer(ctx, "") }()
-			if cutOff {
-				c.Await("the answer to be lost and the question to be repeated", func() string {
-					lost, came := way.seen()
-					// Ten are more than a new connection has before its first answer.
-					if len(done) == 0 && (!lost || came < 10) {
-						return fmt.Sprintf("lost: %t, then came %d times something", lost, came)
+				way.loseAnswer(c.Address(leader), func() bool { return was.Status().State != "Leader" })
+				ctx, done := within(t, 20*time.Second), make(chan error, 1)
+				go func() { done <- c.Node(asker).Transfer(ctx, "") }()
+				if cutOff {
+					c.Await("the answer to be lost and the question to be repeated", func() string {
+						lost, came := way.seen()
+						// Ten are more than a new connection has before its first answer.
+						if len(done) == 0 && (!lost || came < 10) {
+							return fmt.Sprintf("lost: %t, then came %d times something", lost, came)
+						}
+						return ""
+					})
+					c.Heal(asker)
+				}
+				if err := <-done; err != nil {
+					t.Fatal(err)
+				}
+				c.Await("the other node to lead", func() string {
+					if s := c.Node(next).Status(); s.State != "Leader" {
+						return s.State
 					}
 					return ""
 				})
-				c.Network.Heal(c.Address(asker))
-			}
-			if err := <-done; err != nil {
-				t.Fatal(err)
-			}
-			c.Await("the other node to lead", func() string {
-				if s := c.Node(next).Status(); s.State != "Leader" {
-					return s.State
+				if now := c.Node(next).Status().Term; now != term+1 {
+					t.Errorf("the term went from %d to %d: leadership moved %d times", term, now, now-term)
 				}
-				return ""
 			})
-			if now := c.Node(next).Status().Term; now != term+1 {
-				t.Errorf("the term went from %d to %d: leadership moved %d times", term, now, now-term)
-			}
 		})
 	}
 }

@@ -73,130 +73,138 @@ func awaitVersion(c *clustertest.Cluster, version uint32) {
 // node can go back. After the last upgrade the version is raised.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
-	p := make(programs, 3)
-	for i := range p {
-		p[i].Store(older)
-	}
-	c := clustertest.Start(t, p.options())
-	write := func(key string) {
-		t.Helper()
-		res, err := c.Node(c.Leader()).Propose(t.Context(), put(key, "1"))
-		if err != nil || res.Outcome != command.Applied {
-			t.Fatalf("%s: %+v, %v", key, res, err)
+	clustertest.Run(t, func(t *testing.T) {
+		p := make(programs, 3)
+		for i := range p {
+			p[i].Store(older)
 		}
-	}
-	write("a")
-	p.replace(c, 0, newer)
-	p.replace(c, 0, older)
-	p.replace(c, 0, newer)
-	p.replace(c, 1, newer)
-	p.replace(c, 2, older) // so that another leads
-	awaitWaits(t, c, "n3 knows command versions up to 1")
-	write("b")
-	c.StopNode(2)
-	// What it was when it was last seen counts.
-	awaitWaits(t, c, "n3 knows command versions up to 1")
-	awaitVersion(c, older)
-	p[2].Store(newer)
-	c.StartNode(2)
-	c.WaitReady()
-	awaitVersion(c, newer)
-	write("c")
-
-	// The state says so, and the log does where the state is gone or behind.
-	for _, want := range []error{fsm.ErrNewerCommands, cluster.ErrTooOld} {
-		i := c.Follower()
-		c.StopNode(i)
-		if errors.Is(want, cluster.ErrTooOld) {
-			if err := os.RemoveAll(filepath.Join(c.Dir(i), "state")); err != nil {
-				t.Fatal(err)
+		c := clustertest.Start(t, p.options())
+		write := func(key string) {
+			t.Helper()
+			res, err := c.Node(c.Leader()).Propose(t.Context(), put(key, "1"))
+			if err != nil || res.Outcome != command.Applied {
+				t.Fatalf("%s: %+v, %v", key, res, err)
 			}
 		}
-		p[i].Store(older)
-		err := c.TryStartNode(i)
-		if !errors.Is(err, want) || !strings.Contains(err.Error(), "version 2") || strings.Contains(err.Error(), "\n") {
-			t.Errorf("an older program on a newer folder: %v; want %v", err, want)
-		}
-		p[i].Store(newer)
-		c.StartNode(i)
+		write("a")
+		p.replace(c, 0, newer)
+		p.replace(c, 0, older)
+		p.replace(c, 0, newer)
+		p.replace(c, 1, newer)
+		p.replace(c, 2, older) // so that another leads
+		awaitWaits(t, c, "n3 knows command versions up to 1")
+		write("b")
+		c.StopNode(2)
+		// What it was when it was last seen counts.
+		awaitWaits(t, c, "n3 knows command versions up to 1")
+		awaitVersion(c, older)
+		p[2].Store(newer)
+		c.StartNode(2)
 		c.WaitReady()
-	}
-	awaitVersion(c, newer)
+		awaitVersion(c, newer)
+		write("c")
+
+		// The state says so, and the log does where the state is gone or behind.
+		for _, want := range []error{fsm.ErrNewerCommands, cluster.ErrTooOld} {
+			i := c.Follower()
+			c.StopNode(i)
+			if errors.Is(want, cluster.ErrTooOld) {
+				if err := os.RemoveAll(filepath.Join(c.Dir(i), "state")); err != nil {
+					t.Fatal(err)
+				}
+			}
+			p[i].Store(older)
+			err := c.TryStartNode(i)
+			if !errors.Is(err, want) || !strings.Contains(err.Error(), "version 2") || strings.Contains(err.Error(), "\n") {
+				t.Errorf("an older program on a newer folder: %v; want %v", err, want)
+			}
+			p[i].Store(newer)
+			c.StartNode(i)
+			c.WaitReady()
+		}
+		awaitVersion(c, newer)
+	})
 }
 
 // The version of a member that was never seen is unknown.
 func TestUpgradeWithAStoppedNode(t *testing.T) {
 	t.Parallel()
-	p := make(programs, 3)
-	for i := range p {
-		p[i].Store(older)
-	}
-	c := clustertest.Start(t, p.options())
-	for i := range p {
-		c.StopNode(i)
-		p[i].Store(newer)
-	}
-	c.StartNode(0)
-	c.StartNode(1)
-	awaitWaits(t, c, "n3 is down")
-	awaitVersion(c, older)
-	c.StartNode(2)
-	c.WaitReady()
-	awaitVersion(c, newer)
+	clustertest.Run(t, func(t *testing.T) {
+		p := make(programs, 3)
+		for i := range p {
+			p[i].Store(older)
+		}
+		c := clustertest.Start(t, p.options())
+		for i := range p {
+			c.StopNode(i)
+			p[i].Store(newer)
+		}
+		c.StartNode(0)
+		c.StartNode(1)
+		awaitWaits(t, c, "n3 is down")
+		awaitVersion(c, older)
+		c.StartNode(2)
+		c.WaitReady()
+		awaitVersion(c, newer)
+	})
 }
 
 // A new cluster uses the newest version that all its nodes know.
 func TestVersionOfANewCluster(t *testing.T) {
 	t.Parallel()
-	p := make(programs, 3)
-	for i, version := range []uint32{newer, newer + 1, newer + 2} {
-		p[i].Store(version)
-	}
-	c := clustertest.Start(t, p.options())
-	awaitVersion(c, newer)
+	clustertest.Run(t, func(t *testing.T) {
+		p := make(programs, 3)
+		for i, version := range []uint32{newer, newer + 1, newer + 2} {
+			p[i].Store(version)
+		}
+		c := clustertest.Start(t, p.options())
+		awaitVersion(c, newer)
+	})
 }
 
 // The version also waits for nonvoters. A node that does not know the version in use is not added.
 func TestUpgradeWithNonvoters(t *testing.T) {
 	t.Parallel()
-	p := make(programs, 2)
-	for i := range p {
-		p[i].Store(older)
-	}
-	opts := p.options()
-	opts.Stopped = true
-	opts.Adjust = quick(1, func(i int, o *cluster.Options) { o.Nonvoter = i == 1 })
-	c := clustertest.Start(t, opts)
-	c.StartNode(0)
-	c.WaitReady()
-	c.StartNode(1)
-	c.WaitReady()
-	p.replace(c, 0, newer)
-	awaitWaits(t, c, "n2 knows command versions up to 1")
-	if err := c.Node(0).Remove(t.Context(), "n2"); err != nil {
-		t.Fatal(err)
-	}
-	c.StopNode(1)
-	awaitVersion(c, newer)
-	for _, name := range []string{"raft", "state"} {
-		if err := os.RemoveAll(filepath.Join(c.Dir(1), name)); err != nil {
+	clustertest.Run(t, func(t *testing.T) {
+		p := make(programs, 2)
+		for i := range p {
+			p[i].Store(older)
+		}
+		opts := p.options()
+		opts.Stopped = true
+		opts.Adjust = quick(1, func(i int, o *cluster.Options) { o.Nonvoter = i == 1 })
+		c := clustertest.Start(t, opts)
+		c.StartNode(0)
+		c.WaitReady()
+		c.StartNode(1)
+		c.WaitReady()
+		p.replace(c, 0, newer)
+		awaitWaits(t, c, "n2 knows command versions up to 1")
+		if err := c.Node(0).Remove(t.Context(), "n2"); err != nil {
 			t.Fatal(err)
 		}
-	}
-	c.StartNode(1)
-	c.Await("the refusal of a program that is too old", func() string {
-		err := c.Node(1).Join(within(t, 100*time.Millisecond), []string{c.GossipAddress(0)})
-		if err == nil {
-			t.Fatal("it was let in")
+		c.StopNode(1)
+		awaitVersion(c, newer)
+		for _, name := range []string{"raft", "state"} {
+			if err := os.RemoveAll(filepath.Join(c.Dir(1), name)); err != nil {
+				t.Fatal(err)
+			}
 		}
-		if !strings.Contains(err.Error(), "too old: the cluster uses command version 2, and it knows up to 1") {
-			return err.Error()
-		}
-		return ""
+		c.StartNode(1)
+		c.Await("the refusal of a program that is too old", func() string {
+			err := c.Node(1).Join(within(t, 100*time.Millisecond), []string{c.GossipAddress(0)})
+			if err == nil {
+				t.Fatal("it was let in")
+			}
+			if !strings.Contains(err.Error(), "too old: the cluster uses command version 2, and it knows up to 1") {
+				return err.Error()
+			}
+			return ""
+		})
+		c.StopNode(1)
+		p[1].Store(newer)
+		c.StartNode(1)
+		c.WaitReady()
+		awaitVersion(c, newer)
 	})
-	c.StopNode(1)
-	p[1].Store(newer)
-	c.StartNode(1)
-	c.WaitReady()
-	awaitVersion(c, newer)
 }

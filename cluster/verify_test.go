@@ -35,47 +35,49 @@ func results(v cluster.Verification) map[string]cluster.VerifyResult {
 // Every node can compare the states, also during writes.
 func TestVerify(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{})
-	writing := make(chan struct{})
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		for i := 0; ; i++ {
-			select {
-			case <-writing:
-				return
-			default:
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		writing := make(chan struct{})
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			for i := 0; ; i++ {
+				select {
+				case <-writing:
+					return
+				default:
+				}
+				if _, err := c.Node(i%3).Propose(t.Context(), put("a", strings.Repeat("x", i%50))); err != nil {
+					t.Error(err)
+					return
+				}
 			}
-			if _, err := c.Node(i%3).Propose(t.Context(), put("a", strings.Repeat("x", i%50))); err != nil {
-				t.Error(err)
-				return
+		}()
+		for i := range 3 {
+			for _, deep := range []bool{false, true} {
+				v := verify(t, c.Node(i), deep)
+				if !v.OK() || len(v.Nodes) != 3 || v.Index == 0 || len(v.Checksum) != 16 || v.Deep != deep {
+					t.Errorf("asked %s: %+v", clustertest.ID(i), v)
+				}
 			}
 		}
-	}()
-	for i := range 3 {
-		for _, deep := range []bool{false, true} {
-			v := verify(t, c.Node(i), deep)
-			if !v.OK() || len(v.Nodes) != 3 || v.Index == 0 || len(v.Checksum) != 16 || v.Deep != deep {
+		close(writing)
+		<-done
+		away := c.Follower()
+		c.StopNode(away)
+		v := verify(t, c.Node(c.Leader()), true)
+		if v.OK() || results(v)[clustertest.ID(away)] != cluster.VerifiedUnreachable || len(v.Different()) != 0 {
+			t.Errorf("with a node away: %+v", v)
+		}
+		// A node that was started knows what it applied since, and where it began.
+		c.StartNode(away)
+		c.WaitReady()
+		for i := range 3 {
+			if v := verify(t, c.Node(i), false); !v.OK() {
 				t.Errorf("asked %s: %+v", clustertest.ID(i), v)
 			}
 		}
-	}
-	close(writing)
-	<-done
-	away := c.Follower()
-	c.StopNode(away)
-	v := verify(t, c.Node(c.Leader()), true)
-	if v.OK() || results(v)[clustertest.ID(away)] != cluster.VerifiedUnreachable || len(v.Different()) != 0 {
-		t.Errorf("with a node away: %+v", v)
-	}
-	// A node that was started knows what it applied since, and where it began.
-	c.StartNode(away)
-	c.WaitReady()
-	for i := range 3 {
-		if v := verify(t, c.Node(i), false); !v.OK() {
-			t.Errorf("asked %s: %+v", clustertest.ID(i), v)
-		}
-	}
+	})
 }
 
 func halted(c *clustertest.Cluster, i int) func() string {
@@ -102,65 +104,69 @@ func tampered(t *testing.T, told bool) (c *clustertest.Cluster, odd int) {
 // A node with another state than the majority is stopped for good.
 func TestNodeWithAWrongState(t *testing.T) {
 	t.Parallel()
-	c, odd := tampered(t, true)
-	c.StartNode(odd)
-	c.Await("the odd node to be stopped", halted(c, odd))
-	if err := c.Halted(odd); !errors.Is(err, cluster.ErrStopped) || !errors.Is(err, cluster.ErrDiverged) {
-		t.Errorf("stopped with %v", err)
-	}
-	c.StopNode(odd)
-	leader := c.Leader()
-	for i := range 3 {
-		if i != odd && c.Halted(i) != nil {
-			t.Errorf("%s was stopped too: %v", clustertest.ID(i), c.Halted(i))
+	clustertest.Run(t, func(t *testing.T) {
+		c, odd := tampered(t, true)
+		c.StartNode(odd)
+		c.Await("the odd node to be stopped", halted(c, odd))
+		if err := c.Halted(odd); !errors.Is(err, cluster.ErrStopped) || !errors.Is(err, cluster.ErrDiverged) {
+			t.Errorf("stopped with %v", err)
 		}
-	}
-	mustPropose(t, c.Node(leader), put("a", "2"))
-	for range 2 {
-		err := c.TryStartNode(odd)
-		if !errors.Is(err, cluster.ErrStopped) || !strings.Contains(err.Error(), "STOPPED says") || !strings.Contains(err.Error(), "cluster remove") {
-			t.Errorf("another start: %v", err)
+		c.StopNode(odd)
+		leader := c.Leader()
+		for i := range 3 {
+			if i != odd && c.Halted(i) != nil {
+				t.Errorf("%s was stopped too: %v", clustertest.ID(i), c.Halted(i))
+			}
 		}
-	}
+		mustPropose(t, c.Node(leader), put("a", "2"))
+		for range 2 {
+			err := c.TryStartNode(odd)
+			if !errors.Is(err, cluster.ErrStopped) || !strings.Contains(err.Error(), "STOPPED says") || !strings.Contains(err.Error(), "cluster remove") {
+				t.Errorf("another start: %v", err)
+			}
+		}
+	})
 }
 
 // A leader with another state than the majority stops as well.
 func TestLeaderWithAWrongState(t *testing.T) {
 	t.Parallel()
-	c, odd := tampered(t, true)
-	others := (odd + 1) % 3
-	c.StopNode(others) // so that nothing is known before the odd one leads
-	c.StartNode(odd)
-	c.Leader()
-	c.Await("the odd node to lead", func() string {
-		if c.Node(odd).Status().State == "Leader" {
-			return ""
-		}
-		// It may take a few: a transfer fails where the other one is not caught up.
-		_ = c.Node(3-odd-others).Transfer(within(t, time.Second), clustertest.ID(odd))
-		return "not yet"
-	})
-	c.Await("the difference to be seen", func() string {
-		if f, err := c.Node(odd).Figures(); err != nil || f.Different != 2 {
+	clustertest.Run(t, func(t *testing.T) {
+		c, odd := tampered(t, true)
+		others := (odd + 1) % 3
+		c.StopNode(others) // so that nothing is known before the odd one leads
+		c.StartNode(odd)
+		c.Leader()
+		c.Await("the odd node to lead", func() string {
+			if c.Node(odd).Status().State == "Leader" {
+				return ""
+			}
+			// It may take a few: a transfer fails where the other one is not caught up.
+			_ = c.Node(3-odd-others).Transfer(within(t, time.Second), clustertest.ID(odd))
 			return "not yet"
+		})
+		c.Await("the difference to be seen", func() string {
+			if f, err := c.Node(odd).Figures(); err != nil || f.Different != 2 {
+				return "not yet"
+			}
+			return ""
+		})
+		if c.Halted(odd) != nil || c.Halted(3-odd-others) != nil {
+			t.Error("one of two was stopped, though nobody knows which is right")
 		}
-		return ""
+		c.StartNode(others)
+		c.Await("the odd node to be stopped", halted(c, odd))
+		c.StopNode(odd)
+		mustPropose(t, c.Node(others), put("a", "3"))
 	})
-	if c.Halted(odd) != nil || c.Halted(3-odd-others) != nil {
-		t.Error("one of two was stopped, though nobody knows which is right")
-	}
-	c.StartNode(others)
-	c.Await("the odd node to be stopped", halted(c, odd))
-	c.StopNode(odd)
-	mustPropose(t, c.Node(others), put("a", "3"))
 }
 
 // A changed row with an unchanged checksum is detected by reading the whole state, on request and
 // when a snapshot is written.
 func TestDeepVerifyFindsChangedRows(t *testing.T) {
 	t.Parallel()
-	for name, find := range map[string]func(c *clustertest.Cluster, odd int){
-		"verify": func(c *clustertest.Cluster, odd int) {
+	for name, find := range map[string]func(t *testing.T, c *clustertest.Cluster, odd int){
+		"verify": func(t *testing.T, c *clustertest.Cluster, odd int) {
 			for range 3 { // the automatic comparison finds nothing
 				if v := verify(t, c.Node(odd), false); !v.OK() {
 					t.Errorf("%+v", v)
@@ -171,13 +177,13 @@ func TestDeepVerifyFindsChangedRows(t *testing.T) {
 				t.Errorf("%+v", v)
 			}
 		},
-		"asked itself": func(c *clustertest.Cluster, odd int) {
+		"asked itself": func(t *testing.T, c *clustertest.Cluster, odd int) {
 			v := verify(t, c.Node(odd), true)
 			if got := results(v)[clustertest.ID(odd)]; got != cluster.VerifiedDamaged {
 				t.Errorf("%+v", v)
 			}
 		},
-		"snapshot": func(c *clustertest.Cluster, odd int) {
+		"snapshot": func(t *testing.T, c *clustertest.Cluster, odd int) {
 			res := mustPropose(t, c.Node(odd), put("b", "1"))
 			if err := c.Node(odd).WaitApplied(within(t, 20*time.Second), res.Index); err != nil {
 				t.Fatal(err)
@@ -189,16 +195,18 @@ func TestDeepVerifyFindsChangedRows(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, odd := tampered(t, false)
-			c.StartNode(odd)
-			c.WaitReady()
-			find(c, odd)
-			c.Await("the odd node to stop", halted(c, odd))
-			c.StopNode(odd)
-			if err := c.TryStartNode(odd); !errors.Is(err, cluster.ErrStopped) {
-				t.Errorf("another start: %v", err)
-			}
-			mustPropose(t, c.Node(c.Leader()), put("a", "2"))
+			clustertest.Run(t, func(t *testing.T) {
+				c, odd := tampered(t, false)
+				c.StartNode(odd)
+				c.WaitReady()
+				find(t, c, odd)
+				c.Await("the odd node to stop", halted(c, odd))
+				c.StopNode(odd)
+				if err := c.TryStartNode(odd); !errors.Is(err, cluster.ErrStopped) {
+					t.Errorf("another start: %v", err)
+				}
+				mustPropose(t, c.Node(c.Leader()), put("a", "2"))
+			})
 		})
 	}
 }
@@ -234,37 +242,39 @@ func TestDeepVerifyFindsFlippedBytes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := clustertest.Start(t, clustertest.Options{})
-			mustPropose(t, c.Node(0), put("a", "damaged-on-one-node-"+strings.Repeat("x", 300)))
-			for i := range 3 {
-				mustRead(t, c.Node(i), "a")
-				if err := c.Machine(i).Flush(); err != nil {
-					t.Fatal(err)
+			clustertest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{})
+				mustPropose(t, c.Node(0), put("a", "damaged-on-one-node-"+strings.Repeat("x", 300)))
+				for i := range 3 {
+					mustRead(t, c.Node(i), "a")
+					if err := c.Machine(i).Flush(); err != nil {
+						t.Fatal(err)
+					}
 				}
-			}
-			if v := verify(t, c.Node(0), true); !v.OK() {
-				t.Errorf("before: %+v", v)
-			}
-			i := c.Follower()
-			damage(t, c.Dir(i))
-			var v cluster.Verification
-			c.Await("the damage to be found", func() string {
-				// Right after an entry has moved from the journal, it may still be read from there.
-				if v = verify(t, c.Node(c.Leader()), true); v.OK() || results(v)[clustertest.ID(i)] != cluster.VerifiedDamaged {
-					return fmt.Sprintf("%+v", v)
+				if v := verify(t, c.Node(0), true); !v.OK() {
+					t.Errorf("before: %+v", v)
 				}
-				return ""
+				i := c.Follower()
+				damage(t, c.Dir(i))
+				var v cluster.Verification
+				c.Await("the damage to be found", func() string {
+					// Right after an entry has moved from the journal, it may still be read from there.
+					if v = verify(t, c.Node(c.Leader()), true); v.OK() || results(v)[clustertest.ID(i)] != cluster.VerifiedDamaged {
+						return fmt.Sprintf("%+v", v)
+					}
+					return ""
+				})
+				for _, n := range v.Nodes {
+					if n.Result == cluster.VerifiedDamaged && !strings.Contains(n.Why, c.Dir(i)) {
+						t.Errorf("it does not name the file: %s", n.Why)
+					}
+				}
+				c.Await("the node to stop", halted(c, i))
+				c.StopNode(i)
+				if err := c.TryStartNode(i); !errors.Is(err, cluster.ErrStopped) && !errors.Is(err, fsm.ErrCorrupt) {
+					t.Errorf("another start: %v", err)
+				}
 			})
-			for _, n := range v.Nodes {
-				if n.Result == cluster.VerifiedDamaged && !strings.Contains(n.Why, c.Dir(i)) {
-					t.Errorf("it does not name the file: %s", n.Why)
-				}
-			}
-			c.Await("the node to stop", halted(c, i))
-			c.StopNode(i)
-			if err := c.TryStartNode(i); !errors.Is(err, cluster.ErrStopped) && !errors.Is(err, fsm.ErrCorrupt) {
-				t.Errorf("another start: %v", err)
-			}
 		})
 	}
 }

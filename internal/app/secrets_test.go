@@ -11,7 +11,6 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/clustertest"
 )
 
 const secretsPath = "/management/v1/secrets"
@@ -134,7 +133,8 @@ func TestNoSecretKey(t *testing.T) {
 	if _, body := n.try(t, "GET", "/ready", ""); strings.Contains(body, "secret") {
 		t.Errorf("%s", body)
 	}
-	if w := clustertest.WithoutSlowDisk(read[management.ClusterStatus](t, n, "/management/v1/cluster").Warnings); len(w) != 1 || !strings.Contains(w[0], "--snapshot-store") {
+	w := strings.Join(read[management.ClusterStatus](t, n, "/management/v1/cluster").Warnings, "\n")
+	if strings.Contains(w, "secret") || !strings.Contains(w, "--snapshot-store") {
 		t.Errorf("warnings %q", w)
 	}
 }

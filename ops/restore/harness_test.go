@@ -32,6 +32,7 @@ func within(t *testing.T, d time.Duration) context.Context {
 
 func write(t *testing.T, n *cluster.Node, writes ...*command.Write) command.Result {
 	t.Helper()
+	time.Sleep(time.Millisecond) // so that entries differ in their time
 	r, err := n.Propose(within(t, 20*time.Second), &command.Transaction{Writes: writes})
 	if err != nil || r.Outcome != command.Applied {
 		t.Fatalf("%+v, %v", r, err)

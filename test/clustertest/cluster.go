@@ -1,5 +1,3 @@
-// Package clustertest runs whole clusters in a test, with real Raft logs in temporary folders and
-// TCP on loopback. Tests can interrupt the network between the nodes.
 package clustertest
 
 import (
@@ -7,20 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
 )
-
-// timeout limits each wait in this package. It is long, so that tests don't fail on busy machines.
-const timeout = 30 * time.Second
 
 // Options configure a Cluster.
 type Options struct {
@@ -38,11 +34,15 @@ type Options struct {
 	Logger *slog.Logger
 	// Stopped makes Start return before any node is started.
 	Stopped bool
+	// Network is that of another cluster, if the two must reach each other. Default: a new one.
+	Network *Network
+	// TCP connects the nodes by real sockets on loopback. They need real time, and can't be cut.
+	TCP bool
 }
 
 // Cluster is a cluster for a test. Its methods fail the test on errors.
 type Cluster struct {
-	// Network connects the nodes.
+	// Network connects the nodes. It is nil with Options.TCP.
 	Network *Network
 
 	t     testing.TB
@@ -72,21 +72,30 @@ func Start(t testing.TB, opts Options) *Cluster {
 			opts.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 		}
 	}
-	c := &Cluster{Network: NewNetwork(), t: t, opts: opts}
+	c := &Cluster{Network: opts.Network, t: t, opts: opts}
+	if c.Network == nil && !opts.TCP {
+		c.Network = newNetwork()
+	}
 	for range opts.Nodes {
-		c.nodes = append(c.nodes, &member{dir: t.TempDir(), cluster: port.Address(t), gossip: port.Address(t)})
+		c.nodes = append(c.nodes, &member{dir: t.TempDir(), cluster: c.newAddress(), gossip: c.newAddress()})
 	}
 	t.Cleanup(func() {
 		for i := range c.nodes {
 			c.stop(i, true)
 		}
-		c.Network.Close()
 	})
 	if !opts.Stopped {
 		c.StartAll()
 		c.WaitReady()
 	}
 	return c
+}
+
+func (c *Cluster) newAddress() string {
+	if c.opts.TCP {
+		return port.Address(c.t)
+	}
+	return c.Network.newAddress()
 }
 
 // ID returns a node's id.
@@ -116,8 +125,6 @@ func (c *Cluster) StartNode(i int) {
 // TryStartNode starts a node and returns the error, instead of failing the test.
 func (c *Cluster) TryStartNode(i int) error {
 	m := c.nodes[i]
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	logger := c.opts.Logger.With("node", ID(i))
 	halt := func(err error) {
 		m.mu.Lock()
@@ -135,7 +142,11 @@ func (c *Cluster) TryStartNode(i int) error {
 	opts := cluster.Options{
 		ID: ID(i), Dir: filepath.Join(m.dir, "raft"), Version: "test", HTTPAdvertise: "http://" + ID(i),
 		Listen: m.cluster, GossipListen: m.gossip, BootstrapExpect: len(c.nodes),
-		Logger: logger, Halt: halt, Dial: c.Network.Dialer(m.cluster),
+		Logger: logger, Halt: halt,
+	}
+	if !c.opts.TCP {
+		opts.OpenListener, opts.OpenGossip = c.Network.openListener, c.Network.openGossip
+		opts.Dial = func(ctx context.Context, to string) (net.Conn, error) { return c.Network.Dial(ctx, opts.Listen, to) }
 	}
 	if len(c.nodes) > 1 {
 		for _, other := range c.nodes {
@@ -145,7 +156,7 @@ func (c *Cluster) TryStartNode(i int) error {
 	if c.opts.Adjust != nil {
 		c.opts.Adjust(i, &opts)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
 	defer cancel()
 	var seen cluster.Machine = machine
 	if c.opts.Machine != nil {
@@ -155,6 +166,8 @@ func (c *Cluster) TryStartNode(i int) error {
 	if err != nil {
 		return errors.Join(err, machine.Close())
 	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	m.node, m.machine = node, machine
 	return nil
 }
@@ -165,13 +178,33 @@ func (c *Cluster) StopNode(i int) {
 	c.stop(i, false)
 }
 
-// KillNode simulates the crash of a node. It interrupts the node's connections first, so that the
-// node can't hand over leadership.
+// KillNode simulates the crash of a node: it neither hands over leadership nor informs other nodes.
 func (c *Cluster) KillNode(i int) {
 	c.t.Helper()
-	c.Network.Reset(c.nodes[i].cluster)
 	c.stop(i, true)
-	c.Network.Heal(c.nodes[i].cluster)
+}
+
+// Cut keeps one node from reaching another, on the cluster port and by gossip; see Network.Cut.
+// The other node still reaches this one.
+func (c *Cluster) Cut(from, to int) {
+	c.Network.Cut(c.Address(from), c.Address(to))
+	c.Network.Cut(c.GossipAddress(from), c.GossipAddress(to))
+}
+
+// Isolate cuts a node off from all others, in both directions.
+func (c *Cluster) Isolate(i int) {
+	for other := range c.nodes {
+		if other != i {
+			c.Cut(i, other)
+			c.Cut(other, i)
+		}
+	}
+}
+
+// Heal ends all cuts from and to a node.
+func (c *Cluster) Heal(i int) {
+	c.Network.Heal(c.Address(i))
+	c.Network.Heal(c.GossipAddress(i))
 }
 
 func (c *Cluster) stop(i int, hard bool) {
@@ -183,7 +216,7 @@ func (c *Cluster) stop(i int, hard bool) {
 	if node == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
 	defer cancel()
 	if hard {
 		if err := node.Abort(); err != nil {
@@ -254,13 +287,13 @@ func (c *Cluster) Places() []Place {
 	for i := range c.nodes {
 		out = append(out, Place{c.Address(i), c.GossipAddress(i)})
 	}
-	return append(out, Place{port.Address(c.t), port.Address(c.t)})
+	return append(out, Place{c.newAddress(), c.newAddress()})
 }
 
 // Move changes the cluster address of a stopped node.
 func (c *Cluster) Move(i int) {
 	c.t.Helper()
-	c.nodes[i].cluster = port.Address(c.t)
+	c.nodes[i].cluster = c.newAddress()
 }
 
 // Leader waits until one running node leads and returns it.
@@ -320,25 +353,13 @@ func (c *Cluster) describe() string {
 	return b.String()
 }
 
-// Await waits for a condition; see the function Await.
+// Await calls cond until it returns "". Any other result is the reason for the message of a failure.
 func (c *Cluster) Await(what string, cond func() string) {
 	c.t.Helper()
-	Await(c.t, what, cond)
-}
-
-// Await calls cond until it returns "". Any other result is the reason for the
-// message of a failure.
-func Await(t testing.TB, what string, cond func() string) {
-	t.Helper()
-	deadline := time.Now().Add(timeout)
-	for {
-		missing := cond()
-		if missing == "" {
-			return
+	await.Success(c.t, what, func() error {
+		if missing := cond(); missing != "" {
+			return errors.New(missing)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %v for %s: %s", timeout, what, missing)
-		}
-		time.Sleep(2 * time.Millisecond)
-	}
+		return nil
+	})
 }

@@ -2,146 +2,135 @@ package clustertest
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"net"
 	"sync"
-
-	"github.com/floeberg/floeberg/cluster"
+	"syscall"
+	"time"
 )
 
-// Network connects nodes. It can drop all data between two nodes without an error, like a broken
-// cable.
+const (
+	// latency is the time that data takes from one address to another. Without it, a client that
+	// sends one request after another would keep virtual time from advancing.
+	latency = time.Millisecond
+	// backlog is how many connections, and how many packets, wait at an address for their receiver.
+	backlog = 1024
+	// firstPort is the port of a network's first address. No socket is opened at these addresses.
+	firstPort = 1001
+)
+
+// Network connects nodes in memory. It opens no socket, so it works in virtual time.
 type Network struct {
-	mu    sync.Mutex
-	cut   map[[2]string]bool
-	dead  map[string]bool
-	conns map[*link]struct{}
+	mu        sync.Mutex // also guards the listeners and connections
+	addresses int
+	listeners map[string]*listener
+	conns     map[*conn]struct{}
+	cut       map[route]bool
+	healed    chan struct{} // closed and replaced by Heal
 }
 
-// NewNetwork returns a network without faults.
-func NewNetwork() *Network {
-	return &Network{cut: make(map[[2]string]bool), dead: make(map[string]bool), conns: make(map[*link]struct{})}
+// route is the way from the side that dials, or sends a packet, to the other side.
+type route struct{ from, to string }
+
+func newNetwork() *Network {
+	return &Network{
+		listeners: make(map[string]*listener), conns: make(map[*conn]struct{}),
+		cut: make(map[route]bool), healed: make(chan struct{}),
+	}
 }
 
-var errReset = errors.New("clustertest: the node is down")
+// newAddress returns an address that no other call has returned.
+func (n *Network) newAddress() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.addresses++
+	return fmt.Sprintf("127.0.0.1:%d", firstPort+n.addresses-1)
+}
 
-// Dialer returns the dialer for the node at an address.
-func (n *Network) Dialer(from string) cluster.Dial {
-	return func(ctx context.Context, to string) (net.Conn, error) {
+// Cut keeps one address from reaching another, like a firewall that drops without an error. Its packets
+// are lost, its dials wait, and the connections that it has opened carry nothing in either direction.
+// The other address still reaches this one.
+func (n *Network) Cut(from, to string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.cut[route{from, to}] = true
+}
+
+// Heal ends all cuts from and to an address. As with TCP, connections then deliver the data that
+// was written meanwhile.
+func (n *Network) Heal(address string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for r := range n.cut {
+		if r.from == address || r.to == address {
+			delete(n.cut, r)
+		}
+	}
+	close(n.healed)
+	n.healed = make(chan struct{})
+	for c := range n.conns {
+		c.changed.Broadcast()
+	}
+}
+
+// Dial opens a connection from one address to another. A client that is no node can use any name for from.
+func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
+	r := route{from, to}
+	err := n.awaitRoute(ctx, r)
+	if err == nil {
+		var c net.Conn
+		if c, err = n.connect(r); err == nil {
+			return c, nil
+		}
+	}
+	return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: addr(to), Err: err}
+}
+
+// awaitRoute waits for the latency, and then until a route is not cut.
+func (n *Network) awaitRoute(ctx context.Context, r route) error {
+	time.Sleep(latency)
+	for ctx.Err() == nil {
 		n.mu.Lock()
-		dead := n.dead[from] || n.dead[to]
-		silent := n.cut[[2]string{from, to}]
+		cut, healed := n.cut[r], n.healed
 		n.mu.Unlock()
-		if dead {
-			return nil, errReset
+		if !cut {
+			return nil
 		}
-		if silent {
-			<-ctx.Done() // neither accepted nor refused
-			return nil, ctx.Err()
+		select {
+		case <-healed:
+		case <-ctx.Done():
 		}
-		var d net.Dialer
-		conn, err := d.DialContext(ctx, "tcp", to)
-		if err != nil {
-			return nil, err
-		}
-		l := &link{Conn: conn, network: n, from: from, to: to}
+	}
+	return ctx.Err()
+}
+
+func (n *Network) connect(r route) (net.Conn, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	l := n.listeners[r.to]
+	if l == nil || len(l.conns) == backlog {
+		return nil, syscall.ECONNREFUSED
+	}
+	client, server := n.newConn(r, r.from), n.newConn(r, r.to)
+	client.peer, server.peer = server, client
+	l.conns <- server
+	return client, nil
+}
+
+// after calls f with the network's lock when some time has passed.
+func (n *Network) after(d time.Duration, f func()) *time.Timer {
+	return time.AfterFunc(d, func() {
 		n.mu.Lock()
-		n.conns[l] = struct{}{}
-		n.mu.Unlock()
-		return l, nil
-	}
+		defer n.mu.Unlock()
+		f()
+	})
 }
 
-// Cut drops all data between two nodes, in both directions.
-func (n *Network) Cut(a, b string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.cut[[2]string{a, b}], n.cut[[2]string{b, a}] = true, true
-}
+// addr is an address in a Network.
+type addr string
 
-// Isolate cuts a node off from others.
-func (n *Network) Isolate(node string, others ...string) {
-	for _, other := range others {
-		if other != node {
-			n.Cut(node, other)
-		}
-	}
-}
+// Network implements net.Addr.
+func (addr) Network() string { return "tcp" }
 
-// Reset closes a node's connections and refuses new ones, like a crash.
-func (n *Network) Reset(node string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.dead[node] = true
-	n.breakAll(func(l *link) bool { return l.from == node || l.to == node })
-}
-
-// Heal makes a node reachable again. It closes the connections that have lost data.
-func (n *Network) Heal(node string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	delete(n.dead, node)
-	n.breakAll(func(l *link) bool { return (l.from == node || l.to == node) && n.cut[[2]string{l.from, l.to}] })
-	for pair := range n.cut {
-		if pair[0] == node || pair[1] == node {
-			delete(n.cut, pair)
-		}
-	}
-}
-
-// breakAll closes the connections that which selects. The caller holds n.mu.
-func (n *Network) breakAll(which func(*link) bool) {
-	for l := range n.conns {
-		if which(l) {
-			delete(n.conns, l)
-			_ = l.Conn.Close() // an error does not matter
-		}
-	}
-}
-
-// Close closes all connections.
-func (n *Network) Close() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.breakAll(func(*link) bool { return true })
-}
-
-// link is a connection from one node to another.
-type link struct {
-	net.Conn
-	network  *Network
-	from, to string
-}
-
-func (l *link) silent() bool {
-	l.network.mu.Lock()
-	defer l.network.mu.Unlock()
-	return l.network.cut[[2]string{l.from, l.to}]
-}
-
-// Write drops the data while the nodes are cut off from each other.
-func (l *link) Write(p []byte) (int, error) {
-	if l.silent() {
-		return len(p), nil
-	}
-	return l.Conn.Write(p)
-}
-
-// Read drops the data while the nodes are cut off from each other, and returns at its deadline.
-func (l *link) Read(p []byte) (int, error) {
-	for {
-		n, err := l.Conn.Read(p)
-		if err != nil || !l.silent() {
-			return n, err
-		}
-		// Drop the data. The user must not notice that before its own timeout or Heal.
-	}
-}
-
-// Close implements net.Conn.
-func (l *link) Close() error {
-	l.network.mu.Lock()
-	delete(l.network.conns, l)
-	l.network.mu.Unlock()
-	return l.Conn.Close()
-}
+// String implements net.Addr.
+func (a addr) String() string { return string(a) }

@@ -1,0 +1,9 @@
+package restore_test
+
+import (
+	"testing"
+
+	"github.com/floeberg/floeberg/test/clustertest"
+)
+
+func TestMain(m *testing.M) { clustertest.VerifyTestMain(m) }
