@@ -107,7 +107,7 @@ func TestStopCompletesRequests(t *testing.T) {
 	conn := n.sendHalf(t, namespaces, body)
 	stopped := make(chan error, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
 		defer cancel()
 		stopped <- n.Stop(ctx)
 	}()

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 func TestCleanup(t *testing.T) {
@@ -64,7 +65,7 @@ func TestFatalErrorDuringAStuckStop(t *testing.T) {
 		if !errors.Is(err, reason) {
 			t.Errorf("it ended with %v", err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(await.Patience):
 		t.Error("it waits for ever")
 	}
 	close(release)

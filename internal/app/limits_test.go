@@ -34,7 +34,7 @@ func secured(t *testing.T, more flags) (n *node, ca *authority, certFile, keyFil
 
 // handshake returns the TLS parameters of a new connection.
 func (n *node) handshake(config *tls.Config) (tls.ConnectionState, error) {
-	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: 20 * time.Second}, "tcp", n.Addr(), config)
+	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: await.Patience}, "tcp", n.Addr(), config)
 	if err != nil {
 		return tls.ConnectionState{}, err
 	}
@@ -127,7 +127,7 @@ func TestCertificateReload(t *testing.T) {
 // ended waits for the node to close a connection, and returns the data that it sent before.
 func ended(t *testing.T, conn net.Conn) string {
 	t.Helper()
-	if err := conn.SetReadDeadline(time.Now().Add(30 * time.Second)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(await.Patience)); err != nil {
 		t.Fatal(err)
 	}
 	said, err := io.ReadAll(conn)
@@ -206,7 +206,7 @@ func TestConnectionLimits(t *testing.T) {
 		var first []net.Conn
 		await.True(t, "all places to be taken", func() bool {
 			conn := n.dial(t, "GET /health HTTP/1.1\r\nHost: h\r\n\r\n")
-			if err := conn.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
+			if err := conn.SetReadDeadline(time.Now().Add(await.Patience)); err != nil {
 				t.Fatal(err)
 			}
 			if n, err := conn.Read(make([]byte, 12)); n > 0 && err == nil {

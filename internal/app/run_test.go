@@ -41,7 +41,7 @@ func (r *running) wait(t *testing.T) error {
 	select {
 	case err := <-r.ended:
 		return err
-	case <-time.After(30 * time.Second):
+	case <-time.After(await.Patience):
 		t.Fatal("it did not end")
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/await"
@@ -68,26 +69,28 @@ func TestFirstDataKey(t *testing.T) {
 
 func TestWithoutKey(t *testing.T) {
 	t.Parallel()
-	log := newTestLog(t)
-	none := newBox(t, options(log, ""))
-	_, err := none.Seal(t.Context(), "note/a", []byte("x"))
-	is(t, "to seal", err, ErrNoKey)
-	_, err = none.Rotate(t.Context(), true)
-	is(t, "to rotate", err, ErrNoKey)
-	if hint, problems := none.Hint(), none.Problems(t.Context()); hint != "" || len(problems) != 0 {
-		t.Errorf("a cluster without secrets needs none: %q %q", hint, problems)
-	}
-	key, _ := newKey(t)
-	b := newBox(t, options(log, key))
-	if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
-		t.Fatal(err)
-	}
-	_, err = ownNotes.read(t.Context(), none, log, "a")
-	is(t, "to open", err, ErrNoKey)
-	await.True(t, "the node to say what it lacks", func() bool { return none.Hint() != "" })
-	if problems := none.Problems(t.Context()); len(problems) != 1 || !strings.Contains(problems[0], "node n1") || !strings.Contains(problems[0], "--secret-key") {
-		t.Errorf("problems %q", problems)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		log := newTestLog(t)
+		none := newBox(t, options(log, ""))
+		_, err := none.Seal(t.Context(), "note/a", []byte("x"))
+		is(t, "to seal", err, ErrNoKey)
+		_, err = none.Rotate(t.Context(), true)
+		is(t, "to rotate", err, ErrNoKey)
+		if hint, problems := none.Hint(), none.Problems(t.Context()); hint != "" || len(problems) != 0 {
+			t.Errorf("a cluster without secrets needs none: %q %q", hint, problems)
+		}
+		key, _ := newKey(t)
+		b := newBox(t, options(log, key))
+		if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
+			t.Fatal(err)
+		}
+		_, err = ownNotes.read(t.Context(), none, log, "a")
+		is(t, "to open", err, ErrNoKey)
+		await.True(t, "the node to say what it lacks", func() bool { return none.Hint() != "" })
+		if problems := none.Problems(t.Context()); len(problems) != 1 || !strings.Contains(problems[0], "node n1") || !strings.Contains(problems[0], "--secret-key") {
+			t.Errorf("problems %q", problems)
+		}
+	})
 }
 
 // A node with another key says so, reads nothing and changes nothing.
@@ -163,48 +166,50 @@ func startWith(t *testing.T, log testLog, k keeper) *Encrypter {
 // they are there. Once it has the data keys it needs them no more.
 func TestServiceIsDown(t *testing.T) {
 	t.Parallel()
-	log := newTestLog(t)
-	local, err := newLocalKeeper(make([]byte, keyBytes))
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &farKeeper{keeper: local}
-	s.down.Store(true)
-	b := startWith(t, log, s)
-	await.True(t, "the first attempt", func() bool { return b.Hint() != "" })
-	_, err = b.Seal(t.Context(), "note/a", []byte("x"))
-	is(t, "to seal", err, ErrUnavailable)
-	is(t, "its reason", err, errDown)
-	if problems := b.Problems(t.Context()); len(problems) != 1 || !strings.Contains(problems[0], errDown.Error()) {
-		t.Errorf("problems %q", problems)
-	}
-	if strings.Contains(b.Hint(), errDown.Error()) {
-		t.Errorf("everybody is told too much: %q", b.Hint())
-	}
-	s.down.Store(false)
-	await.True(t, "another attempt", func() bool { return b.Hint() == "" })
-	if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
-		t.Fatal(err)
-	}
-
-	// Another node, started while they are away again.
-	later := &farKeeper{keeper: local}
-	later.down.Store(true)
-	second := startWith(t, log, later)
-	await.True(t, "the attempt to open", func() bool { return second.Hint() != "" })
-	_, err = ownNotes.read(t.Context(), second, log, "a")
-	is(t, "to open", err, ErrUnavailable)
-	later.down.Store(false)
-	await.True(t, "another attempt to open", func() bool { return second.Hint() == "" })
-	before := later.asked.Load()
-	for range 100 {
-		if got, err := ownNotes.read(t.Context(), second, log, "a"); err != nil || got != "the secret" {
-			t.Fatalf("got %q, %v", got, err)
+	synctest.Test(t, func(t *testing.T) {
+		log := newTestLog(t)
+		local, err := newLocalKeeper(make([]byte, keyBytes))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if after := later.asked.Load(); after != before {
-		t.Errorf("the service was asked %d times for secrets", after-before)
-	}
+		s := &farKeeper{keeper: local}
+		s.down.Store(true)
+		b := startWith(t, log, s)
+		await.True(t, "the first attempt", func() bool { return b.Hint() != "" })
+		_, err = b.Seal(t.Context(), "note/a", []byte("x"))
+		is(t, "to seal", err, ErrUnavailable)
+		is(t, "its reason", err, errDown)
+		if problems := b.Problems(t.Context()); len(problems) != 1 || !strings.Contains(problems[0], errDown.Error()) {
+			t.Errorf("problems %q", problems)
+		}
+		if strings.Contains(b.Hint(), errDown.Error()) {
+			t.Errorf("everybody is told too much: %q", b.Hint())
+		}
+		s.down.Store(false)
+		await.True(t, "another attempt", func() bool { return b.Hint() == "" })
+		if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
+			t.Fatal(err)
+		}
+
+		// Another node, started while they are away again.
+		later := &farKeeper{keeper: local}
+		later.down.Store(true)
+		second := startWith(t, log, later)
+		await.True(t, "the attempt to open", func() bool { return second.Hint() != "" })
+		_, err = ownNotes.read(t.Context(), second, log, "a")
+		is(t, "to open", err, ErrUnavailable)
+		later.down.Store(false)
+		await.True(t, "another attempt to open", func() bool { return second.Hint() == "" })
+		before := later.asked.Load()
+		for range 100 {
+			if got, err := ownNotes.read(t.Context(), second, log, "a"); err != nil || got != "the secret" {
+				t.Fatalf("got %q, %v", got, err)
+			}
+		}
+		if after := later.asked.Load(); after != before {
+			t.Errorf("the service was asked %d times for secrets", after-before)
+		}
+	})
 }
 
 // writeOnly is a key that may be used in one direction.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -33,29 +34,31 @@ func readAll(t *testing.T, b *Encrypter, log testLog, owner notes, n int) {
 
 func TestRotate(t *testing.T) {
 	t.Parallel()
-	log := newTestLog(t)
-	key, name := newKey(t)
-	b := newBox(t, options(log, key))
-	keepAll(t, b, log, ownNotes, 20)
-	first := known(t, log).Keys[0]
-	for range 2 {
-		old := keyID(known(t, log).Seals)
-		r, err := b.Rotate(t.Context(), false)
-		if err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		log := newTestLog(t)
+		key, name := newKey(t)
+		b := newBox(t, options(log, key))
+		keepAll(t, b, log, ownNotes, 20)
+		first := known(t, log).Keys[0]
+		for range 2 {
+			old := keyID(known(t, log).Seals)
+			r, err := b.Rotate(t.Context(), false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			want := &Rotation{DataKey: keyID(known(t, log).Seals).String(), ClusterKey: name, Secrets: 20, Forgotten: []string{old.String()}, Index: r.Index}
+			if diff := cmp.Diff(want, r); diff != "" || r.Index == 0 {
+				t.Errorf("index %d, (-want +got)\n%s", r.Index, diff)
+			}
+			readAll(t, b, log, ownNotes, 20)
 		}
-		want := &Rotation{DataKey: keyID(known(t, log).Seals).String(), ClusterKey: name, Secrets: 20, Forgotten: []string{old.String()}, Index: r.Index}
-		if diff := cmp.Diff(want, r); diff != "" || r.Index == 0 {
-			t.Errorf("index %d, (-want +got)\n%s", r.Index, diff)
+		keys := known(t, log)
+		if _, ok := keys.Find(first.GetId()); ok || len(keys.Keys) != 1 {
+			t.Errorf("data keys: %v", keys)
 		}
-		readAll(t, b, log, ownNotes, 20)
-	}
-	keys := known(t, log)
-	if _, ok := keys.Find(first.GetId()); ok || len(keys.Keys) != 1 {
-		t.Errorf("data keys: %v", keys)
-	}
-	// What was kept of a secret before can't be opened any more.
-	await.True(t, "the node to forget", func() bool { open, closed := b.Counts(); return open == 1 && closed == 0 })
+		// What was kept of a secret before can't be opened any more.
+		await.True(t, "the node to forget", func() bool { open, closed := b.Counts(); return open == 1 && closed == 0 })
+	})
 }
 
 // Another cluster key comes in the place of the first one without a secret being out
@@ -131,28 +134,30 @@ func TestRotateWhileOthersSeal(t *testing.T) {
 // leads then.
 func TestRotationIsResumed(t *testing.T) {
 	t.Parallel()
-	log := newTestLog(t)
-	log.follows = true
-	key, _ := newKey(t)
-	b := newBox(t, options(log, key))
-	keepAll(t, b, log, ownNotes, 5)
-	rec, err := b.newDataKey(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := b.activate(t.Context(), rec); err != nil {
-		t.Fatal(err)
-	}
-	if keys := known(t, log); len(keys.Keys) != 2 {
-		t.Fatalf("data keys: %v", keys)
-	}
-	readAll(t, b, log, ownNotes, 5)
-	leader := newBox(t, options(testLog{Log: log.Log}, key))
-	await.True(t, "the old data key to be forgotten", func() bool { return len(known(t, log).Keys) == 1 })
-	if string(known(t, log).Seals) != string(rec.GetId()) {
-		t.Error("another data key seals")
-	}
-	readAll(t, leader, log, ownNotes, 5)
+	synctest.Test(t, func(t *testing.T) {
+		log := newTestLog(t)
+		log.follows = true
+		key, _ := newKey(t)
+		b := newBox(t, options(log, key))
+		keepAll(t, b, log, ownNotes, 5)
+		rec, err := b.newDataKey(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := b.activate(t.Context(), rec); err != nil {
+			t.Fatal(err)
+		}
+		if keys := known(t, log); len(keys.Keys) != 2 {
+			t.Fatalf("data keys: %v", keys)
+		}
+		readAll(t, b, log, ownNotes, 5)
+		leader := newBox(t, options(testLog{Log: log.Log}, key))
+		await.True(t, "the old data key to be forgotten", func() bool { return len(known(t, log).Keys) == 1 })
+		if string(known(t, log).Seals) != string(rec.GetId()) {
+			t.Error("another data key seals")
+		}
+		readAll(t, leader, log, ownNotes, 5)
+	})
 }
 
 // A program that does not know of some secrets forgets no data key: they may need it.
@@ -194,44 +199,46 @@ func (o others) Ask(ctx context.Context, node string, question []byte) ([]byte, 
 // No node is left behind, but where that is wanted.
 func TestRotationLeavesNobodyBehind(t *testing.T) {
 	t.Parallel()
-	log := newTestLog(t)
-	old, _ := newKey(t)
-	next, name := newKey(t)
-	far := options(testLog{log.Log, true}, old)
-	far.Node = "n2"
-	peers := others{"n2": newBox(t, far)}
-	opts := options(log, next, old)
-	opts.Peers = peers
-	b := newBox(t, opts)
-	peers["n1"] = b
-	keepAll(t, b, log, ownNotes, 2)
-	before := known(t, log)
-	refused := func(says ...string) {
-		t.Helper()
-		_, err := b.Rotate(t.Context(), false)
-		is(t, "to rotate", err, ErrRefused)
-		for _, what := range says {
-			if !strings.Contains(err.Error(), what) {
-				t.Errorf("%v does not say %q", err, what)
+	synctest.Test(t, func(t *testing.T) {
+		log := newTestLog(t)
+		old, _ := newKey(t)
+		next, name := newKey(t)
+		far := options(testLog{log.Log, true}, old)
+		far.Node = "n2"
+		peers := others{"n2": newBox(t, far)}
+		opts := options(log, next, old)
+		opts.Peers = peers
+		b := newBox(t, opts)
+		peers["n1"] = b
+		keepAll(t, b, log, ownNotes, 2)
+		before := known(t, log)
+		refused := func(says ...string) {
+			t.Helper()
+			_, err := b.Rotate(t.Context(), false)
+			is(t, "to rotate", err, ErrRefused)
+			for _, what := range says {
+				if !strings.Contains(err.Error(), what) {
+					t.Errorf("%v does not say %q", err, what)
+				}
+			}
+			if diff := cmp.Diff(string(before.Seals), string(known(t, log).Seals)); diff != "" {
+				t.Errorf("something was changed: %s", diff)
 			}
 		}
-		if diff := cmp.Diff(string(before.Seals), string(known(t, log).Seals)); diff != "" {
-			t.Errorf("something was changed: %s", diff)
+		refused("n2 can't unwrap", name, "nothing was changed")
+		held := peers["n2"]
+		delete(peers, "n2")
+		refused("n2 does not answer", "no route to it")
+		if s, err := b.Status(t.Context()); err != nil || len(s.Nodes) != 2 || !strings.Contains(s.Nodes[1].Problem, "no route to it") {
+			t.Errorf("%+v, %v", s, err)
 		}
-	}
-	refused("n2 can't unwrap", name, "nothing was changed")
-	held := peers["n2"]
-	delete(peers, "n2")
-	refused("n2 does not answer", "no route to it")
-	if s, err := b.Status(t.Context()); err != nil || len(s.Nodes) != 2 || !strings.Contains(s.Nodes[1].Problem, "no route to it") {
-		t.Errorf("%+v, %v", s, err)
-	}
-	r, err := b.Rotate(t.Context(), true)
-	if err != nil || r.ClusterKey != name {
-		t.Fatalf("%+v, %v", r, err)
-	}
-	peers["n2"] = held
-	await.True(t, "the node to say that it is left behind", func() bool { return len(b.Problems(t.Context())) == 1 })
+		r, err := b.Rotate(t.Context(), true)
+		if err != nil || r.ClusterKey != name {
+			t.Fatalf("%+v, %v", r, err)
+		}
+		peers["n2"] = held
+		await.True(t, "the node to say that it is left behind", func() bool { return len(b.Problems(t.Context())) == 1 })
+	})
 }
 
 // Where the cluster key is lost, what it kept is too, and stays as it is; secrets to
@@ -275,17 +282,19 @@ func TestLostClusterKey(t *testing.T) {
 
 func TestQuestions(t *testing.T) {
 	t.Parallel()
-	log := newTestLog(t)
-	key, _ := newKey(t)
-	b := newBox(t, options(log, key))
-	for _, raw := range []string{"", "{", "{}", `{"something_newer":true}`, `[]`} {
-		if a, err := b.Answer(t.Context(), []byte(raw)); err == nil {
-			t.Errorf("%s: %s", raw, a)
+	synctest.Test(t, func(t *testing.T) {
+		log := newTestLog(t)
+		key, _ := newKey(t)
+		b := newBox(t, options(log, key))
+		for _, raw := range []string{"", "{", "{}", `{"something_newer":true}`, `[]`} {
+			if a, err := b.Answer(t.Context(), []byte(raw)); err == nil {
+				t.Errorf("%s: %s", raw, a)
+			}
 		}
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	if a, err := b.Answer(ctx, []byte(`{"try":{"cluster_key":"local:0","wrapped":"AAAA"}}`)); err != nil || !strings.Contains(string(a), "is not the cluster's key") {
-		t.Errorf("%s, %v", a, err)
-	}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if a, err := b.Answer(ctx, []byte(`{"try":{"cluster_key":"local:0","wrapped":"AAAA"}}`)); err != nil || !strings.Contains(string(a), "is not the cluster's key") {
+			t.Errorf("%s, %v", a, err)
+		}
+	})
 }

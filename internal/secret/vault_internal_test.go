@@ -175,20 +175,22 @@ func TestClusterKeysAreCheckedHourly(t *testing.T) {
 // The node can still decrypt, but could not after a restart.
 func TestLostKeyFileIsLogged(t *testing.T) {
 	t.Parallel()
-	log := newTestLog(t)
-	log.follows = true // so that the first secret makes the data key
-	address, _ := newKey(t)
-	opts := options(log, address)
-	logged := &output.Buffer{}
-	opts.Logger = slog.New(slog.NewTextHandler(logged, nil))
-	b := newBox(t, opts)
-	if err := os.Remove(strings.TrimPrefix(address, "file://")); err != nil {
-		t.Fatal(err)
-	}
-	if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
-		t.Fatal(err)
-	}
-	await.True(t, "a warning", func() bool {
-		return strings.Contains(logged.String(), "failed to use the cluster key") && strings.Contains(logged.String(), "no such file")
+	synctest.Test(t, func(t *testing.T) {
+		log := newTestLog(t)
+		log.follows = true // so that the first secret makes the data key
+		address, _ := newKey(t)
+		opts := options(log, address)
+		logged := &output.Buffer{}
+		opts.Logger = slog.New(slog.NewTextHandler(logged, nil))
+		b := newBox(t, opts)
+		if err := os.Remove(strings.TrimPrefix(address, "file://")); err != nil {
+			t.Fatal(err)
+		}
+		if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
+			t.Fatal(err)
+		}
+		await.True(t, "a warning", func() bool {
+			return strings.Contains(logged.String(), "failed to use the cluster key") && strings.Contains(logged.String(), "no such file")
+		})
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/ops/audit"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // clock is a time that tests move.
@@ -106,7 +107,7 @@ func open(t testing.TB, opts audit.Options) *audit.Log {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second) // the test's own has ended
+		ctx, cancel := context.WithTimeout(context.Background(), await.Patience) // the test's own has ended
 		defer cancel()
 		if err := log.Close(ctx); err != nil && !errors.Is(err, errTrial) {
 			t.Logf("closing the log: %v", err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -101,34 +102,36 @@ func TestContextThatIsNoneIsLeftOut(t *testing.T) {
 // A change waits for its record, and is refused while a sink takes none.
 func TestRefuse(t *testing.T) {
 	t.Parallel()
-	sink := &testSink{}
-	var refused, lost atomic.Int64
-	log := open(t, audit.Options{
-		Sinks: []audit.Sink{sink}, OnFailure: audit.Refuse, Timeout: 10 * time.Second,
-		Observer: audit.Observer{Refused: func() { refused.Add(1) }, Lost: func(_ string, n uint64) { lost.Add(int64(n)) }},
+	synctest.Test(t, func(t *testing.T) {
+		sink := &testSink{}
+		var refused, lost atomic.Int64
+		log := open(t, audit.Options{
+			Sinks: []audit.Sink{sink}, OnFailure: audit.Refuse, Timeout: 10 * time.Second,
+			Observer: audit.Observer{Refused: func() { refused.Add(1) }, Lost: func(_ string, n uint64) { lost.Add(int64(n)) }},
+		})
+		change := audit.Record{Event: audit.Decision, Decision: audit.Allow}
+		if err := log.AddBefore(t.Context(), change); err != nil {
+			t.Fatal(err)
+		}
+		sink.setFail(true)
+		log.Add(audit.Record{Event: audit.Decision, Decision: audit.Deny})
+		await.True(t, "the failure to be noticed", func() bool { return len(log.Problems()) == 1 })
+		if err := log.AddBefore(t.Context(), change); !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, errTrial) {
+			t.Fatalf("got %v", err)
+		}
+		if refused.Load() != 1 {
+			t.Errorf("%d were counted as refused", refused.Load())
+		}
+		sink.setFail(false)
+		await.True(t, "the sink to be well again", func() bool { return len(log.Problems()) == 0 })
+		if err := log.AddBefore(t.Context(), change); err != nil {
+			t.Fatal(err)
+		}
+		// Nothing was lost meanwhile, what was refused included.
+		if diff := cmp.Diff([]audit.Event{audit.Begin, audit.Decision, audit.Decision, audit.Decision, audit.Decision}, sink.events(t)); diff != "" || lost.Load() != 0 {
+			t.Errorf("%d lost; wanted (-), got (+):\n%s", lost.Load(), diff)
+		}
 	})
-	change := audit.Record{Event: audit.Decision, Decision: audit.Allow}
-	if err := log.AddBefore(t.Context(), change); err != nil {
-		t.Fatal(err)
-	}
-	sink.setFail(true)
-	log.Add(audit.Record{Event: audit.Decision, Decision: audit.Deny})
-	await.True(t, "the failure to be noticed", func() bool { return len(log.Problems()) == 1 })
-	if err := log.AddBefore(t.Context(), change); !errors.Is(err, audit.ErrUnavailable) || !errors.Is(err, errTrial) {
-		t.Fatalf("got %v", err)
-	}
-	if refused.Load() != 1 {
-		t.Errorf("%d were counted as refused", refused.Load())
-	}
-	sink.setFail(false)
-	await.True(t, "the sink to be well again", func() bool { return len(log.Problems()) == 0 })
-	if err := log.AddBefore(t.Context(), change); err != nil {
-		t.Fatal(err)
-	}
-	// Nothing was lost meanwhile, what was refused included.
-	if diff := cmp.Diff([]audit.Event{audit.Begin, audit.Decision, audit.Decision, audit.Decision, audit.Decision}, sink.events(t)); diff != "" || lost.Load() != 0 {
-		t.Errorf("%d lost; wanted (-), got (+):\n%s", lost.Load(), diff)
-	}
 }
 
 // A sink that hangs holds up no reader, and a change only for a while.
@@ -137,55 +140,57 @@ func TestASinkThatHangs(t *testing.T) {
 	for _, way := range []audit.OnFailure{audit.Refuse, audit.Count} {
 		t.Run(string(way), func(t *testing.T) {
 			t.Parallel()
-			sink := &testSink{hold: make(chan struct{})}
-			well := &testSink{}
-			var lost atomic.Int64
-			log := open(t, audit.Options{
-				Sinks: []audit.Sink{well, sink}, OnFailure: way, Timeout: time.Millisecond,
-				Observer: audit.Observer{Lost: func(_ string, n uint64) { lost.Add(int64(n)) }},
-			})
-			err := log.AddBefore(t.Context(), audit.Record{Event: audit.Decision})
-			if (way == audit.Refuse) != errors.Is(err, audit.ErrUnavailable) {
-				t.Errorf("got %v", err)
-			}
-			const many = 20_000 // more than may wait
-			for range many {
-				log.Add(audit.Record{Event: audit.Decision, Decision: audit.Deny})
-			}
-			if lost.Load() == 0 {
-				t.Error("nothing was lost, or not counted")
-			}
-			await.True(t, "the hanging write to be noticed", func() bool { return len(log.Problems()) == 1 })
-			close(sink.hold)
-			await.True(t, "the sink to be well again", func() bool {
-				s := log.Status()
-				return len(log.Problems()) == 0 && s[0].Waiting+s[1].Waiting == 0
-			})
-			log.Add(audit.Record{Event: audit.Outcome})
-			await.True(t, "the record of what was lost", func() bool {
-				events := sink.events(t)
-				return slices.Contains(events, audit.Lost) && slices.Contains(events, audit.Outcome)
-			})
-			// The chain has no gap, and says how many are missing.
-			told := uint64(0)
-			sink.mu.Lock()
-			for i, raw := range sink.lines {
-				line := parse(t, raw)
-				if line.Seq != uint64(i+1) {
-					t.Fatalf("line %d has number %d", i+1, line.Seq)
+			synctest.Test(t, func(t *testing.T) {
+				sink := &testSink{hold: make(chan struct{})}
+				well := &testSink{}
+				var lost atomic.Int64
+				log := open(t, audit.Options{
+					Sinks: []audit.Sink{well, sink}, OnFailure: way, Timeout: time.Millisecond,
+					Observer: audit.Observer{Lost: func(_ string, n uint64) { lost.Add(int64(n)) }},
+				})
+				err := log.AddBefore(t.Context(), audit.Record{Event: audit.Decision})
+				if (way == audit.Refuse) != errors.Is(err, audit.ErrUnavailable) {
+					t.Errorf("got %v", err)
 				}
-				if line.Event == audit.Lost {
-					told += line.Count
+				const many = 20_000 // more than may wait
+				for range many {
+					log.Add(audit.Record{Event: audit.Decision, Decision: audit.Deny})
 				}
-			}
-			sink.mu.Unlock()
-			status := log.Status()
-			if told != status[1].Lost {
-				t.Errorf("%d are told as lost, %d were", told, status[1].Lost)
-			}
-			if n := uint64(lost.Load()); n != status[0].Lost+status[1].Lost {
-				t.Errorf("%d were counted, %d were lost", n, status[0].Lost+status[1].Lost)
-			}
+				if lost.Load() == 0 {
+					t.Error("nothing was lost, or not counted")
+				}
+				await.True(t, "the hanging write to be noticed", func() bool { return len(log.Problems()) == 1 })
+				close(sink.hold)
+				await.True(t, "the sink to be well again", func() bool {
+					s := log.Status()
+					return len(log.Problems()) == 0 && s[0].Waiting+s[1].Waiting == 0
+				})
+				log.Add(audit.Record{Event: audit.Outcome})
+				await.True(t, "the record of what was lost", func() bool {
+					events := sink.events(t)
+					return slices.Contains(events, audit.Lost) && slices.Contains(events, audit.Outcome)
+				})
+				// The chain has no gap, and says how many are missing.
+				told := uint64(0)
+				sink.mu.Lock()
+				for i, raw := range sink.lines {
+					line := parse(t, raw)
+					if line.Seq != uint64(i+1) {
+						t.Fatalf("line %d has number %d", i+1, line.Seq)
+					}
+					if line.Event == audit.Lost {
+						told += line.Count
+					}
+				}
+				sink.mu.Unlock()
+				status := log.Status()
+				if told != status[1].Lost {
+					t.Errorf("%d are told as lost, %d were", told, status[1].Lost)
+				}
+				if n := uint64(lost.Load()); n != status[0].Lost+status[1].Lost {
+					t.Errorf("%d were counted, %d were lost", n, status[0].Lost+status[1].Lost)
+				}
+			})
 		})
 	}
 }
@@ -227,41 +232,43 @@ func TestCloseLeavesAHangingSinkBehind(t *testing.T) {
 // A stranger can't fill the log with failures, and none of them is forgotten.
 func TestFailuresAreTakenTogether(t *testing.T) {
 	t.Parallel()
-	sink, c := &testSink{}, newClock()
-	log := open(t, audit.Options{Sinks: []audit.Sink{sink}, Now: c.Now, OnFailure: audit.Refuse})
-	total := 0
-	fail := func(source, reason string, n int) {
-		for range n {
-			total++
-			log.AddFailure(audit.Record{Source: source, Reason: reason})
-		}
-	}
-	fail("10.0.0.1", "unknown", 500)
-	fail("10.0.0.1", "missing", 3)
-	for i := range 300 { // one network, however many addresses it has
-		fail(fmt.Sprintf("2001:db8::%x", i), "unknown", 2)
-	}
-	for i := range 5000 {
-		fail(fmt.Sprintf("10.1.%d.%d", i/250, i%250), "unknown", 1)
-	}
-	c.advance(2 * time.Minute)
-	await.True(t, "all failures to be on record", func() bool {
-		told := uint64(0)
-		sink.mu.Lock()
-		defer sink.mu.Unlock()
-		for _, raw := range sink.lines {
-			if line := parse(t, raw); line.Event == audit.Authentication {
-				told += max(line.Count, 1)
+	synctest.Test(t, func(t *testing.T) {
+		sink, c := &testSink{}, newClock()
+		log := open(t, audit.Options{Sinks: []audit.Sink{sink}, Now: c.Now, OnFailure: audit.Refuse})
+		total := 0
+		fail := func(source, reason string, n int) {
+			for range n {
+				total++
+				log.AddFailure(audit.Record{Source: source, Reason: reason})
 			}
 		}
-		return told == uint64(total)
+		fail("10.0.0.1", "unknown", 500)
+		fail("10.0.0.1", "missing", 3)
+		for i := range 300 { // one network, however many addresses it has
+			fail(fmt.Sprintf("2001:db8::%x", i), "unknown", 2)
+		}
+		for i := range 5000 {
+			fail(fmt.Sprintf("10.1.%d.%d", i/250, i%250), "unknown", 1)
+		}
+		c.advance(2 * time.Minute)
+		await.True(t, "all failures to be on record", func() bool {
+			told := uint64(0)
+			sink.mu.Lock()
+			defer sink.mu.Unlock()
+			for _, raw := range sink.lines {
+				if line := parse(t, raw); line.Event == audit.Authentication {
+					told += max(line.Count, 1)
+				}
+			}
+			return told == uint64(total)
+		})
+		sink.mu.Lock()
+		written := len(sink.lines)
+		sink.mu.Unlock()
+		if written > 2000 {
+			t.Errorf("%d records of %d failures", written, total)
+		}
 	})
-	sink.mu.Lock()
-	written := len(sink.lines)
-	sink.mu.Unlock()
-	if written > 2000 {
-		t.Errorf("%d records of %d failures", written, total)
-	}
 }
 
 func BenchmarkAdd(b *testing.B) {

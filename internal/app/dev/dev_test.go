@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/app/dev"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
 )
@@ -94,13 +95,14 @@ type screen struct{ output.Buffer }
 func (s *screen) await(t *testing.T, pattern string) []string {
 	t.Helper()
 	re := regexp.MustCompile(pattern)
-	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		if m := re.FindStringSubmatch(s.String()); m != nil {
-			return m
+	var groups []string
+	await.Success(t, fmt.Sprintf("a message like %q", pattern), func() error {
+		if groups = re.FindStringSubmatch(s.String()); groups == nil {
+			return fmt.Errorf("the messages are:\n%s", s.String())
 		}
-	}
-	t.Fatalf("%q was not shown:\n%s", pattern, s.String())
-	return nil
+		return nil
+	})
+	return groups
 }
 
 type session struct {
@@ -142,7 +144,7 @@ func (s *session) wait(t *testing.T) {
 		if err != nil {
 			t.Errorf("it ended with %v", err)
 		}
-	case <-time.After(30 * time.Second):
+	case <-time.After(await.Patience):
 		t.Fatalf("it did not end:\n%s", s.String())
 	}
 }
@@ -236,7 +238,7 @@ func TestClusterInAKeptFolder(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "already running") {
 			t.Errorf("a second one in the same folder: %v", err)
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(await.Patience):
 		t.Fatal("a second one runs in the same folder")
 	}
 	first.stop(t)
@@ -269,7 +271,7 @@ func TestPortOfAnotherProgram(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "another program answers at http://127.0.0.1:") {
 			t.Errorf("got %v", err)
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(await.Patience):
 		t.Fatal("it goes on")
 	}
 }
@@ -282,7 +284,7 @@ func TestNodeThatCannotStart(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "the disk is gone") {
 			t.Errorf("got %v", err)
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(await.Patience):
 		t.Fatal("it goes on")
 	}
 }
