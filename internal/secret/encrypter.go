@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -84,17 +85,17 @@ type Encrypter struct {
 
 // attempt is an operation that is retried.
 type attempt struct {
-	err   error
-	again time.Time
-	pause time.Duration
+	err    error
+	again  time.Time
+	pauses backoff.Pauses
 }
 
 // failed records another failure and reports whether the error is a new one.
 func (a *attempt) failed(err error, o *Options) (isNew bool) {
 	isNew = a.err == nil || a.err.Error() != err.Error()
 	a.err = err
-	a.pause = min(max(2*a.pause, o.RetryFirst), o.RetryMost)
-	a.again = time.Now().Add(a.pause)
+	a.pauses.First, a.pauses.Longest = o.RetryFirst, o.RetryMost
+	a.again = time.Now().Add(a.pauses.Next())
 	return isNew
 }
 

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"math/rand/v2"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 // retry calls attempt, numbered from 1, until it succeeds, fails with an error that is not retryable, or reaches the
@@ -14,7 +16,7 @@ import (
 // that it asks for, and retries until Total.
 func (t Timeouts) retry(ctx context.Context, attempt func(n int) error) error {
 	begun := time.Now()
-	bound := t.BackoffBase
+	bounds := backoff.Pauses{First: t.BackoffBase, Longest: t.BackoffMax}
 	for n := 1; ; n++ {
 		err := attempt(n)
 		var f *failure
@@ -23,20 +25,13 @@ func (t Timeouts) retry(ctx context.Context, attempt func(n int) error) error {
 		if err == nil || !retryable(err) || n >= t.Attempts && !overloaded || left <= 0 {
 			return err
 		}
-		pause := rand.N(min(bound, t.BackoffMax) + 1)
+		pause := rand.N(bounds.Next() + 1)
 		if overloaded {
 			pause = min(max(pause, f.pause), left)
 		} else if pause > left {
 			return err
 		}
-		if bound < t.BackoffMax {
-			bound *= 2
-		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
+		if !backoff.Sleep(ctx, pause) {
 			// The store's error says more than "context canceled". errors.Is finds both.
 			return &failure{kind: err, cause: context.Cause(ctx)}
 		}

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 const (
@@ -209,7 +211,8 @@ func (w *writer) write(c *chain, batch []entry) {
 	if cap(lines) <= keptBytes {
 		w.lines = lines
 	}
-	for pause := firstPause; ; pause = min(2*pause, longestPause) {
+	pauses := backoff.Pauses{First: firstPause, Longest: longestPause}
+	for {
 		w.reopenIfRequested()
 		err := w.attempt(func() error { return w.sink.Write(lines) })
 		if err == nil {
@@ -222,7 +225,7 @@ func (w *writer) write(c *chain, batch []entry) {
 			w.countLost(uint64(len(batch)))
 			w.mu.Unlock()
 			return
-		case <-time.After(pause):
+		case <-time.After(pauses.Next()):
 		}
 	}
 	w.mu.Lock()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
@@ -85,6 +86,7 @@ type Keeper struct {
 	// failures is the number of consecutive failed uploads, failed the error of the last one, and retry the time of
 	// the next attempt.
 	failures int
+	pauses   backoff.Pauses
 	failed   error
 	retry    time.Time
 	writing  bool
@@ -275,8 +277,10 @@ func (k *Keeper) recordResult(ctx context.Context, m *Manifest, err error) {
 		k.listed, k.listFailed = time.Now(), nil
 	case ctx.Err() == nil: // A node that is stopping has not failed.
 		k.failed = err
-		pause := min(k.opts.RetryAfter<<min(k.failures, 20), maxRetry)
-		k.retry = time.Now().Add(pause)
+		if k.failures == 0 {
+			k.pauses = backoff.Pauses{First: k.opts.RetryAfter, Longest: maxRetry}
+		}
+		k.retry = time.Now().Add(k.pauses.Next())
 		k.failures++
 		if k.opts.Observer.UploadFailed != nil {
 			k.opts.Observer.UploadFailed()

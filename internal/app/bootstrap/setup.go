@@ -20,6 +20,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -167,7 +168,8 @@ func (s *Setup) Stop() {
 }
 
 func (s *Setup) run(ctx context.Context) {
-	for pause := minPause; ; pause = min(2*pause, maxPause) {
+	pauses := backoff.Pauses{First: minPause, Longest: maxPause}
+	for {
 		err := s.attempt(ctx)
 		if err == nil || ctx.Err() != nil {
 			return
@@ -177,10 +179,8 @@ func (s *Setup) run(ctx context.Context) {
 			level = slog.LevelWarn
 		}
 		s.Logger.Log(ctx, level, "setting up the cluster failed; retrying", "error", err)
-		select {
-		case <-ctx.Done():
+		if !pauses.Wait(ctx) {
 			return
-		case <-time.After(pause):
 		}
 	}
 }

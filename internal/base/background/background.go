@@ -9,6 +9,8 @@ import (
 	"runtime/debug"
 	"sync/atomic"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 // The pause before work is restarted doubles with each panic, from firstPause to longestPause.
@@ -24,13 +26,9 @@ func Panics() uint64 { return panics.Load() }
 
 // Run calls f, which works until ctx ends. After a panic it calls f again.
 func Run(ctx context.Context, logger *slog.Logger, f func(context.Context)) {
-	for pause := firstPause; ; pause = min(2*pause, longestPause) {
-		if call(ctx, logger, f) == nil {
-			return
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+	pauses := backoff.Pauses{First: firstPause, Longest: longestPause}
+	for call(ctx, logger, f) != nil {
+		if !pauses.Wait(ctx) {
 			return
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 const (
@@ -40,15 +42,14 @@ func (t *Tracer) export(ctx context.Context, batch []*Span) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, t.opts.RetryFor)
 	defer cancel()
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	pauses := backoff.Pauses{First: firstPause, Longest: lastPause}
+	for {
 		err := t.post(context.WithoutCancel(ctx), body)
 		var failure *temporary
 		if !errors.As(err, &failure) {
 			return err
 		}
-		select {
-		case <-time.After(max(failure.retryAfter, pause+rand.N(pause/2))):
-		case <-ctx.Done():
+		if pause := pauses.Next(); !backoff.Sleep(ctx, max(failure.retryAfter, pause+rand.N(pause/2))) {
 			return err
 		}
 	}
