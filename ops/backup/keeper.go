@@ -29,6 +29,8 @@ type KeeperOptions struct {
 	About func() About
 	// Leading reports whether this node writes snapshots now. Required.
 	Leading func() bool
+	// LeaderID returns the leader's id, or "" if none is known. Required.
+	LeaderID func() string
 	// Peers are the keepers of the other nodes. Required.
 	Peers Peers
 	// Now returns replicated time. Required.
@@ -96,7 +98,7 @@ type Keeper struct {
 func StartKeeper(opts KeeperOptions) (*Keeper, error) {
 	switch {
 	case opts.Store == nil, opts.Root == "", opts.ClusterID == nil, opts.Source == nil, opts.Revision == nil, opts.About == nil,
-		opts.Leading == nil, opts.Peers == nil, opts.Now == nil, opts.Interval <= 0, opts.Scratch == "", opts.Logger == nil:
+		opts.Leading == nil, opts.LeaderID == nil, opts.Peers == nil, opts.Now == nil, opts.Interval <= 0, opts.Scratch == "", opts.Logger == nil:
 		return nil, errors.New("backup: the keeper's options are incomplete")
 	}
 	opts.PollInterval = cmp.Or(opts.PollInterval, 2*time.Second)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -57,6 +58,7 @@ func (c *crew) start(node string) {
 			return backup.About{Node: node, Version: "1", Members: []backup.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}}
 		},
 		Leading:   func() bool { return c.LeaderID() == node },
+		LeaderID:  c.LeaderID,
 		Peers:     c,
 		Now:       func() time.Time { return time.Now().Add(time.Duration(c.offset.Load())) },
 		Interval:  time.Hour,
@@ -81,7 +83,9 @@ func (c *crew) start(node string) {
 	})
 }
 
-// LeaderID implements backup.Peers.
+// Nodes implements backup.Peers.
+func (c *crew) Nodes() []string { return slices.Sorted(maps.Keys(c.keepers)) }
+
 func (c *crew) LeaderID() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

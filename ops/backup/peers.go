@@ -9,16 +9,12 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// Peers reaches the keepers of all nodes, including this one.
-type Peers interface {
-	// LeaderID returns the leader's id, or "" if none is known.
-	LeaderID() string
-	// Ask sends a question to a node's keeper; see Keeper.Answer. It returns ErrNoNode if the cluster does not have
-	// the node.
-	Ask(ctx context.Context, node string, question []byte) ([]byte, error)
-}
+// Peers reaches the Answer method of each node's keeper. Its Ask returns ErrNoNode if the cluster does not have the node.
+type Peers = peers.Peers
 
 // question is a request from one keeper to another. Old and new programs talk to each other, so fields may only be
 // added, and unknown requests are refused.
@@ -122,7 +118,7 @@ func (k *Keeper) Answer(_ context.Context, data []byte) ([]byte, error) {
 // Create makes the leader create a snapshot, and returns once that is started. If key is not "" it identifies the
 // request: a repetition starts nothing new.
 func (k *Keeper) Create(ctx context.Context, key string) (*Operation, error) {
-	leader := k.opts.Peers.LeaderID()
+	leader := k.opts.LeaderID()
 	if leader == "" {
 		return nil, fmt.Errorf("%w: there is no leader", ErrNotNow)
 	}
@@ -256,7 +252,7 @@ const statusTimeout = 2 * time.Second
 func (k *Keeper) ClusterStatus(ctx context.Context) Status {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	if leader := k.opts.Peers.LeaderID(); leader != "" && leader != k.ops.node {
+	if leader := k.opts.LeaderID(); leader != "" && leader != k.ops.node {
 		if a, err := k.callNode(ctx, leader, question{Do: askStatus}); err == nil && a.Status != nil {
 			return *a.Status
 		}

@@ -82,7 +82,8 @@ func Start(opts Options) (_ *Store, err error) {
 		},
 		About:         s.about,
 		Leading:       opts.Node.Leads,
-		Peers:         peers{opts.Node},
+		LeaderID:      opts.Node.LeaderID,
+		Peers:         peers{cluster.ServicePeers{Node: opts.Node, Service: service}},
 		Now:           func() time.Time { return time.UnixMilli(int64(opts.Node.NowMs())) },
 		Interval:      c.SnapshotUploadInterval,
 		Retention:     backup.Retention{Keep: c.SnapshotKeep, MaxAge: c.SnapshotMaxAge},
@@ -129,10 +130,10 @@ func (s *Store) about() backup.About {
 }
 
 // peers implements backup.Peers.
-type peers struct{ *cluster.Node }
+type peers struct{ cluster.ServicePeers }
 
 func (p peers) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
-	answer, err := p.AskService(ctx, node, service, question)
+	answer, err := p.ServicePeers.Ask(ctx, node, question)
 	if errors.Is(err, cluster.ErrNoSuchNode) {
 		return nil, fmt.Errorf("%w: %s", backup.ErrNoNode, node)
 	}
