@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/port"
 )
@@ -170,7 +171,7 @@ func startRustberg(ctx context.Context, program string) (_ *server, stop func() 
 	s := &server{program: rustbergProgram, nodes: 1, key: key, addresses: []string{fmt.Sprintf("http://127.0.0.1:%d", number)}, pids: []int{cmd.Process.Pid}}
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	err = cluster.Await(ctx, "an answer", func(ctx context.Context) error {
+	err = await.Check(ctx, "an answer", func(ctx context.Context) error {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.addresses[0]+"/v1/config", nil)
 		if err != nil {
 			return err
