@@ -7,9 +7,9 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
-	pathpkg "path"
 	"slices"
 	"strings"
 	"sync"
@@ -67,114 +67,26 @@ const forTests = module + "/test"
 // below reports whether path is the package pkg or below it.
 func below(path, pkg string) bool { return path == pkg || strings.HasPrefix(path, pkg+"/") }
 
-// reaches lists groups of packages: a package and all packages below it that are not
-// listed themselves. The value lists the other groups that it may import, directly or
-// through others; nil allows all. Add new groups here.
-var reaches = map[string][]string{
-	"cmd":                      nil,
-	"internal/app":             nil,
-	"cmd/floeberg/certs":       {"internal/base/disk", "internal/base/tlsfiles"},
-	"internal/config":          {"authz", "cluster", "fsm", "internal/base/disk", "internal/iceberg", "internal/ledger", "internal/base/newest", "internal/secret", "internal/storage", "internal/base/tlsfiles", "ops", "internal/base/peers"}, // it checks keys and the audit log's settings
-	"internal/iceberg":         {},
-	"internal/base/aws":        {},
-	"internal/base/background": {},
-	"internal/base/disk":       {},
-	"internal/base/gzipjoin":   {},
-	"internal/datadir":         {"internal/base/disk"},
-	"internal/base/newest":     {},
-	"internal/base/trace":      {},
-	"internal/base/usertext":   {},
-	"internal/base/peers":      {},
-	"internal/storage":         {},
-	"cmd/floeberg/bench":       {"api", "internal/iceberg"},
-	"cmd/floeberg/importer":    {"api", "internal/iceberg", "internal/storage", "internal/base/usertext"},
-	"internal/base/tlsfiles":   {},
-	"ops":                      {"internal/base/disk", "internal/base/peers", "internal/base/tlsfiles"},
-	"ops/archive":              {"fsm", "internal/storage"},
-	"ops/backup":               {"fsm", "internal/storage"},
-	"ops/audit/heads":          {"cluster", "fsm", "internal/base/disk", "internal/ledger", "internal/base/tlsfiles", "ops", "internal/base/peers"},
-	"ops/restore":              {"cluster", "fsm", "internal/base/disk", "internal/ledger", "internal/storage", "internal/base/tlsfiles", "ops/archive", "ops/backup"},
-	"ops/recovery":             {"cluster", "fsm", "internal/datadir", "internal/base/disk", "internal/base/tlsfiles"},
-	"fsm":                      {},
-	"cluster":                  {"fsm", "internal/base/disk", "internal/base/tlsfiles"},
-	"authz":                    {"fsm", "internal/iceberg", "internal/base/newest"}, // restrictions of reads are written in the format's terms
-	"authz/identity":           {"authz", "cluster", "fsm", "internal/base/disk", "internal/iceberg", "internal/ledger", "internal/base/newest", "internal/base/tlsfiles"},
-	"authz/policy":             {"authz", "cluster", "fsm", "internal/base/disk", "internal/iceberg", "internal/ledger", "internal/base/newest", "internal/base/tlsfiles"},
-	"internal/ledger":          {"cluster", "fsm", "internal/base/disk", "internal/base/tlsfiles"},
-	"internal/catalog":         {"cluster", "fsm", "internal/base/disk", "internal/iceberg", "internal/ledger", "internal/base/newest", "internal/storage", "internal/base/tlsfiles"},
-	"internal/catalog/search":  {"cluster", "fsm", "internal/base/disk", "internal/iceberg", "internal/ledger", "internal/base/tlsfiles"},
-	"internal/secret":          {"cluster", "fsm", "internal/base/disk", "internal/ledger", "internal/base/tlsfiles", "internal/base/peers"},
-	"internal/warehouse":       {"cluster", "fsm", "internal/base/disk", "internal/ledger", "internal/base/newest", "internal/secret", "internal/storage", "internal/base/tlsfiles", "internal/base/peers"},
-	"internal/catalog/access":  {"cluster", "fsm", "internal/base/disk", "internal/ledger", "internal/base/newest", "internal/secret", "internal/storage", "internal/base/tlsfiles", "internal/base/peers", "internal/warehouse"},
-	"internal/catalog/planner": {"cluster", "fsm", "internal/base/background", "internal/base/disk", "internal/iceberg", "internal/ledger", "internal/base/newest", "internal/secret", "internal/storage", "internal/base/tlsfiles",
-		"internal/base/peers", "internal/warehouse"},
-	"internal/app/bootstrap": {"authz", "authz/identity", "cluster", "fsm", "internal/catalog", "internal/ledger", "internal/config", "internal/datadir", "internal/base/disk",
-		"internal/iceberg", "internal/base/newest", "internal/secret", "internal/storage", "internal/base/tlsfiles", "internal/warehouse", "ops", "internal/base/peers"},
-	"internal/tasks": {"cluster", "fsm", "internal/base/disk", "internal/iceberg", "internal/ledger", "internal/storage", "internal/base/tlsfiles"},
-	"api": {"internal/catalog/access", "authz", "authz/identity", "authz/policy", "cluster", "fsm", "internal/catalog", "internal/ledger", "internal/base/disk", "internal/iceberg", "internal/base/newest", "internal/catalog/planner", "internal/catalog/search", "internal/secret",
-		"internal/storage", "internal/base/tlsfiles", "internal/warehouse", "ops", "ops/archive", "ops/backup", "ops/restore", "internal/base/peers"},
-	"docs": {},
-	"ui": {"api", "docs", "internal/catalog/access", "authz", "authz/identity", "authz/policy", "cluster", "fsm", "internal/catalog", "internal/ledger", "internal/base/disk", "internal/iceberg", "internal/base/newest", "internal/catalog/planner", "internal/catalog/search", "internal/secret",
-		"internal/storage", "internal/base/tlsfiles", "internal/warehouse", "ops", "ops/archive", "ops/backup", "ops/restore", "internal/base/peers"},
-
-	// These connect parts of a node for internal/app.
-	"internal/app/metrics":  nil,
-	"internal/app/operator": nil,
-	"internal/app/backups":  nil,
-}
-
-// shared are the groups that every group may import.
-var shared = []string{"internal/base/aws", "internal/base/background", "internal/base/gzipjoin", "internal/base/trace", "internal/base/usertext"}
-
-// groupOf returns the group of a package: "test" for packages that only tests use, ""
-// for other modules, and the package itself if reaches does not list it.
-func groupOf(path string) string {
-	if below(path, forTests) {
-		return "test"
-	}
+// roomOf returns the room of a package: "test" for packages that only tests use, and "" for other modules. A room is a
+// folder at the top of the module or of internal, with all packages below it.
+func roomOf(path string) string {
 	path, ours := strings.CutPrefix(path, module+"/")
 	if !ours {
 		return ""
 	}
-	for r := path; r != "."; r = pathpkg.Dir(r) {
-		if _, ok := reaches[r]; ok {
-			return r
-		}
+	folders := strings.Split(path, "/")
+	if folders[0] == "internal" {
+		return "internal/" + folders[1]
 	}
-	return path
+	return folders[0]
 }
 
-// TestArrows checks that each group reaches only the groups that reaches allows.
-func TestArrows(t *testing.T) {
-	t.Parallel()
-	for path, p := range packages(t) {
-		from := groupOf(path)
-		if from == "" || from == "test" {
-			continue
-		}
-		allowed, known := reaches[from]
-		if !known {
-			t.Errorf("%s is in no group: add it to reaches", from)
-			continue
-		}
-		if allowed == nil {
-			continue
-		}
-		deps := p.Deps
-		if from == "cluster" { // its tests, too, replicate bytes whose meaning they don't know
-			imports := slices.Concat(p.TestImports, p.XTestImports)
-			deps = append(slices.DeleteFunc(imports, func(dep string) bool { return groupOf(dep) == "test" }), deps...)
-		}
-		for _, dep := range deps {
-			to := groupOf(dep)
-			if to == "" || to == from {
-				continue
-			}
-			if !slices.Contains(allowed, to) && !slices.Contains(shared, to) {
-				t.Errorf("%s depends on %s: reaches does not allow %s to import %s", path, dep, from, to)
-			}
-		}
-	}
+// product returns the packages of the module that are not only for tests.
+func product(t *testing.T) map[string]pkg {
+	t.Helper()
+	all := maps.Clone(packages(t))
+	maps.DeleteFunc(all, func(path string, _ pkg) bool { return roomOf(path) == "" || roomOf(path) == "test" })
+	return all
 }
 
 // TestHomes checks that a library is imported only by the packages that wrap it, so
@@ -202,11 +114,7 @@ func TestHomes(t *testing.T) {
 		"github.com/mattn/go-isatty":       {"cmd"},
 		"github.com/prometheus":            {"ops", "internal/app", "cmd/floeberg/bench"},
 	} {
-		for path, p := range packages(t) {
-			from := groupOf(path)
-			if from == "" || from == "test" {
-				continue
-			}
+		for path, p := range product(t) {
 			imports := slices.Concat(p.Imports, p.TestImports, p.XTestImports)
 			switch library {
 			case "github.com/hashicorp/raft", "github.com/go-jose/go-jose":
@@ -231,39 +139,8 @@ func TestClient(t *testing.T) {
 		t.Fatal("the package api/client is missing")
 	}
 	for _, dep := range p.Deps {
-		if groupOf(dep) != "" {
+		if roomOf(dep) != "" {
 			t.Errorf("the client depends on %s", dep)
-		}
-	}
-}
-
-// banned lists packages that the code of a group must not import itself, and why. It
-// may depend on them through others.
-var banned = []struct {
-	group   string
-	imports []string
-	reason  string
-}{
-	{"cmd", []string{module + "/api/rest", module + "/api/serve", module + "/internal/catalog"}, "commands talk to a node through api/client"},
-	{"cmd", []string{module + "/cluster"}, "internal/app makes the nodes"},
-	{"cmd", []string{module + "/fsm", module + "/internal/storage"}, "commands read a catalog over HTTP, not its files"},
-	{"fsm", []string{"crypto/rand", "math/rand"}, "the state machine is deterministic"},
-	{"fsm", []string{"net"}, "the state machine does no I/O except through Pebble"},
-	{"internal/catalog", []string{"net/http"}, "only api knows HTTP statuses"},
-	{"internal/ledger", []string{"net/http"}, "only api knows HTTP statuses"},
-	{"internal/iceberg", []string{"net", "os"}, "the format does no I/O"},
-}
-
-// TestBanned checks that no group imports a package that is banned there.
-func TestBanned(t *testing.T) {
-	t.Parallel()
-	for path, p := range packages(t) {
-		for _, b := range banned {
-			for _, imported := range p.Imports {
-				if groupOf(path) == b.group && slices.ContainsFunc(b.imports, func(pkg string) bool { return below(imported, pkg) }) {
-					t.Errorf("%s must not import %s: %s", path, imported, b.reason)
-				}
-			}
 		}
 	}
 }
@@ -274,12 +151,12 @@ func TestFormat(t *testing.T) {
 	t.Parallel()
 	all := packages(t)
 	for path, p := range all {
-		if groupOf(path) != "internal/iceberg" {
+		if roomOf(path) != "internal/iceberg" {
 			continue
 		}
 		for _, imported := range p.Imports {
 			codec := path == module+"/internal/iceberg/manifest" && below(imported, "github.com/klauspost/compress")
-			if !all[imported].Standard && !codec && groupOf(imported) != "internal/iceberg" {
+			if !all[imported].Standard && !codec && roomOf(imported) != "internal/iceberg" {
 				t.Errorf("%s imports %s: the format needs the standard library only", path, imported)
 			}
 		}

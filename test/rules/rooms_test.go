@@ -1,0 +1,126 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// anyRoom stands for all rooms below.
+const anyRoom = "*"
+
+type room struct {
+	name string
+	// imports has the rooms that its packages import themselves, besides internal/base.
+	imports string
+}
+
+// rooms is the order of the rooms, from the top. A room imports only rooms below it, so there is no circle.
+var rooms = []room{
+	{"cmd", "internal/app api internal/config ops internal/warehouse internal/secret internal/storage internal/iceberg internal/datadir"},
+	{"internal/app", anyRoom},
+	{"ui", "docs api ops authz internal/warehouse"},
+	{"docs", ""},
+	{"api", "internal/catalog ops authz internal/tasks internal/warehouse internal/secret internal/ledger cluster fsm internal/storage internal/iceberg"},
+	{"internal/config", "ops authz internal/secret cluster internal/storage"},
+	{"internal/catalog", "internal/tasks internal/warehouse internal/ledger cluster fsm internal/storage internal/iceberg"},
+	{"ops", "internal/ledger cluster fsm internal/storage internal/datadir"},
+	{"authz", "internal/ledger fsm internal/iceberg"},
+	{"internal/tasks", "internal/ledger cluster fsm"},
+	{"internal/warehouse", "internal/secret internal/ledger fsm internal/storage"},
+	{"internal/secret", "internal/ledger cluster fsm"},
+	{"internal/ledger", "cluster fsm"},
+	{"cluster", "fsm"},
+	{"fsm", ""},
+	{"internal/storage", ""},
+	{"internal/iceberg", ""},
+	{"internal/datadir", ""},
+	{"internal/base", ""},
+}
+
+// TestRooms checks that the imports between rooms are exactly those of the list.
+func TestRooms(t *testing.T) {
+	t.Parallel()
+	level := func(name string) int { return slices.IndexFunc(rooms, func(r room) bool { return r.name == name }) }
+	used := map[[2]string]bool{}
+	for path, p := range product(t) {
+		from := roomOf(path)
+		if level(from) < 0 {
+			t.Errorf("%s is in no room: move it below one, or add %s to rooms", path, from)
+			continue
+		}
+		imports := p.Imports
+		if from == "cluster" { // its tests, too, replicate bytes whose meaning they don't know
+			tests := slices.Concat(p.TestImports, p.XTestImports)
+			imports = append(slices.DeleteFunc(tests, func(path string) bool { return roomOf(path) == "test" }), imports...)
+		}
+		allowed := strings.Fields(rooms[level(from)].imports)
+		for _, imported := range imports {
+			to := roomOf(imported)
+			used[[2]string{from, to}] = true
+			switch {
+			case to == "" || to == from || to == "internal/base":
+			case level(to) < level(from):
+				t.Errorf("%s imports %s, which is not below it", path, imported)
+			case !slices.Contains(allowed, to) && !slices.Contains(allowed, anyRoom):
+				t.Errorf("%s imports %s: rooms does not allow %s to import %s", path, imported, from, to)
+			}
+		}
+	}
+	for _, r := range rooms {
+		for to := range strings.FieldsSeq(r.imports) {
+			if to != anyRoom && !used[[2]string{r.name, to}] {
+				t.Errorf("%s does not import %s any more: remove it from rooms", r.name, to)
+			}
+		}
+	}
+}
+
+// banned lists the walls inside and between rooms that the list of rooms does not show: the packages in a folder must
+// not import others themselves.
+var banned = []struct {
+	folder  string
+	except  []string
+	imports []string
+	reason  string
+}{
+	{"cmd", nil, ours("api/rest", "api/serve"), "commands talk to a node through api/client"},
+	{"cmd", ours("cmd/floeberg/importer"), ours("internal/storage"), "commands read a catalog over HTTP, not its files"},
+	{"cmd/floeberg/bench", nil, ours("internal/app", "internal/config", "ops"), "it measures any catalog"},
+	{"authz", ours("authz/identity", "authz/policy"), ours("internal/ledger"), "a decision reads the state that it is given"},
+	{"ops", ours("ops/restore", "ops/recovery", "ops/audit/heads"), ours("internal/ledger", "cluster"), "snapshots and logs can be read without a cluster"},
+	{"fsm", nil, []string{"crypto/rand", "math/rand"}, "the state machine is deterministic"},
+	{"fsm", nil, append(ours("internal/base"), "net"), "the state machine does no I/O except through Pebble"},
+	{"internal/catalog", ours("internal/catalog/access"), []string{"net/http"}, "only api knows HTTP statuses"},
+	{"internal/ledger", nil, []string{"net/http"}, "only api knows HTTP statuses"},
+	{"internal/iceberg", nil, []string{"net", "os"}, "the format does no I/O"},
+}
+
+// ours returns the import paths of folders of the module.
+func ours(folders ...string) (paths []string) {
+	for _, folder := range folders {
+		paths = append(paths, module+"/"+folder)
+	}
+	return paths
+}
+
+func belowAny(path string, pkgs []string) bool {
+	return slices.ContainsFunc(pkgs, func(pkg string) bool { return below(path, pkg) })
+}
+
+// TestBanned checks that no package imports one that is banned there.
+func TestBanned(t *testing.T) {
+	t.Parallel()
+	for path, p := range product(t) {
+		for _, b := range banned {
+			if !belowAny(path, ours(b.folder)) || belowAny(path, b.except) {
+				continue
+			}
+			for _, imported := range p.Imports {
+				if belowAny(imported, b.imports) {
+					t.Errorf("%s must not import %s: %s", path, imported, b.reason)
+				}
+			}
+		}
+	}
+}
