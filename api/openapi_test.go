@@ -2,7 +2,6 @@ package api_test
 
 import (
 	"encoding/json"
-	"github.com/floeberg/floeberg/test/apitest"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -23,6 +22,7 @@ import (
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/warehouse"
+	"github.com/floeberg/floeberg/test/apitest"
 )
 
 // operation is what is read of the description of one.
@@ -89,7 +89,7 @@ func operations(t *testing.T) map[string]operation {
 
 func managed(t *testing.T) []serve.Route {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: struct{ management.Catalog }{}, Cluster: struct{ management.Cluster }{}, Keys: &identity.Keys{}, Policies: &policy.Policies{}, Warehouses: &warehouse.Warehouses{}, Search: &search.Index{}})
+	routes, err := management.Routes(management.Options{Catalog: struct{ management.Catalog }{}, Cluster: struct{ management.Cluster }{}, Keys: &identity.Keys{}, Policies: &policy.Policies{}, Warehouses: &warehouse.Warehouses{}, Tasks: struct{ management.Tasks }{}, Search: &search.Index{}})
 	if err != nil {
 		t.Fatal(err)
 	}

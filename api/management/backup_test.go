@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"github.com/floeberg/floeberg/test/apitest"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -19,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/ops/backup"
+	"github.com/floeberg/floeberg/test/apitest"
 )
 
 // fakeBackups answers what a test gives it, and remembers what it was asked.
@@ -61,7 +61,7 @@ func (f *fakeBackups) Operations(context.Context) []backup.Operation {
 // askBackups sends a request as a member of a group.
 func askBackups(t *testing.T, f management.Backups, group, method, path string, header ...string) (int, map[string]any) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Search: noSearch, Backups: f})
+	routes, err := management.Routes(management.Options{Catalog: &spy{}, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Backups: f})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,13 +38,6 @@ type Catalog interface {
 	Labels(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, view bool) (*catalog.Labels, error)
 	// ChangeLabels changes the labels of a table, or of a view.
 	ChangeLabels(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, view bool, labels catalog.LabelsChange) (uint64, error)
-
-	// ListTasks returns background jobs, optionally of one status.
-	ListTasks(ctx context.Context, read ledger.Read, status catalog.TaskStatus, page ledger.Page) (*catalog.TaskList, error)
-	// GetTask returns one background job.
-	GetTask(ctx context.Context, read ledger.Read, id string) (*catalog.TaskInfo, error)
-	// CancelTask cancels a background job.
-	CancelTask(ctx context.Context, change ledger.Change, id string) (*catalog.TaskInfo, error)
 }
 
 // Options configure the operations. Those up to Search are required.
@@ -54,6 +47,7 @@ type Options struct {
 	Keys       *identity.Keys
 	Policies   *policy.Policies
 	Warehouses *warehouse.Warehouses
+	Tasks      Tasks
 	Search     *search.Index
 	// Backups is nil without a snapshot store.
 	Backups Backups
@@ -72,8 +66,8 @@ type api struct{ Options }
 
 // Routes returns the operations for operators.
 func Routes(opts Options) ([]serve.Route, error) {
-	if opts.Catalog == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Warehouses == nil || opts.Search == nil {
-		return nil, errors.New("management: Catalog, Cluster, Keys, Policies, Warehouses and Search are required")
+	if opts.Catalog == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Warehouses == nil || opts.Tasks == nil || opts.Search == nil {
+		return nil, errors.New("management: Catalog, Cluster, Keys, Policies, Warehouses, Tasks and Search are required")
 	}
 	a := &api{opts}
 	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), []serve.Route{

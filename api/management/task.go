@@ -5,8 +5,19 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/tasks"
 )
+
+// Tasks lists and cancels background jobs.
+type Tasks interface {
+	// List returns background jobs, optionally of one status.
+	List(ctx context.Context, read ledger.Read, status tasks.Status, page ledger.Page) (*tasks.List, error)
+	// Get returns one background job.
+	Get(ctx context.Context, read ledger.Read, id string) (*tasks.Info, error)
+	// Cancel cancels a background job.
+	Cancel(ctx context.Context, change ledger.Change, id string) (*tasks.Info, error)
+}
 
 // Task is a background job.
 type Task struct {
@@ -34,10 +45,10 @@ type TaskList struct {
 	NextPageToken string `json:"next_page_token,omitempty"`
 }
 
-func taskOf(t *catalog.TaskInfo) Task {
+func taskOf(t *tasks.Info) Task {
 	return Task{
 		ID: t.ID, Kind: t.Kind, Status: string(t.Status), CreatedAt: t.Created, Principal: t.Principal,
-		Warehouse: t.Warehouse, Namespace: append([]string{}, t.Table.Namespace...), Name: t.Table.Name,
+		Warehouse: t.Warehouse, Namespace: append([]string{}, t.Namespace...), Name: t.Name,
 		Node: optionalText(t.Node), Failures: t.Failures, LastError: optionalText(t.LastError), RetryAt: optionalTime(t.RetryAt),
 		FilesDeleted: t.FilesDeleted, FilesKept: t.FilesKept, FinishedAt: optionalTime(t.Finished),
 	}
@@ -66,7 +77,7 @@ func (a *api) listTasks(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
-	list, err := a.Catalog.ListTasks(ctx, c.Read, status, p)
+	list, err := a.Tasks.List(ctx, c.Read, status, p)
 	if err != nil {
 		return nil, err
 	}
@@ -78,28 +89,28 @@ func (a *api) listTasks(ctx context.Context, c *serve.Call) (*serve.Reply, error
 }
 
 // taskStatus parses the status filter; "" matches all.
-func taskStatus(c *serve.Call) (catalog.TaskStatus, error) {
+func taskStatus(c *serve.Call) (tasks.Status, error) {
 	if !c.Query.Has("status") {
 		return "", nil
 	}
 	text := c.Query.Get("status")
-	for _, status := range catalog.TaskStatuses() {
+	for _, status := range tasks.Statuses() {
 		if text == string(status) {
 			return status, nil
 		}
 	}
-	return "", serve.BadRequest("Invalid query: status must be one of %v, not %q", catalog.TaskStatuses(), text)
+	return "", serve.BadRequest("Invalid query: status must be one of %v, not %q", tasks.Statuses(), text)
 }
 
 func (a *api) showTask(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return taskReply(a.Catalog.GetTask(ctx, c.Read, c.Param("task")))
+	return taskReply(a.Tasks.Get(ctx, c.Read, c.Param("task")))
 }
 
 func (a *api) cancelTask(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return taskReply(a.Catalog.CancelTask(ctx, c.Change(), c.Param("task")))
+	return taskReply(a.Tasks.Cancel(ctx, c.Change(), c.Param("task")))
 }
 
-func taskReply(t *catalog.TaskInfo, err error) (*serve.Reply, error) {
+func taskReply(t *tasks.Info, err error) (*serve.Reply, error) {
 	if err != nil {
 		return nil, err
 	}

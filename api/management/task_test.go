@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"github.com/floeberg/floeberg/test/apitest"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -19,27 +18,28 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
-	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/tasks"
+	"github.com/floeberg/floeberg/test/apitest"
 )
 
 // spy answers with what a test gives it and remembers what it was asked.
 type spy struct {
 	management.Catalog
-	list   catalog.TaskList
+	list   tasks.List
 	err    error
 	asked  string
-	status catalog.TaskStatus
+	status tasks.Status
 	page   ledger.Page
 	change ledger.Change
 }
 
-func (s *spy) ListTasks(_ context.Context, _ ledger.Read, status catalog.TaskStatus, page ledger.Page) (*catalog.TaskList, error) {
+func (s *spy) List(_ context.Context, _ ledger.Read, status tasks.Status, page ledger.Page) (*tasks.List, error) {
 	s.asked, s.status, s.page = "list", status, page
 	return &s.list, s.err
 }
 
-func (s *spy) one(what, id string) (*catalog.TaskInfo, error) {
+func (s *spy) one(what, id string) (*tasks.Info, error) {
 	s.asked = what + " " + id
 	if s.err != nil {
 		return nil, s.err
@@ -47,11 +47,11 @@ func (s *spy) one(what, id string) (*catalog.TaskInfo, error) {
 	return &s.list.Tasks[0], nil
 }
 
-func (s *spy) GetTask(_ context.Context, _ ledger.Read, id string) (*catalog.TaskInfo, error) {
+func (s *spy) Get(_ context.Context, _ ledger.Read, id string) (*tasks.Info, error) {
 	return s.one("get", id)
 }
 
-func (s *spy) CancelTask(_ context.Context, ch ledger.Change, id string) (*catalog.TaskInfo, error) {
+func (s *spy) Cancel(_ context.Context, ch ledger.Change, id string) (*tasks.Info, error) {
 	s.change = ch
 	return s.one("cancel", id)
 }
@@ -67,7 +67,7 @@ func (as) Recheck(context.Context, authz.Principal) error { return nil }
 
 func ask(t *testing.T, s *spy, group, method, target string, header ...string) (int, map[string]any) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: s, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Search: noSearch})
+	routes, err := management.Routes(management.Options{Catalog: s, Tasks: s, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Search: noSearch})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,15 +95,15 @@ func ask(t *testing.T, s *spy, group, method, target string, header ...string) (
 
 const id = "01936f3e-0000-7000-8000-000000000001"
 
-func twoTasks() catalog.TaskList {
+func twoTasks() tasks.List {
 	at := time.Date(2025, 1, 2, 3, 4, 5, 678_000_000, time.UTC)
-	return catalog.TaskList{Index: 9, Next: "more", Tasks: []catalog.TaskInfo{
+	return tasks.List{Index: 9, Next: "more", Tasks: []tasks.Info{
 		{
-			ID: id, Kind: "purge", Status: catalog.TaskRunning, Created: at, Principal: "p", Warehouse: "w",
-			Table: catalog.Identifier{Namespace: catalog.Namespace{"a", "b"}, Name: "t"}, Node: "n1", Failures: 2, LastError: "e",
+			ID: id, Kind: "purge", Status: tasks.Running, Created: at, Principal: "p", Warehouse: "w",
+			Namespace: []string{"a", "b"}, Name: "t", Node: "n1", Failures: 2, LastError: "e",
 			RetryAt: at.Add(time.Second), FilesDeleted: 3, FilesKept: 4, Finished: at.Add(time.Minute),
 		},
-		{ID: "x", Kind: "purge", Status: catalog.TaskWaiting, Created: at},
+		{ID: "x", Kind: "purge", Status: tasks.Waiting, Created: at},
 	}}
 }
 
@@ -125,10 +125,10 @@ func TestListTasks(t *testing.T) {
 	if diff := cmp.Diff(want, body); code != http.StatusOK || diff != "" {
 		t.Errorf("%d (-want +got):\n%s", code, diff)
 	}
-	if s.status != catalog.TaskRunning || s.page != (ledger.Page{Paged: true, Token: "tok", Size: 7}) {
+	if s.status != tasks.Running || s.page != (ledger.Page{Paged: true, Token: "tok", Size: 7}) {
 		t.Errorf("asked for %q, %+v", s.status, s.page)
 	}
-	s.list = catalog.TaskList{}
+	s.list = tasks.List{}
 	if _, body := ask(t, s, authz.GroupAdmin, http.MethodGet, "/management/v1/tasks"); !cmp.Equal(body, map[string]any{"tasks": []any{}}) {
 		t.Errorf("no tasks: %v", body)
 	}

@@ -28,6 +28,8 @@ const (
 	AppendReceiptsVersion = FoldersVersion
 	// HostStyleVersion is the version from which on all members obey a warehouse's host style.
 	HostStyleVersion = FoldersVersion
+	// TaskIndexVersion is the version from which on all members maintain the index of due tasks.
+	TaskIndexVersion = FoldersVersion
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
 	NewestVersion = FoldersVersion + versionsAhead

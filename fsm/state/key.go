@@ -75,6 +75,8 @@ const (
 	SpaceLabels Space = 0x3D
 	// SpaceSharedFolder has the folders that overlapped another table's when a table got them, by path and table id.
 	SpaceSharedFolder Space = 0x3E
+	// SpaceTaskDue has the unfinished tasks by kind, due time and id.
+	SpaceTaskDue Space = 0x3F
 )
 
 // DecidesRights reports whether the rights of principals depend on the record under a key.
@@ -409,15 +411,6 @@ func UploadID(key []byte) (id []byte, ok bool) {
 // table that was at the location.
 func PurgeKey(location string, taskID []byte) []byte {
 	return append(purgesAt(location), taskID...)
-}
-
-// PurgeTaskID returns the id of the task in a key of PurgeKey. ok is false for PurgesEndedKey.
-func PurgeTaskID(key []byte) (id []byte, ok bool) {
-	const taskIDBytes = 16 // a UUID
-	if len(key) <= taskIDBytes {
-		return nil, false
-	}
-	return key[len(key)-taskIDBytes:], true
 }
 
 // PurgesEndedKey returns a key whose revision changes when any purge ends. It is not in the range of any location.

@@ -237,9 +237,6 @@ func TestPurgeRanges(t *testing.T) {
 			if within(state.PurgesEndedKey(), state.PurgesBelow(location)) || within(state.PurgesEndedKey(), state.PurgesAt(location)) {
 				t.Errorf("%s: the mark of the last end is taken for a purge", location)
 			}
-			if got, ok := state.PurgeTaskID(key); !ok || !bytes.Equal(got, id) {
-				t.Errorf("%s: the task of the key is %x, want %x", location, got, id)
-			}
 		}
 	}
 }
@@ -273,6 +270,7 @@ func TestGoldenKeys(t *testing.T) {
 		"api key":   "\x18hash",
 		"answer":    "\x19someone\x00\x01key\x00\x01",
 		"task":      "\x1a0123456789abcdef",
+		"task due":  "\x3fpurge\x00\x01\x00\x00\x00\x00\x00\x00\x01\x000123456789abcdef",
 		"purge":     "\x1bs3://b/t/\x000123456789abcdef",
 		"changes":   "\x32",
 		"labels":    "\x3dw\x00\x01\x00\x02a\x00\x01t\x00\x01",
@@ -290,6 +288,7 @@ func TestGoldenKeys(t *testing.T) {
 		"api key":   string(state.APIKeyKey([]byte("hash"))),
 		"answer":    string(state.AnswerKey("someone", "key")),
 		"task":      string(state.TaskKey(id)),
+		"task due":  string(state.TaskDueKey("purge", 256, id)),
 		"purge":     string(state.PurgeKey("s3://b/t", id)),
 		"changes":   string(state.WarehousesChangedKey()),
 		"labels":    string(state.LabelsKey("w", []string{"a"}, "t")),
@@ -310,6 +309,26 @@ func TestUploadKeys(t *testing.T) {
 	for _, key := range [][]byte{nil, {byte(state.SpaceUpload)}, state.UploadLeaseKey(id), state.HeadKey(id)} {
 		if got, ok := state.UploadID(key); ok {
 			t.Errorf("%x is taken for an upload of %x", key, got)
+		}
+	}
+}
+
+func TestTaskDueKeys(t *testing.T) {
+	t.Parallel()
+	id := []byte("0123456789abcdef")
+	key := state.TaskDueKey("a", 255, id)
+	if kind, due, got, err := state.TaskDue(key); err != nil || kind != "a" || due != 255 || !bytes.Equal(got, id) {
+		t.Errorf("got %q, %d, %x, %v", kind, due, got, err)
+	}
+	if bytes.Compare(key, state.TaskDueKey("a", 256, []byte("0"))) >= 0 {
+		t.Error("the keys do not sort by time")
+	}
+	if !within(key, state.TasksDue("a")) || within(state.TaskDueKey("ab", 0, id), state.TasksDue("a")) {
+		t.Error("the range of a kind is wrong")
+	}
+	for _, bad := range [][]byte{nil, key[:2], key[:len(key)-len(id)], state.TaskKey(id)} {
+		if _, _, _, err := state.TaskDue(bad); err == nil {
+			t.Errorf("%x is taken for an entry", bad)
 		}
 	}
 }

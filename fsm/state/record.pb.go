@@ -1657,13 +1657,15 @@ type Task struct {
 	// The worker that runs the task; unset if there is none.
 	Lease *TaskLease `protobuf:"bytes,10,opt,name=lease,proto3" json:"lease,omitempty"`
 	// The number of failed attempts, the error of the last one, and the earliest time of
-	// the next one.
+	// the next one, which may be the first.
 	Failures  uint32        `protobuf:"varint,11,opt,name=failures,proto3" json:"failures,omitempty"`
 	LastError string        `protobuf:"bytes,12,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
 	RetryMs   uint64        `protobuf:"varint,13,opt,name=retry_ms,json=retryMs,proto3" json:"retry_ms,omitempty"`
 	Progress  *TaskProgress `protobuf:"bytes,14,opt,name=progress,proto3" json:"progress,omitempty"`
 	// When the task ended; 0 before.
-	FinishedMs    uint64 `protobuf:"varint,15,opt,name=finished_ms,json=finishedMs,proto3" json:"finished_ms,omitempty"`
+	FinishedMs uint64 `protobuf:"varint,15,opt,name=finished_ms,json=finishedMs,proto3" json:"finished_ms,omitempty"`
+	// What the task is to do, in a form that its kind chooses. A purge has its own field.
+	Input         []byte `protobuf:"bytes,16,opt,name=input,proto3" json:"input,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1810,6 +1812,13 @@ func (x *Task) GetFinishedMs() uint64 {
 		return x.FinishedMs
 	}
 	return 0
+}
+
+func (x *Task) GetInput() []byte {
+	if x != nil {
+		return x.Input
+	}
+	return nil
 }
 
 type isTask_Work interface {
@@ -2266,7 +2275,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\blocation\x18\x03 \x01(\tR\blocation\"i\n" +
 	"\x0fWarehouseAnswer\x12:\n" +
 	"\twarehouse\x18\x01 \x01(\v2\x1c.floeberg.state.v1.WarehouseR\twarehouse\x12\x1a\n" +
-	"\brevision\x18\x02 \x01(\x04R\brevision\"\x90\x04\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\"\xa6\x04\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1d\n" +
@@ -2286,7 +2295,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\bretry_ms\x18\r \x01(\x04R\aretryMs\x12;\n" +
 	"\bprogress\x18\x0e \x01(\v2\x1f.floeberg.state.v1.TaskProgressR\bprogress\x12\x1f\n" +
 	"\vfinished_ms\x18\x0f \x01(\x04R\n" +
-	"finishedMsB\x06\n" +
+	"finishedMs\x12\x14\n" +
+	"\x05input\x18\x10 \x01(\fR\x05inputB\x06\n" +
 	"\x04work\"J\n" +
 	"\tTaskLease\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x0e\n" +

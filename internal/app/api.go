@@ -41,6 +41,7 @@ const appendService, oldAppendService = "append/2", "append"
 func (a *App) serveAPI(context.Context) error {
 	cat, err := catalog.New(catalog.Options{
 		Ledger:           a.ledger,
+		Tasks:            a.tasks,
 		Stores:           func(ctx context.Context, name string) (catalog.Store, error) { return a.stores.Of(ctx, name) },
 		Logger:           a.logger.With("component", "catalog"),
 		NewUUID:          uuid.NewString,
@@ -51,12 +52,7 @@ func (a *App) serveAPI(context.Context) error {
 			return a.node.AskLeader(ctx, appendService, question)
 		},
 		CacheBytes: a.config.MemoryShare(16),
-		Node:       a.config.NodeID,
-		Observer: metrics.CatalogObserver(a.metrics, func(task []byte) {
-			if runner := a.tasks.Load(); runner != nil {
-				runner.Begin(task)
-			}
-		}),
+		Observer:   metrics.CatalogObserver(a.metrics),
 	})
 	if err != nil {
 		return err
@@ -181,7 +177,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := management.Options{
 		Catalog: cat, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
-		Search: search.New(a.ledger, a.config.MemoryShare(8)),
+		Tasks: a.tasks, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	var figures []func() ops.Figures
 	if a.backups != nil {

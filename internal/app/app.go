@@ -75,7 +75,7 @@ type App struct {
 	backups  *backups.Store // nil without a snapshot store
 	restorer *restore.Restorer
 	issuers  *oidc.Client // nil without identity providers
-	tasks    atomic.Pointer[tasks.Runner]
+	tasks    *tasks.Queue
 }
 
 // logTailBytes is how much of the log a node keeps in memory for support.
@@ -140,6 +140,7 @@ func (a *App) Start(ctx context.Context) (err error) {
 		a.openStores,
 		a.startSnapshots,
 		a.startRestorer,
+		a.openTasks,
 		a.serveAPI,
 		// Last, so that it stops first: another node continues the tasks while this one
 		// completes its requests.

@@ -9,22 +9,21 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/internal/app/backups"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
 	"github.com/floeberg/floeberg/internal/app/metrics"
 	"github.com/floeberg/floeberg/internal/base/trace"
-	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/datadir"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops/backup"
 	"github.com/floeberg/floeberg/ops/restore"
-	"github.com/google/uuid"
 )
 
 func (a *App) startTracing(context.Context) error {
@@ -295,22 +294,4 @@ func (a *App) openBackups(_ context.Context, url string) (*restore.Place, error)
 		return nil, fmt.Errorf("%w: node %s can't open the snapshot store: %w", restore.ErrBadRequest, a.config.NodeID, err)
 	}
 	return place, nil
-}
-
-func (a *App) startTasks(context.Context) error {
-	runner, err := tasks.New(tasks.Options{
-		Ledger:   a.ledger,
-		Stores:   func(ctx context.Context, warehouse string) (tasks.Store, error) { return a.stores.Of(ctx, warehouse) },
-		Node:     a.config.NodeID,
-		Logger:   a.logger.With("component", "tasks"),
-		Lease:    catalog.TaskLease,
-		Keep:     catalog.TaskKept,
-		Observer: metrics.TaskObserver(a.metrics),
-	})
-	if err != nil {
-		return err
-	}
-	a.tasks.Store(runner)
-	a.cleanup.add("handing over background tasks", runner.Stop)
-	return nil
 }

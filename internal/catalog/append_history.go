@@ -134,7 +134,7 @@ func (a *appendPlan) replay(ctx context.Context, list *manifest.List, snapshots 
 	reading.SetLimit(replayedAtOnce)
 	for i, s := range snapshots {
 		reading.Go(func() (err error) {
-			defer background.Recover(a.opts.Logger, &err)
+			defer background.Recover(a.logger, &err)
 			added[i], err = a.files.appended(ctx, s)
 			return err
 		})

@@ -38,7 +38,7 @@ func (p *plan) appendAll(ctx context.Context, id Identifier, batch iter.Seq[*pen
 	}
 	files, err := p.snapshotFiles(e, base)
 	if err == nil {
-		files.store, err = p.Catalog.files.store(ctx, p.wh.Name)
+		files.store, err = p.files.store(ctx, p.wh.Name)
 	}
 	if err != nil || checkInside(p.wh, id, e.record.Location) != nil {
 		return nil, errNotCombined
@@ -108,7 +108,7 @@ func (a *appendPlan) append(ctx context.Context, env iceberg.Env, one *pendingAp
 	sequence, firstRowID := one.SequenceNumber, firstRowID(one.Snapshot)
 	// A commit to another branch also takes the sequence number.
 	if nextSequence, nextRowID := a.table.Numbers(); head != one.Parent() || sequence < nextSequence {
-		location, sequence, firstRowID = one.RebasedList(a.opts.NewUUID()), nextSequence, nextRowID
+		location, sequence, firstRowID = one.RebasedList(a.newUUID()), nextSequence, nextRowID
 	}
 	next, ok := list.Append(one.added, one.Parent(), one.ID, sequence, firstRowID)
 	if ok && location != "" {
@@ -124,9 +124,9 @@ func (a *appendPlan) append(ctx context.Context, env iceberg.Env, one *pendingAp
 	delete(a.lists, head)
 	a.table, a.lists[one.ID] = t, next
 	if location != "" {
-		a.OnAbandoned(func() { a.Catalog.files.janitor.delete(a.wh.Name, location) })
+		a.OnAbandoned(func() { a.plan.files.janitor.delete(a.wh.Name, location) })
 		// Not all clients delete a manifest list that they wrote for nothing.
-		a.OnApplied(func(ledger.Result) { a.Catalog.files.janitor.delete(a.wh.Name, one.ManifestList) })
+		a.OnApplied(func(ledger.Result) { a.plan.files.janitor.delete(a.wh.Name, one.ManifestList) })
 		a.writing.Go(func() error {
 			path, err := a.files.path(location)
 			if err != nil {

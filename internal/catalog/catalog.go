@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/tasks"
 )
 
 // Observer is told of events inside the catalog. Nil members are skipped.
@@ -21,14 +22,14 @@ type Observer struct {
 	OrphanKept func(location string)
 	// Reported is called for each metrics report of a client.
 	Reported func(*Report)
-	// TaskMade is called with the job's id after each change that created a background job.
-	TaskMade func(id []byte)
 }
 
 // Options configure a Catalog.
 type Options struct {
 	// Ledger is required.
 	Ledger *ledger.Ledger
+	// Tasks gets the purges of dropped tables. Required.
+	Tasks *tasks.Queue
 	// Stores is required.
 	Stores StoreOf
 	Logger *slog.Logger
@@ -47,9 +48,7 @@ type Options struct {
 	Leads func() bool
 	// AskLeader sends a question to AnswerAppend on the leader. After cluster.ErrUnavailable it has not arrived.
 	AskLeader func(ctx context.Context, question []byte) (answer []byte, err error)
-	// Node is the node that gets the background jobs of this catalog first. Default: whichever finds them.
-	Node     string
-	Observer Observer
+	Observer  Observer
 }
 
 func (o *Options) setDefaults() {
@@ -67,13 +66,9 @@ func (o *Options) setDefaults() {
 	}
 }
 
-// maxLargeDocuments bounds the requests that wait to read a large metadata file.
-const maxLargeDocuments = 256
-
 // Catalog reads and changes namespaces, tables and views. All that other nodes need is
 // in the replicated state. It is safe for concurrent use.
 type Catalog struct {
-	*Tasks
 	opts    Options
 	ledger  *ledger.Ledger
 	files   *files
@@ -82,8 +77,6 @@ type Catalog struct {
 	reports reports
 
 	warehouses warehouseRecords
-	// large serializes the reading of large metadata files, to bound memory.
-	large *ledger.Queues
 }
 
 // New makes a catalog. Close it.
@@ -92,6 +85,8 @@ func New(opts Options) (*Catalog, error) {
 	switch {
 	case opts.Ledger == nil:
 		return nil, errors.New("catalog: Ledger is missing")
+	case opts.Tasks == nil:
+		return nil, errors.New("catalog: Tasks is missing")
 	case opts.Stores == nil:
 		return nil, errors.New("catalog: Stores is missing")
 	case opts.NewUUID == nil:
@@ -106,7 +101,7 @@ func New(opts Options) (*Catalog, error) {
 		return nil, err
 	}
 	c := &Catalog{
-		Tasks: &Tasks{opts.Ledger}, opts: opts, ledger: opts.Ledger, files: newFiles(&opts), cache: cache, appends: appends, large: ledger.NewQueues(maxLargeDocuments),
+		opts: opts, ledger: opts.Ledger, files: newFiles(&opts), cache: cache, appends: appends,
 	}
 	return c, nil
 }
@@ -208,10 +203,17 @@ func (c *Catalog) warehouseName(name string) string {
 // plan is one attempt at a change in a warehouse.
 type plan struct {
 	*ledger.Plan
-	*Catalog
 	wh *WarehouseInfo
 	// claimed has the locations and folders that this plan assigns.
 	claimed []neighbour
+
+	files   *files
+	cache   *tableCache
+	appends *appends
+	tasks   *tasks.Queue
+	nowMs   func() uint64
+	newUUID func() string
+	logger  *slog.Logger
 }
 
 // plan begins an attempt at a change in a warehouse. It applies only if the warehouse
@@ -222,7 +224,14 @@ func (c *Catalog) plan(p *ledger.Plan, warehouse string) (*plan, error) {
 		return nil, err
 	}
 	p.Require(command.KeyUnchanged(state.WarehouseKey(wh.Name), wh.Revision))
-	return &plan{Plan: p, Catalog: c, wh: wh}, nil
+	return c.newPlan(p, wh), nil
+}
+
+func (c *Catalog) newPlan(p *ledger.Plan, wh *WarehouseInfo) *plan {
+	return &plan{
+		Plan: p, wh: wh,
+		files: c.files, cache: c.cache, appends: c.appends, tasks: c.opts.Tasks, nowMs: c.ledger.NowMs, newUUID: c.opts.NewUUID, logger: c.opts.Logger,
+	}
 }
 
 // transact carries out a change in a warehouse.

@@ -28,7 +28,7 @@ func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse
 }
 
 func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string) error {
-	now := state.Time(p.ledger.NowMs()).Format(time.RFC3339Nano)
+	now := state.Time(p.nowMs()).Format(time.RFC3339Nano)
 	updates, err := ownUpdate(ctx, map[string]any{"action": "set-properties", "updates": map[string]string{propReleased + location: now}})
 	if err != nil {
 		return err

@@ -13,14 +13,15 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 const (
-	// upgradePoll is how often a node checks whether tables need their folders. A restore can bring
-	// such tables at any time.
-	upgradePoll = 250 * time.Millisecond
+	// upgradePoll is how often a node checks whether it can upgrade the tables. After the upgrade it
+	// checks every upgradedPoll, because a restore can bring older tables at any time.
+	upgradePoll, upgradedPoll = 250 * time.Millisecond, 2 * time.Second
 	// upgradeRetry is the pause after an attempt that has failed.
 	upgradeRetry = 30 * time.Second
 	// upgradePage is how many tables are found by one scan, and upgradesAtOnce how many are changed at a time.
@@ -30,11 +31,10 @@ const (
 
 // KeepUpgrading calls UpgradeFolders while this node leads, until the context ends.
 func (c *Catalog) KeepUpgrading(ctx context.Context) {
-	for pause := upgradePoll; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
+	for pause := upgradePoll; backoff.Sleep(ctx, pause); {
+		if upgrade, err := c.upgradeState(); err == nil && upgrade.finished {
+			pause = upgradedPoll
+			continue
 		}
 		pause = upgradePoll
 		if !c.opts.Leads() {
@@ -50,18 +50,11 @@ func (c *Catalog) KeepUpgrading(ctx context.Context) {
 // UpgradeFolders records the folders of the tables that older programs have created, once all
 // members of the cluster keep them. It can be interrupted and repeated, also on another node.
 func (c *Catalog) UpgradeFolders(ctx context.Context) error {
-	v, err := c.ledger.Local()
-	if err != nil {
+	upgrade, err := c.upgradeState()
+	if err != nil || !upgrade.possible || upgrade.finished {
 		return err
 	}
-	upgrade, version := &state.FolderUpgrade{}, v.CommandVersion
-	value, _, err := v.Get(state.FolderUpgradeKey())
-	err = errors.Join(err, state.Decode(value, upgrade))
-	v.Close()
-	if err != nil || version < command.FoldersVersion || upgrade.Finished {
-		return err
-	}
-	begun, err := c.recordUpgrade(ctx, value.Revision, false)
+	begun, err := c.recordUpgrade(ctx, upgrade.revision, false)
 	if err != nil || begun == 0 {
 		return err
 	}
@@ -78,6 +71,24 @@ func (c *Catalog) UpgradeFolders(ctx context.Context) error {
 	}
 	_, err = c.recordUpgrade(ctx, begun, true)
 	return err
+}
+
+// upgradeState is the state of the upgrade on this node.
+type upgradeState struct {
+	possible, finished bool
+	revision           uint64
+}
+
+func (c *Catalog) upgradeState() (upgradeState, error) {
+	v, err := c.ledger.Local()
+	if err != nil {
+		return upgradeState{}, err
+	}
+	defer v.Close()
+	rec := &state.FolderUpgrade{}
+	value, _, err := v.Get(state.FolderUpgradeKey())
+	err = errors.Join(err, state.Decode(value, rec))
+	return upgradeState{possible: v.CommandVersion >= command.FoldersVersion, finished: rec.Finished, revision: value.Revision}, err
 }
 
 // recordUpgrade writes the state of the upgrade and returns its revision, or 0 if another node or a

@@ -19,9 +19,11 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/test/ledgertest"
 	_ "github.com/floeberg/floeberg/test/seed"
 )
@@ -167,9 +169,14 @@ func oneStore(store Store) StoreOf {
 	return func(context.Context, string) (Store, error) { return store, nil }
 }
 
+// tasks returns a queue of tasks that no runner serves.
+func (s *site) tasks() *tasks.Queue {
+	return tasks.NewQueue(ledger.New(s.log, ledger.Options{}), "", maintenance.Purge{}.Kind())
+}
+
 func (s *site) node(adjust ...func(*Options)) *Catalog {
 	s.t.Helper()
-	opts := Options{Ledger: ledger.New(s.log, ledger.Options{}), Stores: oneStore(s.st), NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" }}
+	opts := Options{Ledger: ledger.New(s.log, ledger.Options{}), Tasks: s.tasks(), Stores: oneStore(s.st), NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" }}
 	for _, a := range adjust {
 		a(&opts)
 	}

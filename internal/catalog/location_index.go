@@ -107,7 +107,7 @@ func (p *plan) firstNeighbour(folder string, own []byte) (first *neighbour, err 
 
 // trial returns a plan that is never proposed, to check locations in a state.
 func (c *Catalog) trial(v *state.View, wh *WarehouseInfo) *plan {
-	return &plan{Plan: &ledger.Plan{View: v}, Catalog: c, wh: wh}
+	return c.newPlan(&ledger.Plan{View: v}, wh)
 }
 
 // occupied is the refusal of a location that has a neighbour. It does not name that one, which may

@@ -40,16 +40,21 @@ const (
 	codecGzip = "gzip"
 )
 
+// maxLargeDocuments bounds the requests that wait to read a large metadata file.
+const maxLargeDocuments = 256
+
 // files writes, reads and deletes the metadata files of tables and views.
 type files struct {
 	stores   StoreOf
 	newUUID  func() string
 	maxBytes int64 // of a table's document
 	janitor  *janitor
+	// large serializes the reading of large metadata files, to bound memory.
+	large *ledger.Queues
 }
 
 func newFiles(opts *Options) *files {
-	f := &files{stores: opts.Stores, newUUID: opts.NewUUID, maxBytes: opts.MaxMetadataBytes}
+	f := &files{stores: opts.Stores, newUUID: opts.NewUUID, maxBytes: opts.MaxMetadataBytes, large: ledger.NewQueues(maxLargeDocuments)}
 	f.janitor = &janitor{deleteFile: f.deleteNow, logger: opts.Logger, kept: opts.Observer.OrphanKept}
 	f.janitor.start()
 	return f

@@ -157,7 +157,7 @@ func (p *plan) createNamespace(path Namespace, properties map[string]string) (*s
 		return nil, ledger.Refuse(ledger.KindAlreadyExists, "Namespace already exists: %s", path)
 	}
 	p.Require(command.KeyAbsent(key))
-	rec := &state.Namespace{Path: path, Properties: maps.Clone(properties), CreatedMs: p.ledger.NowMs()}
+	rec := &state.Namespace{Path: path, Properties: maps.Clone(properties), CreatedMs: p.nowMs()}
 	delete(rec.Properties, locationProperty)
 	var err error
 	if requested := properties[locationProperty]; requested != "" {

@@ -1,8 +1,6 @@
 package catalog
 
 import (
-	"encoding/binary"
-
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -12,11 +10,6 @@ import (
 
 // purge adds the background job that deletes the files of a dropped table.
 func (p *plan) purge(ch ledger.Change, id Identifier, rec *state.Table) error {
-	now := p.ledger.NowMs()
-	taskID, err := p.newTaskID(now)
-	if err != nil {
-		return err
-	}
 	// Older programs let a table be registered on top of the earlier files of another one.
 	switch first, err := p.firstNeighbour(rec.Location, rec.Id); {
 	case err != nil:
@@ -29,46 +22,20 @@ func (p *plan) purge(ch ledger.Change, id Identifier, rec *state.Table) error {
 	if err != nil {
 		return err
 	}
-	key := state.TaskKey(taskID)
-	p.Require(command.KeyAbsent(key))
-	for _, f := range own {
-		p.Write(command.PutValue(state.PurgeKey(f.Location, taskID), nil))
-	}
-	p.OnApplied(func(ledger.Result) {
-		if call := p.opts.Observer.TaskMade; call != nil {
-			call(taskID)
-		}
-	})
-	var lease *state.TaskLease
-	if p.opts.Node != "" {
-		leaseID, err := p.newID()
-		if err != nil {
-			return err
-		}
-		// This node is told of the task at once, so it need not write the lease itself.
-		lease = &state.TaskLease{Node: p.opts.Node, Id: leaseID, UntilMs: now + uint64(TaskLease.Milliseconds())}
-	}
-	return p.Put(key, &state.Task{
-		Id: taskID, Kind: TaskPurge, CreatedMs: now, Principal: ch.Principal,
-		Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name,
-		Status: state.TaskStatus_TASK_STATUS_WAITING, Lease: lease,
+	task := &state.Task{
+		Kind: state.TaskKindPurge, Principal: ch.Principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name,
 		Work: &state.Task_Purge{Purge: &state.Purge{
 			TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: own[1:].Locations(),
 		}},
-	})
-}
-
-// newTaskID makes a UUID of version 7. It begins with the time, so tasks sort by age.
-func (c *Catalog) newTaskID(nowMs uint64) ([]byte, error) {
-	id, err := c.newID()
-	if err != nil {
-		return nil, err
 	}
-	random := [2]byte{id[6], id[7]}
-	binary.BigEndian.PutUint64(id, nowMs<<16)
-	id[6], id[7] = 0x70|random[0]&0x0F, random[1]
-	id[8] = 0x80 | id[8]&0x3F
-	return id, nil
+	if err := p.tasks.Add(p.Plan, task); err != nil {
+		return err
+	}
+	// The end of the task removes these records: see maintenance.Purge.
+	for _, f := range own {
+		p.Write(command.PutValue(state.PurgeKey(f.Location, task.Id), nil))
+	}
+	return nil
 }
 
 // requireNoPurges refuses a table if files of a dropped one are being deleted at, below or

@@ -169,7 +169,7 @@ func TestCloseDoesNotWaitForADeadStore(t *testing.T) {
 		return ctx.Err()
 	}}
 	c, err := New(Options{
-		Ledger: ledger.New(s.log, ledger.Options{}), Stores: oneStore(w), NewUUID: func() string { return "" },
+		Ledger: ledger.New(s.log, ledger.Options{}), Tasks: s.tasks(), Stores: oneStore(w), NewUUID: func() string { return "" },
 		Observer: Observer{OrphanKept: func(location string) {
 			mu.Lock()
 			defer mu.Unlock()

@@ -12,8 +12,8 @@ import (
 )
 
 // newID makes the identity of a catalog entry, 16 bytes.
-func (c *Catalog) newID() ([]byte, error) {
-	id, err := uuid.Parse(c.opts.NewUUID())
+func (p *plan) newID() ([]byte, error) {
+	id, err := uuid.Parse(p.newUUID())
 	if err != nil {
 		return nil, ledger.RefuseBecause(ledger.KindUnavailable, err, "No UUID could be generated")
 	}

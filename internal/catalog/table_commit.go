@@ -106,7 +106,7 @@ func (p *plan) draftStaged(ctx context.Context, req CommitTable) (*draft, error)
 	}
 	updates := req.Updates
 	if !slices.ContainsFunc(updates, func(u iceberg.Update) bool { return u.Action() == "set-location" }) {
-		location, err := newLocation(p.wh, ns, req.Name, p.opts.NewUUID(), "")
+		location, err := newLocation(p.wh, ns, req.Name, p.newUUID(), "")
 		if err != nil {
 			return nil, err
 		}

@@ -73,7 +73,9 @@ func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested
 // would refuse. It makes the folder for metadata if the store has folders, and stores nothing but
 // the answer of a request with an Idempotency-Key.
 func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*Table, error) {
-	d, err := p.trial(p.View, p.wh).draftCreate(req.Identifier, t, req.MayWrite)
+	trial := *p
+	trial.Plan, trial.claimed = &ledger.Plan{View: p.View}, nil // never proposed
+	d, err := trial.draftCreate(req.Identifier, t, req.MayWrite)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +102,7 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table, mayWrite MayWrite) (
 	if err != nil {
 		return nil, err
 	}
-	rec := &state.Table{Id: entryID, Uuid: t.UUID(), CreatedMs: p.ledger.NowMs()}
+	rec := &state.Table{Id: entryID, Uuid: t.UUID(), CreatedMs: p.nowMs()}
 	folders := p.foldersOf(id, rec, mayWrite)
 	if err := folders.create(t); err != nil {
 		return nil, err
@@ -114,7 +116,7 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table, mayWrite MayWrite) (
 // env returns the environment of a metadata change: time, UUIDs, file location and form.
 func (p *plan) env(metadataLocation string) iceberg.Env {
 	return iceberg.Env{
-		NowMs: int64(p.ledger.NowMs()), NewUUID: p.opts.NewUUID, MetadataLocation: metadataLocation, SmallHead: p.smallHeads(),
+		NowMs: int64(p.nowMs()), NewUUID: p.newUUID, MetadataLocation: metadataLocation, SmallHead: p.smallHeads(),
 	}
 }
 

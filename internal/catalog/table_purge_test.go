@@ -29,7 +29,7 @@ func TestRegisterWhilePurging(t *testing.T) {
 		_, err := c.RegisterTable(t.Context(), ledger.Change{}, "", req)
 		wantKind(t, err, ledger.KindAlreadyExists)
 	}
-	if _, err := c.CancelTask(t.Context(), ledger.Change{}, mustTasks(t, c)[0].ID); err != nil {
+	if _, err := c.opts.Tasks.Cancel(t.Context(), ledger.Change{}, mustTasks(t, c)[0].ID); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.RegisterTable(t.Context(), ledger.Change{}, "", register(ident("ns", "t"), dropped)); err != nil {
@@ -84,7 +84,7 @@ func TestPurgeWithinARegister(t *testing.T) {
 			s.log.ahead(func(*command.Transaction) {
 				purge()
 				// The end of a task that nobody works on is one as any other.
-				if _, err := b.CancelTask(t.Context(), ledger.Change{}, mustTasks(t, b)[0].ID); err != nil {
+				if _, err := b.opts.Tasks.Cancel(t.Context(), ledger.Change{}, mustTasks(t, b)[0].ID); err != nil {
 					t.Error(err)
 				}
 				if err := os.Remove(strings.TrimPrefix(req.MetadataLocation, "file://")); err != nil {
@@ -109,7 +109,7 @@ func TestRegisterWhileAnotherPurgeEnds(t *testing.T) {
 	mustTable(t, a, "ns", "old")
 	mustPurge(t, a, "ns", "old")
 	s.log.ahead(func(*command.Transaction) {
-		if _, err := b.CancelTask(t.Context(), ledger.Change{}, mustTasks(t, b)[0].ID); err != nil {
+		if _, err := b.opts.Tasks.Cancel(t.Context(), ledger.Change{}, mustTasks(t, b)[0].ID); err != nil {
 			t.Error(err)
 		}
 	})

@@ -87,7 +87,7 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 			return nil, err
 		}
 	}
-	rec := &state.Table{Id: id, MetadataLocation: r.req.MetadataLocation, Uuid: r.table.UUID(), CreatedMs: p.ledger.NowMs()}
+	rec := &state.Table{Id: id, MetadataLocation: r.req.MetadataLocation, Uuid: r.table.UUID(), CreatedMs: p.nowMs()}
 	if old != nil {
 		rec.CreatedMs = old.record.CreatedMs
 		p.removeTable(old)
@@ -170,7 +170,7 @@ func (r *registration) read(ctx context.Context, p *plan) error {
 		}
 		return p.files.checkExists(ctx, p.wh.Name, r.req.MetadataLocation)
 	}
-	r.table, r.leave, err = p.readTable(ctx, p.wh, r.req.MetadataLocation, p.opts.NewUUID())
+	r.table, r.leave, err = p.files.readTable(ctx, p.wh, r.req.MetadataLocation, p.newUUID())
 	if err != nil {
 		return err
 	}
@@ -210,14 +210,14 @@ const smallDocument = 8 << 20
 // readTable reads and parses a metadata file. Large ones are read one at a time, so that
 // a few requests can't fill the memory; leave ends the turn. Old files of version 1 have no UUID:
 // their tables get the given one, because clients name it in each commit.
-func (c *Catalog) readTable(ctx context.Context, wh *WarehouseInfo, location, uuid string) (t *iceberg.Table, leave func(), err error) {
+func (f *files) readTable(ctx context.Context, wh *WarehouseInfo, location, uuid string) (t *iceberg.Table, leave func(), err error) {
 	leave = func() {}
-	doc, err := c.files.read(ctx, wh, location, min(smallDocument, c.opts.MaxMetadataBytes))
-	if ledger.KindOf(err) == ledger.KindTooLarge && c.opts.MaxMetadataBytes > smallDocument {
-		if leave, err = c.large.Enter(ctx, "documents"); err != nil {
+	doc, err := f.read(ctx, wh, location, min(smallDocument, f.maxBytes))
+	if ledger.KindOf(err) == ledger.KindTooLarge && f.maxBytes > smallDocument {
+		if leave, err = f.large.Enter(ctx, "documents"); err != nil {
 			return nil, nil, err
 		}
-		doc, err = c.files.read(ctx, wh, location, c.opts.MaxMetadataBytes)
+		doc, err = f.read(ctx, wh, location, f.maxBytes)
 	}
 	if err == nil {
 		t, err = parseTable(location, doc)

@@ -60,7 +60,7 @@ func (c *Catalog) VerifyTable(ctx context.Context, read ledger.Read, warehouse s
 	if err != nil {
 		return nil, err
 	}
-	file, leave, err := c.readTable(ctx, wh, e.record.MetadataLocation, e.record.Uuid)
+	file, leave, err := c.files.readTable(ctx, wh, e.record.MetadataLocation, e.record.Uuid)
 	if err == nil {
 		defer leave()
 	}
@@ -284,7 +284,7 @@ func (p *plan) rebuild(ctx context.Context, id Identifier) (*Verification, error
 	if err != nil {
 		return nil, err
 	}
-	file, leave, err := p.readTable(ctx, p.wh, e.record.MetadataLocation, e.record.Uuid)
+	file, leave, err := p.files.readTable(ctx, p.wh, e.record.MetadataLocation, e.record.Uuid)
 	if err != nil {
 		return nil, err
 	}

@@ -59,7 +59,7 @@ func (p *plan) newViewRecord(view *iceberg.View) (*state.ViewEntry, error) {
 	if err := p.claim(canonical, id, id); err != nil {
 		return nil, err
 	}
-	return &state.ViewEntry{Id: id, Location: canonical, Uuid: view.UUID(), CreatedMs: p.ledger.NowMs()}, nil
+	return &state.ViewEntry{Id: id, Location: canonical, Uuid: view.UUID(), CreatedMs: p.nowMs()}, nil
 }
 
 // RegisterView creates a view from an existing metadata file, such as that of a dropped

@@ -1,85 +1,190 @@
 package tasks
 
 import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 
-	"github.com/google/uuid"
-
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// found is a task as read from one state.
-type found struct {
-	id       string
-	record   *state.Task
-	revision uint64
-}
+const (
+	// maxCandidates bounds the tasks of one kind that a search collects. A node begins fewer between two searches.
+	maxCandidates = 256
+	// maxRepairs bounds the entries of the index that one transaction repairs.
+	maxRepairs = 500
+)
 
-// name returns the task's id as text.
-func (f *found) name() string {
-	if id, err := uuid.FromBytes([]byte(f.id)); err == nil {
-		return id.String()
-	}
-	return fmt.Sprintf("%x", f.id)
-}
-
-// finder finds tasks that are due.
+// finder finds tasks that are due, and repairs the index. Only the runner's loop uses it.
 type finder struct {
-	candidates []string // ids of tasks that may be due, those of the last search by age
-	index      uint64   // index of the last searched state
-	next       uint64   // replicated time of the next search even without a change; 0 if there is none
+	queue    *Queue
+	logger   *slog.Logger
+	isActive func(id []byte) bool
+
+	candidates []candidate     // tasks that may be due, those of the last search by due time
+	index      uint64          // index of the last searched state
+	next       uint64          // replicated time of the next search even without a change; 0 if there is none
+	unknown    map[string]bool // the unknown kinds that were logged
+	sweep      sweep
 }
 
-// search adds all unfinished tasks to the candidates. It reads the state only if that has changed or the
-// time of a task has come, so an idle cluster costs nothing.
-func (f *finder) search(r *Runner) error {
-	v, err := r.opts.Ledger.Local()
+type candidate struct {
+	id    []byte
+	dueMs uint64
+}
+
+// search replaces the candidates. It reads the state only if that has changed or the time of a task has come,
+// so an idle cluster costs nothing.
+func (f *finder) search(ctx context.Context) error {
+	v, err := f.queue.ledger.Local()
 	if err != nil {
 		return err
 	}
-	defer v.Close()
-	if v.Index == f.index && (f.next == 0 || r.opts.Ledger.NowMs() < f.next) {
+	now := f.queue.ledger.NowMs()
+	if v.Index == f.index && (f.next == 0 || now < f.next) {
+		v.Close()
 		return nil
 	}
-	f.index, f.next = v.Index, 0
-	// Finished tasks are kept for a week. The locations that are being purged lead to the others.
-	err = v.Scan(state.SpaceRange(state.SpacePurge), func(key []byte, _ state.Value) bool {
-		if id, ok := state.PurgeTaskID(key); ok {
-			f.candidates = append(f.candidates, string(id))
+	f.index, f.next, f.candidates = v.Index, 0, nil
+	missing, swept, sweepErr := f.sweep.missing(v, now)
+	stale := &command.Transaction{}
+	err = errors.Join(sweepErr, f.readFronts(v, now, stale))
+	v.Close()
+	if err != nil {
+		f.reset()
+	}
+	slices.SortStableFunc(f.candidates, func(a, b candidate) int { return cmp.Compare(a.dueMs, b.dueMs) })
+	if len(stale.Writes) > 0 {
+		f.repair(ctx, stale)
+	}
+	for entries := range slices.Chunk(missing, maxRepairs) {
+		// Without preconditions: if a task has changed meanwhile, its entry is only stale.
+		tx := &command.Transaction{}
+		for _, entry := range entries {
+			tx.Writes = append(tx.Writes, command.PutValue(entry, nil))
 		}
-		return true
-	})
-	slices.Sort(f.candidates)
-	f.candidates = slices.Compact(f.candidates)
+		if !f.repair(ctx, tx) {
+			return err
+		}
+	}
+	f.sweep = swept
 	return err
 }
 
-// due removes candidates until one is due, and returns that one, or nil.
-func (f *finder) due(r *Runner) (*found, error) {
-	v, err := r.opts.Ledger.Local()
+// repair reports whether a change of the index was applied.
+func (f *finder) repair(ctx context.Context, tx *command.Transaction) bool {
+	f.reset()
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
+	defer cancel()
+	revision, err := f.queue.ledger.Apply(ctx, tx)
 	if err != nil {
-		return nil, err
+		f.logger.Debug("failed to repair the index of tasks; retrying", "error", err)
+	}
+	return revision != 0
+}
+
+// readFronts reads the front of each kind's part of the index.
+func (f *finder) readFronts(v *state.View, now uint64, stale *command.Transaction) (failed error) {
+	for rest := state.SpaceRange(state.SpaceTaskDue); ; {
+		var first []byte
+		err := v.Scan(rest, func(key []byte, _ state.Value) bool { first = bytes.Clone(key); return false })
+		if err != nil || first == nil {
+			return errors.Join(failed, err)
+		}
+		kind, _, _, err := state.TaskDue(first)
+		if err != nil {
+			return errors.Join(failed, err)
+		}
+		entries := state.TasksDue(kind)
+		rest.Start = entries.End
+		if _, known := f.queue.kinds[kind]; known {
+			failed = errors.Join(failed, f.readFront(v, state.KeyRange{Start: first, End: entries.End}, now, stale))
+		} else if !f.unknown[kind] {
+			f.unknown[kind] = true
+			f.logger.Warn("this node can't run tasks of an unknown kind and leaves them to others; upgrade it", "kind", kind)
+		}
+	}
+}
+
+// readFront adds the due tasks of one kind to the candidates, and the repair of their wrong entries to stale. It
+// goes on after a record that it can't read.
+func (f *finder) readFront(v *state.View, entries state.KeyRange, now uint64, stale *command.Transaction) (failed error) {
+	limit := len(f.candidates) + maxCandidates
+	err := v.Scan(entries, func(key []byte, _ state.Value) bool {
+		_, dueMs, id, err := state.TaskDue(key)
+		if err != nil {
+			failed = err
+			return true
+		}
+		if dueMs > now {
+			f.searchAt(dueMs)
+			return false
+		}
+		task, revision, ok, err := v.Task(id)
+		if err != nil {
+			failed = fmt.Errorf("task %s: %w", idText(id), err)
+			return true
+		}
+		var right []byte
+		if ok {
+			right = dueKey(task)
+		}
+		switch {
+		case !bytes.Equal(key, right):
+			stale.Preconditions = append(stale.Preconditions, command.KeyUnchanged(state.TaskKey(id), revision))
+			stale.Writes = append(stale.Writes, moveEntry(bytes.Clone(key), right)...)
+		case f.mayTake(task, now):
+			f.candidates = append(f.candidates, candidate{id, dueMs})
+		}
+		return len(f.candidates) < limit && len(stale.Preconditions) < maxRepairs
+	})
+	return errors.Join(failed, err)
+}
+
+// due removes candidates until one is due, and returns its record with the revision, or nil.
+func (f *finder) due() (*state.Task, uint64, error) {
+	if len(f.candidates) == 0 {
+		return nil, 0, nil
+	}
+	v, err := f.queue.ledger.Local()
+	if err != nil {
+		return nil, 0, err
 	}
 	defer v.Close()
-	now := r.opts.Ledger.NowMs()
+	now := f.queue.ledger.NowMs()
 	for len(f.candidates) > 0 {
-		id := f.candidates[0]
-		task, revision, ok, err := v.Task([]byte(id))
-		if err != nil {
-			return nil, err
-		}
+		task, revision, ok, err := v.Task(f.candidates[0].id)
 		f.candidates = f.candidates[1:]
-		if !ok || task.FinishedMs != 0 || task.GetPurge() == nil || r.isActive(id) {
-			continue
+		if err != nil {
+			f.reset()
+			return nil, 0, err
 		}
-		if at := r.dueAt(task); at > now {
-			f.searchAt(at)
-			continue
+		if ok && f.mayTake(task, now) {
+			return task, revision, nil
 		}
-		return &found{id: id, record: task, revision: revision}, nil
 	}
-	return nil, nil
+	return nil, 0, nil
+}
+
+// mayTake reports whether this node may take a task now. If it is too early, the finder searches again in time.
+func (f *finder) mayTake(task *state.Task, now uint64) bool {
+	if task.FinishedMs != 0 || f.isActive(task.Id) {
+		return false
+	}
+	// A lease of this node for a task that is not active is from its creation, or from before a restart.
+	at := task.RetryMs
+	if lease := task.Lease; lease != nil && lease.Node != f.queue.node {
+		at = lease.UntilMs
+	}
+	if at > now {
+		f.searchAt(at)
+	}
+	return at <= now
 }
 
 // reset makes the next search read the state in any case.
@@ -89,13 +194,4 @@ func (f *finder) searchAt(at uint64) {
 	if f.next == 0 || at < f.next {
 		f.next = at
 	}
-}
-
-// dueAt returns when this node may take a task.
-func (r *Runner) dueAt(task *state.Task) uint64 {
-	if lease := task.GetLease(); lease != nil && lease.Node != r.opts.Node {
-		return lease.UntilMs
-	}
-	// A lease of this node that is not active is from before a restart.
-	return task.RetryMs
 }

@@ -1,318 +1,216 @@
 package tasks_test
 
 import (
+	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
-	"path/filepath"
-	"slices"
-	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/google/uuid"
+	"go.uber.org/goleak"
 
+	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/ledgertest"
-	"github.com/floeberg/floeberg/test/manifesttest"
 )
 
-// sharedLog is one log in front of one real state machine, for several nodes.
-type sharedLog struct {
-	ledgertest.Log
-	frozenMs atomic.Uint64 // where this machine's clock stands still; 0 is that it goes
-	aheadMs  atomic.Uint64 // how far replicated time is ahead of this machine's
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+const lease = 15 * time.Second
+
+// site is a cluster: one real state machine for all its nodes.
+type site struct {
+	t   *testing.T
+	log ledgertest.Log
 }
 
-func (l *sharedLog) now() uint64 {
-	now := l.frozenMs.Load()
-	if now == 0 {
-		now = uint64(time.Now().UnixMilli())
-	}
-	return now + l.aheadMs.Load()
+// inSite runs a test with a new cluster of this program, in virtual time.
+func inSite(t *testing.T, test func(*testing.T, *site)) {
+	t.Helper()
+	inMixedSite(t, func(t *testing.T, s *site) {
+		s.log.RaiseVersion(t)
+		test(t, s)
+	})
 }
 
-// freeze stops replicated time but for what skip adds.
-func (l *sharedLog) freeze() { l.frozenMs.Store(uint64(time.Now().UnixMilli())) }
-
-func (l *sharedLog) skip(d time.Duration) { l.aheadMs.Add(uint64(d.Milliseconds())) }
-
-func (l *sharedLog) Propose(ctx context.Context, tx *command.Transaction) (command.Result, error) {
-	if err := ctx.Err(); err != nil {
-		return command.Result{}, err
-	}
-	return l.Log.Propose(ctx, tx)
+// inMixedSite is inSite for a cluster in which some nodes run an older program.
+func inMixedSite(t *testing.T, test func(*testing.T, *site)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) { test(t, &site{t: t, log: ledgertest.NewLog(t)}) })
 }
 
-// errDead is what a node gets that was killed.
-var errDead = errors.New("this node is dead")
-
-// node is one node's way to log and store. Once it is killed nothing that its
-// runner still does reaches either.
+// node is a node of a site.
 type node struct {
-	*sharedLog
-	storage.Store
-	name string
-	dead atomic.Bool
-	// deleting, if set, is called ahead of each call that deletes.
-	deleting func(n *node, locations []string) error
+	ledgertest.Log
+	t     *testing.T
+	queue *tasks.Queue
+	// keysRead counts the keys that the node reads from the state, and runs its attempts.
+	keysRead, runs atomic.Int64
+	// cutOff keeps its proposals from the log.
+	cutOff atomic.Bool
+
+	mu     sync.Mutex
+	logged bytes.Buffer
+}
+
+// node returns a node whose runner is not started.
+func (s *site) node(name string, kinds ...tasks.Kind) *node {
+	n := &node{Log: s.log, t: s.t}
+	n.queue = tasks.NewQueue(ledger.New(n, ledger.Options{}), name, kinds...)
+	return n
+}
+
+// start starts the node's runner; the test stops it.
+func (n *node) start() *node {
+	n.t.Helper()
+	r, err := n.queue.Start(tasks.Options{
+		Logger:   slog.New(slog.NewTextHandler(n, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		RunEnded: func(tasks.Result, time.Duration) { n.runs.Add(1) },
+	})
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	n.t.Cleanup(func() {
+		if err := r.Stop(context.Background()); err != nil {
+			n.t.Error(err)
+		}
+	})
+	return n
+}
+
+func (n *node) Write(line []byte) (int, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.logged.Write(line)
+}
+
+func (n *node) warnings() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.logged.String()
 }
 
 func (n *node) Propose(ctx context.Context, tx *command.Transaction) (command.Result, error) {
-	if n.dead.Load() {
-		return command.Result{}, errDead
+	if n.cutOff.Load() {
+		return command.Result{}, cluster.ErrUnavailable
 	}
-	return n.sharedLog.Propose(ctx, tx)
+	return n.Log.Propose(ctx, tx)
 }
 
-func (n *node) Get(ctx context.Context, location string, most int64) ([]byte, error) {
-	if n.dead.Load() {
-		return nil, errDead
+func (n *node) View(context.Context, cluster.Consistency, time.Duration) (*state.View, error) {
+	v, err := n.State()
+	if err == nil {
+		v.Reader = countingReader{v.Reader, &n.keysRead}
 	}
-	return n.Store.Get(ctx, location, most)
+	return v, err
 }
 
-func (n *node) DeleteMany(ctx context.Context, locations []string) error {
-	if n.deleting != nil {
-		if err := n.deleting(n, locations); err != nil {
-			return err
-		}
-	}
-	if n.dead.Load() {
-		return errDead
-	}
-	return n.Store.DeleteMany(ctx, locations)
+type countingReader struct {
+	state.Reader
+	keys *atomic.Int64
 }
 
-// site is a warehouse on a local folder.
-type site struct {
-	t     *testing.T
-	log   *sharedLog
-	dir   string
-	root  string
-	store storage.Store
-	cat   *catalog.Catalog
+func (r countingReader) Get(key []byte) (state.Value, bool, error) {
+	r.keys.Add(1)
+	return r.Reader.Get(key)
 }
 
-func newSite(t *testing.T) *site {
-	t.Helper()
-	s := &site{t: t, log: &sharedLog{Log: ledgertest.NewLog(t)}, dir: filepath.Join(t.TempDir(), "wh")}
-	s.log.RaiseVersion(t)
-	s.log.Clock = s.log.now
-	var err error
-	s.root = "file://" + s.dir
-	if s.store, err = storage.Open(s.root, storage.Config{}); err != nil {
-		t.Fatal(err)
-	}
-	data, err := state.Encode(&state.Warehouse{Name: "default", Root: s.root})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.log.Propose(t.Context(), &command.Transaction{Writes: []*command.Write{command.PutValue(state.WarehouseKey("default"), data)}}); err != nil {
-		t.Fatal(err)
-	}
-	s.cat, err = catalog.New(catalog.Options{Ledger: ledger.New(s.log, ledger.Options{}), Stores: func(context.Context, string) (catalog.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		s.cat.Close()
-		if err := s.store.Close(); err != nil {
-			t.Error(err)
-		}
+func (r countingReader) Scan(keys state.KeyRange, fn func([]byte, state.Value) bool) error {
+	return r.Reader.Scan(keys, func(key []byte, value state.Value) bool {
+		r.keys.Add(1)
+		return fn(key, value)
 	})
-	if _, err := s.cat.CreateNamespace(t.Context(), ledger.Change{}, "", []string{"ns"}, nil); err != nil {
-		t.Fatal(err)
-	}
-	return s
 }
 
-// only is the store of every warehouse.
-func only(store tasks.Store) tasks.StoreOf {
-	return func(context.Context, string) (tasks.Store, error) { return store, nil }
+// kind returns the kind "test".
+func kind(run func(context.Context, *tasks.Job) error) tasks.Kind {
+	return tasks.Kind{Name: "test", Run: run}
 }
 
-// start starts a node's runner; the test stops it unless it was stopped.
-func (s *site) start(n *node, adjust ...func(*tasks.Options)) *tasks.Runner {
-	s.t.Helper()
-	n.sharedLog, n.Store = s.log, s.store
-	opts := tasks.Options{
-		Ledger: ledger.New(n, ledger.Options{}), Stores: only(n), Node: n.name, Poll: 5 * time.Millisecond, Renew: 20 * time.Millisecond,
-		Logger: slog.New(slog.DiscardHandler),
-	}
-	for _, a := range adjust {
-		a(&opts)
-	}
-	r, err := tasks.New(opts)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.t.Cleanup(func() {
-		if err := r.Stop(context.Background()); err != nil {
-			s.t.Error(err)
-		}
-	})
-	return r
-}
+// quick is a kind whose tasks succeed at once.
+var quick = kind(func(context.Context, *tasks.Job) error { return nil })
 
-// path is where a file at a location is.
-func path(location string) string { return strings.TrimPrefix(location, "file://") }
-
-// write makes a file, as an engine does.
-func (s *site) write(location string, body []byte) string {
-	s.t.Helper()
-	if err := os.MkdirAll(filepath.Dir(path(location)), 0o755); err != nil {
-		s.t.Fatal(err)
-	}
-	if err := os.WriteFile(path(location), body, 0o644); err != nil {
-		s.t.Fatal(err)
-	}
-	return location
-}
-
-// files lists all files of the warehouse.
-func (s *site) files() []string {
-	s.t.Helper()
-	var found []string
-	err := filepath.WalkDir(s.dir, func(p string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() {
-			found = append(found, "file://"+p)
-		}
-		return err
-	})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	slices.Sort(found)
-	return found
-}
-
-const schema = `{"type":"struct","schema-id":0,"fields":[{"id":1,"name":"id","required":true,"type":"long"},{"id":2,"name":"data","required":false,"type":"string"}]}`
-
-// create makes a table at a place of its own below the namespace's location.
-func (s *site) create(name string, properties map[string]string) (location string) {
-	s.t.Helper()
-	location = s.root + "/ns/" + name
-	_, err := s.cat.CreateTable(s.t.Context(), ledger.Change{}, "", catalog.CreateTable{
-		Identifier: ident(name), Location: location, Schema: json.RawMessage(schema), Properties: properties,
-		MayWrite: func(string, catalog.Identifier) bool { return true },
-	})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return location
-}
-
-func ident(name string) catalog.Identifier {
-	return catalog.Identifier{Namespace: catalog.Namespace{"ns"}, Name: name}
-}
-
-func (s *site) commit(name, updates string) {
-	s.t.Helper()
-	ups, err := iceberg.ParseUpdates(s.t.Context(), []byte(updates))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	if _, err := s.cat.CommitTable(s.t.Context(), ledger.Change{}, "", catalog.CommitTable{Identifier: ident(name), Updates: ups}); err != nil {
-		s.t.Fatal(err)
-	}
-}
-
-// addSnapshot commits a snapshot onto the one before.
-func (s *site) addSnapshot(name string, id int64, list string) {
-	s.t.Helper()
-	parent := ""
-	if id > 1 {
-		parent = fmt.Sprintf(`"parent-snapshot-id":%d,`, id-1)
-	}
-	s.commit(name, fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,%s"sequence-number":%d,"timestamp-ms":%d,"manifest-list":%q,"summary":{"operation":"append"},"schema-id":0}},
-		{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%d}]`,
-		id, parent, id, s.log.NowMs(), list, id))
-}
-
-// fill gives a table a history: each snapshot adds a manifest of so many files to
-// those before it, every third one of delete files; and statistics of both kinds.
-func (s *site) fill(name, location string, snapshots, files int) {
-	s.t.Helper()
-	var listed []manifesttest.File
-	mark := uuid.NewString()
-	for snapshot := int64(1); snapshot <= int64(snapshots); snapshot++ {
-		deletes := snapshot%3 == 0
-		var entries []manifesttest.Entry
-		for i := range files {
-			file := s.write(fmt.Sprintf("%s/data/p=%d%%2F/%d-%s.parquet", location, i%3, snapshot, uuid.NewString()), nil)
-			entries = append(entries, manifesttest.Entry{Path: file, Deletes: deletes})
-			if i == 0 && snapshot > 1 {
-				// Named by an earlier manifest as well, as after a merge.
-				entries = append(entries, manifesttest.Entry{Path: file, Deletes: deletes})
+// add creates tasks in one transaction, and returns the id of the last one.
+func (n *node) add(records ...*state.Task) string {
+	n.t.Helper()
+	_, err := ledger.New(n.Log, ledger.Options{}).Transact(n.t.Context(), ledger.Change{}.On([]byte("test")), func(_ context.Context, p *ledger.Plan) error {
+		for _, task := range records {
+			if err := n.queue.Add(p, task); err != nil {
+				return err
 			}
 		}
-		body := manifesttest.Manifest(snapshot, entries)
-		m := s.write(fmt.Sprintf("%s/metadata/%d-m0-%s.avro", location, snapshot, mark), body)
-		listed = append(listed, manifesttest.File{Path: m, Length: int64(len(body)), Deletes: deletes})
-		s.addSnapshot(name, snapshot, s.write(fmt.Sprintf("%s/metadata/snap-%d-%s.avro", location, snapshot, mark), manifesttest.List(snapshot, listed)))
+		return nil
+	})
+	if err != nil {
+		n.t.Fatal(err)
 	}
-	s.commit(name, fmt.Sprintf(`[{"action":"set-statistics","statistics":{"snapshot-id":1,"statistics-path":%q,"file-size-in-bytes":1,"file-footer-size-in-bytes":1,"blob-metadata":[]}},
-		{"action":"set-partition-statistics","partition-statistics":{"snapshot-id":1,"statistics-path":%q,"file-size-in-bytes":1}}]`,
-		s.write(location+"/metadata/"+mark+".stats", nil), s.write(location+"/metadata/partition-"+mark+".parquet", nil)))
+	return idOf(records[len(records)-1])
 }
 
-func (s *site) drop(name string) {
-	s.t.Helper()
-	if _, err := s.cat.DropTable(s.t.Context(), ledger.Change{Principal: "somebody"}, "", ident(name), true); err != nil {
-		s.t.Fatal(err)
+func idOf(task *state.Task) string { return uuid.UUID(task.Id).String() }
+
+// dueIn returns a task of the kind "test". It is due at once if d is 0.
+func dueIn(d time.Duration) *state.Task {
+	if d == 0 {
+		return &state.Task{Kind: "test"}
 	}
+	return &state.Task{Kind: "test", RetryMs: inMs(d)}
 }
 
-// task is the only task there is, or the newest.
-func (s *site) task() catalog.TaskInfo {
+func inMs(d time.Duration) uint64 { return uint64(time.Now().Add(d).UnixMilli()) }
+
+func (s *site) task(id string) *tasks.Info {
 	s.t.Helper()
-	list, err := s.cat.ListTasks(s.t.Context(), ledger.Read{}, "", ledger.Page{})
+	info, err := s.node("").queue.Get(s.t.Context(), ledger.Read{}, id)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	if len(list.Tasks) == 0 {
-		s.t.Fatal("there is no task")
-	}
-	return list.Tasks[len(list.Tasks)-1]
+	return info
 }
 
-// await waits until the newest task is as it should be.
-func (s *site) await(what string, holds func(catalog.TaskInfo) bool) catalog.TaskInfo {
+func (s *site) await(id string, holds func(*tasks.Info) bool) (last *tasks.Info) {
 	s.t.Helper()
-	var last catalog.TaskInfo
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(2 * time.Millisecond) {
-		if last = s.task(); holds(last) {
-			return last
+	await.Success(s.t, "a task", func() error {
+		if last = s.task(id); !holds(last) {
+			return fmt.Errorf("it is %+v", last)
 		}
-	}
-	s.t.Fatalf("waited for a task %s, and saw %+v", what, last)
+		return nil
+	})
 	return last
 }
 
-func (s *site) awaitDone() catalog.TaskInfo {
+func done(i *tasks.Info) bool { return i.Status == tasks.Done }
+
+// entries returns the number of entries in the index.
+func (s *site) entries() int {
 	s.t.Helper()
-	return s.await("to be done", func(i catalog.TaskInfo) bool { return i.Status == catalog.TaskDone })
+	v, err := s.log.State()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer v.Close()
+	n, err := v.Count(s.t.Context(), state.SpaceRange(state.SpaceTaskDue))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return n
 }
 
-// wantFiles compares the warehouse with what should be in it.
-func (s *site) wantFiles(want []string) {
-	s.t.Helper()
-	want = slices.Clone(want)
-	slices.Sort(want)
-	if diff := cmp.Diff(want, s.files()); diff != "" {
-		s.t.Fatalf("files (-want +there):\n%s", diff)
-	}
+// change changes the state, but no task. Replicated time advances only with the log.
+func (s *site) change() { s.log.PutBytes(s.t, state.WarehousesChangedKey(), nil) }
+
+// settle lets so much time pass that no runner expects a write of an older program any more.
+func (s *site) settle() {
+	time.Sleep(6 * time.Minute)
+	s.change()
+	time.Sleep(2 * time.Second)
 }

@@ -3,424 +3,213 @@ package tasks_test
 import (
 	"context"
 	"errors"
-	"fmt"
-	"math/rand/v2"
-	"slices"
+	"log/slog"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/google/uuid"
-	"go.uber.org/goleak"
-
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-const lease = 15 * time.Second
-
-// holds fails unless the task is this node's at this moment.
-func (s *site) holds(n *node, id string) error {
-	v, err := s.log.State()
-	if err != nil {
-		return err
-	}
-	defer v.Close()
-	parsed := uuid.MustParse(id)
-	task, _, _, err := v.Task(parsed[:])
-	if err != nil {
-		return err
-	}
-	if now := s.log.NowMs(); task.GetLease().GetNode() != n.name || task.GetLease().GetUntilMs() <= now {
-		return fmt.Errorf("node %s deletes files at %d under the lease %v", n.name, now, task.GetLease())
-	}
-	return nil
+// working returns a kind whose tasks take a time.
+func working(d time.Duration) tasks.Kind {
+	return kind(func(ctx context.Context, job *tasks.Job) error {
+		job.Progress(func(p *state.TaskProgress) { p.FilesDeleted++ })
+		backoff.Sleep(ctx, d)
+		return ctx.Err()
+	})
 }
 
-// A node that is killed after any number of deletions, in the middle of a call
-// even, leaves what the next one needs to go on, as often as it happens. In the
-// end all that the table refers to is gone, and nothing else.
-func TestPurgeSurvivesKills(t *testing.T) {
-	t.Parallel()
-	for seed := range 25 {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			random := rand.New(rand.NewPCG(uint64(seed), 7))
-			s := newSite(t)
-			sibling := s.create("t2", nil)
-			s.fill("t2", sibling, 2, 2)
-			location := s.create("t", nil)
-			stays := slices.DeleteFunc(s.files(), func(f string) bool { return strings.HasPrefix(f, location+"/") })
-			stays = append(stays, s.write(location+"/data/nobody-knows.parquet", nil))
-			s.fill("t", location, 1+random.IntN(6), 1+random.IntN(6))
-			total := len(s.files()) - len(stays)
-			s.drop("t")
-
-			for life := 0; ; life++ {
-				left := random.IntN(total/2 + 2) // deletions until the kill
-				n := &node{name: fmt.Sprintf("n%d", life%3)}
-				killed := make(chan struct{})
-				n.deleting = func(n *node, locations []string) error {
-					if err := s.holds(n, s.task().ID); err != nil && !n.dead.Load() {
-						t.Error(err)
-					}
-					if len(locations) < left {
-						left -= len(locations)
-						return nil
-					}
-					if n.dead.Swap(true) {
-						return errDead
-					}
-					// Some of them go, in whatever order the store likes.
-					some := slices.Clone(locations)
-					random.Shuffle(len(some), func(i, j int) { some[i], some[j] = some[j], some[i] })
-					err := s.store.DeleteMany(context.Background(), some[:left])
-					close(killed)
-					return errors.Join(err, errDead)
-				}
-				r := s.start(n, func(o *tasks.Options) {
-					o.Batch = 1 + random.IntN(8)
-					o.Renew = time.Duration(1+random.IntN(50)) * time.Millisecond
-				})
-				var done bool
-				s.await("to end, or its node to be killed", func(i catalog.TaskInfo) bool {
-					done = i.Status == catalog.TaskDone
-					select {
-					case <-killed:
-						return true
-					default:
-						return done
-					}
-				})
-				if err := r.Stop(context.Background()); err != nil {
-					t.Fatal(err)
-				}
-				if done {
-					break
-				}
-				if random.IntN(2) == 0 {
-					s.log.skip(lease)
-				} else if i := s.task(); i.Status == catalog.TaskRunning && i.Node == n.name {
-					// The same node comes back, and need not wait.
-					life += 2
-				} else {
-					s.log.skip(lease)
-				}
-			}
-			s.wantFiles(stays)
-		})
-	}
-}
-
-// Several nodes reach for the same tasks while time jumps and leases end under
-// working nodes: at no time do two of them delete for one task, and none deletes
-// without a lease.
-func TestOnlyOneNodeWorksOnATask(t *testing.T) {
-	t.Parallel()
-	s := newSite(t)
-	s.fill("t", s.create("t", nil), 12, 6)
-	s.drop("t")
-	id := s.task().ID
-	var inside atomic.Int32
-	var mu sync.Mutex
-	workers := map[string]int{}
-	steps := 0
-	for i := range 4 {
-		s.start(&node{name: fmt.Sprintf("n%d", i), deleting: func(n *node, _ []string) error {
-			if inside.Add(1) != 1 {
-				t.Error("two nodes delete at one time")
-			}
-			if err := s.holds(n, id); err != nil {
-				t.Error(err)
-			}
-			time.Sleep(time.Millisecond) // Time for another one to come by.
-			mu.Lock()
-			workers[n.name]++
-			steps++
-			slow := steps%4 == 0 && steps < 60
-			mu.Unlock()
-			inside.Add(-1)
-			if slow {
-				// The store took so long that the lease is over.
-				s.log.skip(lease)
-			}
-			return nil
-		}}, func(o *tasks.Options) { o.Batch = 1; o.Renew = time.Hour; o.Poll = time.Millisecond })
-	}
-	s.awaitDone()
-	s.wantFiles(nil)
-	if len(workers) < 2 {
-		t.Errorf("the task never went from one node to another: %v", workers)
-	}
-}
-
-// A lease that is renewed is not taken by anybody, however long the work takes.
+// No other node takes a lease that is renewed, however long the work takes.
 func TestLeaseIsRenewed(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	s.fill("t", s.create("t", nil), 2, 3)
-	s.drop("t")
-	release, begun := make(chan struct{}), make(chan struct{})
-	var once sync.Once
-	s.start(&node{name: "a", deleting: func(*node, []string) error {
-		once.Do(func() { close(begun); <-release })
-		return nil
-	}}, func(o *tasks.Options) { o.Renew = 2 * time.Millisecond })
-	<-begun
-	s.start(&node{name: "b", deleting: func(*node, []string) error {
-		return errors.New("b has no business here")
-	}})
-	for range 20 {
-		s.log.skip(lease / 3)
-		now := s.log.NowMs()
-		s.await("to be renewed", func(catalog.TaskInfo) bool {
-			v, err := s.log.State()
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer v.Close()
-			id := uuid.MustParse(s.task().ID)
-			task, _, _, err := v.Task(id[:])
-			if err != nil {
-				t.Fatal(err)
-			}
-			if task.GetLease().GetNode() != "a" {
-				t.Fatalf("the lease is %v", task.GetLease())
-			}
-			return task.GetLease().GetUntilMs() >= now+uint64(lease.Milliseconds())
-		})
-	}
-	close(release)
-	if done := s.awaitDone(); done.Failures != 0 {
-		t.Errorf("the task ended as %+v", done)
-	}
-}
-
-// A node that is stopped gives its task back: the next one need not wait for the
-// end of the lease.
-func TestStopGivesTasksBack(t *testing.T) {
-	t.Parallel()
-	s := newSite(t)
-	s.fill("t", s.create("t", nil), 2, 3)
-	s.drop("t")
-	var results []tasks.Result
-	held := make(chan struct{})
-	r := s.start(&node{name: "a", deleting: func(*node, []string) error {
-		close(held)
-		time.Sleep(20 * time.Millisecond)
-		return context.Canceled
-	}}, func(o *tasks.Options) {
-		o.Observer.RunEnded = func(result tasks.Result, _ time.Duration) { results = append(results, result) }
-	})
-	<-held
-	if err := r.Stop(context.Background()); err != nil {
-		t.Fatal(err)
-	}
-	if i := s.task(); i.Status != catalog.TaskWaiting || i.Node != "" || i.Failures != 0 || !i.RetryAt.IsZero() {
-		t.Errorf("the task was given back as %+v", i)
-	}
-	if !slices.Equal(results, []tasks.Result{tasks.GivenBack}) {
-		t.Errorf("the runs ended as %v", results)
-	}
-	s.start(&node{name: "b"})
-	s.awaitDone()
-	s.wantFiles(nil)
-}
-
-// A cancelled task ends at its next step and leaves the rest; what is below its
-// location stays out of bounds until its worker must have stopped.
-func TestCancelRunningTask(t *testing.T) {
-	t.Parallel()
-	s := newSite(t)
-	location := s.create("t", nil)
-	s.fill("t", location, 3, 4)
-	total := len(s.files())
-	s.drop("t")
-	id := s.task().ID
-	ended := make(chan tasks.Result, 1)
-	calls := 0
-	s.start(&node{name: "a", deleting: func(*node, []string) error {
-		if calls++; calls == 2 {
-			for range 2 { // Once more changes nothing.
-				i, err := s.cat.CancelTask(t.Context(), ledger.Change{}, id)
-				if err != nil || i.Status != catalog.TaskCancelled || i.Node != "" || i.Finished.IsZero() {
-					t.Errorf("cancelled: %+v, %v", i, err)
-				}
-			}
+	inSite(t, func(t *testing.T, s *site) {
+		a, b := s.node("a", working(7*lease)).start(), s.node("b", quick).start()
+		id := a.add(dueIn(0))
+		time.Sleep(6 * lease)
+		if i := s.task(id); i.Status != tasks.Running || i.Node != "a" || i.FilesDeleted != 1 {
+			t.Errorf("the task is %+v", i)
 		}
-		return nil
-	}}, func(o *tasks.Options) {
-		o.Batch = 2
-		o.Observer.RunEnded = func(r tasks.Result, _ time.Duration) { ended <- r }
+		if i := s.await(id, done); i.Failures != 0 || b.runs.Load() != 0 {
+			t.Errorf("the task ended as %+v, after %d runs on another node", i, b.runs.Load())
+		}
 	})
-	if r := <-ended; r != tasks.Lost {
-		t.Errorf("the run ended as %s", r)
-	}
-	if calls != 2 || len(s.files()) != total-4 {
-		t.Errorf("%d calls, %d of %d files are left", calls, len(s.files()), total)
-	}
-	empty := func() bool {
+}
+
+// A step of a node that has lost touch ends 2 s before the lease, and only then another node begins.
+func TestGuardEndsAStepBeforeTheLease(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(t *testing.T, s *site) {
+		began := time.Now()
+		stopped, taken := make(chan time.Duration, 1), make(chan time.Duration, 1)
+		a := s.node("a", kind(func(ctx context.Context, job *tasks.Job) error {
+			err := job.Guard(ctx, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
+			_ = job.Guard(ctx, func(context.Context) error { t.Error("a step runs within the margin"); return nil })
+			stopped <- time.Since(began)
+			return err
+		}))
+		id := a.add(dueIn(0))
+		a.cutOff.Store(true)
+		a.start()
+		s.node("b", kind(func(context.Context, *tasks.Job) error { taken <- time.Since(began); return nil })).start()
+		if stopped, taken := <-stopped, <-taken; stopped != lease-2*time.Second || taken < lease || taken > lease+2*time.Second {
+			t.Errorf("the first node stopped after %s, the second began after %s", stopped, taken)
+		}
+		if i := s.await(id, done); i.Failures != 0 {
+			t.Errorf("the task ended as %+v", i)
+		}
+	})
+}
+
+// A node begins the tasks of its own requests at once, under the lease that they come with: the only entry
+// that it writes is the end. An idle runner writes nothing.
+func TestOwnTaskNeedsOneEntry(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(t *testing.T, s *site) {
+		a, b := s.node("a", quick).start(), s.node("b", quick).start()
+		time.Sleep(time.Millisecond) // after the first search
+		id := a.add(dueIn(0))
+		before := s.log.Index()
+		time.Sleep(200 * time.Millisecond)
+		if i := s.task(id); !done(i) {
+			t.Errorf("the task is %+v", i)
+		}
+		time.Sleep(10 * time.Minute)
+		if entries := s.log.Index() - before; entries != 1 || a.runs.Load() != 1 || b.runs.Load() != 0 || s.entries() != 0 {
+			t.Errorf("%d log entries, %d and %d runs, %d entries in the index", entries, a.runs.Load(), b.runs.Load(), s.entries())
+		}
+	})
+}
+
+func TestRestartedNodeDoesNotWaitForItsOwnLease(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(t *testing.T, s *site) {
+		id := s.node("a", quick).add(dueIn(0))
+		s.node("a", quick).start()
+		time.Sleep(time.Second)
+		if i := s.task(id); !done(i) {
+			t.Errorf("the task is %+v", i)
+		}
+	})
+}
+
+// More tasks than one search collects are all run, four at a time.
+func TestSlots(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(t *testing.T, s *site) {
+		var running atomic.Int32
+		var full atomic.Bool
+		a := s.node("a", kind(func(context.Context, *tasks.Job) error {
+			defer running.Add(-1)
+			switch n := running.Add(1); {
+			case n == 4:
+				full.Store(true)
+			case n > 4:
+				t.Errorf("%d tasks run at once", n)
+			}
+			time.Sleep(100 * time.Millisecond)
+			return nil
+		})).start()
+		for range 600 {
+			a.add(dueIn(0))
+		}
+		time.Sleep(20 * time.Second)
 		v, err := s.log.State()
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer v.Close()
-		e, err := v.Empty(state.PurgesBelow(location))
-		if err != nil {
-			t.Fatal(err)
+		if counts, err := tasks.Count(v); err != nil || counts[tasks.Done] != 600 || a.runs.Load() != 600 || !full.Load() {
+			t.Errorf("the tasks are %v after %d runs, all slots were used: %v; %v", counts, a.runs.Load(), full.Load(), err)
 		}
-		return e
-	}
-	if empty() {
-		t.Error("the location is free while a worker may still be at it")
-	}
-	s.log.skip(lease)
-	s.create("tick", nil) // Replicated time is in the log.
-	if !empty() {
-		t.Error("the location is never free again")
-	}
-	if i := s.task(); i.Status != catalog.TaskCancelled {
-		t.Errorf("the task is %+v", i)
-	}
-}
-
-// Tasks that have ended are shown for a week.
-func TestEndedTasksVanish(t *testing.T) {
-	t.Parallel()
-	s := newSite(t)
-	s.create("t", nil)
-	s.drop("t")
-	s.start(&node{name: "a"})
-	id := s.awaitDone().ID
-	s.log.skip(7*24*time.Hour - time.Minute)
-	s.create("almost", nil)
-	if _, err := s.cat.GetTask(t.Context(), ledger.Read{}, id); err != nil {
-		t.Errorf("after almost a week: %v", err)
-	}
-	s.log.skip(2 * time.Minute)
-	s.create("after", nil)
-	if _, err := s.cat.GetTask(t.Context(), ledger.Read{}, id); ledger.KindOf(err) != ledger.KindNoSuchTask {
-		t.Errorf("after a week: %v", err)
-	}
-}
-
-// Looking for tasks writes nothing, and an ended task is not worked on again.
-func TestIdleWritesNothing(t *testing.T) {
-	t.Parallel()
-	s := newSite(t)
-	s.create("t", nil)
-	s.drop("t")
-	var runs atomic.Int32
-	r := s.start(&node{name: "a"}, func(o *tasks.Options) {
-		o.Poll = time.Millisecond
-		o.Observer.RunEnded = func(tasks.Result, time.Duration) { runs.Add(1) }
 	})
-	s.awaitDone()
-	before := s.log.Index()
-	id := uuid.MustParse(s.task().ID)
-	for range 50 {
-		r.Begin(id[:])
-		time.Sleep(time.Millisecond)
-	}
-	if after := s.log.Index(); after != before {
-		t.Errorf("%d entries were written by an idle runner", after-before)
-	}
-	if n := runs.Load(); n != 1 {
-		t.Errorf("the task was run %d times", n)
-	}
 }
 
-// A drop on this node is worked on at once, and slots are taken in turn.
-func TestBeginAndSlots(t *testing.T) {
+// A failing task is tried again, ever less often, and never given up.
+func TestFailuresBackOff(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	r := s.start(&node{name: "a"}, func(o *tasks.Options) { o.Poll = time.Hour; o.Slots = 2 })
-	for i := range 7 {
-		name := fmt.Sprintf("t%d", i)
-		s.fill(name, s.create(name, nil), 1, 1)
-		s.drop(name)
-		id := uuid.MustParse(s.task().ID)
-		r.Begin(id[:])
-	}
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(2 * time.Millisecond) {
-		v, err := s.log.State()
-		if err != nil {
-			t.Fatal(err)
+	inSite(t, func(t *testing.T, s *site) {
+		attempts := make(chan time.Time, 1)
+		id := s.node("a", kind(func(context.Context, *tasks.Job) error {
+			attempts <- time.Now().Truncate(time.Millisecond)
+			return errors.New("the store is down")
+		})).start().add(dueIn(0))
+		var retry time.Time
+		for failures := 1; failures <= 12; failures++ {
+			at := <-attempts
+			if at.Before(retry) {
+				t.Errorf("attempt %d began %s early", failures, retry.Sub(at))
+			}
+			i := s.await(id, func(i *tasks.Info) bool { return i.Failures == failures })
+			retry = i.RetryAt
+			if want := min(5*time.Second<<(failures-1), 10*time.Minute); retry.Sub(at) != want || i.Status != tasks.Waiting || i.LastError != "the store is down" {
+				t.Errorf("after %d failures the pause is %s, want %s: %+v", failures, retry.Sub(at), want, i)
+			}
 		}
-		counts, err := catalog.CountTasks(v)
-		v.Close()
-		if err != nil {
-			t.Fatal(err)
+		if n := s.entries(); n != 1 {
+			t.Errorf("the index has %d entries", n)
 		}
-		if counts[catalog.TaskDone] == 7 {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatalf("the tasks stand at %v", counts)
-		}
-	}
-	s.wantFiles(nil)
+	})
 }
 
 // A panic in a task's work is a failure of the task, and not the end of the node.
 func TestPanicIsAFailure(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	s.create("t", nil)
-	s.drop("t")
-	n := &node{name: "a"}
-	s.start(n, func(o *tasks.Options) { o.Stores = only(panicking{n}) })
-	i := s.await("to fail", func(i catalog.TaskInfo) bool { return i.Failures > 0 })
-	if !strings.Contains(i.LastError, "a defect") {
-		t.Errorf("the task failed as %+v", i)
-	}
-}
-
-type panicking struct{ tasks.Store }
-
-func (panicking) Get(context.Context, string, int64) ([]byte, error) { panic("a defect") }
-
-func TestOptionsThatAreMissing(t *testing.T) {
-	t.Parallel()
-	n, l := &node{}, &ledger.Ledger{}
-	for _, o := range []tasks.Options{{Stores: only(n), Node: "a"}, {Ledger: l, Node: "a"}, {Ledger: l, Stores: only(n)}} {
-		if _, err := tasks.New(o); err == nil {
-			t.Errorf("%+v is enough", o)
+	inSite(t, func(t *testing.T, s *site) {
+		id := s.node("a", kind(func(context.Context, *tasks.Job) error { panic("a defect") })).start().add(dueIn(0))
+		if i := s.await(id, func(i *tasks.Info) bool { return i.Failures > 0 }); !strings.Contains(i.LastError, "a defect") {
+			t.Errorf("the task failed as %+v", i)
 		}
-	}
+	})
 }
 
-// A node begins with the tasks of its own requests under the lease that they come with: the only entry
-// that it writes is the end.
-func TestBeginNeedsNoLease(t *testing.T) {
+// Tasks that have ended are shown for a week.
+func TestEndedTasksVanish(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	cat, err := catalog.New(catalog.Options{
-		Ledger: ledger.New(s.log, ledger.Options{}), Stores: func(context.Context, string) (catalog.Store, error) { return s.store, nil },
-		NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" }, Node: "a",
+	inSite(t, func(t *testing.T, s *site) {
+		a := s.node("a", quick)
+		r, err := a.queue.Start(tasks.Options{Logger: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ids := []string{a.add(dueIn(0)), a.add(dueIn(time.Hour))}
+		s.await(ids[0], done)
+		_, err = a.queue.Cancel(t.Context(), ledger.Change{}, ids[1])
+		if err = errors.Join(err, r.Stop(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		s.log.Clock = func() uint64 { return inMs(7*24*time.Hour - time.Minute) }
+		s.change()
+		for _, id := range ids {
+			s.task(id)
+		}
+		time.Sleep(2 * time.Minute)
+		s.change()
+		for _, id := range ids {
+			if _, err := a.queue.Get(t.Context(), ledger.Read{}, id); ledger.KindOf(err) != ledger.KindNoSuchTask {
+				t.Errorf("after a week: %v", err)
+			}
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
+}
+
+func TestMistakesOfTheCaller(t *testing.T) {
+	t.Parallel()
+	queue := tasks.NewQueue(&ledger.Ledger{}, "", quick)
+	if _, err := queue.Start(tasks.Options{}); err == nil {
+		t.Error("a runner starts without a node")
 	}
-	defer cat.Close()
-	s.create("t", nil)
-	if _, err := cat.DropTable(t.Context(), ledger.Change{}, "", ident("t"), true); err != nil {
-		t.Fatal(err)
+	if err := queue.Add(&ledger.Plan{}, &state.Task{Kind: "other"}); err == nil {
+		t.Error("a task of a kind that is not registered was added")
 	}
-	s.start(&node{name: "b", deleting: func(*node, []string) error { return errors.New("the task is of another node") }})
-	before := s.log.Index()
-	s.start(&node{name: "a"})
-	if done := s.awaitDone(); done.Failures != 0 {
-		t.Errorf("the task is %+v", done)
-	}
-	if entries := s.log.Index() - before; entries != 1 {
-		t.Errorf("the purge took %d entries", entries)
-	}
-	s.wantFiles(nil)
+	defer func() {
+		if recover() == nil {
+			t.Error("two kinds have one name")
+		}
+	}()
+	tasks.NewQueue(&ledger.Ledger{}, "", quick, quick)
 }

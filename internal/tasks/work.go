@@ -3,16 +3,22 @@ package tasks
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 const (
+	// renewEvery is how often the lease is renewed and the progress recorded.
+	renewEvery = 5 * time.Second
+	// reportEvery is how often the progress is logged.
+	reportEvery = 10 * time.Second
+	// firstRetry and longestRetry bound the pause after a failed attempt, which doubles each time.
+	firstRetry, longestRetry = 5 * time.Second, 10 * time.Minute
 	// endTimeout bounds the transaction that records the end of an attempt. If it fails, the
 	// lease ends and another node finishes the task.
 	endTimeout = 2 * time.Second
@@ -20,20 +26,32 @@ const (
 	maxErrorBytes = 500
 )
 
+// Result is the result of an attempt at a task.
+type Result string
+
+// The results.
+const (
+	// Succeeded means that the task is done.
+	Succeeded Result = "done"
+	// Failed means that the task will be retried later.
+	Failed Result = "failed"
+	// GivenBack means that this node stopped and another one can continue.
+	GivenBack Result = "given_back"
+	// Lost means that the task was cancelled or taken by another node.
+	Lost Result = "lost"
+)
+
 // work makes one attempt at a task, renews the lease meanwhile, and records the result.
-func (r *Runner) work(t *leased) {
-	begun := time.Now()
-	log := r.opts.Logger.With(slog.String("task", t.id), slog.String("kind", t.record.Kind))
-	log.Info("task started",
-		slog.String("location", t.purge.GetLocation()), slog.String("metadata_location", t.purge.GetMetadataLocation()),
-		slog.Uint64("files_deleted", t.deleted.Load()), slog.Uint64("failures", uint64(t.record.Failures)))
+func (r *Runner) work(j *Job) {
+	begun, kind := time.Now(), r.queue.kinds[j.Task.Kind]
+	j.Logger.Info("task started", progressAttrs(j, "failures", j.Task.Failures)...)
 	ctx, cancel := context.WithCancelCause(r.closing)
 	renewed := make(chan struct{})
 	go func() {
 		defer close(renewed)
-		background.Run(ctx, log, func(ctx context.Context) { r.renewLease(ctx, t, cancel, log) })
+		background.Run(ctx, j.Logger, func(ctx context.Context) { keepLease(ctx, j, cancel) })
 	}()
-	err := r.run(ctx, t, log)
+	err := attempt(ctx, kind, j)
 	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errLost) {
 		err = cause
 	}
@@ -41,41 +59,40 @@ func (r *Runner) work(t *leased) {
 	<-renewed
 
 	if err == nil {
-		r.awaitOthers(string(t.key[1:]))
+		r.awaitOthers(j.Task.Id)
 	}
-	result := r.end(t, err)
+	result := r.end(kind, j, err)
 	took := time.Since(begun)
-	attrs := []any{
-		slog.String("result", string(result)), slog.Duration("took", took.Round(time.Millisecond)),
-		slog.Uint64("files_deleted", t.deleted.Load()), slog.Uint64("files_kept", t.kept.Load()),
-	}
+	attrs := progressAttrs(j, "result", string(result), "took", took.Round(time.Millisecond))
 	switch result {
 	case Failed:
-		log.Warn("task failed; retrying later", append(attrs, slog.Any("error", err))...)
+		j.Logger.Warn("task failed; retrying later", append(attrs, "error", err)...)
 	case Lost:
-		log.Warn("task was cancelled or taken by another node", append(attrs, slog.Any("error", err))...)
-	case Done, GivenBack:
-		log.Info("task ended", attrs...)
+		j.Logger.Warn("task was cancelled or taken by another node", append(attrs, "error", err)...)
+	case Succeeded, GivenBack:
+		j.Logger.Info("task ended", attrs...)
 	}
-	if call := r.opts.Observer.RunEnded; call != nil {
+	if call := r.opts.RunEnded; call != nil {
 		call(result, took)
 	}
 }
 
-// run runs the task. A panic becomes an error: otherwise it would stop one node after the
-// other.
-func (r *Runner) run(ctx context.Context, t *leased, log *slog.Logger) (err error) {
-	defer background.Recover(log, &err)
-	store, err := r.opts.Stores(ctx, t.warehouse)
-	if err != nil {
-		return err
-	}
-	return newPurge(t, store, log).run(ctx)
+// progressAttrs adds the progress to the attributes of a log line.
+func progressAttrs(j *Job, attrs ...any) []any {
+	p := j.currentProgress()
+	return append(attrs, "files_deleted", p.FilesDeleted, "files_kept", p.FilesKept)
 }
 
-// renewLease renews the lease until ctx ends. It cancels the work if the task is lost.
-func (r *Runner) renewLease(ctx context.Context, t *leased, cancel context.CancelCauseFunc, log *slog.Logger) {
-	renew, report := time.NewTicker(r.opts.Renew), time.NewTicker(r.opts.Report)
+// attempt runs the task. A panic becomes an error: otherwise it would stop one node after the
+// other.
+func attempt(ctx context.Context, kind Kind, j *Job) (err error) {
+	defer background.Recover(j.Logger, &err)
+	return kind.Run(ctx, j)
+}
+
+// keepLease renews the lease until ctx ends. It cancels the work if the task is lost.
+func keepLease(ctx context.Context, j *Job, cancel context.CancelCauseFunc) {
+	renew, report := time.NewTicker(renewEvery), time.NewTicker(reportEvery)
 	defer renew.Stop()
 	defer report.Stop()
 	for {
@@ -83,85 +100,79 @@ func (r *Runner) renewLease(ctx context.Context, t *leased, cancel context.Cance
 		case <-ctx.Done():
 			return
 		case <-report.C:
-			log.Info("task in progress", slog.Uint64("files_deleted", t.deleted.Load()), slog.Uint64("files_kept", t.kept.Load()))
+			j.Logger.Info("task in progress", progressAttrs(j)...)
 		case <-renew.C:
-			err := t.renew(ctx)
+			err := j.renew(ctx)
 			if errors.Is(err, errLost) {
 				// An earlier renewal with an unknown outcome may have changed the record.
-				_, err = t.remaining()
+				_, err = j.remaining()
 			}
 			switch {
 			case errors.Is(err, errLost):
 				cancel(err)
 				return
 			case err != nil && ctx.Err() == nil:
-				log.Warn("failed to renew the lease of a task; retrying", slog.Any("error", err))
+				j.Logger.Warn("failed to renew the lease of a task; retrying", "error", err)
 			}
 		}
 	}
 }
 
 // end records the end of an attempt.
-func (r *Runner) end(t *leased, failure error) Result {
+func (r *Runner) end(kind Kind, j *Job, failure error) Result {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.closing), endTimeout)
 	defer cancel()
-	now := r.opts.Ledger.NowMs()
+	now := r.queue.ledger.NowMs()
 	result := Failed
 	var more []*command.Write
 	switch {
 	case failure == nil:
-		result = Done
-		more = []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}
-		for _, folder := range t.purge.AllFolders() {
-			more = append(more, command.DeleteKey(state.PurgeKey(folder, t.key[1:])))
-		}
+		result, more = Succeeded, kind.releaseWrites(j.Task, 0)
 	case errors.Is(failure, errLost):
 		return Lost
 	case r.closing.Err() != nil:
 		result = GivenBack
 	}
 	change := func(task *state.Task) {
-		t.setProgress(task)
 		task.Lease, task.Status = nil, state.TaskStatus_TASK_STATUS_WAITING
 		switch result {
-		case Done:
+		case Succeeded:
 			task.Status, task.FinishedMs, task.LastError = state.TaskStatus_TASK_STATUS_DONE, now, ""
 		case Failed:
 			task.Failures++
-			task.LastError = shorten(failure.Error())
-			task.RetryMs = now + uint64(r.pauseAfter(task.Failures).Milliseconds())
+			task.LastError = shorten(failure.Error(), maxErrorBytes)
+			task.RetryMs = now + milliseconds(pauseAfter(task.Failures))
 		}
 	}
 	for {
 		// Only this worker's own record may be replaced, even if the lease has ended.
-		if _, err := t.reload(); errors.Is(err, errLost) {
+		if _, err := j.reload(); errors.Is(err, errLost) {
 			return Lost
 		}
-		ok, err := t.update(ctx, change, more...)
+		ok, err := j.update(ctx, change, more...)
 		switch {
 		case ok:
 			return result
 		case err != nil:
-			r.opts.Logger.Warn("failed to record the end of a task; it will run again",
-				slog.String("task", t.id), slog.String("result", string(result)), slog.Any("error", err))
+			j.Logger.Warn("failed to record the end of a task; it will run again", "result", string(result), "error", err)
 			return result
 		}
 	}
 }
 
 // pauseAfter returns the pause before the next attempt.
-func (r *Runner) pauseAfter(failures uint32) time.Duration {
-	pause := r.opts.RetryFirst
-	for i := uint32(1); i < failures && pause < r.opts.RetryMost; i++ {
-		pause *= 2
+func pauseAfter(failures uint32) (pause time.Duration) {
+	pauses := backoff.Pauses{First: firstRetry, Longest: longestRetry}
+	for ; failures > 0 && pause < longestRetry; failures-- {
+		pause = pauses.Next()
 	}
-	return min(pause, r.opts.RetryMost)
+	return pause
 }
 
-func shorten(text string) string {
+func shorten(text string, maxBytes int) string {
 	text = strings.ToValidUTF8(text, "?")
-	if len(text) > maxErrorBytes {
-		text = strings.ToValidUTF8(text[:maxErrorBytes], "") + "…"
+	if len(text) > maxBytes {
+		text = strings.ToValidUTF8(text[:maxBytes], "") + "…"
 	}
 	return text
 }

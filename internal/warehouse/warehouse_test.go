@@ -325,11 +325,11 @@ func TestPurgesKeepTheWarehouse(t *testing.T) {
 	}
 	_, err := y.Delete(t.Context(), by(""), "w", nil)
 	refused(t, err, ledger.KindWarehouseRefused, "are being deleted")
-	tasks, err := y.cat.ListTasks(t.Context(), ledger.Read{}, "", ledger.Page{Paged: true})
+	tasks, err := y.site.Tasks().List(t.Context(), ledger.Read{}, "", ledger.Page{Paged: true})
 	if err != nil || len(tasks.Tasks) != 1 {
 		t.Fatal(tasks, err)
 	}
-	if _, err := y.cat.CancelTask(t.Context(), by(""), tasks.Tasks[0].ID); err != nil {
+	if _, err := y.site.Tasks().Cancel(t.Context(), by(""), tasks.Tasks[0].ID); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := y.Delete(t.Context(), by(""), "w", nil); err != nil {

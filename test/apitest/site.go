@@ -17,8 +17,10 @@ import (
 	"github.com/floeberg/floeberg/authz/judge"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/test/ledgertest"
 )
 
@@ -79,10 +81,15 @@ func (s *Site) Stores(context.Context, string) (catalog.Store, error) { return s
 // Ledger returns the ledger of one more node.
 func (s *Site) Ledger() *ledger.Ledger { return ledger.New(s.Log, ledger.Options{}) }
 
+// Tasks returns the queue of background jobs of one more node, which runs none of them.
+func (s *Site) Tasks() *tasks.Queue {
+	return tasks.NewQueue(s.Ledger(), "", maintenance.Purge{}.Kind())
+}
+
 // Catalog returns the catalog of one more node.
 func (s *Site) Catalog(adjust ...func(*catalog.Options)) *catalog.Catalog {
 	s.T.Helper()
-	opts := catalog.Options{Ledger: s.Ledger(), Stores: s.Stores, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" }}
+	opts := catalog.Options{Ledger: s.Ledger(), Tasks: s.Tasks(), Stores: s.Stores, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" }}
 	for _, a := range adjust {
 		a(&opts)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/ops"
 	"github.com/floeberg/floeberg/ops/audit"
 )
@@ -35,22 +34,12 @@ func StoreCall(m *ops.Metrics) func(operation string, took time.Duration, err er
 	}
 }
 
-// CatalogObserver records the events of the catalog. taskMade is called with the id of each new
-// background task.
-func CatalogObserver(m *ops.Metrics, taskMade func(id []byte)) catalog.Observer {
+// CatalogObserver records the events of the catalog.
+func CatalogObserver(m *ops.Metrics) catalog.Observer {
 	return catalog.Observer{
 		CacheLookup: m.CacheLookup,
 		Reported:    func(r *catalog.Report) { tableReported(m, r) },
 		OrphanKept:  func(string) { m.OrphanKept() },
-		TaskMade:    taskMade,
-	}
-}
-
-// TaskObserver records the events of background tasks.
-func TaskObserver(m *ops.Metrics) tasks.Observer {
-	return tasks.Observer{
-		RunEnded:    func(result tasks.Result, took time.Duration) { m.TaskRun(string(result), took) },
-		FilesPurged: m.FilesPurged,
 	}
 }
 

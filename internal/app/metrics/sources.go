@@ -10,9 +10,9 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/base/trace"
-	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/planner"
 	"github.com/floeberg/floeberg/internal/secret"
+	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/ops"
 )
 
@@ -164,7 +164,7 @@ func (n *Node) countEntities(ctx context.Context) (ops.EntityFigures, error) {
 			return out, err
 		}
 	}
-	counts, err := catalog.CountTasks(v)
+	counts, err := tasks.Count(v)
 	if err != nil {
 		return out, err
 	}

@@ -2,17 +2,15 @@ package catalog
 
 import (
 	"bytes"
-	"fmt"
-	"slices"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/tasks"
 )
 
 func mustPurge(t testing.TB, c *Catalog, parts ...string) {
@@ -22,9 +20,9 @@ func mustPurge(t testing.TB, c *Catalog, parts ...string) {
 	}
 }
 
-func mustTasks(t testing.TB, c *Catalog) []TaskInfo {
+func mustTasks(t testing.TB, c *Catalog) []tasks.Info {
 	t.Helper()
-	list, err := c.ListTasks(t.Context(), ledger.Read{}, "", ledger.Page{})
+	list, err := c.opts.Tasks.List(t.Context(), ledger.Read{}, "", ledger.Page{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,8 +34,7 @@ func mustTasks(t testing.TB, c *Catalog) []TaskInfo {
 func TestDropLeavesATask(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	made := 0
-	c := s.node(func(o *Options) { o.Observer.TaskMade = func([]byte) { made++ } })
+	c := s.node()
 	mustNamespace(t, c, "ns")
 	table := mustTable(t, c, "ns", "t")
 	ch := keyed("6f1c1e9e-6d0f-4b7e-9a53-0c2f4a3f7a11", "drop")
@@ -46,11 +43,11 @@ func TestDropLeavesATask(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	tasks := mustTasks(t, c)
-	if len(tasks) != 1 || made != 1 {
-		t.Fatalf("%d tasks are there, %d were told of", len(tasks), made)
+	all := mustTasks(t, c)
+	if len(all) != 1 {
+		t.Fatalf("%d tasks are there", len(all))
 	}
-	id := uuid.MustParse(tasks[0].ID)
+	id := uuid.MustParse(all[0].ID)
 	if id.Version() != 7 || id.Variant() != uuid.RFC4122 {
 		t.Errorf("the task's id %s is no UUID of version 7", id)
 	}
@@ -80,87 +77,8 @@ func TestDropLeavesATask(t *testing.T) {
 	if _, err := c.DropTable(t.Context(), ledger.Change{}, "", ident("ns", "other"), false); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(mustTasks(t, c)); n != 1 || made != 1 {
+	if n := len(mustTasks(t, c)); n != 1 {
 		t.Errorf("a drop without purge leaves a task: %d", n)
-	}
-}
-
-func TestTasksSortByAge(t *testing.T) {
-	t.Parallel()
-	s := newSite(t)
-	c := s.node()
-	mustNamespace(t, c, "ns")
-	var names []string
-	for i := range 8 {
-		name := fmt.Sprint("t", i)
-		names = append(names, name)
-		mustTable(t, c, "ns", name)
-		mustPurge(t, c, "ns", name)
-		s.log.aheadMs.Add(2)
-	}
-	var got []string
-	for _, i := range mustTasks(t, c) {
-		got = append(got, i.Table.Name)
-	}
-	if diff := cmp.Diff(names, got); diff != "" {
-		t.Errorf("(-made +listed)\n%s", diff)
-	}
-}
-
-// Pages of all tasks, and of those of one status, show each once: also where
-// tasks between them are left out.
-func TestTaskPages(t *testing.T) {
-	t.Parallel()
-	s := newSite(t)
-	c := s.node()
-	mustNamespace(t, c, "ns")
-	for i := range 11 {
-		name := fmt.Sprint("t", i)
-		mustTable(t, c, "ns", name)
-		mustPurge(t, c, "ns", name)
-	}
-	all := mustTasks(t, c)
-	want := map[TaskStatus][]string{TaskRunning: nil, TaskDone: nil}
-	for i, task := range all {
-		status := TaskWaiting
-		if i%4 != 0 {
-			status = TaskCancelled
-			if _, err := c.CancelTask(t.Context(), ledger.Change{}, task.ID); err != nil {
-				t.Fatal(err)
-			}
-		}
-		want[status] = append(want[status], task.ID)
-		want[""] = append(want[""], task.ID)
-	}
-	for status, ids := range want {
-		for size := 1; size <= 12; size++ {
-			var got []string
-			pages := 0
-			for page := (ledger.Page{Paged: true, Size: size}); ; pages++ {
-				list, err := c.ListTasks(t.Context(), ledger.Read{}, status, page)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if len(list.Tasks) > size {
-					t.Fatalf("a page of %d has %d tasks", size, len(list.Tasks))
-				}
-				for _, i := range list.Tasks {
-					got = append(got, i.ID)
-				}
-				if page.Token = list.Next; page.Token == "" {
-					break
-				}
-			}
-			if !slices.Equal(got, ids) || pages > len(ids)/size {
-				t.Errorf("status %q, pages of %d: %v in %d further pages, want %v", status, size, got, pages, ids)
-			}
-		}
-	}
-	if _, err := c.ListTasks(t.Context(), ledger.Read{}, "", ledger.Page{Paged: true, Token: "nonsense"}); ledger.KindOf(err) != ledger.KindInvalid {
-		t.Errorf("a token that is none: %v", err)
-	}
-	if !slices.Equal(TaskStatuses(), []TaskStatus{TaskWaiting, TaskRunning, TaskDone, TaskCancelled}) {
-		t.Error("a status is missing")
 	}
 }
 
@@ -173,28 +91,28 @@ func TestCancelTask(t *testing.T) {
 	mustPurge(t, c, "ns", "t")
 	id := mustTasks(t, c)[0].ID
 	for _, unknown := range []string{"", "x", uuid.NewString(), id + "0", "../" + id} {
-		if _, err := c.CancelTask(t.Context(), ledger.Change{}, unknown); ledger.KindOf(err) != ledger.KindNoSuchTask {
+		if _, err := c.opts.Tasks.Cancel(t.Context(), ledger.Change{}, unknown); ledger.KindOf(err) != ledger.KindNoSuchTask {
 			t.Errorf("cancel %q: %v", unknown, err)
 		}
-		if _, err := c.GetTask(t.Context(), ledger.Read{}, unknown); ledger.KindOf(err) != ledger.KindNoSuchTask {
+		if _, err := c.opts.Tasks.Get(t.Context(), ledger.Read{}, unknown); ledger.KindOf(err) != ledger.KindNoSuchTask {
 			t.Errorf("get %q: %v", unknown, err)
 		}
 	}
 	ch := keyed("6f1c1e9e-6d0f-4b7e-9a53-0c2f4a3f7a11", "cancel")
-	first, err := c.CancelTask(t.Context(), ch, id)
+	first, err := c.opts.Tasks.Cancel(t.Context(), ch, id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := c.CancelTask(t.Context(), ch, id)
+	again, err := c.opts.Tasks.Cancel(t.Context(), ch, id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	anew, err := c.CancelTask(t.Context(), ledger.Change{}, id)
+	anew, err := c.opts.Tasks.Cancel(t.Context(), ledger.Change{}, id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, i := range []*TaskInfo{first, again, anew} {
-		if i.Status != TaskCancelled || !i.Finished.Equal(first.Finished) || i.Finished.IsZero() || i.Index == 0 {
+	for _, i := range []*tasks.Info{first, again, anew} {
+		if i.Status != tasks.Cancelled || !i.Finished.Equal(first.Finished) || i.Finished.IsZero() || i.Index == 0 {
 			t.Errorf("cancelled: %+v", i)
 		}
 	}
@@ -292,7 +210,7 @@ func TestClearOfPurges(t *testing.T) {
 			t.Errorf("a plan for %s made before the drop is %v, want %v", location, got, want)
 		}
 	}
-	if _, err := c.CancelTask(t.Context(), ledger.Change{}, mustTasks(t, c)[0].ID); err != nil {
+	if _, err := c.opts.Tasks.Cancel(t.Context(), ledger.Change{}, mustTasks(t, c)[0].ID); err != nil {
 		t.Fatal(err)
 	}
 	for location := range around {

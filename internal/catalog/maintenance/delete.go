@@ -1,0 +1,71 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// callFiles is how many files are deleted by one call to the store.
+const callFiles = 500
+
+// deleter deletes files in batches, as long as the lease of its job lasts. It deletes a file only after
+// all lower files that were added before it.
+type deleter struct {
+	job     *tasks.Job
+	store   Store
+	batch   int
+	deleted func(n int) // may be nil
+
+	waiting [][]string // by height
+	count   int        // of the waiting files
+}
+
+// add deletes a file, now or with a later flush.
+func (d *deleter) add(ctx context.Context, f File) error {
+	for len(d.waiting) <= f.Height {
+		d.waiting = append(d.waiting, nil)
+	}
+	d.waiting[f.Height] = append(d.waiting[f.Height], f.Location)
+	if d.count++; d.count < d.batch {
+		return nil
+	}
+	return d.flush(ctx)
+}
+
+// flush deletes the waiting files, the lowest first.
+func (d *deleter) flush(ctx context.Context) error {
+	for _, locations := range d.waiting {
+		if len(locations) == 0 {
+			continue
+		}
+		if err := d.job.Guard(ctx, func(ctx context.Context) error { return d.deleteAll(ctx, locations) }); err != nil {
+			return err
+		}
+	}
+	d.waiting, d.count = nil, 0
+	return nil
+}
+
+// deleteAll deletes files with several calls at once.
+func (d *deleter) deleteAll(ctx context.Context, locations []string) error {
+	var calls sync.WaitGroup
+	errs := make([]error, (len(locations)+callFiles-1)/callFiles)
+	for i := range errs {
+		chunk := locations[i*callFiles : min((i+1)*callFiles, len(locations))]
+		calls.Go(func() {
+			if errs[i] = d.store.DeleteMany(ctx, chunk); errs[i] != nil {
+				return
+			}
+			d.job.Progress(func(p *state.TaskProgress) { p.FilesDeleted += uint64(len(chunk)) })
+			if d.deleted != nil {
+				d.deleted(len(chunk))
+			}
+		})
+	}
+	calls.Wait()
+	return errors.Join(errs...)
+}
