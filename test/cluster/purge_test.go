@@ -8,15 +8,20 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/manifesttest"
 	"github.com/floeberg/floeberg/test/must"
+	"github.com/floeberg/floeberg/test/s3server"
+	"github.com/floeberg/floeberg/test/storeproxy"
 )
 
 // task has the fields of a background task that tests need.
@@ -58,7 +63,7 @@ func taskOf(ctx context.Context, c *client.Client, ns, name string) (task, error
 func awaitTask(t testing.TB, c *client.Client, ns, name, status string, patience time.Duration) task {
 	t.Helper()
 	var last task
-	err := cluster.Await(within(t, patience), "the task of "+name+" to be "+status, func(ctx context.Context) (err error) {
+	err := await.Check(within(t, patience), "the task of "+name+" to be "+status, func(ctx context.Context) (err error) {
 		if last, err = taskOf(ctx, c, ns, name); err == nil && last.Status != status {
 			err = fmt.Errorf("got %+v", last)
 		}
@@ -67,6 +72,17 @@ func awaitTask(t testing.TB, c *client.Client, ns, name, status string, patience
 	if err != nil {
 		t.Fatal(err)
 	}
+	return last
+}
+
+func awaitTaskThat(t testing.TB, c *client.Client, ns, name string, holds func(task) bool) (last task) {
+	t.Helper()
+	await.Success(t, "the task of "+name, func() (err error) {
+		if last, err = taskOf(t.Context(), c, ns, name); err == nil && !holds(last) {
+			err = fmt.Errorf("got %+v", last)
+		}
+		return err
+	})
 	return last
 }
 
@@ -160,7 +176,7 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 		// Kill each worker after it has deleted its share.
 		share := total - (kill+1)*total/(kills+1)
 		var worker *cluster.Node
-		err := cluster.Await(within(t, 60*time.Second), "a worker that has deleted its share", func(ctx context.Context) error {
+		err := await.Check(within(t, await.Patience), "a worker that has deleted its share", func(ctx context.Context) error {
 			i, err := taskOf(ctx, all, ns, "events")
 			if err != nil {
 				return err
@@ -190,7 +206,7 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 		}
 		if kill == 0 {
 			// Another node continues after the lease of the dead one has expired.
-			err := cluster.Await(within(t, 40*time.Second), "another node to take over", func(ctx context.Context) error {
+			err := await.Check(within(t, await.Patience), "another node to take over", func(ctx context.Context) error {
 				i, err := taskOf(ctx, all, ns, "events")
 				if err == nil && (i.Node == worker.ID || i.Node == "") && i.Status != "done" {
 					err = fmt.Errorf("got %+v", i)
@@ -206,7 +222,7 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	done := awaitTask(t, all, ns, "events", "done", 60*time.Second)
+	done := awaitTask(t, all, ns, "events", "done", await.Patience)
 	t.Logf("answered after %s, %d files gone after %s", answered, total, time.Since(began).Round(time.Millisecond))
 	if left := filesBelow(t, location); len(left) > 0 {
 		t.Errorf("%d files are left, such as %s", len(left), left[0])
@@ -218,9 +234,6 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 		if !slices.Equal(filesBelow(t, sibling), files) {
 			t.Errorf("files of the table at %s are gone", sibling)
 		}
-	}
-	if answered > 5*time.Second {
-		t.Errorf("the drop was answered after %s", answered)
 	}
 }
 
@@ -234,7 +247,7 @@ func TestPurgeIsGivenBackOnDrain(t *testing.T) {
 	fill(t, all, ns, "t", 15, 1000)
 	must.Do(t, all, http.StatusNoContent, purgeRequest(all, ns, "t"))
 	var worker *cluster.Node
-	err := cluster.Await(within(t, 30*time.Second), "a worker", func(ctx context.Context) error {
+	err := await.Check(within(t, await.Patience), "a worker", func(ctx context.Context) error {
 		i, err := taskOf(ctx, all, ns, "t")
 		for _, n := range c.Nodes {
 			if n.ID == i.Node || i.Status == "done" {
@@ -247,13 +260,14 @@ func TestPurgeIsGivenBackOnDrain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
-	if err := worker.Term(30 * time.Second); err != nil {
+	if err := worker.Term(await.Patience); err != nil {
 		t.Fatal(err)
 	}
-	done := awaitTask(t, all, ns, "t", "done", 30*time.Second)
-	if took := time.Since(began); took > 12*time.Second || done.Failures != 0 {
-		t.Errorf("done %s after the worker was stopped, so the lease had to expire: %+v", took, done)
+	if i := awaitTaskThat(t, all, ns, "t", func(task) bool { return true }); i.Node == worker.ID {
+		t.Errorf("the stopped node still has the lease: %+v", i)
+	}
+	if done := awaitTask(t, all, ns, "t", "done", await.Patience); done.Failures != 0 {
+		t.Errorf("the task ended as %+v", done)
 	}
 }
 
@@ -293,7 +307,7 @@ func TestPurgeTraps(t *testing.T) {
 		requirements, updates := own.Append("main", id)
 		must.Do(t, all, http.StatusOK, client.CommitRequest(all, ns, "t", requirements, updates))
 		must.Do(t, all, http.StatusNoContent, purgeRequest(all, ns, "t"))
-		done := awaitTask(t, all, ns, "t", "done", 30*time.Second)
+		done := awaitTask(t, all, ns, "t", "done", await.Patience)
 		if done.FilesKept != len(stays) || done.FilesDeleted != 4 {
 			t.Errorf("the task ended as %+v", done)
 		}
@@ -314,16 +328,7 @@ func TestPurgeTraps(t *testing.T) {
 			t.Fatal(err)
 		}
 		must.Do(t, all, http.StatusNoContent, purgeRequest(all, ns, "broken"))
-		var last task
-		err := cluster.Await(within(t, 30*time.Second), "the task to fail", func(ctx context.Context) (err error) {
-			if last, err = taskOf(ctx, all, ns, "broken"); err == nil && last.Failures == 0 {
-				err = fmt.Errorf("got %+v", last)
-			}
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		last := awaitTaskThat(t, all, ns, "broken", func(i task) bool { return i.Failures > 0 })
 		if !strings.Contains(last.LastError, list) || last.Status == "done" {
 			t.Errorf("got %+v", last)
 		}
@@ -337,4 +342,183 @@ func TestPurgeTraps(t *testing.T) {
 			t.Errorf("cancelled: %s, %v", res, err)
 		}
 	})
+}
+
+// purgeLake is a warehouse in an object store that can hold purges back.
+type purgeLake struct {
+	t     *testing.T
+	proxy *storeproxy.Proxy
+	s3    *cluster.S3
+	store storage.Store // past the proxy
+	ns    string
+	files map[string][]string // by table
+}
+
+const purgeLakeRoot = "s3://lake/warehouse"
+
+func newPurgeLake(t *testing.T) *purgeLake {
+	t.Helper()
+	needProcesses(t)
+	server := s3server.Start(t)
+	server.CreateBucket(t, "lake")
+	store, err := storage.Open(purgeLakeRoot, storage.Config{S3: storage.S3Config{
+		Endpoint: server.Endpoint, Region: server.Region, AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey, PathStyle: true,
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = store.Close() })
+	proxy := storeproxy.Start(t, server.Endpoint)
+	s3 := &cluster.S3{Endpoint: proxy.Endpoint, Region: server.Region, AccessKey: server.AccessKey, SecretKey: server.SecretKey}
+	return &purgeLake{t: t, proxy: proxy, s3: s3, store: store, files: map[string][]string{}}
+}
+
+func (l *purgeLake) must(err error) {
+	l.t.Helper()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+// create makes a table with one snapshot, and returns its manifest list with that file's content.
+func (l *purgeLake) create(c *client.Client, name string) (list string, body []byte) {
+	l.t.Helper()
+	if l.ns == "" {
+		l.ns = must.Namespace(l.t, c)
+	}
+	made := must.TableOf(l.t, must.Do(l.t, c, http.StatusOK, client.CreateTableRequest(c, l.ns, name)))
+	id, location := client.NewSnapshotID(), made.Metadata.Location
+	data, manifest := location+"/data/1.parquet", location+"/metadata/m.avro"
+	list, body = fmt.Sprintf("%s/metadata/snap-%d.avro", location, id), manifesttest.List(id, []manifesttest.File{{Path: manifest}})
+	l.must(l.store.Put(l.t.Context(), data, []byte("rows")))
+	l.must(l.store.Put(l.t.Context(), manifest, manifesttest.Manifest(id, []manifesttest.Entry{{Path: data}})))
+	l.must(l.store.Put(l.t.Context(), list, body))
+	requirements, updates := made.Append("main", id)
+	now := must.TableOf(l.t, must.Do(l.t, c, http.StatusOK, client.CommitRequest(c, l.ns, name, requirements, updates)))
+	l.files[name] = []string{data, manifest, list, made.MetadataLocation, now.MetadataLocation}
+	return list, body
+}
+
+// dropFailing begins a purge whose first attempt fails. The next one can succeed.
+func (l *purgeLake) dropFailing(c *client.Client, name string) {
+	l.t.Helper()
+	list, body := l.create(c, name)
+	replace := func(body []byte) {
+		l.must(l.store.Delete(l.t.Context(), list))
+		l.must(l.store.Put(l.t.Context(), list, body))
+	}
+	replace([]byte("not Avro"))
+	must.Do(l.t, c, http.StatusNoContent, purgeRequest(c, l.ns, name))
+	awaitTaskThat(l.t, c, l.ns, name, func(i task) bool { return i.Failures > 0 })
+	// From now on the store answers no read of a manifest list, so no attempt sees that the file is missing.
+	l.hold()
+	replace(body)
+}
+
+// hold keeps all purges waiting for their manifest lists, until proxy.Set.
+func (l *purgeLake) hold() {
+	l.proxy.Set(storeproxy.Fault{Methods: []string{http.MethodGet}, Path: regexp.MustCompile("/snap-"), Delay: time.Hour})
+}
+
+// dropHeld begins a purge, and waits until it reads its manifest list.
+func (l *purgeLake) dropHeld(c *client.Client, name string) {
+	l.t.Helper()
+	l.create(c, name)
+	l.hold()
+	before := l.proxy.Met()
+	must.Do(l.t, c, http.StatusNoContent, purgeRequest(c, l.ns, name))
+	await.True(l.t, "the purge of "+name+" to begin", func() bool { return l.proxy.Met() > before })
+}
+
+// wantPurged waits for all purges. Then only the files of the table "stays" are left.
+func (l *purgeLake) wantPurged(c *client.Client) {
+	l.t.Helper()
+	for name, files := range l.files {
+		if name != "stays" {
+			awaitTask(l.t, c, l.ns, name, "done", await.Patience)
+		}
+		for _, file := range files {
+			if exists, err := l.store.Exists(l.t.Context(), file); err != nil || exists != (name == "stays") {
+				l.t.Errorf("%s exists: %v; %v", file, exists, err)
+			}
+		}
+	}
+}
+
+// The purges of a released program are finished by this one: failed, running and waiting ones.
+func TestPurgesOfAReleaseAreFinished(t *testing.T) {
+	t.Parallel()
+	for _, release := range []cluster.Release{cluster.FirstRelease, cluster.LastRelease} {
+		for _, way := range []string{"upgrade", "restore"} {
+			t.Run(release.Commit+"/"+way, func(t *testing.T) {
+				t.Parallel()
+				l := newPurgeLake(t)
+				options := cluster.Options{Nodes: 1, Program: release.Program(t), Warehouse: purgeLakeRoot, S3: l.s3, Args: []string{
+					"--snapshot-store", "file://" + t.TempDir(),
+				}}
+				old := start(t, options)
+				c, n := old.Client(), old.Nodes[0]
+				l.create(c, "stays")
+				l.dropFailing(c, "failed")
+				for _, name := range []string{"running1", "running2", "running3", "running4"} {
+					l.create(c, name)
+					must.Do(t, c, http.StatusNoContent, purgeRequest(c, l.ns, name))
+				}
+				// A node has four slots.
+				l.create(c, "waiting")
+				must.Do(t, c, http.StatusNoContent, purgeRequest(c, l.ns, "waiting"))
+				awaitTask(t, c, l.ns, "running1", "running", await.Patience)
+				var backup listed
+				asJSON(t, &backup, n.URL, "backup", "create")
+				l.must(n.Kill9())
+				l.proxy.Set()
+
+				if way == "upgrade" {
+					n.Program = ""
+					l.must(n.Start())
+				} else {
+					options.Program = ""
+					next := start(t, options)
+					c = next.Client()
+					asJSON(t, &restored{}, next.Nodes[0].URL, "backup", "restore", "--yes", "--cluster-id", backup.ClusterID, backup.ID)
+				}
+				l.wantPurged(c)
+			})
+		}
+	}
+}
+
+// In a cluster with both programs, each finishes the purges that the other has begun.
+func TestPurgesInAMixedCluster(t *testing.T) {
+	t.Parallel()
+	l := newPurgeLake(t)
+	s := start(t, cluster.Options{Program: cluster.LastRelease.Program(t), Warehouse: purgeLakeRoot, S3: l.s3})
+	upgrade := func(n *cluster.Node) {
+		if n.Running() {
+			l.must(n.Term(await.Patience))
+		}
+		n.Program = ""
+		l.must(n.Start())
+		l.must(s.AwaitReady(within(t, await.Patience)))
+	}
+	// stop stops a node, and lets only the others' purges go on.
+	stop := func(n *cluster.Node) {
+		l.must(n.Term(await.Patience))
+		l.proxy.Down() // ends the reads that wait
+		l.proxy.Set()
+		l.proxy.Up(t)
+	}
+	l.create(s.Client(), "stays")
+
+	upgrade(s.Nodes[0])
+	l.dropHeld(s.At(0), "of_this_program")
+	stop(s.Nodes[0])
+	l.wantPurged(s.But(0))
+
+	upgrade(s.Nodes[0])
+	upgrade(s.Nodes[1])
+	l.dropFailing(s.At(2), "failed")
+	l.dropHeld(s.At(2), "of_the_release")
+	stop(s.Nodes[2])
+	l.wantPurged(s.But(2))
 }

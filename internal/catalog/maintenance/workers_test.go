@@ -137,7 +137,7 @@ func TestOnlyOneNodeWorksOnATask(t *testing.T) {
 				if err := s.holds(n, id); err != nil {
 					t.Error(err)
 				}
-				time.Sleep(time.Second) // Time for another one to come by.
+				time.Sleep(300 * time.Millisecond) // Time for another one to come by.
 				mu.Lock()
 				workers[n.name]++
 				steps++
