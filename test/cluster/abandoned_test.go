@@ -4,49 +4,30 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"os"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
 )
 
+const streamedSnapshots, bodyLimit = 100_000, 64 << 20
+
 // TestWorkEndsWithItsRequest closes the connections of requests that take minutes. The node must not
 // compute on. Then it expires 100,000 snapshots as engines do, with one update for each.
 func TestWorkEndsWithItsRequest(t *testing.T) {
 	t.Parallel()
-	const snapshots, bodyLimit = 100_000, 64 << 20
 	c := start(t, cluster.Options{Nodes: 1})
 	at, node := c.At(0), c.Nodes[0]
 	ns := must.Namespace(t, at)
-	file := c.Warehouse() + "/" + ns + "/streamed/metadata/v1.metadata.json"
-	store, err := c.Store()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close()
-	if err := store.Put(t.Context(), file, manySnapshots(strings.TrimSuffix(file, "/metadata/v1.metadata.json"), snapshots+1)); err != nil {
-		t.Fatal(err)
-	}
-	must.Do(t, at, http.StatusOK, client.Request{
-		Method: http.MethodPost, Path: at.NamespacePath(ns) + "/register", Body: client.Object{"name": "streamed", "metadata-location": file},
-	})
-	commit := func(each string) client.Request {
-		var updates strings.Builder
-		for i := 1; i <= snapshots && updates.Len() < bodyLimit-1000; i++ {
-			fmt.Fprintf(&updates, `,{"action":"remove-snapshots","snapshot-ids":[%d]}%s`, i, each)
-		}
-		return client.Request{Method: http.MethodPost, Path: at.TablePath(ns, "streamed"), Body: `{"requirements":[],"updates":[` + updates.String()[1:] + `]}`}
-	}
-
+	commit := registerStreamed(t, c, ns)
 	t.Run("commit at the limit of the body", func(t *testing.T) {
-		property := `,{"action":"set-properties","updates":{"k":"` + strings.Repeat("v", bodyLimit/snapshots-110) + `"}}`
+		property := `,{"action":"set-properties","updates":{"k":"` + strings.Repeat("v", bodyLimit/streamedSnapshots-110) + `"}}`
 		abandon(t, at, node, commit(property))
 	})
 	t.Run("listing that policies filter", func(t *testing.T) {
@@ -55,14 +36,50 @@ func TestWorkEndsWithItsRequest(t *testing.T) {
 		abandon(t, team, node, client.Get(at.NamespacePath(ns)+"/tables"))
 	})
 	t.Run("one update for each snapshot", func(t *testing.T) {
-		before := computed(t, node)
 		must.Do(t, at, http.StatusOK, commit(""))
-		took := computed(t, node) - before
-		t.Logf("expired %d snapshots in %s of processor time", snapshots, took)
-		if left := must.Load(t, at, ns, "streamed").Metadata.Snapshots; took > 5*time.Second || len(left) != 1 {
-			t.Errorf("it took %s of processor time and left %d snapshots", took, len(left))
+		if left := must.Load(t, at, ns, "streamed").Metadata.Snapshots; len(left) != 1 {
+			t.Errorf("%d snapshots are left", len(left))
 		}
 	})
+}
+
+// BenchmarkLimitExpiry measures the processor time of expiring 100,000 snapshots with one update for each.
+func BenchmarkLimitExpiry(b *testing.B) {
+	c := start(b, cluster.Options{Nodes: 1})
+	var took []time.Duration
+	for b.Loop() {
+		expire := registerStreamed(b, c, must.Namespace(b, c.At(0)))("")
+		before := computed(b, c.Nodes[0])
+		must.Do(b, c.At(0), http.StatusOK, expire)
+		took = append(took, computed(b, c.Nodes[0])-before)
+	}
+	limitMedian(b, "processor", took, 5*time.Second)
+}
+
+// registerStreamed registers the table "streamed". The returned commit removes all its snapshots but
+// one, and has more updates after each removal.
+func registerStreamed(t testing.TB, c *cluster.Cluster, ns string) (commit func(each string) client.Request) {
+	t.Helper()
+	at := c.At(0)
+	file := c.Warehouse() + "/" + ns + "/streamed/metadata/v1.metadata.json"
+	store, err := c.Store()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	if err := store.Put(t.Context(), file, manySnapshots(strings.TrimSuffix(file, "/metadata/v1.metadata.json"), streamedSnapshots+1)); err != nil {
+		t.Fatal(err)
+	}
+	must.Do(t, at, http.StatusOK, client.Request{
+		Method: http.MethodPost, Path: at.NamespacePath(ns) + "/register", Body: client.Object{"name": "streamed", "metadata-location": file},
+	})
+	return func(each string) client.Request {
+		var updates strings.Builder
+		for i := 1; i <= streamedSnapshots && updates.Len() < bodyLimit-1000; i++ {
+			fmt.Fprintf(&updates, `,{"action":"remove-snapshots","snapshot-ids":[%d]}%s`, i, each)
+		}
+		return client.Request{Method: http.MethodPost, Path: at.TablePath(ns, "streamed"), Body: `{"requirements":[],"updates":[` + updates.String()[1:] + `]}`}
+	}
 }
 
 // manySnapshots returns the metadata file of a table with this many snapshots.
@@ -107,36 +124,26 @@ func abandon(t *testing.T, at *client.Client, node *cluster.Node, r client.Reque
 		res, _ := at.Do(ctx, r) // without an answer, as its client gives up
 		answers <- res
 	}()
-	err := cluster.Await(within(t, time.Minute), "the node to compute", func(context.Context) error {
-		if spent := computed(t, node) - before; spent < 2*time.Second {
-			return fmt.Errorf("%s so far", spent)
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
+	// Each look at the metrics takes processor time too, so there is only one in a window.
+	const window = 500 * time.Millisecond
+	last := before
+	sample := func() (spent time.Duration) {
+		time.Sleep(window)
+		now := computed(t, node)
+		spent, last = now-last, now
+		return spent
 	}
+	await.True(t, "the node to compute", func() bool {
+		sample()
+		return last-before >= 2*time.Second || len(answers) > 0
+	})
 	giveUp()
 	if res := <-answers; res != nil {
 		t.Fatalf("answered too early: %s", res)
 	}
-	const window = 500 * time.Millisecond
-	left, last, since := computed(t, node), computed(t, node), time.Now()
-	err = cluster.Await(within(t, time.Minute), "the node to be idle", func(context.Context) error {
-		if time.Since(since) < window {
-			return fmt.Errorf("not measured")
-		}
-		now := computed(t, node)
-		spent := now - last
-		last, since = now, time.Now()
-		if spent > window/10 {
-			return fmt.Errorf("it computes %s of %s", spent, window)
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	left := computed(t, node)
+	last = left
+	await.True(t, "the node to be idle", func() bool { return sample() <= window/10 })
 	t.Logf("the node computed for %s after its client had left", last-left)
 	if last-left > time.Second {
 		t.Errorf("the node computed for %s after its client had left", last-left)
@@ -144,20 +151,11 @@ func abandon(t *testing.T, at *client.Client, node *cluster.Node, r client.Reque
 }
 
 // computed returns the processor time that a node has used.
-func computed(t *testing.T, n *cluster.Node) time.Duration {
+func computed(t testing.TB, n *cluster.Node) time.Duration {
 	t.Helper()
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.PID()))
-	if err != nil {
-		t.Skipf("no /proc to read processor times from: %v", err)
+	seconds, ok := scrape(t, n)["process_cpu_seconds_total"]
+	if !ok {
+		t.Fatal("the node does not report its processor time")
 	}
-	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-	var ticks int
-	for _, field := range fields[11:13] { // in user and in kernel mode
-		n, err := strconv.Atoi(field)
-		if err != nil {
-			t.Fatal(err)
-		}
-		ticks += n
-	}
-	return time.Duration(ticks) * 10 * time.Millisecond
+	return time.Duration(seconds * float64(time.Second))
 }

@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -36,6 +36,9 @@ type listed struct {
 
 	Predecessors []string `json:"predecessors"`
 }
+
+// backupWarnings are parts of all warnings about snapshots, the archive and restores, and of a node that fails.
+var backupWarnings = []string{"snapshot", "archiv", "log segments", "restore", "fatal error", "panic"}
 
 // backups runs "backup list" with further arguments.
 func backups(t *testing.T, addr string, args ...string) []listed {
@@ -76,7 +79,7 @@ func TestSnapshotsToAFolder(t *testing.T) {
 	must.Table(t, c, ns)
 	addr := strings.Join(s.URLs(), ",")
 	var first []listed
-	awaitBackup(t, "the first snapshot", func() error {
+	await.Success(t, "the first snapshot", func() error {
 		if first = backups(t, addr); len(first) == 0 {
 			return errors.New("no snapshot yet")
 		}
@@ -101,7 +104,7 @@ func TestSnapshotsToAFolder(t *testing.T) {
 		t.Errorf("verifying the newest snapshot: got %+v, want %+v", trial, made)
 	}
 	// This must work without a cluster, as after the loss of all machines.
-	asJSON(t, &trial, "http://127.0.0.1:1", "backup", "verify", list[1].ID, "--from", url, "--snapshot-key", key)
+	asJSON(t, &trial, "", "backup", "verify", list[1].ID, "--from", url, "--snapshot-key", key)
 	if trial.Backup != list[1].ID || trial.StateChecksum != list[1].StateChecksum {
 		t.Errorf("verifying from the store: got %+v, want %+v", trial, list[1])
 	}
@@ -125,13 +128,6 @@ func TestSnapshotsToAFolder(t *testing.T) {
 	}
 }
 
-func awaitBackup(t *testing.T, what string, holds func() error) {
-	t.Helper()
-	if err := cluster.Await(within(t, 30*time.Second), what, func(context.Context) error { return holds() }); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // TestSnapshotStoreAway stops the S3 store to which snapshots are written. The catalog goes on,
 // metrics and readiness report the failures, and snapshots continue with the store. A leader
 // that is killed during an upload leaves no partial snapshot in the list, and the next leader
@@ -151,7 +147,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 	written := func(after uint64) listed {
 		t.Helper()
 		var newest listed
-		awaitBackup(t, fmt.Sprintf("a snapshot after index %d", after), func() error {
+		await.Success(t, fmt.Sprintf("a snapshot after index %d", after), func() error {
 			must.Table(t, c, ns) // There is only something to do where something changes.
 			list := backups(t, addr)
 			if len(list) == 0 || list[0].Index <= after {
@@ -166,7 +162,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 
 	store.Stop()
 	// Ask the current leader: a busy machine may have an election meanwhile.
-	awaitBackup(t, "failures to be reported", func() error {
+	await.Success(t, "failures to be reported", func() error {
 		must.Table(t, c, ns)
 		leader := s.Nodes[s.MustLeader(t)]
 		m, err := leader.Metrics(t.Context())
@@ -184,7 +180,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 		}
 		return nil
 	})
-	awaitBackup(t, "a follower to tell of it", func() error {
+	await.Success(t, "a follower to tell of it", func() error {
 		var status struct {
 			Age      *float64 `json:"snapshot_age_seconds"`
 			Warnings []string `json:"warnings"`
@@ -200,7 +196,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 	}
 	store.Restart(t)
 	after := written(before.Index)
-	awaitBackup(t, "the warning to disappear", func() error {
+	await.Success(t, "the warning to disappear", func() error {
 		for _, n := range s.Nodes {
 			_, body, err := n.Get(t.Context(), "/ready")
 			if err != nil {
@@ -302,14 +298,8 @@ func TestSnapshotStoreWithoutRanges(t *testing.T) {
 	}
 	late, _ := must.Table(t, c, ns)
 	archived(t, s, indexNow(t, c, ns))
-	for _, n := range s.Nodes {
-		if err := n.Ready(t.Context()); err != nil {
-			t.Error(err)
-		}
-	}
-	if log := s.Logs(1 << 20); strings.Contains(log, "level=ERROR") || strings.Contains(log, "panic") {
-		t.Errorf("the nodes report errors:\n%s", log)
-	}
+	awaitCluster(t, s)
+	forbidWarnings(t, s.Logs(1<<20), backupWarnings...)
 
 	options.Nodes = 1
 	fresh := start(t, options)

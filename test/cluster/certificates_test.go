@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"context"
 	"crypto/tls"
 	"encoding/base64"
 	"errors"
@@ -15,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
-	workload "github.com/floeberg/floeberg/test/load"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -104,7 +103,7 @@ const hello = "\x02PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\
 // replyOn returns what the other side sends, up to the first byte or the end of the connection.
 func replyOn(conn net.Conn) (string, error) {
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(await.Patience)); err != nil {
 		return "", err
 	}
 	if _, err := io.WriteString(conn, hello); err != nil {
@@ -165,34 +164,18 @@ func TestCertificates(t *testing.T) {
 		}
 	}
 
-	l, err := workload.New(within(t, time.Minute), c.Client(), workload.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	l.Go(ctx, c.Client(), 6)
-	// changed waits until a node presents another certificate, with or without SIGHUP.
-	changed := func(n *cluster.Node, before string) {
+	finishLoad := startLoad(t, c)
+	serial := func(n *cluster.Node) string {
 		t.Helper()
-		err := cluster.Await(within(t, 30*time.Second), n.ID+" to present another certificate", func(context.Context) error {
-			now, err := shownSerial(n)
-			if err == nil && now == before {
-				err = errors.New("still the old one")
-			}
-			return err
-		})
-		if err != nil {
-			t.Error(err)
-		}
-	}
-	reads := func(n *cluster.Node, result string) float64 {
-		t.Helper()
-		m, err := n.Metrics(within(t, 10*time.Second))
+		shown, err := shownSerial(n)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return m[fmt.Sprintf(`floeberg_certificate_reloads_total{result=%q,use="cluster"}`, result)]
+		return shown
+	}
+	reads := func(n *cluster.Node, result string) float64 {
+		t.Helper()
+		return scrape(t, n)[fmt.Sprintf(`floeberg_certificate_reloads_total{result=%q,use="cluster"}`, result)]
 	}
 	trust := func(authorities ...string) {
 		t.Helper()
@@ -202,84 +185,42 @@ func TestCertificates(t *testing.T) {
 			if err := c.Nodes[i].Hangup(); err != nil {
 				t.Fatal(err)
 			}
-			err := cluster.Await(within(t, 30*time.Second), id+" to reload its files", func(context.Context) error {
-				if reads(c.Nodes[i], "ok") == before {
-					return errors.New("not yet")
-				}
-				return nil
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
+			await.True(t, id+" to reload its files", func() bool { return reads(c.Nodes[i], "ok") > before })
 		}
 	}
+	// renew sends no SIGHUP: the nodes find the new files by themselves.
 	renew := func(authority string) {
 		t.Helper()
+		var before []string
 		for i, id := range ids {
-			before, err := shownSerial(c.Nodes[i])
-			if err != nil {
-				t.Fatal(err)
-			}
+			before = append(before, serial(c.Nodes[i]))
 			p.cert("node", "--ca", p.at(authority), "--id", id, "--host", "127.0.0.1", "--out", p.at(id), "--renew")
-			changed(c.Nodes[i], before)
+		}
+		for i, n := range c.Nodes {
+			await.True(t, n.ID+" to present another certificate", func() bool { return serial(n) != before[i] })
 		}
 	}
-	began := time.Now()
 	renew("ca")
 	p.cert("ca", "--out", p.at("ca2"), "--name", "second")
 	trust("ca", "ca2")
 	renew("ca2")
 	trust("ca2")
-	t.Logf("replaced certificates and CA of three nodes in %s", time.Since(began).Round(time.Millisecond))
 
 	// A node keeps its old certificate if the others would refuse the new one, and logs the
 	// reason.
-	before, err := shownSerial(c.Nodes[0])
-	if err != nil {
-		t.Fatal(err)
-	}
+	first := c.Nodes[0]
+	before := serial(first)
 	p.cert("node", "--ca", p.at("ca"), "--id", "n1", "--host", "127.0.0.1", "--out", p.at("n1"), "--renew")
-	err = cluster.Await(within(t, 30*time.Second), "n1 to refuse a certificate", func(context.Context) error {
-		if reads(c.Nodes[0], "failed") == 0 {
-			return errors.New("not yet")
-		}
-		return nil
+	await.True(t, "n1 to refuse a certificate", func() bool {
+		return reads(first, "failed") > 0 && strings.Contains(first.Log(50), "no authority in")
 	})
-	if err != nil {
-		t.Error(err)
-	}
-	if now, err := shownSerial(c.Nodes[0]); err != nil || now != before || !strings.Contains(c.Nodes[0].Log(50), "no authority in") {
-		t.Errorf("%v, presents %s after %s", err, now, before)
+	if now := serial(first); now != before {
+		t.Errorf("n1 presents %s after %s", now, before)
 	}
 	if got, err := knock(c.Nodes[1].ClusterAddress(), p.pair("guest")); err != nil || got != "" {
 		t.Errorf("a client with a certificate of the old CA got %q, %v", got, err)
 	}
-	time.Sleep(time.Second) // of work after the last change
-	cancel()
-	l.Wait()
-	judgeLoad(t, c, l)
-}
-
-// judgeLoad checks that every request was answered as if nothing had happened.
-func judgeLoad(t *testing.T, c *cluster.Cluster, l *workload.Load) {
-	t.Helper()
-	if _, err := l.Last(within(t, time.Minute), c.Client()); err != nil {
-		t.Error(err)
-	}
-	report := l.Report()
-	t.Log(report)
-	for _, err := range append(report.Failed, report.Wrong...) {
-		t.Error(err)
-	}
-	if report.Codes["200"] == 0 {
-		t.Error("no request succeeded")
-	}
-	if err := l.History.Check(time.Minute); err != nil {
-		t.Error(err)
-	}
-	if err := c.Verify(within(t, time.Minute)); err != nil {
-		t.Error(err)
-	}
+	finishLoad()
 }
 
 // outside returns an address of this machine that other machines can reach, or "" if there is
@@ -339,9 +280,7 @@ func TestOffLoopback(t *testing.T) {
 	}
 	// These override the loopback addresses that the harness sets before them.
 	c := start(t, cluster.Options{Nodes: 1, Args: append(append(append(p.args("n1"), clusterListen...), gossipListen...), "--gossip-key", key, "--join", gossipListen[1])})
-	if err := c.AwaitReady(within(t, time.Minute)); err != nil {
-		t.Fatal(err)
-	}
+	awaitCluster(t, c)
 	plain, err := net.Dial("tcp", clusterListen[1])
 	if err != nil {
 		t.Fatal(err)

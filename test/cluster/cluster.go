@@ -11,9 +11,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 )
 
@@ -209,20 +209,20 @@ func (c *Cluster) token() string {
 	return Key
 }
 
-// AwaitReady waits until every running node is ready.
+// AwaitReady waits until every node is ready. It returns an error at once if a node has ended.
 func (c *Cluster) AwaitReady(ctx context.Context) error {
 	for _, n := range c.Nodes {
-		if !n.Running() {
-			return fmt.Errorf("node %s has ended", n.ID)
-		}
-		err := Await(ctx, "node "+n.ID+" to be ready", func(ctx context.Context) error {
+		err := await.Check(ctx, "node "+n.ID+" to be ready", func(ctx context.Context) error {
 			if !n.Running() {
-				return fmt.Errorf("the process has ended")
+				return nil
 			}
 			return n.Ready(ctx)
 		})
 		if err != nil {
 			return err
+		}
+		if !n.Running() {
+			return fmt.Errorf("node %s has ended", n.ID)
 		}
 	}
 	return nil
@@ -231,7 +231,7 @@ func (c *Cluster) AwaitReady(ctx context.Context) error {
 // Leader waits for a leader and returns its index in Nodes.
 func (c *Cluster) Leader(ctx context.Context) (int, error) {
 	leader := -1
-	err := Await(ctx, "a leader", func(ctx context.Context) error {
+	err := await.Check(ctx, "a leader", func(ctx context.Context) error {
 		var errs []error
 		for i, n := range c.Nodes {
 			if !n.Running() {
@@ -252,10 +252,10 @@ func (c *Cluster) Leader(ctx context.Context) (int, error) {
 	return leader, err
 }
 
-// MustLeader is like Leader, but fails the test after ten seconds.
+// MustLeader is like Leader, but fails the test if there is none.
 func (c *Cluster) MustLeader(t testing.TB) int {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
 	defer cancel()
 	i, err := c.Leader(ctx)
 	if err != nil {

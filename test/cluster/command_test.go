@@ -10,21 +10,26 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
+	"github.com/floeberg/floeberg/test/port"
 )
 
-// floeberg runs the program with the address and key in the environment.
+// floeberg runs the program with the address and key in the environment. If addr is "", no node
+// listens at the address, not even one of the developer's own.
 func floeberg(t *testing.T, addr string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	program, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
+	if addr == "" {
+		addr = "http://" + port.Address(t)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+addr, "FLOEBERG_KEY="+cluster.Key)

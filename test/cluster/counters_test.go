@@ -16,16 +16,8 @@ import (
 func TestCountersBeginWithZero(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Nodes: 1})
-	scrape := func() cluster.Metrics {
-		t.Helper()
-		m, err := s.Nodes[0].Metrics(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return m
-	}
-	scrape() // the first one finds the sinks of the audit log
-	before := scrape()
+	scrape(t, s.Nodes[0]) // the first one finds the sinks of the audit log
+	before := scrape(t, s.Nodes[0])
 	c := s.Client()
 	ns := must.Namespace(t, c)
 	name, _ := must.Table(t, c, ns)
@@ -38,7 +30,7 @@ func TestCountersBeginWithZero(t *testing.T) {
 		t.Fatal(err)
 	}
 	must.Do(t, c, http.StatusServiceUnavailable, client.CreateTableRequest(c, ns, client.NewName("t")))
-	after := scrape()
+	after := scrape(t, s.Nodes[0])
 	if after.Sum("floeberg_object_store_errors_total") == 0 || after.Sum("floeberg_auth_failures_total") == 0 {
 		t.Error("no failures were counted")
 	}

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/fsmtest"
@@ -69,19 +69,16 @@ func lastWords(t *testing.T, n *cluster.Node, code int) string {
 // exited.
 func readyOrEnded(t *testing.T, n *cluster.Node) (ready bool, words string) {
 	t.Helper()
-	err := cluster.Await(within(t, 40*time.Second), n.ID+" to be ready or to end", func(ctx context.Context) error {
+	await.Success(t, n.ID+" to be ready or to end", func() error {
 		if !n.Running() {
 			return nil
 		}
-		return n.Ready(ctx)
+		return n.Ready(t.Context())
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	if n.Running() {
 		return true, ""
 	}
-	code, err := n.Exit(within(t, time.Second))
+	code, err := n.Exit(patient(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +101,7 @@ func TestDamagedFiles(t *testing.T) {
 	n := s.Nodes[i]
 	// From here on, ask only the others.
 	c = c.With(func(o *client.Options) { o.URLs = []string{s.Nodes[(i+1)%3].URL, s.Nodes[(i+2)%3].URL} })
-	if err := n.Term(30 * time.Second); err != nil {
+	if err := n.Term(await.Patience); err != nil {
 		t.Fatal(err)
 	}
 	whole := t.TempDir()
@@ -238,7 +235,7 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 
 	leader := s.MustLeader(t)
 	odd, other := s.Nodes[(leader+1)%3], s.Nodes[(leader+2)%3]
-	if err := odd.Term(30 * time.Second); err != nil {
+	if err := odd.Term(await.Patience); err != nil {
 		t.Fatal(err)
 	}
 	fsmtest.Tamper(t, filepath.Join(odd.Dir, "state"), []byte("\x70odd"), []byte("\x01\x00\x00\x00\x00\x00\x00\x00\x00\x01x"), true)
@@ -246,7 +243,7 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 		if err := odd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		code, err := odd.Exit(within(t, 40*time.Second))
+		code, err := odd.Exit(patient(t))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -278,19 +275,17 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 	}
 
 	// Now the disk goes bad under a running node that clients use.
-	if err := errors.Join(other.Term(30*time.Second), other.Start()); err != nil {
+	if err := errors.Join(other.Term(await.Patience), other.Start()); err != nil {
 		t.Fatal(err)
 	}
-	if err := cluster.Await(within(t, 30*time.Second), other.ID+" to be ready", other.Ready); err != nil {
-		t.Fatal(err)
-	}
+	awaitNode(t, other)
 	path, _ := only(t, other, "state/state-*/*.sst")
-	flipAt(t, path, 30)
 	made := writeUntilItEnds(t, s, (leader+2)%3)
+	flipAt(t, path, 30)
 	if v, results := verifyAt(t, s.Nodes[leader], 1, "--deep"); v.OK || !strings.Contains(results, other.ID+" damaged") {
 		t.Errorf("after a byte was flipped: %s", results)
 	}
-	code, err := other.Exit(within(t, 40*time.Second))
+	code, err := other.Exit(patient(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -301,10 +296,7 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 	counts := make(map[int]int)
 	for ns, status := range made() {
 		counts[status]++
-		res, err := c.Do(within(t, 30*time.Second), client.Request{Method: http.MethodHead, Path: c.NamespacePath(ns)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		res := must.Send(t, c, client.Request{Method: http.MethodHead, Path: c.NamespacePath(ns)})
 		there := res.Status == http.StatusNoContent
 		switch {
 		case status == http.StatusOK && !there:
@@ -319,8 +311,8 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 	}
 }
 
-// writeUntilItEnds creates namespaces through one node until it refuses connections. The
-// returned function gives the status for each name; 0 means no answer.
+// writeUntilItEnds creates namespaces through one node until the node has ended. After that,
+// made returns the status for each name; 0 means no answer.
 func writeUntilItEnds(t *testing.T, s *cluster.Cluster, i int) (made func() map[string]int) {
 	t.Helper()
 	c := s.At(i)
@@ -329,17 +321,16 @@ func writeUntilItEnds(t *testing.T, s *cluster.Cluster, i int) (made func() map[
 	begun := make(chan struct{}) // at least one has its answer
 	var once sync.Once
 	var writers sync.WaitGroup
+	ctx, cancel := context.WithCancel(t.Context())
 	for w := range 4 {
 		writers.Go(func() {
-			for k := 0; t.Context().Err() == nil && s.Nodes[i].Running(); k++ {
+			for k := 0; ctx.Err() == nil && s.Nodes[i].Running(); k++ {
 				ns := fmt.Sprintf("w%d_%d", w, k)
 				// Without a key the client sends the request once, so the answer is about this
-				// attempt. It retries refused connections until the timeout.
+				// attempt. It retries refused connections until ctx ends.
 				req := client.NamespaceRequest(c, nil, ns)
 				req.Key = client.NoKey
-				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 				res, err := c.Do(ctx, req)
-				cancel()
 				mu.Lock()
 				statuses[ns] = 0
 				if err == nil {
@@ -352,6 +343,7 @@ func writeUntilItEnds(t *testing.T, s *cluster.Cluster, i int) (made func() map[
 	}
 	<-begun
 	return func() map[string]int {
+		cancel()
 		writers.Wait()
 		return statuses
 	}

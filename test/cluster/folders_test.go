@@ -3,7 +3,6 @@
 package cluster_test
 
 import (
-	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -13,11 +12,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/minioserver"
@@ -65,7 +64,7 @@ func (l *lake) s3(id, secret, token string) *minio.Client {
 // each folder that it names, with the store's own keys.
 func (l *lake) change(name string, r client.Request) bool {
 	l.t.Helper()
-	res, err := l.c.Do(within(l.t, time.Minute), r)
+	res, err := l.c.Do(patient(l.t), r)
 	if err != nil || res.Status != http.StatusOK && res.Status != http.StatusConflict {
 		l.t.Fatalf("%s %v: %s, %v", r.Path, r.Body, res, err)
 	}
@@ -136,7 +135,7 @@ func (l *lake) check() {
 				if err != nil && minio.ToErrorResponse(err).StatusCode != http.StatusForbidden {
 					l.t.Fatal(err)
 				}
-				signature, failed := l.c.Do(within(l.t, time.Minute), client.Request{Method: http.MethodPost, Path: l.c.TablePath(l.ns, reader) + "/sign", Body: client.Object{
+				signature, failed := l.c.Do(patient(l.t), client.Request{Method: http.MethodPost, Path: l.c.TablePath(l.ns, reader) + "/sign", Body: client.Object{
 					"region": l.store.Region, "method": "GET", "uri": l.store.Endpoint + "/lake/" + key, "headers": client.Object{},
 				}})
 				if failed != nil {
@@ -156,15 +155,13 @@ func TestRandomFolders(t *testing.T) {
 	t.Parallel()
 	s, store := startLake(t, cluster.Options{Nodes: 1})
 	// A new cluster keeps folders from the moment at which it has raised its command version.
-	if err := cluster.Await(within(t, time.Minute), "the newest command version", func(ctx context.Context) error {
-		m, err := s.Nodes[0].Metrics(ctx)
+	await.Success(t, "the newest command version", func() error {
+		m, err := s.Nodes[0].Metrics(t.Context())
 		if err == nil && m["floeberg_command_version"] != m["floeberg_newest_command_version"] {
 			err = errors.New("an older one is in use")
 		}
 		return err
-	}); err != nil {
-		t.Fatal(err)
-	}
+	})
 	for seed := range uint64(*folderSeeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			l, random := newLake(t, s.Client(), store), rand.New(rand.NewPCG(seed, 0))
@@ -228,16 +225,14 @@ func TestFoldersOfTheLastRelease(t *testing.T) {
 		l.commit("moved", client.SetProperty("write.data.path", l.location("data2"))) &&
 		l.commit("clicks", client.SetProperty("write.data.path", l.location("clicks-data")))
 	for i, n := range s.Nodes {
-		if err := n.Term(time.Minute); err != nil {
+		if err := n.Term(await.Patience); err != nil {
 			t.Fatal(err)
 		}
 		n.Program = ""
 		if err := n.Start(); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.AwaitReady(within(t, time.Minute)); err != nil {
-			t.Fatal(err)
-		}
+		awaitCluster(t, s)
 		l.c = s.At(i)
 		done = done && l.move("moved", "during-"+n.ID)
 	}
@@ -251,14 +246,12 @@ func TestFoldersOfTheLastRelease(t *testing.T) {
 		_, status, _ := floeberg(t, addr, "cluster", "status")
 		return strings.Contains(status, l.ns+".salaries") && strings.Contains(status, l.ns+".clicks")
 	}
-	if err := cluster.Await(within(t, time.Minute), "a warning", func(context.Context) error {
+	await.Success(t, "a warning", func() error {
 		if !warns() {
 			return errors.New("the status does not name both tables")
 		}
 		return nil
-	}); err != nil {
-		t.Fatal(err)
-	}
+	})
 	for i := range s.Nodes {
 		l.c = s.At(i)
 		l.check()
@@ -281,7 +274,7 @@ func TestFoldersOfTheLastRelease(t *testing.T) {
 	}
 	delete(l.files["clicks"], l.location("shared"))
 	l.check()
-	if err := s.Verify(within(t, time.Minute)); err != nil {
+	if err := s.Verify(patient(t)); err != nil {
 		t.Error(err)
 	}
 }

@@ -61,7 +61,10 @@ func (f *freshness) writeThenRead(n int) error {
 	const mine = "mine"
 	if !f.made {
 		f.made = true
-		if err := f.expect(w, http.StatusOK, client.CreateTableRequest(w, f.ns, mine)); err != nil {
+		create := client.CreateTableRequest(w, f.ns, mine)
+		// Otherwise most of the time goes into writing and reading the list of former metadata files.
+		create.Body.(client.Object)["properties"] = client.Object{"write.metadata.previous-versions-max": "1"}
+		if err := f.expect(w, http.StatusOK, create); err != nil {
 			return err
 		}
 		return f.expect(r, http.StatusNoContent, client.Request{Method: http.MethodHead, Path: r.TablePath(f.ns, mine)})

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"compress/gzip"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -88,12 +88,12 @@ func gzipped(t *testing.T, text string, more int) string {
 
 // send sends the text and returns an error if the answers are not the expected ones.
 func (r raw) send(address string) error {
-	conn, err := net.DialTimeout("tcp", address, 10*time.Second)
+	conn, err := net.DialTimeout("tcp", address, await.Patience)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(60 * time.Second)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(await.Patience)); err != nil {
 		return err
 	}
 	// If the server closes the connection early, its answer has the reason.
@@ -139,19 +139,13 @@ func TestHostileRequests(t *testing.T) {
 	name, _ := must.Table(t, at, ns)
 	must.Load(t, at, ns, name)
 	address := strings.TrimPrefix(node.URL, "http://")
-	before, err := node.Metrics(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	before := scrape(t, node)
+	requests := raws(t, at, ns)
 
-	storm, over := context.WithCancel(t.Context())
-	var good sync.WaitGroup
-	good.Go(func() {
-		for storm.Err() == nil {
-			if res, err := at.Do(t.Context(), client.Get(at.TablePath(ns, name))); err != nil || res.Status != http.StatusOK {
-				t.Errorf("a valid request meanwhile: %s, %v", res, err)
-				return
-			}
+	stopValid := repeat(t, func() {
+		res, err := at.Do(t.Context(), client.Get(at.TablePath(ns, name)))
+		if err := status(res, err, http.StatusOK); err != nil {
+			t.Errorf("a valid request meanwhile: %v", err)
 		}
 	})
 	// Incomplete headers time out. Incomplete bodies must hold no resources after their clients
@@ -177,7 +171,7 @@ func TestHostileRequests(t *testing.T) {
 	}
 	for range 5 {
 		var round sync.WaitGroup
-		for _, r := range raws(t, at, ns) {
+		for _, r := range requests {
 			round.Go(func() {
 				if err := r.send(address); err != nil {
 					t.Errorf("%s: %v", r.what, err)
@@ -195,9 +189,24 @@ func TestHostileRequests(t *testing.T) {
 	for _, conn := range bodies {
 		_ = conn.Close()
 	}
-	over()
-	good.Wait()
-	if err := gaveBack(within(t, time.Minute), node, before); err != nil {
-		t.Error(err)
-	}
+	stopValid()
+	awaitFreed(t, node, before)
+}
+
+// awaitFreed waits until a node uses about as many goroutines and as much memory as before. Idle
+// connections of clients take a goroutine each and don't count.
+func awaitFreed(t *testing.T, n *cluster.Node, before cluster.Metrics) {
+	t.Helper()
+	const (
+		goroutines, memory, connections = "go_goroutines", "go_memstats_alloc_bytes", "floeberg_active_connections"
+		moreGoroutines, moreMemory      = 25, 96 << 20
+	)
+	await.Success(t, "the node to free its resources", func() error {
+		m := scrape(t, n)
+		if m[goroutines]-m[connections] > before[goroutines]-before[connections]+moreGoroutines || m[memory] > before[memory]+moreMemory {
+			return fmt.Errorf("%v goroutines, %v bytes, %v connections; before: %v, %v, %v",
+				m[goroutines], m[memory], m[connections], before[goroutines], before[memory], before[connections])
+		}
+		return nil
+	})
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -51,7 +51,7 @@ func TestKilledAgainAndAgain(t *testing.T) {
 		err := n.Kill9()
 		cancel()
 		writers.Wait()
-		if err := errors.Join(err, n.Start(), s.AwaitReady(within(t, 30*time.Second))); err != nil {
+		if err := errors.Join(err, n.Start(), s.AwaitReady(patient(t))); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -74,7 +74,7 @@ func TestReturnToTheFirstRelease(t *testing.T) {
 	run := func(program string) {
 		t.Helper()
 		n.Program = program
-		if err := errors.Join(n.Start(), s.AwaitReady(within(t, 40*time.Second))); err != nil {
+		if err := errors.Join(n.Start(), s.AwaitReady(patient(t))); err != nil {
 			t.Fatal(err)
 		}
 		name, _ := must.Table(t, s.At(i), ns)
@@ -88,7 +88,7 @@ func TestReturnToTheFirstRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	term := func() error { return n.Term(30 * time.Second) }
+	term := func() error { return n.Term(await.Patience) }
 	stop(term)
 	run("")
 	stop(n.Kill9)
@@ -96,7 +96,7 @@ func TestReturnToTheFirstRelease(t *testing.T) {
 	if err := n.Start(); err != nil {
 		t.Fatal(err)
 	}
-	code, err := n.Exit(within(t, 30*time.Second))
+	code, err := n.Exit(patient(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func TestReturnToTheFirstRelease(t *testing.T) {
 	run(released)
 	stop(n.Kill9)
 	run("")
-	if err := s.Verify(within(t, 30*time.Second)); err != nil {
+	if err := s.Verify(patient(t)); err != nil {
 		t.Error(err)
 	}
 }

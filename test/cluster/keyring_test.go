@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/test/cluster"
-	workload "github.com/floeberg/floeberg/test/load"
 )
 
 // keyState has the fields that `cluster keyring` prints for a node.
@@ -58,17 +56,10 @@ func TestGossipKey(t *testing.T) {
 		}
 	}
 
-	l, err := workload.New(within(t, time.Minute), c.Client(), workload.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	l.Go(ctx, c.Client(), 6)
-
-	// settle waits between two steps, as long as an operator needs for the next command.
+	finishLoad := startLoad(t, c)
+	// settle gives each node the time to probe both others with the present keys. Nodes don't report
+	// probes that succeed, so there is no event to wait for.
 	settle := func() { time.Sleep(2 * time.Second) }
-	settle()
 	old := keyring("list")[0].Primary
 	all(keyring("list"), old)
 	state := keyring("install", second)
@@ -93,9 +84,7 @@ func TestGossipKey(t *testing.T) {
 	if err := down.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.AwaitReady(within(t, time.Minute)); err != nil {
-		t.Fatal(err)
-	}
+	awaitCluster(t, c)
 	all(keyring("remove", old), fresh)
 	settle()
 	for name, tc := range map[string][]string{
@@ -124,7 +113,5 @@ func TestGossipKey(t *testing.T) {
 			}
 		}
 	}
-	cancel()
-	l.Wait()
-	judgeLoad(t, c, l)
+	finishLoad()
 }

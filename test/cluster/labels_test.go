@@ -2,11 +2,10 @@ package cluster_test
 
 import (
 	"bytes"
-	"context"
 	"net/http"
 	"testing"
-	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -30,12 +29,9 @@ func TestLabelsHoldAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	label := client.Request{Method: http.MethodPatch, Path: "/management/v1/labels?namespace=" + ns + "&table=" + name, Body: client.Object{"labels": client.Object{"a": "b"}}}
-	if err := cluster.Await(within(t, time.Minute), "the command version of labels", func(ctx context.Context) error {
-		res, err := admin.Do(ctx, label)
-		return status(res, err, http.StatusNoContent)
-	}); err != nil {
-		t.Fatal(err)
-	}
+	await.Success(t, "the command version of labels", func() error {
+		return status(must.Send(t, admin, label), nil, http.StatusNoContent)
+	})
 	capable := http.Header{"X-Iceberg-Client-Capabilities": {"read-restrictions"}}
 	for n := range 40 {
 		var secret, pii any
@@ -61,7 +57,7 @@ func TestLabelsHoldAtOnce(t *testing.T) {
 			}
 		}
 	}
-	if err := c.Verify(t.Context()); err != nil {
+	if err := c.Verify(patient(t)); err != nil {
 		t.Error(err)
 	}
 }

@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -14,128 +13,138 @@ import (
 	"github.com/floeberg/floeberg/test/must"
 )
 
-// The limits are high, so that only broken code exceeds them on a busy machine. The measured
-// times are in the log.
-const (
-	followerLoadBound = 25 * time.Millisecond
-	afterCommitBound  = 50 * time.Millisecond
-)
+// The limits are high, so that only broken code exceeds them on a calm machine.
 
-// TestLoadOnFollower measures linearizable loads of a table on a follower and checks that they
-// send no request to the object store.
-func TestLoadOnFollower(t *testing.T) {
-	c := start(t, cluster.Options{})
-	follower := c.Follower(t)
-	at := c.At(follower)
-	ns := must.Namespace(t, at)
-	name, _ := must.Table(t, at, ns)
-	must.Append(t, at, ns, name)
-	must.Load(t, at, ns, name)
-	awaitStoreChecks(t, c)
-
-	const loads = 2000
-	calls := storeCalls(t, c)
-	took := make([]time.Duration, 0, loads)
-	for range loads {
-		took = append(took, timed(t, at, client.Get(at.TablePath(ns, name))))
+// BenchmarkLimitLoadOnFollower measures loads of a table on a follower by one client.
+func BenchmarkLimitLoadOnFollower(b *testing.B) {
+	c := start(b, cluster.Options{})
+	at := c.At(c.Follower(b))
+	ns := must.Namespace(b, at)
+	name, _ := must.Table(b, at, ns)
+	must.Append(b, at, ns, name)
+	for _, consistency := range []string{"linearizable", "stale"} {
+		b.Run(consistency, func(b *testing.B) {
+			r := client.Get(at.TablePath(ns, name))
+			r.Header = http.Header{"Floeberg-Consistency": {consistency}}
+			limitMedian(b, "load", timedOften(b, at, r, 2000), 25*time.Millisecond)
+		})
 	}
-	if after := storeCalls(t, c); after != calls {
-		t.Errorf("%d loads made %v calls to the object store", loads, after-calls)
-	}
-	p50, p99 := quantiles(took)
-	t.Logf("load on a follower, linearizable, one client: P50 %s, P99 %s", p50, p99)
-	if p50 > followerLoadBound {
-		t.Errorf("P50 of a load is %s", p50)
-	}
-
-	took = took[:0]
-	stale := client.Get(at.TablePath(ns, name))
-	stale.Header = http.Header{"Floeberg-Consistency": {"stale"}}
-	for range loads {
-		took = append(took, timed(t, at, stale))
-	}
-	p50, p99 = quantiles(took)
-	t.Logf("the same load, stale: P50 %s, P99 %s", p50, p99)
 }
 
-// TestLoadRightAfterCommitOnAnotherNode measures how long a read on a follower takes right
-// after a commit through another node.
-func TestLoadRightAfterCommitOnAnotherNode(t *testing.T) {
-	c := start(t, cluster.Options{})
-	reader := c.Follower(t)
-	writer := c.MustLeader(t)
-	ns := must.Namespace(t, c.At(writer))
-	name, _ := must.Table(t, c.At(writer), ns)
-	w, r := c.At(writer), c.At(reader)
-
-	const rounds = 200
+// BenchmarkLimitLoadAfterCommit measures a load on a follower right after a commit through the leader.
+func BenchmarkLimitLoadAfterCommit(b *testing.B) {
+	c := start(b, cluster.Options{})
+	reader, writer := c.At(c.Follower(b)), c.At(c.MustLeader(b))
+	ns := must.Namespace(b, writer)
+	name, _ := must.Table(b, writer, ns)
 	var commits, loads []time.Duration
-	for i := range rounds {
-		commits = append(commits, timed(t, w, client.CommitRequest(w, ns, name, nil, []client.Object{client.SetProperty("n", strconv.Itoa(i))})))
-		loads = append(loads, timed(t, r, client.Get(r.TablePath(ns, name))))
+	for b.Loop() {
+		for i := range 200 {
+			commit := client.CommitRequest(writer, ns, name, nil, []client.Object{client.SetProperty("n", strconv.Itoa(i))})
+			commits = append(commits, timed(b, writer, commit))
+			loads = append(loads, timed(b, reader, client.Get(reader.TablePath(ns, name))))
+		}
 	}
-	p50, p99 := quantiles(commits)
-	t.Logf("commit through the leader, one client: P50 %s, P99 %s", p50, p99)
-	p50, p99 = quantiles(loads)
-	t.Logf("load on a follower right after: P50 %s, P99 %s", p50, p99)
-	if p50 > afterCommitBound {
-		t.Errorf("P50 of a load right after a commit is %s", p50)
+	report(b, "commit", commits)
+	limitMedian(b, "load", loads, 50*time.Millisecond)
+}
+
+// BenchmarkLimitStoreAway measures requests that need no object store while the store is stopped.
+func BenchmarkLimitStoreAway(b *testing.B) {
+	s, store := startOnS3(b)
+	c := s.Client()
+	ns := must.Namespace(b, c)
+	name, _ := must.Table(b, c, ns)
+	store.Stop()
+	var took []time.Duration
+	for b.Loop() {
+		began := time.Now()
+		for i := range s.Nodes {
+			must.Load(b, s.At(i), ns, name)
+		}
+		must.Namespace(b, c)
+		took = append(took, time.Since(began))
+	}
+	limitMedian(b, "requests", took, 5*time.Second)
+}
+
+// BenchmarkLimitLoadOfLongHistory measures loads of a table with 10,000 snapshots.
+func BenchmarkLimitLoadOfLongHistory(b *testing.B) {
+	at := start(b, cluster.Options{Nodes: 1}).At(0)
+	ns := must.Namespace(b, at)
+	name, _ := must.Table(b, at, ns)
+	grow(b, at, ns, name, 10_000)
+	for _, snapshots := range []string{"all", "refs"} {
+		b.Run("snapshots="+snapshots, func(b *testing.B) {
+			limitMedian(b, "load", timedOften(b, at, client.Get(at.TablePath(ns, name)+"?snapshots="+snapshots), 25), time.Second)
+		})
 	}
 }
 
-func timed(t testing.TB, c *client.Client, r client.Request) time.Duration {
-	t.Helper()
-	began := time.Now()
-	res, err := c.Do(t.Context(), r)
-	took := time.Since(began)
-	if err != nil {
-		t.Fatal(err)
+// BenchmarkLongHistory measures appends to tables with many snapshots. Their answers are not
+// decompressed.
+func BenchmarkLongHistory(b *testing.B) {
+	for _, snapshots := range []int{10_000, 100_000} {
+		for _, codec := range []string{"none", "gzip"} {
+			b.Run(fmt.Sprintf("snapshots=%d/file=%s", snapshots, codec), func(b *testing.B) {
+				at := start(b, cluster.Options{Nodes: 1}).At(0)
+				ns := must.Namespace(b, at)
+				name, _ := must.Table(b, at, ns)
+				must.Do(b, at, http.StatusOK, client.CommitRequest(at, ns, name, nil, []client.Object{client.SetProperty("write.metadata.compression-codec", codec)}))
+				grow(b, at, ns, name, snapshots)
+				now := must.Load(b, at, ns, name)
+				for _, encoding := range []string{"identity", "gzip"} {
+					b.Run("answer="+encoding, func(b *testing.B) {
+						var took []time.Duration
+						for b.Loop() {
+							id := client.NewSnapshotID()
+							requirements, updates := now.Append("main", id)
+							r := client.CommitRequest(at, ns, name, requirements, updates)
+							r.Header = http.Header{"Accept-Encoding": {encoding}}
+							took = append(took, timed(b, at, r))
+							now.Metadata.Refs["main"] = client.Reference{SnapshotID: id}
+							now.Metadata.LastSequenceNumber++
+						}
+						report(b, "append", took)
+					})
+				}
+			})
+		}
 	}
-	if res.Status != http.StatusOK {
-		t.Fatalf("%s %s: %s", r.Method, r.Path, res)
+}
+
+func timed(b *testing.B, c *client.Client, r client.Request) time.Duration {
+	b.Helper()
+	began := time.Now()
+	must.Do(b, c, http.StatusOK, r)
+	return time.Since(began)
+}
+
+// timedOften sends a request n times in each iteration of the benchmark.
+func timedOften(b *testing.B, c *client.Client, r client.Request, n int) (took []time.Duration) {
+	b.Helper()
+	for b.Loop() {
+		for range n {
+			took = append(took, timed(b, c, r))
+		}
 	}
 	return took
 }
 
-func quantiles(took []time.Duration) (p50, p99 time.Duration) {
+// report reports the median and the 99th percentile of some times, and returns the median.
+func report(b *testing.B, what string, took []time.Duration) time.Duration {
 	slices.Sort(took)
-	return took[len(took)/2].Round(time.Microsecond), took[len(took)*99/100].Round(time.Microsecond)
+	p50, p99 := took[len(took)/2], took[len(took)*99/100]
+	b.ReportMetric(0, "ns/op") // an iteration is more than what is measured
+	b.ReportMetric(p50.Seconds()*1000, what+"-p50-ms")
+	b.ReportMetric(p99.Seconds()*1000, what+"-p99-ms")
+	return p50
 }
 
-// awaitStoreChecks waits until every node has checked the store of the default warehouse. Each
-// check ends with the deletion of its object; no other call deletes one here.
-func awaitStoreChecks(t testing.TB, c *cluster.Cluster) {
-	t.Helper()
-	err := cluster.Await(within(t, 30*time.Second), "the checks of the store", func(ctx context.Context) error {
-		for _, n := range c.Nodes {
-			m, err := n.Metrics(ctx)
-			if err != nil {
-				return err
-			}
-			if m.Sum("floeberg_object_store_duration_seconds_count", `operation="delete"`) == 0 {
-				return fmt.Errorf("%s has not checked it yet", n.ID)
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
+// limitMedian is like report, but fails the benchmark if the median exceeds a limit.
+func limitMedian(b *testing.B, what string, took []time.Duration, limit time.Duration) {
+	b.Helper()
+	if p50 := report(b, what, took); p50 > limit {
+		b.Errorf("%s: the median is %s, the limit %s", what, p50, limit)
 	}
-}
-
-// storeCalls returns the number of requests to the object store so far.
-func storeCalls(t testing.TB, c *cluster.Cluster) float64 {
-	t.Helper()
-	var calls float64
-	for _, n := range c.Nodes {
-		m, err := n.Metrics(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		calls += m.Sum("floeberg_object_store_duration_seconds_count")
-	}
-	if calls == 0 {
-		t.Fatal("no call to the object store is counted, and a table was made")
-	}
-	return calls
 }

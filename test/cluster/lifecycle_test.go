@@ -2,13 +2,14 @@ package cluster_test
 
 import (
 	"context"
-	"errors"
 	"net/http"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -33,9 +34,7 @@ func TestStateOutlivesAllNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := s.AwaitReady(within(t, 30*time.Second)); err != nil {
-		t.Fatal(err)
-	}
+	awaitCluster(t, s)
 	for i := range s.Nodes {
 		if got := must.Load(t, s.At(i), ns, name); got.MetadataLocation != want.MetadataLocation || got.Metadata.Current() != want.Metadata.Current() {
 			t.Errorf("node %d has %s, want %s", i, got.MetadataLocation, want.MetadataLocation)
@@ -51,40 +50,19 @@ func TestLeaderLeavesInOrder(t *testing.T) {
 	c := s.Client()
 	ns := must.Namespace(t, c)
 	name, _ := must.Table(t, c, ns)
-	ctx, cancel := context.WithCancel(t.Context())
-	done := make(chan error, 1)
-	var longest time.Duration
-	go func() {
-		var errs []error
-		for ctx.Err() == nil {
-			began := time.Now()
-			res, err := c.Commit(t.Context(), ns, name, nil, []client.Object{client.SetProperty("at", began.String())})
-			longest = max(longest, time.Since(began))
-			if err != nil {
-				errs = append(errs, err)
-			} else if res.Status != http.StatusOK {
-				errs = append(errs, errors.New(res.String()))
-			}
-		}
-		done <- errors.Join(errs...)
-	}()
-	leader := s.Nodes[s.MustLeader(t)]
-	began := time.Now()
-	err := leader.Term(20 * time.Second)
-	took := time.Since(began)
-	s.MustLeader(t)
-	cancel()
-	if failed := <-done; err != nil || failed != nil {
-		t.Errorf("ending the leader: %v\nrequests that failed meanwhile: %v", err, failed)
+	stop := keepCommitting(t, c, ns, name)
+	if err := s.Nodes[s.MustLeader(t)].Term(await.Patience); err != nil {
+		t.Error(err)
 	}
-	t.Logf("the leader ended in %s; the longest write took %s", took.Round(time.Millisecond), longest.Round(time.Millisecond))
+	s.MustLeader(t)
+	t.Logf("the slowest write took %s", slices.Max(stop()).Round(time.Millisecond))
 }
 
 // TestWithoutMajority kills two of three nodes. The third must answer 503 only if a change was
 // not made, and 500 if it may have been made.
 func TestWithoutMajority(t *testing.T) {
-	t.Parallel() // it mostly waits
-	s := start(t, cluster.Options{})
+	const staleness = 500 * time.Millisecond
+	s := start(t, cluster.Options{Args: []string{"--max-staleness", staleness.String()}})
 	alone := s.MustLeader(t)
 	c := s.At(alone)
 	ns := must.Namespace(t, c)
@@ -105,16 +83,21 @@ func TestWithoutMajority(t *testing.T) {
 		r.Header = http.Header{"Floeberg-Consistency": {consistency}}
 		return r
 	}
-	// The first change is sent at once, the others after the node has noticed that it is alone.
-	changes := map[string]<-chan answer{
-		"first":  askLater(t.Context(), c, 0, create("first")),
-		"second": askLater(t.Context(), c, 1500*time.Millisecond, create("second")),
-		"third":  askLater(t.Context(), c, 3*time.Second, create("third")),
-	}
-	bounded := askLater(t.Context(), c, 7*time.Second, read("bounded"))
+	// The first change is sent at once, the second after the node has noticed that it is alone, and
+	// the third after its state has become too old for bounded reads.
+	changes := map[string]<-chan answer{"first": ask(t.Context(), c, create("first"))}
+	await.True(t, "the node to step down", func() bool {
+		return scrape(t, s.Nodes[alone])[`floeberg_raft_state{state="Leader"}`] == 0
+	})
+	tooOld := time.After(staleness)
+	changes["second"] = ask(t.Context(), c, create("second"))
 	// The client gives up while its request waits for a leader. The change must not be made
 	// later.
-	impatient := askLater(within(t, 4*time.Second), c, 2*time.Second, create("left"))
+	impatient := ask(within(t, 2*time.Second), c, create("left"))
+	<-tooOld
+	changes["third"] = ask(t.Context(), c, create("third"))
+	bounded := ask(t.Context(), c, read("bounded"))
+	t.Parallel() // only now, so that other tests run while these requests wait 30 seconds for a leader
 
 	outcomes := map[string]int{}
 	for name, change := range changes {
@@ -144,14 +127,11 @@ func TestWithoutMajority(t *testing.T) {
 	if a := <-bounded; a.err != nil {
 		t.Error(a.err)
 	} else if a.res.Status != http.StatusServiceUnavailable {
-		t.Errorf("a bounded read after more than 5 s: %s", a.res)
+		t.Errorf("a bounded read after more than %s: %s", staleness, a.res)
 	}
 	must.Do(t, c, http.StatusOK, read("stale"))
-	for path, want := range map[string]int{"/health": http.StatusOK, "/ready": http.StatusServiceUnavailable} {
-		if status, _, err := s.Nodes[alone].Get(t.Context(), path); err != nil || status != want {
-			t.Errorf("%s without a majority: %d %v, want %d", path, status, err, want)
-		}
-	}
+	must.Do(t, c, http.StatusOK, client.Get("/health"))
+	must.Do(t, c, http.StatusServiceUnavailable, client.Get("/ready"))
 
 	for i, n := range s.Nodes {
 		if i != alone {
@@ -160,9 +140,7 @@ func TestWithoutMajority(t *testing.T) {
 			}
 		}
 	}
-	if err := s.AwaitReady(within(t, 30*time.Second)); err != nil {
-		t.Fatal(err)
-	}
+	awaitCluster(t, s)
 	must.Do(t, s.Client(), http.StatusOK, client.NamespaceRequest(c, nil, client.NewName("after")))
 	must.Do(t, s.Client(), http.StatusNotFound, client.Request{Method: http.MethodHead, Path: c.TablePath(ns, "left")})
 	for name, status := range outcomes {
@@ -180,14 +158,10 @@ type answer struct {
 	err error
 }
 
-// askLater sends a request after a delay and returns a channel for its answer.
-func askLater(ctx context.Context, c *client.Client, after time.Duration, r client.Request) <-chan answer {
+// ask sends a request and returns a channel for its answer.
+func ask(ctx context.Context, c *client.Client, r client.Request) <-chan answer {
 	answers := make(chan answer, 1)
 	go func() {
-		select {
-		case <-time.After(after):
-		case <-ctx.Done():
-		}
 		res, err := c.Do(ctx, r)
 		answers <- answer{res, err}
 	}()
@@ -242,13 +216,10 @@ func TestFirstStartInPieces(t *testing.T) {
 		if err := n.Start(); err != nil {
 			t.Fatal(err)
 		}
-		err := cluster.Await(within(t, 10*time.Second), n.ID+" to answer", func(ctx context.Context) error {
-			_, _, err := n.Get(ctx, "/health")
+		await.Success(t, n.ID+" to answer", func() error {
+			_, _, err := n.Get(t.Context(), "/health")
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
 	}
 	up(s.Nodes[2])
 	if err := s.Nodes[2].Ready(t.Context()); err == nil {
@@ -260,9 +231,7 @@ func TestFirstStartInPieces(t *testing.T) {
 	up(s.Nodes[0])
 	up(s.Nodes[2])
 	up(s.Nodes[1])
-	if err := s.AwaitReady(within(t, 30*time.Second)); err != nil {
-		t.Fatal(err)
-	}
+	awaitCluster(t, s)
 	// There must be one cluster: all nodes have a change made through one of them.
 	ns := must.Namespace(t, s.At(0))
 	for i := range s.Nodes {
@@ -282,7 +251,7 @@ func TestKeyOutlivesNodes(t *testing.T) {
 	first := must.Do(t, c, http.StatusOK, r)
 
 	leader := s.Nodes[s.MustLeader(t)]
-	if err := leader.Term(20 * time.Second); err != nil {
+	if err := leader.Term(await.Patience); err != nil {
 		t.Fatal(err)
 	}
 	if again := must.Do(t, c, http.StatusOK, r); !first.SameBody(again) {
@@ -301,9 +270,7 @@ func TestKeyOutlivesNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := s.AwaitReady(within(t, 30*time.Second)); err != nil {
-		t.Fatal(err)
-	}
+	awaitCluster(t, s)
 	for i := range s.Nodes {
 		again := must.Do(t, s.At(i), http.StatusOK, r)
 		if !first.SameBody(again) {

@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -9,10 +8,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -48,7 +47,7 @@ func members(t *testing.T, n *cluster.Node) ([]shown, error) {
 func awaitVoters(t *testing.T, n *cluster.Node, ids ...string) {
 	t.Helper()
 	slices.Sort(ids)
-	err := cluster.Await(within(t, 60*time.Second), fmt.Sprintf("the voters %v", ids), func(context.Context) error {
+	await.Success(t, fmt.Sprintf("the voters %v", ids), func() error {
 		list, err := members(t, n)
 		if err != nil {
 			return err
@@ -64,9 +63,6 @@ func awaitVoters(t *testing.T, n *cluster.Node, ids ...string) {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // mustRun runs a command that must succeed.
@@ -142,21 +138,7 @@ func TestMembership(t *testing.T) {
 	}
 	urls := []string{stay[0].URL, stay[1].URL, stay[2].URL}
 	writer := c.With(func(o *client.Options) { o.URLs = urls })
-	ctx, cancel := context.WithCancel(t.Context())
-	done := make(chan error, 1)
-	go func() {
-		for ctx.Err() == nil {
-			res, err := writer.Commit(t.Context(), ns, name, nil, []client.Object{client.SetProperty("at", time.Now().String())})
-			if err == nil && res.Status != http.StatusOK {
-				err = fmt.Errorf("%s", res)
-			}
-			if err != nil {
-				done <- err
-				return
-			}
-		}
-		done <- nil
-	}()
+	stop := keepCommitting(t, writer, ns, name)
 	left := []string{}
 	for _, n := range stay {
 		left = append(left, n.ID)
@@ -169,18 +151,12 @@ func TestMembership(t *testing.T) {
 		}
 	}
 	awaitVoters(t, stay[1], left...)
-	cancel()
-	if err := <-done; err != nil {
-		t.Errorf("a write failed while the cluster shrank: %v", err)
-	}
+	stop()
 	refusedRun(t, stay[2], "No such node: nobody", "cluster", "remove", "nobody", "--yes")
 	if err := stay[0].Kill9(); err != nil {
 		t.Fatal(err)
 	}
-	err := cluster.Await(within(t, 30*time.Second), "a leader among the two that are left", func(ctx context.Context) error { return stay[1].Ready(ctx) })
-	if err != nil {
-		t.Fatal(err)
-	}
+	awaitNode(t, stay[1])
 	refusedRun(t, stay[1], "3 voters, 2 answer: removing "+stay[2].ID+" would leave 2 voters of which 1 answers, and 2 are needed for a quorum",
 		"cluster", "remove", stay[2].ID, "--yes")
 	if code, _, stderr := floeberg(t, stay[1].URL, "cluster", "remove", stay[2].ID); code != 2 || !strings.Contains(stderr, "--yes") {
@@ -213,16 +189,14 @@ func addNode(t *testing.T, s *cluster.Cluster, args ...string) *cluster.Node {
 // TestNodesComeAndGo replaces a dead machine, removes a node, and brings another one back with
 // new addresses. A read replica runs beside them.
 func TestNodesComeAndGo(t *testing.T) {
-	t.Parallel() // it mostly waits
+	t.Parallel()
 	s := start(t, cluster.Options{Args: []string{"--stabilize-after", "200ms"}})
 	c := s.Client()
 	ns := must.Namespace(t, c)
 	name, _ := must.Table(t, c, ns)
 
 	replica := addNode(t, s, "--nonvoter")
-	if err := cluster.Await(within(t, 60*time.Second), "the replica to be ready", replica.Ready); err != nil {
-		t.Fatal(err)
-	}
+	awaitNode(t, replica)
 	want := must.Append(t, c, ns, name)
 	if got := must.Load(t, s.At(3), ns, name); got.MetadataLocation != want.MetadataLocation {
 		t.Errorf("the replica has %s, want %s", got.MetadataLocation, want.MetadataLocation)
@@ -240,9 +214,7 @@ func TestNodesComeAndGo(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitVoters(t, replica, "n1", "n2", "n3")
-	if err := cluster.Await(within(t, 60*time.Second), "the new machine to be ready", died.Ready); err != nil {
-		t.Fatal(err)
-	}
+	awaitNode(t, died)
 
 	// The replica does not vote until it is promoted.
 	list, err := members(t, replica)
@@ -260,16 +232,13 @@ func TestNodesComeAndGo(t *testing.T) {
 	for range 2 {
 		mustRun(t, leader, "cluster", "leave", "--yes")
 	}
-	err = cluster.Await(within(t, 30*time.Second), leader.ID+" to say that it was removed", func(ctx context.Context) error {
-		status, body, err := leader.Get(ctx, "/ready")
+	await.Success(t, leader.ID+" to say that it was removed", func() error {
+		status, body, err := leader.Get(t.Context(), "/ready")
 		if err == nil && (status != http.StatusServiceUnavailable || !strings.Contains(body, "was removed") || !strings.Contains(body, "--join")) {
 			err = fmt.Errorf("%d %s", status, body)
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	left := c.With(func(o *client.Options) { o.URLs = []string{leader.URL} })
 	for _, consistency := range []string{"linearizable", "stale"} {
 		r := client.Get(left.TablePath(ns, name))
@@ -277,8 +246,9 @@ func TestNodesComeAndGo(t *testing.T) {
 		must.Do(t, left, http.StatusServiceUnavailable, r)
 	}
 	must.Do(t, left, http.StatusServiceUnavailable, client.NamespaceRequest(left, nil, client.NewName("ns")))
-	refusedRun(t, leader, "was removed", "cluster", "status")
-	refusedRun(t, leader, "was removed", "namespace", "list", "--timeout", "5s")
+	// Commands retry after a 503 until their timeout.
+	refusedRun(t, leader, "was removed", "cluster", "status", "--timeout", "3s")
+	refusedRun(t, leader, "was removed", "namespace", "list", "--timeout", "3s")
 	refusedRun(t, replica, "has no vote", "cluster", "transfer", replica.ID)
 	mustRun(t, replica, "cluster", "promote", replica.ID)
 	var stay []string
@@ -301,22 +271,19 @@ func TestNodesComeAndGo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := moved.Term(20 * time.Second); err != nil {
+	if err := moved.Term(await.Patience); err != nil {
 		t.Error(err)
 	}
 	if err := moved.Move(); err != nil {
 		t.Fatal(err)
 	}
-	err = cluster.Await(within(t, 30*time.Second), moved.ID+" to be known elsewhere", func(context.Context) error {
+	await.Success(t, moved.ID+" to be known elsewhere", func() error {
 		now, err := address(t, replica, moved.ID)
 		if err == nil && now == was {
 			err = fmt.Errorf("it is still at %s", was)
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	awaitVoters(t, replica, stay...)
 	must.Append(t, c.With(func(o *client.Options) { o.URLs = []string{moved.URL} }), ns, name)
 }
@@ -345,17 +312,14 @@ func TestRunningNodeJoins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = cluster.Await(within(t, 30*time.Second), "the node to answer", func(context.Context) error {
+	await.Success(t, "the node to answer", func() error {
 		code, stdout, stderr := floeberg(t, idle.URL, "cluster", "status")
 		if stdout == "" || code != 1 {
 			return fmt.Errorf("exit code %d: %s", code, stderr)
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	refusedRun(t, idle, "belongs to no cluster", "--timeout", "1s", "namespace", "list")
+	refusedRun(t, idle, "belongs to no cluster", "--timeout", "3s", "namespace", "list")
 	list, err := members(t, s.Nodes[0])
 	if err != nil {
 		t.Fatal(err)

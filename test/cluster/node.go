@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -157,7 +158,7 @@ func (n *Node) current() *life {
 }
 
 // Kill9 kills the process, as a power cut would, and waits until it has ended.
-func (n *Node) Kill9() error { return n.end(syscall.SIGKILL, 10*time.Second) }
+func (n *Node) Kill9() error { return n.end(syscall.SIGKILL, await.Patience) }
 
 // Term sends SIGTERM and waits until the process has ended. It returns an error unless the exit
 // code is 0. If the process does not end in time, it is killed.

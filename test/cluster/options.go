@@ -3,6 +3,8 @@ package cluster
 import (
 	"fmt"
 	"time"
+
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // Key is the admin key of every cluster that this package bootstraps.
@@ -32,8 +34,7 @@ type Options struct {
 	// Hosts are the machines for the nodes, including nodes that are added later. By default,
 	// all nodes run on this machine's loopback.
 	Hosts []Host
-	// ReadyWithin limits the time until every node is ready. The default is 30 seconds, which a
-	// busy machine needs.
+	// ReadyWithin limits the time until every node is ready. The default is await.Patience.
 	ReadyWithin time.Duration
 }
 
@@ -47,7 +48,7 @@ func (o Options) withDefaults() Options {
 		o.Nodes = 3
 	}
 	if o.ReadyWithin == 0 {
-		o.ReadyWithin = 30 * time.Second
+		o.ReadyWithin = await.Patience
 	}
 	return o
 }

@@ -16,46 +16,51 @@ import (
 	"github.com/floeberg/floeberg/test/scale"
 )
 
-// pageBound is high, so that only broken code exceeds it. A page takes less than 10 ms on an
-// idle machine; the log has the times. On a follower, a page waits until the node has synced
-// all changes that were acknowledged before.
-const pageBound = 50 * time.Millisecond
-
 // TestPagesWhileTablesComeAndGo reads 10,000 tables in pages of 1,000, each from another node,
 // while others are created and dropped. Each remaining table must appear exactly once.
 func TestPagesWhileTablesComeAndGo(t *testing.T) {
+	t.Parallel()
+	listAmongChanges(t, 200)
+}
+
+// BenchmarkLimitPages measures these pages. On a follower, a page waits until the node has synced
+// all changes that were acknowledged before.
+func BenchmarkLimitPages(b *testing.B) {
+	for _, perSecond := range []int{200, 50} {
+		b.Run(fmt.Sprint("changes=", perSecond), func(b *testing.B) {
+			var took []time.Duration
+			for b.Loop() {
+				took = append(took, listAmongChanges(b, perSecond)...)
+			}
+			limitMedian(b, "page", took, 50*time.Millisecond)
+		})
+	}
+}
+
+// listAmongChanges checks 60 listings, or more until tables have come and gone. It returns how long
+// each page took.
+func listAmongChanges(t testing.TB, perSecond int) (took []time.Duration) {
 	const stay = 10_000
 	c := start(t, cluster.Options{})
 	all := c.Client()
 	ns := must.Namespace(t, all)
 	fillNamespace(t, c, ns, stay)
-	for _, perSecond := range []int{200, 50} {
-		began := time.Now()
-		stop := comeAndGo(t, all, ns, perSecond)
-		var took []time.Duration
-		for round := range 30 {
-			seen := readPages(t, c, ns, round, &took)
-			for i := range stay {
-				if name := scale.Name(i); seen[name] != 1 {
-					t.Fatalf("round %d: %s was seen %d times", round, name, seen[name])
-				}
+	nodes := []*client.Client{c.At(0), c.At(1), c.At(2)}
+	changes, stop := comeAndGo(t, all, ns, perSecond)
+	defer stop()
+	for round := 0; !t.Failed() && (round < 60 || changes.Load() < 50); round++ {
+		seen := readPages(t, nodes, ns, round, &took)
+		for i := range stay {
+			if name := scale.Name(i); seen[name] != 1 {
+				t.Fatalf("round %d: %s was seen %d times", round, name, seen[name])
 			}
 		}
-		changes := stop()
-		if changes == 0 {
-			t.Error("nothing came and went")
-		}
-		p50, p99 := quantiles(took)
-		t.Logf("%d pages of 1,000 of %d tables, %.0f changes a second meanwhile: P50 %s, P99 %s",
-			len(took), stay, float64(changes)/time.Since(began).Seconds(), p50, p99)
-		if p50 > pageBound {
-			t.Errorf("P50 of a page is %s", p50)
-		}
 	}
+	return took
 }
 
 // fillNamespace creates tables without the catalog, which is much faster.
-func fillNamespace(t *testing.T, c *cluster.Cluster, ns string, tables int) {
+func fillNamespace(t testing.TB, c *cluster.Cluster, ns string, tables int) {
 	t.Helper()
 	all := c.Client()
 	var template struct{ Metadata json.RawMessage }
@@ -76,13 +81,13 @@ func fillNamespace(t *testing.T, c *cluster.Cluster, ns string, tables int) {
 	}
 }
 
-// comeAndGo creates and drops this many tables a second, spread over the whole listing. The
-// returned function stops it and returns the number of changes.
-func comeAndGo(t *testing.T, all *client.Client, ns string, perSecond int) (stop func() int64) {
+// comeAndGo creates and drops this many tables a second, spread over the whole listing, and
+// counts the changes.
+func comeAndGo(t testing.TB, all *client.Client, ns string, perSecond int) (changes *atomic.Int64, stop func()) {
 	const workers = 4
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	var changes atomic.Int64
+	changes = new(atomic.Int64)
 	for worker := range workers {
 		running.Go(func() {
 			tick := time.NewTicker(workers * time.Second / time.Duration(perSecond))
@@ -106,20 +111,19 @@ func comeAndGo(t *testing.T, all *client.Client, ns string, perSecond int) (stop
 			}
 		})
 	}
-	return func() int64 {
+	return changes, func() {
 		cancel()
 		running.Wait()
-		return changes.Load()
 	}
 }
 
 // readPages reads a listing to its end, each page from another node, and returns how often each
 // table appeared.
-func readPages(t *testing.T, c *cluster.Cluster, ns string, first int, took *[]time.Duration) (seen map[string]int) {
+func readPages(t testing.TB, nodes []*client.Client, ns string, first int, took *[]time.Duration) (seen map[string]int) {
 	t.Helper()
 	seen = make(map[string]int)
 	for token, page := "", 0; page == 0 || token != ""; page++ {
-		at := c.At((first + page) % len(c.Nodes))
+		at := nodes[(first+page)%len(nodes)]
 		r := client.Get(at.NamespacePath(ns) + "/tables?pageSize=1000&pageToken=" + client.Escape(token))
 		began := time.Now()
 		res := must.Do(t, at, http.StatusOK, r)

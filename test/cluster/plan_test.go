@@ -3,7 +3,6 @@ package cluster_test
 import (
 	"net/http"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
@@ -60,9 +59,7 @@ func TestPlanFromAllNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := nodes.AwaitReady(within(t, 60*time.Second)); err != nil {
-		t.Fatal(err)
-	}
+	awaitCluster(t, nodes)
 	found := map[string]int{}
 	parts, tasks := []scanPart{first}, first.PlanTasks
 	for i := 1; len(tasks) > 0; i++ {

@@ -72,8 +72,7 @@ func TestPoliciesHoldAtOnce(t *testing.T) {
 	var others sync.WaitGroup
 	load := underLoad(ctx, t, c, ns, &others)
 	var next atomic.Int64
-	done := make(chan struct{})
-	others.Go(func() { leadersDie(ctx, t, c, &next, total, done) })
+	others.Go(func() { leadersDie(ctx, t, c, &next, total) })
 	r := revoker{t: t, ns: ns, table: name}
 	for i := range c.Nodes {
 		r.nodes = append(r.nodes, c.At(i))
@@ -85,7 +84,6 @@ func TestPoliciesHoldAtOnce(t *testing.T) {
 		err = r.changePolicies(n, secret)
 	}
 	took := time.Since(began)
-	close(done)
 	cancel()
 	others.Wait()
 	if err != nil {

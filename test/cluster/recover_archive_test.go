@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -56,7 +57,7 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	}
 	c = s.At(survivor)
 	var list []listed
-	awaitBackup(t, "a snapshot of the recovered cluster", func() error {
+	await.Success(t, "a snapshot of the recovered cluster", func() error {
 		m, err := left.Metrics(t.Context())
 		if err != nil {
 			return err
@@ -83,16 +84,14 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 		t.Errorf("read from the store, the list has %+v, the cluster's %+v", from, list)
 	}
 	after, last, afterAt, afterIndex := moment(c)
-	awaitBackup(t, "the archive of the recovered cluster", func() error {
+	await.Success(t, "the archive of the recovered cluster", func() error {
 		m, err := left.Metrics(t.Context())
 		if at := indexNow(t, c, last); err == nil && m["floeberg_log_archive_index"] < float64(at) {
 			err = fmt.Errorf("entry %d is not archived", at)
 		}
 		return err
 	})
-	if warnings := warningsOf(left.Log(1 << 20)[old:]); len(warnings) > 0 {
-		t.Errorf("the recovered node warns: %q", warnings)
-	}
+	forbidWarnings(t, left.Log(1 << 20)[old:], backupWarnings...)
 
 	// check restores a point and compares the namespaces.
 	check := func(from string, want, not string, args ...string) {

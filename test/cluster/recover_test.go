@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -23,8 +23,6 @@ func TestRecover(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Args: []string{"--stabilize-after", "200ms"}})
 	c := s.Client()
-	survivor := s.MustLeader(t) // it has whatever was acknowledged
-	left := s.Nodes[survivor]
 
 	var mu sync.Mutex
 	var acknowledged []string
@@ -43,17 +41,13 @@ func TestRecover(t *testing.T) {
 			}
 		})
 	}
-	err := cluster.Await(within(t, 60*time.Second), "some writes", func(context.Context) error {
+	await.True(t, "100 writes", func() bool {
 		mu.Lock()
 		defer mu.Unlock()
-		if len(acknowledged) < 100 {
-			return context.DeadlineExceeded
-		}
-		return nil
+		return len(acknowledged) >= 100
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	survivor := s.MustLeader(t) // it has whatever was acknowledged
+	left := s.Nodes[survivor]
 	var folders []string
 	var killed sync.WaitGroup
 	for _, n := range s.Nodes {
@@ -113,10 +107,7 @@ func TestRecover(t *testing.T) {
 	if err := left.Start(); err != nil {
 		t.Fatal(err)
 	}
-	err = cluster.Await(within(t, 60*time.Second), "the node to be ready alone", left.Ready)
-	if err != nil {
-		t.Fatal(err)
-	}
+	awaitNode(t, left)
 	alone := s.At(survivor)
 	for _, name := range acknowledged {
 		must.Do(t, alone, http.StatusOK, client.Get(alone.NamespacePath(name)))
@@ -135,9 +126,7 @@ func TestRecover(t *testing.T) {
 		}
 	}
 	awaitVoters(t, left, ids...)
-	if err := s.AwaitReady(within(t, 60*time.Second)); err != nil {
-		t.Fatal(err)
-	}
+	awaitCluster(t, s)
 	for i := range s.Nodes {
 		if got := must.Load(t, s.At(i), ns, name); got.MetadataLocation != want.MetadataLocation {
 			t.Errorf("%s has %s, want %s", s.Nodes[i].ID, got.MetadataLocation, want.MetadataLocation)
@@ -159,7 +148,7 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 	leader := s.MustLeader(t)
 	i := (leader + 1) % len(s.Nodes)
 	lone, others := s.Nodes[i], s.But(i)
-	if err := lone.Term(30 * time.Second); err != nil {
+	if err := lone.Term(await.Patience); err != nil {
 		t.Fatal(err)
 	}
 	recover := []string{"cluster", "recover", "--data-dir", lone.Dir, "--yes"}
@@ -173,11 +162,9 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 	if err := lone.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if err := cluster.Await(within(t, 60*time.Second), "the recovered node to be ready", lone.Ready); err != nil {
-		t.Fatal(err)
-	}
+	awaitNode(t, lone)
 	for _, side := range []*client.Client{s.At(i), others} {
-		err := cluster.Await(within(t, 60*time.Second), "a warning of the other cluster", func(context.Context) error {
+		await.Success(t, "a warning of the other cluster", func() error {
 			var status struct{ Warnings []string }
 			if err := must.Do(t, side, http.StatusOK, client.Get("/management/v1/cluster")).Decode(&status); err != nil {
 				return err
@@ -187,9 +174,6 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 			}
 			return nil
 		})
-		if err != nil {
-			t.Error(err)
-		}
 	}
 	must.Do(t, others, http.StatusOK, client.Get(others.NamespacePath(before)))
 	must.Do(t, s.At(i), http.StatusNotFound, client.Get(others.NamespacePath(before)))

@@ -1,15 +1,14 @@
 package cluster_test
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -79,7 +78,7 @@ func restoreAcross(t *testing.T, released string) {
 // awaitFolders waits until a table has a number of folders.
 func awaitFolders(t *testing.T, c *client.Client, ns, name string, want int) {
 	t.Helper()
-	err := cluster.Await(within(t, time.Minute), "the folders of table "+name, func(context.Context) error {
+	await.Success(t, "the folders of table "+name, func() error {
 		var got management.Folders
 		err := must.Do(t, c, http.StatusOK, client.Get("/management/v1/warehouses/default/namespaces/"+ns+"/tables/"+name+"/folders")).Decode(&got)
 		if err == nil && len(got.Folders) != want {
@@ -87,7 +86,4 @@ func awaitFolders(t *testing.T, c *client.Client, ns, name string, want int) {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }

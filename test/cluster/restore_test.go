@@ -1,8 +1,6 @@
 package cluster_test
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -12,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -44,7 +43,7 @@ func (r *restored) checksum() string {
 // archived waits until the log is archived up to an index.
 func archived(t *testing.T, s *cluster.Cluster, index uint64) {
 	t.Helper()
-	awaitBackup(t, fmt.Sprintf("entry %d in the archive", index), func() error {
+	await.Success(t, fmt.Sprintf("entry %d in the archive", index), func() error {
 		m, err := s.Nodes[s.MustLeader(t)].Metrics(t.Context())
 		if err != nil {
 			return err
@@ -63,7 +62,7 @@ func passedMoment(t *testing.T, c *client.Client, ns string) time.Time {
 	moment := time.Now().UTC()
 	stage := client.CreateTableRequest(c, ns, client.NewName("staged"))
 	stage.Body.(client.Object)["stage-create"] = true
-	awaitBackup(t, "replicated time to pass "+moment.String(), func() error {
+	await.Success(t, "replicated time to pass "+moment.String(), func() error {
 		if now := time.UnixMilli(must.TableOf(t, must.Do(t, c, http.StatusOK, stage)).Metadata.LastUpdatedMs); !now.After(moment) {
 			return fmt.Errorf("it is %s", now)
 		}
@@ -151,7 +150,7 @@ func TestLoseAllMachines(t *testing.T) {
 	}
 	for i := range s.Nodes {
 		for name, want := range map[string]int{kept: http.StatusOK, victim: http.StatusOK, early: http.StatusOK, late: http.StatusNotFound} {
-			res, err := c.DoAt(within(t, 30*time.Second), i, client.Get(c.TablePath(ns, name)))
+			res, err := c.DoAt(patient(t), i, client.Get(c.TablePath(ns, name)))
 			if err != nil || res.Status != want {
 				t.Errorf("%s on node %d: want %d, %v, %s", name, i, want, err, res)
 			}
@@ -159,7 +158,7 @@ func TestLoseAllMachines(t *testing.T) {
 	}
 	// The restored cluster accepts tables and makes backups, and refuses another restore.
 	must.Table(t, c, ns)
-	if err := s.Verify(within(t, 30*time.Second)); err != nil {
+	if err := s.Verify(patient(t)); err != nil {
 		t.Error(err)
 	}
 	var next listed
@@ -227,16 +226,8 @@ func TestRestoreSurvivesItsNode(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}
-	if err := cluster.Await(within(t, 30*time.Second), "the table", func(ctx context.Context) error {
-		res, err := s.Client().Do(ctx, client.Get(c.TablePath(ns, name)))
-		if err != nil {
-			return err
-		}
-		if res.Status != http.StatusOK {
-			return errors.New(res.String())
-		}
-		return nil
-	}); err != nil {
-		t.Error(err)
-	}
+	restoredCluster := s.Client()
+	await.Success(t, "the table", func() error {
+		return status(must.Send(t, restoredCluster, client.Get(c.TablePath(ns, name))), nil, http.StatusOK)
+	})
 }

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -49,8 +51,7 @@ func TestRevokedKeysAreNotHonoured(t *testing.T) {
 	var others sync.WaitGroup
 	load := underLoad(ctx, t, c, ns, &others)
 	var next atomic.Int64
-	done := make(chan struct{})
-	others.Go(func() { leadersDie(ctx, t, c, &next, total, done) })
+	others.Go(func() { leadersDie(ctx, t, c, &next, total) })
 	nodes := make([]*client.Client, len(c.Nodes))
 	for i := range nodes {
 		nodes[i] = c.At(i)
@@ -68,7 +69,6 @@ func TestRevokedKeysAreNotHonoured(t *testing.T) {
 	}
 	wg.Wait()
 	took := time.Since(began)
-	close(done)
 	cancel()
 	others.Wait()
 	for _, err := range errs {
@@ -91,6 +91,7 @@ func underLoad(ctx context.Context, t *testing.T, c *cluster.Cluster, ns string,
 				if err == nil && res.Status == http.StatusOK {
 					made.Add(1)
 				}
+				time.Sleep(pace)
 			}
 		})
 	}
@@ -98,14 +99,16 @@ func underLoad(ctx context.Context, t *testing.T, c *cluster.Cluster, ns string,
 }
 
 // leadersDie kills and restarts the leader after each third of the keys.
-func leadersDie(ctx context.Context, t *testing.T, c *cluster.Cluster, next *atomic.Int64, total int, done <-chan struct{}) {
+func leadersDie(ctx context.Context, t *testing.T, c *cluster.Cluster, next *atomic.Int64, total int) {
 	for third := 1; third <= 2; third++ {
-		for next.Load() < int64(third*total/3) {
-			select {
-			case <-done:
-				return
-			case <-time.After(10 * time.Millisecond):
+		err := await.Check(ctx, "the next third", func(context.Context) error {
+			if n := next.Load(); n < int64(third*total/3) {
+				return fmt.Errorf("at %d of %d", n, total)
 			}
+			return nil
+		})
+		if err != nil {
+			return // the test has ended
 		}
 		leader, err := c.Leader(ctx)
 		if err != nil {
@@ -134,22 +137,17 @@ type revoker struct {
 // again sends a request through one node until the answer is neither 503 nor 500.
 func (r revoker) again(i int, token string, q client.Request) (*client.Response, error) {
 	at := r.nodes[i%len(r.nodes)].With(func(o *client.Options) { o.Token = token })
-	ctx, cancel := context.WithTimeout(r.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(r.t.Context(), await.Patience)
 	defer cancel()
-	for {
-		res, err := at.Do(ctx, q)
-		if err != nil {
-			return nil, err
+	var res *client.Response
+	err := await.Check(ctx, "an answer to "+q.Method+" "+q.Path, func(ctx context.Context) (err error) {
+		res, err = at.Do(ctx, q)
+		if err == nil && (res.Status == http.StatusServiceUnavailable || res.Status == http.StatusInternalServerError) {
+			err = errors.New(res.String())
 		}
-		if res.Status != http.StatusServiceUnavailable && res.Status != http.StatusInternalServerError {
-			return res, nil
-		}
-		select {
-		case <-ctx.Done():
-			return nil, fmt.Errorf("%s %s: %s", q.Method, q.Path, res)
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
+		return err
+	})
+	return res, err
 }
 
 // status returns an error unless an answer has a status.

@@ -1,67 +1,52 @@
 package cluster_test
 
 import (
-	"context"
-	"errors"
-	"net/http"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
 )
 
+// routineWarnings are what Raft and memberlist would warn of when nodes stop, return and join in order.
+var routineWarnings = []string{
+	"failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries", "failed to start pipeline replication",
+	"failed to make requestVote RPC", "failed to decode incoming command", "failed to flush response", "failed to accept connection",
+	"failed to get previous log", "appendEntries rejected", "no known peers", "not part of stable configuration",
+	"request since we have a leader", "request since our last", "peer has newer term",
+	"use of closed network connection", "Refuting an alive message",
+}
+
 // TestPlannedRestartsLogNoWarnings restarts all nodes one by one with SIGTERM while a client writes,
-// and adds a node. Nothing fails, so no log has a line above INFO, or a line for each request.
+// and adds a node. Nothing fails, so no node warns of these steps, or logs a line for each request.
 func TestPlannedRestartsLogNoWarnings(t *testing.T) {
+	t.Parallel()
 	s := start(t, cluster.Options{})
 	c := s.Client()
 	ns := must.Namespace(t, c)
 	name, _ := must.Table(t, c, ns)
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	done := make(chan error, 1)
-	writes := 0
-	go func() {
-		var errs []error
-		for ctx.Err() == nil {
-			res, err := c.Commit(t.Context(), ns, name, nil, []client.Object{client.SetProperty("at", time.Now().String())})
-			if err == nil && res.Status != http.StatusOK {
-				err = errors.New(res.String())
-			}
-			errs = append(errs, err)
-			writes++
-		}
-		done <- errors.Join(errs...)
-	}()
+	stop := keepCommitting(t, c, ns, name)
 	for _, n := range s.Nodes {
-		if err := n.Term(30 * time.Second); err != nil {
+		if err := n.Term(await.Patience); err != nil {
 			t.Fatal(err)
 		}
 		if err := n.Start(); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.AwaitReady(within(t, 30*time.Second)); err != nil {
-			t.Fatal(err)
-		}
+		awaitCluster(t, s)
 	}
 	if _, err := s.Grow(); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.AwaitReady(within(t, 30*time.Second)); err != nil {
-		t.Fatal(err)
-	}
-	cancel()
-	if err := <-done; err != nil {
-		t.Errorf("writes failed: %v", err)
-	}
+	awaitCluster(t, s)
+	t.Logf("%d writes", len(stop()))
 	for _, n := range s.Nodes {
 		log := n.Log(1 << 20)
-		if warnings := warningsOf(log); len(warnings) > 0 || strings.Contains(log, "msg=request ") {
-			t.Errorf("%s warns %q: %s", n.ID, warnings, log)
+		forbidWarnings(t, log, routineWarnings...)
+		forbidWarnings(t, log, "Refuting a dead message (from: "+n.ID+")", "fatal error", "panic")
+		if strings.Contains(log, "msg=request ") {
+			t.Errorf("%s logs requests: %s", n.ID, log)
 		}
 	}
-	t.Logf("%d writes", writes)
 }

@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -12,9 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
 )
@@ -84,7 +83,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 	// encrypts.
 	opened := func(by string) (id string) {
 		t.Helper()
-		err := cluster.Await(within(t, 30*time.Second), "all nodes to open the data key", func(context.Context) error {
+		await.Success(t, "all nodes to open the data key", func() error {
 			s := status()
 			if len(s.DataKeys) != 1 || s.DataKeys[0].ClusterKey != by || !s.DataKeys[0].Seals || len(s.Nodes) != 3 {
 				return fmt.Errorf("%+v", s)
@@ -97,18 +96,15 @@ func TestClusterKeyIsChanged(t *testing.T) {
 			}
 			return nil
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
 		return id
 	}
 	restart := func(n *cluster.Node, present, previous string) {
 		t.Helper()
-		if err := n.Term(20 * time.Second); err != nil {
+		if err := n.Term(await.Patience); err != nil {
 			t.Fatal(err)
 		}
 		k.give(n.ID, present, previous)
-		if err := errors.Join(n.Start(), c.AwaitReady(within(t, time.Minute))); err != nil {
+		if err := errors.Join(n.Start(), c.AwaitReady(patient(t))); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -141,7 +137,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 	if code, stderr := rotate(c.Nodes[c.Follower(t)]); code != 0 {
 		t.Fatalf("exit code %d, %q", code, stderr)
 	}
-	if err := errors.Join(leader.Kill9(), leader.Start(), c.AwaitReady(within(t, time.Minute))); err != nil {
+	if err := errors.Join(leader.Kill9(), leader.Start(), c.AwaitReady(patient(t))); err != nil {
 		t.Fatal(err)
 	}
 	if opened(nextName) == before {
@@ -154,7 +150,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 	}
 	opened(nextName)
 	restart(c.Nodes[1], old, old)
-	err := cluster.Await(within(t, 30*time.Second), "a warning", func(context.Context) error {
+	await.Success(t, "a warning", func() error {
 		_, stdout, _ := floeberg(t, addr, "cluster", "status")
 		for _, says := range []string{"node " + c.Nodes[1].ID, nextName, oldName} {
 			if !strings.Contains(stdout, says) {
@@ -163,9 +159,6 @@ func TestClusterKeyIsChanged(t *testing.T) {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Error(err)
-	}
 	must.Namespace(t, c.At(1))
 	restart(c.Nodes[1], next, next)
 	opened(nextName)
@@ -175,11 +168,11 @@ func TestClusterKeyIsChanged(t *testing.T) {
 			t.Errorf("%v: exit code %d, %q", args, code, stderr)
 		}
 	}
-	if err := c.Verify(within(t, time.Minute)); err != nil {
+	if err := c.Verify(patient(t)); err != nil {
 		t.Error(err)
 	}
 	for _, n := range c.Nodes {
-		if err := n.Term(20 * time.Second); err != nil {
+		if err := n.Term(await.Patience); err != nil {
 			t.Error(err)
 		}
 	}

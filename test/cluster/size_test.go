@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -22,6 +22,7 @@ import (
 // TestLogEntryDoesNotGrowWithHistory appends to a table with ten snapshots and to one with ten
 // thousand, and compares the sizes of the log entries.
 func TestLogEntryDoesNotGrowWithHistory(t *testing.T) {
+	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})
 	at := c.At(0)
 	ns := must.Namespace(t, at)
@@ -31,32 +32,21 @@ func TestLogEntryDoesNotGrowWithHistory(t *testing.T) {
 		grow(t, at, ns, name, snapshots)
 	}
 
-	began := time.Now()
-	res := must.Do(t, at, http.StatusOK, client.Get(at.TablePath(ns, large)+"?snapshots=all"))
-	t.Logf("load of all of 10,000 snapshots: %s, %d KiB", time.Since(began).Round(time.Microsecond), len(res.Body)>>10)
-	if n := len(must.TableOf(t, res).Metadata.Snapshots); n != 10_000 {
-		t.Fatalf("the table has %d snapshots", n)
-	}
-	began = time.Now()
-	res = must.Do(t, at, http.StatusOK, client.Get(at.TablePath(ns, large)+"?snapshots=refs"))
-	refs := time.Since(began)
-	t.Logf("load of referenced snapshots only: %s, %d KiB", refs.Round(time.Microsecond), len(res.Body)>>10)
-	if n := len(must.TableOf(t, res).Metadata.Snapshots); n != 1 {
-		t.Errorf("snapshots=refs gave %d snapshots", n)
-	}
-	if refs > time.Second {
-		t.Errorf("loading the referenced snapshots took %s", refs)
+	for snapshots, want := range map[string]int{"all": 10_000, "refs": 1} {
+		res := must.Do(t, at, http.StatusOK, client.Get(at.TablePath(ns, large)+"?snapshots="+snapshots))
+		if n := len(must.TableOf(t, res).Metadata.Snapshots); n != want {
+			t.Fatalf("snapshots=%s gave %d snapshots, want %d", snapshots, n, want)
+		}
 	}
 
 	appends := map[string][2]uint64{}
 	for _, name := range []string{small, large} {
 		requirements, updates := must.Load(t, at, ns, name).Append("main", client.NewSnapshotID())
-		before := logIndex(t, at, ns)
-		took := timed(t, at, client.CommitRequest(at, ns, name, requirements, updates))
-		appends[name] = [2]uint64{before, logIndex(t, at, ns)}
-		t.Logf("append to %s: %s", name, took.Round(time.Microsecond))
+		before := indexNow(t, at, ns)
+		must.Do(t, at, http.StatusOK, client.CommitRequest(at, ns, name, requirements, updates))
+		appends[name] = [2]uint64{before, indexNow(t, at, ns)}
 	}
-	if err := c.Nodes[0].Term(20 * time.Second); err != nil {
+	if err := c.Nodes[0].Term(await.Patience); err != nil {
 		t.Fatal(err)
 	}
 	for name, span := range appends {
@@ -68,51 +58,8 @@ func TestLogEntryDoesNotGrowWithHistory(t *testing.T) {
 	}
 }
 
-// TestLongHistory measures appends to a table with LONG_HISTORY snapshots. Their answers are not
-// decompressed.
-func TestLongHistory(t *testing.T) {
-	snapshots, err := strconv.Atoi(os.Getenv("LONG_HISTORY"))
-	if err != nil {
-		t.Skip("LONG_HISTORY is not set")
-	}
-	at := start(t, cluster.Options{Nodes: 1}).At(0)
-	ns := must.Namespace(t, at)
-	for _, codec := range []string{"none", "gzip"} {
-		name := client.NewName(codec)
-		must.Do(t, at, http.StatusOK, client.CreateTableRequest(at, ns, name))
-		must.Do(t, at, http.StatusOK, client.CommitRequest(at, ns, name, nil, []client.Object{client.SetProperty("write.metadata.compression-codec", codec)}))
-		grow(t, at, ns, name, snapshots)
-		now := must.Load(t, at, ns, name)
-		for _, encoding := range []string{"identity", "gzip"} {
-			took := make([]time.Duration, 25)
-			for i := range took {
-				id := client.NewSnapshotID()
-				requirements, updates := now.Append("main", id)
-				r := client.CommitRequest(at, ns, name, requirements, updates)
-				r.Header = http.Header{"Accept-Encoding": {encoding}}
-				took[i] = timed(t, at, r)
-				now.Metadata.Refs["main"] = client.Reference{SnapshotID: id}
-				now.Metadata.LastSequenceNumber++
-			}
-			slices.Sort(took)
-			t.Logf("metadata file %s, answer %s: P50 %s, fastest %s", codec, encoding, took[len(took)/2], took[0])
-		}
-	}
-}
-
-// logIndex returns the log index that a read reflects.
-func logIndex(t *testing.T, c *client.Client, ns string) uint64 {
-	t.Helper()
-	res := must.Do(t, c, http.StatusOK, client.Get(c.NamespacePath(ns)))
-	index, err := strconv.ParseUint(res.Header.Get("Floeberg-Index"), 10, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return index
-}
-
 // grow appends snapshots, many in each commit, which is faster.
-func grow(t *testing.T, c *client.Client, ns, name string, snapshots int) {
+func grow(t testing.TB, c *client.Client, ns, name string, snapshots int) {
 	t.Helper()
 	now := must.Load(t, c, ns, name)
 	parent, sequence := now.Metadata.Current(), now.Metadata.LastSequenceNumber
@@ -199,7 +146,7 @@ func TestLargeCommitBody(t *testing.T) {
 		t.Errorf("the property of the large commit is %q", got)
 	}
 	r.Body = body(80 << 20)
-	res, err := at.Do(within(t, 30*time.Second), r)
+	res, err := at.Do(patient(t), r)
 	if err != nil {
 		// The server may answer and close the connection while the client still sends.
 		t.Logf("the oversized body was cut off: %v", err)
@@ -233,15 +180,13 @@ func TestLogStaysBelowItsLimit(t *testing.T) {
 	if info.Size() > 2*limit<<20 {
 		t.Errorf("the log has %d MB, the limit is %d", info.Size()>>20, limit)
 	}
-	if err := c.Nodes[0].Term(20 * time.Second); err != nil {
+	if err := c.Nodes[0].Term(await.Patience); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Nodes[0].Start(); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.AwaitReady(within(t, 30*time.Second)); err != nil {
-		t.Fatal(err)
-	}
+	awaitCluster(t, c)
 	if got := must.Load(t, at, ns, name).Metadata.Properties["large"]; len(got) < len(large) {
 		t.Errorf("after a restart the property has %d bytes", len(got))
 	}

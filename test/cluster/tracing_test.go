@@ -3,14 +3,13 @@
 package cluster_test
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -31,7 +30,7 @@ func TestTraceOfACommit(t *testing.T) {
 		Env:       []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + collector.Endpoint},
 	})
 	follower := s.Follower(t)
-	leader, err := s.Leader(within(t, 10*time.Second))
+	leader, err := s.Leader(patient(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +54,7 @@ func TestTraceOfACommit(t *testing.T) {
 		traceID := fmt.Sprintf("4bf92f3577b34da6a3ce929d0e0e473%d", i)
 		test.commit.Header = http.Header{"Traceparent": {"00-" + traceID + "-00f067aa0ba902b7-01"}}
 		must.Do(t, c, http.StatusOK, test.commit)
-		if err := cluster.Await(within(t, 20*time.Second), "the spans of both nodes", func(context.Context) error {
+		await.Success(t, "the spans of both nodes", func() error {
 			spans := collector.Spans(traceID)
 			names := make(map[string]string)
 			for _, s := range spans {
@@ -71,8 +70,6 @@ func TestTraceOfACommit(t *testing.T) {
 				}
 			}
 			return nil
-		}); err != nil {
-			t.Error(err)
-		}
+		})
 	}
 }

@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 )
 
 // Verify makes the cluster compare the states of all nodes at one index, and each node check
 // its files. All nodes must answer and be equal.
 func (c *Cluster) Verify(ctx context.Context) error {
-	return Await(ctx, "all nodes to have the same state", func(ctx context.Context) error {
+	return await.Check(ctx, "all nodes to have the same state", func(ctx context.Context) error {
 		res, err := c.Client().Do(ctx, client.Request{Method: http.MethodGet, Path: "/management/v1/cluster/verify?deep=true"})
 		if err != nil {
 			return err

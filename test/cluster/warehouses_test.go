@@ -8,9 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/internal/secret"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -181,7 +181,7 @@ func (y *yard) comeBack() {
 	y.ns = must.Namespace(y.t, y.in(0))
 	y.table, _ = must.Table(y.t, y.in(1), y.ns)
 	for _, n := range y.nodes.Nodes {
-		if err := n.Term(20 * time.Second); err != nil {
+		if err := n.Term(await.Patience); err != nil {
 			y.t.Fatal(err)
 		}
 	}
@@ -190,13 +190,11 @@ func (y *yard) comeBack() {
 			y.t.Fatal(err)
 		}
 	}
-	if err := y.nodes.AwaitReady(within(y.t, 30*time.Second)); err != nil {
-		y.t.Fatal(err)
-	}
+	awaitCluster(y.t, y.nodes)
 	for i := range y.nodes.Nodes {
 		must.Append(y.t, y.in(i), y.ns, y.table)
 	}
-	if err := y.nodes.Verify(within(y.t, 30*time.Second)); err != nil {
+	if err := y.nodes.Verify(patient(y.t)); err != nil {
 		y.t.Error(err)
 	}
 }
@@ -227,7 +225,7 @@ func (y *yard) replaceKey() {
 func (y *yard) keepSecret() {
 	y.t.Helper()
 	for _, n := range y.nodes.Nodes {
-		if err := n.Term(20 * time.Second); err != nil {
+		if err := n.Term(await.Patience); err != nil {
 			y.t.Fatal(err)
 		}
 	}
