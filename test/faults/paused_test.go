@@ -33,7 +33,7 @@ func TestPaused(t *testing.T) {
 	stop()
 	hold(pauseFor)
 	// The others acknowledge writes up to the moment at which the old leader continues.
-	defer tr.Load.Burst()()
+	endBurst := tr.Load.Burst()
 	tr.AwaitProgress()
 	// These requests are in its sockets when it continues, so it answers them before it can
 	// learn of the new leader.
@@ -42,8 +42,9 @@ func TestPaused(t *testing.T) {
 	must(t, c.Nodes[old].Resume())
 	tr.Go(c.At(old), 2)
 	tr.AwaitProgress()
-	must(t, c.AwaitReady(trial.Context(t)))
-	tr.AwaitProgress()
+	endBurst()
+	// The old leader's timeouts pass, and its old requests reach the others.
+	hold(pauseFor)
 	tr.Verify(trial.NoFailure)
 }
 

@@ -69,7 +69,8 @@ func (u unfitDisk) run(t testing.TB) (took reactions) {
 	c := cluster.Start(t, cluster.Options{Dir: dir})
 	tr := trial.New(t, c, c.Client(), load.Options{Namespace: u.name})
 	i := u.pick(c, t)
-	tr.Go(c.But(i), trial.Workers)
+	healthy := c.But(i)
+	tr.Go(healthy, trial.Workers)
 
 	// A slow disk may keep up with a paced load.
 	endBurst := tr.Load.Burst()
@@ -84,7 +85,14 @@ func (u unfitDisk) run(t testing.TB) (took reactions) {
 		slowest, err = askUntilDone(asking, c.At(i), tr.Load)
 		asked <- err
 	}()
+	// On a busy machine it may even keep up with a burst, so it gets slower until the node falls behind.
+	worsen := func() {
+		faults := u.faults
+		faults.Slow *= 1 + time.Since(began)/(5*time.Second)
+		disks[i].Set(faults)
+	}
 	await.Success(t, "the node to be unready", func() error {
+		worsen()
 		status, body, err := c.Nodes[i].Get(t.Context(), "/ready")
 		if err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, u.reason) {
 			return nil
@@ -92,7 +100,10 @@ func (u unfitDisk) run(t testing.TB) (took reactions) {
 		return unexpected(status, body, err)
 	})
 	took.Unready = time.Since(began)
-	await.Success(t, "the status to give the reason", func() error { return warned(trial.Context(t), c.But(i), c.Nodes[i].ID, u.warned) })
+	await.Success(t, "the status to give the reason", func() error {
+		worsen()
+		return warned(trial.Context(t), healthy, c.Nodes[i].ID, u.warned)
+	})
 	took.Warning = time.Since(began) - took.Unready
 	endBurst()
 	tr.AwaitProgress()

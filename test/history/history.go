@@ -48,7 +48,7 @@ func (h *History) Written(from, to time.Time) []time.Time {
 	return at
 }
 
-// Succeeded counts the acknowledged changes and the answered reads that began after a moment.
+// Succeeded counts the successful changes and reads that began after a moment.
 func (h *History) Succeeded(after time.Time) (writes, reads int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -39,8 +39,10 @@ func (tr *Trial) Verify(expect Expectation) {
 	if err := l.History.Check(await.Patience); err != nil {
 		t.Error(err)
 	}
-	t.Logf("checked %d operations in %s; longest time without a write after each fault: %v",
-		l.History.Len(), time.Since(began).Round(time.Millisecond), tr.Gaps())
+	t.Logf("checked %d operations in %s", l.History.Len(), time.Since(began).Round(time.Millisecond))
+	if gaps := tr.Gaps(); len(gaps) > 0 {
+		t.Logf("longest time without a write after each fault: %v", gaps)
+	}
 	if err := c.Verify(Context(t)); err != nil {
 		t.Error(err)
 	}
