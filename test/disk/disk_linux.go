@@ -56,6 +56,10 @@ func mount(dir, contents string) (*Disk, error) {
 	}
 	d := &Disk{Dir: dir}
 	second := time.Second
+	// Mount opens a file of the disk for a moment, without O_CLOEXEC. A program that starts meanwhile would
+	// inherit the file and keep the disk busy.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
 	d.server, err = fs.Mount(dir, &node{root.(*fs.LoopbackNode), &d.state}, &fs.Options{
 		// Only this process changes the contents.
 		EntryTimeout: &second, AttrTimeout: &second,

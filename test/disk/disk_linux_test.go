@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"go.etcd.io/bbolt"
+
+	"github.com/floeberg/floeberg/test/process"
 )
 
 func TestFaults(t *testing.T) {
@@ -128,5 +130,42 @@ func TestMapped(t *testing.T) {
 		if (err != nil) != (c.fails != "") || !strings.Contains(string(out), c.fails) || !strings.Contains(string(out), c.before) {
 			t.Errorf("%s with %+v: %v: %s", c.value, c.faults, err, out)
 		}
+	}
+}
+
+// TestMountBesideStarts mounts disks while other tests start programs. A program that inherits a file
+// of a disk keeps the disk busy.
+func TestMountBesideStarts(t *testing.T) {
+	dir := t.TempDir()
+	var programs []*exec.Cmd
+	started := make(chan error, 1)
+	go func() {
+		for range 200 {
+			cmd := exec.Command("sleep", "600")
+			if err := process.Start(cmd); err != nil {
+				started <- err
+				return
+			}
+			programs = append(programs, cmd)
+		}
+		started <- nil
+	}()
+	for i := 0; i < 100 && len(started) == 0; i++ {
+		Start(t, filepath.Join(dir, "disks", fmt.Sprint(i)), filepath.Join(dir, "contents"))
+	}
+	if err := <-started; err != nil {
+		t.Error(err)
+	}
+	for _, cmd := range programs {
+		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", cmd.Process.Pid)) // the pattern is valid
+		for _, file := range files {
+			if path, err := os.Readlink(file); err == nil && strings.HasPrefix(path, filepath.Join(dir, "disks")) {
+				t.Errorf("a program inherited %s", path)
+			}
+		}
+		if err := cmd.Process.Kill(); err != nil {
+			t.Error(err)
+		}
+		_ = cmd.Wait() // it was killed
 	}
 }
