@@ -71,10 +71,11 @@ faults: faults-tools build ## Test with partitions, failing disks and wrong cloc
 	tests=$$(test/tools/tagged.sh faults $(FAULTS)); $(PROCESS_TEST) -p 3 -tags faults $$tests
 	$(PROCESS_TEST) -parallel 4 -tags faults $(FAULTS)
 
+# The console's tests use the processor that the first test of test/conformance leaves idle.
 .PHONY: engines
 engines: scripts engines-tools build ## Test with query engines, cloud emulators and a browser; needs Java, Python, Node.js, Chromium
 	tests=$$(test/tools/tagged.sh engines $(ENGINES)); $(PROCESS_TEST) -p 3 -tags engines $$tests
-	$(PROCESS_TEST) -tags engines $(ENGINES)
+	$(PROCESS_TEST) -p 2 -parallel 4 -tags engines $(ENGINES)
 
 # One after the other, also with make -j: they would compete for the processors.
 .PHONY: test-all
