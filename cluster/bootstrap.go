@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/gossip"
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
@@ -29,7 +30,7 @@ const (
 type joining struct {
 	*peers
 	// found is gossip once it has started. Before that, other nodes can connect already.
-	found *atomic.Pointer[gossip]
+	found *atomic.Pointer[gossip.Gossip]
 	// recoveredAt returns the last entry that this node had when the cluster was
 	// recovered from its data.
 	recoveredAt func() (uint64, error)
@@ -77,7 +78,7 @@ func (j *joining) wasRecovered() bool {
 // expects no other node and has no addresses to join.
 func (j *joining) alone() bool {
 	found := j.found.Load()
-	return j.opts.bootstraps() && j.opts.BootstrapExpect == 1 && (found == nil || len(found.others()) == 0)
+	return j.opts.bootstraps() && j.opts.BootstrapExpect == 1 && (found == nil || len(found.Others()) == 0)
 }
 
 // run makes this node a member, and ends when it is one.
@@ -89,7 +90,7 @@ func (j *joining) run(ctx context.Context) {
 	j.electOnlyVoter()
 	logged, reason := time.Time{}, ""
 	for !j.InCluster() {
-		changed := j.gossip.nextChange()
+		changed := j.gossip.NextChange()
 		waiting, err := j.try(ctx)
 		if err != nil {
 			j.logger.Error("bootstrapping the cluster failed", "error", err)
@@ -114,7 +115,7 @@ func (j *joining) founders() []*Founder {
 		return nil
 	}
 	var out []*Founder
-	for _, m := range j.gossip.members() {
+	for _, m := range j.gossip.Members() {
 		if m.GetBootstrapExpect() == j.expects() {
 			out = append(out, &Founder{Id: m.GetId(), ClusterAddress: m.GetClusterAddress()})
 		}
@@ -128,14 +129,14 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 	if j.alone() {
 		return "", j.bootstrap([]*Founder{{Id: j.opts.ID, ClusterAddress: j.advertise}})
 	}
-	if j.gossip != nil && j.gossip.address() == "" {
+	if j.gossip != nil && j.gossip.Address() == "" {
 		return fmt.Sprintf("the name in --gossip-advertise does not resolve yet: %s", j.opts.GossipAdvertise), nil
 	}
 	founders := j.founders()
 	expect := j.opts.BootstrapExpect
 	var inside []clusterNode
 	var silent, disagrees string
-	for _, m := range j.gossip.members() {
+	for _, m := range j.gossip.Members() {
 		if m.GetId() == j.opts.ID {
 			continue
 		}

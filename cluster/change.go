@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/port"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 )
@@ -116,7 +117,7 @@ func (c *change) add(ctx context.Context, id, address string) error {
 	was, known := find(c.servers, id)
 	hello, err := c.hello(ctx, id, address)
 	switch {
-	case errors.Is(err, errOtherCluster):
+	case errors.Is(err, port.ErrOtherCluster):
 		return refuse("%s at %s belongs to another cluster; %s", id, address, foreignDataHint)
 	case err != nil:
 		return refuse("%s is not reached at %s, which it gave as its cluster address (%v): check --cluster-advertise, firewalls and certificates", id, address, err)

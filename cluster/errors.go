@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 
+	"github.com/floeberg/floeberg/cluster/port"
 	"github.com/floeberg/floeberg/cluster/raftstore"
 )
 
@@ -19,7 +20,7 @@ var (
 	// never be proposed.
 	ErrInvalidTransaction = errors.New("cluster: invalid transaction")
 	// ErrClosed is returned once the node is shut down.
-	ErrClosed = errors.New("cluster: the node is shut down")
+	ErrClosed = port.ErrClosed
 	// ErrInUse is returned when another process holds the data folder.
 	ErrInUse = raftstore.ErrInUse
 	// ErrLogLost is returned when the state machine is ahead of the log.
@@ -54,11 +55,9 @@ var (
 // These errors mean that a retry may succeed. Callers get them only wrapped in
 // ErrUnavailable.
 var (
-	errNoLeader     = errors.New("no leader is known")
-	errNotLeader    = errors.New("not the leader")
-	errTermNotOpen  = errors.New("the leader has not yet applied an entry of its term")
-	errNotDialled   = errors.New("no connection")
-	errOtherCluster = errors.New("the node belongs to another cluster")
+	errNoLeader    = errors.New("no leader is known")
+	errNotLeader   = errors.New("not the leader")
+	errTermNotOpen = errors.New("the leader has not yet applied an entry of its term")
 )
 
 // foreignDataHint follows the name of a node that has the data of another cluster.

@@ -7,11 +7,14 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
 // clusterNode is a node that a new node sees and that belongs to a cluster.
 type clusterNode struct {
-	member member
+	member gossip.Member
 	hello  *HelloResponse
 }
 
@@ -60,10 +63,10 @@ func (p *peers) requestAdd(ctx context.Context, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, addTimeout)
 	defer cancel()
 	req := &MembershipRequest{
-		Kind: MembershipRequest_KIND_ADD, Id: p.opts.ID, ClusterAddress: p.advertise, TimeoutMs: remainingMs(ctx),
+		Kind: MembershipRequest_KIND_ADD, Id: p.opts.ID, ClusterAddress: p.advertise, TimeoutMs: calls.RemainingMs(ctx),
 	}
 	resp := &MembershipResponse{}
-	if err := p.caller.call(ctx, address, pathMembership, req, resp); err != nil {
+	if err := p.caller.Call(ctx, address, pathMembership, req, resp); err != nil {
 		return err
 	}
 	switch resp.GetOutcome() {
@@ -86,12 +89,12 @@ func (m *Membership) Join(ctx context.Context, addresses []string) error {
 		return refuse("%s", rejoinHint)
 	}
 	for _, address := range addresses {
-		if _, _, err := resolve(ctx, address); err != nil {
+		if err := gossip.CheckAddress(ctx, address); err != nil {
 			return refuse("%s is not an address such as 10.0.0.1:8183: %v", address, err)
 		}
 	}
-	if err := m.gossip.find(addresses); err != nil {
-		if errors.Is(err, errOtherCluster) {
+	if err := m.gossip.Find(addresses); err != nil {
+		if errors.Is(err, gossip.ErrOtherCluster) {
 			return refuse("the nodes at %s are of another cluster, and this node has the state of cluster %s; to join them: %s and start it with --join",
 				strings.Join(addresses, ", "), m.ClusterID(), foreignDataHint)
 		}

@@ -7,6 +7,9 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
 // keyringTimeout bounds a request about gossip keys to one node.
@@ -62,8 +65,8 @@ func (r *KeyRotation) request(ctx context.Context, req *KeyringRequest) ([]Gossi
 		id, address := r.leader()
 		err := errNoLeader
 		if id != "" {
-			req.TimeoutMs = remainingMs(ctx)
-			resp, err = callNode(ctx, r.peers, id, address, pathKeyring, r.answerKeyring, req, &KeyringResponse{})
+			req.TimeoutMs = calls.RemainingMs(ctx)
+			resp, err = calls.Ask(ctx, r.caller, id, address, pathKeyring, r.answerKeyring, req, &KeyringResponse{})
 		}
 		switch {
 		case err == nil && resp.GetRefused() != "":
@@ -89,20 +92,20 @@ func (r *KeyRotation) answerKeyring(ctx context.Context, req *KeyringRequest) (*
 	if req.GetEverywhere() {
 		return r.changeAll(ctx, req)
 	}
-	k := r.gossip.keys()
+	k := r.gossip.Keys()
 	var err error
 	switch req.GetOperation() {
 	case KeyringRequest_OPERATION_LIST:
 	case KeyringRequest_OPERATION_INSTALL:
-		err = k.install(req.GetKey())
+		err = k.Install(req.GetKey())
 	case KeyringRequest_OPERATION_USE:
-		err = k.use(req.GetKeyId())
+		err = k.Use(req.GetKeyId())
 	case KeyringRequest_OPERATION_REMOVE:
-		err = k.remove(req.GetKeyId())
+		err = k.Remove(req.GetKeyId())
 	default:
 		err = fmt.Errorf("this node does not know the operation %d on gossip keys", req.GetOperation())
 	}
-	resp := &KeyringResponse{Keyring: &NodeKeyring{Node: r.opts.ID, KeyIds: k.ids()}}
+	resp := &KeyringResponse{Keyring: &NodeKeyring{Node: r.opts.ID, KeyIds: k.IDs()}}
 	switch {
 	case err != nil:
 		resp.Keyring.Error = err.Error()
@@ -128,7 +131,7 @@ func operationName(req *KeyringRequest) string {
 // changeAll makes a change on all nodes, on the leader. It asks every node for its keys
 // first, and refuses a change that would cut a node off.
 func (r *KeyRotation) changeAll(ctx context.Context, req *KeyringRequest) (*KeyringResponse, error) {
-	ctx, cancel := within(ctx, req.GetTimeoutMs())
+	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	r.changing.Lock()
 	defer r.changing.Unlock()
@@ -182,7 +185,7 @@ func (r *KeyRotation) askAll(ctx context.Context, req *KeyringRequest) []GossipK
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
 	defer cancel()
 	out := fromEach(r.list(), func(p Peer) GossipKeys {
-		resp, err := callNode(ctx, r.peers, p.ID, p.Cluster, pathKeyring, r.answerKeyring, req, &KeyringResponse{})
+		resp, err := calls.Ask(ctx, r.caller, p.ID, p.Cluster, pathKeyring, r.answerKeyring, req, &KeyringResponse{})
 		k := GossipKeys{Node: p.ID, IDs: resp.GetKeyring().GetKeyIds(), Error: resp.GetKeyring().GetError()}
 		if err != nil {
 			k.Error = err.Error()
@@ -192,3 +195,10 @@ func (r *KeyRotation) askAll(ctx context.Context, req *KeyringRequest) []GossipK
 	slices.SortFunc(out, func(a, b GossipKeys) int { return cmp.Compare(a.Node, b.Node) })
 	return out
 }
+
+// GossipKeyID returns the id of a gossip key, a short hash. The keys themselves are
+// never displayed or logged.
+func GossipKeyID(key []byte) string { return gossip.KeyID(key) }
+
+// ParseGossipKey parses a key: base64 of 16, 24 or 32 bytes.
+func ParseGossipKey(text string) ([]byte, error) { return gossip.ParseKey(text) }

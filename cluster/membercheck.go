@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/calls"
 )
 
 const (
@@ -92,7 +94,7 @@ func (m *memberCheck) askMember(ctx context.Context, address string) (*Belonging
 	ctx, cancel := context.WithTimeout(ctx, memberCheckTimeout)
 	defer cancel()
 	resp := &BelongingResponse{}
-	err := m.caller.call(ctx, address, pathBelonging, &BelongingRequest{Id: m.opts.ID, TimeoutMs: remainingMs(ctx)}, resp)
+	err := m.caller.Call(ctx, address, pathBelonging, &BelongingRequest{Id: m.opts.ID, TimeoutMs: calls.RemainingMs(ctx)}, resp)
 	return resp, err
 }
 
@@ -100,7 +102,7 @@ func (m *memberCheck) askMember(ctx context.Context, address string) (*Belonging
 // leadership and applies all committed entries, and then reads the configuration. A leader that does
 // not know its cluster's id gives no answer, because the other node may belong to another cluster.
 func (m *memberCheck) answerMember(ctx context.Context, req *BelongingRequest) (*BelongingResponse, error) {
-	ctx, cancel := within(ctx, req.GetTimeoutMs())
+	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	if m.raft.State() != raft.Leader || m.ClusterID() == "" {
 		_, address := m.leader()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/calls"
 	"github.com/floeberg/floeberg/cluster/transport"
 	"github.com/floeberg/floeberg/fsm/command"
 )
@@ -103,7 +104,7 @@ func (m *Membership) request(ctx context.Context, req *MembershipRequest) error 
 			return &Refusal{resp.GetReason()}
 		case err == nil && resp.GetOutcome() == MembershipResponse_OUTCOME_NOT_LEADER:
 			err = fmt.Errorf("%w: %s", errNotLeader, resp.GetReason())
-		case errors.Is(err, errNotDialled), errors.Is(err, errNoLeader):
+		case errors.Is(err, calls.ErrNotDialled), errors.Is(err, errNoLeader):
 		default:
 			maybeMade = true
 			if err == nil {
@@ -131,18 +132,18 @@ func (m *Membership) requestOnce(ctx context.Context, req *MembershipRequest) (a
 	if id == "" || id == m.opts.ID {
 		return "", nil, errNoLeader
 	}
-	req.TimeoutMs = remainingMs(ctx)
-	ctx, end := m.caller.whileLeading(ctx, id)
+	req.TimeoutMs = calls.RemainingMs(ctx)
+	ctx, end := m.caller.WhileLeading(ctx, id)
 	defer end()
 	resp = &MembershipResponse{}
-	return id, resp, m.caller.call(ctx, address, pathMembership, req, resp)
+	return id, resp, m.caller.Call(ctx, address, pathMembership, req, resp)
 }
 
 // answerMembership makes a change that another node requests. A node that is not in
 // the cluster yet knows no leader, so its request to join is passed on once. All
 // other nodes find the next leader themselves.
 func (m *Membership) answerMembership(ctx context.Context, req *MembershipRequest) (*MembershipResponse, error) {
-	ctx, cancel := within(ctx, req.GetTimeoutMs())
+	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	if m.raft.State() == raft.Leader || req.GetPassedOn() || req.GetKind() != MembershipRequest_KIND_ADD {
 		return m.change(ctx, req), nil
@@ -150,7 +151,7 @@ func (m *Membership) answerMembership(ctx context.Context, req *MembershipReques
 	req.PassedOn = true
 	_, resp, err := m.requestOnce(ctx, req)
 	switch {
-	case errors.Is(err, errNoLeader), errors.Is(err, errNotDialled):
+	case errors.Is(err, errNoLeader), errors.Is(err, calls.ErrNotDialled):
 		return notLeader(err.Error()), nil
 	case err != nil:
 		return unknown(err), nil

@@ -10,7 +10,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/cluster/gossip"
 	"github.com/floeberg/floeberg/cluster/internal/logging"
+	"github.com/floeberg/floeberg/cluster/port"
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/cluster/transport"
 	"github.com/floeberg/floeberg/fsm"
@@ -34,7 +37,7 @@ type Node struct {
 	*KeyRotation
 
 	store      *raftstore.Store
-	port       *port
+	port       *port.Port
 	transport  *transport.Transport
 	compaction *compaction
 	leaderLog  *leaderLog
@@ -42,7 +45,7 @@ type Node struct {
 	upgrades   *upgrades
 	// memberCheck finds out whether this node was removed.
 	memberCheck *memberCheck
-	calls       *callServer
+	calls       *calls.Server
 	services    sync.Map // the Service for each name; see HandleService
 
 	leaderChanges atomic.Uint64
@@ -79,9 +82,9 @@ func Start(ctx context.Context, opts Options, machine Machine) (*Node, error) {
 // start starts each part after those that it needs: the files, the port, raft, the calls
 // of other nodes, and last gossip, by which others find this node.
 func (n *Node) start(ctx context.Context) error {
-	var found atomic.Pointer[gossip] // some parts need gossip and start before it
+	var found atomic.Pointer[gossip.Gossip] // some parts need gossip and start before it
 	logger := logging.NewRaft(n.opts.Logger)
-	logger.IsStopped = func(node string) bool { return found.Load().isStopped(node) }
+	logger.IsStopped = func(node string) bool { return found.Load().IsStopped(node) }
 	var err error
 	n.configuration, n.catchUp = newConfiguration(), new(catchUp)
 	n.store, err = raftstore.Open(raftstore.Options{
@@ -104,19 +107,22 @@ func (n *Node) start(ctx context.Context) error {
 		return err
 	}
 	n.joining = &joining{peers: n.peers, found: &found, recoveredAt: n.store.RecoveredAt}
-	if n.port, err = openPort(*n.opts, n.joining.accepts); err != nil {
+	if n.port, err = port.Open(port.Options{
+		Listen: n.opts.Listen, Advertise: n.opts.Advertise, TLS: n.opts.TLS, CertificatesRead: n.opts.Events.CertificatesRead,
+		Accepts: n.joining.accepts, Dial: n.opts.Dial, OpenListener: n.opts.OpenListener, Logger: n.opts.Logger,
+	}); err != nil {
 		return err
 	}
-	n.advertise = n.port.advertise
-	n.caller = newCaller(n.port, n.ClusterID)
+	n.advertise = n.port.Address()
+	n.caller = calls.NewCaller(n.opts.ID, n.port, n.ClusterID, n.logger)
 
 	var ref atomic.Pointer[raft.Raft] // the transport is made before raft
 	streams := &raftStreams{
-		lane: n.port.raft, peers: n.peers, port: n.port,
-		addresses: func(node, configured string) []string { return found.Load().addresses(node, configured) },
+		Listener: n.port.Raft(), peers: n.peers, port: n.port,
+		addresses: func(node, configured string) []string { return found.Load().Addresses(node, configured) },
 	}
 	n.transport, err = transport.New(transport.Options{
-		Streams: streams, Closed: streams.closed, Load: n.store.Log().Load, Logger: logger,
+		Streams: streams, Closed: streams.Closed(), Load: n.store.Log().Load, Logger: logger,
 		Committed: func(term uint64) (uint64, bool) { return committedIn(ref.Load(), term) },
 		Follows:   func(term uint64) bool { return followsIn(ref.Load(), term) },
 		IsMember:  func(id raft.ServerID) bool { return isServer(ref.Load(), id) },
@@ -151,16 +157,18 @@ func (n *Node) start(ctx context.Context) error {
 		return false
 	}))
 	n.goRun(func(ctx context.Context) { n.observe(ctx, seen) })
-	if n.gossip, err = startGossip(ctx, n.opts, n.meta, n.halt); err != nil {
+	if n.gossip, err = gossip.Start(ctx, gossip.Options{
+		ID: n.opts.ID, ClusterName: n.opts.ClusterName, Listen: n.opts.GossipListen, Advertise: n.opts.GossipAdvertise,
+		Key: n.opts.GossipKey, KeyringFile: n.opts.KeyringFile, Join: n.opts.Join, Expect: n.opts.BootstrapExpect,
+		Meta: n.meta, Halt: n.halt, OpenTransport: n.opts.OpenGossip, Logger: n.opts.Logger,
+	}); err != nil {
 		return err
 	}
 	found.Store(n.gossip)
 	n.calls = n.serveCalls()
-	n.goRun(func(context.Context) { n.answerTermStreams(n.port.term) })
+	n.goRun(func(context.Context) { n.answerTermStreams(n.port.Terms()) })
 	n.goRun(func(ctx context.Context) { n.leaderLog.openTerms(ctx, n.peers, n.createClusterID) })
-	if n.port.tls != nil {
-		n.goRun(n.port.tls.watch)
-	}
+	n.goRun(n.port.WatchCertificates)
 	n.goRun(n.watchClusterID)
 	n.goRun(n.joining.run)
 	n.goRun(func(ctx context.Context) { n.catchUp.run(ctx, n.reads) })
@@ -202,7 +210,7 @@ func (n *Node) observe(ctx context.Context, seen <-chan raft.Observation) {
 				n.lastLeaders.add(id, term)
 				if id != "" {
 					n.leaderChanges.Add(1)
-					n.caller.leaderIs(id)
+					n.caller.LeaderIs(id)
 					n.logger.Info("leader elected", "leader", id, "term", term)
 					n.opts.Events.LeaderChanged()
 				} else {
@@ -261,12 +269,15 @@ func isServer(r *raft.Raft, id raft.ServerID) bool {
 	return ok
 }
 
+// NodeMeta is what a node gossips about itself.
+type NodeMeta = gossip.NodeMeta
+
 // meta returns the metadata that this node gossips.
 func (n *Node) meta() *NodeMeta {
 	return &NodeMeta{
 		Id: n.opts.ID, HttpAddress: n.opts.HTTPAdvertise, ClusterAddress: n.advertise,
 		Version: n.opts.Version, BootstrapExpect: n.joining.expects(),
-		ClusterHash: clusterHash(n.ClusterID()), NewestCommand: n.newestCommand(), Stopping: n.draining.Load(),
+		ClusterHash: port.ClusterHash(n.ClusterID()), NewestCommand: n.newestCommand(), Stopping: n.draining.Load(),
 	}
 }
 
@@ -274,7 +285,7 @@ func (n *Node) meta() *NodeMeta {
 func (n *Node) ID() string { return n.opts.ID }
 
 // LiveNodes returns how many nodes gossip sees now, this one included.
-func (n *Node) LiveNodes() int { return max(1, len(n.gossip.members())) }
+func (n *Node) LiveNodes() int { return max(1, len(n.gossip.Members())) }
 
 // LeaderID returns the leader that this node knows of; "" if there is none.
 func (n *Node) LeaderID() string {
@@ -376,8 +387,8 @@ func (n *Node) Shutdown(ctx context.Context) error {
 func (n *Node) Abort() error {
 	n.draining.Store(true)
 	n.shutdown.Do(func() {
-		n.gossip.abandon()
-		n.port.close()
+		n.gossip.Abandon()
+		n.port.Close()
 		n.shutdownBy = n.stop()
 	})
 	return n.shutdownBy
@@ -388,7 +399,7 @@ func (n *Node) stop() error {
 	n.cancel()
 	var errs []error
 	if n.gossip != nil {
-		errs = append(errs, n.gossip.close())
+		errs = append(errs, n.gossip.Close())
 	}
 	if n.reads != nil {
 		n.reads.close()
@@ -408,11 +419,11 @@ func (n *Node) stop() error {
 	}
 	n.leaderChanged.Changed()
 	if n.calls != nil {
-		n.calls.close()
+		n.calls.Close()
 	}
 	if n.port != nil {
-		n.port.close()
-		n.caller.close()
+		n.port.Close()
+		n.caller.Close()
 	}
 	n.background.Wait()
 	if n.store != nil {

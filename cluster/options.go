@@ -182,12 +182,6 @@ func (o Options) withDefaults() (Options, error) {
 	if o.Halt == nil {
 		o.Halt = func(error) {}
 	}
-	if o.Dial == nil {
-		o.Dial = dialTCP
-	}
-	if o.OpenListener == nil {
-		o.OpenListener = listenTCP
-	}
 	if o.Wall == nil {
 		o.Wall = time.Now
 	}

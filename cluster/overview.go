@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/calls"
 )
 
 // The roles of members.
@@ -69,7 +71,7 @@ func (n *Node) Overview(ctx context.Context) (Overview, error) {
 		asked, cancel := context.WithTimeout(ctx, 2*memberTimeout)
 		defer cancel()
 		resp := &OverviewResponse{}
-		err := n.caller.call(asked, address, pathOverview, &OverviewRequest{TimeoutMs: remainingMs(asked)}, resp)
+		err := n.caller.Call(asked, address, pathOverview, &OverviewRequest{TimeoutMs: calls.RemainingMs(asked)}, resp)
 		if err == nil && resp.GetLeads() {
 			return fromOverviewResponse(n.ClusterID(), id, resp), nil
 		}
@@ -79,7 +81,7 @@ func (n *Node) Overview(ctx context.Context) (Overview, error) {
 }
 
 func (n *Node) answerOverview(ctx context.Context, req *OverviewRequest) (*OverviewResponse, error) {
-	ctx, cancel := within(ctx, req.GetTimeoutMs())
+	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	if !n.leads() {
 		return &OverviewResponse{}, nil
@@ -173,8 +175,8 @@ func (n *Node) memberInfo(s memberStatus, leader string, commit uint64) MemberIn
 	case isVoter(s.server):
 		m.Role = RoleVoter
 	}
-	if known, ok := n.gossip.last(id); ok {
-		m.HTTP, m.Gossip, m.Version = known.GetHttpAddress(), known.gossip, known.GetVersion()
+	if known, ok := n.gossip.Last(id); ok {
+		m.HTTP, m.Gossip, m.Version = known.GetHttpAddress(), known.Address, known.GetVersion()
 	}
 	if s.err != nil {
 		m.Health, m.Reason = HealthUnreachable, s.err.Error()
@@ -242,7 +244,7 @@ func (n *Node) warnings(o Overview, voters, answering int) []string {
 	if reason := n.upgrades.why(); reason != "" && n.leads() {
 		warn("the cluster stays at command version %d: %s", n.commandVersion(), reason)
 	}
-	for _, m := range n.gossip.members() {
+	for _, m := range n.gossip.Members() {
 		if m.GetId() != n.opts.ID && !slices.ContainsFunc(o.Members, func(i MemberInfo) bool { return i.ID == m.GetId() }) {
 			warn("%s at %s is seen and is not a member", m.GetId(), m.GetClusterAddress())
 		}

@@ -7,16 +7,16 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"google.golang.org/protobuf/proto"
 
-	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
 // peers knows the addresses of the other nodes, and calls them.
 type peers struct {
 	*consensus
-	caller *caller
-	gossip *gossip // nil without gossip
+	caller *calls.Caller
+	gossip *gossip.Gossip // nil without gossip
 	// advertise is where others reach this node's cluster port.
 	advertise string
 	// ownStatus answers the status request for this node.
@@ -32,17 +32,17 @@ func (p *peers) list() []Peer {
 		at[string(s.ID)] = len(out)
 		peer := Peer{ID: string(s.ID), Member: true, Voter: isVoter(s), Cluster: string(s.Address)}
 		if peer.ID == p.opts.ID {
-			peer.Seen, peer.HTTP, peer.Version, peer.Gossip = true, p.opts.HTTPAdvertise, p.opts.Version, p.gossip.address()
+			peer.Seen, peer.HTTP, peer.Version, peer.Gossip = true, p.opts.HTTPAdvertise, p.opts.Version, p.gossip.Address()
 		}
 		out = append(out, peer)
 	}
-	for _, m := range p.gossip.members() {
+	for _, m := range p.gossip.Members() {
 		i, ok := at[m.GetId()]
 		if !ok {
 			i = len(out)
 			out = append(out, Peer{ID: m.GetId(), Cluster: m.GetClusterAddress()})
 		}
-		out[i].Seen, out[i].HTTP, out[i].Gossip, out[i].Version = true, m.GetHttpAddress(), m.gossip, m.GetVersion()
+		out[i].Seen, out[i].HTTP, out[i].Gossip, out[i].Version = true, m.GetHttpAddress(), m.Address, m.GetVersion()
 	}
 	return out
 }
@@ -64,7 +64,7 @@ func (p *peers) otherAddresses() []string {
 	seen := map[string]bool{p.advertise: true}
 	for _, peer := range p.list() {
 		address := peer.Cluster
-		if m, ok := p.gossip.last(peer.ID); ok && peer.Seen {
+		if m, ok := p.gossip.Last(peer.ID); ok && peer.Seen {
 			address = m.GetClusterAddress()
 		}
 		if peer.ID != p.opts.ID && !seen[address] {
@@ -109,7 +109,7 @@ func (p *peers) statusWith(ctx context.Context, id, address string, majorityMs u
 	if p.leads() {
 		req.LeaderCommit, req.NowMs, req.MajorityMs = p.raft.CommitIndex(), p.clock.known(), majorityMs
 	}
-	resp, err := callNode(ctx, p, id, address, pathStatus, p.ownStatus, req, &StatusResponse{})
+	resp, err := calls.Ask(ctx, p.caller, id, address, pathStatus, p.ownStatus, req, &StatusResponse{})
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func (p *peers) hello(ctx context.Context, id, address string, founders ...*Foun
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
 	resp := &HelloResponse{}
-	err := p.caller.call(ctx, address, pathHello, &HelloRequest{Id: p.opts.ID, ClusterId: p.ClusterID(), Founding: founders}, resp)
+	err := p.caller.Call(ctx, address, pathHello, &HelloRequest{Id: p.opts.ID, ClusterId: p.ClusterID(), Founding: founders}, resp)
 	if err == nil && resp.GetId() != id {
 		err = fmt.Errorf("at %s answers %q and not %q", address, resp.GetId(), id)
 	}
@@ -169,7 +169,7 @@ func (p *peers) watchClusterID(ctx context.Context) {
 			return
 		}
 		if p.ClusterID() != "" {
-			p.gossip.refresh()
+			p.gossip.Refresh()
 			return
 		}
 		if err := p.machine.WaitApplied(ctx, index+1); err != nil {
@@ -188,16 +188,4 @@ func fromEach[N, A any](nodes []N, ask func(N) A) []A {
 	}
 	wg.Wait()
 	return out
-}
-
-// callNode sends a request to a node. If that is this node, answer is called instead.
-// The response of another node goes to resp.
-func callNode[Q, A proto.Message](ctx context.Context, p *peers, id, address, path string,
-	answer func(context.Context, Q) (A, error), req Q, resp A,
-) (_ A, err error) {
-	defer background.Recover(p.logger, &err)
-	if id == p.opts.ID {
-		return answer(ctx, req)
-	}
-	return resp, p.caller.call(ctx, address, path, req, resp)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/floeberg/floeberg/cluster/calls"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
@@ -99,7 +100,7 @@ const (
 )
 
 func (q *proposals) deadline(ctx context.Context) uint64 {
-	left := remainingMs(ctx)
+	left := calls.RemainingMs(ctx)
 	return q.clock.now() + left - min(left/marginShare, maxMargin)
 }
 
@@ -205,20 +206,20 @@ func (q *proposals) forward(batch []*proposal) {
 		req.Proposals[i] = &Proposal{Transaction: p.tx, RequestId: p.requestID, Again: p.again, Traceparent: p.span.Header()}
 		longest = max(longest, p.tx.GetDeadlineMs())
 	}
-	ctx, cancel := within(q.ctx, longest-now+uint64(roundTimeout.Milliseconds()))
+	ctx, cancel := calls.Within(q.ctx, longest-now+uint64(roundTimeout.Milliseconds()))
 	defer cancel()
-	ctx, end := q.caller.whileLeading(ctx, id)
+	ctx, end := q.caller.WhileLeading(ctx, id)
 	defer end()
-	req.TimeoutMs = remainingMs(ctx)
+	req.TimeoutMs = calls.RemainingMs(ctx)
 	resp := &ProposeResponse{}
-	err := q.caller.call(ctx, address, pathPropose, req, resp)
+	err := q.caller.Call(ctx, address, pathPropose, req, resp)
 	q.forwarded(batch, resp, err)
 }
 
 // forwarded gives the leader's verdicts to the callers that wait for them.
 func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err error) {
 	switch {
-	case errors.Is(err, errNotDialled):
+	case errors.Is(err, calls.ErrNotDialled):
 		q.opts.Events.Forwarded("broken", len(batch))
 		q.logger.Debug("leader not reached; proposals not sent", "error", err)
 		answerAll(batch, Verdict_FATE_NOT_PROPOSED)
@@ -246,7 +247,7 @@ func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err erro
 
 // answerPropose takes proposals from another node.
 func (q *proposals) answerPropose(ctx context.Context, req *ProposeRequest) (*ProposeResponse, error) {
-	ctx, cancel := within(ctx, req.GetTimeoutMs())
+	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	verdicts := make([]*Verdict, len(req.GetProposals()))
 	if !q.awaitOpen(ctx) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/calls"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
@@ -215,7 +216,7 @@ func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 	case r.opts.ID:
 		return 0, errTermNotOpen
 	}
-	ctx, end := r.caller.whileLeading(ctx, id)
+	ctx, end := r.caller.WhileLeading(ctx, id)
 	defer end()
 	if r.knowTermStreams() {
 		answer, err := r.toLeader.ask(ctx, id, address, r.raft.CurrentTerm())
@@ -225,8 +226,8 @@ func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 		r.clock.heard(answer.nowMs)
 		return answer.index, err
 	}
-	req, resp := &ReadIndexRequest{TimeoutMs: remainingMs(ctx)}, &ReadIndexResponse{}
-	if err := r.caller.call(ctx, address, pathReadIndex, req, resp); err != nil {
+	req, resp := &ReadIndexRequest{TimeoutMs: calls.RemainingMs(ctx)}, &ReadIndexResponse{}
+	if err := r.caller.Call(ctx, address, pathReadIndex, req, resp); err != nil {
 		return 0, err
 	}
 	if !resp.GetConfirmed() {

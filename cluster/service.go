@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-)
 
-// pathService is the call that carries requests to the services of a node.
-const pathService = "/cluster/v1/service"
+	"github.com/floeberg/floeberg/cluster/calls"
+)
 
 // Service answers requests of other nodes, and of its own node, for a part of the program
 // that this package does not know. An error means that the call failed. A refusal by the
@@ -20,7 +19,7 @@ func (n *Node) HandleService(name string, answer Service) { n.services.Store(nam
 // AskService sends a request to a service of a node, which may be this one. It does not
 // retry: after an error, the request may have arrived.
 func (n *Node) AskService(ctx context.Context, node, service string, question []byte) ([]byte, error) {
-	in := &ServiceRequest{Service: service, Body: question, TimeoutMs: remainingMs(ctx)}
+	in := &ServiceRequest{Service: service, Body: question, TimeoutMs: calls.RemainingMs(ctx)}
 	if node == n.opts.ID {
 		out, err := n.answerService(ctx, in)
 		return out.GetBody(), err
@@ -30,7 +29,7 @@ func (n *Node) AskService(ctx context.Context, node, service string, question []
 		return nil, err
 	}
 	out := &ServiceResponse{}
-	if err := n.caller.call(ctx, address, pathService, in, out); err != nil {
+	if err := n.caller.Call(ctx, address, pathService, in, out); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	return out.GetBody(), nil
@@ -43,12 +42,12 @@ func (n *Node) AskLeader(ctx context.Context, service string, question []byte) (
 	if id == "" || id == n.opts.ID {
 		return nil, fmt.Errorf("%w: no other node is known to lead", ErrUnavailable)
 	}
-	ctx, end := n.caller.whileLeading(ctx, id)
+	ctx, end := n.caller.WhileLeading(ctx, id)
 	defer end()
 	out := &ServiceResponse{}
-	err := n.caller.call(ctx, address, pathService, &ServiceRequest{Service: service, Body: question, TimeoutMs: remainingMs(ctx)}, out)
+	err := n.caller.Call(ctx, address, pathService, &ServiceRequest{Service: service, Body: question, TimeoutMs: calls.RemainingMs(ctx)}, out)
 	switch {
-	case errors.Is(err, errNotDialled):
+	case errors.Is(err, calls.ErrNotDialled):
 		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrUnknown, err)
@@ -61,7 +60,7 @@ func (n *Node) answerService(ctx context.Context, in *ServiceRequest) (*ServiceR
 	if !ok {
 		return nil, fmt.Errorf("this node has no service %q, or is starting", in.GetService())
 	}
-	ctx, cancel := within(ctx, in.GetTimeoutMs())
+	ctx, cancel := calls.Within(ctx, in.GetTimeoutMs())
 	defer cancel()
 	body, err := answer.(Service)(ctx, in.GetBody())
 	if err != nil {

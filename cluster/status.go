@@ -117,7 +117,7 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 		Id: s.ID, ClusterId: s.ClusterID, State: s.State, LeaderId: s.LeaderID, Term: s.Term,
 		CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex, Version: s.Version,
 		HttpAddress: n.opts.HTTPAdvertise, NotReady: s.NotReady, NewestCommand: s.NewestCommand,
-		ClusterAddress: n.advertise, GossipAddress: n.gossip.address(), Nonvoter: n.opts.Nonvoter,
+		ClusterAddress: n.advertise, GossipAddress: n.gossip.Address(), Nonvoter: n.opts.Nonvoter,
 		ClockMs: n.clock.read(), Warnings: n.clock.agree(req.GetMajorityMs()),
 	}
 	if free, err := disk.Free(n.opts.Dir); err == nil {
@@ -143,7 +143,7 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 
 // ForeignNodes returns the nodes of other clusters that gossip has seen in the last minute. After a
 // recovery these may be the old majority.
-func (n *Node) ForeignNodes() []string { return n.gossip.foreignNodes(time.Time{}) }
+func (n *Node) ForeignNodes() []string { return n.gossip.ForeignNodes(time.Time{}) }
 
 // Figures are values for metrics.
 type Figures struct {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/port"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/internal/base/background"
 )
@@ -44,7 +45,7 @@ type termStream struct {
 func (s *termStream) ask(ctx context.Context, id, address string, term uint64) (a termAnswer, err error) {
 	if to := id + "@" + address; s.conn == nil || s.to != to {
 		s.close()
-		header := appendName(streamHeader(streamTerm, s.streams.ClusterID(), id), s.streams.opts.ID)
+		header := port.TermHeader(s.streams.ClusterID(), id, s.streams.opts.ID)
 		if s.conn, err = s.streams.open(ctx, header, id, address); err != nil {
 			return a, err
 		}
@@ -95,7 +96,7 @@ func (r *reads) answerTermStreams(streams net.Listener) {
 }
 
 func (r *reads) answerTermStream(conn net.Conn) {
-	asker, err := readName(conn)
+	asker, err := port.ReadName(conn)
 	for buf := make([]byte, answerBytes); err == nil; {
 		if _, err = io.ReadFull(conn, buf[:questionBytes]); err != nil {
 			return

@@ -34,7 +34,7 @@ func (u *upgrades) why() string {
 func (u *upgrades) run(ctx context.Context) {
 	logged := ""
 	for {
-		members, leader := u.gossip.nextChange(), u.leaderChanged.Next()
+		members, leader := u.gossip.NextChange(), u.leaderChanged.Next()
 		reason := ""
 		if inUse, newest := u.machine.CommandVersions(); u.leads() && inUse < newest {
 			reason = u.raise(ctx, inUse)
@@ -85,7 +85,7 @@ func (u *upgrades) commonVersion(ctx context.Context, inUse uint32) (to uint32, 
 	for _, m := range u.statuses(ctx, servers) {
 		newest := orFirstVersion(m.status.GetNewestCommand())
 		if m.err != nil {
-			last, seen := u.gossip.last(string(m.server.ID))
+			last, seen := u.gossip.Last(string(m.server.ID))
 			if !seen {
 				return 0, fmt.Sprintf("%s is down and its program's version is unknown: start it, or remove it", m.server.ID)
 			}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/calls"
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm"
 )
@@ -141,7 +142,7 @@ func (v *Verifier) Verify(ctx context.Context, deep bool) (Verification, error) 
 // member no longer knows it, and may know it at another index.
 func (v *Verifier) checksums(ctx context.Context, servers []raft.Server, index uint64) (answers []NodeVerification, forgotten bool) {
 	req := &VerifyRequest{Index: index, WaitMs: uint64(verifyWait.Milliseconds())}
-	for _, answer := range v.ask(ctx, servers, req, verifyWait+dialTimeout) {
+	for _, answer := range v.ask(ctx, servers, req, verifyWait+calls.DialTimeout) {
 		resp, err := answer.resp, answer.err
 		a := NodeVerification{ID: string(answer.server.ID), Voter: isVoter(answer.server)}
 		switch {
@@ -173,7 +174,7 @@ func (v *Verifier) ask(ctx context.Context, servers []raft.Server, req *VerifyRe
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return fromEach(servers, func(s raft.Server) verifyAnswer {
-		resp, err := callNode(ctx, v.peers, string(s.ID), string(s.Address), pathVerify, v.answerVerify, req, &VerifyResponse{})
+		resp, err := calls.Ask(ctx, v.caller, string(s.ID), string(s.Address), pathVerify, v.answerVerify, req, &VerifyResponse{})
 		return verifyAnswer{s, resp, err}
 	})
 }
@@ -251,7 +252,7 @@ func (v *Verifier) answerVerify(ctx context.Context, req *VerifyRequest) (*Verif
 		}
 		return resp, nil
 	}
-	waitCtx, cancel := within(ctx, req.GetWaitMs())
+	waitCtx, cancel := calls.Within(ctx, req.GetWaitMs())
 	defer cancel()
 	if err := v.machine.WaitApplied(waitCtx, req.GetIndex()); err == nil {
 		sum, term, known := v.machine.ChecksumAt(req.GetIndex())
@@ -356,7 +357,7 @@ func (v *Verifier) stopNode(ctx context.Context, s raft.Server, req *CondemnRequ
 	ctx, cancel := context.WithTimeout(ctx, verifyWait)
 	defer cancel()
 	resp := &CondemnResponse{}
-	err := v.caller.call(ctx, string(s.Address), pathCondemn, req, resp)
+	err := v.caller.Call(ctx, string(s.Address), pathCondemn, req, resp)
 	if err != nil || !resp.GetStopping() {
 		v.logger.Error("stopping the node whose state differs failed; will retry", "id", s.ID, "error", err)
 	}

@@ -1,4 +1,6 @@
-package cluster
+// Package gossip finds other nodes with memberlist, distributes their addresses and versions, and keeps the keys
+// that encrypt this.
+package gossip
 
 import (
 	"context"
@@ -18,28 +20,56 @@ import (
 	"github.com/floeberg/floeberg/cluster/internal/logging"
 	"github.com/floeberg/floeberg/cluster/internal/wake"
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 const (
 	gossipLabel = "floeberg"
 	// reclaimAfter is how long a node must be down before its name may return from another
 	// address.
-	reclaimAfter    = 10 * time.Second
-	gossipTCP       = 5 * time.Second
-	leaveTimeout    = 500 * time.Millisecond
-	firstJoinPause  = 100 * time.Millisecond
-	lastJoinPause   = 10 * time.Second
-	clusterHashSize = 8
+	reclaimAfter   = 10 * time.Second
+	gossipTCP      = 5 * time.Second
+	leaveTimeout   = 500 * time.Millisecond
+	firstJoinPause = 100 * time.Millisecond
+	lastJoinPause  = 10 * time.Second
 )
 
-// gossip finds other nodes and distributes their addresses and versions. It decides
+func joinPauses() backoff.Pauses {
+	return backoff.Pauses{First: firstJoinPause, Longest: lastJoinPause}
+}
+
+// ErrOtherCluster is returned when the nodes that answer belong to another cluster.
+var ErrOtherCluster = errors.New("the node belongs to another cluster")
+
+// Options configure gossip.
+type Options struct {
+	// ID is this node's name, and ClusterName separates clusters that share a network.
+	ID, ClusterName string
+	// Listen is the address for gossip, and Advertise is where others reach it.
+	Listen, Advertise string
+	// Key encrypts gossip unless KeyringFile has keys. Without both there is no encryption.
+	Key         []byte
+	KeyringFile string
+	// Join are addresses of other nodes. They are tried while fewer than Expect nodes, or than two, are live.
+	Join   []string
+	Expect int
+	// Meta returns what this node gossips about itself. Required.
+	Meta func() *NodeMeta
+	// Halt is called if gossip fails to start after Start has returned. Required.
+	Halt func(error)
+	// OpenTransport opens the transport at Listen. Default: UDP and TCP.
+	OpenTransport func(address string) (memberlist.Transport, error)
+	// Logger receives the log. Required.
+	Logger *slog.Logger
+}
+
+// Gossip finds other nodes and distributes their addresses and versions. It decides
 // nothing: the voters are in Raft's configuration, and no data depends on gossip. A nil
-// gossip is a node without gossip, which sees no other node.
-type gossip struct {
-	opts   *Options
-	meta   func() *NodeMeta
+// Gossip is a node without gossip, which sees no other node.
+type Gossip struct {
+	opts   Options
 	logger *slog.Logger
-	ring   *keyring
+	ring   *Keyring
 	// changed signals that a node has joined, left or changed.
 	changed *wake.Signal
 	// warnings limits how often key mismatches are logged.
@@ -55,14 +85,20 @@ type gossip struct {
 	// These are copies: memberlist changes its own nodes, and allows reading them only
 	// during its callbacks.
 	mu    sync.Mutex
-	live  map[string]member
-	known map[string]member // other nodes that were ever seen, with their last metadata
+	live  map[string]Member
+	known map[string]Member // other nodes that were ever seen, with their last metadata
 	moved map[string]string // cluster addresses that nodes gossip from another address than the known one
 
 	foreign   map[string]sighting // nodes of other clusters that were refused, by id; guarded by mu
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
 	abandoned atomic.Bool
+}
+
+// CheckAddress returns an error if an address is malformed or does not resolve.
+func CheckAddress(ctx context.Context, address string) error {
+	_, _, err := resolve(ctx, address)
+	return err
 }
 
 func resolve(ctx context.Context, address string) (ip string, port int, err error) {
@@ -90,14 +126,15 @@ func resolve(ctx context.Context, address string) (ip string, port int, err erro
 // firstLookup limits how long the start of a node waits until its advertised name resolves.
 const firstLookup = 2 * time.Second
 
-func startGossip(ctx context.Context, opts *Options, meta func() *NodeMeta, halt func(error)) (*gossip, error) {
-	if opts.GossipListen == "" {
+// Start begins to gossip. It returns nil if Listen is empty. The context bounds only the start.
+func Start(ctx context.Context, opts Options) (*Gossip, error) {
+	if opts.Listen == "" {
 		return nil, nil
 	}
-	g := &gossip{
-		opts: opts, meta: meta, logger: opts.Logger.With("component", "gossip"),
+	g := &Gossip{
+		opts: opts, logger: opts.Logger.With("component", "gossip"),
 		changed: wake.NewSignal(), warnings: logging.NewRepeats(), opened: make(chan struct{}), refreshing: make(chan struct{}, 1),
-		live: make(map[string]member), known: make(map[string]member), moved: make(map[string]string), foreign: make(map[string]sighting),
+		live: make(map[string]Member), known: make(map[string]Member), moved: make(map[string]string), foreign: make(map[string]sighting),
 	}
 	conf := memberlist.DefaultLANConfig()
 	conf.Name = opts.ID
@@ -106,10 +143,10 @@ func startGossip(ctx context.Context, opts *Options, meta func() *NodeMeta, halt
 		conf.Label += "/" + opts.ClusterName
 	}
 	var err error
-	if conf.BindAddr, conf.BindPort, err = resolve(ctx, opts.GossipListen); err != nil {
+	if conf.BindAddr, conf.BindPort, err = resolve(ctx, opts.Listen); err != nil {
 		return nil, fmt.Errorf("cluster: gossip address: %w", err)
 	}
-	if g.ring, err = openKeyring(opts.KeyringFile, opts.GossipKey, g.logger); err != nil {
+	if g.ring, err = openKeyring(opts.KeyringFile, opts.Key, g.logger); err != nil {
 		return nil, err
 	}
 	if g.ring != nil {
@@ -123,7 +160,8 @@ func startGossip(ctx context.Context, opts *Options, meta func() *NodeMeta, halt
 		// This node has returned, and the others still know its last life.
 		fmt.Sprintf("Refuting a dead message (from: %s)", opts.ID), "Refuting an alive message",
 		"Conflicting address for") // NotifyConflict logs it
-	conf.Delegate, conf.Events, conf.Alive, conf.Conflict, conf.Merge = g, g, g, g, g
+	d := delegate{g}
+	conf.Delegate, conf.Events, conf.Alive, conf.Conflict, conf.Merge = d, d, d, d, d
 	if _, err := g.encodeMeta(memberlist.MetaMaxSize); err != nil {
 		return nil, err
 	}
@@ -136,7 +174,7 @@ func startGossip(ctx context.Context, opts *Options, meta func() *NodeMeta, halt
 	g.cancel = cancel
 	g.wg.Go(func() {
 		if err := g.awaitAddress(loop, conf, err); err != nil {
-			halt(err)
+			opts.Halt(err)
 		}
 		close(g.opened)
 		if list := g.list.Load(); list != nil {
@@ -147,12 +185,12 @@ func startGossip(ctx context.Context, opts *Options, meta func() *NodeMeta, halt
 }
 
 // open starts to gossip, if the advertised address resolves; see isUnresolved.
-func (g *gossip) open(ctx context.Context, conf *memberlist.Config) (err error) {
-	if conf.AdvertiseAddr, conf.AdvertisePort, err = resolve(ctx, g.opts.GossipAdvertise); err != nil {
+func (g *Gossip) open(ctx context.Context, conf *memberlist.Config) (err error) {
+	if conf.AdvertiseAddr, conf.AdvertisePort, err = resolve(ctx, g.opts.Advertise); err != nil {
 		return fmt.Errorf("cluster: advertised gossip address: %w", err)
 	}
-	if g.opts.OpenGossip != nil {
-		if conf.Transport, err = g.opts.OpenGossip(g.opts.GossipListen); err != nil {
+	if g.opts.OpenTransport != nil {
+		if conf.Transport, err = g.opts.OpenTransport(g.opts.Listen); err != nil {
 			return fmt.Errorf("cluster: gossip: %w", err)
 		}
 	}
@@ -173,8 +211,8 @@ func isUnresolved(err error) bool {
 
 // awaitAddress repeats open, whose last error is err, until the advertised address resolves. The
 // name may get its address only after the node has started.
-func (g *gossip) awaitAddress(ctx context.Context, conf *memberlist.Config, err error) error {
-	began, pause := time.Now(), firstJoinPause
+func (g *Gossip) awaitAddress(ctx context.Context, conf *memberlist.Config, err error) error {
+	began, pauses := time.Now(), joinPauses()
 	for isUnresolved(err) {
 		if _, ok := g.warnings.Pass("gossip-advertise"); ok {
 			level := slog.LevelInfo
@@ -182,41 +220,38 @@ func (g *gossip) awaitAddress(ctx context.Context, conf *memberlist.Config, err 
 				level = slog.LevelWarn
 			}
 			g.logger.Log(ctx, level, "this node does not gossip until the name in --gossip-advertise resolves",
-				"address", g.opts.GossipAdvertise, "error", err)
+				"address", g.opts.Advertise, "error", err)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !pauses.Wait(ctx) {
 			return nil
 		}
-		pause = min(2*pause, lastJoinPause)
 		err = g.open(ctx, conf)
 	}
 	return err
 }
 
-// address returns where others reach this node's gossip; "" if it does not gossip.
-func (g *gossip) address() string {
+// Address returns where others reach this node's gossip; "" if it does not gossip.
+func (g *Gossip) Address() string {
 	if g == nil || g.list.Load() == nil {
 		return ""
 	}
 	return g.own
 }
 
-// keys returns the keys that encrypt gossip; nil if it is not encrypted.
-func (g *gossip) keys() *keyring {
+// Keys returns the keys that encrypt gossip; nil if it is not encrypted.
+func (g *Gossip) Keys() *Keyring {
 	if g == nil {
 		return nil
 	}
 	return g.ring
 }
 
-// others returns the addresses to join, without this node's own.
-func (g *gossip) others() []string {
+// Others returns the addresses to join, without this node's own.
+func (g *Gossip) Others() []string {
 	var out []string
-	own := g.address()
+	own := g.Address()
 	for _, address := range g.opts.Join {
-		if address == own || address == g.opts.GossipListen || address == g.opts.GossipAdvertise {
+		if address == own || address == g.opts.Listen || address == g.opts.Advertise {
 			continue
 		}
 		out = append(out, address)
@@ -225,35 +260,30 @@ func (g *gossip) others() []string {
 }
 
 // join finds the other nodes, and finds them again after a partition.
-func (g *gossip) join(ctx context.Context, list *memberlist.Memberlist) {
-	pause := firstJoinPause
+func (g *Gossip) join(ctx context.Context, list *memberlist.Memberlist) {
+	pauses := joinPauses()
 	for {
 		missing := g.missing()
 		if len(missing) > 0 {
 			n, err := list.Join(missing)
 			switch {
 			case n > 0:
-				pause = firstJoinPause
+				pauses.Reset()
 			case err != nil:
 				g.logger.Debug("no other node reached by gossip", "addresses", missing, "error", err)
 				if why := keyMismatch(err); why != "" {
 					if _, ok := g.warnings.Pass(why); ok {
-						g.logger.Warn(why, "addresses", missing, "keys", g.ring.ids())
+						g.logger.Warn(why, "addresses", missing, "keys", g.ring.IDs())
 					}
 				}
 			}
 		}
-		wait := pause
-		if len(missing) == 0 {
-			wait = lastJoinPause
-		} else {
-			pause = min(2*pause, lastJoinPause)
+		wait := lastJoinPause
+		if len(missing) > 0 {
+			wait = pauses.Next()
 		}
 		// A random part, so that nodes that start together do not retry together.
-		wait += rand.N(wait/4 + 1)
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if !backoff.Sleep(ctx, wait+rand.N(wait/4+1)) {
 			return
 		}
 	}
@@ -261,50 +291,50 @@ func (g *gossip) join(ctx context.Context, list *memberlist.Memberlist) {
 
 // missing returns the gossip addresses of nodes that were seen before and are not live. If
 // fewer nodes than expected are live, it also returns the addresses to join.
-func (g *gossip) missing() []string {
+func (g *Gossip) missing() []string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var out []string
-	if len(g.live) < max(2, g.opts.BootstrapExpect) {
-		out = g.others()
+	if len(g.live) < max(2, g.opts.Expect) {
+		out = g.Others()
 	}
 	for id, m := range g.known {
 		if _, ok := g.live[id]; !ok {
-			out = append(out, m.gossip)
+			out = append(out, m.Address)
 		}
 	}
 	return out
 }
 
-// nextChange returns a channel that is closed when a node joins, leaves or changes.
+// NextChange returns a channel that is closed when a node joins, leaves or changes.
 // Without gossip it is nil.
-func (g *gossip) nextChange() <-chan struct{} {
+func (g *Gossip) NextChange() <-chan struct{} {
 	if g == nil {
 		return nil
 	}
 	return g.changed.Next()
 }
 
-// find tries to join nodes at addresses, once. It returns errOtherCluster if it finds only
+// Find tries to join nodes at addresses, once. It returns ErrOtherCluster if it finds only
 // nodes of another cluster. The text of any other error is one line.
-func (g *gossip) find(addresses []string) error {
+func (g *Gossip) Find(addresses []string) error {
 	list := g.list.Load()
 	if list == nil {
-		return fmt.Errorf("this node does not gossip yet, because the name in --gossip-advertise does not resolve: %s", g.opts.GossipAdvertise)
+		return fmt.Errorf("this node does not gossip yet, because the name in --gossip-advertise does not resolve: %s", g.opts.Advertise)
 	}
 	began := time.Now()
 	n, err := list.Join(addresses)
 	switch {
 	case n > 0:
 		return nil
-	case len(g.foreignNodes(began)) > 0:
-		return errOtherCluster
+	case len(g.ForeignNodes(began)) > 0:
+		return ErrOtherCluster
 	}
 	return fmt.Errorf("no node was reached by gossip at %s: %s", strings.Join(addresses, ", "), strings.Join(strings.Fields(err.Error()), " "))
 }
 
-// refresh sends this node's changed metadata to the others.
-func (g *gossip) refresh() {
+// Refresh sends this node's changed metadata to the others.
+func (g *Gossip) Refresh() {
 	if g == nil {
 		return
 	}
@@ -319,7 +349,8 @@ func (g *gossip) refresh() {
 	}
 }
 
-func (g *gossip) close() error {
+// Close tells the other nodes that this one leaves, and stops.
+func (g *Gossip) Close() error {
 	if g == nil {
 		return nil
 	}
@@ -332,7 +363,7 @@ func (g *gossip) close() error {
 	}
 	if !g.abandoned.Load() {
 		// The metadata says that this node stops. Leave would replace it if it was not sent yet.
-		g.refresh()
+		g.Refresh()
 		// If this fails, the others notice that the node is down.
 		if err := list.Leave(leaveTimeout); err != nil {
 			g.logger.Debug("announcing that this node leaves failed", "error", err)
@@ -341,8 +372,8 @@ func (g *gossip) close() error {
 	return list.Shutdown()
 }
 
-// abandon makes close stop without announcing it.
-func (g *gossip) abandon() {
+// Abandon makes Close stop without announcing it.
+func (g *Gossip) Abandon() {
 	if g != nil {
 		g.abandoned.Store(true)
 	}

@@ -1,4 +1,4 @@
-package cluster
+package port
 
 import (
 	"context"
@@ -13,11 +13,6 @@ import (
 
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
-
-// TLSFiles are PEM files for mutual TLS between nodes. CA must sign the certificates of all nodes
-// and nothing else: every holder of such a certificate is accepted as a node. CA may be a bundle
-// of the old and the new authority during a change.
-type TLSFiles = tlsfiles.Files
 
 // nodeUsages are the usages that a node's certificate must allow: a node is a server for some
 // connections and the client of others.
@@ -36,7 +31,8 @@ type identity struct {
 type credentials struct {
 	files  *tlsfiles.Reloader[identity]
 	logger *slog.Logger
-	events *Events
+	// read is called after the files were read again.
+	read func(error)
 	// changed is called after another identity has come into force.
 	changed func()
 
@@ -44,8 +40,8 @@ type credentials struct {
 	warned time.Time // of a certificate's expiry
 }
 
-func newCredentials(files TLSFiles, logger *slog.Logger, events *Events, changed func()) (*credentials, error) {
-	c := &credentials{logger: logger, events: events, changed: changed}
+func newCredentials(files tlsfiles.Files, logger *slog.Logger, read func(error), changed func()) (*credentials, error) {
+	c := &credentials{logger: logger, read: read, changed: changed}
 	var err error
 	if c.files, err = tlsfiles.New(files, readIdentity, c.reloaded); err != nil {
 		return nil, err
@@ -55,7 +51,7 @@ func newCredentials(files TLSFiles, logger *slog.Logger, events *Events, changed
 }
 
 // readIdentity reads the files. It refuses a certificate that other nodes would refuse.
-func readIdentity(files TLSFiles) (*identity, error) {
+func readIdentity(files tlsfiles.Files) (*identity, error) {
 	cert, err := files.ReadPair()
 	if err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
@@ -101,7 +97,7 @@ func readIdentity(files TLSFiles) (*identity, error) {
 }
 
 // explainRefusal says how to replace this node's certificate if other nodes would refuse it.
-func explainRefusal(err error, files TLSFiles) error {
+func explainRefusal(err error, files tlsfiles.Files) error {
 	var authority x509.UnknownAuthorityError
 	var invalid x509.CertificateInvalidError
 	switch {
@@ -159,15 +155,25 @@ func verify(peer []*x509.Certificate, ca *x509.CertPool, usage x509.ExtKeyUsage)
 	return chains[0], nil
 }
 
-// watch reloads the files when they change and warns before certificates expire, until the
-// context ends.
-func (c *credentials) watch(ctx context.Context) {
-	c.files.Watch(ctx, func() { c.warn(time.Now()) })
+// WatchCertificates reloads the files when they change and warns before certificates expire, until the
+// context ends. Without TLS it returns at once.
+func (p *Port) WatchCertificates(ctx context.Context) {
+	if c := p.tls; c != nil {
+		c.files.Watch(ctx, func() { c.warn(time.Now()) })
+	}
+}
+
+// ReloadCertificates reads the files now. It does nothing without TLS.
+func (p *Port) ReloadCertificates(files tlsfiles.Files) error {
+	if p.tls == nil {
+		return nil
+	}
+	return p.tls.files.Reload(files)
 }
 
 // reloaded is called after the files were read again.
 func (c *credentials) reloaded(id *identity, err error) {
-	c.events.CertificatesRead(err)
+	c.read(err)
 	if err != nil {
 		c.logger.Error("the new cluster certificate is invalid and not used; the old one stays in force", "error", err)
 		return

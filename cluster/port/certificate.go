@@ -1,4 +1,4 @@
-package cluster
+package port
 
 import (
 	"crypto/x509"
@@ -46,21 +46,12 @@ func (c Certificate) Warning(now time.Time) string {
 	return ""
 }
 
-// Certificates returns the certificates in force between nodes, or none without TLS.
-func (n *Node) Certificates() []Certificate {
-	if n.port.tls == nil {
+// Certificates returns the certificates in force, or none without TLS.
+func (p *Port) Certificates() []Certificate {
+	if p.tls == nil {
 		return nil
 	}
-	return n.port.tls.certificates()
-}
-
-// ReloadCertificates reads the files now; they may have other names than before. On an error the
-// old certificates stay in force. It does nothing without TLS: switching it on takes a restart.
-func (n *Node) ReloadCertificates(files TLSFiles) error {
-	if n.port.tls == nil {
-		return nil
-	}
-	return n.port.tls.files.Reload(files)
+	return p.tls.certificates()
 }
 
 func (c *credentials) certificates() []Certificate {
@@ -100,7 +91,7 @@ type peerOf struct {
 
 // admit records the identity of a connection's other side, so that recheck finds it, and then
 // verifies it again: the authority may have changed before it was recorded.
-func (p *port) admit(conn *trackedConn, peer peerOf) error {
+func (p *Port) admit(conn *trackedConn, peer peerOf) error {
 	p.mu.Lock()
 	conn.peer = &peer
 	p.mu.Unlock()
@@ -109,7 +100,7 @@ func (p *port) admit(conn *trackedConn, peer peerOf) error {
 
 // recheck closes connections whose certificate is not trusted any more. Removing an authority
 // from the bundle is how its nodes are locked out.
-func (p *port) recheck() {
+func (p *Port) recheck() {
 	p.mu.Lock()
 	open := make(map[*trackedConn]peerOf, len(p.conns))
 	for c := range p.conns {

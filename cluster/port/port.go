@@ -1,6 +1,9 @@
-package cluster
+// Package port is a node's cluster port: one listener with mutual TLS for several kinds of streams, and the
+// connections to the ports of other nodes. The section "Cluster port" of ../DESIGN.md has the reasons.
+package port
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -11,14 +14,8 @@ import (
 	"net"
 	"sync"
 	"time"
-)
 
-// The first byte of a connection, inside TLS if it is on, is the kind of stream. A
-// connection with any other first byte is closed.
-const (
-	streamRaft byte = 0x01
-	streamCall byte = 0x02
-	streamTerm byte = 0x03
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
 const (
@@ -33,7 +30,8 @@ const (
 	probeCount    = 2
 )
 
-func dialTCP(ctx context.Context, address string) (net.Conn, error) {
+// DialTCP opens a connection that notices a dead peer.
+func DialTCP(ctx context.Context, address string) (net.Conn, error) {
 	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{
 		Enable: true, Idle: idleProbe, Interval: probeInterval, Count: probeCount,
 	}}
@@ -47,21 +45,44 @@ func listenTCP(address string) (net.Listener, error) {
 	return lc.Listen(context.Background(), "tcp", address)
 }
 
-// port is the cluster port. It accepts connections with TLS and gives them to the listener
+var (
+	// ErrClosed is returned once the port is closed.
+	ErrClosed = errors.New("cluster: the node is shut down")
+	// ErrOtherCluster is the reason why a stream or a call of another cluster's node is refused.
+	ErrOtherCluster = errors.New("the node belongs to another cluster")
+)
+
+// Options configure a port. Those without a default are required.
+type Options struct {
+	// Listen is the address of the port, and Advertise is where others reach it.
+	Listen, Advertise string
+	// TLS are the files for mutual TLS. Default: plain TCP.
+	TLS *tlsfiles.Files
+	// CertificatesRead is called when these files were read again.
+	CertificatesRead func(err error)
+	// Accepts returns an error if this node must not accept a Raft stream or a term stream for a node. hash is the
+	// sender's ClusterHash; nil if it does not know its cluster yet.
+	Accepts func(hash []byte, node string) error
+	// Dial and OpenListener are the network below TLS. Default: TCP.
+	Dial         func(ctx context.Context, address string) (net.Conn, error)
+	OpenListener func(address string) (net.Listener, error)
+	Logger       *slog.Logger
+}
+
+// Port is the cluster port. It accepts connections with TLS and gives them to the listener
 // of their kind, and it dials other nodes the same way.
-type port struct {
+type Port struct {
 	listener  net.Listener
 	advertise string
 	tls       *credentials
-	dialer    Dial
+	dialer    func(ctx context.Context, address string) (net.Conn, error)
 	logger    *slog.Logger
 
-	// accepts returns an error if this node must not accept a Raft stream.
 	accepts func(hash []byte, node string) error
 
-	raft *lane
-	call *lane
-	term *lane
+	raft *Listener
+	call *Listener
+	term *Listener
 
 	mu     sync.Mutex
 	conns  map[*trackedConn]struct{}
@@ -70,16 +91,23 @@ type port struct {
 	slots  chan struct{}
 }
 
-func openPort(opts Options, accepts func(hash []byte, node string) error) (*port, error) {
-	p := &port{
-		accepts: accepts,
+// Open begins to accept connections. They wait until the listener of their kind takes them.
+func Open(opts Options) (*Port, error) {
+	if opts.Dial == nil {
+		opts.Dial = DialTCP
+	}
+	if opts.OpenListener == nil {
+		opts.OpenListener = listenTCP
+	}
+	p := &Port{
+		accepts: opts.Accepts,
 		dialer:  opts.Dial,
 		logger:  opts.Logger.With("component", "port"),
 		conns:   make(map[*trackedConn]struct{}),
 		slots:   make(chan struct{}, maxHandshakes),
 	}
 	if opts.TLS != nil {
-		creds, err := newCredentials(*opts.TLS, p.logger, &opts.Events, p.recheck)
+		creds, err := newCredentials(*opts.TLS, p.logger, opts.CertificatesRead, p.recheck)
 		if err != nil {
 			return nil, err
 		}
@@ -92,13 +120,25 @@ func openPort(opts Options, accepts func(hash []byte, node string) error) (*port
 	p.listener = l
 	p.advertise = advertised(opts.Advertise, l.Addr())
 	addr := nodeAddr(p.advertise)
-	p.raft = newLane(addr)
-	p.call = newLane(addr)
-	p.term = newLane(addr)
+	p.raft = newListener(addr)
+	p.call = newListener(addr)
+	p.term = newListener(addr)
 	p.wg.Add(1)
 	go p.accept()
 	return p, nil
 }
+
+// Address returns where others reach the port.
+func (p *Port) Address() string { return p.advertise }
+
+// Raft returns the listener of Raft streams.
+func (p *Port) Raft() *Listener { return p.raft }
+
+// Calls returns the listener of streams of calls.
+func (p *Port) Calls() *Listener { return p.call }
+
+// Terms returns the listener of term streams.
+func (p *Port) Terms() *Listener { return p.term }
 
 // advertised replaces port 0 by the port that the system has chosen.
 func advertised(address string, bound net.Addr) string {
@@ -113,7 +153,7 @@ func advertised(address string, bound net.Addr) string {
 	return net.JoinHostPort(host, port)
 }
 
-func (p *port) accept() {
+func (p *Port) accept() {
 	defer p.wg.Done()
 	for {
 		conn, err := p.listener.Accept()
@@ -144,7 +184,7 @@ func (p *port) accept() {
 }
 
 // route does the handshake and gives the connection to its listener.
-func (p *port) route(raw *trackedConn) {
+func (p *Port) route(raw *trackedConn) {
 	defer p.wg.Done()
 	kind, conn, err := p.handshake(raw)
 	<-p.slots
@@ -154,13 +194,13 @@ func (p *port) route(raw *trackedConn) {
 		_ = conn.Close()
 		return
 	}
-	to := map[byte]*lane{streamRaft: p.raft, streamCall: p.call, streamTerm: p.term}[kind]
+	to := map[byte]*Listener{streamRaft: p.raft, streamCall: p.call, streamTerm: p.term}[kind]
 	if !to.offer(conn) {
 		_ = conn.Close()
 	}
 }
 
-func (p *port) handshake(raw *trackedConn) (byte, net.Conn, error) {
+func (p *Port) handshake(raw *trackedConn) (byte, net.Conn, error) {
 	var conn net.Conn = raw
 	if err := conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return 0, conn, err
@@ -184,6 +224,9 @@ func (p *port) handshake(raw *trackedConn) (byte, net.Conn, error) {
 	case streamCall:
 	case streamRaft, streamTerm:
 		hash, node, err := readStreamHeader(conn)
+		if bytes.Equal(hash, make([]byte, clusterHashSize)) {
+			hash = nil
+		}
 		if err == nil {
 			err = p.accepts(hash, node)
 		}
@@ -200,8 +243,8 @@ func (p *port) handshake(raw *trackedConn) (byte, net.Conn, error) {
 // byte has selected the protocol already.
 type plainConn struct{ net.Conn }
 
-// dial opens a connection to another node and sends the stream's header.
-func (p *port) dial(ctx context.Context, address string, header []byte) (net.Conn, error) {
+// Dial opens a connection to another node and sends the stream's header.
+func (p *Port) Dial(ctx context.Context, address string, header []byte) (net.Conn, error) {
 	raw, err := p.dialer(ctx, address)
 	if err != nil {
 		return nil, err
@@ -238,9 +281,9 @@ func (p *port) dial(ctx context.Context, address string, header []byte) (net.Con
 	return conn, nil
 }
 
-// track remembers a connection until it is closed, so that close can close all of them.
+// track remembers a connection until it is closed, so that Close can close all of them.
 // Otherwise raft's handlers and pools would wait for the other side.
-func (p *port) track(conn net.Conn) (*trackedConn, bool) {
+func (p *Port) track(conn net.Conn) (*trackedConn, bool) {
 	tracked := &trackedConn{Conn: conn, port: p}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -254,7 +297,7 @@ func (p *port) track(conn net.Conn) (*trackedConn, bool) {
 
 type trackedConn struct {
 	net.Conn
-	port *port
+	port *Port
 	peer *peerOf // nil before it is known; guarded by port.mu
 }
 
@@ -266,14 +309,9 @@ func (c *trackedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// stopAccepting closes the listener. Open connections stay open.
-func (p *port) stopAccepting() {
+// Close closes the listener and all connections.
+func (p *Port) Close() {
 	_ = p.listener.Close() // fails only if it is closed already
-}
-
-// close closes the listener and all connections.
-func (p *port) close() {
-	p.stopAccepting()
 	p.mu.Lock()
 	p.closed = true
 	conns := make([]net.Conn, 0, len(p.conns))
@@ -289,55 +327,3 @@ func (p *port) close() {
 	p.term.shut()
 	p.wg.Wait()
 }
-
-// nodeAddr is an advertised address.
-type nodeAddr string
-
-// Network implements net.Addr.
-func (nodeAddr) Network() string { return "tcp" }
-
-// String implements net.Addr.
-func (a nodeAddr) String() string { return string(a) }
-
-// lane is the net.Listener of one kind of stream.
-type lane struct {
-	addr   net.Addr
-	conns  chan net.Conn
-	closed chan struct{}
-	once   sync.Once
-}
-
-func newLane(addr net.Addr) *lane {
-	return &lane{addr: addr, conns: make(chan net.Conn), closed: make(chan struct{})}
-}
-
-func (l *lane) offer(conn net.Conn) bool {
-	select {
-	case l.conns <- conn:
-		return true
-	case <-l.closed:
-		return false
-	}
-}
-
-func (l *lane) shut() { l.once.Do(func() { close(l.closed) }) }
-
-// Accept implements net.Listener.
-func (l *lane) Accept() (net.Conn, error) {
-	select {
-	case conn := <-l.conns:
-		return conn, nil
-	case <-l.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-// Close implements net.Listener.
-func (l *lane) Close() error {
-	l.shut()
-	return nil
-}
-
-// Addr implements net.Listener. It returns the advertised address, which raft sends to the
-// other nodes.
-func (l *lane) Addr() net.Addr { return l.addr }

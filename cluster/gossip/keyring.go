@@ -1,4 +1,4 @@
-package cluster
+package gossip
 
 import (
 	"bytes"
@@ -24,17 +24,17 @@ import (
 // cluster.
 const keyIDBytes = 6
 
-// GossipKeyID returns the id of a gossip key, a short hash. The keys themselves are
+// KeyID returns the id of a gossip key, a short hash. The keys themselves are
 // never displayed or logged.
-func GossipKeyID(key []byte) string {
+func KeyID(key []byte) string {
 	sum := sha256.Sum256(key)
 	return hex.EncodeToString(sum[:keyIDBytes])
 }
 
-// keyring has the keys that encrypt this node's gossip. It keeps them in a file, so that
-// a restarted node has the keys of the others. A nil keyring is a node without
+// Keyring has the keys that encrypt this node's gossip. It keeps them in a file, so that
+// a restarted node has the keys of the others. A nil Keyring is a node without
 // encryption: it has no ids, and every change returns errNotEncrypted.
-type keyring struct {
+type Keyring struct {
 	path string // "" for no file
 	ring *memberlist.Keyring
 
@@ -44,7 +44,7 @@ type keyring struct {
 
 // openKeyring reads the file. If there are no keys yet, seed is the first one. It returns
 // nil if there is no key at all: then gossip is not encrypted.
-func openKeyring(path string, seed []byte, logger *slog.Logger) (*keyring, error) {
+func openKeyring(path string, seed []byte, logger *slog.Logger) (*Keyring, error) {
 	keys, err := readKeyring(path)
 	if err != nil {
 		return nil, err
@@ -58,9 +58,9 @@ func openKeyring(path string, seed []byte, logger *slog.Logger) (*keyring, error
 	}
 	if len(seed) > 0 && !slices.ContainsFunc(keys, func(k []byte) bool { return bytes.Equal(k, seed) }) {
 		logger.Warn("gossip key from the settings ignored: this node has a keyring without it",
-			"ignored", GossipKeyID(seed), "used", GossipKeyID(keys[0]), "keyring", path)
+			"ignored", KeyID(seed), "used", KeyID(keys[0]), "keyring", path)
 	}
-	k := &keyring{path: path, keys: keys}
+	k := &Keyring{path: path, keys: keys}
 	if k.ring, err = memberlist.NewKeyring(keys, keys[0]); err != nil {
 		return nil, fmt.Errorf("cluster: gossip keys: %w", err)
 	}
@@ -94,7 +94,7 @@ func readKeyring(path string) ([][]byte, error) {
 }
 
 // write replaces the file as a whole.
-func (k *keyring) write(keys [][]byte) error {
+func (k *Keyring) write(keys [][]byte) error {
 	if k.path == "" {
 		return nil
 	}
@@ -108,8 +108,8 @@ func (k *keyring) write(keys [][]byte) error {
 	return nil
 }
 
-// ids returns the ids of the keys. The first key encrypts.
-func (k *keyring) ids() []string {
+// IDs returns the ids of the keys. The first key encrypts.
+func (k *Keyring) IDs() []string {
 	if k == nil {
 		return nil
 	}
@@ -117,15 +117,15 @@ func (k *keyring) ids() []string {
 	defer k.mu.Unlock()
 	out := make([]string, len(k.keys))
 	for i, key := range k.keys {
-		out[i] = GossipKeyID(key)
+		out[i] = KeyID(key)
 	}
 	return out
 }
 
 var errNotEncrypted = errors.New("gossip is not encrypted: start every node with a gossip key first")
 
-// install adds a key to decrypt with.
-func (k *keyring) install(key []byte) error {
+// Install adds a key to decrypt with.
+func (k *Keyring) Install(key []byte) error {
 	if err := memberlist.ValidateKey(key); err != nil {
 		return err
 	}
@@ -137,8 +137,8 @@ func (k *keyring) install(key []byte) error {
 	}, func() error { return k.ring.AddKey(key) })
 }
 
-// use makes an installed key the one that encrypts.
-func (k *keyring) use(id string) error {
+// Use makes an installed key the one that encrypts.
+func (k *Keyring) Use(id string) error {
 	var key []byte
 	return k.change(func(keys [][]byte) ([][]byte, error) {
 		i := indexOfKey(keys, id)
@@ -150,8 +150,8 @@ func (k *keyring) use(id string) error {
 	}, func() error { return k.ring.UseKey(key) })
 }
 
-// remove removes a key. It refuses the one that encrypts, and ignores unknown keys.
-func (k *keyring) remove(id string) error {
+// Remove removes a key. It refuses the one that encrypts, and ignores unknown keys.
+func (k *Keyring) Remove(id string) error {
 	var before [][]byte
 	at := -1
 	return k.change(func(keys [][]byte) ([][]byte, error) {
@@ -180,7 +180,7 @@ func (k *keyring) remove(id string) error {
 }
 
 // change writes the new keys to disk first, then uses them: every key in use is on disk.
-func (k *keyring) change(next func([][]byte) ([][]byte, error), apply func() error) error {
+func (k *Keyring) change(next func([][]byte) ([][]byte, error), apply func() error) error {
 	if k == nil {
 		return errNotEncrypted
 	}
@@ -198,11 +198,11 @@ func (k *keyring) change(next func([][]byte) ([][]byte, error), apply func() err
 }
 
 func indexOfKey(keys [][]byte, id string) int {
-	return slices.IndexFunc(keys, func(key []byte) bool { return GossipKeyID(key) == id })
+	return slices.IndexFunc(keys, func(key []byte) bool { return KeyID(key) == id })
 }
 
-// ParseGossipKey parses a key: base64 of 16, 24 or 32 bytes.
-func ParseGossipKey(text string) ([]byte, error) {
+// ParseKey parses a key: base64 of 16, 24 or 32 bytes.
+func ParseKey(text string) ([]byte, error) {
 	key, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || memberlist.ValidateKey(key) != nil {
 		return nil, errors.New("expected base64 of 16, 24 or 32 bytes")

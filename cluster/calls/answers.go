@@ -1,15 +1,15 @@
-package cluster
+package calls
 
 import (
 	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
+
+	"github.com/floeberg/floeberg/cluster/port"
 )
 
-// Answers reports whether a node answers at a cluster address, with or without TLS. An
-// accepted connection is no proof: firewalls and gateways accept connections for dead hosts,
-// and some of them do TLS too.
+// Answers reports whether a node answers at a cluster address, with or without TLS.
 func Answers(ctx context.Context, address string) bool {
 	return answersTLS(ctx, address) || answersPlain(ctx, address)
 }
@@ -37,11 +37,11 @@ func answersPlain(ctx context.Context, address string) bool {
 	transport := &http.Transport{
 		Protocols: callProtocols(),
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-			conn, err := dialTCP(ctx, address)
+			conn, err := port.DialTCP(ctx, address)
 			if err != nil {
 				return nil, err
 			}
-			if _, err := conn.Write([]byte{streamCall}); err != nil {
+			if _, err := conn.Write(port.CallHeader()); err != nil {
 				_ = conn.Close() // the write's error matters more
 				return nil, err
 			}

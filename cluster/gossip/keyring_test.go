@@ -1,4 +1,4 @@
-package cluster
+package gossip
 
 import (
 	"bytes"
@@ -17,20 +17,20 @@ func testKey(i int) []byte { return bytes.Repeat([]byte{byte('a' + i)}, 32) }
 
 func keyIDs(keys ...int) (out []string) {
 	for _, i := range keys {
-		out = append(out, GossipKeyID(testKey(i)))
+		out = append(out, KeyID(testKey(i)))
 	}
 	return out
 }
 
 // checkRing checks that the keyring, memberlist's ring and the file have the same keys.
-func checkRing(t *testing.T, k *keyring, want []string) {
+func checkRing(t *testing.T, k *Keyring, want []string) {
 	t.Helper()
-	if diff := cmp.Diff(want, k.ids()); diff != "" {
+	if diff := cmp.Diff(want, k.IDs()); diff != "" {
 		t.Error(diff)
 	}
 	var inRing []string
 	for _, key := range k.ring.GetKeys() {
-		inRing = append(inRing, GossipKeyID(key))
+		inRing = append(inRing, KeyID(key))
 	}
 	if diff := cmp.Diff(want, inRing); diff != "" {
 		t.Errorf("in the ring: %s", diff)
@@ -39,7 +39,7 @@ func checkRing(t *testing.T, k *keyring, want []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(want, again.ids()); diff != "" {
+	if diff := cmp.Diff(want, again.IDs()); diff != "" {
 		t.Errorf("in the file: %s", diff)
 	}
 }
@@ -60,7 +60,7 @@ func TestKeyring(t *testing.T) {
 	}
 	for i := 1; i < 4; i++ {
 		for range 2 { // what is so already is no error
-			if err := k.install(testKey(i)); err != nil {
+			if err := k.Install(testKey(i)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -89,7 +89,7 @@ func TestKeyring(t *testing.T) {
 		}
 	})
 	for range 2 {
-		if err := k.remove(keyIDs(1)[0]); err != nil {
+		if err := k.Remove(keyIDs(1)[0]); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -97,16 +97,16 @@ func TestKeyring(t *testing.T) {
 	wg.Wait()
 	checkRing(t, k, keyIDs(0, 2, 3))
 	for range 2 {
-		if err := k.use(keyIDs(3)[0]); err != nil {
+		if err := k.Use(keyIDs(3)[0]); err != nil {
 			t.Fatal(err)
 		}
 	}
 	checkRing(t, k, keyIDs(3, 0, 2))
 	for what, err := range map[string]error{
-		"use another one first": k.remove(keyIDs(3)[0]),
-		"install it first":      k.use(keyIDs(7)[0]),
-		"key size":              k.install([]byte("short")),
-		"not encrypted":         (*keyring)(nil).install(testKey(1)),
+		"use another one first": k.Remove(keyIDs(3)[0]),
+		"install it first":      k.Use(keyIDs(7)[0]),
+		"key size":              k.Install([]byte("short")),
+		"not encrypted":         (*Keyring)(nil).Install(testKey(1)),
 	} {
 		if err == nil || !strings.Contains(err.Error(), what) {
 			t.Errorf("got %v, want %q", err, what)
@@ -123,7 +123,7 @@ func TestKeyring(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkRing(t, again, keyIDs(3, 0, 2))
-	if !strings.Contains(log.String(), GossipKeyID(testKey(9))) || strings.Contains(log.String(), string(testKey(9))) {
+	if !strings.Contains(log.String(), KeyID(testKey(9))) || strings.Contains(log.String(), string(testKey(9))) {
 		t.Error(log.String())
 	}
 

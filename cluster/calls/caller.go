@@ -1,4 +1,5 @@
-package cluster
+// Package calls carries requests and responses between nodes: protobuf over HTTP/2 on the cluster port.
+package calls
 
 import (
 	"bytes"
@@ -6,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -14,15 +16,18 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/floeberg/floeberg/cluster/transport"
+	"github.com/floeberg/floeberg/cluster/port"
+	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
 const (
 	// maxCallBytes bounds a node-to-node message: the largest transaction and some room.
 	maxCallBytes = 80 << 20
-	// dialTimeout bounds a new connection with its handshake.
-	dialTimeout = 2 * time.Second
+	// writeTimeout ends a connection that takes no more bytes.
+	writeTimeout = 3 * time.Second
+	// DialTimeout bounds a new connection with its handshake.
+	DialTimeout = 2 * time.Second
 	// pingAfter is how long a connection may be silent before it gets a ping, and
 	// pingTimeout how long the answer may take.
 	pingAfter   = time.Second
@@ -32,20 +37,6 @@ const (
 	contentType   = "application/x-protobuf"
 )
 
-// The node-to-node calls. Old and new programs share these paths.
-const (
-	pathBelonging  = "/cluster/v1/belonging"
-	pathHello      = "/cluster/v1/hello"
-	pathKeyring    = "/cluster/v1/keyring"
-	pathMembership = "/cluster/v1/membership"
-	pathOverview   = "/cluster/v1/overview"
-	pathPropose    = "/cluster/v1/propose"
-	pathReadIndex  = "/cluster/v1/read-index"
-	pathStatus     = "/cluster/v1/status"
-	pathVerify     = "/cluster/v1/verify"
-	pathCondemn    = "/cluster/v1/condemn"
-)
-
 func callProtocols() *http.Protocols {
 	p := new(http.Protocols)
 	// The cluster port does TLS for all streams, below HTTP.
@@ -53,8 +44,13 @@ func callProtocols() *http.Protocols {
 	return p
 }
 
-// caller makes calls to other nodes. It keeps one connection to each.
-type caller struct {
+// ErrNotDialled is returned when a request has certainly not reached the other node.
+var ErrNotDialled = errors.New("no connection")
+
+// Caller makes calls to other nodes. It keeps one connection to each.
+type Caller struct {
+	self      string
+	logger    *slog.Logger
 	transport *http.Transport
 	clusterID func() string
 
@@ -70,19 +66,22 @@ type leaderCall struct {
 
 var errLeaderMoved = errors.New("another node leads now")
 
-func newCaller(p *port, clusterID func() string) *caller {
-	return &caller{
+// NewCaller returns the caller of the node self. clusterID returns "" until the node knows its cluster.
+func NewCaller(self string, p *port.Port, clusterID func() string, logger *slog.Logger) *Caller {
+	return &Caller{
+		self:      self,
+		logger:    logger,
 		clusterID: clusterID,
 		toLeader:  make(map[*leaderCall]struct{}),
 		transport: &http.Transport{
 			Protocols: callProtocols(),
-			HTTP2:     &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout, WriteByteTimeout: transport.Timeout},
+			HTTP2:     &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout, WriteByteTimeout: writeTimeout},
 			DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-				ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+				ctx, cancel := context.WithTimeout(ctx, DialTimeout)
 				defer cancel()
-				conn, err := p.dial(ctx, address, []byte{streamCall})
+				conn, err := p.Dial(ctx, address, port.CallHeader())
 				if err != nil {
-					return nil, fmt.Errorf("%w: %w", errNotDialled, err)
+					return nil, fmt.Errorf("%w: %w", ErrNotDialled, err)
 				}
 				return conn, nil
 			},
@@ -90,17 +89,17 @@ func newCaller(p *port, clusterID func() string) *caller {
 	}
 }
 
-// call makes one call. After errNotDialled, the request has certainly not reached the
+// Call makes one call. After ErrNotDialled, the request has certainly not reached the
 // other node. After any other error it may have.
-func (c *caller) call(ctx context.Context, address, path string, in, out proto.Message) error {
+func (c *Caller) Call(ctx context.Context, address, path string, in, out proto.Message) error {
 	body, err := proto.Marshal(in)
 	if err != nil {
-		return fmt.Errorf("%w: %w", errNotDialled, err)
+		return fmt.Errorf("%w: %w", ErrNotDialled, err)
 	}
 	target := url.URL{Scheme: "http", Host: address, Path: path}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, target.String(), bytes.NewReader(body))
 	if err != nil {
-		return fmt.Errorf("%w: %w", errNotDialled, err)
+		return fmt.Errorf("%w: %w", ErrNotDialled, err)
 	}
 	req.Header.Set("Content-Type", contentType)
 	if id := c.clusterID(); id != "" {
@@ -127,15 +126,26 @@ func (c *caller) call(ctx context.Context, address, path string, in, out proto.M
 		}
 		return nil
 	case http.StatusMisdirectedRequest:
-		return fmt.Errorf("%w: %s: %w", errNotDialled, address, errOtherCluster)
+		return fmt.Errorf("%w: %s: %w", ErrNotDialled, address, port.ErrOtherCluster)
 	default:
 		return fmt.Errorf("answer from %s: %s: %s", address, resp.Status, bytes.TrimSpace(data))
 	}
 }
 
-// whileLeading returns a context that also ends when a node other than target becomes
+// Ask is Call for a node that may be this one. Then it calls answer instead, and does not use resp.
+func Ask[Q, A proto.Message](ctx context.Context, c *Caller, id, address, path string,
+	answer func(context.Context, Q) (A, error), req Q, resp A,
+) (_ A, err error) {
+	defer background.Recover(c.logger, &err)
+	if id == c.self {
+		return answer(ctx, req)
+	}
+	return resp, c.Call(ctx, address, path, req, resp)
+}
+
+// WhileLeading returns a context that also ends when a node other than target becomes
 // the leader. Otherwise callers would wait for a leader that is paused.
-func (c *caller) whileLeading(ctx context.Context, target string) (context.Context, func()) {
+func (c *Caller) WhileLeading(ctx context.Context, target string) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	call := &leaderCall{target: target, cancel: cancel}
 	c.mu.Lock()
@@ -149,8 +159,8 @@ func (c *caller) whileLeading(ctx context.Context, target string) (context.Conte
 	}
 }
 
-// leaderIs cancels the calls that went to a former leader.
-func (c *caller) leaderIs(id string) {
+// LeaderIs cancels the calls that went to a former leader.
+func (c *Caller) LeaderIs(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for call := range c.toLeader {
@@ -160,4 +170,5 @@ func (c *caller) leaderIs(id string) {
 	}
 }
 
-func (c *caller) close() { c.transport.CloseIdleConnections() }
+// Close closes the idle connections.
+func (c *Caller) Close() { c.transport.CloseIdleConnections() }

@@ -1,0 +1,29 @@
+package cluster
+
+import (
+	"github.com/floeberg/floeberg/cluster/port"
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
+)
+
+// TLSFiles are PEM files for mutual TLS between nodes. CA must sign the certificates of all nodes
+// and nothing else: every holder of such a certificate is accepted as a node. CA may be a bundle
+// of the old and the new authority during a change.
+type TLSFiles = tlsfiles.Files
+
+// Certificate is one that this node needs for connections between nodes.
+type Certificate = port.Certificate
+
+// The uses of certificates between nodes.
+const (
+	// CertificateNode is this node's certificate.
+	CertificateNode = port.CertificateNode
+	// CertificateAuthority is the certificate of its authority.
+	CertificateAuthority = port.CertificateAuthority
+)
+
+// Certificates returns the certificates in force between nodes, or none without TLS.
+func (n *Node) Certificates() []Certificate { return n.port.Certificates() }
+
+// ReloadCertificates reads the files now; they may have other names than before. On an error the
+// old certificates stay in force. It does nothing without TLS: switching it on takes a restart.
+func (n *Node) ReloadCertificates(files TLSFiles) error { return n.port.ReloadCertificates(files) }

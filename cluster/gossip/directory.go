@@ -1,0 +1,169 @@
+package gossip
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+	"google.golang.org/protobuf/proto"
+)
+
+// Member is a node that gossip has seen.
+type Member struct {
+	*NodeMeta
+	// Address is its gossip address.
+	Address string
+	// absentUntil is set for a node that stops in order: until then, it is no fault if raft does not
+	// reach it.
+	absentUntil time.Time
+}
+
+// Members returns the live nodes, this one included.
+func (g *Gossip) Members() []Member {
+	if g == nil {
+		return nil
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	out := make([]Member, 0, len(g.live))
+	for _, m := range g.live {
+		out = append(out, m)
+	}
+	slices.SortFunc(out, func(a, b Member) int { return cmp.Compare(a.GetId(), b.GetId()) })
+	return out
+}
+
+// Last returns what another node gossiped when it was last seen.
+func (g *Gossip) Last(id string) (Member, bool) {
+	if g == nil {
+		return Member{}, false
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	m, ok := g.known[id]
+	return m, ok
+}
+
+const (
+	// plannedStop is how long a node that was stopped in order may be away before its absence
+	// counts as a fault.
+	plannedStop = 10 * time.Minute
+	// returnGrace is how long raft may need to reach a node that has returned.
+	returnGrace = 5 * time.Second
+)
+
+// IsStopped reports whether a node, given by its id or cluster address, was stopped in order and
+// raft need not reach it yet.
+func (g *Gossip) IsStopped(node string) bool {
+	if g == nil {
+		return false
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for id, m := range g.known {
+		if id == node || m.GetClusterAddress() == node {
+			return time.Now().Before(m.absentUntil)
+		}
+	}
+	return false
+}
+
+// Addresses returns the possible cluster addresses of a node: the configured one, the one that it
+// gossips, and after a move the one that it gossips from its new place.
+func (g *Gossip) Addresses(id, configured string) []string {
+	out := []string{configured}
+	if g == nil {
+		return out
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, address := range []string{g.live[id].GetClusterAddress(), g.moved[id]} {
+		if address != "" && !slices.Contains(out, address) {
+			out = append(out, address)
+		}
+	}
+	return out
+}
+
+// update copies a node's metadata from memberlist.
+func (g *Gossip) update(node *memberlist.Node) {
+	meta := &NodeMeta{}
+	if err := proto.Unmarshal(node.Meta, meta); err != nil || meta.GetId() != node.Name {
+		return // its metadata has not arrived yet
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	before := g.known[node.Name]
+	m := Member{NodeMeta: meta, Address: node.Address(), absentUntil: before.absentUntil}
+	if meta.GetStopping() {
+		m.absentUntil = time.Now().Add(plannedStop)
+	} else if before.GetStopping() {
+		m.absentUntil = time.Now().Add(returnGrace)
+	}
+	g.live[node.Name] = m
+	delete(g.moved, node.Name)
+	if node.Name != g.opts.ID {
+		g.known[node.Name] = m
+	}
+}
+
+var errMetaTooLarge = errors.New("cluster: id, addresses and version together are too long for gossip")
+
+func (g *Gossip) encodeMeta(limit int) ([]byte, error) {
+	data, err := proto.Marshal(g.opts.Meta())
+	if err != nil {
+		return nil, fmt.Errorf("cluster: gossip metadata: %w", err)
+	}
+	if len(data) > limit {
+		return nil, fmt.Errorf("%w: %d bytes of %d", errMetaTooLarge, len(data), limit)
+	}
+	return data, nil
+}
+
+// sameCluster returns ErrOtherCluster if a node belongs to another cluster.
+func (g *Gossip) sameCluster(node *memberlist.Node) error {
+	theirs := &NodeMeta{}
+	if err := proto.Unmarshal(node.Meta, theirs); err != nil {
+		return fmt.Errorf("metadata of %s: %w", node.Name, err)
+	}
+	own := g.opts.Meta().GetClusterHash()
+	if len(own) > 0 && len(theirs.GetClusterHash()) > 0 && string(own) != string(theirs.GetClusterHash()) {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.foreign[node.Name] = sighting{node.Address(), time.Now()}
+		return fmt.Errorf("%s: %w", node.Name, ErrOtherCluster)
+	}
+	return nil
+}
+
+// sighting is where and when a node was last seen.
+type sighting struct {
+	address string
+	at      time.Time
+}
+
+// ForeignNodes describes the nodes of other clusters that were seen since a time.
+func (g *Gossip) ForeignNodes(since time.Time) []string {
+	if g == nil {
+		return nil
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	maps.DeleteFunc(g.foreign, func(_ string, s sighting) bool { return time.Since(s.at) > foreignMemory })
+	var out []string
+	for id, s := range g.foreign {
+		if !s.at.Before(since) {
+			out = append(out, id+" at "+s.address)
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
+// foreignMemory is how long a refused node of another cluster is remembered. Gossip tries again
+// within that time as long as the node lives.
+const foreignMemory = time.Minute

@@ -1,0 +1,73 @@
+package port
+
+import (
+	"crypto/sha256"
+	"io"
+)
+
+// The first byte of a connection, inside TLS if it is on, is the kind of stream. A
+// connection with any other first byte is closed.
+const (
+	streamRaft byte = 0x01
+	streamCall byte = 0x02
+	streamTerm byte = 0x03
+)
+
+// Raft streams and term streams begin with a header: the hash of the cluster's id, zeros
+// if the sender does not know it yet, and the length and id of the target node. Their
+// messages have neither, and addresses get reused: without the header, a node could
+// take messages for another one. In a term stream, the id of the sender follows.
+
+const clusterHashSize = 8
+
+// CallHeader returns the beginning of a stream of calls.
+func CallHeader() []byte { return []byte{streamCall} }
+
+// RaftHeader returns the beginning of a Raft stream to a node.
+func RaftHeader(clusterID, node string) []byte { return streamHeader(streamRaft, clusterID, node) }
+
+// TermHeader returns the beginning of a term stream to a node. The receiver reads the sender's id with ReadName.
+func TermHeader(clusterID, node, sender string) []byte {
+	return appendName(streamHeader(streamTerm, clusterID, node), sender)
+}
+
+func streamHeader(kind byte, clusterID, node string) []byte {
+	hash := ClusterHash(clusterID)
+	if hash == nil {
+		hash = make([]byte, clusterHashSize)
+	}
+	return appendName(append([]byte{kind}, hash...), node)
+}
+
+func appendName(header []byte, node string) []byte {
+	return append(append(header, byte(len(node))), node...)
+}
+
+// readStreamHeader reads the header after the stream's first byte.
+func readStreamHeader(r io.Reader) (hash []byte, node string, err error) {
+	hash = make([]byte, clusterHashSize)
+	if _, err := io.ReadFull(r, hash); err != nil {
+		return nil, "", err
+	}
+	node, err = ReadName(r)
+	return hash, node, err
+}
+
+// ReadName reads a node's id.
+func ReadName(r io.Reader) (node string, err error) {
+	id := make([]byte, 1)
+	if _, err = io.ReadFull(r, id); err == nil {
+		id = make([]byte, id[0])
+		_, err = io.ReadFull(r, id)
+	}
+	return string(id), err
+}
+
+// ClusterHash returns the short form of a cluster's id for headers and gossip; nil if the id is empty.
+func ClusterHash(id string) []byte {
+	if id == "" {
+		return nil
+	}
+	h := sha256.Sum256([]byte(id))
+	return h[:clusterHashSize]
+}

@@ -1,0 +1,45 @@
+package cluster
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/cluster/calls"
+)
+
+// The node-to-node calls. Old and new programs share these paths.
+const (
+	pathBelonging  = "/cluster/v1/belonging"
+	pathHello      = "/cluster/v1/hello"
+	pathKeyring    = "/cluster/v1/keyring"
+	pathMembership = "/cluster/v1/membership"
+	pathOverview   = "/cluster/v1/overview"
+	pathPropose    = "/cluster/v1/propose"
+	pathReadIndex  = "/cluster/v1/read-index"
+	pathService    = "/cluster/v1/service"
+	pathStatus     = "/cluster/v1/status"
+	pathVerify     = "/cluster/v1/verify"
+	pathCondemn    = "/cluster/v1/condemn"
+)
+
+// serveCalls begins to answer the calls of other nodes.
+func (n *Node) serveCalls() *calls.Server {
+	s := calls.NewServer(n.ClusterID, n.opts.Logger, n.opts.Tracer)
+	calls.Handle(s, pathBelonging, n.memberCheck.answerMember)
+	calls.Handle(s, pathHello, n.joining.answerHello)
+	calls.Handle(s, pathKeyring, n.answerKeyring)
+	calls.Handle(s, pathPropose, n.answerPropose)
+	calls.Handle(s, pathReadIndex, n.answerReadIndex)
+	calls.Handle(s, pathMembership, n.answerMembership)
+	calls.Handle(s, pathOverview, n.answerOverview)
+	calls.Handle(s, pathStatus, n.answerStatus)
+	calls.Handle(s, pathService, n.answerService)
+	calls.Handle(s, pathVerify, n.answerVerify)
+	calls.Handle(s, pathCondemn, n.answerStop)
+	s.Start(n.port.Calls())
+	return s
+}
+
+// Answers reports whether a node answers at a cluster address, with or without TLS. An
+// accepted connection is no proof: firewalls and gateways accept connections for dead hosts,
+// and some of them do TLS too.
+func Answers(ctx context.Context, address string) bool { return calls.Answers(ctx, address) }
