@@ -2,14 +2,33 @@ package cluster
 
 import (
 	"context"
+	"log/slog"
 	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // autopilot changes the membership without an operator while this node leads: it
 // promotes nonvoters that have been fit for a while and, if RemoveDeadAfter is set,
 // removes voters that have been down for long.
 type autopilot struct {
-	*Membership
+	// These are SurveyInterval, StabilizeAfter, RemoveDeadAfter and ProposeTimeout of Options.
+	interval, stabilizeAfter, removeDeadAfter, timeout time.Duration
+
+	consensus interface {
+		leads() bool
+		term() uint64
+	}
+	configuration *configuration
+	clock         *clock
+	record        func(id string) (*state.Member, bool, error)
+	statuses      func(context.Context, []raft.Server) []memberStatus
+	change        func(context.Context, *MembershipRequest) *MembershipResponse
+	clusterID     func() string
+	logger        *slog.Logger
+
 	// term is the term in which this node, as leader, has seen the members. What it saw
 	// as an earlier leader does not count.
 	term uint64
@@ -24,7 +43,7 @@ type memberHealth struct {
 
 func (a *autopilot) run(ctx context.Context) {
 	a.seen = make(map[string]*memberHealth)
-	ticker := time.NewTicker(a.opts.SurveyInterval)
+	ticker := time.NewTicker(a.interval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -32,11 +51,11 @@ func (a *autopilot) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if !a.leads() {
+		if !a.consensus.leads() {
 			clear(a.seen)
 			continue
 		}
-		if now := a.raft.CurrentTerm(); now != a.term {
+		if now := a.consensus.term(); now != a.term {
 			clear(a.seen)
 			a.term = now
 		}
@@ -47,7 +66,7 @@ func (a *autopilot) run(ctx context.Context) {
 		if id := a.toPromote(members); id != "" {
 			a.apply(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_PROMOTE, Id: id})
 		} else if id := a.toRemove(members); id != "" {
-			a.logger.Warn("removing a voter that has been down for longer than remove-dead-after", "id", id, "after", a.opts.RemoveDeadAfter)
+			a.logger.Warn("removing a voter that has been down for longer than remove-dead-after", "id", id, "after", a.removeDeadAfter)
 			a.apply(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_REMOVE, Id: id})
 		}
 	}
@@ -56,7 +75,7 @@ func (a *autopilot) run(ctx context.Context) {
 // apply makes a change. If it is refused, the reason is in the log and the next round
 // decides again.
 func (a *autopilot) apply(ctx context.Context, req *MembershipRequest) {
-	ctx, cancel := context.WithTimeout(ctx, a.opts.ProposeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
 	a.change(ctx, req)
 }
@@ -77,7 +96,7 @@ func (a *autopilot) observe(members []memberStatus) {
 				h.downSince = now
 			}
 			continue
-		case a.unhealthy(m.status) != "":
+		case unhealthy(m.status, a.clusterID()) != "":
 			h.fitSince = time.Time{}
 		case h.fitSince.IsZero():
 			h.fitSince = now
@@ -94,10 +113,10 @@ func (a *autopilot) toPromote(members []memberStatus) string {
 			continue
 		}
 		h := a.seen[id]
-		if h.fitSince.IsZero() || time.Since(h.fitSince) < a.opts.StabilizeAfter {
+		if h.fitSince.IsZero() || time.Since(h.fitSince) < a.stabilizeAfter {
 			continue
 		}
-		if rec, _, err := a.memberRecord(id); err != nil || rec.GetHeld() {
+		if rec, _, err := a.record(id); err != nil || rec.GetHeld() {
 			continue // an operator demoted it
 		}
 		return id
@@ -112,7 +131,7 @@ const minVoters = 3
 // three voters must remain, and those that answer must be a majority of the present
 // voters, including those that are down.
 func (a *autopilot) toRemove(members []memberStatus) string {
-	if a.opts.RemoveDeadAfter <= 0 {
+	if a.removeDeadAfter <= 0 {
 		return ""
 	}
 	voters, answering, oldest := 0, 0, ""
@@ -126,7 +145,7 @@ func (a *autopilot) toRemove(members []memberStatus) string {
 			continue
 		}
 		id := string(m.server.ID)
-		if time.Since(a.seen[id].downSince) >= a.opts.RemoveDeadAfter &&
+		if time.Since(a.seen[id].downSince) >= a.removeDeadAfter &&
 			(oldest == "" || a.seen[id].downSince.Before(a.seen[oldest].downSince)) {
 			oldest = id
 		}

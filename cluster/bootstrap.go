@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -28,14 +29,31 @@ const (
 // joining makes a new node a member: it bootstraps a cluster together with other new
 // nodes, or asks the cluster that it finds to add it.
 type joining struct {
-	*peers
-	// found is gossip once it has started. Before that, other nodes can connect already.
-	found *atomic.Pointer[gossip.Gossip]
-	// recoveredAt returns the last entry that this node had when the cluster was
-	// recovered from its data.
+	self string
+	// advertise and gossipAdvertise are where others reach this node's cluster port and its gossip.
+	advertise, gossipAdvertise string
+	// expect is how many nodes bootstrap the cluster; 0 if this node does not bootstrap.
+	expect uint32
+
+	raft interface {
+		LastIndex() uint64
+		BootstrapCluster(raft.Configuration) raft.Future
+		ReloadableConfig() raft.ReloadableConfig
+		ReloadConfig(raft.ReloadableConfig) error
+	}
+	consensus interface {
+		inCluster() bool
+		servers() ([]raft.Server, error)
+	}
+	machine   versioned
+	admission *admission
+	greeter   *greeter
+	gossip    *gossip.Gossip // nil without gossip
+	clusterID func() string
+	// recoveredAt returns the last entry that this node had when the cluster was recovered from its data.
 	recoveredAt func() (uint64, error)
-	// admitted is set if this node takes part in Raft; see accepts.
-	admitted atomic.Bool
+	logger      *slog.Logger
+
 	// waitingFor is why this node is in no cluster yet, a string.
 	waitingFor atomic.Value
 }
@@ -45,19 +63,10 @@ func (j *joining) why() string {
 	return why
 }
 
-// expects returns how many nodes bootstrap the cluster, for the other nodes; 0 if this
-// node does not bootstrap.
-func (j *joining) expects() uint32 {
-	if !j.opts.bootstraps() {
-		return 0
-	}
-	return uint32(j.opts.BootstrapExpect)
-}
-
 // neverLed reports whether this node has the state of a cluster that never had a
 // leader: it was just bootstrapped, or recovered from this node's data.
 func (j *joining) neverLed() bool {
-	if !j.InCluster() {
+	if !j.consensus.inCluster() {
 		return false
 	}
 	last := j.raft.LastIndex()
@@ -74,13 +83,6 @@ func (j *joining) wasRecovered() bool {
 	return err == nil
 }
 
-// alone reports whether this node bootstraps a cluster of its own without asking: it
-// expects no other node and has no addresses to join.
-func (j *joining) alone() bool {
-	found := j.found.Load()
-	return j.opts.bootstraps() && j.opts.BootstrapExpect == 1 && (found == nil || len(found.Others()) == 0)
-}
-
 // run makes this node a member, and ends when it is one.
 //
 // To bootstrap, each new node must see the same set of new nodes. Then the node with
@@ -89,7 +91,7 @@ func (j *joining) alone() bool {
 func (j *joining) run(ctx context.Context) {
 	j.electOnlyVoter()
 	logged, reason := time.Time{}, ""
-	for !j.InCluster() {
+	for !j.consensus.inCluster() {
 		changed := j.gossip.NextChange()
 		waiting, err := j.try(ctx)
 		if err != nil {
@@ -111,12 +113,12 @@ func (j *joining) run(ctx context.Context) {
 
 // founders returns the nodes that would bootstrap a cluster with this one, by id.
 func (j *joining) founders() []*Founder {
-	if !j.opts.bootstraps() {
+	if j.expect == 0 {
 		return nil
 	}
 	var out []*Founder
 	for _, m := range j.gossip.Members() {
-		if m.GetBootstrapExpect() == j.expects() {
+		if m.GetBootstrapExpect() == j.expect {
 			out = append(out, &Founder{Id: m.GetId(), ClusterAddress: m.GetClusterAddress()})
 		}
 	}
@@ -126,27 +128,27 @@ func (j *joining) founders() []*Founder {
 
 // try bootstraps or joins a cluster once. If it can't yet, it returns the reason.
 func (j *joining) try(ctx context.Context) (waiting string, err error) {
-	if j.alone() {
-		return "", j.bootstrap([]*Founder{{Id: j.opts.ID, ClusterAddress: j.advertise}})
+	if j.admission.alone() {
+		return "", j.bootstrap([]*Founder{{Id: j.self, ClusterAddress: j.advertise}})
 	}
 	if j.gossip != nil && j.gossip.Address() == "" {
-		return fmt.Sprintf("the name in --gossip-advertise does not resolve yet: %s", j.opts.GossipAdvertise), nil
+		return fmt.Sprintf("the name in --gossip-advertise does not resolve yet: %s", j.gossipAdvertise), nil
 	}
 	founders := j.founders()
-	expect := j.opts.BootstrapExpect
+	expect := int(j.expect)
 	var inside []clusterNode
 	var silent, disagrees string
 	for _, m := range j.gossip.Members() {
-		if m.GetId() == j.opts.ID {
+		if m.GetId() == j.self {
 			continue
 		}
-		hello, err := j.hello(ctx, m.GetId(), m.GetClusterAddress())
+		hello, err := j.greeter.hello(ctx, m.GetId(), m.GetClusterAddress())
 		switch {
 		case err != nil:
 			silent = fmt.Sprintf("%s is seen but does not answer on %s (%v)", m.GetId(), m.GetClusterAddress(), err)
 		case hello.GetHasState():
 			inside = append(inside, clusterNode{m, hello})
-		case j.opts.bootstraps() && hello.GetBootstrapExpect() == j.expects() && !sameFounders(founders, hello.GetFounders()):
+		case j.expect > 0 && hello.GetBootstrapExpect() == j.expect && !sameFounders(founders, hello.GetFounders()):
 			disagrees = fmt.Sprintf("%s does not see the same nodes yet", m.GetId())
 		}
 	}
@@ -157,7 +159,7 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 		return silent, nil
 	case disagrees != "":
 		return disagrees, nil
-	case !j.opts.bootstraps():
+	case j.expect == 0:
 		return "this node does not bootstrap a cluster, and no cluster member was found: check --join", nil
 	case expect == 1:
 		return "--join is set, so this node will not bootstrap a cluster; no cluster member was found", nil
@@ -166,15 +168,15 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 	case len(founders) > expect:
 		return fmt.Sprintf("%d new nodes have bootstrap-expect %d, so it is unclear which of them to use: start %d of them, "+
 			"the others can join later", len(founders), expect, expect), nil
-	case founders[0].GetId() != j.opts.ID:
+	case founders[0].GetId() != j.self:
 		return fmt.Sprintf("%s bootstraps the cluster", founders[0].GetId()), nil
 	}
 	for _, f := range founders {
-		if f.GetId() == j.opts.ID {
+		if f.GetId() == j.self {
 			continue
 		}
 		// A node that agrees votes from then on.
-		other, err := j.hello(ctx, f.GetId(), f.GetClusterAddress(), founders...)
+		other, err := j.greeter.hello(ctx, f.GetId(), f.GetClusterAddress(), founders...)
 		switch {
 		case err != nil:
 			return fmt.Sprintf("%s does not answer yet (%v)", f.GetId(), err), nil
@@ -192,7 +194,7 @@ func (j *joining) bootstrap(founders []*Founder) error {
 			Suffrage: raft.Voter, ID: raft.ServerID(f.GetId()), Address: raft.ServerAddress(f.GetClusterAddress()),
 		})
 	}
-	j.admitted.Store(true)
+	j.admission.admitted.Store(true)
 	// ErrCantBootstrap: another node did it at the same moment.
 	if err := j.raft.BootstrapCluster(config).Error(); err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
 		return err
@@ -205,8 +207,8 @@ func (j *joining) bootstrap(founders []*Founder) error {
 // electOnlyVoter starts an election at once if this node has the only vote. Raft would first wait for a leader until the
 // heartbeat timeout.
 func (j *joining) electOnlyVoter() {
-	servers, err := j.servers()
-	if err != nil || !slices.Equal(votersOf(servers), []string{j.opts.ID}) {
+	servers, err := j.consensus.servers()
+	if err != nil || !slices.Equal(votersOf(servers), []string{j.self}) {
 		return
 	}
 	timeouts := j.raft.ReloadableConfig()
@@ -227,15 +229,15 @@ func sameFounders(a, b []*Founder) bool {
 
 func (j *joining) answerHello(_ context.Context, req *HelloRequest) (*HelloResponse, error) {
 	agrees := false
-	if with := req.GetFounding(); len(with) > 0 && !j.InCluster() && sameFounders(with, j.founders()) {
+	if with := req.GetFounding(); len(with) > 0 && !j.consensus.inCluster() && sameFounders(with, j.founders()) {
 		// All of them are new, so it does not matter what this node may have forgotten.
-		j.admitted.Store(true)
+		j.admission.admitted.Store(true)
 		agrees = true
 	}
 	return &HelloResponse{
-		Id: j.opts.ID, ClusterId: j.ClusterID(), HasState: j.InCluster(),
-		Founds: agrees, Blank: !j.admitted.Load(), OnlyFounded: j.neverLed(),
-		BootstrapExpect: j.expects(), Founders: j.founders(), NewestCommand: j.newestCommand(),
+		Id: j.self, ClusterId: j.clusterID(), HasState: j.consensus.inCluster(),
+		Founds: agrees, Blank: !j.admission.admitted.Load(), OnlyFounded: j.neverLed(),
+		BootstrapExpect: j.expect, Founders: j.founders(), NewestCommand: newestCommand(j.machine),
 		OldestCommand: command.FirstVersion,
 	}, nil
 }

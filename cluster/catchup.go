@@ -17,6 +17,8 @@ import (
 // catchUp knows how far this node is behind its leader: in entries after a start, until its log
 // is as long as the leader's, and then in time.
 type catchUp struct {
+	machine applier
+
 	done atomic.Bool
 	// behind is how many entries of the leader were not applied here at the last check.
 	behind atomic.Uint64
@@ -47,9 +49,9 @@ const maxCommitMarks = 64
 
 // learn remembers a commit index that the leader has sent. Raft's own commit index is no help: it
 // does not go beyond this node's log, which is short if the disk is slow.
-func (c *catchUp) learn(index uint64, machine Machine) {
-	c.delay(machine)
-	applied, _ := machine.Applied()
+func (c *catchUp) learn(index uint64) {
+	c.delay()
+	applied, _ := c.machine.Applied()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n := len(c.missing); index > applied && n < maxCommitMarks && (n == 0 || index > c.missing[n-1].index) {
@@ -58,8 +60,8 @@ func (c *catchUp) learn(index uint64, machine Machine) {
 }
 
 // delay returns for how long this node has lacked an entry that the leader has committed.
-func (c *catchUp) delay(machine Machine) time.Duration {
-	applied, _ := machine.Applied()
+func (c *catchUp) delay() time.Duration {
+	applied, _ := c.machine.Applied()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.missing = slices.DeleteFunc(c.missing, func(m commitMark) bool { return m.index <= applied })
@@ -86,12 +88,12 @@ const (
 // close to the leader that a read waits only briefly. It asks the leader repeatedly,
 // because the leader's log grows meanwhile. The node's own commit index is no help: a
 // node that was down learns it only in steps.
-func (c *catchUp) run(ctx context.Context, r *reads) {
+func (c *catchUp) run(ctx context.Context, readIndex func(context.Context) (uint64, error), isRemoved func() bool, readyLag uint64) {
 	var first uint64
 	least, received := uint64(math.MaxUint64), int64(0)
 	for {
-		index, err := r.readIndex(ctx)
-		if ctx.Err() != nil || r.isRemoved() {
+		index, err := readIndex(ctx)
+		if ctx.Err() != nil || isRemoved() {
 			return
 		}
 		if err != nil {
@@ -105,7 +107,7 @@ func (c *catchUp) run(ctx context.Context, r *reads) {
 		if first == 0 {
 			first = index
 		}
-		applied, _ := r.machine.Applied()
+		applied, _ := c.machine.Applied()
 		behind := index - min(applied, index)
 		c.behind.Store(behind)
 		distance, got := index-min(c.delivered.Load(), index), c.received.Load()
@@ -116,7 +118,7 @@ func (c *catchUp) run(ctx context.Context, r *reads) {
 		least, received = min(distance, least), got
 		// Under a load that it can only just follow, a node never gets as close as the
 		// first condition asks.
-		near := behind < maxAppendEntries || behind <= r.opts.ReadyLag && time.Since(*c.progress.Load()) > steadyAfter
+		near := behind < maxAppendEntries || behind <= readyLag && time.Since(*c.progress.Load()) > steadyAfter
 		if near && applied >= first {
 			c.done.Store(true)
 			return
@@ -135,16 +137,6 @@ func (c *catchUp) why() string {
 		return fmt.Sprintf("catching up after the start, %d entries behind", behind)
 	}
 	return "catching up after the start"
-}
-
-// LastProgress returns when this node, which catches up after its start, last came
-// closer to its leader, by log entries or by a snapshot. It is zero if the node has not
-// heard from a leader.
-func (c *catchUp) LastProgress() time.Time {
-	if at := c.progress.Load(); at != nil {
-		return *at
-	}
-	return time.Time{}
 }
 
 // deliver records entries that raft gave to the state machine.

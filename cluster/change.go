@@ -4,71 +4,119 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/cluster/port"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // errNoMember is returned when a change names a node that is not a member.
 var errNoMember = errors.New("it is no member of this cluster")
 
-// change makes a change of the membership on the leader. There is one at a time, and
-// raft refuses it if the configuration is no longer the one that was checked.
-func (m *Membership) change(ctx context.Context, req *MembershipRequest) *MembershipResponse {
-	if !m.lock(ctx) {
-		return notLeader("another change is under way")
+// changer changes the membership while this node leads.
+type changer struct {
+	self string
+	// enqueueTimeout bounds the wait for raft to take a change, and readyLag how far a new voter may be behind.
+	enqueueTimeout time.Duration
+	readyLag       uint64
+
+	raft interface {
+		AddNonvoter(id raft.ServerID, address raft.ServerAddress, prevIndex uint64, timeout time.Duration) raft.IndexFuture
+		AddVoter(id raft.ServerID, address raft.ServerAddress, prevIndex uint64, timeout time.Duration) raft.IndexFuture
+		DemoteVoter(id raft.ServerID, prevIndex uint64, timeout time.Duration) raft.IndexFuture
+		RemoveServer(id raft.ServerID, prevIndex uint64, timeout time.Duration) raft.IndexFuture
 	}
-	defer m.unlock()
-	if !m.awaitOpen(ctx) {
-		return notLeader("this node does not lead")
+	consensus interface {
+		awaitOpen(ctx context.Context) bool
+		leads() bool
+		openedTerm() uint64
+		commitIndex() uint64
+		await(raft.Future) error
 	}
-	// The leader has applied an entry of its own term, and so every configuration that
-	// earlier leaders committed: this is the newest one.
-	index, servers := m.configuration.committed()
-	c := &change{Membership: m, term: m.openTerm.Load(), index: index, servers: servers}
-	var err error
-	switch id := req.GetId(); req.GetKind() {
-	case MembershipRequest_KIND_ADD:
-		err = c.add(ctx, id, req.GetClusterAddress())
-	case MembershipRequest_KIND_REMOVE:
-		err = c.remove(ctx, id)
-	case MembershipRequest_KIND_PROMOTE:
-		err = c.promote(ctx, id)
-	case MembershipRequest_KIND_DEMOTE:
-		err = c.demote(ctx, id)
-	case MembershipRequest_KIND_TRANSFER:
-		err = c.transfer(ctx, id)
-	default:
-		err = refuse("this node's program is too old for this change: it does not know it")
-	}
-	if errors.Is(err, ErrRefused) && !c.stillLeads() {
-		// A leader that is cut off gets no responses and refuses for that reason, just
-		// before it loses leadership. So the next leader has to decide.
-		err = fmt.Errorf("%w any more, when it found: %s", errNotLeader, err.Error())
-	}
-	if err != nil {
-		m.logger.Info("membership not changed", "change", req.GetKind().String(), "id", req.GetId(), "because", err)
-	}
-	return outcome(err)
+	machine       versioned
+	configuration *configuration
+	records       *memberRecords
+	greeter       *greeter
+	survey        *survey
+	voterCheck    *voterCheck
+	handOver      func(ctx context.Context, id string) error
+	clusterID     func() string
+	nowMs         func() uint64
+	logger        *slog.Logger
+
+	// changing is held during a change.
+	changing chan struct{}
 }
 
-// change is one change of the membership, with the term and the configuration that it
-// depends on.
-type change struct {
-	*Membership
+// basis is the term and the configuration that one change depends on.
+type basis struct {
 	term    uint64
 	index   uint64
 	servers []raft.Server
 }
 
-// stillLeads reports whether this node has led without a break since the change began.
-func (c *change) stillLeads() bool { return c.leads() && c.openTerm.Load() == c.term }
+// lock waits until no other change is under way; false if the context ends before.
+func (c *changer) lock(ctx context.Context) bool {
+	select {
+	case c.changing <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
 
-func (c *change) member(id string) (raft.Server, error) {
-	s, ok := find(c.servers, id)
+func (c *changer) unlock() { <-c.changing }
+
+// change makes a change of the membership on the leader. There is one at a time, and
+// raft refuses it if the configuration is no longer the one that was checked.
+func (c *changer) change(ctx context.Context, req *MembershipRequest) *MembershipResponse {
+	if !c.lock(ctx) {
+		return notLeader("another change is under way")
+	}
+	defer c.unlock()
+	if !c.consensus.awaitOpen(ctx) {
+		return notLeader("this node does not lead")
+	}
+	// The leader has applied an entry of its own term, and so every configuration that
+	// earlier leaders committed: this is the newest one.
+	index, servers := c.configuration.committed()
+	b := &basis{term: c.consensus.openedTerm(), index: index, servers: servers}
+	var err error
+	switch id := req.GetId(); req.GetKind() {
+	case MembershipRequest_KIND_ADD:
+		err = c.add(ctx, b, id, req.GetClusterAddress())
+	case MembershipRequest_KIND_REMOVE:
+		err = c.remove(ctx, b, id)
+	case MembershipRequest_KIND_PROMOTE:
+		err = c.promote(ctx, b, id)
+	case MembershipRequest_KIND_DEMOTE:
+		err = c.demote(ctx, b, id)
+	case MembershipRequest_KIND_TRANSFER:
+		err = c.transfer(ctx, b, id)
+	default:
+		err = refuse("this node's program is too old for this change: it does not know it")
+	}
+	if errors.Is(err, ErrRefused) && !c.stillLeads(b) {
+		// A leader that is cut off gets no responses and refuses for that reason, just
+		// before it loses leadership. So the next leader has to decide.
+		err = fmt.Errorf("%w any more, when it found: %s", errNotLeader, err.Error())
+	}
+	if err != nil {
+		c.logger.Info("membership not changed", "change", req.GetKind().String(), "id", req.GetId(), "because", err)
+	}
+	return outcome(err)
+}
+
+// stillLeads reports whether this node has led without a break since the change began.
+func (c *changer) stillLeads(b *basis) bool {
+	return c.consensus.leads() && c.consensus.openedTerm() == b.term
+}
+
+func (b *basis) member(id string) (raft.Server, error) {
+	s, ok := find(b.servers, id)
 	if !ok {
 		return s, fmt.Errorf("%q: %w", id, errNoMember)
 	}
@@ -76,9 +124,9 @@ func (c *change) member(id string) (raft.Server, error) {
 }
 
 // commit waits until raft has committed a change.
-func (c *change) commit(ctx context.Context, what, id string, future raft.IndexFuture) error {
+func (c *changer) commit(ctx context.Context, b *basis, what, id string, future raft.IndexFuture) error {
 	done := make(chan error, 1)
-	go func() { done <- c.await(future) }()
+	go func() { done <- c.consensus.await(future) }()
 	var err error
 	select {
 	case err = <-done:
@@ -89,20 +137,20 @@ func (c *change) commit(ctx context.Context, what, id string, future raft.IndexF
 		if fateOf(err) == Verdict_FATE_NOT_PROPOSED {
 			return fmt.Errorf("%w: %w", errNotLeader, err)
 		}
-		if now, _ := c.configuration.committed(); now != c.index {
+		if now, _ := c.configuration.committed(); now != b.index {
 			return fmt.Errorf("%w: the configuration changed meanwhile", errNotLeader)
 		}
 		return fmt.Errorf("%s %s: %w", what, id, err)
 	}
 	c.logger.Info("membership changed", "change", what, "id", id, "index", future.Index())
-	c.index, c.servers = c.configuration.committed() // for the next change
+	b.index, b.servers = c.configuration.committed() // for the next change
 	return nil
 }
 
 // checkQuorum refuses to take a voter's vote if the voters that remain and respond
 // are no majority.
-func (c *change) checkQuorum(ctx context.Context, doing, id string) error {
-	if reason := lossOf(doing, id, votersOf(c.servers), c.respondingVoters(ctx, c.servers)); reason != "" {
+func (c *changer) checkQuorum(ctx context.Context, b *basis, doing, id string) error {
+	if reason := lossOf(doing, id, votersOf(b.servers), c.voterCheck.respondingVoters(ctx, b.servers)); reason != "" {
 		return refuse("%s", reason)
 	}
 	return nil
@@ -110,57 +158,57 @@ func (c *change) checkQuorum(ctx context.Context, doing, id string) error {
 
 // add adds a node as a nonvoter. The leader must reach it at its address, and the node
 // must confirm its id and belong to no other cluster.
-func (c *change) add(ctx context.Context, id, address string) error {
+func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 	if id == "" || address == "" {
 		return refuse("a node is let in by id and cluster address")
 	}
-	was, known := find(c.servers, id)
-	hello, err := c.hello(ctx, id, address)
+	was, known := find(b.servers, id)
+	hello, err := c.greeter.hello(ctx, id, address)
 	switch {
 	case errors.Is(err, port.ErrOtherCluster):
 		return refuse("%s at %s belongs to another cluster; %s", id, address, foreignDataHint)
 	case err != nil:
 		return refuse("%s is not reached at %s, which it gave as its cluster address (%v): check --cluster-advertise, firewalls and certificates", id, address, err)
-	case hello.GetClusterId() != "" && hello.GetClusterId() != c.ClusterID():
-		return refuse("%s belongs to cluster %s and not to %s; %s", id, hello.GetClusterId(), c.ClusterID(), foreignDataHint)
+	case hello.GetClusterId() != "" && hello.GetClusterId() != c.clusterID():
+		return refuse("%s belongs to cluster %s and not to %s; %s", id, hello.GetClusterId(), c.clusterID(), foreignDataHint)
 	case !known && hello.GetHasState() && hello.GetClusterId() == "":
 		return refuse("%s has the state of a cluster that never began, and so no changes: empty its data folder except audit/ first", id)
 	}
-	if err := checkCompatible(hello, c.commandVersion()); err != nil {
+	if err := checkCompatible(hello, commandVersion(c.machine)); err != nil {
 		return err
 	}
 	if known && string(was.Address) != address {
 		// The node at the old address may be the same one, reachable at both.
-		there, err := c.status(ctx, id, string(was.Address))
+		there, err := c.survey.status(ctx, id, string(was.Address))
 		if err == nil && there.GetClusterAddress() != address {
 			return refuse("%s is a member already, at %s, and answers there: each node needs an id of its own", id, was.Address)
 		}
 	}
 	switch {
 	case !known:
-		if err := c.record(ctx, id, nil); err != nil {
+		if err := c.records.put(ctx, id, nil); err != nil {
 			return err
 		}
 	case isVoter(was) && hello.GetBlank():
-		if err := c.demoteBlank(ctx, id); err != nil {
+		if err := c.demoteBlank(ctx, b, id); err != nil {
 			return err
 		}
 	}
 	if known && string(was.Address) == address {
 		return nil
 	}
-	if err := c.vacate(ctx, address); err != nil {
+	if err := c.vacate(ctx, b, address); err != nil {
 		return err
 	}
-	return c.commit(ctx, "add", id, c.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(address), c.index, c.opts.ElectionTimeout))
+	return c.commit(ctx, b, "add", id, c.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(address), b.index, c.enqueueTimeout))
 }
 
 // vacate takes an address from the member that had it before another node, because Raft refuses
 // equal ones. The member asks for its new address itself; see memberCheck.
-func (c *change) vacate(ctx context.Context, address string) error {
-	for _, s := range c.servers {
+func (c *changer) vacate(ctx context.Context, b *basis, address string) error {
+	for _, s := range b.servers {
 		if string(s.Address) == address {
-			return c.commit(ctx, "move", string(s.ID), c.raft.AddNonvoter(s.ID, "moved/"+raft.ServerAddress(s.ID), c.index, c.opts.ElectionTimeout))
+			return c.commit(ctx, b, "move", string(s.ID), c.raft.AddNonvoter(s.ID, "moved/"+raft.ServerAddress(s.ID), b.index, c.enqueueTimeout))
 		}
 	}
 	return nil
@@ -169,18 +217,18 @@ func (c *change) vacate(ctx context.Context, address string) error {
 // demoteBlank takes the vote of a voter that was restarted without its data. It has
 // forgotten its votes and the entries that it acknowledged, so it must not count
 // until it has all entries again.
-func (c *change) demoteBlank(ctx context.Context, id string) error {
-	if err := c.checkQuorum(ctx, "taking the vote of "+id+", which came back without its data,", id); err != nil {
+func (c *changer) demoteBlank(ctx context.Context, b *basis, id string) error {
+	if err := c.checkQuorum(ctx, b, "taking the vote of "+id+", which came back without its data,", id); err != nil {
 		return err
 	}
 	c.logger.Warn("voter restarted with an empty data folder; demoted until it has caught up", "id", id)
-	return c.commit(ctx, "demote", id, c.raft.DemoteVoter(raft.ServerID(id), c.index, c.opts.ElectionTimeout))
+	return c.commit(ctx, b, "demote", id, c.raft.DemoteVoter(raft.ServerID(id), b.index, c.enqueueTimeout))
 }
 
-func (c *change) remove(ctx context.Context, id string) error {
-	s, err := c.member(id)
+func (c *changer) remove(ctx context.Context, b *basis, id string) error {
+	s, err := b.member(id)
 	if err != nil {
-		rec, known, failed := c.memberRecord(id)
+		rec, known, failed := c.records.get(id)
 		switch {
 		case failed != nil:
 			return failed
@@ -190,22 +238,22 @@ func (c *change) remove(ctx context.Context, id string) error {
 		return err
 	}
 	if isVoter(s) {
-		if err := c.checkQuorum(ctx, "removing "+id, id); err != nil {
+		if err := c.checkQuorum(ctx, b, "removing "+id, id); err != nil {
 			return err
 		}
 	}
-	if id == c.opts.ID {
+	if id == c.self {
 		return c.stepDown(ctx)
 	}
-	if err := c.record(ctx, id, &state.Member{RemovedMs: c.clock.now()}); err != nil {
+	if err := c.records.put(ctx, id, &state.Member{RemovedMs: c.nowMs()}); err != nil {
 		return err
 	}
-	return c.commit(ctx, "remove", id, c.raft.RemoveServer(s.ID, c.index, c.opts.ElectionTimeout))
+	return c.commit(ctx, b, "remove", id, c.raft.RemoveServer(s.ID, b.index, c.enqueueTimeout))
 }
 
 // stepDown hands leadership over before this node loses its vote. The next leader
 // gets the request again and takes the vote.
-func (c *change) stepDown(ctx context.Context) error {
+func (c *changer) stepDown(ctx context.Context) error {
 	err := c.handOver(ctx, "")
 	switch {
 	case err == nil:
@@ -216,98 +264,74 @@ func (c *change) stepDown(ctx context.Context) error {
 	return refuse("this node leads, and nobody can take over: %v", err)
 }
 
-func (c *change) promote(ctx context.Context, id string) error {
-	s, err := c.member(id)
+func (c *changer) promote(ctx context.Context, b *basis, id string) error {
+	s, err := b.member(id)
 	if err != nil {
 		return err
 	}
 	if isVoter(s) {
-		return c.record(ctx, id, nil)
+		return c.records.put(ctx, id, nil)
 	}
-	member := c.statuses(ctx, []raft.Server{s})[0]
-	commit := c.raft.CommitIndex()
+	member := c.survey.statuses(ctx, []raft.Server{s})[0]
+	commit := c.consensus.commitIndex()
 	switch {
 	case member.err != nil:
 		return refuse("%s does not answer at %s (%v): it gets no vote before it does", id, s.Address, member.err)
-	case member.status.GetAppliedIndex()+c.opts.ReadyLag < commit:
+	case member.status.GetAppliedIndex()+c.readyLag < commit:
 		return refuse("%s is %d entries behind: it gets no vote before it has caught up", id, commit-member.status.GetAppliedIndex())
 	}
-	if reason := gainOf(id, votersOf(c.servers), c.respondingVoters(ctx, c.servers)); reason != "" {
+	if reason := gainOf(id, votersOf(b.servers), c.voterCheck.respondingVoters(ctx, b.servers)); reason != "" {
 		return refuse("%s", reason)
 	}
-	if err := c.record(ctx, id, nil); err != nil {
+	if err := c.records.put(ctx, id, nil); err != nil {
 		return err
 	}
-	return c.commit(ctx, "promote", id, c.raft.AddVoter(s.ID, s.Address, c.index, c.opts.ElectionTimeout))
+	return c.commit(ctx, b, "promote", id, c.raft.AddVoter(s.ID, s.Address, b.index, c.enqueueTimeout))
 }
 
-func (c *change) demote(ctx context.Context, id string) error {
-	s, err := c.member(id)
+func (c *changer) demote(ctx context.Context, b *basis, id string) error {
+	s, err := b.member(id)
 	if err != nil {
 		return err
 	}
 	if isVoter(s) {
-		if err := c.checkQuorum(ctx, "demoting "+id, id); err != nil {
+		if err := c.checkQuorum(ctx, b, "demoting "+id, id); err != nil {
 			return err
 		}
-		if id == c.opts.ID {
+		if id == c.self {
 			return c.stepDown(ctx)
 		}
 	}
 	// Recorded first, so that the autopilot does not promote it in between.
-	if err := c.record(ctx, id, &state.Member{Held: true}); err != nil || !isVoter(s) {
+	if err := c.records.put(ctx, id, &state.Member{Held: true}); err != nil || !isVoter(s) {
 		return err
 	}
-	return c.commit(ctx, "demote", id, c.raft.DemoteVoter(s.ID, c.index, c.opts.ElectionTimeout))
+	return c.commit(ctx, b, "demote", id, c.raft.DemoteVoter(s.ID, b.index, c.enqueueTimeout))
 }
 
-func (c *change) transfer(ctx context.Context, id string) error {
-	if id == c.opts.ID {
+func (c *changer) transfer(ctx context.Context, b *basis, id string) error {
+	if id == c.self {
 		return nil
 	}
 	if id != "" {
-		s, err := c.member(id)
+		s, err := b.member(id)
 		if err != nil {
 			return err
 		}
 		if !isVoter(s) {
 			return refuse("%s has no vote: promote it first", id)
 		}
-	} else if len(votersOf(c.servers)) == 1 {
-		return refuse("%s is the only voter: nobody else can lead", c.opts.ID)
+	} else if len(votersOf(b.servers)) == 1 {
+		return refuse("%s is the only voter: nobody else can lead", c.self)
 	}
 	err := c.handOver(ctx, id)
 	switch {
 	case err == nil:
 		return nil
-	case ctx.Err() != nil, errors.Is(err, raft.ErrLeadershipTransferInProgress), id == "" && !c.stillLeads():
+	case ctx.Err() != nil, errors.Is(err, raft.ErrLeadershipTransferInProgress), id == "" && !c.stillLeads(b):
 		// Leadership may still move, or moved otherwise. The caller sees who leads, and
 		// must not ask the next leader to hand over as well.
 		return fmt.Errorf("handing over: %w", err)
 	}
-	return refuse("leadership stays with %s: %v", c.opts.ID, err)
-}
-
-// record writes a node's record into the replicated state; nil deletes it.
-func (c *change) record(ctx context.Context, id string, rec *state.Member) error {
-	was, known, err := c.memberRecord(id)
-	if err != nil {
-		return err
-	}
-	if rec == nil && !known || rec != nil && known && rec.GetHeld() == was.GetHeld() && (rec.GetRemovedMs() > 0) == (was.GetRemovedMs() > 0) {
-		return nil
-	}
-	write := command.DeleteKey(state.MemberKey(id))
-	if rec != nil {
-		value, err := state.Encode(rec)
-		if err != nil {
-			return err
-		}
-		write = command.PutValue(state.MemberKey(id), value)
-	}
-	result, err := c.proposals.Propose(ctx, &command.Transaction{Writes: []*command.Write{write}})
-	if err == nil && result.Outcome != command.Applied {
-		err = fmt.Errorf("the record of %s could not be written: %v", id, result.Outcome)
-	}
-	return err
+	return refuse("leadership stays with %s: %v", c.self, err)
 }

@@ -12,7 +12,7 @@ import (
 // then on the monotonic clock. Leaders keep it close to the clocks of a majority of voters, so
 // a minority of wrong clocks has no effect, even if the leader's is one of them.
 type clock struct {
-	machine Machine
+	machine interface{ TimeMs() (uint64, time.Time) }
 	wall    func() time.Time // this machine's clock, which may be wrong
 	logger  *slog.Logger
 

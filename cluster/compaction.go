@@ -22,10 +22,7 @@ type compaction struct {
 		Snapshot() raft.SnapshotFuture
 		LastIndex() uint64
 	}
-	machine interface {
-		Applied() (index, term uint64)
-		WaitApplied(ctx context.Context, index uint64) error
-	}
+	machine  applier
 	progress *catchUp
 	logger   *slog.Logger
 

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"sync/atomic"
 	"time"
 
@@ -11,46 +10,53 @@ import (
 
 	"github.com/floeberg/floeberg/cluster/internal/wake"
 	"github.com/floeberg/floeberg/cluster/raftstore"
-	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// consensus is this node's Raft instance with its state machine. It knows the leader and
-// whether this node is a member. The parts of a node embed it.
+// consensus is this node's role in Raft: who leads, and whether this node has opened its term.
 type consensus struct {
-	opts    *Options
-	logger  *slog.Logger
-	machine Machine
-	clock   *clock
-	raft    *raft.Raft
-	// configuration is the last committed one.
-	configuration *configuration
-	writes        *raftstore.Writes
+	raft   *raft.Raft
+	writes *raftstore.Writes
+	life   *lifetime
+	// silence is how long a follower may go without a message from its leader and still be ready.
+	silence time.Duration
 
 	// openTerm is the term in which this node, as leader, has applied an entry of
 	// its own; 0 if none. The commit index is valid for reads in that term only.
 	openTerm atomic.Uint64
 	// leaderChanged signals a new leader, or a new role of this node.
 	leaderChanged *wake.Signal
-	clusterID     atomic.Pointer[string]
-
-	ctx       context.Context // ends when the node shuts down
-	removed   chan struct{}   // closed when this node learns that it was removed
-	raftEnded chan struct{}   // closed when raft has stopped
-}
-
-func newConsensus(ctx context.Context, opts *Options, machine Machine) *consensus {
-	logger := opts.Logger.With("component", "cluster")
-	return &consensus{
-		clock: &clock{machine: machine, wall: opts.Wall, logger: logger},
-		opts:  opts, logger: logger, machine: machine, ctx: ctx,
-		leaderChanged: wake.NewSignal(), removed: make(chan struct{}), raftEnded: make(chan struct{}),
-	}
+	raftEnded     chan struct{} // closed when raft has stopped
 }
 
 // leader returns the leader that this node knows of, which may be out of date.
 func (c *consensus) leader() (id, address string) {
 	a, i := c.raft.LeaderWithID()
 	return string(i), string(a)
+}
+
+// isLeader reports whether raft has made this node the leader. It may not have opened its term yet.
+func (c *consensus) isLeader() bool { return c.raft.State() == raft.Leader }
+
+func (c *consensus) term() uint64 { return c.raft.CurrentTerm() }
+
+func (c *consensus) commitIndex() uint64 { return c.raft.CommitIndex() }
+
+// openedTerm returns the last term that this node has opened; 0 if none.
+func (c *consensus) openedTerm() uint64 { return c.openTerm.Load() }
+
+// markOpen records that this node has applied an entry of its own term.
+func (c *consensus) markOpen(term uint64) {
+	c.openTerm.Store(term)
+	c.leaderChanged.Changed()
+}
+
+// nextChange returns a channel that is closed when the leader or this node's role changes.
+func (c *consensus) nextChange() <-chan struct{} { return c.leaderChanged.Next() }
+
+// end stops raft while the node keeps running.
+func (c *consensus) end() error {
+	defer c.leaderChanged.Changed()
+	return c.raft.Shutdown().Error()
 }
 
 // leads reports whether this node is the leader and has opened its term.
@@ -61,13 +67,12 @@ func (c *consensus) leads() bool {
 // leadsIn reports whether this node is the leader in the term and has opened it.
 func (c *consensus) leadsIn(term uint64) bool { return c.leads() && c.openTerm.Load() == term }
 
-// silenceBound is how many heartbeat timeouts a follower may go without a message from
-// its leader and still be ready.
+// silenceBound is consensus.silence in heartbeat timeouts.
 const silenceBound = 3
 
 // hearsLeader reports whether this node leads or has heard from its leader lately.
 func (c *consensus) hearsLeader() bool {
-	return c.raft.State() == raft.Leader || time.Since(c.raft.LastContact()) <= silenceBound*c.opts.HeartbeatTimeout
+	return c.raft.State() == raft.Leader || time.Since(c.raft.LastContact()) <= c.silence
 }
 
 // checkLog returns an error if this node can't write its log and has lost its leader. It can't
@@ -93,43 +98,10 @@ func (c *consensus) awaitOpen(ctx context.Context) bool {
 		if c.raft.State() != raft.Leader {
 			return false
 		}
-		pause := lastPause
-		if c.pause(ctx, changed, &pause) != nil {
+		if c.life.pause(ctx, changed, lastPause) != nil {
 			return false
 		}
 	}
-}
-
-// The pauses between two attempts at the leader.
-const (
-	firstPause = 5 * time.Millisecond
-	lastPause  = 100 * time.Millisecond
-)
-
-// pause waits for a change, but not for long: the change may have been missed. The
-// pause doubles each time. It returns an error if the context or the node has ended.
-func (c *consensus) pause(ctx context.Context, changed <-chan struct{}, pause *time.Duration) error {
-	timer := time.NewTimer(*pause)
-	defer timer.Stop()
-	*pause = min(2**pause, lastPause)
-	select {
-	case <-changed:
-	case <-timer.C:
-	case <-c.ctx.Done():
-		return ErrClosed
-	case <-c.removed:
-		return ErrRemoved
-	case <-ctx.Done():
-	}
-	return ctx.Err()
-}
-
-// withDeadline gives a context the default deadline if it has none.
-func (c *consensus) withDeadline(ctx context.Context) (context.Context, context.CancelFunc) {
-	if _, ok := ctx.Deadline(); ok {
-		return ctx, func() {}
-	}
-	return context.WithTimeout(ctx, c.opts.ProposeTimeout)
 }
 
 // await waits for the result of a raft operation. When raft stops, it never answers
@@ -160,84 +132,11 @@ func (c *consensus) servers() ([]raft.Server, error) {
 	return config.Configuration().Servers, nil
 }
 
-// InCluster reports whether this node belongs to a cluster, as far as it knows.
-func (c *consensus) InCluster() bool {
+// inCluster reports whether this node belongs to a cluster, as far as it knows.
+func (c *consensus) inCluster() bool {
 	if c.raft.LastIndex() > 0 {
 		return true
 	}
 	servers, err := c.servers()
 	return err == nil && len(servers) > 0
-}
-
-// isMember reports whether this node is in the last committed configuration.
-func (c *consensus) isMember() bool {
-	_, servers := c.configuration.committed()
-	_, ok := find(servers, c.opts.ID)
-	return ok
-}
-
-func (c *consensus) isRemoved() bool {
-	select {
-	case <-c.removed:
-		return true
-	default:
-		return false
-	}
-}
-
-// checkRemoved returns an error if this node was removed from its cluster.
-func (c *consensus) checkRemoved() error {
-	if c.isRemoved() {
-		return fmt.Errorf("%w: %w", ErrUnavailable, ErrRemoved)
-	}
-	return nil
-}
-
-// commandVersion returns the command version in use: a leader writes entries in it.
-func (c *consensus) commandVersion() uint32 {
-	inUse, _ := c.machine.CommandVersions()
-	return inUse
-}
-
-// newestCommand returns the newest command version that this node applies.
-func (c *consensus) newestCommand() uint32 {
-	_, newest := c.machine.CommandVersions()
-	return newest
-}
-
-// ClusterID returns the cluster's id; "" if it has none yet.
-func (c *consensus) ClusterID() string {
-	if id := c.clusterID.Load(); id != nil {
-		return *id
-	}
-	return ""
-}
-
-// learnClusterID reads the cluster's id from this node's state, if it is there.
-func (c *consensus) learnClusterID() error {
-	view, err := c.machine.View()
-	if err != nil {
-		return fmt.Errorf("cluster: read the cluster's id: %w", err)
-	}
-	defer view.Close()
-	rec, ok, err := view.Cluster()
-	if err != nil {
-		return fmt.Errorf("cluster: read the cluster's id: %w", err)
-	}
-	if id := rec.GetId(); ok && id != "" {
-		c.clusterID.Store(&id)
-		c.logger.Info("node belongs to a cluster", "cluster", id)
-	}
-	return nil
-}
-
-// memberRecord returns what the replicated state has about a node: whether it was
-// removed or demoted.
-func (c *consensus) memberRecord(id string) (*state.Member, bool, error) {
-	view, err := c.machine.View()
-	if err != nil {
-		return nil, false, err
-	}
-	defer view.Close()
-	return view.Member(id)
 }

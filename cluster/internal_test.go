@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 func testProposals(n, size int) []*proposal {
@@ -42,9 +43,7 @@ func TestBatcher(t *testing.T) {
 	if !b.enqueue(ps[0]) {
 		t.Fatal("the first was refused")
 	}
-	for ps[0].state.Load() != taken {
-		time.Sleep(time.Millisecond)
-	}
+	await.True(t, "the first batch", func() bool { return ps[0].state.Load() == taken })
 	for _, p := range ps[1:] {
 		if !b.enqueue(p) {
 			t.Fatal("refused below the bound")
@@ -84,9 +83,7 @@ func TestFullBatcher(t *testing.T) {
 	if !b.enqueue(ps[0]) {
 		t.Fatal("the first was refused")
 	}
-	for ps[0].state.Load() != taken {
-		time.Sleep(time.Millisecond)
-	}
+	await.True(t, "the first batch", func() bool { return ps[0].state.Load() == taken })
 	if !b.enqueue(ps[1]) || !b.enqueue(ps[2]) {
 		t.Fatal("refused below the bound")
 	}
@@ -194,7 +191,6 @@ func TestCloseOfRounds(t *testing.T) {
 }
 
 type fixedTime struct {
-	Machine
 	ms uint64
 	at time.Time
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -31,7 +32,19 @@ type GossipKeys struct {
 // They return a *Refusal, and change nothing, if a node does not answer: it could no
 // longer gossip with the others.
 type KeyRotation struct {
-	*peers
+	belonging
+	self      string
+	timeout   time.Duration // of a change
+	consensus interface {
+		leads() bool
+		openedTerm() uint64
+		leader() (id, address string)
+	}
+	keyring *gossip.Keyring // nil without encryption
+	list    func() []Peer
+	caller  *calls.Caller
+	logger  *slog.Logger
+
 	changing sync.Mutex // on the leader: one change at a time
 }
 
@@ -58,11 +71,11 @@ func (r *KeyRotation) RemoveGossipKey(ctx context.Context, id string) ([]GossipK
 // request has the leader make a change on all nodes, and retries until the context ends.
 func (r *KeyRotation) request(ctx context.Context, req *KeyringRequest) ([]GossipKeys, error) {
 	req.Everywhere = true
-	ctx, cancel := context.WithTimeout(ctx, r.opts.ProposeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	for {
 		var resp *KeyringResponse
-		id, address := r.leader()
+		id, address := r.consensus.leader()
 		err := errNoLeader
 		if id != "" {
 			req.TimeoutMs = calls.RemainingMs(ctx)
@@ -92,7 +105,7 @@ func (r *KeyRotation) answerKeyring(ctx context.Context, req *KeyringRequest) (*
 	if req.GetEverywhere() {
 		return r.changeAll(ctx, req)
 	}
-	k := r.gossip.Keys()
+	k := r.keyring
 	var err error
 	switch req.GetOperation() {
 	case KeyringRequest_OPERATION_LIST:
@@ -105,7 +118,7 @@ func (r *KeyRotation) answerKeyring(ctx context.Context, req *KeyringRequest) (*
 	default:
 		err = fmt.Errorf("this node does not know the operation %d on gossip keys", req.GetOperation())
 	}
-	resp := &KeyringResponse{Keyring: &NodeKeyring{Node: r.opts.ID, KeyIds: k.IDs()}}
+	resp := &KeyringResponse{Keyring: &NodeKeyring{Node: r.self, KeyIds: k.IDs()}}
 	switch {
 	case err != nil:
 		resp.Keyring.Error = err.Error()
@@ -135,12 +148,12 @@ func (r *KeyRotation) changeAll(ctx context.Context, req *KeyringRequest) (*Keyr
 	defer cancel()
 	r.changing.Lock()
 	defer r.changing.Unlock()
-	if !r.leads() {
+	if !r.consensus.leads() {
 		return &KeyringResponse{NotLeader: true}, nil
 	}
-	term := r.openTerm.Load()
+	term := r.consensus.openedTerm()
 	if err := checkKeyChange(req, r.Keyring(ctx)); err != nil {
-		if !r.leads() || r.openTerm.Load() != term {
+		if !r.consensus.leads() || r.consensus.openedTerm() != term {
 			// A leader that is cut off gets no answers and refuses for that reason, just
 			// before it loses leadership. So the next leader has to decide.
 			return &KeyringResponse{NotLeader: true}, nil

@@ -3,22 +3,42 @@ package cluster
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
 // leaderLog writes entries to the log while this node leads.
 type leaderLog struct {
-	*consensus
+	self string
+	// enqueueTimeout bounds the wait for raft to take an entry.
+	enqueueTimeout time.Duration
+	raft           interface {
+		Apply(data []byte, timeout time.Duration) raft.ApplyFuture
+		LeaderCh() <-chan bool
+	}
+	consensus interface {
+		isLeader() bool
+		leads() bool
+		term() uint64
+		openedTerm() uint64
+		markOpen(term uint64)
+		servers() ([]raft.Server, error)
+		await(raft.Future) error
+	}
+	machine  versioned
+	clock    *clock
+	statuses func(context.Context, []raft.Server) []memberStatus
+	proposed func(took time.Duration) // see Events
+	logger   *slog.Logger
+
 	// entries and transactions are how many this node has written.
 	entries, transactions atomic.Uint64
 }
@@ -28,13 +48,13 @@ const reopenPause = 20 * time.Millisecond
 
 // openTerms opens each term that this node leads: it writes an entry of its own, and
 // gives a new cluster its id.
-func (l *leaderLog) openTerms(ctx context.Context, p *peers, createID func(context.Context)) {
+func (l *leaderLog) openTerms(ctx context.Context, createID func(context.Context)) {
 	var creating sync.WaitGroup
 	defer creating.Wait()
 	for {
-		for l.raft.State() == raft.Leader && l.openTerm.Load() != l.raft.CurrentTerm() {
-			if servers, err := l.servers(); err == nil && l.clock.known() == 0 {
-				l.clock.compare(p.statuses(ctx, servers)) // otherwise this machine's clock would count
+		for l.consensus.isLeader() && l.consensus.openedTerm() != l.consensus.term() {
+			if servers, err := l.consensus.servers(); err == nil && l.clock.known() == 0 {
+				l.clock.compare(l.statuses(ctx, servers)) // otherwise this machine's clock would count
 			}
 			if l.open() {
 				creating.Go(func() {
@@ -60,18 +80,17 @@ func (l *leaderLog) openTerms(ctx context.Context, p *peers, createID func(conte
 // open writes a command in the new term. It does not use raft's barrier, because that
 // never reaches the state machine, so nothing could wait until it is applied.
 func (l *leaderLog) open() bool {
-	term := l.raft.CurrentTerm()
-	if err := l.write(&command.Command{Kind: &command.Command_OpenTerm{OpenTerm: &command.OpenTerm{LeaderId: l.opts.ID}}}); err != nil {
+	term := l.consensus.term()
+	if err := l.write(&command.Command{Kind: &command.Command_OpenTerm{OpenTerm: &command.OpenTerm{LeaderId: l.self}}}); err != nil {
 		l.logger.Debug("opening the term failed", "term", term, "error", err)
 		return false
 	}
 	// The node may have lost and won leadership meanwhile. Then the entry may belong to
 	// either term.
-	if l.raft.CurrentTerm() != term {
+	if l.consensus.term() != term {
 		return false
 	}
-	l.openTerm.Store(term)
-	l.leaderChanged.Changed()
+	l.consensus.markOpen(term)
 	l.logger.Info("this node leads", "term", term)
 	return true
 }
@@ -79,39 +98,17 @@ func (l *leaderLog) open() bool {
 // write puts one command of the cluster's own into the log.
 func (l *leaderLog) write(c *command.Command) error {
 	c.TimeMs = l.clock.stamp()
-	data, err := command.Encode(&command.Entry{Commands: []*command.Command{c}}, l.commandVersion())
+	data, err := command.Encode(&command.Entry{Commands: []*command.Command{c}}, commandVersion(l.machine))
 	if err != nil {
 		return err
 	}
-	return l.await(l.raft.Apply(data, l.opts.ElectionTimeout))
-}
-
-// createClusterID gives a new cluster its id. The precondition makes this happen once,
-// however many leaders try.
-func (q *proposals) createClusterID(ctx context.Context) {
-	if q.ClusterID() != "" {
-		return
-	}
-	value, err := state.Encode(&state.Cluster{Id: uuid.NewString(), CreatedMs: q.clock.now()})
-	if err != nil {
-		q.logger.Error("encoding the cluster's id failed", "error", err)
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, q.opts.ProposeTimeout)
-	defer cancel()
-	_, err = q.Propose(ctx, &command.Transaction{
-		Preconditions: []*command.Precondition{command.KeyAbsent(state.ClusterKey())},
-		Writes:        []*command.Write{command.PutValue(state.ClusterKey(), value)},
-	})
-	if err != nil {
-		q.logger.Warn("the cluster has no id yet; the next leader will retry", "error", err)
-	}
+	return l.consensus.await(l.raft.Apply(data, l.enqueueTimeout))
 }
 
 // apply writes a batch of proposals to the log as one entry. A transaction that
 // restores a backup gets an entry of its own.
 func (l *leaderLog) apply(batch []*proposal) {
-	if !l.leads() {
+	if !l.consensus.leads() {
 		answerAll(batch, Verdict_FATE_NOT_PROPOSED)
 		return
 	}
@@ -142,7 +139,7 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	for i, p := range batch {
 		entry.Commands[i] = &command.Command{TimeMs: stamp, Kind: &command.Command_Transaction{Transaction: p.tx}}
 	}
-	data, err := command.Encode(entry, l.commandVersion())
+	data, err := command.Encode(entry, commandVersion(l.machine))
 	if err != nil {
 		// Each transaction was validated before, so this is a bug.
 		l.logger.Error("encoding a log entry failed", "error", err)
@@ -150,9 +147,9 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 		return
 	}
 	start := time.Now()
-	future := l.raft.Apply(data, l.opts.ElectionTimeout)
-	err = l.await(future)
-	l.opts.Events.Proposed(time.Since(start))
+	future := l.raft.Apply(data, l.enqueueTimeout)
+	err = l.consensus.await(future)
+	l.proposed(time.Since(start))
 	l.entries.Add(1)
 	l.transactions.Add(uint64(len(batch)))
 	for _, p := range batch {

@@ -37,6 +37,32 @@ type Machine interface {
 	NeedsRestore(latestSnapshotIndex uint64) bool
 }
 
+// These are the parts of Machine that several parts of a node use.
+type (
+	applier interface {
+		Applied() (index, term uint64)
+		WaitApplied(ctx context.Context, index uint64) error
+	}
+	viewer interface {
+		View() (*state.View, error)
+	}
+	versioned interface {
+		CommandVersions() (inUse, newest uint32)
+	}
+)
+
+// commandVersion returns the command version in use: a leader writes entries in it.
+func commandVersion(m versioned) uint32 {
+	inUse, _ := m.CommandVersions()
+	return inUse
+}
+
+// newestCommand returns the newest command version that this node applies.
+func newestCommand(m versioned) uint32 {
+	_, newest := m.CommandVersions()
+	return newest
+}
+
 // watchedMachine is the state machine that raft gets. Before it applies a batch, it
 // announces the commit to the followers, so that they apply the batch at the same time.
 type watchedMachine struct {

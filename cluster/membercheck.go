@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -21,8 +22,26 @@ const (
 // leader its new address if that has changed. A node that was removed while it was
 // down has a log in which it is a member, and gets no message about the removal.
 type memberCheck struct {
-	*Membership
-	reads *reads
+	self, advertise string
+	life            *lifetime
+	consensus       interface {
+		inCluster() bool
+		isLeader() bool
+		hearsLeader() bool
+		leader() (id, address string)
+		servers() ([]raft.Server, error)
+		end() error
+	}
+	machine        applier
+	configuration  *configuration
+	caller         *calls.Caller
+	clusterID      func() string
+	otherAddresses func() []string
+	requestAdd     func(ctx context.Context, address string) error
+	change         func(context.Context, *MembershipRequest) *MembershipResponse
+	// confirm has a quorum confirm that this node leads, and returns a read index.
+	confirm func(context.Context) (uint64, error)
+	logger  *slog.Logger
 }
 
 func (m *memberCheck) run(ctx context.Context) {
@@ -35,10 +54,10 @@ func (m *memberCheck) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if m.isRemoved() {
+		if m.life.isRemoved() {
 			return
 		}
-		if !m.InCluster() {
+		if !m.consensus.inCluster() {
 			continue
 		}
 		if m.maybeRemoved() && m.wasRemoved(ctx) {
@@ -56,16 +75,16 @@ func (m *memberCheck) run(ctx context.Context) {
 // maybeRemoved reports whether this node has a reason to ask: it does not hear from a
 // leader, or it is not in the newest configuration that it has.
 func (m *memberCheck) maybeRemoved() bool {
-	if m.raft.State() == raft.Leader {
+	if m.consensus.isLeader() {
 		return false
 	}
-	if servers, err := m.servers(); err == nil {
-		if _, in := find(servers, m.opts.ID); !in {
+	if servers, err := m.consensus.servers(); err == nil {
+		if _, in := find(servers, m.self); !in {
 			return true
 		}
 	}
-	leader, _ := m.leader()
-	return leader == "" || time.Since(m.raft.LastContact()) > silenceBound*m.opts.HeartbeatTimeout
+	leader, _ := m.consensus.leader()
+	return leader == "" || !m.consensus.hearsLeader()
 }
 
 // wasRemoved asks other nodes until a leader answers that has proven its leadership.
@@ -94,7 +113,7 @@ func (m *memberCheck) askMember(ctx context.Context, address string) (*Belonging
 	ctx, cancel := context.WithTimeout(ctx, memberCheckTimeout)
 	defer cancel()
 	resp := &BelongingResponse{}
-	err := m.caller.Call(ctx, address, pathBelonging, &BelongingRequest{Id: m.opts.ID, TimeoutMs: calls.RemainingMs(ctx)}, resp)
+	err := m.caller.Call(ctx, address, pathBelonging, &BelongingRequest{Id: m.self, TimeoutMs: calls.RemainingMs(ctx)}, resp)
 	return resp, err
 }
 
@@ -104,11 +123,11 @@ func (m *memberCheck) askMember(ctx context.Context, address string) (*Belonging
 func (m *memberCheck) answerMember(ctx context.Context, req *BelongingRequest) (*BelongingResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
-	if m.raft.State() != raft.Leader || m.ClusterID() == "" {
-		_, address := m.leader()
+	if !m.consensus.isLeader() || m.clusterID() == "" {
+		_, address := m.consensus.leader()
 		return &BelongingResponse{LeaderAddress: address}, nil
 	}
-	index, err := m.reads.confirming.join(ctx)
+	index, err := m.confirm(ctx)
 	if err == nil {
 		err = m.machine.WaitApplied(ctx, index)
 	}
@@ -124,16 +143,16 @@ func (m *memberCheck) answerMember(ctx context.Context, req *BelongingRequest) (
 // updateAddress has the leader take over this node's address if that has changed. It
 // returns why the leader did not.
 func (m *memberCheck) updateAddress(ctx context.Context) (reason string) {
-	servers, err := m.servers()
+	servers, err := m.consensus.servers()
 	if err != nil {
 		return ""
 	}
-	own, in := find(servers, m.opts.ID)
+	own, in := find(servers, m.self)
 	if !in || string(own.Address) == m.advertise {
 		return ""
 	}
-	if m.raft.State() == raft.Leader {
-		resp := m.change(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_ADD, Id: m.opts.ID, ClusterAddress: m.advertise})
+	if m.consensus.isLeader() {
+		resp := m.change(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_ADD, Id: m.self, ClusterAddress: m.advertise})
 		return resp.GetReason()
 	}
 	err = errors.New("no other node is known")
@@ -156,10 +175,9 @@ const rejoinHint = "this node was removed from its cluster and serves nothing an
 // end stops raft after a removal: the node serves nothing and holds no elections. The
 // process stays up, so that operators can read the reason.
 func (m *memberCheck) end() {
-	close(m.removed)
-	m.logger.Error(rejoinHint, "cluster", m.ClusterID())
-	if err := m.raft.Shutdown().Error(); err != nil {
+	close(m.life.removed)
+	m.logger.Error(rejoinHint, "cluster", m.clusterID())
+	if err := m.consensus.end(); err != nil {
 		m.logger.Error("stopping raft failed", "error", err)
 	}
-	m.leaderChanged.Changed()
 }

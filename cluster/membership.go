@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
-
-	"github.com/hashicorp/raft"
+	"strings"
 
 	"github.com/floeberg/floeberg/cluster/calls"
-	"github.com/floeberg/floeberg/cluster/transport"
-	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
 // Membership changes who is a member of the cluster and who votes. Its methods can be
@@ -20,14 +17,22 @@ import (
 // if the change would cost the quorum, ErrUnavailable if nothing was changed, and
 // ErrUnknown if the outcome is unknown. Each call can be repeated.
 type Membership struct {
-	*peers
-	joining   *joining
-	transport *transport.Transport
-	proposals interface {
-		Propose(ctx context.Context, tx *command.Transaction) (command.Result, error)
+	belonging
+	self      string
+	life      *lifetime
+	consensus interface {
+		isLeader() bool
+		leader() (id, address string)
+		nextChange() <-chan struct{}
 	}
-	// changing is held during a change.
-	changing chan struct{}
+	caller *calls.Caller
+	// change makes a change while this node leads.
+	change func(context.Context, *MembershipRequest) *MembershipResponse
+
+	// Join needs these. notJoined returns why this node is in no cluster yet.
+	gossip        *gossip.Gossip // nil without gossip
+	configuration *configuration
+	notJoined     func() string
 }
 
 // Remove removes a node for good. A leader hands its leadership over first. It is no
@@ -56,13 +61,13 @@ func (m *Membership) Transfer(ctx context.Context, id string) error {
 // Leave removes this node from its cluster for good. The process keeps running, and
 // serves nothing.
 func (m *Membership) Leave(ctx context.Context) error {
-	if m.isRemoved() {
+	if m.life.isRemoved() {
 		return nil
 	}
-	if !m.InCluster() {
+	if !m.inCluster() {
 		return refuse("this node is in no cluster that it could leave")
 	}
-	return m.Remove(ctx, m.opts.ID)
+	return m.Remove(ctx, m.self)
 }
 
 // Refusal is returned when a change of the membership was refused.
@@ -78,20 +83,20 @@ func refuse(format string, args ...any) error { return &Refusal{fmt.Sprintf(form
 
 // request has the leader make a change, and retries until the context ends.
 func (m *Membership) request(ctx context.Context, req *MembershipRequest) error {
-	if err := m.checkRemoved(); err != nil {
+	if err := m.life.checkRemoved(); err != nil {
 		return err
 	}
-	ctx, cancel := m.withDeadline(ctx)
+	ctx, cancel := m.life.withDeadline(ctx)
 	defer cancel()
-	pause := firstPause
+	pauses := leaderPauses()
 	maybeMade := false
 	// formerLeader was asked to hand over to any node. It may have done so, or have lost leadership
 	// before. The next leader must not get the same request, or it might hand leadership back.
 	formerLeader := ""
 	toAnyNode := req.GetKind() == MembershipRequest_KIND_TRANSFER && req.GetId() == ""
 	for {
-		changed := m.leaderChanged.Next()
-		if leader, _ := m.leader(); formerLeader != "" && leader != "" && leader != formerLeader {
+		changed := m.consensus.nextChange()
+		if leader, _ := m.consensus.leader(); formerLeader != "" && leader != "" && leader != formerLeader {
 			return nil
 		}
 		asked, resp, err := m.requestOnce(ctx, req)
@@ -114,7 +119,7 @@ func (m *Membership) request(ctx context.Context, req *MembershipRequest) error 
 		if toAnyNode && asked != "" {
 			formerLeader = asked
 		}
-		if ended := m.pause(ctx, changed, &pause); ended != nil {
+		if ended := m.life.pause(ctx, changed, pauses.Next()); ended != nil {
 			if maybeMade {
 				return fmt.Errorf("%w: %w", ErrUnknown, err)
 			}
@@ -125,11 +130,11 @@ func (m *Membership) request(ctx context.Context, req *MembershipRequest) error 
 
 // requestOnce sends a change to the leader that this node knows, which may be itself.
 func (m *Membership) requestOnce(ctx context.Context, req *MembershipRequest) (asked string, resp *MembershipResponse, err error) {
-	if m.raft.State() == raft.Leader {
-		return m.opts.ID, m.change(ctx, req), nil
+	if m.consensus.isLeader() {
+		return m.self, m.change(ctx, req), nil
 	}
-	id, address := m.leader()
-	if id == "" || id == m.opts.ID {
+	id, address := m.consensus.leader()
+	if id == "" || id == m.self {
 		return "", nil, errNoLeader
 	}
 	req.TimeoutMs = calls.RemainingMs(ctx)
@@ -145,7 +150,7 @@ func (m *Membership) requestOnce(ctx context.Context, req *MembershipRequest) (a
 func (m *Membership) answerMembership(ctx context.Context, req *MembershipRequest) (*MembershipResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
-	if m.raft.State() == raft.Leader || req.GetPassedOn() || req.GetKind() != MembershipRequest_KIND_ADD {
+	if m.consensus.isLeader() || req.GetPassedOn() || req.GetKind() != MembershipRequest_KIND_ADD {
 		return m.change(ctx, req), nil
 	}
 	req.PassedOn = true
@@ -183,44 +188,38 @@ func outcome(err error) *MembershipResponse {
 	return unknown(err)
 }
 
-// lock waits until no other change is under way; false if the context ends before.
-func (m *Membership) lock(ctx context.Context) bool {
-	select {
-	case m.changing <- struct{}{}:
-		return true
-	case <-ctx.Done():
-		return false
+// Join has this running node join the cluster that it finds at gossip addresses, and
+// returns when the node is a member. It is no error if it is one already. A node that
+// has the state of another cluster is refused, because it would lose its data.
+func (m *Membership) Join(ctx context.Context, addresses []string) error {
+	if m.gossip == nil {
+		return refuse("this node has no gossip address, so it can't find others: set --gossip-listen")
 	}
-}
-
-func (m *Membership) unlock() { <-m.changing }
-
-// respondingVoters returns the voters that respond now and accept this node as their
-// leader, itself included.
-func (m *Membership) respondingVoters(ctx context.Context, servers []raft.Server) []string {
-	var out []string
-	deadline := time.Now().Add(silenceBound * m.opts.HeartbeatTimeout)
-	for _, s := range m.statuses(ctx, servers) {
-		id := string(s.server.ID)
-		if s.err == nil && isVoter(s.server) && (id == m.opts.ID || m.acceptsLeader(ctx, s.server.ID, deadline)) {
-			out = append(out, id)
+	if m.life.isRemoved() {
+		return refuse("%s", rejoinHint)
+	}
+	for _, address := range addresses {
+		if err := gossip.CheckAddress(ctx, address); err != nil {
+			return refuse("%s is not an address such as 10.0.0.1:8183: %v", address, err)
 		}
 	}
-	return out
-}
-
-// acceptsLeader reports whether a voter accepts this node as its leader. If the voter
-// has not responded in this term, which may just have begun, it has time until the
-// deadline.
-func (m *Membership) acceptsLeader(ctx context.Context, voter raft.ServerID, deadline time.Time) bool {
-	pause := firstPause
+	if err := m.gossip.Find(addresses); err != nil {
+		if errors.Is(err, gossip.ErrOtherCluster) {
+			return refuse("the nodes at %s are of another cluster, and this node has the state of cluster %s; to join them: %s and start it with --join",
+				strings.Join(addresses, ", "), m.clusterID(), foreignDataHint)
+		}
+		return refuse("%v", err)
+	}
+	ctx, cancel := m.life.withDeadline(ctx)
+	defer cancel()
 	for {
-		last := m.transport.LastContact(voter, m.raft.CurrentTerm())
-		if !last.IsZero() {
-			return time.Since(last) < silenceBound*m.opts.HeartbeatTimeout
+		changed := m.configuration.changed.Next()
+		_, servers := m.configuration.committed()
+		if _, ok := find(servers, m.self); ok {
+			return nil
 		}
-		if time.Now().After(deadline) || m.pause(ctx, nil, &pause) != nil {
-			return false
+		if m.life.pause(ctx, changed, bootstrapPoll) != nil {
+			return fmt.Errorf("%w: not yet a member: %s", ErrUnavailable, m.notJoined())
 		}
 	}
 }

@@ -135,6 +135,14 @@ const NeverBootstrap = -1
 // bootstraps reports whether the node may bootstrap a cluster.
 func (o *Options) bootstraps() bool { return o.BootstrapExpect > 0 && !o.Nonvoter }
 
+// expects returns how many nodes bootstrap the cluster; 0 if this node does not bootstrap.
+func (o *Options) expects() uint32 {
+	if !o.bootstraps() {
+		return 0
+	}
+	return uint32(o.BootstrapExpect)
+}
+
 const (
 	defaultHeartbeat     = 350 * time.Millisecond
 	defaultCommitTimeout = 50 * time.Millisecond

@@ -63,10 +63,10 @@ type MemberInfo struct {
 // Overview gets the leader's view of the cluster. If no leader answers, this node asks
 // all members itself, since operators need the overview most then.
 func (n *Node) Overview(ctx context.Context) (Overview, error) {
-	if err := n.checkRemoved(); err != nil {
+	if err := n.life.checkRemoved(); err != nil {
 		return Overview{}, err
 	}
-	id, address := n.leader()
+	id, address := n.consensus.leader()
 	if n.raft.State() != raft.Leader && id != "" && id != n.opts.ID {
 		asked, cancel := context.WithTimeout(ctx, 2*memberTimeout)
 		defer cancel()
@@ -83,7 +83,7 @@ func (n *Node) Overview(ctx context.Context) (Overview, error) {
 func (n *Node) answerOverview(ctx context.Context, req *OverviewRequest) (*OverviewResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
-	if !n.leads() {
+	if !n.consensus.leads() {
 		return &OverviewResponse{}, nil
 	}
 	o := n.overview(ctx)
@@ -126,13 +126,13 @@ func fromOverviewResponse(clusterID, leader string, resp *OverviewResponse) Over
 
 // overview asks every member for its status.
 func (n *Node) overview(ctx context.Context) Overview {
-	servers, err := n.servers()
+	servers, err := n.consensus.servers()
 	if err != nil {
 		return Overview{ClusterID: n.ClusterID()}
 	}
-	members := n.statuses(ctx, servers)
+	members := n.survey.statuses(ctx, servers)
 	o := Overview{ClusterID: n.ClusterID(), Term: n.raft.CurrentTerm(), CommitIndex: n.raft.CommitIndex()}
-	if n.leads() {
+	if n.consensus.leads() {
 		o.Leader = n.opts.ID
 	} else {
 		for _, m := range members {
@@ -188,7 +188,7 @@ func (n *Node) memberInfo(s memberStatus, leader string, commit uint64) MemberIn
 		m.AppliedIndex, m.DiskFreeBytes = s.status.GetAppliedIndex(), s.status.GetDiskFreeBytes()
 		m.Lag = commit - min(commit, m.AppliedIndex)
 		m.Health = HealthHealthy
-		if reason := n.unhealthy(s.status); reason != "" {
+		if reason := unhealthy(s.status, n.ClusterID()); reason != "" {
 			m.Health, m.Reason = HealthUnhealthy, reason
 		}
 	}
@@ -241,8 +241,8 @@ func (n *Node) warnings(o Overview, voters, answering int) []string {
 			warn("%s is %s: %s", m.ID, m.Health, m.Reason)
 		}
 	}
-	if reason := n.upgrades.why(); reason != "" && n.leads() {
-		warn("the cluster stays at command version %d: %s", n.commandVersion(), reason)
+	if reason := n.upgrades.why(); reason != "" && n.consensus.leads() {
+		warn("the cluster stays at command version %d: %s", commandVersion(n.machine), reason)
 	}
 	for _, m := range n.gossip.Members() {
 		if m.GetId() != n.opts.ID && !slices.ContainsFunc(o.Members, func(i MemberInfo) bool { return i.ID == m.GetId() }) {

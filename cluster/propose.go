@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"time"
+	"log/slog"
 
 	"github.com/floeberg/floeberg/cluster/calls"
 	"github.com/floeberg/floeberg/fsm/command"
@@ -14,21 +14,25 @@ import (
 
 // proposals takes transactions to the leader, from any node.
 type proposals struct {
-	*peers
-	// reads gives a restarted node the replicated time.
-	reads interface {
-		readIndex(ctx context.Context) (uint64, error)
+	self      string
+	life      *lifetime
+	consensus interface {
+		leads() bool
+		leader() (id, address string)
+		nextChange() <-chan struct{}
+		awaitOpen(ctx context.Context) bool
+		checkLog() error
 	}
-	log       *leaderLog
+	clock  *clock
+	caller *calls.Caller
+	// readIndex gives a restarted node the replicated time.
+	readIndex func(context.Context) (uint64, error)
+	onForward func(result string, transactions int) // see Events.Forwarded
+	tracer    *trace.Tracer
+	logger    *slog.Logger
+
 	coalescer *batcher // leader: proposals to the log
 	forwarder *batcher // others: proposals to the leader
-}
-
-func newProposals(p *peers, r *reads, log *leaderLog) *proposals {
-	q := &proposals{peers: p, reads: r, log: log}
-	q.coalescer = newBatcher(p.opts.QueueLength, p.opts.QueueBytes, entriesInFlight, log.apply)
-	q.forwarder = newBatcher(p.opts.QueueLength, p.opts.QueueBytes, callsInFlight, q.forward)
-	return q
 }
 
 // Propose has the replicated state machine decide a transaction. It can be called on
@@ -41,16 +45,23 @@ func newProposals(p *peers, r *reads, log *leaderLog) *proposals {
 // it was proposed and that the outcome is unknown. Propose does not wait until this
 // node has applied the result; WaitApplied does. The caller must not change the
 // transaction afterwards: a late copy may still be on its way.
-func (q *proposals) Propose(ctx context.Context, tx *command.Transaction) (command.Result, error) {
-	if err := q.checkRemoved(); err != nil {
+func (n *Node) Propose(ctx context.Context, tx *command.Transaction) (command.Result, error) {
+	return n.proposals.propose(ctx, tx)
+}
+
+// proposeFunc is the type of Node.Propose.
+type proposeFunc func(context.Context, *command.Transaction) (command.Result, error)
+
+func (q *proposals) propose(ctx context.Context, tx *command.Transaction) (command.Result, error) {
+	if err := q.life.checkRemoved(); err != nil {
 		return command.Result{}, err
 	}
-	ctx, cancel := q.withDeadline(ctx)
+	ctx, cancel := q.life.withDeadline(ctx)
 	defer cancel()
 	if q.clock.known() == 0 {
 		// This node has not heard from a leader since it started and does not know the
 		// time: its deadline might have passed already.
-		if _, err := q.reads.readIndex(ctx); err != nil {
+		if _, err := q.readIndex(ctx); err != nil {
 			return command.Result{}, err
 		}
 	}
@@ -60,17 +71,18 @@ func (q *proposals) Propose(ctx context.Context, tx *command.Transaction) (comma
 	}
 	wait := trace.Begin(ctx, trace.Consensus)
 	defer wait.End()
-	t := &attempts{proposals: q, tx: tx, ownDeadline: ownDeadline, requestID: RequestID(ctx), span: wait.Span, pause: firstPause}
+	t := &attempts{proposer: q, tx: tx, ownDeadline: ownDeadline, requestID: RequestID(ctx), span: wait.Span}
+	pauses := leaderPauses()
 	for {
-		changed := q.leaderChanged.Next()
+		changed := q.consensus.nextChange()
 		result, done, err := t.next(ctx)
 		if done {
 			return result, err
 		}
-		if err := q.checkLog(); err != nil {
+		if err := q.consensus.checkLog(); err != nil {
 			return command.Result{}, t.giveUp(err)
 		}
-		if err := q.pause(ctx, changed, &t.pause); err != nil {
+		if err := q.life.pause(ctx, changed, pauses.Next()); err != nil {
 			return command.Result{}, t.giveUp(err)
 		}
 	}
@@ -106,11 +118,13 @@ func (q *proposals) deadline(ctx context.Context) uint64 {
 
 // attempts is the state of one transaction between its attempts.
 type attempts struct {
-	*proposals
+	proposer interface {
+		submit(ctx context.Context, p *proposal) *Verdict
+		deadline(ctx context.Context) uint64
+	}
 	tx        *command.Transaction
 	requestID string
 	span      *trace.Span
-	pause     time.Duration
 	// ownDeadline is set if the deadline was taken from the context.
 	ownDeadline bool
 	// maybeLogged is set once an attempt may have put the transaction into a log. From
@@ -123,7 +137,7 @@ type attempts struct {
 func (t *attempts) next(ctx context.Context) (result command.Result, done bool, err error) {
 	p := newProposal(t.tx, t.requestID)
 	p.again, p.span = t.maybeLogged, t.span
-	verdict := t.submit(ctx, p)
+	verdict := t.proposer.submit(ctx, p)
 	switch verdict.GetFate() {
 	case Verdict_FATE_DECIDED:
 		result := command.Result{
@@ -167,7 +181,7 @@ func (t *attempts) renewDeadline(ctx context.Context) bool {
 	if !t.ownDeadline || t.maybeLogged || ctx.Err() != nil {
 		return false
 	}
-	t.tx.DeadlineMs = t.deadline(ctx)
+	t.tx.DeadlineMs = t.proposer.deadline(ctx)
 	return true
 }
 
@@ -180,11 +194,11 @@ func (t *attempts) giveUp(cause error) error {
 
 // submit hands a proposal to the leader, which may be this node.
 func (q *proposals) submit(ctx context.Context, p *proposal) *Verdict {
-	if q.leads() {
+	if q.consensus.leads() {
 		return q.coalescer.submit(ctx, p)
 	}
-	id, _ := q.leader()
-	if id == "" || id == q.opts.ID {
+	id, _ := q.consensus.leader()
+	if id == "" || id == q.self {
 		return fate(Verdict_FATE_NOT_PROPOSED)
 	}
 	return q.forwarder.submit(ctx, p)
@@ -192,8 +206,8 @@ func (q *proposals) submit(ctx context.Context, p *proposal) *Verdict {
 
 // forward sends a batch of proposals to the leader.
 func (q *proposals) forward(batch []*proposal) {
-	id, address := q.leader()
-	if id == "" || id == q.opts.ID {
+	id, address := q.consensus.leader()
+	if id == "" || id == q.self {
 		answerAll(batch, Verdict_FATE_NOT_PROPOSED)
 		return
 	}
@@ -206,7 +220,7 @@ func (q *proposals) forward(batch []*proposal) {
 		req.Proposals[i] = &Proposal{Transaction: p.tx, RequestId: p.requestID, Again: p.again, Traceparent: p.span.Header()}
 		longest = max(longest, p.tx.GetDeadlineMs())
 	}
-	ctx, cancel := calls.Within(q.ctx, longest-now+uint64(roundTimeout.Milliseconds()))
+	ctx, cancel := calls.Within(q.life.ctx, longest-now+uint64(roundTimeout.Milliseconds()))
 	defer cancel()
 	ctx, end := q.caller.WhileLeading(ctx, id)
 	defer end()
@@ -220,12 +234,12 @@ func (q *proposals) forward(batch []*proposal) {
 func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err error) {
 	switch {
 	case errors.Is(err, calls.ErrNotDialled):
-		q.opts.Events.Forwarded("broken", len(batch))
+		q.onForward("broken", len(batch))
 		q.logger.Debug("leader not reached; proposals not sent", "error", err)
 		answerAll(batch, Verdict_FATE_NOT_PROPOSED)
 		return
 	case err != nil || len(resp.GetVerdicts()) != len(batch):
-		q.opts.Events.Forwarded("broken", len(batch))
+		q.onForward("broken", len(batch))
 		q.logger.Debug("no answer to proposals; the leader may have them", "error", err)
 		answerAll(batch, Verdict_FATE_UNKNOWN)
 		return
@@ -242,7 +256,7 @@ func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err erro
 		}
 		p.done <- v
 	}
-	q.opts.Events.Forwarded(result, len(batch))
+	q.onForward(result, len(batch))
 }
 
 // answerPropose takes proposals from another node.
@@ -250,7 +264,7 @@ func (q *proposals) answerPropose(ctx context.Context, req *ProposeRequest) (*Pr
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	verdicts := make([]*Verdict, len(req.GetProposals()))
-	if !q.awaitOpen(ctx) {
+	if !q.consensus.awaitOpen(ctx) {
 		for i := range verdicts {
 			verdicts[i] = fate(Verdict_FATE_NOT_PROPOSED)
 		}
@@ -261,7 +275,7 @@ func (q *proposals) answerPropose(ctx context.Context, req *ProposeRequest) (*Pr
 		p := newProposal(in.GetTransaction(), in.GetRequestId())
 		p.again = in.GetAgain()
 		if parent := in.GetTraceparent(); parent != "" {
-			p.span = q.opts.Tracer.Begin("propose", parent)
+			p.span = q.tracer.Begin("propose", parent)
 		}
 		if p.tx == nil || p.tx.Validate() != nil {
 			verdicts[i] = fate(Verdict_FATE_INVALID)

@@ -6,9 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/raft"
-
-	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
@@ -26,9 +24,6 @@ const (
 	Stale
 )
 
-// roundTimeout bounds one request for a read index. Readers send another one then.
-const roundTimeout = 2 * time.Second
-
 // reads gives a node's state to readers. There are two kinds of state:
 //
 //   - What this node has applied, by Machine.View. It needs no other node and may be
@@ -36,28 +31,19 @@ const roundTimeout = 2 * time.Second
 //   - What the leader has confirmed to be current, by View, and by Proven if it need
 //     not be newer than earlier reads on this node.
 type reads struct {
-	*peers
-	// confirming has the leader prove its leadership, asking has other nodes ask the
-	// leader for a read index.
-	confirming, asking *rounds
-	voters             *voters
-	toLeader           *termStream
-	proven             atomic.Pointer[proof]
-	progress           *catchUp
-}
+	life    *lifetime
+	machine interface {
+		applier
+		viewer
+	}
+	inCluster func() bool
+	readIndex func(context.Context) (uint64, error)
+	// writes, progress and readyDelay tell whether this node's disk can follow the leader.
+	writes     *raftstore.Writes
+	progress   *catchUp
+	readyDelay time.Duration
 
-func newReads(p *peers, streams *raftStreams, progress *catchUp) *reads {
-	r := &reads{peers: p, progress: progress, toLeader: &termStream{streams: streams}}
-	r.voters = &voters{reads: r, known: make(map[raft.Server]*voter)}
-	r.confirming = newRounds(roundTimeout, r.confirm)
-	r.asking = newRounds(roundTimeout, r.askLeader)
-	return r
-}
-
-func (r *reads) close() {
-	r.asking.close()
-	r.confirming.close()
-	r.voters.close()
+	proven atomic.Pointer[proof]
 }
 
 // proof is an index that contains everything acknowledged before a moment, and
@@ -71,8 +57,12 @@ type proof struct {
 // A Linearizable read asks the leader, and so does a Bounded one if the last answer
 // is older than maxStaleness. It returns ErrUnavailable if no leader answers before
 // the context ends, and soon if this node can't follow the leader.
-func (r *reads) View(ctx context.Context, c Consistency, maxStaleness time.Duration) (*state.View, error) {
-	if err := r.checkRemoved(); err != nil {
+func (n *Node) View(ctx context.Context, c Consistency, maxStaleness time.Duration) (*state.View, error) {
+	return n.reads.view(ctx, c, maxStaleness)
+}
+
+func (r *reads) view(ctx context.Context, c Consistency, maxStaleness time.Duration) (*state.View, error) {
+	if err := r.life.checkRemoved(); err != nil {
 		return nil, err
 	}
 	switch c {
@@ -84,14 +74,14 @@ func (r *reads) View(ctx context.Context, c Consistency, maxStaleness time.Durat
 		}
 	case Linearizable:
 	}
-	ctx, cancel := r.withDeadline(ctx)
+	ctx, cancel := r.life.withDeadline(ctx)
 	defer cancel()
 	start := time.Now()
 	index, err := r.readIndex(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.WaitApplied(ctx, index); err != nil {
+	if err := r.waitApplied(ctx, index); err != nil {
 		return nil, err
 	}
 	r.prove(proof{start, index})
@@ -102,20 +92,28 @@ func (r *reads) View(ctx context.Context, c Consistency, maxStaleness time.Durat
 // node that was restarted may have shown more than it had on disk, so a member asks
 // the leader once after each start. After that, the applied state is enough. The
 // caller closes the view.
-func (r *reads) Proven(ctx context.Context) (*state.View, error) {
-	if r.holds(r.proven.Load()) || !r.InCluster() || r.isRemoved() {
+func (n *Node) Proven(ctx context.Context) (*state.View, error) {
+	return n.reads.provenView(ctx)
+}
+
+func (r *reads) provenView(ctx context.Context) (*state.View, error) {
+	if r.holds(r.proven.Load()) || !r.inCluster() || r.life.isRemoved() {
 		return r.machine.View()
 	}
-	return r.View(ctx, Linearizable, 0)
+	return r.view(ctx, Linearizable, 0)
 }
 
 // CatchUp waits until this node has everything that was acknowledged before the
 // call. It returns at once if the node belongs to no cluster, or was removed.
-func (r *reads) CatchUp(ctx context.Context) error {
-	if !r.InCluster() || r.isRemoved() {
+func (n *Node) CatchUp(ctx context.Context) error {
+	return n.reads.catchUp(ctx)
+}
+
+func (r *reads) catchUp(ctx context.Context) error {
+	if !r.inCluster() || r.life.isRemoved() {
 		return nil
 	}
-	view, err := r.View(ctx, Linearizable, 0)
+	view, err := r.view(ctx, Linearizable, 0)
 	if err != nil {
 		return err
 	}
@@ -126,7 +124,11 @@ func (r *reads) CatchUp(ctx context.Context) error {
 // WaitApplied waits until this node has applied the entry. It returns ErrUnavailable if the
 // context ends. If the node's disk fails or is too slow to follow the leader, it does not wait for
 // longer than ReadyDelay. A node that was cut off waits, because it catches up as soon as it returns.
-func (r *reads) WaitApplied(ctx context.Context, index uint64) error {
+func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
+	return n.reads.waitApplied(ctx, index)
+}
+
+func (r *reads) waitApplied(ctx context.Context, index uint64) error {
 	if applied, _ := r.machine.Applied(); applied >= index {
 		return nil
 	}
@@ -136,7 +138,7 @@ func (r *reads) WaitApplied(ctx context.Context, index uint64) error {
 		if reason := r.cannotFollow(time.Since(began)); reason != "" {
 			return fmt.Errorf("%w: %w: entry %d is not applied here: %s", ErrUnavailable, ErrDisk, index, reason)
 		}
-		soon, cancel := context.WithTimeout(ctx, r.opts.ReadyDelay/8)
+		soon, cancel := context.WithTimeout(ctx, r.readyDelay/8)
 		err := r.machine.WaitApplied(soon, index)
 		ended := soon.Err() != nil && ctx.Err() == nil
 		cancel()
@@ -155,8 +157,8 @@ func (r *reads) cannotFollow(waited time.Duration) string {
 	if r.writes.Failing() {
 		return r.writes.Failed()
 	}
-	delay := max(waited, r.progress.delay(r.machine))
-	if r.progress.done.Load() && r.writes.TooSlow() && delay > r.opts.ReadyDelay {
+	delay := max(waited, r.progress.delay())
+	if r.progress.done.Load() && r.writes.TooSlow() && delay > r.readyDelay {
 		return "slow disk, " + behindText(delay)
 	}
 	return ""
@@ -179,107 +181,4 @@ func (r *reads) prove(p proof) {
 			return
 		}
 	}
-}
-
-// readIndex returns an index that contains everything acknowledged before the call.
-// It waits for a leader until the context ends, unless this node can't learn of one.
-func (r *reads) readIndex(ctx context.Context) (uint64, error) {
-	defer trace.Begin(ctx, trace.Freshness).End()
-	pause := firstPause
-	for {
-		changed := r.leaderChanged.Next()
-		start := time.Now()
-		ask := r.asking.join
-		if r.raft.State() == raft.Leader {
-			ask = func(ctx context.Context) (uint64, error) { return r.leaderIndex(ctx, r.openTerm.Load()) }
-		}
-		index, err := ask(ctx)
-		r.opts.Events.ReadIndex(time.Since(start), err)
-		if err == nil {
-			return index, nil
-		}
-		if failed := r.checkLog(); failed != nil {
-			return 0, fmt.Errorf("%w: %w", ErrUnavailable, failed)
-		}
-		if ended := r.pause(ctx, changed, &pause); ended != nil {
-			return 0, fmt.Errorf("%w: %w", ErrUnavailable, err)
-		}
-	}
-}
-
-// askLeader asks the leader once for a read index.
-func (r *reads) askLeader(ctx context.Context) (uint64, error) {
-	id, address := r.leader()
-	switch id {
-	case "":
-		return 0, errNoLeader
-	case r.opts.ID:
-		return 0, errTermNotOpen
-	}
-	ctx, end := r.caller.WhileLeading(ctx, id)
-	defer end()
-	if r.knowTermStreams() {
-		answer, err := r.toLeader.ask(ctx, id, address, r.raft.CurrentTerm())
-		if err == nil && answer.index == 0 {
-			err = errNotLeader
-		}
-		r.clock.heard(answer.nowMs)
-		return answer.index, err
-	}
-	req, resp := &ReadIndexRequest{TimeoutMs: calls.RemainingMs(ctx)}, &ReadIndexResponse{}
-	if err := r.caller.Call(ctx, address, pathReadIndex, req, resp); err != nil {
-		return 0, err
-	}
-	if !resp.GetConfirmed() {
-		return 0, errNotLeader
-	}
-	r.clock.heard(resp.GetNowMs())
-	return resp.GetIndex(), nil
-}
-
-// answerReadIndex answers a node that does not know whether all members have term streams.
-func (r *reads) answerReadIndex(ctx context.Context, _ *ReadIndexRequest) (*ReadIndexResponse, error) {
-	a := r.answerTerm(ctx, "", r.raft.CurrentTerm())
-	return &ReadIndexResponse{Confirmed: a.index > 0, Index: a.index, NowMs: a.nowMs}, nil
-}
-
-// leaderIndex returns a read index if this node leads. The askers had the term after the read began. If it is this
-// node's, and they are a quorum together, this node asks no others.
-func (r *reads) leaderIndex(ctx context.Context, term uint64, askers ...string) (uint64, error) {
-	index, err := r.provenIndex(term, func(servers []raft.Server) error {
-		if missing(servers, append(askers, r.opts.ID)...) > 0 {
-			return errNotLeader
-		}
-		return nil
-	})
-	if err == nil {
-		return index, nil
-	}
-	return r.confirming.join(ctx)
-}
-
-// confirm asks other voters for a read index.
-func (r *reads) confirm(ctx context.Context) (uint64, error) {
-	if !r.awaitOpen(ctx) {
-		return 0, errNotLeader
-	}
-	term := r.openTerm.Load()
-	return r.provenIndex(term, func(servers []raft.Server) error { return r.voters.confirm(ctx, term, servers) })
-}
-
-// provenIndex returns an index that contains everything acknowledged before the call if this node leads in the
-// term. A quorum must have the term after the call began, and confirm checks that. DESIGN.md proves each step.
-func (r *reads) provenIndex(term uint64, confirm func([]raft.Server) error) (uint64, error) {
-	if !r.leadsIn(term) {
-		return 0, errNotLeader
-	}
-	index := r.raft.CommitIndex()
-	servers, err := r.servers()
-	if err == nil {
-		err = confirm(servers)
-	}
-	if err == nil && !r.leadsIn(term) {
-		err = errNotLeader
-	}
-	return index, err
 }

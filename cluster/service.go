@@ -24,7 +24,7 @@ func (n *Node) AskService(ctx context.Context, node, service string, question []
 		out, err := n.answerService(ctx, in)
 		return out.GetBody(), err
 	}
-	address, err := n.address(node)
+	address, err := n.peers.address(node)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (n *Node) AskService(ctx context.Context, node, service string, question []
 // AskLeader sends a request to a service of the leader, once. Its errors are those of Propose: after ErrUnavailable the
 // request has not arrived and never will, after ErrUnknown it may have. The call ends when another node leads.
 func (n *Node) AskLeader(ctx context.Context, service string, question []byte) ([]byte, error) {
-	id, address := n.leader()
+	id, address := n.consensus.leader()
 	if id == "" || id == n.opts.ID {
 		return nil, fmt.Errorf("%w: no other node is known to lead", ErrUnavailable)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // single starts a cluster of one node, and waits until it leads.
@@ -38,11 +39,8 @@ func single(t *testing.T, adjust func(Machine) Machine) *Node {
 			t.Error(err)
 		}
 	})
-	for deadline := time.Now().Add(30 * time.Second); n.ClusterID() == "" || n.Ready() != nil; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal(n.Ready())
-		}
-	}
+	await.True(t, "the cluster's id", func() bool { return n.ClusterID() != "" })
+	await.Success(t, "a ready node", n.Ready)
 	return n
 }
 
@@ -100,21 +98,17 @@ func TestShutdownWithUnappliedEntries(t *testing.T) {
 		<-h.entered
 		before := n.raft.CommitIndex()
 		go propose()
-		for n.raft.AppliedIndex() <= before {
-			time.Sleep(time.Millisecond) // until it waits for the state machine as well
-		}
+		await.True(t, "the second entry at the state machine", func() bool { return n.raft.AppliedIndex() > before })
 		ended := make(chan error, 1)
 		go func() { ended <- n.Abort() }()
-		for n.raft.State() != raft.Shutdown {
-			time.Sleep(time.Millisecond)
-		}
+		await.True(t, "the end of raft", func() bool { return n.raft.State() == raft.Shutdown })
 		h.gate.Unlock()
 		select {
 		case err := <-ended:
 			if err != nil {
 				t.Error(err)
 			}
-		case <-time.After(10 * time.Second):
+		case <-time.After(await.Patience):
 			t.Fatal("the node does not end")
 		}
 		for range 2 {

@@ -50,13 +50,13 @@ type Peer struct {
 
 // Status returns this node's view of itself and its cluster. It calls no other node.
 func (n *Node) Status() Status {
-	leaderID, _ := n.leader()
+	leaderID, _ := n.consensus.leader()
 	applied, _ := n.machine.Applied()
 	s := Status{
 		ID: n.opts.ID, ClusterID: n.ClusterID(), Version: n.opts.Version,
 		State: n.raft.State().String(), LeaderID: leaderID,
 		Term: n.raft.CurrentTerm(), CommitIndex: n.raft.CommitIndex(), AppliedIndex: applied,
-		LastContact: n.raft.LastContact(), NotReady: n.notReady(), Peers: n.list(),
+		LastContact: n.raft.LastContact(), NotReady: n.notReady(), Peers: n.peers.list(),
 	}
 	s.CommandVersion, s.NewestCommand = n.machine.CommandVersions()
 	for _, p := range s.Peers {
@@ -79,15 +79,15 @@ func (n *Node) Ready() error {
 // read the reason, so it must not contain paths.
 func (n *Node) notReady() string {
 	state := n.raft.State()
-	leader, _ := n.leader()
-	failed := n.writes.Failed()
-	behind := n.catchUp.delay(n.machine)
+	leader, _ := n.consensus.leader()
+	failed := n.store.Writes().Failed()
+	behind := n.catchUp.delay()
 	switch {
 	case n.draining.Load():
 		return "shutting down"
 	case n.broken.Load():
 		return "fatal error, see this node's log"
-	case n.isRemoved():
+	case n.life.isRemoved():
 		return rejoinHint
 	case state == raft.Shutdown:
 		return "raft has stopped"
@@ -97,9 +97,9 @@ func (n *Node) notReady() string {
 		return "not yet in a cluster"
 	case leader == "":
 		return "no leader"
-	case state == raft.Leader && !n.leads():
+	case state == raft.Leader && !n.consensus.leads():
 		return "this node leads and has not opened its term yet"
-	case !n.hearsLeader():
+	case !n.consensus.hearsLeader():
 		return "no message from the leader"
 	case !n.catchUp.done.Load():
 		return n.catchUp.why()
@@ -110,14 +110,14 @@ func (n *Node) notReady() string {
 }
 
 func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusResponse, error) {
-	n.catchUp.learn(req.GetLeaderCommit(), n.machine)
+	n.catchUp.learn(req.GetLeaderCommit())
 	n.clock.heard(req.GetNowMs())
 	s := n.Status()
 	resp := &StatusResponse{
 		Id: s.ID, ClusterId: s.ClusterID, State: s.State, LeaderId: s.LeaderID, Term: s.Term,
 		CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex, Version: s.Version,
 		HttpAddress: n.opts.HTTPAdvertise, NotReady: s.NotReady, NewestCommand: s.NewestCommand,
-		ClusterAddress: n.advertise, GossipAddress: n.gossip.Address(), Nonvoter: n.opts.Nonvoter,
+		ClusterAddress: n.port.Address(), GossipAddress: n.gossip.Address(), Nonvoter: n.opts.Nonvoter,
 		ClockMs: n.clock.read(), Warnings: n.clock.agree(req.GetMajorityMs()),
 	}
 	if free, err := disk.Free(n.opts.Dir); err == nil {
@@ -126,7 +126,7 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 	if s.State != raft.Leader.String() && !s.LastContact.IsZero() {
 		resp.LastContactMs = uint64(max(time.Since(s.LastContact).Milliseconds(), 0))
 	}
-	if text := n.writes.Warning(); text != "" {
+	if text := n.store.Writes().Warning(); text != "" {
 		resp.Warnings = append(resp.Warnings, text)
 	}
 	for _, c := range n.Certificates() {
@@ -176,7 +176,7 @@ func (n *Node) Figures() (Figures, error) {
 		CommitIndex: n.raft.CommitIndex(), AppliedIndex: applied,
 		LeaderChanges: n.leaderChanges.Load(),
 		Entries:       n.leaderLog.entries.Load(), Transactions: n.leaderLog.transactions.Load(),
-		WaitingLocal: n.coalescer.waiting(), WaitingForward: n.forwarder.waiting(),
+		WaitingLocal: n.proposals.coalescer.waiting(), WaitingForward: n.proposals.forwarder.waiting(),
 		ClockDifference: n.clock.ahead(), LogStore: n.store.Stats(),
 	}
 	if last := n.raft.LastContact(); f.State != raft.Leader.String() && !last.IsZero() {
@@ -191,4 +191,14 @@ func (n *Node) Figures() (Figures, error) {
 	}
 	f.LogLast = n.raft.LastIndex()
 	return f, nil
+}
+
+// LastProgress returns when this node, which catches up after its start, last came
+// closer to its leader, by log entries or by a snapshot. It is zero if the node has not
+// heard from a leader.
+func (n *Node) LastProgress() time.Time {
+	if at := n.catchUp.progress.Load(); at != nil {
+		return *at
+	}
+	return time.Time{}
 }

@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net"
 	"time"
 
@@ -13,36 +11,16 @@ import (
 	"github.com/floeberg/floeberg/cluster/transport"
 )
 
-var (
-	errOtherNode   = errors.New("the stream is for another node")
-	errNotAdmitted = errors.New("this node has no state and was not added yet")
-)
-
-// accepts returns an error if this node must not accept a stream with the header.
-func (j *joining) accepts(hash []byte, node string) error {
-	own := port.ClusterHash(j.ClusterID())
-	known := hash != nil
-	switch {
-	case node != j.opts.ID:
-		return fmt.Errorf("%w: %q", errOtherNode, node)
-	case own != nil && known && string(hash) != string(own):
-		return port.ErrOtherCluster
-	case own == nil && known && j.alone():
-		// This node bootstraps a cluster of its own, which has no id yet.
-		return port.ErrOtherCluster
-	case !j.admitted.Load():
-		return errNotAdmitted
-	}
-	return nil
-}
-
-// raftStreams gives raft's transport its connections on the cluster port.
+// raftStreams gives raft's transport and the reads their connections on the cluster port.
 type raftStreams struct {
-	*port.Listener
-	*peers
-	port *port.Port
+	net.Listener // of Raft streams
+	self         string
+	clusterID    func() string
+	dial         func(ctx context.Context, address string, header []byte) (net.Conn, error)
 	// addresses returns the possible addresses of a node: the configured one, and those that gossip names.
 	addresses func(node, configured string) []string
+	// locate returns the one at which the node answers.
+	locate func(ctx context.Context, node string, addresses []string) (string, error)
 }
 
 var _ raft.StreamLayer = (*raftStreams)(nil)
@@ -52,7 +30,12 @@ func (s *raftStreams) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 	node, address := transport.SplitAddress(to)
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	return s.open(ctx, port.RaftHeader(s.ClusterID(), node), node, address)
+	return s.open(ctx, port.RaftHeader(s.clusterID(), node), node, address)
+}
+
+// openTerms opens a term stream to a node.
+func (s *raftStreams) openTerms(ctx context.Context, node, address string) (net.Conn, error) {
+	return s.open(ctx, port.TermHeader(s.clusterID(), node, s.self), node, address)
 }
 
 // open opens a stream to a node. The address in the configuration may belong to another node by
@@ -63,5 +46,5 @@ func (s *raftStreams) open(ctx context.Context, header []byte, node, address str
 			return nil, err
 		}
 	}
-	return s.port.Dial(ctx, address, header)
+	return s.dial(ctx, address, header)
 }

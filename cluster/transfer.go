@@ -17,10 +17,23 @@ const (
 	handOverTries = 3
 )
 
+// handover hands this node's leadership to another voter.
+type handover struct {
+	self string
+	raft interface {
+		State() raft.RaftState
+		LeadershipTransferToServer(id raft.ServerID, address raft.ServerAddress) raft.Future
+	}
+	list   func() []Peer
+	status func(ctx context.Context, id, address string) (*StatusResponse, error)
+	// setHandingOver tells the transport when a transfer begins and ends.
+	setHandingOver func(bool)
+}
+
 // handOver hands leadership to a voter, to any if id is empty. It tries more than once.
-func (m *Membership) handOver(ctx context.Context, id string) (err error) {
+func (h *handover) handOver(ctx context.Context, id string) (err error) {
 	for range handOverTries {
-		if err = m.handOverOnce(ctx, id); err == nil || ctx.Err() != nil || m.raft.State() != raft.Leader {
+		if err = h.handOverOnce(ctx, id); err == nil || ctx.Err() != nil || h.raft.State() != raft.Leader {
 			break
 		}
 	}
@@ -31,17 +44,17 @@ func (m *Membership) handOver(ctx context.Context, id string) (err error) {
 // first: during a transfer raft refuses all writes, and a transfer to a node that is
 // down takes long. Raft's own choice depends on what it sent last, which does not say
 // whether the node is up.
-func (m *Membership) handOverOnce(ctx context.Context, id string) error {
-	to, err := m.successor(ctx, id)
+func (h *handover) handOverOnce(ctx context.Context, id string) error {
+	to, err := h.successor(ctx, id)
 	if err != nil {
 		return err
 	}
-	m.transport.SetHandingOver(true)
-	future := m.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Cluster))
+	h.setHandingOver(true)
+	future := h.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Cluster))
 	done := make(chan error, 1)
 	go func() { // raft bounds it by the election timeout
 		err := future.Error()
-		m.transport.SetHandingOver(false)
+		h.setHandingOver(false)
 		done <- err
 	}()
 	select {
@@ -57,17 +70,17 @@ func (m *Membership) handOverOnce(ctx context.Context, id string) error {
 
 // successor returns the voter that is to lead next: the named one, or the one that has
 // applied most.
-func (m *Membership) successor(ctx context.Context, id string) (Peer, error) {
+func (h *handover) successor(ctx context.Context, id string) (Peer, error) {
 	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()
-	voters := slices.DeleteFunc(m.list(), func(p Peer) bool {
-		return !p.Voter || p.ID == m.opts.ID || id != "" && p.ID != id
+	voters := slices.DeleteFunc(h.list(), func(p Peer) bool {
+		return !p.Voter || p.ID == h.self || id != "" && p.ID != id
 	})
 	if len(voters) == 0 {
 		return Peer{}, fmt.Errorf("%w among the other voters: %q", ErrNoSuchNode, id)
 	}
 	statuses := fromEach(voters, func(p Peer) memberStatus {
-		status, err := m.status(ctx, p.ID, p.Cluster)
+		status, err := h.status(ctx, p.ID, p.Cluster)
 		return memberStatus{status: status, err: err}
 	})
 	best := -1
@@ -83,6 +96,6 @@ func (m *Membership) successor(ctx context.Context, id string) (Peer, error) {
 }
 
 // isOnlyVoter reports whether no other node votes.
-func (m *Membership) isOnlyVoter() bool {
-	return !slices.ContainsFunc(m.list(), func(p Peer) bool { return p.Voter && p.ID != m.opts.ID })
+func (h *handover) isOnlyVoter() bool {
+	return !slices.ContainsFunc(h.list(), func(p Peer) bool { return p.Voter && p.ID != h.self })
 }

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/gossip"
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm/command"
 )
@@ -19,8 +21,25 @@ const upgradePoll = time.Second
 // upgrades raises the cluster's command version as soon as every member applies a
 // newer one than is in use.
 type upgrades struct {
-	*Membership
-	log *leaderLog
+	consensus interface {
+		leads() bool
+		servers() ([]raft.Server, error)
+		nextChange() <-chan struct{}
+	}
+	machine versioned
+	gossip  interface {
+		NextChange() <-chan struct{}
+		Last(id string) (gossip.Member, bool)
+	}
+	// changes keeps the membership as it is while it is locked.
+	changes interface {
+		lock(ctx context.Context) bool
+		unlock()
+	}
+	statuses func(context.Context, []raft.Server) []memberStatus
+	write    func(*command.Command) error
+	logger   *slog.Logger
+
 	// blocked is why the leader does not raise the version, a string.
 	blocked atomic.Value
 }
@@ -34,9 +53,9 @@ func (u *upgrades) why() string {
 func (u *upgrades) run(ctx context.Context) {
 	logged := ""
 	for {
-		members, leader := u.gossip.NextChange(), u.leaderChanged.Next()
+		members, leader := u.gossip.NextChange(), u.consensus.nextChange()
 		reason := ""
-		if inUse, newest := u.machine.CommandVersions(); u.leads() && inUse < newest {
+		if inUse, newest := u.machine.CommandVersions(); u.consensus.leads() && inUse < newest {
 			reason = u.raise(ctx, inUse)
 		}
 		if reason != logged && reason != "" {
@@ -57,15 +76,15 @@ func (u *upgrades) run(ctx context.Context) {
 // raise raises the command version to the newest that all members apply, or returns why
 // it can't. No node can join meanwhile.
 func (u *upgrades) raise(ctx context.Context, inUse uint32) (reason string) {
-	if !u.lock(ctx) {
+	if !u.changes.lock(ctx) {
 		return ""
 	}
-	defer u.unlock()
+	defer u.changes.unlock()
 	to, reason := u.commonVersion(ctx, inUse)
 	if reason != "" {
 		return reason
 	}
-	err := u.log.write(&command.Command{Kind: &command.Command_RaiseVersion{RaiseVersion: &command.RaiseVersion{Version: to}}})
+	err := u.write(&command.Command{Kind: &command.Command_RaiseVersion{RaiseVersion: &command.RaiseVersion{Version: to}}})
 	if err != nil {
 		return fmt.Sprintf("raising it to %d failed: %v", to, err)
 	}
@@ -77,11 +96,11 @@ func (u *upgrades) raise(ctx context.Context, inUse uint32) (reason string) {
 // not. It asks the members, because one may run an older program than it last gossiped.
 // For a member that is down the gossiped version counts.
 func (u *upgrades) commonVersion(ctx context.Context, inUse uint32) (to uint32, reason string) {
-	servers, err := u.servers()
+	servers, err := u.consensus.servers()
 	if err != nil {
 		return 0, fmt.Sprintf("the members are not known: %v", err)
 	}
-	to = u.newestCommand()
+	to = newestCommand(u.machine)
 	for _, m := range u.statuses(ctx, servers) {
 		newest := orFirstVersion(m.status.GetNewestCommand())
 		if m.err != nil {

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -98,8 +99,22 @@ func (v *Verification) node(id string) *NodeVerification {
 
 // Verifier compares the states of all members, and stops a node whose state is wrong.
 type Verifier struct {
-	*peers
-	log *raftstore.Log
+	belonging
+	self      string
+	interval  time.Duration // between the leader's comparisons
+	life      *lifetime
+	consensus interface {
+		leads() bool
+		servers() ([]raft.Server, error)
+	}
+	machine interface {
+		applier
+		ChecksumAt(index uint64) (sum [16]byte, term uint64, ok bool)
+		VerifyDisk(ctx context.Context) (sum [16]byte, index uint64, err error)
+	}
+	caller *calls.Caller
+	logger *slog.Logger
+	log    *raftstore.Log
 	// stop stops this node for good.
 	stop func(error)
 	last atomic.Pointer[Verification]
@@ -113,11 +128,11 @@ func (v *Verifier) Verified() *Verification { return v.last.Load() }
 // also reads its whole disk; one that finds damage answers and then stops for good.
 // Verify can be called on any node.
 func (v *Verifier) Verify(ctx context.Context, deep bool) (Verification, error) {
-	ctx, cancel := v.withDeadline(ctx)
+	ctx, cancel := v.life.withDeadline(ctx)
 	defer cancel()
 	var result Verification
 	for range verifyTries {
-		servers, err := v.servers()
+		servers, err := v.consensus.servers()
 		if err != nil {
 			return result, fmt.Errorf("%w: %w", ErrUnavailable, err)
 		}
@@ -217,7 +232,7 @@ func (a *NodeVerification) state() string { return fmt.Sprintf("%d %x", a.term, 
 // verifyDisks has all members that answered read their disks.
 func (v *Verifier) verifyDisks(ctx context.Context, result *Verification) {
 	result.Deep = true
-	servers, err := v.servers()
+	servers, err := v.consensus.servers()
 	if err != nil {
 		return // raft has stopped, and so does this node
 	}
@@ -285,10 +300,10 @@ func (v *Verifier) verifyDisk(ctx context.Context) error {
 
 // run has the leader compare the states at an interval.
 func (v *Verifier) run(ctx context.Context) {
-	if v.opts.VerifyInterval <= 0 {
+	if v.interval <= 0 {
 		return
 	}
-	ticker := time.NewTicker(v.opts.VerifyInterval)
+	ticker := time.NewTicker(v.interval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -296,7 +311,7 @@ func (v *Verifier) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if !v.leads() {
+		if !v.consensus.leads() {
 			v.last.Store(nil) // the leader has a newer comparison
 			continue
 		}
@@ -337,7 +352,7 @@ func (v *Verifier) stopDifferent(ctx context.Context, result *Verification) {
 		return
 	}
 	v.logger.Error("THE STATE OF A NODE DIFFERS from that of the others; stopping the node", append(attrs, "agreed", agreed)...)
-	servers, err := v.servers()
+	servers, err := v.consensus.servers()
 	if err != nil {
 		return // raft has stopped; the next leader finds the difference too
 	}
@@ -350,7 +365,7 @@ func (v *Verifier) stopDifferent(ctx context.Context, result *Verification) {
 
 // stopNode stops a node whose state differs.
 func (v *Verifier) stopNode(ctx context.Context, s raft.Server, req *CondemnRequest) {
-	if string(s.ID) == v.opts.ID {
+	if string(s.ID) == v.self {
 		v.stop(divergence(req))
 		return
 	}

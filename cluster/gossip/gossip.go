@@ -248,6 +248,9 @@ func (g *Gossip) Keys() *Keyring {
 
 // Others returns the addresses to join, without this node's own.
 func (g *Gossip) Others() []string {
+	if g == nil {
+		return nil
+	}
 	var out []string
 	own := g.Address()
 	for _, address := range g.opts.Join {

@@ -1,0 +1,72 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster/calls"
+)
+
+// greeter introduces this node to others. It works before raft runs, and before the node is a member.
+type greeter struct {
+	self string
+	// advertise is where others reach this node's cluster port.
+	advertise string
+	clusterID func() string
+	caller    *calls.Caller
+}
+
+// hello asks a node whether it belongs to a cluster, or to bootstrap one with this node. It fails
+// if another node answers at the address.
+func (g *greeter) hello(ctx context.Context, id, address string, founders ...*Founder) (*HelloResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
+	defer cancel()
+	resp := &HelloResponse{}
+	err := g.caller.Call(ctx, address, pathHello, &HelloRequest{Id: g.self, ClusterId: g.clusterID(), Founding: founders}, resp)
+	if err == nil && resp.GetId() != id {
+		err = fmt.Errorf("at %s answers %q and not %q", address, resp.GetId(), id)
+	}
+	return resp, err
+}
+
+// locate returns the first of several addresses at which a node answers. Each gets an equal share of
+// the time to the deadline, and one share is left for the caller.
+func (g *greeter) locate(ctx context.Context, id string, addresses []string) (address string, err error) {
+	deadline, _ := ctx.Deadline()
+	share := time.Until(deadline) / time.Duration(len(addresses)+1)
+	for _, address = range addresses {
+		ctx, cancel := context.WithTimeout(ctx, share)
+		_, err = g.hello(ctx, id, address)
+		cancel()
+		if err == nil {
+			break
+		}
+	}
+	return address, err
+}
+
+// addTimeout bounds one request to be added.
+const addTimeout = 10 * time.Second
+
+// requestAdd asks the node at an address to have the leader add this node, or take over
+// its new address.
+func (g *greeter) requestAdd(ctx context.Context, address string) error {
+	ctx, cancel := context.WithTimeout(ctx, addTimeout)
+	defer cancel()
+	req := &MembershipRequest{
+		Kind: MembershipRequest_KIND_ADD, Id: g.self, ClusterAddress: g.advertise, TimeoutMs: calls.RemainingMs(ctx),
+	}
+	resp := &MembershipResponse{}
+	if err := g.caller.Call(ctx, address, pathMembership, req, resp); err != nil {
+		return err
+	}
+	switch resp.GetOutcome() {
+	case MembershipResponse_OUTCOME_DONE:
+		return nil
+	case MembershipResponse_OUTCOME_REFUSED:
+		return &Refusal{resp.GetReason()}
+	}
+	return errors.New(resp.GetReason())
+}

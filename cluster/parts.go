@@ -1,0 +1,112 @@
+package cluster
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/cluster/internal/wake"
+)
+
+// newNode returns a node with the parts that need neither files nor sockets.
+func newNode(opts *Options, machine Machine) *Node {
+	running, cancel := context.WithCancel(context.Background())
+	n := &Node{opts: opts, machine: machine, logger: opts.Logger.With("component", "cluster"), cancel: cancel}
+	n.life = &lifetime{ctx: running, removed: make(chan struct{}), timeout: opts.ProposeTimeout}
+	n.identity = &identity{machine: machine, logger: n.logger}
+	n.clock = &clock{machine: machine, wall: opts.Wall, logger: n.logger}
+	n.consensus = &consensus{
+		life: n.life, silence: silenceBound * opts.HeartbeatTimeout, leaderChanged: wake.NewSignal(), raftEnded: make(chan struct{}),
+	}
+	n.configuration, n.catchUp = newConfiguration(), &catchUp{machine: machine}
+	n.belonging = belonging{clusterID: n.identity.clusterID, inCluster: n.consensus.inCluster}
+	return n
+}
+
+// makeParts makes the parts that need raft and gossip. Each gets only what it uses.
+func (n *Node) makeParts(streams *raftStreams) {
+	o := n.opts
+	n.peers = &peers{
+		self: Peer{ID: o.ID, Cluster: n.port.Address(), HTTP: o.HTTPAdvertise, Version: o.Version}, servers: n.consensus.servers, gossip: n.gossip,
+	}
+	n.survey = &survey{consensus: n.consensus, clock: n.clock, caller: n.caller, ownStatus: n.answerStatus}
+	n.makeReads(streams)
+	n.makeProposals()
+	n.makeMembership()
+	n.compaction = &compaction{
+		store: n.store, raft: n.raft, machine: n.machine, progress: n.catchUp, logger: n.logger,
+		threshold: o.SnapshotThreshold, trailing: o.TrailingLogs, logBytes: o.LogBytes, interval: o.SnapshotInterval,
+	}
+	n.Verifier = &Verifier{
+		belonging: n.belonging, self: o.ID, interval: o.VerifyInterval, life: n.life, consensus: n.consensus, machine: n.machine,
+		caller: n.caller, logger: n.logger, log: n.store.Log(), stop: n.stopForGood,
+	}
+	n.KeyRotation = &KeyRotation{
+		belonging: n.belonging, self: o.ID, timeout: o.ProposeTimeout, consensus: n.consensus, keyring: n.gossip.Keys(),
+		list: n.peers.list, caller: n.caller, logger: n.logger,
+	}
+}
+
+func (n *Node) makeReads(streams *raftStreams) {
+	n.readIndexes = &readIndexes{
+		self: n.opts.ID, life: n.life, consensus: n.consensus, machine: n.machine, clock: n.clock, caller: n.caller,
+		openStream: streams.openTerms, status: n.survey.status, onRequest: n.opts.Events.ReadIndex, logger: n.logger,
+	}
+	n.readIndexes.open()
+	n.reads = &reads{
+		life: n.life, machine: n.machine, inCluster: n.inCluster, readIndex: n.readIndexes.readIndex,
+		writes: n.store.Writes(), progress: n.catchUp, readyDelay: n.opts.ReadyDelay,
+	}
+}
+
+func (n *Node) makeProposals() {
+	o := n.opts
+	n.leaderLog = &leaderLog{
+		self: o.ID, enqueueTimeout: o.ElectionTimeout, raft: n.raft, consensus: n.consensus, machine: n.machine, clock: n.clock,
+		statuses: n.survey.statuses, proposed: o.Events.Proposed, logger: n.logger,
+	}
+	n.proposals = &proposals{
+		self: o.ID, life: n.life, consensus: n.consensus, clock: n.clock, caller: n.caller, readIndex: n.readIndexes.readIndex,
+		onForward: o.Events.Forwarded, tracer: o.Tracer, logger: n.logger,
+	}
+	n.proposals.coalescer = newBatcher(o.QueueLength, o.QueueBytes, entriesInFlight, n.leaderLog.apply)
+	n.proposals.forwarder = newBatcher(o.QueueLength, o.QueueBytes, callsInFlight, n.proposals.forward)
+}
+
+// makeMembership makes the parts that change the membership, or depend on its changes.
+func (n *Node) makeMembership() {
+	o := n.opts
+	n.joining = &joining{
+		self: o.ID, advertise: n.port.Address(), gossipAdvertise: o.GossipAdvertise, expect: o.expects(),
+		raft: n.raft, consensus: n.consensus, machine: n.machine, admission: n.admission, greeter: n.greeter, gossip: n.gossip,
+		clusterID: n.clusterID, recoveredAt: n.store.RecoveredAt, logger: n.logger,
+	}
+	n.handover = &handover{self: o.ID, raft: n.raft, list: n.peers.list, status: n.survey.status, setHandingOver: n.transport.SetHandingOver}
+	records := &memberRecords{machine: n.machine, propose: n.proposals.propose}
+	changer := &changer{
+		self: o.ID, enqueueTimeout: o.ElectionTimeout, readyLag: o.ReadyLag,
+		raft: n.raft, consensus: n.consensus, machine: n.machine, configuration: n.configuration, records: records,
+		greeter: n.greeter, survey: n.survey, handOver: n.handover.handOver, clusterID: n.clusterID, nowMs: n.clock.now, logger: n.logger,
+		voterCheck: &voterCheck{
+			self: o.ID, life: n.life, silence: n.consensus.silence, term: n.consensus.term,
+			statuses: n.survey.statuses, lastContact: n.transport.LastContact,
+		},
+		changing: make(chan struct{}, 1),
+	}
+	n.Membership = &Membership{
+		belonging: n.belonging, self: o.ID, life: n.life, consensus: n.consensus, caller: n.caller, change: changer.change,
+		gossip: n.gossip, configuration: n.configuration, notJoined: n.joining.why,
+	}
+	n.autopilot = &autopilot{
+		interval: o.SurveyInterval, stabilizeAfter: o.StabilizeAfter, removeDeadAfter: o.RemoveDeadAfter, timeout: o.ProposeTimeout,
+		consensus: n.consensus, configuration: n.configuration, clock: n.clock, record: records.get,
+		statuses: n.survey.statuses, change: changer.change, clusterID: n.clusterID, logger: n.logger,
+	}
+	n.memberCheck = &memberCheck{
+		self: o.ID, advertise: n.port.Address(), life: n.life, consensus: n.consensus, machine: n.machine, configuration: n.configuration,
+		caller: n.caller, clusterID: n.clusterID, otherAddresses: n.peers.otherAddresses, requestAdd: n.greeter.requestAdd,
+		change: changer.change, confirm: n.readIndexes.confirming.join, logger: n.logger,
+	}
+	n.upgrades = &upgrades{
+		consensus: n.consensus, machine: n.machine, gossip: n.gossip, changes: changer,
+		statuses: n.survey.statuses, write: n.leaderLog.write, logger: n.logger,
+	}
+}

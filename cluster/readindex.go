@@ -1,0 +1,168 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/internal/base/trace"
+)
+
+// roundTimeout bounds one request for a read index. Readers send another one then.
+const roundTimeout = 2 * time.Second
+
+// readIndexes finds the index up to which a node must have applied the log for a linearizable read. It has both
+// sides: the node that asks, and the leader that proves its leadership.
+type readIndexes struct {
+	self       string
+	life       *lifetime
+	consensus  *consensus
+	machine    versioned
+	clock      *clock
+	caller     *calls.Caller
+	openStream func(ctx context.Context, id, address string) (net.Conn, error)
+	status     func(ctx context.Context, id, address string) (*StatusResponse, error)
+	onRequest  func(took time.Duration, err error) // see Events.ReadIndex
+	logger     *slog.Logger
+
+	// confirming has the leader prove its leadership, asking has other nodes ask the
+	// leader for a read index.
+	confirming, asking *rounds
+	voters             *voters
+	toLeader           *termStream
+}
+
+// open makes the rounds and streams. The fields above them are set.
+func (r *readIndexes) open() {
+	r.toLeader = &termStream{open: r.openStream}
+	r.voters = &voters{self: r.self, termOf: r.termOf, known: make(map[raft.Server]*voter)}
+	r.confirming = newRounds(roundTimeout, r.confirm)
+	r.asking = newRounds(roundTimeout, r.askLeader)
+}
+
+func (r *readIndexes) close() {
+	r.asking.close()
+	r.confirming.close()
+	r.voters.close()
+}
+
+// readIndex returns an index that contains everything acknowledged before the call.
+// It waits for a leader until the context ends, unless this node can't learn of one.
+func (r *readIndexes) readIndex(ctx context.Context) (uint64, error) {
+	defer trace.Begin(ctx, trace.Freshness).End()
+	pauses := leaderPauses()
+	for {
+		changed := r.consensus.nextChange()
+		start := time.Now()
+		ask := r.asking.join
+		if r.consensus.isLeader() {
+			ask = func(ctx context.Context) (uint64, error) { return r.leaderIndex(ctx, r.consensus.openedTerm()) }
+		}
+		index, err := ask(ctx)
+		r.onRequest(time.Since(start), err)
+		if err == nil {
+			return index, nil
+		}
+		if failed := r.consensus.checkLog(); failed != nil {
+			return 0, fmt.Errorf("%w: %w", ErrUnavailable, failed)
+		}
+		if ended := r.life.pause(ctx, changed, pauses.Next()); ended != nil {
+			return 0, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		}
+	}
+}
+
+// askLeader asks the leader once for a read index.
+func (r *readIndexes) askLeader(ctx context.Context) (uint64, error) {
+	id, address := r.consensus.leader()
+	switch id {
+	case "":
+		return 0, errNoLeader
+	case r.self:
+		return 0, errTermNotOpen
+	}
+	ctx, end := r.caller.WhileLeading(ctx, id)
+	defer end()
+	if r.knowTermStreams() {
+		answer, err := r.toLeader.ask(ctx, id, address, r.consensus.term())
+		if err == nil && answer.index == 0 {
+			err = errNotLeader
+		}
+		r.clock.heard(answer.nowMs)
+		return answer.index, err
+	}
+	req, resp := &ReadIndexRequest{TimeoutMs: calls.RemainingMs(ctx)}, &ReadIndexResponse{}
+	if err := r.caller.Call(ctx, address, pathReadIndex, req, resp); err != nil {
+		return 0, err
+	}
+	if !resp.GetConfirmed() {
+		return 0, errNotLeader
+	}
+	r.clock.heard(resp.GetNowMs())
+	return resp.GetIndex(), nil
+}
+
+// answerReadIndex answers a node that does not know whether all members have term streams.
+func (r *readIndexes) answerReadIndex(ctx context.Context, _ *ReadIndexRequest) (*ReadIndexResponse, error) {
+	a := r.answerTerm(ctx, "", r.consensus.term())
+	return &ReadIndexResponse{Confirmed: a.index > 0, Index: a.index, NowMs: a.nowMs}, nil
+}
+
+// leaderIndex returns a read index if this node leads. The askers had the term after the read began. If it is this
+// node's, and they are a quorum together, this node asks no others.
+func (r *readIndexes) leaderIndex(ctx context.Context, term uint64, askers ...string) (uint64, error) {
+	index, err := r.provenIndex(term, func(servers []raft.Server) error {
+		if missing(servers, append(askers, r.self)...) > 0 {
+			return errNotLeader
+		}
+		return nil
+	})
+	if err == nil {
+		return index, nil
+	}
+	return r.confirming.join(ctx)
+}
+
+// confirm asks other voters for a read index.
+func (r *readIndexes) confirm(ctx context.Context) (uint64, error) {
+	if !r.consensus.awaitOpen(ctx) {
+		return 0, errNotLeader
+	}
+	term := r.consensus.openedTerm()
+	return r.provenIndex(term, func(servers []raft.Server) error { return r.voters.confirm(ctx, term, servers) })
+}
+
+// provenIndex returns an index that contains everything acknowledged before the call if this node leads in the
+// term. A quorum must have the term after the call began, and confirm checks that. DESIGN.md proves each step.
+func (r *readIndexes) provenIndex(term uint64, confirm func([]raft.Server) error) (uint64, error) {
+	if !r.consensus.leadsIn(term) {
+		return 0, errNotLeader
+	}
+	index := r.consensus.commitIndex()
+	servers, err := r.consensus.servers()
+	if err == nil {
+		err = confirm(servers)
+	}
+	if err == nil && !r.consensus.leadsIn(term) {
+		err = errNotLeader
+	}
+	return index, err
+}
+
+// termOf returns a function that asks a voter for its term.
+func (r *readIndexes) termOf(s raft.Server) func(context.Context) (uint64, error) {
+	stream := &termStream{open: r.openStream}
+	return func(ctx context.Context) (uint64, error) {
+		if !r.knowTermStreams() {
+			status, err := r.status(ctx, string(s.ID), string(s.Address))
+			return status.GetTerm(), err
+		}
+		answer, err := stream.ask(ctx, string(s.ID), string(s.Address), 0)
+		return answer.term, err
+	}
+}

@@ -1,0 +1,236 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/cluster/gossip"
+	"github.com/floeberg/floeberg/cluster/internal/logging"
+	"github.com/floeberg/floeberg/cluster/port"
+	"github.com/floeberg/floeberg/cluster/raftstore"
+	"github.com/floeberg/floeberg/cluster/transport"
+	"github.com/floeberg/floeberg/internal/base/background"
+)
+
+// Start starts a node. It returns when the node takes part, which may be before there is
+// a leader. The context bounds only the start.
+func Start(ctx context.Context, opts Options, machine Machine) (*Node, error) {
+	opts, err := opts.withDefaults()
+	if err != nil {
+		return nil, err
+	}
+	n := newNode(&opts, machine)
+	if err := n.start(ctx); err != nil {
+		n.draining.Store(true)
+		return nil, errors.Join(err, n.stop())
+	}
+	return n, nil
+}
+
+// start starts each part after those that it needs: the files, the port, raft, gossip, by which others find this
+// node, and last the answers to other nodes and the work in the background.
+func (n *Node) start(ctx context.Context) (err error) {
+	var found atomic.Pointer[gossip.Gossip] // some parts need gossip and start before it
+	logger := logging.NewRaft(n.opts.Logger)
+	logger.IsStopped = func(node string) bool { return found.Load().IsStopped(node) }
+	noRestore, err := n.openStore(logger)
+	if err != nil {
+		return err
+	}
+	// Before the port opens, so that nodes of another cluster are refused.
+	if err := n.identity.learn(); err != nil {
+		return err
+	}
+	streams, err := n.openPort(&found)
+	if err != nil {
+		return err
+	}
+	if err := n.startRaft(streams, logger, noRestore); err != nil {
+		return err
+	}
+	n.gossip, err = gossip.Start(ctx, gossip.Options{
+		ID: n.opts.ID, ClusterName: n.opts.ClusterName, Listen: n.opts.GossipListen, Advertise: n.opts.GossipAdvertise,
+		Key: n.opts.GossipKey, KeyringFile: n.opts.KeyringFile, Join: n.opts.Join, Expect: n.opts.BootstrapExpect,
+		Meta: n.meta, Halt: n.halt, OpenTransport: n.opts.OpenGossip, Logger: n.opts.Logger,
+	})
+	if err != nil {
+		return err
+	}
+	found.Store(n.gossip)
+	n.makeParts(streams)
+	n.calls = n.serveCalls()
+	n.runParts()
+	return nil
+}
+
+// openStore opens raft's files and checks them against the state machine. noRestore is set if raft can start without
+// restoring a snapshot.
+func (n *Node) openStore(logger *logging.Raft) (noRestore bool, err error) {
+	n.store, err = raftstore.Open(raftstore.Options{
+		Dir: n.opts.Dir, Logger: logger, Damaged: n.halt, Configured: n.configuration.update,
+		Received: func(bytes int) { n.catchUp.received.Add(int64(bytes)) }, SnapshotTaken: n.opts.Events.SnapshotTaken,
+	})
+	if err != nil {
+		return false, err
+	}
+	if noRestore, err = n.store.Check(n.machine); err != nil {
+		return false, err
+	}
+	return noRestore, checkKnown(n.store.Log(), newestCommand(n.machine))
+}
+
+// openPort opens the cluster port, and makes the parts that use it before gossip has started.
+func (n *Node) openPort(found *atomic.Pointer[gossip.Gossip]) (_ *raftStreams, err error) {
+	n.admission = &admission{
+		self: n.opts.ID, clusterID: n.clusterID, expect: n.opts.expects(), others: func() []string { return found.Load().Others() },
+	}
+	n.port, err = port.Open(port.Options{
+		Listen: n.opts.Listen, Advertise: n.opts.Advertise, TLS: n.opts.TLS, CertificatesRead: n.opts.Events.CertificatesRead,
+		Accepts: n.admission.accepts, Dial: n.opts.Dial, OpenListener: n.opts.OpenListener, Logger: n.opts.Logger,
+	})
+	if err != nil {
+		return nil, err
+	}
+	n.caller = calls.NewCaller(n.opts.ID, n.port, n.clusterID, n.logger)
+	n.greeter = &greeter{self: n.opts.ID, advertise: n.port.Address(), clusterID: n.clusterID, caller: n.caller}
+	return &raftStreams{
+		Listener: n.port.Raft(), self: n.opts.ID, clusterID: n.clusterID, dial: n.port.Dial, locate: n.greeter.locate,
+		addresses: func(node, configured string) []string { return found.Load().Addresses(node, configured) },
+	}, nil
+}
+
+// startRaft starts raft with its transport, and observes it.
+func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft, noRestore bool) (err error) {
+	var ref atomic.Pointer[raft.Raft] // the transport is made before raft
+	n.transport, err = transport.New(transport.Options{
+		Streams: streams, Closed: n.port.Raft().Closed(), Load: n.store.Log().Load, Logger: logger,
+		Committed: func(term uint64) (uint64, bool) { return committedIn(ref.Load(), term) },
+		Follows:   func(term uint64) bool { return followsIn(ref.Load(), term) },
+		IsMember:  func(id raft.ServerID) bool { return isServer(ref.Load(), id) },
+	})
+	if err != nil {
+		return fmt.Errorf("cluster: %w", err)
+	}
+	watched := &watchedMachine{
+		Machine: n.machine, log: n.store.Log(), configuration: n.configuration, catchUp: n.catchUp,
+		before: n.transport.Announce, after: n.opts.Events.Applied,
+		damaged: n.stopForGood,
+	}
+	if n.raft, err = n.store.Start(n.raftConfig(logger, noRestore), watched, n.transport); err != nil {
+		return fmt.Errorf("cluster: raft: %w", err)
+	}
+	ref.Store(n.raft)
+	n.consensus.raft, n.consensus.writes = n.raft, n.store.Writes()
+	// A node that has voted has a term. One without a term has a new disk, and does not
+	// know what it voted on an old one.
+	n.admission.admitted.Store(n.InCluster() || n.raft.CurrentTerm() > 0)
+
+	seen := make(chan raft.Observation, 64)
+	n.raft.RegisterObserver(raft.NewObserver(seen, false, func(o *raft.Observation) bool {
+		switch o.Data.(type) {
+		case raft.LeaderObservation, raft.RaftState:
+			return true
+		}
+		return false
+	}))
+	n.goRun(func(ctx context.Context) { n.observe(ctx, seen) })
+	return nil
+}
+
+// runParts starts the work in the background.
+func (n *Node) runParts() {
+	createID := func(ctx context.Context) { n.identity.create(ctx, n.clock.now, n.proposals.propose) }
+	n.goRun(func(context.Context) { n.readIndexes.answerTermStreams(n.port.Terms()) })
+	n.goRun(func(ctx context.Context) { n.leaderLog.openTerms(ctx, createID) })
+	n.goRun(n.port.WatchCertificates)
+	n.goRun(func(ctx context.Context) { n.identity.watch(ctx, n.gossip.Refresh) })
+	n.goRun(n.joining.run)
+	n.goRun(func(ctx context.Context) {
+		n.catchUp.run(ctx, n.readIndexes.readIndex, n.life.isRemoved, n.opts.ReadyLag)
+	})
+	n.goRun(n.compaction.replaceDamaged)
+	n.goRun(n.compaction.limitLog)
+	n.goRun(n.upgrades.run)
+	n.goRun(n.autopilot.run)
+	n.goRun(n.Verifier.run)
+	n.goRun(n.memberCheck.run)
+}
+
+// goRun runs f in the background until the node shuts down. After a panic it runs f again.
+func (n *Node) goRun(f func(context.Context)) {
+	n.background.Go(func() { background.Run(n.life.ctx, n.logger, f) })
+}
+
+// observe turns raft's observations into events.
+func (n *Node) observe(ctx context.Context, seen <-chan raft.Observation) {
+	for {
+		select {
+		case o := <-seen:
+			if leader, ok := o.Data.(raft.LeaderObservation); ok {
+				id, term := string(leader.LeaderID), n.raft.CurrentTerm()
+				n.lastLeaders.add(id, term)
+				if id != "" {
+					n.leaderChanges.Add(1)
+					n.caller.LeaderIs(id)
+					n.logger.Info("leader elected", "leader", id, "term", term)
+					n.opts.Events.LeaderChanged()
+				} else {
+					n.logger.Info("no leader", "term", term)
+				}
+			}
+			n.consensus.leaderChanged.Changed()
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (n *Node) raftConfig(logger *logging.Raft, noRestore bool) *raft.Config {
+	conf := raft.DefaultConfig()
+	conf.LocalID = raft.ServerID(n.opts.ID)
+	conf.HeartbeatTimeout = n.opts.HeartbeatTimeout
+	conf.ElectionTimeout = n.opts.ElectionTimeout
+	conf.LeaderLeaseTimeout = n.opts.LeaderLease
+	conf.CommitTimeout = n.opts.CommitTimeout
+	conf.MaxAppendEntries = maxAppendEntries
+	conf.SnapshotInterval = n.opts.SnapshotInterval
+	conf.SnapshotThreshold = n.opts.SnapshotThreshold
+	conf.TrailingLogs = n.opts.TrailingLogs
+	conf.NoSnapshotRestoreOnStart = noRestore
+	conf.NoLegacyTelemetry = true
+	// memberCheck ends raft after a removal, and logs the reason.
+	conf.ShutdownOnRemove = false
+	conf.Logger = logger
+	return conf
+}
+
+// committedIn returns the commit index; ok is false if r does not lead in the term. It
+// must read the term after the index.
+func committedIn(r *raft.Raft, term uint64) (index uint64, ok bool) {
+	if r == nil {
+		return 0, false
+	}
+	index = r.CommitIndex()
+	return index, r.State() == raft.Leader && r.CurrentTerm() == term
+}
+
+func followsIn(r *raft.Raft, term uint64) bool {
+	return r != nil && r.State() == raft.Follower && r.CurrentTerm() == term
+}
+
+func isServer(r *raft.Raft, id raft.ServerID) bool {
+	if r == nil {
+		return false
+	}
+	config := r.GetConfiguration()
+	if config.Error() != nil {
+		return false
+	}
+	_, ok := find(config.Configuration().Servers, string(id))
+	return ok
+}

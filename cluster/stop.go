@@ -1,0 +1,99 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// HandOver makes the node not ready, and hands leadership over if it leads. The node
+// still serves and forwards, so that requests under way can finish. Shutdown includes it.
+func (n *Node) HandOver(ctx context.Context) {
+	n.draining.Store(true)
+	if n.raft.State() != raft.Leader || n.handover.isOnlyVoter() || n.store.EndedRaft() {
+		// After damage, raft has ended and would never answer.
+		return
+	}
+	// A transfer that takes too long may still succeed.
+	if err := n.handover.handOver(ctx, ""); err != nil && n.raft.State() == raft.Leader {
+		n.logger.Warn("leadership not handed over; the others will elect a leader when this node stops", "error", err)
+	}
+}
+
+// Shutdown hands leadership over, then stops everything. The state machine stays open:
+// the caller closes it. Further calls return the result of the first.
+func (n *Node) Shutdown(ctx context.Context) error {
+	n.shutdown.Do(func() {
+		n.HandOver(ctx)
+		done := make(chan error, 1)
+		go func() { done <- n.stop() }()
+		select {
+		case n.shutdownBy = <-done:
+		case <-ctx.Done():
+			n.shutdownBy = fmt.Errorf("cluster: shutdown: %w", ctx.Err())
+		}
+	})
+	return n.shutdownBy
+}
+
+// Abort stops everything at once: it neither hands over its work nor informs other nodes.
+func (n *Node) Abort() error {
+	n.draining.Store(true)
+	n.shutdown.Do(func() {
+		n.gossip.Abandon()
+		n.port.Close()
+		n.shutdownBy = n.stop()
+	})
+	return n.shutdownBy
+}
+
+// stop stops each part before those that it needs. After a failed start, some are nil.
+func (n *Node) stop() error {
+	n.cancel()
+	var errs []error
+	if n.gossip != nil {
+		errs = append(errs, n.gossip.Close())
+	}
+	if n.readIndexes != nil {
+		n.readIndexes.close()
+		n.proposals.forwarder.close()
+	}
+	if n.raft != nil {
+		n.store.Release()
+		// Raft answers what is under way, and the coalescer waits for those answers.
+		errs = append(errs, n.raft.Shutdown().Error(), n.transport.Close())
+		close(n.consensus.raftEnded)
+		n.transport.CloseStreams()
+	} else if n.transport != nil {
+		errs = append(errs, n.transport.Close())
+	}
+	if n.proposals != nil {
+		n.proposals.coalescer.close()
+	}
+	n.consensus.leaderChanged.Changed()
+	if n.calls != nil {
+		n.calls.Close()
+	}
+	if n.port != nil {
+		n.port.Close()
+		n.caller.Close()
+	}
+	n.background.Wait()
+	if n.store != nil {
+		errs = append(errs, n.store.Close())
+	}
+	return errors.Join(errs...)
+}
+
+// closeDeadline bounds Close.
+const closeDeadline = 10 * time.Second
+
+// Close is Shutdown with a deadline of its own.
+func (n *Node) Close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), closeDeadline)
+	defer cancel()
+	return n.Shutdown(ctx)
+}

@@ -1,0 +1,79 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/calls"
+)
+
+// survey asks members for their status. A leader's request has its commit index and its time.
+type survey struct {
+	consensus interface {
+		leads() bool
+		commitIndex() uint64
+	}
+	clock  *clock
+	caller *calls.Caller
+	// ownStatus answers the request for this node.
+	ownStatus func(context.Context, *StatusRequest) (*StatusResponse, error)
+}
+
+// memberTimeout bounds a status request to a member. A slower one counts as down.
+const memberTimeout = time.Second
+
+// memberStatus is a member's status, or the error of the request for it.
+type memberStatus struct {
+	server raft.Server
+	status *StatusResponse
+	err    error
+	clock  reading // the member's clock
+}
+
+// statuses asks members for their status, all at the same time. This node may be
+// among them.
+func (s *survey) statuses(ctx context.Context, servers []raft.Server) []memberStatus {
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+	defer cancel()
+	majorityMs := s.clock.announce()
+	return fromEach(servers, func(server raft.Server) memberStatus {
+		status, err := s.statusWith(ctx, string(server.ID), string(server.Address), majorityMs)
+		return memberStatus{server, status, err, reading{status.GetClockMs(), time.Now()}}
+	})
+}
+
+// status asks a member for its status. It fails if another node answers at the address.
+func (s *survey) status(ctx context.Context, id, address string) (*StatusResponse, error) {
+	return s.statusWith(ctx, id, address, 0)
+}
+
+// statusWith is status with majorityMs, the time of most clocks. Only a leader sends it; 0 means that there is none.
+func (s *survey) statusWith(ctx context.Context, id, address string, majorityMs uint64) (*StatusResponse, error) {
+	req := &StatusRequest{}
+	if s.consensus.leads() {
+		req.LeaderCommit, req.NowMs, req.MajorityMs = s.consensus.commitIndex(), s.clock.known(), majorityMs
+	}
+	resp, err := calls.Ask(ctx, s.caller, id, address, pathStatus, s.ownStatus, req, &StatusResponse{})
+	if err != nil {
+		return nil, err
+	}
+	if resp.GetId() != id {
+		return nil, fmt.Errorf("at %s answers %q", address, resp.GetId())
+	}
+	return resp, nil
+}
+
+// unhealthy returns why a member that answers is not fit to vote; "" if it is. A fit
+// member has heard from its leader lately and is not far behind.
+func unhealthy(s *StatusResponse, clusterID string) string {
+	switch {
+	case s.GetClusterId() != clusterID:
+		return "it has not learned the cluster's id yet"
+	case s.GetNotReady() != "":
+		return s.GetNotReady()
+	}
+	return ""
+}

@@ -1,0 +1,95 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// voters are the other voters that a leader asks for their terms. Only one goroutine uses them.
+type voters struct {
+	self string
+	// termOf returns a function that asks a voter for its term.
+	termOf func(raft.Server) func(context.Context) (uint64, error)
+	known  map[raft.Server]*voter
+}
+
+type voter struct {
+	terms    *rounds // ask for its term
+	answered time.Time
+}
+
+// nextVoterAfter is how long an answer may take before a leader asks one more voter.
+const nextVoterAfter = 5 * time.Millisecond
+
+// confirm asks as many voters for their term as a quorum needs, and another one for each that is late or
+// refuses. It returns nil once a quorum, this node included, has the term.
+func (v *voters) confirm(ctx context.Context, term uint64, servers []raft.Server) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	need, waiting, underWay := missing(servers, v.self), v.others(servers), 0
+	answers := make(chan *voter, len(servers)) // nil if a voter does not have the term
+	askNext := func() {
+		if len(waiting) == 0 {
+			return
+		}
+		next := waiting[0]
+		waiting = waiting[1:]
+		underWay++
+		go func() {
+			if got, err := next.terms.join(ctx); err != nil || got != term {
+				next = nil
+			}
+			answers <- next
+		}()
+	}
+	for range need {
+		askNext()
+	}
+	late := time.NewTicker(nextVoterAfter)
+	defer late.Stop()
+	for need > 0 {
+		select {
+		case voter := <-answers:
+			underWay--
+			if voter == nil {
+				askNext()
+			} else {
+				need--
+				voter.answered = time.Now()
+			}
+			if underWay < need {
+				return errNotLeader
+			}
+		case <-late.C:
+			askNext()
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// others returns the other voters. The first ones have answered last, so they are likely to answer again.
+func (v *voters) others(servers []raft.Server) []*voter {
+	var out []*voter
+	for _, s := range servers {
+		if !isVoter(s) || string(s.ID) == v.self {
+			continue
+		}
+		if v.known[s] == nil {
+			v.known[s] = &voter{terms: newRounds(roundTimeout, v.termOf(s))}
+		}
+		out = append(out, v.known[s])
+	}
+	slices.SortStableFunc(out, func(a, b *voter) int { return b.answered.Compare(a.answered) })
+	return out
+}
+
+func (v *voters) close() {
+	for _, voter := range v.known {
+		voter.terms.close()
+	}
+}
