@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// maxDecisions limits the cached decisions. Each takes about half a kB.
+// maxDecisions limits the cached decisions. Each takes about a kB.
 const maxDecisions = 8192
 
 // decisions caches permissions that depend on nothing but the principal, the action, the resource and

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/floeberg/floeberg/authz"
@@ -41,7 +39,6 @@ type Options struct {
 type Judge struct {
 	opts      Options
 	sets      setCache
-	applied   atomic.Pointer[policySets] // the last result of policySets
 	decisions decisions
 }
 
@@ -178,24 +175,18 @@ func (j *Judge) setDefaults(r *authz.Request) {
 	}
 }
 
-// policySets is the policy sets that apply in a warehouse. Decisions share the versions and the
-// evidence.
+// policySets is the policy sets that apply in a warehouse.
 type policySets struct {
-	warehouse string
-	rights    uint64 // see state.View
-	sets      cedar.Sets
-	versions  map[string]uint64
-	evidence  []authz.Evidence
+	sets     cedar.Sets
+	versions map[string]uint64
+	evidence []authz.Evidence
 	// broken is true if one of the sets can't be used.
 	broken bool
 }
 
 // policySets returns the policy sets that apply in a warehouse; "" is none.
 func (j *Judge) policySets(v *state.View, warehouse string) (*policySets, error) {
-	if last := j.applied.Load(); last != nil && v.Rights != 0 && last.rights == v.Rights && last.warehouse == warehouse {
-		return last, nil
-	}
-	out := &policySets{warehouse: warehouse, rights: v.Rights, versions: make(map[string]uint64, 2)}
+	out := &policySets{versions: make(map[string]uint64, 2)}
 	take := func(scope string) (*cedar.Set, error) {
 		head, revision, ok, err := v.PolicySet(scope)
 		if err != nil {
@@ -223,10 +214,6 @@ func (j *Judge) policySets(v *state.View, warehouse string) (*policySets, error)
 	}
 	if warehouse != "" {
 		out.sets.Warehouse, err = take(warehouse)
-	}
-	out.evidence = slices.Clip(out.evidence) // decisions append to it
-	if err == nil {
-		j.applied.Store(out)
 	}
 	return out, err
 }

@@ -1,11 +1,9 @@
 package catalog
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"log/slog"
-	"sync"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -75,8 +73,6 @@ type Catalog struct {
 	cache   *tableCache
 	appends *appends
 	reports reports
-
-	warehouses warehouseRecords
 }
 
 // New makes a catalog. Close it.
@@ -159,8 +155,8 @@ func (c *Catalog) warehouse(v *state.View, name string) (*WarehouseInfo, error) 
 	if !ok {
 		return nil, ledger.NoSuchWarehouse(name)
 	}
-	rec, err := c.warehouses.decode(name, value.Data)
-	if err != nil {
+	rec := &state.Warehouse{}
+	if err := state.Decode(value, rec); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
 	return &WarehouseInfo{
@@ -170,27 +166,6 @@ func (c *Catalog) warehouse(v *state.View, name string) (*WarehouseInfo, error) 
 		ServerPlanning: rec.GetClients().GetServerPlanning() && v.CommandVersion >= command.ScanPlanningVersion,
 		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), Revision: value.Revision, Index: v.Index,
 	}, nil
-}
-
-// warehouseRecords has the last decoded record of each warehouse, because every request needs one.
-type warehouseRecords struct{ byName sync.Map }
-
-type warehouseRecord struct {
-	encoded []byte
-	*state.Warehouse
-}
-
-// decode decodes a record unless it is the last one. The result must not be changed.
-func (w *warehouseRecords) decode(name string, encoded []byte) (*state.Warehouse, error) {
-	if last, ok := w.byName.Load(name); ok && bytes.Equal(last.(warehouseRecord).encoded, encoded) {
-		return last.(warehouseRecord).Warehouse, nil
-	}
-	next := warehouseRecord{bytes.Clone(encoded), &state.Warehouse{}}
-	err := state.Decode(state.Value{Data: encoded}, next.Warehouse)
-	if err == nil {
-		w.byName.Store(name, next)
-	}
-	return next.Warehouse, err
 }
 
 func (c *Catalog) warehouseName(name string) string {
