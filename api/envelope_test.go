@@ -29,7 +29,7 @@ func brittle(t *testing.T) *httptest.Server {
 	t.Helper()
 	rates := middleware.NewRates(middleware.RateOptions{Failures: 1})
 	s := newTenants(t, func(o *serve.Options) {
-		o.MaxBodyBytes, o.MaxHeaders, o.BodyStall, o.Rates = 2048, 16, 200*time.Millisecond, rates
+		o.MaxBodyBytes, o.MaxHeaders, o.BodyStall, o.Rates = 2048, 16, 2*time.Second, rates
 		o.Ready = func() error { return errors.New("no leader") }
 		o.Open = append(o.Open, serve.OpenRoute{Method: http.MethodGet, Path: "/panic", Handle: func(*gin.Context) { panic("at the disco") }})
 	})

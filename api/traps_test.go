@@ -11,7 +11,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/google/uuid"
 
@@ -23,6 +22,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // The tests of this file are mistakes that other catalogs made with who may do what.
@@ -267,15 +267,11 @@ func TestTrapPoliciesInForceAndNotOnRecord(t *testing.T) {
 	log := openLog(t, audit.NewStream("stdout", disk))
 	s := newTenants(t, func(o *serve.Options) { o.Audit = log })
 	s.GiveKey("spare", "reader")
-	await := func(trouble bool) {
+	setFull := func(trouble bool) {
 		t.Helper()
 		disk.isFull.Store(trouble)
 		log.Add(audit.Record{Event: audit.Decision})
-		for deadline := time.Now().Add(20 * time.Second); (len(log.Problems()) > 0) != trouble; time.Sleep(time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatalf("waited in vain for trouble: %v", trouble)
-			}
-		}
+		await.True(t, "the audit log to notice the state of its disk", func() bool { return (len(log.Problems()) > 0) == trouble })
 	}
 	inForce := func() (management.PolicyVersion, int) {
 		t.Helper()
@@ -285,7 +281,7 @@ func TestTrapPoliciesInForceAndNotOnRecord(t *testing.T) {
 	}
 	put := s.ask("admin", "PUT", "/management/v1/policies", `{"comment":"new","text":"permit (principal in Floeberg::Group::\"admin\", action, resource);"}`)
 	was, versions := inForce()
-	await(true)
+	setFull(true)
 	put.WantError(t, s, 503, "ServiceUnavailableException")
 	s.ask("admin", "POST", "/management/v1/keys/id-spare/revoke", "").WantError(t, s, 503, "ServiceUnavailableException")
 	s.ask("admin", "POST", "/management/v1/keys", `{"name":"k","groups":["admin"]}`).WantError(t, s, 503, "ServiceUnavailableException")
@@ -293,7 +289,7 @@ func TestTrapPoliciesInForceAndNotOnRecord(t *testing.T) {
 		t.Errorf("version %d of %d is in force, and nothing on record", is.Version, kept)
 	}
 	s.ask("spare", "GET", "/v1/config", "").Want(t, s, 200)
-	await(false)
+	setFull(false)
 	put.Want(t, s, 200)
 	is, kept := inForce()
 	if is.Version != was.Version+1 || is.Comment != "new" || *is.Author != "id-admin" || kept != versions+1 {

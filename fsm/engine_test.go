@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // quietLogger drops Pebble's routine messages.
@@ -106,7 +107,7 @@ func TestCompactionAfterOpening(t *testing.T) {
 	}))
 	select {
 	case <-compacting:
-	case <-time.After(10 * time.Second):
+	case <-time.After(await.Patience):
 		t.Error("no compaction started")
 	}
 	verify(t, m)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // strange are entries that a newer program, or a fault, could have put in the log.
@@ -160,7 +161,7 @@ func TestCloseDoesNotWaitForADiskThatStaysFull(t *testing.T) {
 		if !errors.Is(err, syscall.ENOSPC) {
 			t.Errorf("closed with %v", err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(await.Patience):
 		full.Store(false)
 		t.Errorf("it waits for room, and closes with %v once there is some", <-closed)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -205,50 +206,63 @@ func TestErrorsAreOneLine(t *testing.T) {
 // What a node said is worth more than that the time was over before the next word.
 func TestTimeout(t *testing.T) {
 	t.Parallel()
-	release := make(chan struct{})
-	hangs := serve(t, func(http.ResponseWriter, *http.Request) { <-release })
-	t.Cleanup(func() { close(release) })
-	c, err := client.New(client.Options{Addresses: []string{hangs.URL}, Timeout: time.Second})
+	synctest.Test(t, func(t *testing.T) {
+		c := inMemory(t, time.Second)
+		if err := c.Get(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "no answer in time") {
+			t.Errorf("got %v", err)
+		}
+		if err := c.Post(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "may have been made") {
+			t.Errorf("got %v", err)
+		}
+		// It is told to come back in a second, which is too late.
+		busy := inMemory(t, 900*time.Millisecond, unavailable)
+		if err := busy.Get(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "no leader") {
+			t.Errorf("got %v", err)
+		}
+		// It says that it has no leader, and nothing any more when it is asked again.
+		for _, method := range []string{http.MethodGet, http.MethodPost} {
+			c := inMemory(t, 1500*time.Millisecond, unavailable)
+			var err error
+			says := []string{"no answer in time", "no leader"}
+			if method == http.MethodGet {
+				err = c.Get(t.Context(), "/p", nil, nil)
+			} else {
+				err = c.Post(t.Context(), "/p", nil, nil)
+				says = append(says, "may have been made")
+			}
+			for _, what := range says {
+				if err == nil || !strings.Contains(err.Error(), what) {
+					t.Errorf("%s: %v does not say %q", method, err, what)
+				}
+			}
+		}
+	})
+}
+
+// inMemory returns a client for virtual time. Its node gives the answers in order, and then hangs.
+func inMemory(t *testing.T, timeout time.Duration, answers ...http.HandlerFunc) *client.Client {
+	t.Helper()
+	c, err := client.New(client.Options{Addresses: []string{"http://127.0.0.1:1"}, Timeout: timeout, Transport: &recorded{answers}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	if err := c.Get(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "no answer in time") {
-		t.Errorf("got %v", err)
+	return c
+}
+
+type recorded struct{ answers []http.HandlerFunc }
+
+func (n *recorded) RoundTrip(r *http.Request) (*http.Response, error) {
+	if len(n.answers) == 0 {
+		<-r.Context().Done()
+		return nil, r.Context().Err()
 	}
-	if err := c.Post(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "may have been made") {
-		t.Errorf("got %v", err)
-	}
-	// It is told to come back in a second, which is too late.
-	busy, err := client.New(client.Options{Addresses: []string{serve(t, unavailable).URL}, Timeout: 900 * time.Millisecond})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(busy.Close)
-	if err := busy.Get(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "no leader") {
-		t.Errorf("got %v", err)
-	}
-	// It says that it has no leader, and nothing any more when it is asked again.
-	for _, method := range []string{http.MethodGet, http.MethodPost} {
-		node := serve(t, unavailable, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
-		c, err := client.New(client.Options{Addresses: []string{node.URL}, Timeout: 1500 * time.Millisecond})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(c.Close)
-		says := []string{"no answer in time", "no leader"}
-		if method == http.MethodGet {
-			err = c.Get(t.Context(), "/p", nil, nil)
-		} else {
-			err = c.Post(t.Context(), "/p", nil, nil)
-			says = append(says, "may have been made")
-		}
-		for _, what := range says {
-			if err == nil || !strings.Contains(err.Error(), what) {
-				t.Errorf("%s: %v does not say %q", method, err, what)
-			}
-		}
-	}
+	w := httptest.NewRecorder()
+	n.answers[0](w, r)
+	n.answers = n.answers[1:]
+	res := w.Result()
+	res.Request = r
+	return res, nil
 }
 
 func TestAddresses(t *testing.T) {

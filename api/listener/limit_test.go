@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/middleware"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // acceptor accepts connections with limits.
@@ -74,7 +75,7 @@ func (a *acceptor) connect(from string) (conn net.Conn, limit string) {
 			a.t.Errorf("a refused connection reads %d bytes, %v", n, err)
 		}
 		return nil, limit
-	case <-time.After(10 * time.Second):
+	case <-time.After(await.Patience):
 		a.t.Fatal("the connection was neither accepted nor refused")
 		return nil, ""
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest"
@@ -84,13 +83,4 @@ func (s slowStore) of(context.Context, string) (catalog.Store, error) { return s
 func (s slowStore) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
 	s.wait()
 	return s.Store.Get(ctx, location, maxBytes)
-}
-
-func await(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
 }

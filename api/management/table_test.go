@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 const (
@@ -162,7 +163,7 @@ func TestVerificationsAreNoReads(t *testing.T) {
 	for range 2 {
 		go func() { done <- verify.Of(h) }()
 	}
-	await(t, "two verifications to wait for the store", func() bool { return waiting.Load() == 2 })
+	await.True(t, "two verifications to wait for the store", func() bool { return waiting.Load() == 2 })
 	apitest.Ask{Method: "GET", Path: clientTables + "/t"}.Want(t, h, 200)
 	verify.WantError(t, h, 503, "SlowDownException")
 	close(release)

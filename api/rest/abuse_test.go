@@ -21,6 +21,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // ratesOf makes limits that have a whole burst and, for as long as a test takes,
@@ -145,7 +146,7 @@ func TestAnswersThatAreNotTaken(t *testing.T) {
 			dial(t, address, "GET "+table+" HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer "+keyOf("admin")+"\r\n\r\n")
 			select {
 			case <-ended:
-			case <-time.After(30 * time.Second):
+			case <-time.After(await.Patience):
 				t.Error("it is still being written to who does not read")
 			}
 		})

@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // shelf takes lines as a sink's writer does.
@@ -138,11 +139,7 @@ func TestNoRecordNoChange(t *testing.T) {
 	createNamespace(t, h, "a")
 	sink.setFail(true)
 	log.Add(audit.Record{Event: audit.Decision})
-	for deadline := time.Now().Add(20 * time.Second); len(log.Problems()) == 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the failure is not noticed")
-		}
-	}
+	await.True(t, "the failure to be noticed", func() bool { return len(log.Problems()) > 0 })
 	index := s.Log.Index()
 	w := ask{method: "POST", path: "/v1/default/namespaces/a/tables", body: createTableBody("t")}.want(t, h, 503)
 	if w.Header().Get("Retry-After") == "" || !strings.Contains(w.Body.String(), "audit log") {
@@ -154,11 +151,7 @@ func TestNoRecordNoChange(t *testing.T) {
 	ask{method: "GET", path: "/v1/default/namespaces/a"}.want(t, h, 200)
 	ask{method: "GET", path: "/v1/default/namespaces/a", as: "auditor"}.want(t, h, 404)
 	sink.setFail(false)
-	for deadline := time.Now().Add(20 * time.Second); len(log.Problems()) > 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the sink is not well again")
-		}
-	}
+	await.True(t, "the sink to recover", func() bool { return len(log.Problems()) == 0 })
 	ask{method: "POST", path: "/v1/default/namespaces/a/tables", body: createTableBody("t")}.want(t, h, 200)
 	refused := find(t, log, audit.Query{Event: audit.Outcome, Action: "CreateTable"}, audit.Position{}, 10)
 	if len(refused) != 2 || refused[1].Status != 503 {

@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // http2 serves a handler under HTTP/2, and gives a client that keeps to one
@@ -128,7 +129,7 @@ func TestAnswersThatAreNotTakenOverHTTP2(t *testing.T) {
 	}
 	defer func() { _ = left.Body.Close() }()
 	// As long as the answer that is left waits, and once more, others are taken.
-	deadline := time.Now().Add(30 * time.Second)
+	deadline := time.Now().Add(await.Patience)
 	for others := int64(0); answered.Load() <= others; others++ {
 		if time.Now().After(deadline) {
 			t.Fatal("an answer that is not taken still waits")

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
@@ -22,6 +23,7 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // answerOf reads an answer off a connection and insists on an error body.
@@ -177,26 +179,24 @@ func TestMemoryOfBodiesIsBounded(t *testing.T) {
 	})
 	createNamespace(t, h, "a")
 	address := listen(t, h)
-	await := func(status int) *httptest.ResponseRecorder {
+	awaitStatus := func(status int) (w *httptest.ResponseRecorder) {
 		t.Helper()
 		body := `{"namespace":["b"]` + strings.Repeat(" ", 900) + `}`
-		for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
-			w := ask{method: "POST", path: "/v1/default/namespaces/a/tables/t", body: body}.of(h)
-			if w.Code == status {
-				return w
+		await.Success(t, fmt.Sprint("status ", status), func() error {
+			if w = (ask{method: "POST", path: "/v1/default/namespaces/a/tables/t", body: body}).of(h); w.Code != status {
+				return fmt.Errorf("%d %s", w.Code, w.Body)
 			}
-			if time.Now().After(deadline) {
-				t.Fatalf("still %d and not %d: %s", w.Code, status, w.Body)
-			}
-		}
+			return nil
+		})
+		return w
 	}
-	await(404)
+	awaitStatus(404)
 	// 18 KB at most are held, and each of these takes 1 KB while it is on its way.
 	var waiting []net.Conn
 	for range 25 {
 		waiting = append(waiting, dial(t, address, head("/v1/default/namespaces", "Content-Length: 900")+"{"))
 	}
-	w := await(503)
+	w := awaitStatus(503)
 	if w.Header().Get("Retry-After") != "1" || errorOf(t, w).Error.Type != "SlowDownException" {
 		t.Errorf("%v %s", w.Header(), w.Body)
 	}
@@ -204,7 +204,7 @@ func TestMemoryOfBodiesIsBounded(t *testing.T) {
 		_ = conn.Close()
 	}
 	// What they held comes back.
-	await(404)
+	awaitStatus(404)
 }
 
 func TestRequestsUnderWayAreBounded(t *testing.T) {
@@ -262,24 +262,26 @@ func TestStuckChangesLeaveRoomForReads(t *testing.T) {
 
 func TestDeadline(t *testing.T) {
 	t.Parallel()
-	h := newSite(t).node("n1", func(o *nodeOptions) {
-		o.RequestTimeout = time.Second // in which the catalog is asked
-		o.Catalog = spy{Catalog: o.Catalog,
-			load: func(ctx context.Context) (*catalog.Table, error) { <-ctx.Done(); return nil, ctx.Err() },
-			commit: func(ctx context.Context, _ ledger.Change, _ catalog.CommitTable) (*catalog.Table, error) {
-				<-ctx.Done()
-				return nil, &ledger.Error{Kind: ledger.KindCommitUnknown, Message: "unknown", Cause: ctx.Err()}
-			},
+	synctest.Test(t, func(t *testing.T) {
+		h := newSite(t).node("n1", func(o *nodeOptions) {
+			o.RequestTimeout = time.Second
+			o.Catalog = spy{Catalog: o.Catalog,
+				load: func(ctx context.Context) (*catalog.Table, error) { <-ctx.Done(); return nil, ctx.Err() },
+				commit: func(ctx context.Context, _ ledger.Change, _ catalog.CommitTable) (*catalog.Table, error) {
+					<-ctx.Done()
+					return nil, &ledger.Error{Kind: ledger.KindCommitUnknown, Message: "unknown", Cause: ctx.Err()}
+				},
+			}
+		})
+		w := ask{method: "GET", path: table}.want(t, h, 503)
+		if w.Header().Get("Retry-After") == "" {
+			t.Error("no Retry-After where nothing was begun")
+		}
+		w = ask{method: "POST", path: table, body: `{}`}.want(t, h, 500)
+		if w.Header().Get("Retry-After") != "" || errorOf(t, w).Error.Type != "CommitStateUnknownException" {
+			t.Errorf("%v %s", w.Header(), w.Body)
 		}
 	})
-	w := ask{method: "GET", path: table}.want(t, h, 503)
-	if w.Header().Get("Retry-After") == "" {
-		t.Error("no Retry-After where nothing was begun")
-	}
-	w = ask{method: "POST", path: table, body: `{}`}.want(t, h, 500)
-	if w.Header().Get("Retry-After") != "" || errorOf(t, w).Error.Type != "CommitStateUnknownException" {
-		t.Errorf("%v %s", w.Header(), w.Body)
-	}
 }
 
 func TestPanic(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -19,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/planner"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/manifesttest"
 )
 
@@ -69,15 +69,6 @@ func slowSite(t *testing.T) (*slowStore, http.Handler) {
 	return store, h
 }
 
-func waitFor(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(20 * time.Second); !ok(); runtime.Gosched() {
-		if time.Now().After(end) {
-			t.Fatalf("%s: not within 20 seconds", what)
-		}
-	}
-}
-
 // Concurrent plans share one read of each file, which survives the request that began it. Later ones
 // need no store.
 func TestPlansShareReads(t *testing.T) {
@@ -89,7 +80,7 @@ func TestPlansShareReads(t *testing.T) {
 		h.ServeHTTP(httptest.NewRecorder(), ask{method: "POST", path: planPath, body: `{}`}.request().WithContext(ctx))
 		close(first)
 	}()
-	waitFor(t, "the first read", func() bool { return store.waiting.Load() == 1 })
+	await.True(t, "the first read", func() bool { return store.waiting.Load() == 1 })
 	var others sync.WaitGroup
 	answers := make([]*httptest.ResponseRecorder, 3)
 	for i := range answers {
@@ -97,7 +88,7 @@ func TestPlansShareReads(t *testing.T) {
 	}
 	leave()
 	<-first // although the store does not answer
-	waitFor(t, "a read for the others", func() bool { return store.reads.Load() == 2 })
+	await.True(t, "a read for the others", func() bool { return store.reads.Load() == 2 })
 	close(store.open)
 	others.Wait()
 	want := []string{"EU-0", "EU-1", "US-0"}
@@ -134,7 +125,7 @@ func TestTooManyPlans(t *testing.T) {
 			done++
 		})
 	}
-	waitFor(t, "a refusal", func() bool { mu.Lock(); defer mu.Unlock(); return codes[http.StatusServiceUnavailable] > 50 })
+	await.True(t, "a refusal", func() bool { mu.Lock(); defer mu.Unlock(); return codes[http.StatusServiceUnavailable] > 50 })
 	ask{method: "GET", path: table}.want(t, h, 200)
 	ask{method: "POST", path: table, body: setProperty("a", "b")}.want(t, h, 200)
 	other := strings.Replace(table, "default", "other", 1)
@@ -182,7 +173,7 @@ func TestSlowPlanMakesProgress(t *testing.T) {
 	store, h := slowSite(t)
 	answer := make(chan *httptest.ResponseRecorder)
 	go func() { answer <- ask{method: "POST", path: planPath, body: `{}`}.of(h) }()
-	waitFor(t, "the first read", func() bool { return store.waiting.Load() == 1 })
+	await.True(t, "the first read", func() bool { return store.waiting.Load() == 1 })
 	time.AfterFunc(600*time.Millisecond, func() { close(store.open) }) // more than a request has for data files
 	if got := decode[planned](t, <-answer); len(got.Tasks) != 3 {
 		t.Errorf("%d files and the tasks %v", len(got.Tasks), got.PlanTasks)

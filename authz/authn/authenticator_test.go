@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -229,27 +230,29 @@ func TestCachedProofs(t *testing.T) {
 
 func TestUnknownKeysCanNotKeepTheLeaderBusy(t *testing.T) {
 	t.Parallel()
-	local, current := &fakeState{}, &fakeState{hold: make(chan struct{})}
-	keys := newKeys(t, local, current, func(o *authn.Options) {
-		o.MaxConfirmations, o.ConfirmTimeout = 2, 50*time.Millisecond
-	})
-	var wg sync.WaitGroup
-	for range 20 {
-		wg.Go(func() {
-			if _, err := keys.Authenticate(t.Context(), authn.Credentials{Key: "wrong"}); !errors.Is(err, authn.ErrUnavailable) {
-				t.Errorf("got %v", err)
-			}
+	synctest.Test(t, func(t *testing.T) {
+		local, current := &fakeState{}, &fakeState{hold: make(chan struct{})}
+		keys := newKeys(t, local, current, func(o *authn.Options) {
+			o.MaxConfirmations, o.ConfirmTimeout = 2, 50*time.Millisecond
 		})
-	}
-	wg.Wait()
-	if n := current.most.Load(); n < 1 || n > 2 {
-		t.Errorf("%d questions to the leader at one time", n)
-	}
-	// Once the leader answers, so do we.
-	close(current.hold)
-	if _, err := keys.Authenticate(t.Context(), authn.Credentials{Key: "wrong"}); !errors.Is(err, authn.ErrUnknownKey) {
-		t.Errorf("got %v", err)
-	}
+		var wg sync.WaitGroup
+		for range 20 {
+			wg.Go(func() {
+				if _, err := keys.Authenticate(t.Context(), authn.Credentials{Key: "wrong"}); !errors.Is(err, authn.ErrUnavailable) {
+					t.Errorf("got %v", err)
+				}
+			})
+		}
+		wg.Wait()
+		if n := current.most.Load(); n < 1 || n > 2 {
+			t.Errorf("%d questions to the leader at one time", n)
+		}
+		// Once the leader answers, so do we.
+		close(current.hold)
+		if _, err := keys.Authenticate(t.Context(), authn.Credentials{Key: "wrong"}); !errors.Is(err, authn.ErrUnknownKey) {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 func TestRecheck(t *testing.T) {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/bench"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -201,7 +202,7 @@ func TestBenchInterrupted(t *testing.T) {
 	t.Parallel()
 	n := serveInProcess(t)
 	p := launch(t, "bench", "--addr", n.url, "--key", testKey, "--duration", "1m", "--connections", "2", "--operations", "table-create")
-	await(t, "the measurement", func() bool { return strings.Contains(p.stderr.String(), "table-create, connections: 2") })
+	await.True(t, "the measurement", func() bool { return strings.Contains(p.stderr.String(), "table-create, connections: 2") })
 	if err := p.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
@@ -291,7 +292,7 @@ func TestBenchObjectives(t *testing.T) {
 	}
 	// On a busy machine, the answers can be too slow or too few for a while.
 	every.Store(1500)
-	await(t, "a run that meets the objectives in spite of an error", func() bool {
+	await.True(t, "a run that meets the objectives in spite of an error", func() bool {
 		code, stdout, _ := command(t, append(args, "--slo")...)
 		return code == exitDone && strings.Contains(stdout, "502")
 	})

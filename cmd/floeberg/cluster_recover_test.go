@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -19,7 +20,7 @@ func TestClusterRecover(t *testing.T) {
 	running := func() *process {
 		t.Helper()
 		p := launch(t, serve...)
-		await(t, "readiness", func() bool {
+		await.True(t, "readiness", func() bool {
 			code, _ := request(t, testKey, "GET", "http://"+at+"/ready", "")
 			return code == http.StatusOK
 		})

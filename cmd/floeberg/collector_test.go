@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
 )
@@ -37,7 +38,7 @@ func TestAuditAtCollector(t *testing.T) {
 		http := port.Address(t)
 		p := launch(t, "serve", "--data-dir", at("data"), "--http-listen", http, "--cluster-listen", "127.0.0.1:0", "--gossip-listen", "127.0.0.1:0",
 			"--audit-log", at("audit.jsonl")+",syslog+tls://"+address, "--audit-tls-cert", at("n1", "node.crt"), "--audit-tls-key", at("n1", "node.key"))
-		await(t, "a change", func() bool {
+		await.True(t, "a change", func() bool {
 			code, _ := request(t, testKey, "POST", "http://"+http+"/v1/default/namespaces", fmt.Sprintf(`{"namespace":["n%d"]}`, process))
 			return code == 200
 		})
@@ -47,7 +48,7 @@ func TestAuditAtCollector(t *testing.T) {
 		if code := p.exit(t); code != exitDone {
 			t.Fatalf("exit code %d", code)
 		}
-		await(t, "the last record", func() bool { return strings.Count(collected.String(), `"event":"end"`) == process+1 })
+		await.True(t, "the last record", func() bool { return strings.Count(collected.String(), `"event":"end"`) == process+1 })
 	}
 
 	lines := strings.SplitAfter(collected.String(), "\n")

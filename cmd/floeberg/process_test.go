@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
 )
@@ -50,7 +51,7 @@ func launch(t *testing.T, args ...string) *process {
 		_ = p.Process.Signal(syscall.SIGTERM)
 		select {
 		case <-done:
-		case <-time.After(30 * time.Second):
+		case <-time.After(await.Patience):
 			_ = p.Process.Kill()
 			<-done
 		}
@@ -76,18 +77,9 @@ func (p *process) exit(t *testing.T) int {
 			t.Fatal(err)
 		}
 		return 0
-	case <-time.After(60 * time.Second):
+	case <-time.After(await.Patience):
 		t.Fatalf("it did not end:\n%s", p.stderr.String())
 		return -1
-	}
-}
-
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(60 * time.Second); !done(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
 	}
 }
 
@@ -117,7 +109,7 @@ func TestServeAsAProcess(t *testing.T) {
 	dir, at := filepath.Join(t.TempDir(), "data"), port.Address(t)
 	args := []string{"serve", "--data-dir", dir, "--http-listen", at, "--cluster-listen", "127.0.0.1:0", "--gossip-listen", "127.0.0.1:0"}
 	p := launch(t, args...)
-	await(t, "readiness", func() bool {
+	await.True(t, "readiness", func() bool {
 		code, _ := request(t, testKey, "GET", "http://"+at+"/ready", "")
 		return code == http.StatusOK
 	})
@@ -158,7 +150,7 @@ func TestMemoryLimit(t *testing.T) {
 		at := port.Address(t)
 		launch(t, "serve", "--memory-mb", "256", "--data-dir", t.TempDir(), "--http-listen", at, "--cluster-listen", "127.0.0.1:0", "--gossip-listen", "127.0.0.1:0")
 		var metrics string
-		await(t, "metrics", func() (ok bool) {
+		await.True(t, "metrics", func() (ok bool) {
 			var code int
 			code, metrics = request(t, testKey, "GET", "http://"+at+"/metrics", "")
 			return code == http.StatusOK
@@ -193,7 +185,7 @@ func TestDevClusterSurvivesAKilledNode(t *testing.T) {
 	}
 	t.Parallel()
 	p := launch(t, "dev")
-	await(t, "the cluster", func() bool { return strings.Contains(p.stdout.String(), "Ctrl-C stops") })
+	await.True(t, "the cluster", func() bool { return strings.Contains(p.stdout.String(), "Ctrl-C stops") })
 	shown := p.stdout.String()
 	nodes := regexp.MustCompile(`(?m)^  node\d  (http\S+)   kill -9 (\d+)`).FindAllStringSubmatch(shown, -1)
 	key := regexp.MustCompile(`Admin key:  (\S+)`).FindStringSubmatch(shown)
@@ -219,7 +211,7 @@ func TestDevClusterSurvivesAKilledNode(t *testing.T) {
 	if code, answer := ask(address[1], "POST", "/v1/default/namespaces", `{"namespace":["a"]}`); code != http.StatusOK {
 		t.Errorf("%d %s", code, answer)
 	}
-	await(t, "the node to come back", func() bool { return strings.Contains(p.stdout.String(), "node1 is ready") })
+	await.True(t, "the node to come back", func() bool { return strings.Contains(p.stdout.String(), "node1 is ready") })
 	if code, answer := ask(nodes[0][1], "GET", "/v1/default/namespaces/a", ""); code != http.StatusOK {
 		t.Errorf("%d %s", code, answer)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 )
 
@@ -22,7 +23,7 @@ func openTerminal(t *testing.T) (person, program *os.File) {
 	t.Helper()
 	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {
-		t.Skipf("no terminals here: %v", err)
+		t.Fatal(err)
 	}
 	t.Cleanup(func() { person.Close() })
 	if err := unix.IoctlSetPointerInt(int(person.Fd()), unix.TIOCSPTLCK, 0); err != nil {
@@ -66,7 +67,7 @@ func atTerminal(t *testing.T, answer string, args ...string) (code int, seen str
 		_, _ = io.Copy(screen, person)
 	}()
 	if answer != "" {
-		await(t, "the question", func() bool { return strings.Contains(screen.String(), "[y/N] ") })
+		await.True(t, "the question", func() bool { return strings.Contains(screen.String(), "[y/N] ") })
 		if _, err := person.WriteString(answer + "\n"); err != nil {
 			t.Fatal(err)
 		}

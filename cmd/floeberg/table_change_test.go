@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // The catalog is changed by commands alone, except that they create no tables.
@@ -76,7 +77,7 @@ func TestChangesAtATerminal(t *testing.T) {
 		t.Errorf("dropped %v", dropped)
 	}
 	file := strings.TrimPrefix(made.MetadataLocation, "file://")
-	await(t, "the purge", func() bool {
+	await.True(t, "the purge", func() bool {
 		_, err := os.Stat(file)
 		return os.IsNotExist(err)
 	})

@@ -1,12 +1,13 @@
 package main
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // A dropped table's files are purged by a job that one can watch. The job of a
@@ -26,22 +27,15 @@ func TestTaskCommands(t *testing.T) {
 		return tasks
 	}
 	// Looked at once: a task that waits may run again a moment later.
-	find := func() (done, stuck management.Task, ok bool) {
+	var done, stuck management.Task
+	await.Success(t, "one purge to end and one to fail", func() error {
 		ended, waiting := list("done"), list("waiting")
 		if len(ended) < 1 || len(waiting) < 1 || waiting[0].LastError == nil {
-			return done, stuck, false
+			return fmt.Errorf("done: %+v, waiting: %+v", ended, waiting)
 		}
-		return ended[0], waiting[0], true
-	}
-	deadline := time.After(30 * time.Second)
-	done, stuck, ok := find()
-	for ; !ok; done, stuck, ok = find() {
-		select {
-		case <-deadline:
-			t.Fatalf("done: %+v, waiting: %+v", list("done"), list("waiting"))
-		case <-time.After(20 * time.Millisecond):
-		}
-	}
+		done, stuck = ended[0], waiting[0]
+		return nil
+	})
 	if done.Name != "sound" || done.FilesDeleted == 0 || stuck.Name != "changed" || stuck.Failures == 0 {
 		t.Errorf("done %+v, waiting %+v", done, stuck)
 	}

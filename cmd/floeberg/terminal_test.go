@@ -17,6 +17,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/app"
 	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
 )
@@ -62,7 +63,7 @@ func serveInProcess(t *testing.T, settings ...string) *served {
 		}
 	})
 	n.url = a.URL()
-	await(t, "readiness", func() bool {
+	await.True(t, "readiness", func() bool {
 		code, _ := request(t, testKey, http.MethodGet, n.url+"/ready", "")
 		return code == http.StatusOK
 	})

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -192,19 +193,21 @@ func TestWebErrorsExplain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := &faultInjector{script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
-				response, err := answer(r, tc.status, tc.body)
-				response.Header.Set("X-Ms-Error-Code", tc.code)
-				return response, err
-			}}
-			err := open(t, tc.root, storage.Config{
-				Timeouts: storage.Timeouts{BackoffBase: time.Millisecond, Total: 10 * time.Millisecond},
-				GCS:      storage.GCSConfig{Endpoint: "http://host", NoAuth: true, Transport: w},
-				Azure:    storage.AzureConfig{AccountKey: "a2V5", Transport: w},
-			}).Put(context.Background(), tc.root+"/x", bytes.Repeat([]byte("x"), 10))
-			if !errors.Is(err, tc.want) || !strings.Contains(err.Error(), tc.says) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("Put: %v, want %v that says %q", err, tc.want, tc.says)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				w := &faultInjector{script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
+					response, err := answer(r, tc.status, tc.body)
+					response.Header.Set("X-Ms-Error-Code", tc.code)
+					return response, err
+				}}
+				err := open(t, tc.root, storage.Config{
+					Timeouts: storage.Timeouts{BackoffBase: time.Millisecond, Total: 10 * time.Millisecond},
+					GCS:      storage.GCSConfig{Endpoint: "http://host", NoAuth: true, Transport: w},
+					Azure:    storage.AzureConfig{AccountKey: "a2V5", Transport: w},
+				}).Put(context.Background(), tc.root+"/x", bytes.Repeat([]byte("x"), 10))
+				if !errors.Is(err, tc.want) || !strings.Contains(err.Error(), tc.says) || strings.Contains(err.Error(), "\n") {
+					t.Errorf("Put: %v, want %v that says %q", err, tc.want, tc.says)
+				}
+			})
 		})
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/azurite"
 	"github.com/floeberg/floeberg/test/gcsserver"
 )
@@ -48,7 +49,7 @@ func answerLost(pass func() *http.Response) error {
 // configuration that reaches them through a script.
 func webStores(t *testing.T) map[string]func(t *testing.T, w *faultInjector) (root string, cfg storage.Config) {
 	t.Helper()
-	impatient := storage.Timeouts{Attempt: 10 * time.Second, BackoffBase: time.Millisecond, BackoffMax: 4 * time.Millisecond}
+	impatient := storage.Timeouts{Attempt: await.Patience, BackoffBase: time.Millisecond, BackoffMax: 4 * time.Millisecond}
 	google, azure := gcsserver.Start(t, "bucket"), azurite.Start(t, "container")
 	own := func(t *testing.T, w *faultInjector) string {
 		transport := http.DefaultTransport.(*http.Transport).Clone()

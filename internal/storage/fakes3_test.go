@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // fakeS3 is as much of an S3 server as it takes to misbehave on purpose. That
@@ -56,12 +57,12 @@ func (f *fakeS3) stop() {
 	f.Close()
 }
 
-// config reaches the fake impatiently.
+// config reaches the fake, with short pauses between attempts.
 func (f *fakeS3) config() storage.Config {
 	return storage.Config{
 		S3: storage.S3Config{Endpoint: f.URL, AccessKeyID: "key", SecretAccessKey: "very-secret", PathStyle: true},
 		Timeouts: storage.Timeouts{
-			Attempt:     5 * time.Second,
+			Attempt:     await.Patience,
 			BackoffBase: time.Millisecond,
 			BackoffMax:  4 * time.Millisecond,
 		},

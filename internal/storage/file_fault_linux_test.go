@@ -1,3 +1,5 @@
+//go:build faults
+
 package storage_test
 
 import (

@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // fakeGoogle answers as Google's services for tokens and objects do.
@@ -82,7 +83,7 @@ func gcsIssuer(t *testing.T, f *fakeGoogle) storage.Issuer {
 
 func issuerOf(t *testing.T, root string, cfg storage.Config) storage.Issuer {
 	t.Helper()
-	cfg.Timeouts = storage.Timeouts{Attempt: 5 * time.Second, BackoffBase: 1}
+	cfg.Timeouts = storage.Timeouts{Attempt: await.Patience, BackoffBase: 1}
 	issuer, err := storage.OpenIssuer(root, cfg, false)
 	if err != nil || issuer == nil {
 		t.Fatal(issuer, err)

@@ -8,9 +8,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // stuck is a transport that does not listen to contexts, as a system call on a
@@ -36,45 +38,40 @@ func stuckConfig(s *stuck) storage.Config {
 	}
 }
 
-func await(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !condition(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain: %s", what)
-		}
-	}
-}
-
 // A store that hangs costs its callers an error in time, and the process no
 // more goroutines than there are slots, however many callers there are.
 func TestDeadStoreIsBounded(t *testing.T) {
 	// Not parallel: it counts goroutines.
-	s := &stuck{release: make(chan struct{})}
-	store := open(t, bucketRoot, stuckConfig(s))
-	before := runtime.NumGoroutine()
+	synctest.Test(t, func(t *testing.T) {
+		s := &stuck{release: make(chan struct{})}
+		store := open(t, bucketRoot, stuckConfig(s))
+		before := runtime.NumGoroutine()
 
-	var group sync.WaitGroup
-	var unavailable atomic.Int64
-	begun := time.Now()
-	for range 200 {
-		group.Go(func() {
-			if _, err := store.Exists(context.Background(), place); errors.Is(err, storage.ErrUnavailable) {
-				unavailable.Add(1)
-			} else {
-				t.Errorf("Exists: %v, want ErrUnavailable", err)
-			}
-		})
-	}
-	group.Wait()
-	if took := time.Since(begun); took > 5*time.Second {
-		t.Errorf("200 callers of a dead store waited %s", took)
-	}
-	if entered := s.entered.Load(); unavailable.Load() != 200 || entered > 4 {
-		t.Errorf("%d of 200 were told so; %d reached the store, 4 may", unavailable.Load(), entered)
-	}
-	await(t, "all goroutines end but those that are stuck", func() bool { return runtime.NumGoroutine() <= before+4+2 })
-	close(s.release)
-	await(t, "goroutines end", func() bool { return runtime.NumGoroutine() <= before })
+		var group sync.WaitGroup
+		var unavailable atomic.Int64
+		begun := time.Now()
+		for range 200 {
+			group.Go(func() {
+				if _, err := store.Exists(context.Background(), place); errors.Is(err, storage.ErrUnavailable) {
+					unavailable.Add(1)
+				} else {
+					t.Errorf("Exists: %v, want ErrUnavailable", err)
+				}
+			})
+		}
+		group.Wait()
+		if took := time.Since(begun); took > time.Second {
+			t.Errorf("200 callers of a dead store waited %s", took)
+		}
+		if entered := s.entered.Load(); unavailable.Load() != 200 || entered > 4 {
+			t.Errorf("%d of 200 were told so; %d reached the store, 4 may", unavailable.Load(), entered)
+		}
+		synctest.Wait()
+		if more := runtime.NumGoroutine() - before; more > 4+2 {
+			t.Errorf("%d goroutines remain for 4 stuck requests", more)
+		}
+		close(s.release) // synctest.Test fails if a goroutine does not end now
+	})
 }
 
 // When it answers again, it is used again.
@@ -99,7 +96,7 @@ func TestStoreRecovers(t *testing.T) {
 		}
 	}
 	close(hanging)
-	await(t, "the store answers", func() bool {
+	await.True(t, "the store answers", func() bool {
 		body, err := store.Get(context.Background(), place, 10)
 		return err == nil && string(body) == "back"
 	})
@@ -115,7 +112,7 @@ func TestFullQueueRefusesAtOnce(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var group sync.WaitGroup
 	group.Go(func() { _, _ = store.Exists(ctx, place) })
-	await(t, "the slot is taken", func() bool { return s.entered.Load() == 1 })
+	await.True(t, "the slot is taken", func() bool { return s.entered.Load() == 1 })
 
 	// One of two more callers waits, the other is sent away without waiting.
 	refused := make(chan error, 2)
@@ -153,17 +150,21 @@ func TestCallerDeadlineHoldsDespiteRetries(t *testing.T) {
 
 func TestRetryingEndsInTime(t *testing.T) {
 	t.Parallel()
-	fake := newFakeS3(t, func(_ *fakeS3, _ int, w http.ResponseWriter, _ *http.Request) bool {
-		return refuse(w, 503, "SlowDown")
+	synctest.Test(t, func(t *testing.T) {
+		cfg := storage.Config{S3: storage.S3Config{Endpoint: "http://127.0.0.1:1", AccessKeyID: "a", SecretAccessKey: "b", Transport: &faultInjector{
+			script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
+				return answer(r, 503, "<Error><Code>SlowDown</Code></Error>")
+			},
+		}}}
+		cfg.Timeouts.BackoffBase, cfg.Timeouts.BackoffMax = time.Millisecond, 4*time.Millisecond
+		cfg.Timeouts.Attempts = 1 << 30
+		cfg.Timeouts.Total = 50 * time.Millisecond
+		begun := time.Now()
+		if _, err := open(t, bucketRoot, cfg).Exists(context.Background(), place); !errors.Is(err, storage.ErrUnavailable) {
+			t.Errorf("Exists: %v, want ErrUnavailable", err)
+		}
+		if took := time.Since(begun); took > time.Second {
+			t.Errorf("it took %s", took)
+		}
 	})
-	cfg := fake.config()
-	cfg.Timeouts.Attempts = 1 << 30
-	cfg.Timeouts.Total = 50 * time.Millisecond
-	begun := time.Now()
-	if _, err := open(t, bucketRoot, cfg).Exists(context.Background(), place); !errors.Is(err, storage.ErrUnavailable) {
-		t.Errorf("Exists: %v, want ErrUnavailable", err)
-	}
-	if took := time.Since(begun); took > 5*time.Second {
-		t.Errorf("it took %s", took)
-	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // fakeSTS answers requests for temporary credentials.
@@ -61,7 +62,7 @@ const (
 func openIssuer(t *testing.T, f *fakeSTS, s3 storage.S3Config) storage.Issuer {
 	t.Helper()
 	s3.AccessKeyID, s3.SecretAccessKey, s3.Transport = "own-key", ownSecret, f
-	issuer, err := storage.OpenIssuer("s3://lake/wh", storage.Config{S3: s3, Timeouts: storage.Timeouts{Attempt: time.Second, BackoffBase: 1}}, false)
+	issuer, err := storage.OpenIssuer("s3://lake/wh", storage.Config{S3: s3, Timeouts: storage.Timeouts{Attempt: await.Patience, BackoffBase: 1}}, false)
 	if err != nil {
 		t.Fatal(err)
 	}

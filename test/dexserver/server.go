@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/process"
 )
 
@@ -88,21 +89,18 @@ func config(issuer string, port int) []byte {
 	return raw
 }
 
-// rotationPatience is enough for two checks of the key's age.
-const rotationPatience = 70 * time.Second
-
 // AwaitAnotherKey waits until the server has rotated the key that signed a token, and returns a
 // new token.
 func (s *Server) AwaitAnotherKey(t testing.TB, signed string) string {
 	t.Helper()
 	before := keyOf(t, signed)
-	for deadline := time.Now().Add(rotationPatience); time.Now().Before(deadline); time.Sleep(250 * time.Millisecond) {
-		if next := s.Login(t); keyOf(t, next) != before {
-			return next
-		}
-	}
-	t.Fatalf("Dex still signs with the same key after %s", rotationPatience)
-	return ""
+	var next string
+	await.True(t, "Dex to sign with another key", func() bool {
+		time.Sleep(200 * time.Millisecond) // each login computes a bcrypt hash
+		next = s.Login(t)
+		return keyOf(t, next) != before
+	})
+	return next
 }
 
 // keyOf returns the id of the key that signed a token.

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
@@ -73,7 +74,7 @@ func Start(t testing.TB, nodes [3]string) *Proxy {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), startPatience)
 	defer cancel()
-	err = cluster.Await(ctx, "HAProxy to listen", func(ctx context.Context) error {
+	err = await.Check(ctx, "HAProxy to listen", func(ctx context.Context) error {
 		select {
 		case <-exited:
 			return fmt.Errorf("the process exited: %s", p.printed.String())

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/haproxy"
 )
 
@@ -167,7 +167,7 @@ func TestLossOnAKeptConnection(t *testing.T) {
 	// writes its log after the answer.
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
-	err := cluster.Await(ctx, "HAProxy to log a request that it sent to another node", func(context.Context) error {
+	err := await.Check(ctx, "HAProxy to log a request that it sent to another node", func(context.Context) error {
 		if n := proxy.Redispatched(); n != 1 {
 			return fmt.Errorf("got %d", n)
 		}

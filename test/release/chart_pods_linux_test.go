@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/network"
@@ -242,7 +243,7 @@ func (p *pods) start(hosts ...int) {
 	ctx, cancel := context.WithTimeout(p.t.Context(), time.Minute)
 	defer cancel()
 	for i, pod := range p.list {
-		err := cluster.Await(ctx, pod.name+" to be ready", func(ctx context.Context) error {
+		err := await.Check(ctx, pod.name+" to be ready", func(ctx context.Context) error {
 			res, err := p.client(i).Do(ctx, client.Request{Method: http.MethodGet, Path: spec.Containers[0].ReadinessProbe.HTTPGet.Path})
 			if err == nil && res.Status != http.StatusOK {
 				err = fmt.Errorf("%s", res)

@@ -16,8 +16,8 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/network"
 	"github.com/floeberg/floeberg/test/output"
 )
@@ -193,7 +193,7 @@ func (s *service) await(t *testing.T, what string, command ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	err := cluster.Await(ctx, what, func(context.Context) error {
+	err := await.Check(ctx, what, func(context.Context) error {
 		var out output.Buffer
 		cmd := exec.Command("chroot", append([]string{s.root}, command...)...)
 		cmd.Stdout, cmd.Stderr = &out, &out

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
 	"github.com/floeberg/floeberg/test/process"
@@ -90,7 +90,7 @@ func (k *kubernetes) await(what string, check func() error) {
 	k.t.Helper()
 	ctx, cancel := context.WithTimeout(k.t.Context(), 2*time.Minute)
 	defer cancel()
-	if err := cluster.Await(ctx, what, func(context.Context) error { return check() }); err != nil {
+	if err := await.Check(ctx, what, func(context.Context) error { return check() }); err != nil {
 		k.t.Fatal(err)
 	}
 }

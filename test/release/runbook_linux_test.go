@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
 	"github.com/floeberg/floeberg/test/network"
 	"github.com/floeberg/floeberg/test/s3server"
@@ -225,7 +225,7 @@ func (o *operator) await(what string, ready func() error) {
 	o.t.Helper()
 	ctx, cancel := context.WithTimeout(o.t.Context(), time.Minute)
 	defer cancel()
-	if err := cluster.Await(ctx, what, func(context.Context) error { return ready() }); err != nil {
+	if err := await.Check(ctx, what, func(context.Context) error { return ready() }); err != nil {
 		o.t.Fatal(err)
 	}
 }

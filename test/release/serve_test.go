@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // serve runs the command of a node until the node is ready, and then stops it.
@@ -24,7 +24,7 @@ func serve(t *testing.T, cmd *exec.Cmd, ready func() error) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	missing := cluster.Await(ctx, "the node to be ready", func(context.Context) error { return ready() })
+	missing := await.Check(ctx, "the node to be ready", func(context.Context) error { return ready() })
 	// Buildah starts the program through others, which would kill it if they got the signal.
 	program, err := strconv.Atoi(run(t, "", "pgrep", "--pgroup", strconv.Itoa(cmd.Process.Pid), "--exact", "floeberg"))
 	if err != nil {

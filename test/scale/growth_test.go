@@ -45,13 +45,13 @@ func TestGrowth(t *testing.T) {
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("ready %s after a restart with %d tables", await(t, patience(count), "the node to be ready", node.Ready), count)
+	t.Logf("ready %s after a restart with %d tables", timeUntil(t, patience(count), "the node to be ready", node.Ready), count)
 	for i, n := range some {
 		if diff := cmp.Diff(want[i], loadFilled(t, c, n)); diff != "" {
 			t.Errorf("table %d after the restart (-before +after):\n%s", n, diff)
 		}
 	}
-	await(t, patience(count), "the database to finish its work", func(ctx context.Context) error {
+	timeUntil(t, patience(count), "the database to finish its work", func(ctx context.Context) error {
 		before := processorTime(t, node)
 		select {
 		case <-time.After(time.Second):

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/scale"
@@ -37,12 +38,13 @@ func patience(count int) time.Duration {
 	return 2*time.Minute + time.Duration(count)*5*time.Millisecond
 }
 
-func await(t *testing.T, within time.Duration, what string, holds func(context.Context) error) time.Duration {
+// timeUntil waits for a condition, and returns how long that took.
+func timeUntil(t *testing.T, within time.Duration, what string, holds func(context.Context) error) time.Duration {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
 	begun := time.Now()
-	if err := cluster.Await(ctx, what, holds); err != nil {
+	if err := await.Check(ctx, what, holds); err != nil {
 		t.Fatal(err)
 	}
 	return time.Since(begun).Round(time.Millisecond)
@@ -97,7 +99,7 @@ func TestRestore(t *testing.T) {
 	run(t, &first, addr, "backup", "create", "--output", "json")
 	t.Logf("commits before: %s", load.during(t.Context(), func() { time.Sleep(calmTime(count)) }, leader))
 	for _, n := range s.Nodes {
-		await(t, patience(count), n.ID+" to cut its log", func(ctx context.Context) error { return isCut(ctx, n) })
+		timeUntil(t, patience(count), n.ID+" to cut its log", func(ctx context.Context) error { return isCut(ctx, n) })
 	}
 	t.Logf("commits meanwhile: %s", load.during(t.Context(), func() { join(t, s, count) }, leader))
 	run(t, &second, addr, "backup", "create", "--output", "json")
@@ -149,7 +151,7 @@ func join(t *testing.T, s *cluster.Cluster, count int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	took := await(t, patience(count), "the new node to be a voter", func(context.Context) error {
+	took := timeUntil(t, patience(count), "the new node to be a voter", func(context.Context) error {
 		var members []struct {
 			ID   string `json:"id"`
 			Role string `json:"role"`
@@ -162,7 +164,7 @@ func join(t *testing.T, s *cluster.Cluster, count int) {
 		}
 		return fmt.Errorf("members: %+v", members)
 	})
-	ready := await(t, patience(count), "the new node to be ready", node.Ready)
+	ready := timeUntil(t, patience(count), "the new node to be ready", node.Ready)
 	t.Logf("a node with an empty disk became a voter %s after its start, and ready %s later", took, ready)
 	c := client.New(client.Options{URLs: []string{node.URL}, Token: cluster.Key})
 	must(t, c, client.Request{Method: http.MethodGet, Path: c.TablePath("many", "pattern")})
@@ -188,7 +190,7 @@ func isCut(ctx context.Context, n *cluster.Node) error {
 // archived waits until the log is archived up to an index.
 func archived(t *testing.T, s *cluster.Cluster, index uint64) {
 	t.Helper()
-	await(t, time.Minute, "the log to be archived", func(ctx context.Context) error {
+	timeUntil(t, time.Minute, "the log to be archived", func(ctx context.Context) error {
 		at := 0.0
 		for _, n := range s.Nodes {
 			m, err := n.Metrics(ctx)

@@ -21,6 +21,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/authn/oidc"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 func TestEveryAlgorithmThatIsTaken(t *testing.T) {
@@ -458,7 +459,7 @@ func TestKeysThatAreTakenOut(t *testing.T) {
 	}
 	p.publish(second)
 	c.pass(5 * time.Minute)
-	await(t, "the key to be out", func() bool {
+	await.True(t, "the key to be out", func() bool {
 		_, err := ask(tokens, old)
 		return word(t, err) == "token_signature"
 	})
@@ -611,15 +612,6 @@ func TestOptionsThatAreMissing(t *testing.T) {
 	} {
 		if _, err := oidc.New(opts); err == nil {
 			t.Errorf("%+v is enough", opts)
-		}
-	}
-}
-
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !done(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn/oidc"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/oidcserver"
 )
 
@@ -41,7 +42,7 @@ func TestARealProvider(t *testing.T) {
 	is(first)
 	server.Restart(t)
 	second := server.Login(t)
-	await(t, "the new key", func() bool { _, err := ask(tokens, second); return err == nil })
+	await.True(t, "the new key", func() bool { _, err := ask(tokens, second); return err == nil })
 	is(second)
 	if _, err := ask(tokens, first); word(t, err) != "token_signature" {
 		t.Errorf("a token of the old key: %v", err)

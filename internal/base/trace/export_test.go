@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/trace"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/output"
 )
 
@@ -53,7 +54,7 @@ func next(t *testing.T, calls <-chan call) call {
 	select {
 	case c := <-calls:
 		return c
-	case <-time.After(20 * time.Second):
+	case <-time.After(await.Patience):
 		t.Error("the collector was not called")
 		return call{}
 	}
