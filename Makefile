@@ -113,13 +113,11 @@ processes: test-tools build
 .PHONY: tools
 tools: test-tools engines-tools ## Install the tools of all tests
 
-# Go builds all of these.
+# Only tools that Go builds belong here.
 .PHONY: test-tools
 test-tools:
 	@test/tools/s3server.sh
 	@test/tools/oidcserver.sh
-	@test/tools/dex.sh
-	@test/tools/otelcol.sh
 
 .PHONY: faults-tools
 faults-tools:
@@ -129,6 +127,8 @@ faults-tools:
 
 .PHONY: engines-tools
 engines-tools: test-tools
+	@test/tools/dex.sh
+	@test/tools/otelcol.sh
 	@test/tools/minio.sh
 	@test/tools/seaweedfs.sh
 	@test/tools/gcsserver.sh
