@@ -38,7 +38,8 @@ func TestBench(t *testing.T) {
 	n.fill(t)
 	before := n.namespaces(t)
 	var report bench.Report
-	n.asJSON(t, &report, "bench", "--duration", "60ms", "--connections", "1,3")
+	// With a rate, all requests are sent, however slow the machine is.
+	n.asJSON(t, &report, "bench", "--duration", "60ms", "--rate", "200", "--connections", "1,3")
 	var found []string
 	all := []string{"namespace-create", "namespace-drop", "namespace-list", "namespace-get", "table-list", "table-load",
 		"table-load-304", "table-exists", "table-rename", "commit-properties", "append", "append-shared", "transaction", "mixed-read", "mixed-write", "table-create", "table-drop"}
@@ -47,7 +48,7 @@ func TestBench(t *testing.T) {
 			found = append(found, res.Operation)
 		}
 		if mixed := strings.HasPrefix(res.Operation, "mixed-"); mixed && res.Requests == 0 && res.Failed == 0 {
-			continue // the time was only enough for requests of the other kind
+			continue // all requests were of the other kind
 		}
 		if res.Requests == 0 || res.Failed > 0 || res.PerSecond <= 0 || res.P50Ms <= 0 || res.P50Ms > res.P99Ms || res.P99Ms > res.P999Ms {
 			t.Errorf("%+v", res)
@@ -136,7 +137,7 @@ func TestBenchWithErrors(t *testing.T) {
 		}
 		return true
 	})
-	code, stdout, stderr := command(t, "bench", "--addr", proxy, "--key", testKey, "--operations", "table-load", "--duration", "1s", "--connections", "2", "--output", "json")
+	code, stdout, stderr := command(t, "bench", "--addr", proxy, "--key", testKey, "--operations", "table-load", "--duration", "200ms", "--rate", "200", "--connections", "2", "--output", "json")
 	var report bench.Report
 	if err := json.Unmarshal([]byte(stdout), &report); err != nil {
 		t.Fatalf("%v: %s %s", err, stdout, stderr)
@@ -192,7 +193,7 @@ func TestBenchOfAnotherMachine(t *testing.T) {
 		_, _ = w.Write(bytes.ReplaceAll(answer.Body.Bytes(), []byte(n.root), []byte(elsewhere)))
 		return true
 	})
-	code, stdout, stderr := command(t, "bench", "--addr", proxy, "--key", testKey, "--operations", "append-shared", "--duration", "100ms", "--connections", "1")
+	code, stdout, stderr := command(t, "bench", "--addr", proxy, "--key", testKey, "--operations", "append-shared", "--duration", "100ms", "--rate", "50", "--connections", "1")
 	if lines := strings.Split(strings.TrimSpace(stdout), "\n"); code != exitDone || len(lines) != 2 {
 		t.Errorf("exit code %d, %s %s", code, stdout, stderr)
 	}
