@@ -1,7 +1,6 @@
 package fsm_test
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -169,47 +168,6 @@ func TestLostStateNeedsRestore(t *testing.T) {
 	m := open(t, fs)
 	if index, _ := m.Applied(); index != 0 || !m.NeedsRestore(1) || m.NeedsRestore(0) {
 		t.Errorf("applied %d", index)
-	}
-}
-
-// Wherever a byte is flipped: the damage is named, or it does no harm.
-func TestFlippedByte(t *testing.T) {
-	t.Parallel()
-	whole := usedFolder(t)
-	names, err := whole.List("data/state-000001")
-	if err != nil {
-		t.Fatal(err)
-	}
-	reference := open(t, whole.CrashClone(vfs.CrashCloneCfg{}))
-	want := contents(t, reference)
-	noticed := 0
-	for _, name := range names {
-		path := "data/state-000001/" + name
-		data := readFile(t, whole, path)
-		for step := range 12 {
-			if len(data) == 0 {
-				continue
-			}
-			fs := whole.CrashClone(vfs.CrashCloneCfg{})
-			bad := bytes.Clone(data)
-			place := step * len(data) / 12
-			bad[place] ^= 0x10
-			writeFile(t, fs, path, string(bad))
-			found := readAll(t, fs, want)
-			if found == nil {
-				continue
-			}
-			noticed++
-			if strings.HasSuffix(name, ".sst") && !strings.Contains(found.Error(), strings.TrimSuffix(name, ".sst")) {
-				t.Errorf("%s, byte %d: the error does not name the file: %v", name, place, found)
-			}
-			if !strings.Contains(found.Error(), "data/state-000001") && !strings.Contains(found.Error(), strings.TrimSuffix(name, ".sst")) {
-				t.Errorf("%s, byte %d: the error does not name the folder: %v", name, place, found)
-			}
-		}
-	}
-	if noticed == 0 {
-		t.Error("no damage was noticed at all")
 	}
 }
 

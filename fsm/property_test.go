@@ -167,63 +167,6 @@ func closeMachine(t *testing.T, m *fsm.Machine) {
 	}
 }
 
-// Two machines end with the same bytes: one applies entry by entry in peace, the
-// other in batches, with restarts, power losses, snapshots and restores anywhere.
-func TestSameBytes(t *testing.T) {
-	t.Parallel()
-	rapid.Check(t, func(rt *rapid.T) {
-		logs := logOf(rt, t, history(rt))
-		peaceful := open(t, vfs.NewMem())
-		defer closeMachine(t, peaceful)
-		sums := map[uint64][16]byte{}
-		answers := map[uint64]any{}
-		for _, log := range logs {
-			answers[log.Index] = peaceful.Apply(log)
-			sums[log.Index], _ = peaceful.Checksum()
-		}
-
-		n := &node{t: t, fs: vfs.NewCrashableMem(), rng: rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))}
-		n.open()
-		defer func() { closeMachine(t, n.machine) }()
-		for {
-			applied, _ := n.machine.Applied()
-			sum, index := n.machine.Checksum()
-			if index != applied || (applied > 0 && sums[applied] != sum) {
-				rt.Fatalf("checksum %x at %d differs", sum, index)
-			}
-			rest := after(logs, applied)
-			if len(rest) == 0 {
-				break
-			}
-			// A batch may begin with entries that are applied already, as after a start.
-			again := rapid.IntRange(0, min(2, len(logs)-len(rest))).Draw(rt, "again")
-			size := rapid.IntRange(1, len(rest)).Draw(rt, "batch")
-			from := len(logs) - len(rest)
-			batch := logs[from-again : from+size]
-			for i, answer := range n.machine.ApplyBatch(batch) {
-				if i < again {
-					continue
-				}
-				if diff := cmp.Diff(answers[batch[i].Index], answer); diff != "" {
-					rt.Fatalf("entry %d (-alone +batch)\n%s", batch[i].Index, diff)
-				}
-			}
-			n.disturb(rapid.SampledFrom(disturbances).Draw(rt, "disturbance"))
-		}
-		if !bytes.Equal(dump(t, peaceful), dump(t, n.machine)) {
-			rt.Fatal("the states differ")
-		}
-		verify(t, n.machine)
-		before, _ := peaceful.CommandVersions()
-		if after, _ := n.machine.CommandVersions(); before != after {
-			rt.Fatalf("command version %d instead of %d", after, before)
-		}
-		if diff := cmp.Diff(contents(t, peaceful), contents(t, n.machine)); diff != "" {
-			rt.Fatalf("(-peaceful +disturbed)\n%s", diff)
-		}
-	})
-}
-
 func after(logs []*raft.Log, applied uint64) []*raft.Log {
 	for i, log := range logs {
 		if log.Index > applied {

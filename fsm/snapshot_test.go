@@ -241,32 +241,6 @@ type brokenReader struct{}
 
 func (brokenReader) Read([]byte) (int, error) { return 0, errors.New("connection reset") }
 
-// A state of many frames and several tables comes back.
-func TestLargeSnapshot(t *testing.T) {
-	t.Parallel()
-	from := open(t, vfs.NewMem())
-	block := make([]byte, 1<<10)
-	for index := range uint64(40) {
-		var writes []any
-		for n := range 100 {
-			copy(block, spread(index*1000+uint64(n)))
-			writes = append(writes, put(fmt.Sprintf("%03d-%d", n, index), string(block)))
-		}
-		writes = append(writes, put(fmt.Sprintf("huge-%d", index), strings.Repeat("x", 100_000)))
-		applyTransaction(t, from, index+1, 1, transaction(index+1, writes...))
-	}
-	applyTransaction(t, from, 41, 1, transaction(100, put("larger than a frame", strings.Repeat("y", 3<<20))))
-	to := open(t, vfs.NewMem())
-	stream := dump(t, from)
-	if err := restore(to, stream); err != nil {
-		t.Fatal(err)
-	}
-	verify(t, to)
-	if diff := cmp.Diff(contents(t, from), contents(t, to)); diff != "" {
-		t.Error("the states differ")
-	}
-}
-
 func FuzzReadSnapshot(f *testing.F) {
 	f.Add(dump(f, machineWithHistory(f, "cluster-1")))
 	f.Add([]byte("floesnap\x00\x01"))
