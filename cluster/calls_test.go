@@ -80,7 +80,6 @@ func TestInvalidCalls(t *testing.T) {
 
 func TestInvalidConnections(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1, TCP: true})
 	for name, bytes := range map[string]string{
 		"another protocol": "GET / HTTP/1.1\r\n\r\n",
 		"an unknown kind":  "\x7f",
@@ -88,24 +87,28 @@ func TestInvalidConnections(t *testing.T) {
 		"garbage to calls": "\x02" + strings.Repeat("x", 100),
 	} {
 		t.Run(name, func(t *testing.T) {
-			conn, err := net.Dial("tcp", c.Address(0))
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer func() { _ = conn.Close() }()
-			if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
-				t.Fatal(err)
-			}
-			if _, err := conn.Write([]byte(bytes)); err != nil {
-				t.Fatal(err)
-			}
-			var netErr net.Error
-			if _, err := io.Copy(io.Discard, conn); errors.As(err, &netErr) && netErr.Timeout() {
-				t.Error("the connection was left open")
-			}
+			t.Parallel()
+			clustertest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{Nodes: 1})
+				conn, err := c.Network.Dial(t.Context(), "client", c.Address(0))
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer func() { _ = conn.Close() }()
+				if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
+					t.Fatal(err)
+				}
+				if _, err := conn.Write([]byte(bytes)); err != nil {
+					t.Fatal(err)
+				}
+				var netErr net.Error
+				if _, err := io.Copy(io.Discard, conn); errors.As(err, &netErr) && netErr.Timeout() {
+					t.Error("the connection was left open")
+				}
+				mustPropose(t, c.Node(0), put("a", "1"))
+			})
 		})
 	}
-	mustPropose(t, c.Node(0), put("a", "1"))
 }
 
 func TestStatus(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -231,6 +232,36 @@ func TestSnapshotAndRestore(t *testing.T) {
 			t.Errorf("after the state was lost: %q", got)
 		}
 		sumsAgree(t, c)
+	})
+}
+
+// A node that restarts before raft's next check takes a snapshot soon. Otherwise the log that it reads
+// at the start would grow for ever.
+func TestSnapshotAfterRestart(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		var snapshots atomic.Int64
+		c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
+			o.GossipListen, o.SnapshotThreshold, o.SnapshotInterval = "", 20, time.Hour
+			o.Events.SnapshotTaken = func(time.Duration, int64) { snapshots.Add(1) }
+		}})
+		for i := range 30 {
+			mustPropose(t, c.Node(0), put(fmt.Sprint(i), "1"))
+		}
+		if got := snapshots.Load(); got != 0 {
+			t.Fatalf("%d snapshots before the restart", got)
+		}
+		c.KillNode(0)
+		c.StartNode(0)
+		c.Await("a snapshot", func() string {
+			if snapshots.Load() == 0 {
+				return "there is none"
+			}
+			return ""
+		})
+		if got := mustRead(t, c.Node(0), "29"); got != "1" {
+			t.Errorf("read %q", got)
+		}
 	})
 }
 

@@ -55,7 +55,7 @@ func TestProposalsAreAppliedOnce(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
-		ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
 		var wg sync.WaitGroup
 		var mu sync.Mutex
@@ -150,7 +150,7 @@ func TestLinearizability(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
-		ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
 		var order atomic.Int64 // of calls and returns; many have the same virtual time
 		var mu sync.Mutex

@@ -50,7 +50,7 @@ func awaitRemoved(t *testing.T, c *clustertest.Cluster, i int) {
 	}
 }
 
-// terms returns the terms of all running nodes except one.
+// termOf returns the term of the leader.
 func termOf(t *testing.T, c *clustertest.Cluster) uint64 {
 	t.Helper()
 	return c.Node(c.Leader()).Status().Term

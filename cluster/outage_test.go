@@ -17,7 +17,7 @@ func TestReplicationAfterARestart(t *testing.T) {
 		away := c.Follower()
 		c.StopNode(away)
 		mustPropose(t, c.Node(c.Leader()), put("a", "1"))
-		time.Sleep(time.Minute) // Raft's pauses reach their longest
+		time.Sleep(15 * time.Second) // Raft's pauses reach their longest
 		start := time.Now()
 		c.StartNode(away)
 		c.WaitReady()
