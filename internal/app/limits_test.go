@@ -127,7 +127,7 @@ func TestCertificateReload(t *testing.T) {
 // ended waits for the node to close a connection, and returns the data that it sent before.
 func ended(t *testing.T, conn net.Conn) string {
 	t.Helper()
-	if err := conn.SetReadDeadline(time.Now().Add(await.Patience)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(time.Minute)); err != nil { // less than the limit for idle connections
 		t.Fatal(err)
 	}
 	said, err := io.ReadAll(conn)

@@ -128,7 +128,9 @@ func TestAuditLogRotation(t *testing.T) {
 			// Refused, and recorded with the whole name.
 			path := namespaces + "/" + strings.Repeat("x", 250) + "%1F" + strings.Repeat("y", 250)
 			await.True(t, "the files", func() bool {
-				n.must(t, 404, "DELETE", path, "")
+				for range 20 { // a megabyte takes hundreds
+					n.must(t, 404, "DELETE", path, "")
+				}
 				return test.satisfied(files())
 			})
 			n.stop(t)
