@@ -19,8 +19,8 @@ shift 2
 command -v apt-get >/dev/null || { echo "missing on this machine: $*. Without apt-get, install it by hand." >&2; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# Only root can update the system's lists of packages, so these are in a folder of their own. As root, apt downloads as the user _apt.
-chmod 755 "$work"
+# Only root can update the system's lists of packages, so these are in a folder of their own.
+chmod 755 "$work" # root downloads them as the user _apt
 mkdir -p "$work/lists/partial"
 apt=(apt-get -qq -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work")
 "${apt[@]}" update >&2
