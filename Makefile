@@ -180,11 +180,11 @@ rival: build ## Measure beside rustberg and write the tables into docs/benchmark
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 .PHONY: release
-release: dist ## Build the archives and packages of a release in dist/, and test them
+release: dist ## Build a release and test it; needs Debian, root and micromamba
 	go test -v -count=1 -timeout 30m ./test/release -run 'Reproducible|GoInstall|Packages|Runbook|Container|Compose|Chart' -dist $(CURDIR)/dist
 
 .PHONY: dist
-dist:
+dist: ## Build the archives and packages of a release in dist/
 	VERSION='$(VERSION)' LDFLAGS='$(LDFLAGS)' SOURCE_DATE_EPOCH=$(word 2,$(SOURCE)) deploy/package/build.sh $(PLATFORMS)
 
 .PHONY: fuzz
