@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
@@ -25,7 +24,6 @@ func TestReadAtOnceThroughAnotherNode(t *testing.T) {
 	for i := range nodes {
 		nodes[i] = c.At(i)
 	}
-	began := time.Now()
 	var next atomic.Int64
 	errs := make([]error, workers)
 	var wg sync.WaitGroup
@@ -41,8 +39,6 @@ func TestReadAtOnceThroughAnotherNode(t *testing.T) {
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
-	took := time.Since(began)
-	t.Logf("%d writes, each read at once through another node, in %s (%.0f/s)", writes, took.Round(time.Millisecond), writes/took.Seconds())
 }
 
 // freshness is one worker with its own namespace and table.

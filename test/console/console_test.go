@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/dexserver"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // hostile is a property that would run a script if a page did not escape it.
@@ -118,16 +119,16 @@ func TestConsole(t *testing.T) {
 func addTable(t *testing.T, c *cluster.Cluster) {
 	t.Helper()
 	all := c.Client()
-	do(t, all, http.StatusOK, client.NamespaceRequest(all, map[string]string{"owner": hostile}, "fleet"))
-	do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "fleet", "north & 'south' + 100%"))
+	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, map[string]string{"owner": hostile}, "fleet"))
+	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "fleet", "north & 'south' + 100%"))
 	r := client.CreateTableRequest(all, "fleet", "ships")
 	body := r.Body.(client.Object)
 	body["partition-spec"] = client.Object{"spec-id": 0, "fields": []client.Object{{"name": "b", "transform": "bucket[16]", "source-id": 1}}}
 	body["properties"] = client.Object{"comment": hostile}
-	table, err := do(t, all, http.StatusOK, r).Table()
+	table, err := must.Do(t, all, http.StatusOK, r).Table()
 	if err != nil {
 		t.Fatal(err)
 	}
 	requirements, updates := table.Append("main", client.NewSnapshotID())
-	do(t, all, http.StatusOK, client.CommitRequest(all, "fleet", "ships", requirements, updates))
+	must.Do(t, all, http.StatusOK, client.CommitRequest(all, "fleet", "ships", requirements, updates))
 }

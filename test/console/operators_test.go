@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestConsoleForOperators uses the pages about warehouses, backups, keys and the audit log.
@@ -18,8 +19,8 @@ func TestConsoleForOperators(t *testing.T) {
 		"--snapshot-store", "file://" + filepath.Join(dir, "snapshots"), "--warehouse-locations", "file://" + dir,
 	}})
 	all := c.Client()
-	do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "fleet"))
-	do(t, all, http.StatusOK, client.CreateTableRequest(all, "fleet", "ships"))
+	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "fleet"))
+	must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, "fleet", "ships"))
 	b := newBrowser(t)
 	b.open(c.Nodes[0].URL + "/ui/warehouses")
 	b.signIn(cluster.Key)
@@ -54,7 +55,7 @@ func TestConsoleForOperators(t *testing.T) {
 	secret := b.textOf("#secret")
 	b.look("key")
 	reader := all.With(func(o *client.Options) { o.Token = secret })
-	do(t, reader, http.StatusOK, client.Request{Method: http.MethodGet, Path: "/v1/config"})
+	must.Do(t, reader, http.StatusOK, client.Request{Method: http.MethodGet, Path: "/v1/config"})
 	b.follow("I have copied it")
 	b.read("Last used")
 	b.look("keys")
@@ -66,7 +67,7 @@ func TestConsoleForOperators(t *testing.T) {
 	b.read("This is permanent")
 	b.follow("Revoke")
 	b.read("The key was revoked.")
-	do(t, reader, http.StatusUnauthorized, client.Request{Method: http.MethodGet, Path: "/v1/config"})
+	must.Do(t, reader, http.StatusUnauthorized, client.Request{Method: http.MethodGet, Path: "/v1/config"})
 
 	b.follow("Backups")
 	b.read("Test restore")
@@ -88,7 +89,7 @@ func TestConsoleForOperators(t *testing.T) {
 	b.click("[name=follow]")
 	b.follow("Filter")
 	b.read("follow=yes")
-	do(t, all, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: all.TablePath("fleet", "ships")})
+	must.Do(t, all, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: all.TablePath("fleet", "ships")})
 	b.read("DropTable")
 
 	b.follow("Backups")

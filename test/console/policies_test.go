@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // TestConsolePolicies changes policies in the console.
@@ -14,8 +15,8 @@ func TestConsolePolicies(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})
 	all := c.Client()
-	do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "fleet"))
-	do(t, all, http.StatusOK, client.CreateTableRequest(all, "fleet", "ships"))
+	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "fleet"))
+	must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, "fleet", "ships"))
 	b := newBrowser(t)
 	b.open(c.Nodes[0].URL + "/ui/policies")
 	b.signIn(cluster.Key)
@@ -44,7 +45,7 @@ func TestConsolePolicies(t *testing.T) {
 	b.look("policy-review")
 
 	// Somebody else is faster.
-	do(t, all, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": adminsMay}})
+	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": adminsMay}})
 	b.follow("Apply")
 	b.read("has changed these policies meanwhile")
 	b.look("policy-race")
@@ -58,9 +59,9 @@ func TestConsolePolicies(t *testing.T) {
 	b.look("policy-diff")
 
 	// The catalog as a key sees it that may read another namespace only.
-	do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "harbour"))
-	do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{"name": "pilot", "groups": []string{"pilots"}}})
-	do(t, all, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": adminsMay + pilotsMay}})
+	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "harbour"))
+	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{"name": "pilot", "groups": []string{"pilots"}}})
+	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": adminsMay + pilotsMay}})
 	b.open(c.Nodes[0].URL + "/ui/catalog/table?in=fleet&in=ships")
 	b.follow("Who may read this table?")
 	b.read("no policy permits it")

@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/dexserver"
+	"github.com/floeberg/floeberg/test/must"
 )
 
 // signInAtProvider signs in at an identity provider on another site than the console, and returns
@@ -75,7 +76,7 @@ func addHistory(t *testing.T, c *cluster.Cluster, count int) {
 	var doc struct {
 		Metadata client.Object `json:"metadata"`
 	}
-	ships := do(t, all, http.StatusOK, client.Request{Method: http.MethodGet, Path: all.TablePath("fleet", "ships")})
+	ships := must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodGet, Path: all.TablePath("fleet", "ships")})
 	if err := json.Unmarshal(ships.Body, &doc); err != nil {
 		t.Fatal(err)
 	}
@@ -122,5 +123,5 @@ func addHistory(t *testing.T, c *cluster.Cluster, count int) {
 	if err := os.WriteFile(file, raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: all.NamespacePath("fleet") + "/register", Body: client.Object{"name": "log", "metadata-location": "file://" + file}})
+	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: all.NamespacePath("fleet") + "/register", Body: client.Object{"name": "log", "metadata-location": "file://" + file}})
 }
