@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/uuid"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 func TestTableLifecycle(t *testing.T) {
@@ -113,13 +113,7 @@ func TestOneNameOneTable(t *testing.T) {
 // janitorIdle waits until the node's files to be deleted are.
 func (c *Catalog) janitorIdle(t *testing.T) {
 	t.Helper()
-	deadline := time.Now().Add(10 * time.Second)
-	for c.files.janitor.waiting.Load() > 0 {
-		if time.Now().After(deadline) {
-			t.Fatal("files still wait to be deleted after 10 s")
-		}
-		time.Sleep(time.Millisecond)
-	}
+	await.True(t, "the janitor to delete its files", func() bool { return c.files.janitor.waiting.Load() == 0 })
 }
 
 func TestCommitsThatDoNotContradictAllLand(t *testing.T) {

@@ -45,16 +45,15 @@ func (f *finder) search(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	defer v.Close()
 	now := f.queue.ledger.NowMs()
 	if v.Index == f.index && (f.next == 0 || now < f.next) {
-		v.Close()
 		return nil
 	}
 	f.index, f.next, f.candidates = v.Index, 0, nil
 	missing, swept, sweepErr := f.sweep.missing(v, now)
 	stale := &command.Transaction{}
 	err = errors.Join(sweepErr, f.readFronts(v, now, stale))
-	v.Close()
 	if err != nil {
 		f.reset()
 	}

@@ -3,7 +3,6 @@ package tasks
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"time"
 
@@ -88,7 +87,7 @@ func (s sweep) missing(v *state.View, nowMs uint64) (entries [][]byte, next swee
 		return true
 	})
 	if err != nil {
-		return nil, s, errors.Join(err, failed)
+		return nil, s, err
 	}
 	if v.CommandVersion >= command.TaskIndexVersion {
 		next.untilMs = cmp.Or(s.untilMs, max(v.TimeMs, nowMs)+milliseconds(lateWrites))

@@ -74,5 +74,5 @@ func (w *walk) metadataLogs(ctx context.Context, t *iceberg.Table) (logs [][]ice
 		}
 		log = old.MetadataLog()
 	}
-	return logs, nil
+	return logs, nil //nolint:nilerr // an old file that is missing or unreadable ends the chain
 }
