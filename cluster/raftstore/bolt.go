@@ -1,15 +1,14 @@
 package raftstore
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
+	"reflect"
 
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 )
 
-// The file has the layout of hashicorp/raft-boltdb, with which older programs write it. That library does not give
-// out its database, which the journal and the limit of the size need.
+// The buckets of raft-boltdb.
 var (
 	// logBucket has the entries by their index.
 	logBucket = []byte("logs")
@@ -17,66 +16,35 @@ var (
 	valueBucket = []byte("conf")
 )
 
-// errNoKey is returned when valueBucket lacks a key. Raft recognizes the error by its text.
-var errNoKey = errors.New("not found")
+// errNoKey is returned when valueBucket lacks a key.
+var errNoKey = raftboltdb.ErrKeyNotFound
 
-// openBolt opens the file and creates its buckets.
-func openBolt(path string) (*bbolt.DB, error) {
-	// The map makes finding free pages cheap in a file that was cut often.
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockTimeout, FreelistType: bbolt.FreelistMapType})
-	if err != nil {
-		return nil, err
-	}
-	err = db.Update(func(tx *bbolt.Tx) error {
-		_, err := tx.CreateBucketIfNotExists(logBucket)
-		if err == nil {
-			_, err = tx.CreateBucketIfNotExists(valueBucket)
-		}
-		return err
+// openBolt opens the file, and returns the library's store and the database in it.
+func openBolt(path string) (*raftboltdb.BoltStore, *bbolt.DB, error) {
+	store, err := raftboltdb.New(raftboltdb.Options{
+		Path: path,
+		// The map makes finding free pages cheap in a file that was cut often.
+		BoltOptions: &bbolt.Options{Timeout: lockTimeout, FreelistType: bbolt.FreelistMapType},
 	})
 	if err != nil {
-		_ = db.Close() // the transaction's error matters more
-		return nil, err
+		return nil, nil, err
 	}
-	return db, nil
+	db, err := databaseOf(store)
+	if err != nil {
+		return nil, nil, errors.Join(err, store.Close())
+	}
+	return store, db, nil
 }
 
-// edgeIndex returns the index of the entry to which edge moves a cursor; 0 if there are no entries.
-func edgeIndex(db *bbolt.DB, edge func(*bbolt.Cursor) (key, value []byte)) (index uint64, err error) {
-	err = db.View(func(tx *bbolt.Tx) error {
-		if key, _ := edge(tx.Bucket(logBucket).Cursor()); key != nil {
-			index = binary.BigEndian.Uint64(key)
-		}
-		return nil
-	})
-	return index, err
-}
+// errLibrary is returned if raft-boltdb has changed its private fields.
+var errLibrary = errors.New("this program was built with an unsupported version of hashicorp/raft-boltdb: BoltStore.conn is not its database")
 
-// deleteEntries deletes the entries from low to high, both included.
-func deleteEntries(db *bbolt.DB, low, high uint64) error {
-	return db.Update(func(tx *bbolt.Tx) error {
-		entries := tx.Bucket(logBucket).Cursor()
-		key, _ := entries.Seek(binary.BigEndian.AppendUint64(nil, low))
-		for ; key != nil && binary.BigEndian.Uint64(key) <= high; key, _ = entries.Next() {
-			if err := entries.Delete(); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-func putValue(db *bbolt.DB, key, value []byte) error {
-	return db.Update(func(tx *bbolt.Tx) error { return tx.Bucket(valueBucket).Put(key, value) })
-}
-
-// getValue returns the value of a key, or errNoKey.
-func getValue(db *bbolt.DB, key []byte) (value []byte, err error) {
-	err = db.View(func(tx *bbolt.Tx) error {
-		if value = bytes.Clone(tx.Bucket(valueBucket).Get(key)); value == nil {
-			return errNoKey
-		}
-		return nil
-	})
-	return value, err
+// databaseOf returns the database of the library's store, which is a private field. The journal needs it, to move its
+// entries and record its position in one transaction.
+func databaseOf(store any) (*bbolt.DB, error) {
+	field := reflect.ValueOf(store).Elem().FieldByName("conn")
+	if !field.IsValid() || field.Type() != reflect.TypeFor[*bbolt.DB]() || field.IsNil() {
+		return nil, errLibrary
+	}
+	return (*bbolt.DB)(field.UnsafePointer()), nil
 }

@@ -223,7 +223,7 @@ func TestMissingEntry(t *testing.T) {
 	applied := func() uint64 { return 30 }
 	s.applied.Store(&applied)
 	log := s.Log()
-	if err := errors.Join(log.DeleteRange(1, 10), deleteEntries(s.db, 50, 50)); err != nil {
+	if err := errors.Join(log.DeleteRange(1, 10), s.bolt.DeleteRange(50, 50)); err != nil {
 		t.Fatal(err)
 	}
 	var entry raft.Log

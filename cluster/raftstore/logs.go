@@ -7,7 +7,6 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
-	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
@@ -22,7 +21,7 @@ var _ raft.LogStore = (*Log)(nil)
 func (l *Log) FirstIndex() (index uint64, err error) {
 	inJournal, _ := l.store.journal.Bounds() // first, because its entries move to bolt
 	err = l.store.guard(func() error {
-		index, err = edgeIndex(l.store.db, (*bbolt.Cursor).First)
+		index, err = l.store.bolt.FirstIndex()
 		return err
 	})
 	if index == 0 {
@@ -35,7 +34,7 @@ func (l *Log) FirstIndex() (index uint64, err error) {
 func (l *Log) LastIndex() (index uint64, err error) {
 	_, inJournal := l.store.journal.Bounds()
 	err = l.store.guard(func() error {
-		index, err = edgeIndex(l.store.db, (*bbolt.Cursor).Last)
+		index, err = l.store.bolt.LastIndex()
 		return err
 	})
 	return max(index, inJournal), err

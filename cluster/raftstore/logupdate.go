@@ -71,7 +71,7 @@ func (l *Log) deleteNow(low, high uint64) error {
 	if err := l.store.move(); err != nil {
 		return err
 	}
-	return l.store.update(func() error { return deleteEntries(l.store.db, low, high) })
+	return l.store.update(func() error { return l.store.bolt.DeleteRange(low, high) })
 }
 
 // update carries out a transaction of bolt. If it fails and takes effect, the node stops. The next transaction could

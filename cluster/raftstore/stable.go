@@ -33,14 +33,14 @@ func (s *stable) Get(key []byte) ([]byte, error) { return s.store.get(key) }
 func (s *stable) GetUint64(key []byte) (uint64, error) { return s.store.getUint64(key) }
 
 func (s *Store) set(key, value []byte) error {
-	return s.update(func() error { return putValue(s.db, key, sealValue(key, value)) })
+	return s.update(func() error { return s.bolt.Set(key, sealValue(key, value)) })
 }
 
 // get returns the value of a key, or errNoKey.
 func (s *Store) get(key []byte) ([]byte, error) {
 	var stored []byte
 	err := s.guard(func() (err error) {
-		stored, err = getValue(s.db, key)
+		stored, err = s.bolt.Get(key)
 		return err
 	})
 	if err != nil {

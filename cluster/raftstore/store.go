@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
@@ -81,8 +82,9 @@ func (o *Options) setDefaults() {
 
 // Store has raft's files: log, term and vote in one bolt file, and the snapshots.
 type Store struct {
-	dir string
-	db  *bbolt.DB
+	dir  string
+	bolt *raftboltdb.BoltStore
+	db   *bbolt.DB // the one in bolt
 	// journal has the newest entries until they move to bolt. moving is held meanwhile, and moveSoon wakes mover.
 	journal   journal.Journal
 	moving    sync.Mutex
@@ -179,7 +181,7 @@ func (s *Store) EndedRaft() bool { return s.damage.ended.Load() }
 
 func (s *Store) openLog() error {
 	err := s.guard(func() (err error) {
-		s.db, err = openBolt(s.path())
+		s.bolt, s.db, err = openBolt(s.path())
 		return err
 	})
 	var refused *fs.PathError
@@ -189,7 +191,7 @@ func (s *Store) openLog() error {
 		return nil
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return fmt.Errorf("%w: %s", ErrInUse, s.path())
-	case errors.Is(err, ErrDamaged):
+	case errors.Is(err, ErrDamaged), errors.Is(err, errLibrary):
 		return err
 	case errors.As(err, &refused), errors.As(err, &failed):
 		return fmt.Errorf("cluster: raft log %s: %w", s.path(), err)
@@ -216,7 +218,7 @@ func (s *Store) Close() error {
 	go func() {
 		done <- catchPanic(func() error {
 			s.mover.Wait()
-			return errors.Join(s.closeJournal(), s.db.Close())
+			return errors.Join(s.closeJournal(), s.bolt.Close())
 		})
 	}()
 	if s.damage.err() == nil {
