@@ -2,7 +2,6 @@ package audit
 
 import (
 	"errors"
-	"io"
 	"log/slog"
 	"slices"
 	"time"
@@ -100,7 +99,7 @@ func (o *Options) complete() error {
 		o.Now = time.Now
 	}
 	if o.Logger == nil {
-		o.Logger = slog.New(slog.NewTextHandler(io.Discard, nil))
+		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	return nil
 }
