@@ -413,6 +413,15 @@ func PurgeKey(location string, taskID []byte) []byte {
 	return append(purgesAt(location), taskID...)
 }
 
+// PurgeTaskID returns the id of the task in a key of PurgeKey. ok is false for PurgesEndedKey.
+func PurgeTaskID(key []byte) (id []byte, ok bool) {
+	const taskIDBytes = 16 // a UUID
+	if len(key) <= taskIDBytes {
+		return nil, false
+	}
+	return key[len(key)-taskIDBytes:], true
+}
+
 // PurgesEndedKey returns a key whose revision changes when any purge ends. It is not in the range of any location.
 func PurgesEndedKey() []byte { return []byte{byte(SpacePurge)} }
 

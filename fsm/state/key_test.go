@@ -237,6 +237,9 @@ func TestPurgeRanges(t *testing.T) {
 			if within(state.PurgesEndedKey(), state.PurgesBelow(location)) || within(state.PurgesEndedKey(), state.PurgesAt(location)) {
 				t.Errorf("%s: the mark of the last end is taken for a purge", location)
 			}
+			if got, ok := state.PurgeTaskID(key); !ok || !bytes.Equal(got, id) {
+				t.Errorf("%s: the task of the key is %x, want %x", location, got, id)
+			}
 		}
 	}
 }
