@@ -133,6 +133,7 @@ engines-tools: test-tools
 	@test/tools/seaweedfs.sh
 	@test/tools/gcsserver.sh
 	@test/tools/azurite.sh
+	@for tool in curl jq; do command -v $$tool || test/tools/apt.sh $$tool; done
 	@test/tools/haproxy.sh
 	@test/tools/prometheus.sh
 	@test/tools/chromium.sh
