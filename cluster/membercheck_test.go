@@ -316,3 +316,23 @@ func TestNoRemovalByAnotherCluster(t *testing.T) {
 		mustPropose(t, c.Node(alone), put("a", "1"))
 	})
 }
+
+// A removed node gets no more entries, so a request that waits for one ends with the removal.
+func TestRemovalEndsWaits(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Adjust: quick(3)})
+		leader := c.Leader()
+		gone := (leader + 1) % 3
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		waited := make(chan error, 1)
+		go func() { waited <- c.Node(gone).WaitApplied(ctx, 1_000_000) }()
+		if err := c.Node(leader).Remove(t.Context(), clustertest.ID(gone)); err != nil {
+			t.Fatal(err)
+		}
+		if err := <-waited; !errors.Is(err, cluster.ErrUnavailable) || !errors.Is(err, cluster.ErrRemoved) || ctx.Err() != nil {
+			t.Errorf("the wait ended with: %v", err)
+		}
+	})
+}

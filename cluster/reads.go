@@ -114,16 +114,17 @@ func (r *reads) catchUp(ctx context.Context) error {
 		return nil
 	}
 	view, err := r.view(ctx, Linearizable, 0)
-	if err != nil {
-		return err
+	if err == nil {
+		view.Close()
+	} else if r.life.isRemoved() {
+		return nil
 	}
-	view.Close()
-	return nil
+	return err
 }
 
 // WaitApplied waits until this node has applied the entry. It returns ErrUnavailable if the
-// context ends. If the node's disk fails or is too slow to follow the leader, it does not wait for
-// longer than ReadyDelay. A node that was cut off waits, because it catches up as soon as it returns.
+// context ends or the node is removed. If the node's disk fails or is too slow to follow the leader, it does not
+// wait for longer than ReadyDelay. A node that was cut off waits, because it catches up as soon as it returns.
 func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
 	return n.reads.waitApplied(ctx, index)
 }
@@ -135,6 +136,9 @@ func (r *reads) waitApplied(ctx context.Context, index uint64) error {
 	began := time.Now()
 	defer trace.Begin(ctx, trace.Freshness).End()
 	for {
+		if err := r.life.checkRemoved(); err != nil {
+			return err
+		}
 		if reason := r.cannotFollow(time.Since(began)); reason != "" {
 			return fmt.Errorf("%w: %w: entry %d is not applied here: %s", ErrUnavailable, ErrDisk, index, reason)
 		}
