@@ -136,7 +136,7 @@ func (s *stage) quiet(t *testing.T, what string) {
 // Raft reads the entries of a request without their data. They are sent with it, in parts.
 func TestLargeRequestIsSentInParts(t *testing.T) {
 	t.Parallel()
-	log := openStore(t).Log()
+	log := openStore(t, t.TempDir()).Log()
 	whole := entries(3, 1, 2, 3, 4, 5)
 	for _, i := range []int{1, 2, 3} {
 		whole[i].Data = bytes.Repeat([]byte{byte(i)}, 3<<20)

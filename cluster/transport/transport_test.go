@@ -58,9 +58,9 @@ func connected(t *testing.T, opts Options) *Transport {
 	return tr
 }
 
-func openStore(t *testing.T) *raftstore.Store {
+func openStore(t *testing.T, dir string) *raftstore.Store {
 	t.Helper()
-	store, err := raftstore.Open(raftstore.Options{Dir: t.TempDir()})
+	store, err := raftstore.Open(raftstore.Options{Dir: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +131,8 @@ func callInPipeline(tr *Transport, req *raft.AppendEntriesRequest) (accepted boo
 func TestFollowerCommitsOnlyComparedEntries(t *testing.T) {
 	t.Parallel()
 	for name, send := range map[string]func(*Transport, *raft.AppendEntriesRequest) (bool, error){"call": call, "pipeline": callInPipeline} {
-		store := openStore(t)
+		dir := t.TempDir()
+		store := openStore(t, dir)
 		leader := connected(t, Options{Committed: func(uint64) (uint64, bool) { return 0, false }})
 		conf := raft.DefaultConfig()
 		conf.LocalID, conf.Logger = "follower", hclog.NewNullLogger()
@@ -157,8 +158,11 @@ func TestFollowerCommitsOnlyComparedEntries(t *testing.T) {
 		if err := follower.Shutdown().Error(); err != nil {
 			t.Error(err)
 		}
+		if err := store.Close(); err != nil {
+			t.Fatal(err)
+		}
 		var got []uint64
-		err = store.Log().Backwards(func(entry *raft.Log) (bool, error) {
+		err = openStore(t, dir).Log().Backwards(func(entry *raft.Log) (bool, error) {
 			got = slices.Insert(got, 0, entry.Term)
 			return false, nil
 		})

@@ -26,6 +26,9 @@ var forbidden = []string{
 // machine, and must end after it.
 var common = []string{"FloebergNoLeader", "FloebergRedundancyLost", "FloebergNodeDown", "FloebergNodeBehind", "FloebergDiskAlmostFull", "FloebergAuditLogFails"}
 
+// lasting are the alerts that faults or the load cause, and that may outlast the test.
+var lasting = []string{"FloebergClockWrong", "FloebergSnapshotsFail", "FloebergRequestsFail", "FloebergCommitsSlow", "FloebergCommitConflicts"}
+
 // watch is a Prometheus with the rules for operators.
 type watch struct {
 	server *prometheus.Server
@@ -35,11 +38,15 @@ type watch struct {
 
 func newWatch(t *testing.T, nodes []*cluster.Node) *watch {
 	t.Helper()
-	rules := prometheus.Rules(t)
-	for _, name := range slices.Concat(forbidden, common) {
-		if !slices.ContainsFunc(rules, func(r prometheus.Rule) bool { return r.Alert == name }) {
-			t.Fatalf("no rule has the alert %s", name)
+	var alerts []string
+	for _, rule := range prometheus.Rules(t) {
+		if rule.Alert != "" {
+			alerts = append(alerts, rule.Alert)
 		}
+	}
+	slices.Sort(alerts)
+	if known := slices.Sorted(slices.Values(slices.Concat(forbidden, common, lasting))); !slices.Equal(slices.Compact(alerts), known) {
+		t.Fatalf("the rules have the alerts %v, but this test judges %v", alerts, known)
 	}
 	var targets []string
 	for _, n := range nodes {

@@ -175,12 +175,14 @@ func letIn(t testing.TB, n *cluster.Node) (status int, body string) {
 // index. It can be stopped meanwhile, and if the others are lost, it serves its own state.
 func TestSlowReturn(t *testing.T) {
 	parallel(t)
-	slowReturn(t)
+	slowReturn(t, await.Patience)
 }
 
-func BenchmarkLimitSlowReturn(b *testing.B) { trial.LimitGaps(b, slowReturn) }
+func BenchmarkLimitSlowReturn(b *testing.B) {
+	trial.LimitGaps(b, func(t testing.TB) load.Gaps { return slowReturn(t, 10*time.Second) })
+}
 
-func slowReturn(t testing.TB) load.Gaps {
+func slowReturn(t testing.TB, stopWithin time.Duration) load.Gaps {
 	m := mesh(t, 3, cluster.Options{})
 	i := m.Follower(t)
 	n, but := m.Nodes[i], m.But(i)
@@ -235,7 +237,7 @@ func slowReturn(t testing.TB) load.Gaps {
 	calm.Go(m.Client(), trial.Workers)
 	calm.AwaitProgress()
 	comingBack()
-	must(t, n.Term(await.Patience))
+	must(t, n.Term(stopWithin))
 	calm.AwaitProgress()
 	began := time.Now()
 	comingBack()
