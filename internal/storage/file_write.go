@@ -56,43 +56,22 @@ func (s *fileStore) writeSynced(in folder, name string, body [][]byte) error {
 	return nil
 }
 
-const (
-	// bufferBytes is the size of a write. Smaller ones take more CPU.
-	bufferBytes = 256 << 10
-	// writebackBytes is how much of a file is written before the disk begins to store it.
-	writebackBytes = 4 << 20
-)
+// bufferBytes is the size of a write. Smaller ones take more CPU.
+const bufferBytes = 256 << 10
 
-// writePieces writes a file, and has the disk store its beginning meanwhile.
+// writePieces writes the pieces of a file.
 func writePieces(f *os.File, body [][]byte) error {
 	if len(body) == 1 {
 		_, err := f.Write(body[0])
 		return err
 	}
-	w := bufio.NewWriterSize(&writebackFile{File: f}, bufferBytes)
+	w := bufio.NewWriterSize(f, bufferBytes)
 	for _, piece := range body {
 		if _, err := w.Write(piece); err != nil {
 			return err
 		}
 	}
 	return w.Flush()
-}
-
-// writebackFile begins to store each part on disk while the next one is written.
-type writebackFile struct {
-	*os.File
-	written, started int64
-}
-
-// Write implements io.Writer.
-func (f *writebackFile) Write(p []byte) (int, error) {
-	n, err := f.File.Write(p)
-	f.written += int64(n)
-	if size := f.written - f.started; size >= writebackBytes {
-		startWriteback(f.File, f.started, size)
-		f.started = f.written
-	}
-	return n, err
 }
 
 // publish gives a finished file its final name, and fails if that name is taken.
