@@ -30,7 +30,9 @@ func TestPlanning(t *testing.T) {
 	c := cluster.Start(t, cluster.Options{})
 	rotation := c.Rotate(t)
 	// The tables are tiny, so more tasks only cost time.
-	session := spark.session(t, map[string]string{"spark.sql.shuffle.partitions": "1", "spark.sql.leafNodeDefaultParallelism": "1"})
+	session := spark.session(t, map[string]string{
+		"spark.sql.shuffle.partitions": "1", "spark.sql.leafNodeDefaultParallelism": "1", "spark.sql.adaptive.enabled": "false",
+	})
 	runJob(t, spark.python, "planning/job.py", map[string]any{
 		"session": session, "uri": rotation.URL, "token": cluster.Key, "seed": numberOf(t, "PLANNING_SEED", 1),
 		"statements": numberOf(t, "PLANNING_STATEMENTS", planningStatements), "only_statements": os.Getenv("PLANNING_STATEMENTS") != "",

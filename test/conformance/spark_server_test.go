@@ -118,8 +118,8 @@ func (s sparkTools) serverConf(folder string) map[string]string {
 		"spark.default.parallelism":    "2",
 		"spark.sql.shuffle.partitions": "2",
 
-		// The tables are tiny, so these features only cost time.
-		"spark.sql.adaptive.enabled":           "false",
+		// The tables are tiny, so these features only cost time. Adaptive execution stays on: without it, a rewrite
+		// divides the rows among files by the random names of their old files, and two runs differ.
 		"spark.sql.codegen.wholeStage":         "false",
 		"spark.sql.codegen.factoryMode":        "NO_CODEGEN",
 		"spark.sql.artifact.isolation.enabled": "false",
