@@ -131,3 +131,22 @@ func TestNoChangeWithoutItsRecord(t *testing.T) {
 		t.Errorf("with the record: %+v, %v", res, err)
 	}
 }
+
+// A node whose own state is old must not refuse a change that the current state allows.
+func TestRefusalsComeFromCurrentState(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []Kind{KindReadOnly, KindNoSuchTable, KindAlreadyExists, KindCommitFailed} {
+		l, old := New(&failingLog{Log: fsmtest.NewLog(t)}, Options{}), true
+		res, err := l.Transact(t.Context(), Change{}, func(_ context.Context, p *Plan) error {
+			if old {
+				old = false
+				return Refuse(kind, "The old state says no")
+			}
+			p.Write(command.PutValue(state.KeysChangedKey(), nil))
+			return nil
+		})
+		if err != nil || res.Revision == 0 {
+			t.Errorf("%s: got %+v, %v", kind, res, err)
+		}
+	}
+}

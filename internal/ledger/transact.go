@@ -191,8 +191,8 @@ func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, proven bool,
 		return Result{}, finished, err
 	case !proven:
 		return Result{}, prove, nil
-	case ch.Key == "" || KindOf(err) == KindRevoked || KindOf(err) == KindCommitUnknown:
-		// Neither is an answer of the state to this request that a repeat should get.
+	case ch.Key == "" || KindOf(err) == KindRevoked || KindOf(err) == KindCommitUnknown || KindOf(err) == KindReadOnly:
+		// None of these is an answer that a repeat of the request should get.
 		return Result{}, finished, err
 	}
 	return l.storeRefusal(ctx, ch, err)
@@ -229,7 +229,7 @@ func dependsOnState(err error) bool {
 	switch KindOf(err) {
 	case KindRevoked, KindNoSuchWarehouse, KindNoSuchNamespace, KindNoSuchTable, KindNoSuchView, KindNoSuchTask,
 		KindNoSuchPolicyVersion, KindPoliciesChanged, KindPolicyLockout,
-		KindWarehouseRefused, KindWarehouseChanged,
+		KindWarehouseRefused, KindWarehouseChanged, KindReadOnly,
 		KindNoSuchKey, KindKeyRefused, KindKeyForbidden,
 		KindAlreadyExists, KindNotEmpty, KindCommitFailed, KindCommitUnknown,
 		KindInvalid, KindForbiddenLocation, KindTooLarge:
