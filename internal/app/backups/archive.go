@@ -13,6 +13,12 @@ import (
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
+// archivedLog is a node's log as the archiver sees it.
+type archivedLog struct{ *cluster.Node }
+
+// Leads implements archive.Log. The first leader of a cluster begins only once the cluster has an id, which names the archive.
+func (l archivedLog) Leads() bool { return l.Node.Leads() && l.ClusterID() != "" }
+
 // startArchiver makes this node archive the log while it leads.
 func (s *Store) startArchiver() error {
 	if s.opts.Config.LogArchiveInterval == 0 {
@@ -20,7 +26,7 @@ func (s *Store) startArchiver() error {
 	}
 	archiver, err := archive.StartArchiver(archive.ArchiverOptions{
 		Archive:  s.openArchive,
-		Log:      s.opts.Node,
+		Log:      archivedLog{s.opts.Node},
 		LogCut:   cluster.ErrLogCut,
 		Bases:    s,
 		Interval: s.opts.Config.LogArchiveInterval,
