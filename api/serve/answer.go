@@ -142,9 +142,11 @@ func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Princi
 // handle runs the route's handler and then checks that the rights have not changed. A
 // change that was made needs no such check: its transaction carried the evidence.
 func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
-	trace.Of(ctx).Authorized(time.Now())
-	ctx, cancel := context.WithTimeout(ctx, max(s.opts.RequestTimeout, c.Route.Timeout))
-	defer cancel()
+	now := time.Now()
+	trace.Of(ctx).Authorized(now)
+	limit := &lazyTimeout{Context: ctx, end: now.Add(max(s.opts.RequestTimeout, c.Route.Timeout))}
+	defer limit.cancel()
+	ctx = limit
 	rep, err := c.Route.Handle(ctx, c)
 	if c.Route.Operates {
 		return rep, err
