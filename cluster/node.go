@@ -80,7 +80,7 @@ type Node struct {
 	shutdownBy error
 }
 
-// NodeMeta is what a node gossips about itself.
+// NodeMeta is a node's description of itself in gossip.
 type NodeMeta = gossip.NodeMeta
 
 // meta returns the metadata that this node gossips.

@@ -21,7 +21,7 @@ func newNode(opts *Options, machine Machine) *Node {
 	return n
 }
 
-// makeParts makes the parts that need raft and gossip. Each gets only what it uses.
+// makeParts makes the parts that need raft and gossip. Each part gets only the parts and options that it uses.
 func (n *Node) makeParts(streams *raftStreams) {
 	o := n.opts
 	n.peers = &peers{

@@ -38,7 +38,7 @@ type reads struct {
 	}
 	inCluster func() bool
 	readIndex func(context.Context) (uint64, error)
-	// writes, progress and readyDelay tell whether this node's disk can follow the leader.
+	// writes, progress and readyDelay show whether this node's disk can follow the leader.
 	writes     *raftstore.Writes
 	progress   *catchUp
 	readyDelay time.Duration

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// memberRecords are what the replicated state has about nodes: whether they were removed or demoted.
+// memberRecords are the records of nodes in the replicated state: whether they were removed or demoted.
 type memberRecords struct {
 	machine viewer
 	propose proposeFunc

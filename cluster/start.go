@@ -127,7 +127,7 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft, noRestore b
 	ref.Store(n.raft)
 	n.consensus.raft, n.consensus.writes = n.raft, n.store.Writes()
 	// A node that has voted has a term. One without a term has a new disk, and does not
-	// know what it voted on an old one.
+	// know the votes on its old one.
 	n.admission.admitted.Store(n.InCluster() || n.raft.CurrentTerm() > 0)
 
 	seen := make(chan raft.Observation, 64)

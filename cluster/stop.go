@@ -63,7 +63,7 @@ func (n *Node) stop() error {
 	}
 	if n.raft != nil {
 		n.store.Release()
-		// Raft answers what is under way, and the coalescer waits for those answers.
+		// Raft answers the pending proposals, and the coalescer waits for those answers.
 		errs = append(errs, n.raft.Shutdown().Error(), n.transport.Close())
 		close(n.consensus.raftEnded)
 		n.transport.CloseStreams()

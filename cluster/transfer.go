@@ -26,7 +26,7 @@ type handover struct {
 	}
 	list   func() []Peer
 	status func(ctx context.Context, id, address string) (*StatusResponse, error)
-	// setHandingOver tells the transport when a transfer begins and ends.
+	// setHandingOver marks the beginning and the end of a transfer in the transport.
 	setHandingOver func(bool)
 }
 

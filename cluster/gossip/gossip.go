@@ -53,7 +53,7 @@ type Options struct {
 	// Join are addresses of other nodes. They are tried while fewer than Expect nodes, or than two, are live.
 	Join   []string
 	Expect int
-	// Meta returns what this node gossips about itself. Required.
+	// Meta returns this node's description of itself. Required.
 	Meta func() *NodeMeta
 	// Halt is called if gossip fails to start after Start has returned. Required.
 	Halt func(error)
@@ -352,7 +352,7 @@ func (g *Gossip) Refresh() {
 	}
 }
 
-// Close tells the other nodes that this one leaves, and stops.
+// Close announces that this node leaves, and stops.
 func (g *Gossip) Close() error {
 	if g == nil {
 		return nil

@@ -32,8 +32,8 @@ type Kind struct {
 	// Run makes one attempt. After an error the task is retried, without limit. Any node may
 	// repeat an attempt that was interrupted, so each step must be idempotent.
 	Run func(ctx context.Context, job *Job) error
-	// Release returns writes for the transaction that finishes or cancels a task. They remove what the
-	// task's creator has written to protect it. If busyUntilMs is not 0, a worker may go on until
+	// Release returns writes for the transaction that finishes or cancels a task. They remove the records with which the
+	// task's creator has protected it. If busyUntilMs is not 0, a worker may go on until
 	// then, and the protection must last as long. Optional.
 	Release func(task *state.Task, busyUntilMs uint64) []*command.Write
 }
@@ -127,7 +127,7 @@ func (q *Queue) Cancel(ctx context.Context, ch ledger.Change, id string) (*Info,
 func (q *Queue) planCancel(p *ledger.Plan, task *state.Task) error {
 	kind, known := q.kinds[task.Kind]
 	if !known {
-		// Only the kind knows what the task holds.
+		// Only the kind can release the task's records.
 		return ledger.Refuse(ledger.KindUnavailable, "This node does not know tasks of the kind %q; ask a node with a newer program", task.Kind)
 	}
 	now := max(q.ledger.NowMs(), task.CreatedMs)
