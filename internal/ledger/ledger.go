@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 // Log is the replicated log and the state that it leads to: a *cluster.Node, or a fake
@@ -111,7 +112,7 @@ func (l *Ledger) WaitApplied(ctx context.Context, index uint64) error {
 		if !errors.Is(err, cluster.ErrUnavailable) || ctx.Err() != nil {
 			return err
 		}
-		pause(ctx, appliedPoll)
+		backoff.Sleep(ctx, appliedPoll)
 	}
 }
 

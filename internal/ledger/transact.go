@@ -8,6 +8,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 // Change is what every mutation carries beside its own arguments.
@@ -115,7 +116,7 @@ func (l *Ledger) Transact(ctx context.Context, ch Change, attempt func(context.C
 			read = local
 			if tries > 2 {
 				// This happens only if many nodes change one entity at once.
-				pause(ctx, time.Duration(1+rand.IntN(2*tries))*time.Millisecond)
+				backoff.Sleep(ctx, time.Duration(1+rand.IntN(2*tries))*time.Millisecond)
 			}
 		}
 		proven = true
@@ -135,15 +136,6 @@ func (l *Ledger) latestOwn(ctx context.Context, read Read) (*state.View, error) 
 		read.Consistency = cluster.Linearizable
 	}
 	return l.View(ctx, read)
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
 }
 
 // next is what follows an attempt.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 // cleanupTime limits the removal, which must outlast the election of a leader.
@@ -41,7 +42,7 @@ func (r *run) cleanUp(ctx context.Context) error {
 		if code := status(err); ctx.Err() != nil || code == http.StatusUnauthorized || code == http.StatusForbidden {
 			return fmt.Errorf("tables and namespaces are left, their names begin with %s: %w", r.namespace, err)
 		}
-		sleep(ctx, time.Second)
+		backoff.Sleep(ctx, time.Second)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 // schedule gives the workers of a phase the times of their requests.
@@ -32,7 +34,7 @@ func (s *schedule) next(ctx context.Context) (due time.Time, ok bool) {
 		return due, false
 	}
 	if wait := time.Until(due); wait > 0 {
-		sleep(ctx, wait)
+		backoff.Sleep(ctx, wait)
 		due = time.Now() // a timer's delay is not the server's
 	}
 	return due, ctx.Err() == nil

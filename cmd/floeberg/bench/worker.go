@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 // worker sends one request at a time, as one connection.
@@ -102,7 +103,7 @@ func (w *worker) work(ctx context.Context, part []*request, s *schedule, found m
 		}
 		found[q].add(w.answered.Sub(due), w.answered, err)
 		if err != nil {
-			sleep(ctx, pauseAfterError)
+			backoff.Sleep(ctx, pauseAfterError)
 		}
 	}
 }
@@ -118,11 +119,4 @@ func (w *worker) attempt(ctx context.Context, q *request) error {
 		w.write, w.second, w.shared = nil, nil, nil
 	}
 	return err
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
