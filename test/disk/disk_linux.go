@@ -78,7 +78,7 @@ func mount(dir, contents string) (*Disk, error) {
 // Set replaces the faults of the disk.
 func (d *Disk) Set(f Faults) { d.state.set(f) }
 
-// Met returns how many requests have failed so far.
+// Met returns how many requests have failed or hung so far.
 func (d *Disk) Met() int {
 	d.state.mu.Lock()
 	defer d.state.mu.Unlock()

@@ -3,6 +3,7 @@
 package disk
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -15,6 +16,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/process"
 )
 
@@ -68,6 +70,48 @@ func TestFaults(t *testing.T) {
 	}
 	if err := file.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestHangs(t *testing.T) {
+	dir := t.TempDir()
+	d := Start(t, filepath.Join(dir, "disk"), filepath.Join(dir, "contents"))
+	if err := os.Mkdir(filepath.Join(d.Dir, "a"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	// start starts a program that writes the file, and waits until it hangs.
+	start := func(file string) *exec.Cmd {
+		before := d.Met()
+		cmd := exec.Command("dd", "if=/dev/zero", "count=1", "of="+filepath.Join(d.Dir, file))
+		if err := process.Start(cmd); err != nil {
+			t.Fatal(err)
+		}
+		if err := await.Check(t.Context(), "a request that hangs", func(context.Context) error {
+			if d.Met() == before {
+				return errors.New("none yet")
+			}
+			return nil
+		}); err != nil {
+			t.Fatal(err)
+		}
+		return cmd
+	}
+	d.Set(Faults{Hangs: true, Only: "a"})
+	if err := os.WriteFile(filepath.Join(d.Dir, "ab"), []byte("data"), 0o600); err != nil {
+		t.Errorf("writing beside the folder that hangs: %v", err)
+	}
+	killed := start("a/killed")
+	if err := killed.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	_ = killed.Wait() // it was killed
+	patient := start("a/patient")
+	d.Set(Faults{})
+	if err := patient.Wait(); err != nil {
+		t.Errorf("a write failed after the disk had returned: %v", err)
+	}
+	if files, err := os.ReadDir(filepath.Join(d.Dir, "a")); err != nil || len(files) != 1 {
+		t.Errorf("files: %v, %v; want only that of the program that has waited", files, err)
 	}
 }
 

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"context"
+	"path"
 	"syscall"
 
 	"github.com/hanwen/go-fuse/v2/fs"
@@ -34,9 +35,17 @@ func (n *node) WrapChild(_ context.Context, ops fs.InodeEmbedder) fs.InodeEmbedd
 	return &node{ops.(*fs.LoopbackNode), n.state}
 }
 
+// fate waits as long as a request for the node, or for its child of that name, takes, and returns its error.
+func (n *node) fate(ctx context.Context, op operation, child string) syscall.Errno {
+	if errno := n.state.hang(ctx, path.Join(n.Path(nil), child)); errno != 0 {
+		return errno
+	}
+	return n.state.fate(op)
+}
+
 func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
 	if flags&(syscall.O_WRONLY|syscall.O_RDWR) != 0 {
-		if errno := n.state.fate(change); errno != 0 {
+		if errno := n.fate(ctx, change, ""); errno != 0 {
 			return nil, 0, errno
 		}
 	}
@@ -45,57 +54,60 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 }
 
 func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
-	if errno := n.state.fate(grow); errno != 0 {
+	if errno := n.fate(ctx, grow, name); errno != 0 {
 		return nil, nil, 0, errno
 	}
 	inode, file, fuseFlags, errno := n.LoopbackNode.Create(ctx, name, flags, mode, out)
-	return inode, n.handle(file, errno), fuseFlags, errno
+	if errno != 0 {
+		return nil, nil, 0, errno
+	}
+	return inode, inode.Operations().(*node).handle(file, 0), fuseFlags, 0
 }
 
 func (n *node) handle(file fs.FileHandle, errno syscall.Errno) fs.FileHandle {
 	if errno != 0 {
 		return nil
 	}
-	return &handle{file.(*fs.LoopbackFile), n.state}
+	return &handle{file.(*fs.LoopbackFile), n}
 }
 
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	if errno := n.state.fate(grow); errno != 0 {
+	if errno := n.fate(ctx, grow, name); errno != 0 {
 		return nil, errno
 	}
 	return n.LoopbackNode.Mkdir(ctx, name, mode, out)
 }
 
 func (n *node) Link(ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	if errno := n.state.fate(grow); errno != 0 {
+	if errno := n.fate(ctx, grow, name); errno != 0 {
 		return nil, errno
 	}
 	return n.LoopbackNode.Link(ctx, target, name, out)
 }
 
 func (n *node) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	if errno := n.state.fate(grow); errno != 0 {
+	if errno := n.fate(ctx, grow, name); errno != 0 {
 		return nil, errno
 	}
 	return n.LoopbackNode.Symlink(ctx, target, name, out)
 }
 
 func (n *node) Unlink(ctx context.Context, name string) syscall.Errno {
-	if errno := n.state.fate(change); errno != 0 {
+	if errno := n.fate(ctx, change, name); errno != 0 {
 		return errno
 	}
 	return n.LoopbackNode.Unlink(ctx, name)
 }
 
 func (n *node) Rmdir(ctx context.Context, name string) syscall.Errno {
-	if errno := n.state.fate(change); errno != 0 {
+	if errno := n.fate(ctx, change, name); errno != 0 {
 		return errno
 	}
 	return n.LoopbackNode.Rmdir(ctx, name)
 }
 
 func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
-	if errno := n.state.fate(change); errno != 0 {
+	if errno := n.fate(ctx, change, name); errno != 0 {
 		return errno
 	}
 	return n.LoopbackNode.Rename(ctx, name, parent, newName, flags)
@@ -104,7 +116,7 @@ func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder,
 // Setattr truncates or extends a file, or changes its attributes. Extending a file makes a hole and
 // needs no space.
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
-	if errno := n.state.fate(change); errno != 0 {
+	if errno := n.fate(ctx, change, ""); errno != 0 {
 		return errno
 	}
 	return n.LoopbackNode.Setattr(ctx, f, in, out)
@@ -115,8 +127,11 @@ func (n *node) CopyFileRange(context.Context, fs.FileHandle, uint64, *fs.Inode, 
 	return 0, syscall.ENOSYS
 }
 
-// Statfs reports no free space if the disk is full.
+// Statfs reports no free space if the disk is full, and waits if the whole disk hangs.
 func (n *node) Statfs(ctx context.Context, out *fuse.StatfsOut) syscall.Errno {
+	if errno := n.state.hang(ctx, ""); errno != 0 {
+		return errno
+	}
 	errno := n.LoopbackNode.Statfs(ctx, out)
 	if n.state.full() {
 		out.Bfree, out.Bavail = 0, 0
@@ -129,7 +144,7 @@ func (n *node) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall
 	if file, ok := f.(*handle); ok {
 		return file.Fsync(ctx, flags)
 	}
-	return n.state.fate(flush)
+	return n.fate(ctx, flush, "")
 }
 
 func (s *state) full() bool {
