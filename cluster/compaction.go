@@ -81,7 +81,8 @@ func (c *compaction) replaceOldSnapshot() error {
 	if len(snapshots) > 0 {
 		last = snapshots[0].Index
 	}
-	if c.store.AppliedBefore() >= last+c.threshold {
+	// Not the entry that the state had at the start: after a crash that may be a much older one.
+	if applied, _ := c.machine.Applied(); applied >= last+c.threshold {
 		return c.snapshot()
 	}
 	// The node may have stopped before it had deleted all obsolete entries.
