@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/floeberg/floeberg/cluster"
@@ -53,6 +54,7 @@ type Cluster struct {
 type member struct {
 	dir             string
 	cluster, gossip string
+	crashed         atomic.Bool // from a crash until the next start
 
 	mu      sync.Mutex
 	node    *cluster.Node
@@ -126,6 +128,7 @@ func (c *Cluster) StartNode(i int) {
 func (c *Cluster) TryStartNode(i int) error {
 	m := c.nodes[i]
 	logger := c.opts.Logger.With("node", ID(i))
+	m.crashed.Store(false)
 	halt := func(err error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -146,7 +149,13 @@ func (c *Cluster) TryStartNode(i int) error {
 	}
 	if !c.opts.TCP {
 		opts.OpenListener, opts.OpenGossip = c.Network.openListener, c.Network.openGossip
-		opts.Dial = func(ctx context.Context, to string) (net.Conn, error) { return c.Network.Dial(ctx, opts.Listen, to) }
+		opts.Dial = func(ctx context.Context, to string) (net.Conn, error) {
+			conn, err := c.Network.Dial(ctx, opts.Listen, to)
+			if err == nil && m.crashed.Load() {
+				return nil, errors.Join(net.ErrClosed, conn.Close())
+			}
+			return conn, err
+		}
 	}
 	if len(c.nodes) > 1 {
 		for _, other := range c.nodes {
@@ -176,12 +185,6 @@ func (c *Cluster) TryStartNode(i int) error {
 func (c *Cluster) StopNode(i int) {
 	c.t.Helper()
 	c.stop(i, false)
-}
-
-// KillNode simulates the crash of a node: it neither hands over leadership nor informs other nodes.
-func (c *Cluster) KillNode(i int) {
-	c.t.Helper()
-	c.stop(i, true)
 }
 
 // Cut keeps one node from reaching another, on the cluster port and by gossip; see Network.Cut.

@@ -104,14 +104,16 @@ func (c *conn) receive(data []byte) {
 }
 
 // Close implements net.Conn.
-func (c *conn) Close() error {
-	return c.change(func() {
-		if !c.closed {
-			c.closed, c.incoming = true, nil
-			c.peer.receive(nil)
-			delete(c.network.conns, c)
-		}
-	})
+func (c *conn) Close() error { return c.change(c.close) }
+
+// close closes this end. The caller holds the network's lock.
+func (c *conn) close() {
+	if !c.closed {
+		c.closed, c.incoming = true, nil
+		c.peer.receive(nil)
+		delete(c.network.conns, c)
+		c.changed.Broadcast()
+	}
 }
 
 // SetDeadline implements net.Conn.

@@ -59,10 +59,7 @@ func (l *listener) Addr() net.Addr { return addr(l.address) }
 // Close implements net.Listener. It also closes the connections that were not accepted.
 func (l *listener) Close() error {
 	l.network.mu.Lock()
-	if l.isOpen() {
-		delete(l.network.listeners, l.address)
-		close(l.closed)
-	}
+	l.close()
 	l.network.mu.Unlock()
 	for {
 		select {
@@ -71,6 +68,14 @@ func (l *listener) Close() error {
 		default:
 			return nil
 		}
+	}
+}
+
+// close gives the address up. The caller holds the network's lock.
+func (l *listener) close() {
+	if l.isOpen() {
+		delete(l.network.listeners, l.address)
+		close(l.closed)
 	}
 }
 

@@ -73,6 +73,20 @@ func (n *Network) Heal(address string) {
 	}
 }
 
+// disconnect closes the listener of an address and its ends of all connections, as the kernel does for a killed process.
+func (n *Network) disconnect(address string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if l := n.listeners[address]; l != nil {
+		l.close()
+	}
+	for c := range n.conns {
+		if c.local == addr(address) {
+			c.close()
+		}
+	}
+}
+
 // Dial opens a connection from one address to another. A client that is no node can use any name for from.
 func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	r := route{from, to}
