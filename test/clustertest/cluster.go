@@ -134,6 +134,7 @@ func (c *Cluster) TryStartNode(i int) error {
 		defer m.mu.Unlock()
 		m.halted = err
 	}
+	halt(nil)
 	ofState := fsm.Options{Dir: filepath.Join(m.dir, "state"), Logger: logger, Halt: halt}
 	if c.opts.NewestCommand != nil {
 		ofState.NewestCommand = c.opts.NewestCommand(i)
