@@ -231,7 +231,7 @@ func (r *Remains) Replay(ctx context.Context, machine *fsm.Machine) error {
 //
 // The majority may be alive, or come back: both clusters would continue the same log in
 // different ways. Nodes of clusters with different ids ignore each other, so neither can
-// overwrite the other's changes.
+// overwrite the other's changes. Clients may have seen both, so the revisions must differ too.
 func (r *Remains) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 	view, err := machine.View()
 	if err != nil {
@@ -248,6 +248,9 @@ func (r *Remains) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 		return 0, err
 	}
 	id := uuid.New()
+	if err := machine.SkipRevisions(id[:]); err != nil {
+		return 0, err
+	}
 	version, _ := machine.CommandVersions()
 	data, err := command.Encode(&command.Entry{Commands: []*command.Command{{
 		TimeMs: now,

@@ -23,10 +23,6 @@ const (
 	// identityStepMs rounds up the expiry of identities, so that those of one second are swept together instead of a
 	// few with every entry.
 	identityStepMs = 1_000
-	// restoreRevisions is how far a restore advances the revision. The restored cluster may have used revisions after
-	// the restored state. They must not be used again, because caches and clients take equal revisions for equal
-	// content.
-	restoreRevisions = 1 << 32
 )
 
 // valueVersion is the first byte of every stored value and identifies its layout:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
+	"github.com/zeebo/xxh3"
 
 	"github.com/floeberg/floeberg/fsm"
 
@@ -74,7 +75,7 @@ func (m *model) decide(index uint64, tx *command.Transaction) command.Result {
 			return command.Result{Outcome: command.Rejected, Failed: i, Index: index}
 		}
 	}
-	if tx.GetRestore() != nil && !m.restore() {
+	if tx.GetRestore() != nil && !m.restore(tx.GetId()) {
 		return command.Result{Outcome: command.Rejected, Failed: command.Malformed, Index: index}
 	}
 	if len(tx.GetWrites()) > 0 {
@@ -98,13 +99,17 @@ func (m *model) decide(index uint64, tx *command.Transaction) command.Result {
 }
 
 // restore takes the other state, if its stream is there in full.
-func (m *model) restore() bool {
+func (m *model) restore(id []byte) bool {
 	other := otherState()
 	if m.rows[string(key("stream 1"))].value+m.rows[string(key("stream 2"))].value != string(other.stream) {
 		return false
 	}
 	m.rows = maps.Clone(other.rows)
-	m.revision = max(m.revision, other.revision) + 1<<32
+	skip := uint64(1 << 32)
+	if m.version >= 3 {
+		skip = 1<<40 + xxh3.Hash(id)%(1<<46)
+	}
+	m.revision = max(m.revision, other.revision) + skip
 	m.timeMs = max(m.timeMs, other.timeMs)
 	return true
 }

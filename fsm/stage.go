@@ -38,7 +38,11 @@ func (b *batch) restore(t *command.Transaction) (ok bool, err error) {
 	}
 	b.before = pos
 	b.pos.sum = pos.sum
-	b.pos.revision = max(b.pos.revision, pos.revision) + restoreRevisions
+	skip := uint64(fixedSkip)
+	if b.pos.version >= command.RandomSkipVersion {
+		skip = revisionsToSkip(t.GetId())
+	}
+	b.pos.revision = max(b.pos.revision, pos.revision) + skip
 	b.pos.timeMs = max(b.pos.timeMs, pos.timeMs)
 	b.pos.events = pos.events
 	// The expiry index of the new store has not been read yet.

@@ -171,6 +171,22 @@ func TestRestoreByEntryKeepsTheCommandVersion(t *testing.T) {
 	}
 }
 
+// Two clusters that restore one backup in the same way continue with different revisions. The nodes of one cluster agree.
+func TestRestoresOfOneBackupShareNoRevision(t *testing.T) {
+	t.Parallel()
+	stream := dump(t, machineWithHistory(t, "c"))
+	restored := func(id uint64) uint64 {
+		m := open(t, vfs.NewMem())
+		apply(t, m, 1, raise(1, command.RandomSkipVersion))
+		applyTransaction(t, m, 2, 1, writeStream(101, stream))
+		return applyTransaction(t, m, 3, 100_000, restoreTransaction(id)).Revision
+	}
+	one, again, other := restored(102), restored(102), restored(103)
+	if one != again || min(one, other) < 1<<40 || max(one, other)-min(one, other) < 1<<32 {
+		t.Errorf("one restore continues at revisions %d and %d, another at %d", one, again, other)
+	}
+}
+
 // A snapshot that a newer program wrote stops the node, as an unknown command does:
 // newer ones take it.
 func TestRestoreByEntryOfNewerFormat(t *testing.T) {

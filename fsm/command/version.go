@@ -30,6 +30,8 @@ const (
 	HostStyleVersion = FoldersVersion
 	// TaskIndexVersion is the version from which on all members maintain the index of due tasks.
 	TaskIndexVersion = FoldersVersion
+	// RandomSkipVersion is the version from which on a restore skips a random number of revisions.
+	RandomSkipVersion = FoldersVersion
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
 	NewestVersion = FoldersVersion + versionsAhead

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -60,6 +61,53 @@ func TestRecovery(t *testing.T) {
 	back := startReady(t, dir, flags{"bootstrap-key": adminKey})
 	back.must(t, 200, "GET", "/v1/default/namespaces/polar", "")
 	back.must(t, 404, "GET", "/v1/default/namespaces/later", "")
+}
+
+func etagOf(t *testing.T, n *node, path string) string {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, n.URL()+path, http.NoBody)
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Header.Set("Authorization", "Bearer "+n.key)
+	res, err := n.client.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	return res.Header.Get("ETag")
+}
+
+// Three histories continue one state: the lost one, and two recoveries from copies of a data folder. No ETag is in
+// two of them.
+func TestRecoveryUsesNoRevisionAgain(t *testing.T) {
+	t.Parallel()
+	const table = "/v1/default/namespaces/polar/tables/t"
+	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
+	settings := flags{"bootstrap-key": adminKey, "warehouse": "file://" + t.TempDir()}
+	n := startReady(t, dirs[0], settings)
+	n.must(t, 200, "POST", "/v1/default/namespaces", `{"namespace":["polar"]}`)
+	n.must(t, 200, "POST", "/v1/default/namespaces/polar/tables", `{"name":"t","schema":{"type":"struct","fields":[]}}`)
+	n.stop(t)
+	for _, dir := range dirs[1:] {
+		if err := os.CopyFS(dir, os.DirFS(dirs[0])); err != nil {
+			t.Fatal(err)
+		}
+		recovered(t, recovery.Options{DataDir: dir})
+	}
+	seen := map[string]int{}
+	for history, dir := range dirs {
+		n := startReady(t, dir, settings)
+		for i := range 8 {
+			n.must(t, 200, "POST", table, fmt.Sprintf(`{"requirements":[],"updates":[{"action":"set-properties","updates":{"v":"%d.%d"}}]}`, history, i))
+			tag := etagOf(t, n, table)
+			if other, again := seen[tag]; again {
+				t.Errorf("histories %d and %d both have the ETag %s", other, history, tag)
+			}
+			seen[tag] = history
+		}
+		n.stop(t)
+	}
 }
 
 // After an interrupted recovery the node either starts as recovered, or refuses to start and
