@@ -172,7 +172,7 @@ func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 	case hello.GetClusterId() != "" && hello.GetClusterId() != c.clusterID():
 		return refuse("%s belongs to cluster %s and not to %s; %s", id, hello.GetClusterId(), c.clusterID(), foreignDataHint)
 	case !known && hello.GetHasState() && hello.GetClusterId() == "":
-		return refuse("%s has the state of a cluster that never began, and so no changes: empty its data folder except audit/ first", id)
+		return refuse("%s has a log and does not know the id of its cluster; %s", id, foreignDataHint)
 	}
 	if err := checkCompatible(hello, commandVersion(c.machine)); err != nil {
 		return err

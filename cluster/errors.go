@@ -61,4 +61,4 @@ var (
 )
 
 // foreignDataHint follows the name of a node that has the data of another cluster.
-const foreignDataHint = `its data folder may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, empty its data folder except audit/`
+const foreignDataHint = `its data folder may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, move its data aside (all but audit/)`

@@ -2,24 +2,41 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 
 	"github.com/google/uuid"
+	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// identity knows the id of this node's cluster, which is part of the replicated state.
+// clusterNote is the note with the cluster's id.
+const clusterNote = "cluster-id"
+
+// notes are small values in the file of the log; *raftstore.Store implements it.
+type notes interface {
+	Note(name string) ([]byte, error)
+	SetNote(name string, value []byte) error
+}
+
+// identity knows the id of this node's cluster. The id is part of the replicated state, which a crash sets back. So
+// the node writes it beside its log before it uses it.
 type identity struct {
 	machine interface {
 		applier
 		viewer
 	}
+	notes  notes
 	logger *slog.Logger
 	known  atomic.Pointer[string]
+	// recovered is set if the cluster was recovered from a node of another one.
+	recovered atomic.Bool
 }
 
 // clusterID returns the cluster's id; "" if it has none yet.
@@ -30,33 +47,117 @@ func (i *identity) clusterID() string {
 	return ""
 }
 
-// learn reads the cluster's id from this node's state, if it is there.
-func (i *identity) learn() error {
+// recall finds the cluster's id at the start: in the note, or, in the folder of an older program, in the state or
+// the log.
+func (i *identity) recall(log *raftstore.Log) error {
+	noted, err := i.notes.Note(clusterNote)
+	if err != nil {
+		return err
+	}
+	id, err := i.inState()
+	switch {
+	case err != nil:
+		return err
+	case len(noted) > 0 && id != "" && id != string(noted):
+		return fmt.Errorf("cluster: the log belongs to cluster %s and the state to cluster %s: put back the folders raft and state "+
+			"that belong together, or move the folder state aside, and the state is rebuilt from the log", noted, id)
+	case len(noted) > 0:
+		i.use(string(noted))
+		return nil
+	case id == "":
+		if id, err = committedID(log); err != nil {
+			return fmt.Errorf("cluster: read the cluster's id: %w", err)
+		}
+	}
+	i.adopt(id)
+	return nil
+}
+
+// inState returns the cluster's id in this node's state; "" if it is not there.
+func (i *identity) inState() (string, error) {
 	view, err := i.machine.View()
 	if err != nil {
-		return fmt.Errorf("cluster: read the cluster's id: %w", err)
+		return "", fmt.Errorf("cluster: read the cluster's id: %w", err)
 	}
 	defer view.Close()
-	rec, ok, err := view.Cluster()
+	rec, _, err := view.Cluster()
 	if err != nil {
-		return fmt.Errorf("cluster: read the cluster's id: %w", err)
+		return "", fmt.Errorf("cluster: read the cluster's id: %w", err)
 	}
-	if id := rec.GetId(); ok && id != "" {
-		i.known.Store(&id)
-		i.logger.Info("node belongs to a cluster", "cluster", id)
+	i.recovered.Store(len(rec.GetPredecessors()) > 0)
+	return rec.GetId(), nil
+}
+
+// committedID returns the cluster's id if the log proves that its entry was committed; "" otherwise. Another leader
+// may have replaced an entry that was not. A leader has at most entriesInFlight entries with transactions that are not
+// committed, so one more in the same term is the proof.
+func committedID(log *raftstore.Log) (string, error) {
+	first, last, err := log.Bounds()
+	if err != nil || first != firstIndex {
+		return "", err // a snapshot has the id
 	}
-	return nil
+	id, term, inTerm := "", uint64(0), 0
+	for index := first; index <= last; index++ {
+		var entry raft.Log
+		if err := log.Read(index, &entry); errors.Is(err, raft.ErrLogNotFound) {
+			break
+		} else if err != nil {
+			return "", err
+		}
+		if entry.Type != raft.LogCommand {
+			continue
+		}
+		if id == "" {
+			if id, err = clusterIDIn(entry.Data); err != nil {
+				return "", err
+			}
+		}
+		if id == "" || !hasTransaction(entry.Data) {
+			continue
+		}
+		if entry.Term != term {
+			term, inTerm = entry.Term, 0
+		}
+		if inTerm++; inTerm > entriesInFlight {
+			return id, nil
+		}
+	}
+	return "", nil
+}
+
+func hasTransaction(data []byte) bool {
+	entry, err := command.Decode(data, command.NewestVersion)
+	return err == nil && slices.ContainsFunc(entry.GetCommands(), func(c *command.Command) bool { return c.GetTransaction() != nil })
+}
+
+// adopt writes an id to the disk and then uses it. It does nothing if the id is empty.
+func (i *identity) adopt(id string) {
+	if id == "" {
+		return
+	}
+	if err := i.notes.SetNote(clusterNote, []byte(id)); err != nil {
+		// A node without an id would accept other clusters, and the log or a snapshot has the id too.
+		i.logger.Warn("writing the cluster's id failed; the next start retries", "error", err)
+	}
+	i.use(id)
+}
+
+func (i *identity) use(id string) {
+	i.known.Store(&id)
+	i.logger.Info("node belongs to a cluster", "cluster", id)
 }
 
 // watch learns the cluster's id as soon as it is in the state, and then calls learned.
 func (i *identity) watch(ctx context.Context, learned func()) {
 	for i.clusterID() == "" {
 		index, _ := i.machine.Applied()
-		if err := i.learn(); err != nil {
+		id, err := i.inState()
+		if err != nil {
 			i.logger.Error("reading the cluster's id failed", "error", err)
 			return
 		}
-		if i.clusterID() != "" {
+		if id != "" {
+			i.adopt(id)
 			learned()
 			return
 		}

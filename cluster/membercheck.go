@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/cluster/raftstore"
 )
 
 const (
@@ -88,8 +89,12 @@ func (m *memberCheck) maybeRemoved() bool {
 }
 
 // wasRemoved asks other nodes until a leader answers that has proven its leadership.
-// Without such an answer it returns false.
+// Without such an answer it returns false. A node that does not know its cluster's id asks
+// nobody, because the leader of any cluster would answer it.
 func (m *memberCheck) wasRemoved(ctx context.Context) bool {
+	if m.clusterID() == "" {
+		return false
+	}
 	asked := make(map[string]bool)
 	for queue := m.otherAddresses(); len(queue) > 0; queue = queue[1:] {
 		if asked[queue[0]] {
@@ -118,12 +123,12 @@ func (m *memberCheck) askMember(ctx context.Context, address string) (*Belonging
 }
 
 // answerMember answers another node that asks whether it is a member. The leader first proves its
-// leadership and applies all committed entries, and then reads the configuration. A leader that does
-// not know its cluster's id gives no answer, because the other node may belong to another cluster.
+// leadership and applies all committed entries, and then reads the configuration. It gives no answer
+// unless both nodes know their cluster's id, because the other node may belong to another cluster.
 func (m *memberCheck) answerMember(ctx context.Context, req *BelongingRequest) (*BelongingResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
-	if !m.consensus.isLeader() || m.clusterID() == "" {
+	if !m.consensus.isLeader() || m.clusterID() == "" || calls.MayBeForeign(ctx) {
 		_, address := m.consensus.leader()
 		return &BelongingResponse{LeaderAddress: address}, nil
 	}
@@ -170,7 +175,8 @@ func (m *memberCheck) updateAddress(ctx context.Context) (reason string) {
 }
 
 // rejoinHint explains how a removed node can join again.
-const rejoinHint = "this node was removed from its cluster and serves nothing any more; the cluster has every acknowledged change: to come back, stop this node, empty its data folder except audit/ and start it with --join"
+const rejoinHint = "this node was removed from its cluster and serves nothing any more; to come back, stop this node, " +
+	"move its data aside (all but audit/) and start it with --join; " + raftstore.KeepHint
 
 // end stops raft after a removal: the node serves nothing and holds no elections. The
 // process stays up, so that operators can read the reason.

@@ -374,7 +374,7 @@ func TestJoinOfARunningNode(t *testing.T) {
 			}
 			return ""
 		})
-		wantRefusal(t, "a node of another cluster", foreign.Node(0).Join(t.Context(), []string{c.GossipAddress(0)}), "another cluster", "empty its data folder")
+		wantRefusal(t, "a node of another cluster", foreign.Node(0).Join(t.Context(), []string{c.GossipAddress(0)}), "another cluster", "move its data aside")
 		wantRefusal(t, "no address", foreign.Node(0).Join(t.Context(), []string{"nonsense"}), "nonsense")
 		var refusal *cluster.Refusal
 		if err := foreign.Node(0).Join(t.Context(), []string{"127.0.0.1:1"}); !errors.As(err, &refusal) || strings.Contains(err.Error(), "\n") {

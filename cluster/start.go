@@ -43,7 +43,8 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 	// Before the port opens, so that nodes of another cluster are refused.
-	if err := n.identity.learn(); err != nil {
+	n.identity.notes = n.store
+	if err := n.identity.recall(n.store.Log()); err != nil {
 		return err
 	}
 	streams, err := n.openPort(&found)

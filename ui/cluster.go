@@ -68,8 +68,8 @@ var promoteNode = &change{
 var removeNode = &change{
 	page: clusterPath, name: "remove", button: "Remove", ask: "Remove %s from the cluster?", done: "The node was removed.",
 	consequences: []string{
-		"This is permanent. The cluster keeps every acknowledged change, but has one copy less, and the removed node answers no more requests.",
-		"To bring the node back, empty its data folder except audit/, and start it with --join.",
+		"This is permanent. The cluster has one copy of its data less, and the removed node answers no more requests.",
+		"To bring the node back, move its data aside (all but audit/), and start it with --join.",
 		"If its machine is lost, don't remove it. Start a new machine with the same node-id instead.",
 	},
 	request: func(id string) (string, any) { return clusterAPI + "/members/" + client.Segment(id) + "/remove", nil },

@@ -88,6 +88,9 @@ func Handle[T any, In interface {
 			return
 		}
 		ctx := r.Context()
+		if theirs == "" {
+			ctx = context.WithValue(ctx, noClusterKey{}, true)
+		}
 		if parent := r.Header.Get(trace.ParentHeader); parent != "" {
 			span := s.tracer.Begin(path, parent)
 			defer span.End()
@@ -109,6 +112,11 @@ func Handle[T any, In interface {
 		}
 	})
 }
+
+type noClusterKey struct{}
+
+// MayBeForeign reports whether the caller does not know its cluster's id, and so may belong to another cluster.
+func MayBeForeign(ctx context.Context) bool { return ctx.Value(noClusterKey{}) != nil }
 
 // Within bounds the work for a call by the time that the caller still waits.
 func Within(ctx context.Context, timeoutMs uint64) (context.Context, context.CancelFunc) {

@@ -127,8 +127,8 @@ func clusterLeaveCommand(connect connect) *cobra.Command {
 		Use:   "leave",
 		Short: "Remove the called node from its cluster permanently",
 		Long: `Remove the called node from its cluster permanently. A leader hands over leadership first.
-The process keeps running but serves nothing: stop it. The cluster keeps every acknowledged
-change. To rejoin, empty the node's data folder except audit/, and start it with --join.`,
+The process keeps running but serves nothing: stop it. To rejoin, move the node's data
+aside (all but audit/), and start it with --join.`,
 		Args: noArgs,
 	}
 	confirm := yesFlag(cmd)

@@ -145,7 +145,7 @@ func recoverCluster(ctx context.Context, p *printer, opts recovery.Options, forc
 			{"members", peerNames(r.Peers)},
 			{"kept in", kept},
 			{"next", "start " + was.NodeID + " as before"},
-			{"way back", fmt.Sprintf("stop it, remove raft and state in %s, which have all changes since the recovery, and move those of %s there", was.DataDir, kept)},
+			{"way back", fmt.Sprintf("stop it, move aside raft and state in %s, which have all changes since the recovery, and move those of %s there", was.DataDir, kept)},
 		})
 	})
 }
@@ -175,7 +175,7 @@ func explain(w io.Writer, r *recovery.Recovery) error {
 		}
 	}
 	if len(empty) > 0 {
-		fmt.Fprintf(w, "Never start %s with old data again. If --survey shows no entry after %d in those data folders, empty them except audit/.\n", strings.Join(empty, ", "), was.LastIndex)
+		fmt.Fprintf(w, "Never start %s with old data again. Move that data aside (all but audit/), and keep it if --survey shows an entry after %d or a higher last term there.\n", strings.Join(empty, ", "), was.LastIndex)
 	}
 	return nil
 }

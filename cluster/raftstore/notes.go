@@ -1,0 +1,24 @@
+package raftstore
+
+import "errors"
+
+// notePrefix keeps the keys of notes apart from those of raft and of the store.
+const notePrefix = "floeberg.note."
+
+// Note returns a value that SetNote has written; nil if there is none.
+func (s *Store) Note(name string) ([]byte, error) {
+	value, err := s.get([]byte(notePrefix + name))
+	if err != nil && !errors.Is(err, errNoKey) {
+		return nil, logError(err)
+	}
+	return value, nil
+}
+
+// SetNote writes a value into the file of the log, with a checksum, and syncs it. So a note is never older than the
+// term, and a recovery leaves it behind with the old log.
+func (s *Store) SetNote(name string, value []byte) error {
+	if err := s.set([]byte(notePrefix+name), value); err != nil {
+		return logError(err)
+	}
+	return nil
+}
