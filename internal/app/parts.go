@@ -135,6 +135,8 @@ func (a *App) clusterOptions() cluster.Options {
 		RemoveDeadAfter: c.RemoveDeadAfter,
 		VerifyInterval:  c.VerifyInterval,
 
+		HeartbeatTimeout:  c.RaftHeartbeatTimeout,
+		ElectionTimeout:   c.RaftElectionTimeout,
 		SnapshotThreshold: uint64(c.RaftSnapshotThreshold),
 		SnapshotInterval:  c.RaftSnapshotInterval,
 		TrailingLogs:      uint64(c.RaftTrailingLogs),

@@ -62,6 +62,8 @@ var tested = map[string]string{
 	"snapshot-upload-interval": "test/cluster TestSnapshotStoreAway",
 	"snapshot-max-age":         "internal/app TestOldSnapshotsAreRemoved",
 	"log-archive-interval":     "internal/app TestRestore",
+	"raft-heartbeat-timeout":   "test/faults TestSlowNetwork",
+	"raft-election-timeout":    "test/faults TestSlowNetwork",
 	"raft-snapshot-threshold":  "test/faults TestSlowReturn",
 	"raft-snapshot-interval":   "test/faults TestSlowReturn",
 	"raft-trailing-logs":       "test/faults TestSlowReturn",

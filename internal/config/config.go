@@ -108,6 +108,9 @@ type Config struct {
 	// machines can reach.
 	InsecureCluster bool
 
+	// RaftHeartbeatTimeout is how long a follower waits for its leader, and RaftElectionTimeout how long a
+	// candidate waits for votes; 0 means as long as the first.
+	RaftHeartbeatTimeout, RaftElectionTimeout time.Duration
 	// RaftSnapshotThreshold is the number of new log entries after which a node takes a
 	// local snapshot and truncates its log. It checks every RaftSnapshotInterval, and
 	// keeps RaftTrailingLogs entries.

@@ -201,6 +201,15 @@ func snapshotSettings() []Setting {
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.LogArchiveInterval }, 0, time.Hour),
 		},
 		{
+			Name: "raft-heartbeat-timeout", Default: "350ms", Shared: true,
+			Usage: "how long a follower waits for its leader before it starts an election; at least five times the round trip between voters",
+			parse: parseDuration(func(c *Config) *time.Duration { return &c.RaftHeartbeatTimeout }, minRaftTimeout, maxRaftTimeout),
+		},
+		{
+			Name: "raft-election-timeout", Note: "the heartbeat timeout", Usage: "how long a candidate waits for votes before it tries again", Shared: true,
+			parse: parseDuration(func(c *Config) *time.Duration { return &c.RaftElectionTimeout }, minRaftTimeout, maxRaftTimeout),
+		},
+		{
 			Name: "raft-snapshot-threshold", Default: "32768", Usage: "number of new log entries after which a node takes a local snapshot and truncates its log",
 			parse: parseCount(func(c *Config) *int { return &c.RaftSnapshotThreshold }, 1, maxEntries),
 		},
@@ -340,4 +349,7 @@ const (
 	maxEntries = 100_000_000
 	// maxSnapshots keeps listings of the snapshot store short.
 	maxSnapshots = 10_000
+	// Below minRaftTimeout a pause of the process causes an election. Above maxRaftTimeout an election
+	// can outlast the requests that wait for it.
+	minRaftTimeout, maxRaftTimeout = 100 * time.Millisecond, 5 * time.Second
 )

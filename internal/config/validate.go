@@ -50,6 +50,7 @@ func checkCombinations(c *Config) error {
 	}{
 		// With --bootstrap-expect 0 an operator can still send the node to a cluster with "cluster join".
 		{c.Nonvoter && len(c.Join) == 0 && c.BootstrapExpect != 0, "join", "is required with --nonvoter, which never bootstraps a cluster: name members of the cluster to join"},
+		{c.RaftElectionTimeout != 0 && c.RaftElectionTimeout < c.RaftHeartbeatTimeout, "raft-election-timeout", "is shorter than --raft-heartbeat-timeout: raise it, or leave it out"},
 		{len(c.OIDC.Issuers) > 0 && len(c.OIDC.Audiences) == 0 && c.OIDC.ClientID == "", "oidc-audience", "is required with --oidc-issuer: otherwise tokens for another service would be accepted"},
 		{c.OIDC.ClientID != "" && len(c.OIDC.Issuers) == 0, "oidc-issuer", "is required with --oidc-client-id"},
 		{c.OIDC.ClientSecret != "" && c.OIDC.ClientID == "", "oidc-client-id", "is required with --oidc-client-secret"},
