@@ -27,6 +27,7 @@ type autopilot struct {
 	statuses      func(context.Context, []raft.Server) []memberStatus
 	change        func(context.Context, *MembershipRequest) *MembershipResponse
 	clusterID     func() string
+	unreached     *unreached
 	logger        *slog.Logger
 
 	// term is the term in which this node, as leader, has seen the members. What it saw
@@ -63,6 +64,7 @@ func (a *autopilot) run(ctx context.Context) {
 		members := a.statuses(ctx, servers)
 		a.clock.compare(members)
 		a.observe(members)
+		a.unreached.observe(ctx, a.term, members)
 		if id := a.toPromote(members); id != "" {
 			a.apply(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_PROMOTE, Id: id})
 		} else if id := a.toRemove(members); id != "" {

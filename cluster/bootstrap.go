@@ -56,6 +56,8 @@ type joining struct {
 
 	// waitingFor is why this node is in no cluster yet, a string.
 	waitingFor atomic.Value
+	// foundNoCluster is set while this node has searched for a cluster in vain.
+	foundNoCluster atomic.Bool
 }
 
 func (j *joining) why() string {
@@ -134,7 +136,7 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 	if j.gossip != nil && j.gossip.Address() == "" {
 		return fmt.Sprintf("the name in --gossip-advertise does not resolve yet: %s", j.gossipAdvertise), nil
 	}
-	founders := j.founders()
+	searched, founders := j.gossip.HasSearched(), j.founders()
 	expect := int(j.expect)
 	var inside []clusterNode
 	var silent, disagrees string
@@ -152,6 +154,7 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 			disagrees = fmt.Sprintf("%s does not see the same nodes yet", m.GetId())
 		}
 	}
+	j.foundNoCluster.Store(searched && len(inside) == 0 && silent == "")
 	switch {
 	case len(inside) > 0:
 		return j.join(ctx, inside), nil

@@ -58,6 +58,7 @@ type Node struct {
 	survey      *survey
 	readIndexes *readIndexes
 	reads       *reads
+	probe       *probe
 	leaderLog   *leaderLog
 	proposals   *proposals
 	joining     *joining

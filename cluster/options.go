@@ -58,8 +58,8 @@ type Options struct {
 	ClusterName string
 
 	// HeartbeatTimeout is how long a follower waits for its leader before it starts an
-	// election. An election takes up to twice this plus three syncs, and a dead leader must
-	// be replaced in under a second. Default: 350 ms.
+	// election. An election takes up to three times this plus three syncs. Default: 350 ms, so
+	// that a dead leader is usually replaced in under a second.
 	HeartbeatTimeout time.Duration
 	// ElectionTimeout is how long a candidate waits before it tries again.
 	// Default: HeartbeatTimeout.

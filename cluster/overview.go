@@ -67,17 +67,35 @@ func (n *Node) Overview(ctx context.Context) (Overview, error) {
 		return Overview{}, err
 	}
 	id, address := n.consensus.leader()
-	if n.raft.State() != raft.Leader && id != "" && id != n.opts.ID {
-		asked, cancel := context.WithTimeout(ctx, 2*memberTimeout)
-		defer cancel()
-		resp := &OverviewResponse{}
-		err := n.caller.Call(asked, address, pathOverview, &OverviewRequest{TimeoutMs: calls.RemainingMs(asked)}, resp)
-		if err == nil && resp.GetLeads() {
-			return fromOverviewResponse(n.ClusterID(), id, resp), nil
-		}
-		n.logger.Debug("no overview from the leader", "leader", id, "error", err)
+	if o, ok := n.overviewOf(ctx, id, address); ok {
+		return o, nil
 	}
-	return n.overview(ctx), ctx.Err()
+	o, members := n.overview(ctx)
+	// A leader that can't call this node is unknown here, and may answer.
+	for _, m := range members {
+		if o.Leader == "" && m.status.GetState() == raft.Leader.String() {
+			if o, ok := n.overviewOf(ctx, string(m.server.ID), string(m.server.Address)); ok {
+				return o, nil
+			}
+		}
+	}
+	return o, ctx.Err()
+}
+
+// overviewOf asks another node for its overview; ok is false unless it leads and answers.
+func (n *Node) overviewOf(ctx context.Context, id, address string) (_ Overview, ok bool) {
+	if n.raft.State() == raft.Leader || id == "" || id == n.opts.ID {
+		return Overview{}, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*memberTimeout)
+	defer cancel()
+	resp := &OverviewResponse{}
+	err := n.caller.Call(ctx, address, pathOverview, &OverviewRequest{TimeoutMs: calls.RemainingMs(ctx)}, resp)
+	if err != nil || !resp.GetLeads() {
+		n.logger.Debug("no overview from the leader", "leader", id, "error", err)
+		return Overview{}, false
+	}
+	return fromOverviewResponse(n.ClusterID(), id, resp), true
 }
 
 func (n *Node) answerOverview(ctx context.Context, req *OverviewRequest) (*OverviewResponse, error) {
@@ -86,7 +104,7 @@ func (n *Node) answerOverview(ctx context.Context, req *OverviewRequest) (*Overv
 	if !n.consensus.leads() {
 		return &OverviewResponse{}, nil
 	}
-	o := n.overview(ctx)
+	o, _ := n.overview(ctx)
 	resp := &OverviewResponse{
 		Leads: o.Leader == n.opts.ID, Term: o.Term, CommitIndex: o.CommitIndex,
 		FailureTolerance: uint32(o.FailureTolerance), Warnings: o.Warnings,
@@ -124,11 +142,11 @@ func fromOverviewResponse(clusterID, leader string, resp *OverviewResponse) Over
 	return o
 }
 
-// overview asks every member for its status.
-func (n *Node) overview(ctx context.Context) Overview {
+// overview asks every member for its status, and also returns their answers.
+func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 	servers, err := n.consensus.servers()
 	if err != nil {
-		return Overview{ClusterID: n.ClusterID()}
+		return Overview{ClusterID: n.ClusterID()}, nil
 	}
 	members := n.survey.statuses(ctx, servers)
 	o := Overview{ClusterID: n.ClusterID(), Term: n.raft.CurrentTerm(), CommitIndex: n.raft.CommitIndex()}
@@ -162,7 +180,7 @@ func (n *Node) overview(ctx context.Context) Overview {
 			o.Warnings = append(o.Warnings, string(m.server.ID)+": "+text)
 		}
 	}
-	return o
+	return o, members
 }
 
 // memberInfo combines a member's status with what gossip last knew of it.
@@ -219,7 +237,9 @@ func (n *Node) lastContact(s memberStatus, leader string) *time.Duration {
 func (n *Node) warnings(o Overview, voters, answering int) []string {
 	var out []string
 	warn := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
-	switch {
+	switch heard := n.LeaderID(); {
+	case o.Leader == "" && heard != "" && heard != n.opts.ID && n.consensus.hearsLeader():
+		warn("%s leads, and does not answer this node: ask another node for the leader's view", heard)
 	case o.Leader == "" && voters > 0:
 		warn("there is no leader: %s, %s from here, and %d are needed", counted(voters, "voter"), answer(answering), quorum(voters))
 	case voters > 1 && o.FailureTolerance == 0:

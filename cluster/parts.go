@@ -51,6 +51,10 @@ func (n *Node) makeReads(streams *raftStreams) {
 		openStream: streams.openTerms, status: n.survey.status, onRequest: n.opts.Events.ReadIndex, logger: n.logger,
 	}
 	n.readIndexes.open()
+	n.probe = &probe{
+		self: n.opts.ID, life: n.life, patience: max(n.opts.ReadyDelay, n.consensus.silence), consensus: n.consensus, caller: n.caller,
+		askOnce: n.readIndexes.askOnce, learn: n.catchUp.learn,
+	}
 	n.reads = &reads{
 		life: n.life, machine: n.machine, inCluster: n.inCluster, readIndex: n.readIndexes.readIndex,
 		writes: n.store.Writes(), progress: n.catchUp, readyDelay: n.opts.ReadyDelay,
@@ -79,7 +83,9 @@ func (n *Node) makeMembership() {
 		raft: n.raft, consensus: n.consensus, machine: n.machine, admission: n.admission, greeter: n.greeter, gossip: n.gossip,
 		clusterID: n.clusterID, recoveredAt: n.store.RecoveredAt, logger: n.logger,
 	}
-	n.handover = &handover{self: o.ID, raft: n.raft, list: n.peers.list, status: n.survey.status, setHandingOver: n.transport.SetHandingOver}
+	n.handover = &handover{
+		self: o.ID, timeout: o.HeartbeatTimeout, raft: n.raft, list: n.peers.list, status: n.survey.status, setHandingOver: n.transport.SetHandingOver,
+	}
 	records := &memberRecords{machine: n.machine, propose: n.proposals.propose}
 	changer := &changer{
 		self: o.ID, enqueueTimeout: o.ElectionTimeout, readyLag: o.ReadyLag,
@@ -99,6 +105,7 @@ func (n *Node) makeMembership() {
 		interval: o.SurveyInterval, stabilizeAfter: o.StabilizeAfter, removeDeadAfter: o.RemoveDeadAfter, timeout: o.ProposeTimeout,
 		consensus: n.consensus, configuration: n.configuration, clock: n.clock, record: records.get,
 		statuses: n.survey.statuses, change: changer.change, clusterID: n.clusterID, logger: n.logger,
+		unreached: &unreached{handOver: n.handover.handOver, pauses: unreachedPauses(), logger: n.logger},
 	}
 	n.memberCheck = &memberCheck{
 		self: o.ID, advertise: n.port.Address(), life: n.life, consensus: n.consensus, machine: n.machine, configuration: n.configuration,

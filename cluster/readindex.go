@@ -59,11 +59,7 @@ func (r *readIndexes) readIndex(ctx context.Context) (uint64, error) {
 	for {
 		changed := r.consensus.nextChange()
 		start := time.Now()
-		ask := r.asking.join
-		if r.consensus.isLeader() {
-			ask = func(ctx context.Context) (uint64, error) { return r.leaderIndex(ctx, r.consensus.openedTerm()) }
-		}
-		index, err := ask(ctx)
+		index, err := r.askOnce(ctx)
 		r.onRequest(time.Since(start), err)
 		if err == nil {
 			return index, nil
@@ -75,6 +71,14 @@ func (r *readIndexes) readIndex(ctx context.Context) (uint64, error) {
 			return 0, fmt.Errorf("%w: %w", ErrUnavailable, err)
 		}
 	}
+}
+
+// askOnce makes one attempt to get a read index, on any node.
+func (r *readIndexes) askOnce(ctx context.Context) (uint64, error) {
+	if r.consensus.isLeader() {
+		return r.leaderIndex(ctx, r.consensus.openedTerm())
+	}
+	return r.asking.join(ctx)
 }
 
 // askLeader asks the leader once for a read index.

@@ -790,8 +790,10 @@ type StatusResponse struct {
 	ClockMs uint64 `protobuf:"varint,17,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
 	// Space that is left for its data; 0 if unknown.
 	DiskFreeBytes uint64 `protobuf:"varint,18,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// It knows a leader, which has not answered its calls for some time.
+	CannotCallLeader bool `protobuf:"varint,19,opt,name=cannot_call_leader,json=cannotCallLeader,proto3" json:"cannot_call_leader,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -950,6 +952,13 @@ func (x *StatusResponse) GetDiskFreeBytes() uint64 {
 	return 0
 }
 
+func (x *StatusResponse) GetCannotCallLeader() bool {
+	if x != nil {
+		return x.CannotCallLeader
+	}
+	return false
+}
+
 var File_cluster_rpc_proto protoreflect.FileDescriptor
 
 const file_cluster_rpc_proto_rawDesc = "" +
@@ -1014,7 +1023,7 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\rleader_commit\x18\x01 \x01(\x04R\fleaderCommit\x12\x1f\n" +
 	"\vmajority_ms\x18\x02 \x01(\x04R\n" +
 	"majorityMs\x12\x15\n" +
-	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\"\xc2\x04\n" +
+	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\"\xf0\x04\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -1035,7 +1044,8 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\x0enewest_command\x18\x0f \x01(\rR\rnewestCommand\x12\x1a\n" +
 	"\bwarnings\x18\x10 \x03(\tR\bwarnings\x12\x19\n" +
 	"\bclock_ms\x18\x11 \x01(\x04R\aclockMs\x12&\n" +
-	"\x0fdisk_free_bytes\x18\x12 \x01(\x04R\rdiskFreeBytesB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
+	"\x0fdisk_free_bytes\x18\x12 \x01(\x04R\rdiskFreeBytes\x12,\n" +
+	"\x12cannot_call_leader\x18\x13 \x01(\bR\x10cannotCallLeaderB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
 
 var (
 	file_cluster_rpc_proto_rawDescOnce sync.Once

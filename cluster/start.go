@@ -154,6 +154,7 @@ func (n *Node) runParts() {
 	n.goRun(func(ctx context.Context) {
 		n.catchUp.run(ctx, n.readIndexes.readIndex, n.life.isRemoved, n.opts.ReadyLag)
 	})
+	n.goRun(n.probe.run)
 	n.goRun(n.compaction.replaceDamaged)
 	n.goRun(n.compaction.limitLog)
 	n.goRun(n.upgrades.run)

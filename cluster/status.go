@@ -101,6 +101,8 @@ func (n *Node) notReady() string {
 		return "this node leads and has not opened its term yet"
 	case !n.consensus.hearsLeader():
 		return "no message from the leader"
+	case n.probe.failing():
+		return n.probe.why(leader)
 	case !n.catchUp.done.Load():
 		return n.catchUp.why()
 	case behind > n.opts.ReadyDelay:
@@ -119,6 +121,7 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 		HttpAddress: n.opts.HTTPAdvertise, NotReady: s.NotReady, NewestCommand: s.NewestCommand,
 		ClusterAddress: n.port.Address(), GossipAddress: n.gossip.Address(), Nonvoter: n.opts.Nonvoter,
 		ClockMs: n.clock.read(), Warnings: n.clock.agree(req.GetMajorityMs()),
+		CannotCallLeader: s.LeaderID != "" && s.LeaderID != s.ID && n.probe.failing(),
 	}
 	if free, err := disk.Free(n.opts.Dir); err == nil {
 		resp.DiskFreeBytes = uint64(free)
@@ -192,6 +195,10 @@ func (n *Node) Figures() (Figures, error) {
 	f.LogLast = n.raft.LastIndex()
 	return f, nil
 }
+
+// FoundNoCluster reports whether this node is new, and has searched for a cluster in vain. It waits for other
+// new nodes then, or for an operator.
+func (n *Node) FoundNoCluster() bool { return !n.InCluster() && n.joining.foundNoCluster.Load() }
 
 // LastProgress returns when this node, which catches up after its start, last came
 // closer to its leader, by log entries or by a snapshot. It is zero if the node has not

@@ -9,18 +9,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-const (
-	// successorTimeout bounds the status requests to the voters that could lead.
-	successorTimeout = 300 * time.Millisecond
-	// handOverTries is how often a leader tries to hand over: under load, the successor
-	// may not catch up in time.
-	handOverTries = 3
-)
+// handOverTries is how often a leader tries to hand over: under load, the successor
+// may not catch up in time.
+const handOverTries = 3
 
 // handover hands this node's leadership to another voter.
 type handover struct {
 	self string
-	raft interface {
+	// timeout bounds the status requests to the voters that could lead.
+	timeout time.Duration
+	raft    interface {
 		State() raft.RaftState
 		LeadershipTransferToServer(id raft.ServerID, address raft.ServerAddress) raft.Future
 	}
@@ -71,7 +69,7 @@ func (h *handover) handOverOnce(ctx context.Context, id string) error {
 // successor returns the voter that is to lead next: the named one, or the one that has
 // applied most.
 func (h *handover) successor(ctx context.Context, id string) (Peer, error) {
-	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
+	ctx, cancel := context.WithTimeout(ctx, h.timeout)
 	defer cancel()
 	voters := slices.DeleteFunc(h.list(), func(p Peer) bool {
 		return !p.Voter || p.ID == h.self || id != "" && p.ID != id

@@ -93,6 +93,7 @@ type Gossip struct {
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
 	abandoned atomic.Bool
+	searched  atomic.Bool
 }
 
 // CheckAddress returns an error if an address is malformed or does not resolve.
@@ -281,6 +282,9 @@ func (g *Gossip) join(ctx context.Context, list *memberlist.Memberlist) {
 				}
 			}
 		}
+		if !g.searched.Swap(true) {
+			g.changed.Changed()
+		}
 		wait := lastJoinPause
 		if len(missing) > 0 {
 			wait = pauses.Next()
@@ -291,6 +295,9 @@ func (g *Gossip) join(ctx context.Context, list *memberlist.Memberlist) {
 		}
 	}
 }
+
+// HasSearched reports whether each address to join was tried once.
+func (g *Gossip) HasSearched() bool { return g == nil || g.searched.Load() }
 
 // missing returns the gossip addresses of nodes that were seen before and are not live. If
 // fewer nodes than expected are live, it also returns the addresses to join.

@@ -87,7 +87,7 @@ func checkMembers(members []management.Member) error {
 	}
 	switch {
 	case !leads:
-		return errors.New("the cluster has no leader and accepts no changes")
+		return errors.New("this node reaches no leader, and accepts no changes")
 	case len(unfit) > 0:
 		return fmt.Errorf("not all voters are healthy: %s", strings.Join(unfit, ", "))
 	}

@@ -14,12 +14,12 @@ import (
 
 // listen takes the HTTP port and answers probes while the node starts.
 func (a *App) listen(ctx context.Context) error {
-	// A node with a Raft folder returns to its cluster. A new one must be reachable while it
-	// looks for a cluster.
+	// A node with a Raft folder returns to its cluster. A new one with addresses to join may replace
+	// a node that clients know.
 	_, err := os.Stat(a.dir.Join(datadir.Raft))
 	opts := listener.Options{
 		Address:   a.config.HTTP.Listen,
-		Returning: err == nil,
+		Returning: err == nil || len(a.config.Join) > 0,
 		NodeID:    a.config.NodeID,
 		Limits: listener.Limits{
 			Connections: a.config.Limits.MaxConnections, PerAddress: a.config.Limits.MaxConnectionsPerAddress,
@@ -44,9 +44,16 @@ func (a *App) listen(ctx context.Context) error {
 	return nil
 }
 
-// acceptClients accepts connections once the node is ready, or if it makes no progress.
+// acceptClients accepts connections once the node is ready, or if it makes no progress. A new node that finds no
+// cluster accepts them at once, so that operators can ask it why it waits.
 func (a *App) acceptClients(ctx context.Context) error {
-	return a.http.AwaitReady(ctx, a.Ready, a.node.LastProgress)
+	ready := func() error {
+		if a.node.FoundNoCluster() {
+			return nil
+		}
+		return a.Ready()
+	}
+	return a.http.AwaitReady(ctx, ready, a.node.LastProgress)
 }
 
 // proxies returns the proxies that are trusted to name the client of a request and the address that it uses.

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -143,6 +144,20 @@ func (s standing) applied(id string) uint64 {
 		}
 	}
 	return 0
+}
+
+// TestReplacedNodeRefusesConnections starts a node with an empty folder where clients know a member.
+func TestReplacedNodeRefusesConnections(t *testing.T) {
+	parallel(t)
+	c := cluster.Start(t, cluster.Options{})
+	n := c.Nodes[c.Follower(t)]
+	must(t, errors.Join(n.Kill9(), os.RemoveAll(n.Dir)))
+	began := time.Now()
+	must(t, n.Start())
+	// A node that makes no progress opens its port after three seconds.
+	if status, body := letIn(t, n); status != http.StatusOK && time.Since(began) < 3*time.Second {
+		t.Errorf("%s accepted clients before it had joined: %s", n.ID, body)
+	}
 }
 
 // shutUntilReady waits until a restarted node accepts clients, and checks that it is ready

@@ -1,0 +1,90 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster/calls"
+)
+
+// probeInterval is the pause between two probes.
+const probeInterval = time.Second
+
+// probe finds out whether requests work on this node. Raft's messages go from the leader to the followers, and
+// those for requests go the other way, so a node that hears its leader may still serve nothing.
+type probe struct {
+	self string
+	life *lifetime
+	// patience is how long a probe may be unanswered on a node that is ready.
+	patience  time.Duration
+	consensus interface {
+		leader() (id, address string)
+		nextChange() <-chan struct{}
+	}
+	caller *calls.Caller
+	// askOnce makes one request for a read index, and learn gets the index.
+	askOnce func(context.Context) (uint64, error)
+	learn   func(index uint64)
+
+	// began is the start of the probe that is under way; nil between two probes.
+	began atomic.Pointer[time.Time]
+}
+
+func (p *probe) run(ctx context.Context) {
+	for {
+		began := time.Now()
+		p.began.Store(&began)
+		for pauses := leaderPauses(); ; {
+			changed := p.consensus.nextChange()
+			if p.once(ctx) == nil {
+				break
+			}
+			if p.life.pause(ctx, changed, pauses.Next()) != nil {
+				return
+			}
+		}
+		p.began.Store(nil)
+		if p.life.pause(ctx, nil, probeInterval) != nil {
+			return
+		}
+	}
+}
+
+// once takes the way of a write, without a transaction, and then that of a read. The two have separate connections,
+// and a firewall may drop new ones only.
+func (p *probe) once(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*roundTimeout)
+	defer cancel()
+	id, address := p.consensus.leader()
+	if id == "" {
+		return errNoLeader
+	}
+	ctx, end := p.caller.WhileLeading(ctx, id)
+	defer end()
+	if id != p.self {
+		if err := p.caller.Call(ctx, address, pathPropose, &ProposeRequest{TimeoutMs: calls.RemainingMs(ctx)}, &ProposeResponse{}); err != nil {
+			return err
+		}
+	}
+	index, err := p.askOnce(ctx)
+	if err == nil {
+		p.learn(index)
+	}
+	return err
+}
+
+// failing reports whether a probe has been unanswered for too long.
+func (p *probe) failing() bool {
+	began := p.began.Load()
+	return began != nil && time.Since(*began) > p.patience
+}
+
+// why returns the reason why a node is not ready whose probe fails.
+func (p *probe) why(leader string) string {
+	if leader == p.self {
+		return "this node leads, and no majority answers its calls; check that it may connect to the cluster ports of the others"
+	}
+	return fmt.Sprintf("its leader %s is heard, and answers no call; check that this node may connect to the leader's cluster port", leader)
+}

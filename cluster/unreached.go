@@ -1,0 +1,58 @@
+package cluster
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
+)
+
+// unreachedPauses are the pauses between two attempts to hand over. A leader that nobody can call may be the only node
+// that can call the others. Then it is elected again, and each attempt costs an election.
+func unreachedPauses() backoff.Pauses {
+	return backoff.Pauses{First: 10 * time.Second, Longest: 10 * time.Minute}
+}
+
+// unreached hands leadership over if a majority of the voters can't call this node. Only the autopilot's goroutine uses it.
+type unreached struct {
+	handOver func(ctx context.Context, id string) error
+	logger   *slog.Logger
+
+	// reportedIn is the term of the last survey if that had such a majority; otherwise 0.
+	reportedIn uint64
+	pauses     backoff.Pauses
+	notBefore  time.Time
+}
+
+// observe gets the result of each survey of this node as leader. It acts after two in a row, because the first one of a
+// term may tell of the last leader.
+func (u *unreached) observe(ctx context.Context, term uint64, members []memberStatus) {
+	voters := 0
+	var failing []string
+	for _, m := range members {
+		if isVoter(m.server) {
+			voters++
+			if m.status.GetCannotCallLeader() {
+				failing = append(failing, string(m.server.ID))
+			}
+		}
+	}
+	if len(failing) < quorum(voters) {
+		u.reportedIn = 0
+		if time.Now().After(u.notBefore) {
+			u.pauses.Reset()
+		}
+		return
+	}
+	again := u.reportedIn == term
+	u.reportedIn = term
+	if !again || time.Now().Before(u.notBefore) {
+		return
+	}
+	u.notBefore = time.Now().Add(u.pauses.Next())
+	u.logger.Warn("handing leadership over, because a majority of the voters can't call this node; check its firewall and its cluster address", "voters", failing)
+	if err := u.handOver(ctx, ""); err != nil {
+		u.logger.Warn("leadership not handed over", "error", err)
+	}
+}
