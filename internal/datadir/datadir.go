@@ -178,5 +178,9 @@ func (d *Dir) Owner() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("data-dir: %w", err)
 	}
-	return strings.TrimSuffix(string(raw), "\n"), nil
+	owner, complete := strings.CutSuffix(string(raw), "\n")
+	if !complete && owner != "" {
+		return "", fmt.Errorf("data-dir: damaged file %s: its end is missing; remove it, and give the --node-id that this node had", d.Join(nodeIDFile))
+	}
+	return owner, nil
 }

@@ -169,3 +169,19 @@ func TestDataFolderBelongsToOneNode(t *testing.T) {
 		t.Errorf("the owner is now %q, %v", owner, err)
 	}
 }
+
+func TestPartOfANodeIDIsNoOwner(t *testing.T) {
+	t.Parallel()
+	f, err := Open(t.TempDir(), "v1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	for _, rest := range []string{"n1", "n1\x00\x00"} {
+		if err := os.WriteFile(f.Join(nodeIDFile), []byte(rest), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, err := f.Owner()
+		oneLine(t, err, "damaged file", f.Join(nodeIDFile), "remove it")
+	}
+}
