@@ -57,6 +57,9 @@ type Gap struct{ From, To uint64 }
 type Status struct {
 	// Active reports whether this node writes the archive now.
 	Active bool
+	// Known reports whether this node has read the archive since it began to lead. Until then Archived is a lower
+	// bound, Pending an upper bound, and a gap is not known.
+	Known bool
 	// Archived is the last archived entry.
 	Archived uint64
 	// Pending is the number of committed entries that are not archived yet.
@@ -141,10 +144,10 @@ func (a *Archiver) Status() Status {
 	a.mu.Lock()
 	s := a.status
 	a.mu.Unlock()
-	if !s.Active || !a.opts.Log.Leads() {
+	if s.Active = a.opts.Log.Leads(); !s.Active {
 		return Status{Entries: s.Entries, Bytes: s.Bytes, Failed: s.Failed}
 	}
-	if commit := a.opts.Log.CommitIndex(); s.Archived > 0 && commit > s.Archived {
+	if commit := a.opts.Log.CommitIndex(); commit > s.Archived {
 		s.Pending = commit - s.Archived
 	}
 	return s
@@ -179,7 +182,9 @@ func (a *Archiver) Flush(ctx context.Context) error {
 	if !a.opts.Log.Leads() {
 		// The next leader finds out by itself which entries are archived.
 		a.next, a.gap, a.failures = 0, nil, 0
-		a.updateStatus(func(s *Status) { *s = Status{Entries: s.Entries, Bytes: s.Bytes, Failed: s.Failed} })
+		a.updateStatus(func(s *Status) {
+			*s = Status{Archived: s.Archived, Entries: s.Entries, Bytes: s.Bytes, Failed: s.Failed}
+		})
 		return nil
 	}
 	err := a.flush(ctx)
@@ -194,7 +199,7 @@ func (a *Archiver) Flush(ctx context.Context) error {
 		a.failures++
 	}
 	a.updateStatus(func(s *Status) {
-		s.Active, s.Failures, s.LastError, s.Gap = true, a.failures, err, a.gap
+		s.Failures, s.LastError, s.Gap = a.failures, err, a.gap
 		if err != nil {
 			s.Failed++
 		}
@@ -286,7 +291,7 @@ func (a *Archiver) findNextEntry(ctx context.Context, to *Archive) error {
 	} else {
 		a.opts.Bases.Request("the log archive needs a first snapshot")
 	}
-	a.updateStatus(func(s *Status) { s.Archived = a.next - 1 })
+	a.updateStatus(func(s *Status) { s.Known, s.Archived, s.Gap = true, a.next-1, a.gap })
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -240,6 +241,53 @@ func TestLeadersChange(t *testing.T) {
 			return ""
 		})
 	})
+}
+
+// A new leader that can't read the archive does not know where it ends. It counts too many entries as pending, never
+// too few, also while its first attempt hangs.
+func TestNewLeaderWithoutTheStore(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		p := open(t, nil)
+		store := &hanging{Store: fileStore(t, p), back: make(chan struct{})}
+		c := clustertest.Start(t, clustertest.Options{Nodes: 3})
+		r := run(t, c, over(t, store, "file://"+parent(p), nil))
+		r.bases.have(archive.Position{}, archive.Position{})
+		first, next := c.Leader(), c.Follower()
+		archived := r.write(first, "before")
+		r.archived(archived)
+
+		store.hangs.Store(true)
+		if err := c.Node(first).Transfer(t.Context(), clustertest.ID(next)); err != nil {
+			t.Fatal(err)
+		}
+		last := r.write(next, "after")
+		if s := r.all[next].Status(); !s.Active || s.Known || s.Archived > archived || s.Pending < last-archived {
+			t.Errorf("entries %d to %d are not archived, and the status is %+v", archived+1, last, s)
+		}
+		close(store.back)
+		r.archived(last)
+		if s := r.all[next].Status(); !s.Known || s.Pending != 0 {
+			t.Errorf("with the store: %+v", s)
+		}
+	})
+}
+
+// hanging is a store whose listings can be told to wait until it is back.
+type hanging struct {
+	archive.Store
+	hangs atomic.Bool
+	back  chan struct{}
+}
+
+func (h *hanging) List(ctx context.Context, location string) iter.Seq2[storage.Object, error] {
+	if h.hangs.Load() {
+		select {
+		case <-h.back:
+		case <-ctx.Done():
+		}
+	}
+	return h.Store.List(ctx, location)
 }
 
 // A store that fails holds up nothing and is tried again; what was cut off the

@@ -99,7 +99,10 @@ func (s *Store) archiveFigures() ops.Figures {
 		ops.LogArchiveFailuresTotal: float64(status.Failed),
 	}
 	if status.Active {
-		out[ops.LogArchiveIndex], out[ops.LogArchivePending], out[ops.LogArchiveGap] = float64(status.Archived), float64(status.Pending), 0
+		out[ops.LogArchiveIndex], out[ops.LogArchivePending] = float64(status.Archived), float64(status.Pending)
+	}
+	if status.Known {
+		out[ops.LogArchiveGap] = 0
 		if status.Gap != nil {
 			out[ops.LogArchiveGap] = 1
 		}
