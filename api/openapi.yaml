@@ -3126,6 +3126,7 @@ components:
               address: { type: string }
               voter: { type: boolean }
         predecessors: { type: array, items: { type: string }, description: "The clusters from which this one was recovered, the latest first. Missing if there are none." }
+        restored_from: { type: string, description: The cluster whose backup was last restored into this one. Missing if there is none. }
         object: { type: string, description: The name of the object in the store. }
         bytes: { type: integer }
         sha256: { type: string, description: Checksum of the stored object. }

@@ -51,7 +51,8 @@ type snapshotStore struct {
 // that store, or without --from the one of the running cluster.
 func snapshotsFlags(cmd *cobra.Command, connect connect) func(cmd *cobra.Command) (*snapshotStore, error) {
 	from := cmd.Flags().String("from", "", "read this store directly, such as s3://BUCKET/PATH or file:///PATH, and call no cluster")
-	id := cmd.Flags().String("cluster-id", "", "with --from, use only the snapshots of this cluster")
+	id := cmd.Flags().String("cluster-id", "", "with --from, use only the snapshots of this cluster; "+
+		"required for the newest snapshot if the store has several clusters")
 	load := storeFlags(cmd, from)
 	return func(cmd *cobra.Command) (*snapshotStore, error) {
 		r, err := connect(cmd)
@@ -91,7 +92,7 @@ func backupFields(m *management.Backup) []field {
 		members = append(members, fmt.Sprintf("%s (%s, %s)", member.ID, role, member.Address))
 	}
 	return []field{
-		{"id", m.ID}, {"cluster", m.ClusterID}, {"time", timeText(m.Time)}, {"index", strconv.FormatUint(m.Index, 10)},
+		{"id", m.ID}, {"cluster", m.ClusterID + m.Origin()}, {"time", timeText(m.Time)}, {"index", strconv.FormatUint(m.Index, 10)},
 		{"term", strconv.FormatUint(m.Term, 10)}, {"revision", strconv.FormatUint(m.Revision, 10)}, {"state checksum", m.StateChecksum},
 		{"members", strings.Join(members, ", ")}, {"object", m.Object}, {"size", sizeText(m.Bytes)}, {"sha-256", m.SHA256},
 		{"encrypted", encryptedText(m)}, {"written by", cmp.Or(m.Node, "-") + ", version " + cmp.Or(m.Version, "-")}, {"created", timeText(m.CreatedAt)},

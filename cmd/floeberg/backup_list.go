@@ -3,7 +3,6 @@ package main
 import (
 	"io"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -34,8 +33,7 @@ func backupListCommand(connect connect) *cobra.Command {
 		rows := [][]string{}
 		for _, m := range found.Backups {
 			list = append(list, listedBackup{Backup: m, ID: m.ID})
-			cluster := strings.Join(append([]string{m.ClusterID}, m.Predecessors...), ", recovered from ")
-			rows = append(rows, []string{m.ID, timeText(m.Time), strconv.FormatUint(m.Index, 10), sizeText(m.Bytes), yesNo(m.Encryption != nil), m.Node, cluster, "-"})
+			rows = append(rows, []string{m.ID, timeText(m.Time), strconv.FormatUint(m.Index, 10), sizeText(m.Bytes), yesNo(m.Encryption != nil), m.Node, m.ClusterID + m.Origin(), "-"})
 		}
 		for _, d := range found.Damaged {
 			list = append(list, listedBackup{ID: d.ID, Problem: &d.Problem})

@@ -4,8 +4,11 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
 )
 
 // The commands against a node, against its store when the node is out of reach,
@@ -82,6 +85,45 @@ func TestBackupCommands(t *testing.T) {
 		code, stdout, stderr := n.command(t, tc.args...)
 		if code != tc.code || !strings.Contains(stderr, tc.want) || strings.Count(stderr, "\n") != 1 || stdout != "" {
 			t.Errorf("%v: exit code %d, %q %q", tc.args, code, stdout, stderr)
+		}
+	}
+}
+
+// A copy of an earlier state writes its snapshots to the same store, so the newest snapshot of all is not the newest
+// state. No command chooses a cluster by itself, and the refusals say which one is the copy.
+func TestStoreOfSeveralClusters(t *testing.T) {
+	t.Parallel()
+	url := "file://" + t.TempDir()
+	create := func(n *served) (made management.Backup) {
+		t.Helper()
+		code, stdout, stderr := n.command(t, "backup", "create", "--output", "json")
+		if err := json.Unmarshal([]byte(stdout), &made); err != nil || code != exitDone {
+			t.Fatalf("exit code %d, %v: %q %q", code, err, stdout, stderr)
+		}
+		return made
+	}
+	first, second := serveInProcess(t, "snapshot-store", url), serveInProcess(t, "snapshot-store", url)
+	past := create(first)
+	first.post(t, "/v1/default/namespaces", `{"namespace":["a"]}`)
+	original := create(first)
+	if code, _, stderr := second.command(t, "backup", "restore", past.ID, "--cluster-id", past.ClusterID, "--yes"); code != exitDone {
+		t.Fatalf("exit code %d, %q", code, stderr)
+	}
+	copied := create(second)
+
+	third := serveInProcess(t)
+	for _, args := range [][]string{{"verify"}, {"show", "newest"}, {"restore", "--yes"}, {"restore", "--yes", "--to-index", "latest"}} {
+		code, _, stderr := third.command(t, slices.Concat([]string{"backup"}, args, []string{"--from", url})...)
+		for _, want := range []string{"--cluster-id=" + original.ClusterID, "--cluster-id=" + copied.ClusterID, "restored from " + original.ClusterID} {
+			if code != exitFailed || !strings.Contains(stderr, want) {
+				t.Errorf("%v: exit code %d, and no %q in %q", args, code, want, stderr)
+			}
+		}
+	}
+	for _, args := range [][]string{{"--cluster-id", original.ClusterID}, {original.ID}} {
+		code, stdout, stderr := third.command(t, append([]string{"backup", "verify", "--from", url}, args...)...)
+		if code != exitDone || !strings.Contains(stdout, original.ClusterID) {
+			t.Errorf("%v: exit code %d, %q %q", args, code, stdout, stderr)
 		}
 	}
 }

@@ -32,7 +32,8 @@ needs as much disk space as the state. The exit code is 1 if the snapshot can't 
 		}
 		return s.print(op, func(w io.Writer) error {
 			return writeFields(w, []field{
-				{"id", op.Backup}, {"result", "restored, and its checksum is the cluster's"}, {"index", strconv.FormatUint(op.Manifest.Index, 10)},
+				{"id", op.Backup}, {"cluster", op.Manifest.ClusterID + op.Manifest.Origin()},
+				{"result", "restored, and its checksum is the cluster's"}, {"index", strconv.FormatUint(op.Manifest.Index, 10)},
 				{"state checksum", op.StateChecksum}, {"time", timeText(op.Manifest.Time)}, {"took", op.FinishedAt.Sub(op.StartedAt).Round(time.Millisecond).String()},
 			})
 		})

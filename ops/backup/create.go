@@ -26,6 +26,8 @@ type About struct {
 	Members []Member
 	// Predecessors are the clusters from which this one was recovered, the latest first.
 	Predecessors []string
+	// RestoredFrom is the cluster whose backup was last restored into this one.
+	RestoredFrom string
 }
 
 // Phase is a step of the work on a snapshot.
@@ -60,7 +62,8 @@ const writeBuffer = 64 << 10
 func (v *Repository) Create(ctx context.Context, from Source, about About, progress Progress) (*Manifest, error) {
 	m := &Manifest{
 		Format: manifestFormat, ID: newID(v.opts.Now()), ClusterID: v.opts.ClusterID, CreatedAt: v.opts.Now().UTC(),
-		Node: about.Node, Version: about.Version, Members: about.Members, Predecessors: about.Predecessors, Compression: compressionZstd,
+		Node: about.Node, Version: about.Version, Members: about.Members, Predecessors: about.Predecessors, RestoredFrom: about.RestoredFrom,
+		Compression: compressionZstd,
 	}
 	if v.opts.Keys != nil {
 		m.Encryption = &Encryption{Method: methodAge, Recipients: v.opts.Keys.Recipients()}

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm"
@@ -31,6 +32,8 @@ type Manifest struct {
 	Members []Member `json:"members"`
 	// Predecessors are the clusters from which this one was recovered, the latest first.
 	Predecessors []string `json:"predecessors,omitempty"`
+	// RestoredFrom is the cluster whose backup was last restored into this one; "" if there is none.
+	RestoredFrom string `json:"restored_from,omitempty"`
 
 	// Object is the name of the object beside the manifest. Bytes and SHA256 are its size and hash as stored:
 	// compressed and possibly encrypted.
@@ -47,6 +50,30 @@ type Manifest struct {
 	// Node wrote the snapshot with this Version of the program.
 	Node    string `json:"node"`
 	Version string `json:"version"`
+}
+
+// Origin returns where the cluster came from, to append to its id. It is "" for a cluster that began empty.
+func (m *Manifest) Origin() string {
+	var out strings.Builder
+	for _, id := range m.Predecessors {
+		out.WriteString(", recovered from " + id)
+	}
+	if m.RestoredFrom != "" {
+		out.WriteString(", restored from " + m.RestoredFrom)
+	}
+	return out.String()
+}
+
+// Summary returns the facts by which an operator can tell the snapshot's cluster from others in the store.
+func (m *Manifest) Summary() string {
+	text := "snapshot of " + m.Time.UTC().Format("2006-01-02T15:04:05.000Z")
+	for i, member := range m.Members {
+		if i == 0 {
+			text += ", nodes"
+		}
+		text += " " + member.Address
+	}
+	return text + m.Origin()
 }
 
 // Member is a node of the cluster at the time of a snapshot.

@@ -188,10 +188,14 @@ func newestFirst(a, b *Manifest) int {
 // NewestID can be used as the id of the newest snapshot.
 const NewestID = "newest"
 
-// Find returns a snapshot by its id, or ErrNoSnapshot.
+// Find returns a snapshot by its id, or ErrNoSnapshot. The newest is that of the first cluster that has one: a cluster
+// from which this one was recovered may still write later snapshots.
 func (v *Repository) Find(ctx context.Context, id string) (*Manifest, error) {
 	if id == NewestID {
-		l, err := v.ListAll(ctx)
+		l, err := v.List(ctx)
+		for i := 0; err == nil && len(l.Snapshots) == 0 && i < len(v.others); i++ {
+			l, err = v.others[i].List(ctx)
+		}
 		if err == nil && len(l.Snapshots) == 0 {
 			err = fmt.Errorf("%w: there is none for cluster %s in %s", ErrNoSnapshot, v.opts.ClusterID, v.opts.Root)
 		}

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
@@ -220,6 +221,25 @@ func TestForeignState(t *testing.T) {
 	if l, err := v.List(t.Context()); err != nil || len(l.Snapshots) != 0 {
 		t.Fatalf("List = %+v, %v", l, err)
 	}
+}
+
+// The old majority may live after a recovery, and write later snapshots than the recovered cluster.
+func TestNewestIsTheClustersOwn(t *testing.T) {
+	t.Parallel()
+	s := newHarness(t)
+	recovered := s.repository(func(o *backup.Options) { o.ClusterID, o.Others = "recovered", []string{clusterID} })
+	check := func(want *backup.Manifest) {
+		t.Helper()
+		if got, err := recovered.Find(t.Context(), backup.NewestID); err != nil || got.ID != want.ID {
+			t.Errorf("the newest is %+v, %v; want %s", got, err, want.ID)
+		}
+	}
+	check(s.create(s.repository()))
+	s.log.Put(t, state.ClusterKey(), &state.Cluster{Id: "recovered"})
+	own := s.create(recovered)
+	s.log.Put(t, state.ClusterKey(), &state.Cluster{Id: clusterID})
+	s.create(s.repository())
+	check(own)
 }
 
 func TestRetention(t *testing.T) {

@@ -83,7 +83,7 @@ func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (
 		fits, err = p, failed
 		about := fmt.Sprint(failed)
 		if failed == nil {
-			about = "snapshot of " + strings.Join(append([]string{format(p.snapshot.Time)}, p.snapshot.Predecessors...), ", recovered from ")
+			about = p.snapshot.Summary()
 		}
 		choices = append(choices, fmt.Sprintf("--cluster-id=%s (%s)", id, about))
 		if clear && r.ToIndex == 0 && r.ToTime.IsZero() {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/api/management"
@@ -17,6 +19,8 @@ import (
 type Reader struct {
 	place      *restore.Place
 	repository *backup.Repository
+	// clusters are those whose snapshots the repository has.
+	clusters []string
 }
 
 // OpenReader opens the snapshot store in the settings. clusterID selects the snapshots of one
@@ -48,7 +52,7 @@ func OpenReader(ctx context.Context, c *config.Config, clusterID string) (_ *Rea
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{place, repository}, nil
+	return &Reader{place, repository, ids}, nil
 }
 
 // Close closes the store.
@@ -69,7 +73,28 @@ func (r *Reader) List(ctx context.Context) (*management.BackupList, error) {
 
 // Show returns the manifest of a snapshot, or of the newest for backup.NewestID.
 func (r *Reader) Show(ctx context.Context, id string) (*management.Backup, error) {
+	if id == backup.NewestID && len(r.clusters) > 1 {
+		return nil, r.demandCluster(ctx)
+	}
 	return r.repository.Find(ctx, id)
+}
+
+// demandCluster returns the refusal to choose among clusters. The newest snapshot of all may be that of a copy
+// which was made to look into the past.
+func (r *Reader) demandCluster(ctx context.Context) error {
+	l, err := r.repository.ListAll(ctx)
+	if err != nil {
+		return err
+	}
+	var choices []string
+	for _, id := range r.clusters {
+		about := "only damaged snapshots"
+		if i := slices.IndexFunc(l.Snapshots, func(m *backup.Manifest) bool { return m.ClusterID == id }); i >= 0 {
+			about = l.Snapshots[i].Summary()
+		}
+		choices = append(choices, fmt.Sprintf("--cluster-id=%s (%s)", id, about))
+	}
+	return fmt.Errorf("%s has snapshots of %d clusters; name one: %s", r.place.Root, len(choices), strings.Join(choices, " or "))
 }
 
 // Verify restores a snapshot into a temporary folder and compares its checksum.

@@ -125,6 +125,9 @@ func (s *Store) about() backup.About {
 		defer v.Close()
 		cluster, _, _ := v.Cluster()
 		about.Predecessors = cluster.GetPredecessors()
+		if last, _, _, _ := v.Restore(); len(last.GetChecksum()) > 0 { // it has replaced the state
+			about.RestoredFrom = last.GetClusterId()
+		}
 	}
 	return about
 }
