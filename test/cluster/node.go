@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,6 +27,8 @@ type Node struct {
 	ID, Dir, URL string
 	// Program is the program for the next start; "" uses Binary.
 	Program string
+	// Env is added to the environment of the next start, and overrides Options.Env.
+	Env []string
 
 	host                  Host
 	http, cluster, gossip string // listening addresses
@@ -109,7 +112,7 @@ func (n *Node) Start() error {
 		"--cluster-listen", n.cluster,
 		"--gossip-listen", n.gossip,
 	}, n.args...)...)
-	cmd.Env = append(os.Environ(), n.env...)
+	cmd.Env = slices.Concat(os.Environ(), n.env, n.Env)
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := n.host.Start(cmd); err != nil {
 		return fmt.Errorf("starting node %s: %w", n.ID, err)

@@ -2,6 +2,7 @@ package damage
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"maps"
 	"regexp"
@@ -10,6 +11,9 @@ import (
 	"sync"
 	"text/tabwriter"
 )
+
+// All is set if tests run their whole tables. Otherwise they run a fixed part with each file and each kind.
+var All = flag.Bool("all-losses", false, "run the whole table of losses")
 
 // Table collects the outcomes of cases, to print them. The zero value is an empty table. It is safe for concurrent use.
 type Table struct {
@@ -81,4 +85,25 @@ func Names(losses []Loss) []string {
 		names[i] = name + "," + string(l.Kind)
 	}
 	return names
+}
+
+// Sample returns a fixed part of some losses, with each path and each kind.
+func Sample(losses []Loss) (sample []Loss) {
+	used := make(map[Kind]int)
+	for len(losses) > 0 {
+		n := 1
+		for n < len(losses) && losses[n].Path == losses[0].Path {
+			n++
+		}
+		// A path has its rarest kind, and all kinds that no other path has had yet.
+		rarest := slices.MinFunc(losses[:n], func(a, b Loss) int { return used[a.Kind] - used[b.Kind] })
+		for _, l := range losses[:n] {
+			if l == rarest || used[l.Kind] == 0 {
+				sample = append(sample, l)
+				used[l.Kind]++
+			}
+		}
+		losses = losses[n:]
+	}
+	return sample
 }
