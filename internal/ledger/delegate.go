@@ -62,6 +62,7 @@ func (l *Ledger) Delegate(ctx context.Context, ch Change, send func(Change) *clu
 			return 0, nil
 		}
 		l.noteProposed(verdict.GetIndex())
+		l.acknowledged.record(verdict.GetIndex())
 		return verdict.GetIndex(), nil
 	case cluster.Verdict_FATE_NOT_PROPOSED:
 		return 0, nil
@@ -81,6 +82,7 @@ func (l *Ledger) withdraw(ctx context.Context, r Receipt) (index uint64, err err
 	case err == nil:
 		return 0, nil
 	case res.Outcome == command.Rejected && res.Failed != command.Malformed:
+		l.acknowledged.record(res.Index)
 		return res.Index, nil
 	}
 	return 0, RefuseBecause(KindCommitUnknown, err, "The change may have been proposed and its outcome is not known")

@@ -52,6 +52,8 @@ type Ledger struct {
 	// a state that contains it, so that a client of one node causes no conflict with
 	// itself.
 	proposed atomic.Uint64
+	// acknowledged lets a client of one node read its own changes.
+	acknowledged acknowledged
 	// synced is set after the first linearizable read: before that, a restarted node
 	// may take the moment at which it stopped for the current time.
 	synced atomic.Bool
@@ -78,9 +80,15 @@ type Read struct {
 // local reads the state of this node, which may be behind.
 var local = Read{Consistency: cluster.Stale}
 
-// View returns the state as current as asked for, or a refusal. The caller closes it.
-func (l *Ledger) View(ctx context.Context, read Read) (*state.View, error) {
-	v, err := l.log.View(ctx, read.Consistency, read.MaxStaleness)
+// View returns the state as current as asked for, or a refusal. A bounded read also has all changes
+// that this node has acknowledged. The caller closes the view.
+func (l *Ledger) View(ctx context.Context, read Read) (v *state.View, err error) {
+	if last := l.acknowledged.newest.Load(); last != nil && read.Consistency == cluster.Bounded {
+		err = l.log.WaitApplied(ctx, last.index)
+	}
+	if err == nil {
+		v, err = l.log.View(ctx, read.Consistency, read.MaxStaleness)
+	}
 	switch {
 	case errors.Is(err, cluster.ErrRemoved):
 		return nil, RefuseBecause(KindUnavailable, err, "This node was removed from its cluster; ask another one")

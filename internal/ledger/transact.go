@@ -243,6 +243,7 @@ func (l *Ledger) propose(ctx context.Context, ch Change, p *Plan) (Result, next,
 	res, err := l.Propose(ctx, tx)
 	switch KindOf(err) {
 	case "":
+		l.acknowledged.record(res.Index)
 		out := Result{Index: res.Index}
 		if !p.Nothing {
 			out.Revision = res.Revision

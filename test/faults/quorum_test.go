@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/load"
 	"github.com/floeberg/floeberg/test/trial"
 )
 
@@ -30,10 +31,16 @@ func BenchmarkLimitQuorumLost(b *testing.B) {
 // loseQuorum returns how long the third node took to answer.
 func loseQuorum(t testing.TB) time.Duration {
 	// Bounded reads work as long as the state may be this old.
-	c, tr := trial.Start(t, cluster.Options{Args: []string{"--max-staleness", "5m"}})
-	l, alone := tr.Load, c.Follower(t)
+	c := cluster.Start(t, cluster.Options{Args: []string{"--max-staleness", "5m"}})
+	alone := c.Follower(t)
 	gone := others(c, alone)
+	// The third node gets requests only after the loss. If it had acknowledged a change that it
+	// lacks, it would refuse bounded reads.
+	tr := trial.New(t, c, c.But(alone), load.Options{})
+	l := tr.Load
+	tr.Go(c.But(alone), trial.Workers/2)
 	tr.Inject(func() error { return kill(c, gone...) })
+	tr.Go(c.Client(), trial.Workers/2)
 	await.Success(t, "the node to report that it is not ready", func() error {
 		status, body, err := c.Nodes[alone].Get(t.Context(), "/ready")
 		if err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, "leader") {

@@ -1,0 +1,45 @@
+package ledger
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+)
+
+// maxStaleWait is how long after a change a stale read waits for it. A node that is further
+// behind is not ready, and one that has lost its leader may never get the change.
+const maxStaleWait = 2 * time.Second
+
+// acknowledged is the newest change that this node has acknowledged to a client. A follower gets
+// the result from the leader, and applies the change a moment later.
+type acknowledged struct {
+	newest atomic.Pointer[acknowledgement] // nil before the first change
+}
+
+type acknowledgement struct {
+	index uint64
+	at    time.Time
+}
+
+// record remembers the log index of a change, unless there is a later one.
+func (a *acknowledged) record(index uint64) {
+	now := &acknowledgement{index, time.Now()}
+	for {
+		was := a.newest.Load()
+		if was != nil && was.index >= index || a.newest.CompareAndSwap(was, now) {
+			return
+		}
+	}
+}
+
+// AwaitAcknowledged waits until this node has applied the changes that it has acknowledged, but
+// only briefly: a stale read must also be answered without a leader.
+func (l *Ledger) AwaitAcknowledged(ctx context.Context) {
+	last := l.acknowledged.newest.Load()
+	if last == nil || time.Since(last.at) > maxStaleWait {
+		return
+	}
+	ctx, cancel := context.WithDeadline(ctx, last.at.Add(maxStaleWait))
+	defer cancel()
+	_ = l.log.WaitApplied(ctx, last.index) // the read shows the older state then
+}
