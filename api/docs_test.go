@@ -135,6 +135,7 @@ func TestDocsListTheHeaders(t *testing.T) {
 		{apitest.Ask{Method: http.MethodGet, Path: "/v1/default/namespaces/a/tables/t"}, http.StatusOK},
 		{apitest.Ask{Method: http.MethodGet, Path: "/v1/default/namespaces/a", Header: http.Header{"Accept-Encoding": {"gzip"}}}, http.StatusOK},
 		{apitest.Ask{Method: http.MethodGet, Path: "/v1/default/namespaces/a/tables/t", Header: http.Header{"If-None-Match": {"*"}}}, http.StatusNotModified},
+		{apitest.Ask{Method: http.MethodGet, Path: "/v1/default/namespaces/a", Header: http.Header{"Floeberg-Consistency": {"stale"}}}, http.StatusOK},
 		{apitest.Ask{Method: http.MethodHead, Path: "/v1/default/namespaces/a/tables/t"}, http.StatusNoContent},
 		{apitest.Ask{Method: http.MethodGet, Path: "/v1/default/namespaces/a", As: apitest.NoKey}, http.StatusUnauthorized},
 		{apitest.Ask{Method: http.MethodGet, Path: "/v1/default/namespaces/none"}, http.StatusNotFound},

@@ -51,6 +51,7 @@ paths:
           headers: &readHeaders
             Floeberg-Node: { $ref: "#/components/headers/node" }
             Floeberg-Index: { $ref: "#/components/headers/index" }
+            Floeberg-Age: { $ref: "#/components/headers/age" }
             X-Request-Id: { $ref: "#/components/headers/requestId" }
           content:
             application/json:
@@ -1862,12 +1863,18 @@ paths:
       summary: Check whether this node should get requests
       description: It should if there is a leader, this node is not far behind it, and it is not stopping.
       security: []
+      parameters:
+        - name: for
+          in: query
+          description: With reads, check only that the node can answer stale reads. They need no leader.
+          schema: { type: string, enum: [reads] }
       responses:
         "200":
           description: The node should get requests.
           content:
             application/json:
               schema: { $ref: "#/components/schemas/Status" }
+        "400": { $ref: "#/components/responses/invalid" }
         "503": { $ref: "#/components/responses/unavailable" }
   /debug/pprof/:
     get:
@@ -2072,6 +2079,9 @@ components:
     index:
       description: The log index of the state that the answer shows.
       schema: { type: string, pattern: "^[0-9]+$" }
+    age:
+      description: Of bounded and stale reads only. Seconds since the node's state was last known to be current, or unknown.
+      schema: { type: string, pattern: "^([0-9]+[.][0-9]{3}|unknown)$" }
     requestId:
       description: The request's id.
       schema: { type: string }

@@ -108,6 +108,13 @@ func (n *Node) LeaderID() string {
 // Leads reports whether this node is the leader, as far as it knows.
 func (n *Node) Leads() bool { return n.consensus.leads() }
 
+// Votes reports whether this node is a voter, as far as it knows.
+func (n *Node) Votes() bool {
+	servers, _ := n.consensus.servers() // none once raft has stopped
+	s, ok := find(servers, n.opts.ID)
+	return ok && isVoter(s)
+}
+
 // CommitIndex returns the last entry that this node knows to be committed.
 func (n *Node) CommitIndex() uint64 { return n.raft.CommitIndex() }
 

@@ -43,11 +43,11 @@ type reads struct {
 	progress   *catchUp
 	readyDelay time.Duration
 
-	proven atomic.Pointer[proof]
+	// proven is the latest proof that this node has applied, and pending a later one that it had not.
+	proven, pending atomic.Pointer[proof]
 }
 
-// proof is an index that contains everything acknowledged before a moment, and
-// that this node has applied.
+// proof is an index that contains everything acknowledged before a moment.
 type proof struct {
 	at    time.Time
 	index uint64
@@ -69,7 +69,7 @@ func (r *reads) view(ctx context.Context, c Consistency, maxStaleness time.Durat
 	case Stale:
 		return r.machine.View()
 	case Bounded:
-		if p := r.proven.Load(); r.holds(p) && time.Since(p.at) <= maxStaleness {
+		if p := r.lastProof(); p != nil && time.Since(p.at) <= maxStaleness {
 			return r.machine.View()
 		}
 	case Linearizable:
@@ -97,10 +97,24 @@ func (n *Node) Proven(ctx context.Context) (*state.View, error) {
 }
 
 func (r *reads) provenView(ctx context.Context) (*state.View, error) {
-	if r.holds(r.proven.Load()) || !r.inCluster() || r.life.isRemoved() {
+	if r.lastProof() != nil || !r.inCluster() || r.life.isRemoved() {
 		return r.machine.View()
 	}
 	return r.view(ctx, Linearizable, 0)
+}
+
+// ReadyForReads returns nil if this node can answer stale reads, else ErrNotReady with the reason.
+// Anybody can read the reason, so it must not contain paths.
+func (n *Node) ReadyForReads() error {
+	if n.draining.Load() || n.broken.Load() || n.life.isRemoved() || !n.InCluster() {
+		return n.Ready()
+	}
+	view, err := n.reads.view(n.life.ctx, Stale, 0)
+	if err != nil {
+		return fmt.Errorf("%w: the state can't be read", ErrNotReady)
+	}
+	view.Close()
+	return nil
 }
 
 // CatchUp waits until this node has everything that was acknowledged before the
@@ -166,6 +180,34 @@ func (r *reads) cannotFollow(waited time.Duration) string {
 		return "slow disk, " + behindText(delay)
 	}
 	return ""
+}
+
+// ProvenAt returns when this node's state was last known to be current: the state has everything that
+// was acknowledged before. It is zero if the node has not caught up with a leader since its start.
+func (n *Node) ProvenAt() time.Time {
+	if p := n.reads.lastProof(); p != nil {
+		return p.at
+	}
+	return time.Time{}
+}
+
+// lastProof returns the latest proof that the state has; nil if there is none.
+func (r *reads) lastProof() *proof {
+	if p := r.pending.Load(); r.holds(p) {
+		r.prove(*p)
+		r.pending.CompareAndSwap(p, nil)
+	}
+	if p := r.proven.Load(); r.holds(p) {
+		return p
+	}
+	return nil
+}
+
+// expect remembers a proof that counts once this node has applied it. It keeps an earlier one that is
+// still pending: otherwise a node that is always behind would never reach any.
+func (r *reads) expect(p proof) {
+	r.lastProof()
+	r.pending.CompareAndSwap(nil, &p)
 }
 
 // holds reports whether the state still has everything up to a proof; nil means no proof.

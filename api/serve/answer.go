@@ -44,10 +44,12 @@ func (s *server) serve(r Route) gin.HandlerFunc {
 			middleware.Fail(g, err)
 			return
 		}
+		s.beginOldRead(g.Request.Context(), c)
 		rep, release, err := s.answerAndRecord(g, c)
 		// The catalog keeps no part of the body, so its memory is free once the call is
 		// answered.
 		defer release()
+		c.setAge(g.Writer.Header())
 		if err != nil {
 			middleware.Fail(g, err)
 			return
@@ -147,6 +149,9 @@ func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	limit := &lazyTimeout{Context: ctx, end: now.Add(max(s.opts.RequestTimeout, c.Route.Timeout))}
 	defer limit.cancel()
 	ctx = limit
+	if err := s.renewProof(ctx, c); err != nil {
+		return nil, err
+	}
 	rep, err := c.Route.Handle(ctx, c)
 	if c.Route.Operates {
 		return rep, err

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -38,6 +39,8 @@ type Call struct {
 	server   *server
 	params   gin.Params
 	accepted accepted
+	// provenAt is when the state of a bounded or stale read was last known to be current; zero if unknown.
+	provenAt time.Time
 	// idempotencyKey is "" if the client sent none.
 	idempotencyKey string
 	// referencedBy are the views that the client says it reads through.

@@ -18,6 +18,11 @@ type Options struct {
 	// Authenticator and Authorizer are required.
 	Authenticator authn.Authenticator
 	Authorizer    Authorizer
+	// Ledger lets bounded and stale reads show this node's own changes and their age; nil omits both.
+	Ledger Ledger
+	// ProvenAt returns when this node's state was last known to be current; zero if that is unknown.
+	// Without the function it is always unknown.
+	ProvenAt func() time.Time
 	// Audit is the audit log; nil discards all records.
 	Audit Auditor
 	// NodeID is sent in a header of each answer. Required.
@@ -27,6 +32,8 @@ type Options struct {
 	// Ready returns the reason why this node should get no requests; nil if it should.
 	// Without the function the node is always ready.
 	Ready func() error
+	// ReadyForReads is the same for stale reads. Default: Ready.
+	ReadyForReads func() error
 	// Warnings returns problems of a ready node, in words that anybody may read.
 	// Optional.
 	Warnings func() []string
@@ -94,6 +101,12 @@ func (o *Options) complete() error {
 	}
 	if o.Ready == nil {
 		o.Ready = func() error { return nil }
+	}
+	if o.ReadyForReads == nil {
+		o.ReadyForReads = o.Ready
+	}
+	if o.ProvenAt == nil {
+		o.ProvenAt = func() time.Time { return time.Time{} }
 	}
 	if o.Warnings == nil {
 		o.Warnings = func() []string { return nil }

@@ -49,7 +49,15 @@ type status struct {
 }
 
 func (s *server) ready(g *gin.Context) {
-	if err := s.opts.Ready(); err != nil {
+	ready := s.opts.Ready
+	if purposes, given := g.GetQueryArray("for"); given {
+		if len(purposes) != 1 || purposes[0] != "reads" {
+			middleware.Fail(g, BadRequest("Invalid query: parameter for must be reads, or left out to check for all requests"))
+			return
+		}
+		ready = s.opts.ReadyForReads
+	}
+	if err := ready(); err != nil {
 		middleware.Fail(g, fmt.Errorf("%w: %w", errNotReady, err))
 		return
 	}

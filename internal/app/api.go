@@ -106,6 +106,9 @@ func (a *App) serveAPI(context.Context) error {
 		Logger:           logger,
 		Events:           metrics.APIEvents(a.metrics),
 		Ready:            a.Ready,
+		ReadyForReads:    a.readyForReads,
+		Ledger:           a.ledger,
+		ProvenAt:         a.node.ProvenAt,
 		Audit:            a.audit,
 		Warnings:         a.warnings,
 		Metrics:          a.metrics.Handler(),
@@ -165,7 +168,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	a.node.HandleService(operator.AuditService, a.audit.Answer)
 	a.node.HandleService(operator.SupportService, support.Answer)
 	a.settings = &operator.Settings{
-		Config: a.config, Warehouse: a.setup.Load().DefaultWarehouse, Logger: a.logger,
+		Config: a.config, Warehouse: a.setup.Load().DefaultWarehouse, Votes: a.node.Votes, Logger: a.logger,
 		Peers: cluster.ServicePeers{Node: a.node, Service: operator.SettingsService, MembersOnly: true},
 	}
 	a.node.HandleService(operator.SettingsService, a.settings.Answer)

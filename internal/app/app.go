@@ -176,11 +176,16 @@ func (a *App) halt(err error) {
 }
 
 // Ready returns why this node should get no requests now, or nil if it should.
-func (a *App) Ready() error {
+func (a *App) Ready() error { return a.ready(a.node.Ready) }
+
+// readyForReads returns why this node should get no stale reads now, or nil if it should.
+func (a *App) readyForReads() error { return a.ready(a.node.ReadyForReads) }
+
+func (a *App) ready(nodeReady func() error) error {
 	if a.draining.Load() {
 		return errors.New("this node is draining")
 	}
-	if err := a.node.Ready(); err != nil {
+	if err := nodeReady(); err != nil {
 		return err
 	}
 	return a.setup.Load().Ready()

@@ -50,6 +50,8 @@ type Setting struct {
 	File bool
 	// Shared settings need the same value on all nodes.
 	Shared bool
+	// VotersOnly lets a replica have its own value of a Shared setting.
+	VotersOnly bool
 
 	// parse checks a value and stores it in the Config.
 	parse func(c *Config, value string) error
@@ -293,7 +295,8 @@ func tlsSettings() []Setting {
 func operationSettings() []Setting {
 	return []Setting{
 		{
-			Name: "read-consistency", Default: cluster.Linearizable.String(), Usage: "default consistency of reads: linearizable, bounded or stale", Shared: true,
+			Name: "read-consistency", Default: cluster.Linearizable.String(), Usage: "default consistency of reads: linearizable, bounded or stale; a replica may have its own",
+			Shared: true, VotersOnly: true,
 			parse: func(c *Config, value string) error {
 				var ok bool
 				if c.ReadConsistency, ok = cluster.ParseConsistency(value); !ok {
@@ -307,7 +310,8 @@ func operationSettings() []Setting {
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.TokenLifetime }, 2*time.Second, 24*time.Hour),
 		},
 		{
-			Name: "max-staleness", Default: "5s", Usage: "maximum age of the state that a bounded read shows", Shared: true,
+			Name: "max-staleness", Default: "5s", Usage: "maximum age of the state that a bounded read shows; a replica may have its own",
+			Shared: true, VotersOnly: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.MaxStaleness }, time.Millisecond, time.Hour),
 		},
 		{

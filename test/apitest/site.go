@@ -110,7 +110,7 @@ func (s *Site) Options(id string) serve.Options {
 		s.T.Fatal(err)
 	}
 	return serve.Options{
-		Authenticator: keys, Authorizer: s.Judge(), NodeID: id, Logger: slog.New(slog.DiscardHandler),
+		Authenticator: keys, Authorizer: s.Judge(), Ledger: s.Ledger(), NodeID: id, Logger: slog.New(slog.DiscardHandler),
 	}
 }
 

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"github.com/floeberg/floeberg/api/listener"
@@ -39,7 +40,7 @@ func (n *Node) Sources(more ...func() ops.Figures) ops.Sources {
 		Cluster:      n.Status.figures,
 		Entities:     n.countEntities,
 		Certificates: n.certificates,
-		Figures:      append(more, n.raftLog, n.stateMachine, n.dataKeys, n.planCache, n.freeSpace, n.spans),
+		Figures:      append(more, n.raftLog, n.stateMachine, n.stateAge, n.dataKeys, n.planCache, n.freeSpace, n.spans),
 	}
 }
 
@@ -121,6 +122,15 @@ func (n *Node) stateMachine() ops.Figures {
 		ops.PebbleTables:                float64(total.TablesCount),
 		ops.PebbleReadAmplification:     float64(f.Engine.ReadAmp()),
 	}
+}
+
+// stateAge returns the age of stale answers. An unknown age is above the threshold of any alert.
+func (n *Node) stateAge() ops.Figures {
+	age := math.Inf(1)
+	if at := n.Cluster.ProvenAt(); !at.IsZero() {
+		age = time.Since(at).Seconds()
+	}
+	return ops.Figures{ops.StateAge: age}
 }
 
 // dataKeys returns how many of the keys that encrypt secrets this node can use.

@@ -26,15 +26,25 @@ type Settings struct {
 	Config *config.Config
 	// Warehouse returns the name of the cluster's default warehouse, which no setting changes.
 	Warehouse func() string
-	Peers     peers.Peers
-	Logger    *slog.Logger
+	// Votes reports whether this node is a voter.
+	Votes  func() bool
+	Peers  peers.Peers
+	Logger *slog.Logger
 	// Differ is the result of the last comparison by Run.
 	Differ atomic.Bool
 }
 
-// Answer returns this node's settings.
+// Answer returns this node's settings. A replica leaves out those that only voters share.
 func (s *Settings) Answer(context.Context, []byte) ([]byte, error) {
-	return json.Marshal(s.Config.Shared())
+	shared := s.Config.Shared()
+	if !s.Votes() {
+		for _, setting := range config.Settings() {
+			if setting.VotersOnly {
+				delete(shared, setting.Name)
+			}
+		}
+	}
+	return json.Marshal(shared)
 }
 
 // Problems returns a line for each setting that differs. It leaves out nodes that do not answer, and
@@ -54,7 +64,11 @@ func (s *Settings) Problems(ctx context.Context) []string {
 			}
 		}
 		if differ {
-			out = append(out, fmt.Sprintf("--%s differs (%s): give all nodes the same value", setting.Name, strings.Join(values, "; ")))
+			nodes := "nodes"
+			if setting.VotersOnly {
+				nodes = "voters"
+			}
+			out = append(out, fmt.Sprintf("--%s differs (%s): give all %s the same value", setting.Name, strings.Join(values, "; "), nodes))
 		}
 	}
 	return out

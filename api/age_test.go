@@ -1,0 +1,92 @@
+package api_test
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/api/rest"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/test/apitest"
+)
+
+// provingLedger counts the waits for changes, and records when a view has renewed the proof.
+type provingLedger struct {
+	serve.Ledger
+	waits    int
+	provenAt time.Time
+}
+
+func (l *provingLedger) AwaitAcknowledged(context.Context) { l.waits++ }
+
+func (l *provingLedger) View(ctx context.Context, read ledger.Read) (*state.View, error) {
+	l.provenAt = time.Now().Add(-time.Hour)
+	return l.Ledger.View(ctx, read)
+}
+
+func TestAgeOfAnswers(t *testing.T) {
+	t.Parallel()
+	site := apitest.NewSite(t)
+	routes, err := rest.Routes(rest.Options{Catalog: site.Catalog()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	opts := site.Options("n1")
+	l := &provingLedger{Ledger: opts.Ledger}
+	opts.Ledger, opts.ProvenAt, opts.MaxStaleness = l, func() time.Time { return l.provenAt }, 24*time.Hour
+	h := site.Handler(opts, routes)
+	const tables = "/v1/default/namespaces/a/tables"
+	apitest.Ask{Method: http.MethodPost, Path: "/v1/default/namespaces", Body: `{"namespace":["a"]}`}.Want(t, h, http.StatusOK)
+	apitest.Ask{Method: http.MethodPost, Path: tables, Body: `{"name":"t","schema":{"type":"struct","fields":[]}}`}.Want(t, h, http.StatusOK)
+
+	const anHour = `^3[6-9]\d\d\.\d{3}$`
+	for _, tc := range []struct {
+		consistency, path, ifNoneMatch string
+		status                         int
+		age                            string
+	}{
+		{"linearizable", tables + "/t", "", http.StatusOK, "^$"},
+		{"stale", tables + "/t", "", http.StatusOK, "^unknown$"},
+		{"bounded", tables + "/t", "", http.StatusOK, anHour},
+		{"stale", tables + "/t", "*", http.StatusNotModified, anHour},
+		{"stale", tables + "/none", "", http.StatusNotFound, anHour},
+		{"stale", tables, "", http.StatusOK, anHour},
+	} {
+		header, before := http.Header{serve.ConsistencyHeader: {tc.consistency}}, l.waits
+		if tc.ifNoneMatch != "" {
+			header.Set("If-None-Match", tc.ifNoneMatch)
+		}
+		age := apitest.Ask{Method: http.MethodGet, Path: tc.path, Header: header}.Want(t, h, tc.status).Header().Get(serve.AgeHeader)
+		if waited := l.waits > before; !regexp.MustCompile(tc.age).MatchString(age) || waited != (age != "") {
+			t.Errorf("%+v: age %q, waited for this node's changes: %v", tc, age, waited)
+		}
+	}
+}
+
+func TestReadyForReads(t *testing.T) {
+	t.Parallel()
+	site := apitest.NewSite(t)
+	opts := site.Options("n1")
+	var refusal error
+	opts.Ready, opts.ReadyForReads = func() error { return errors.New("no leader") }, func() error { return refusal }
+	h := site.Handler(opts, nil)
+	probe := func(query string, status int, text string) {
+		t.Helper()
+		if got := (apitest.Ask{Method: http.MethodGet, Path: "/ready" + query, As: apitest.NoKey}).Want(t, h, status).Body.String(); !strings.Contains(got, text) {
+			t.Errorf("%s: no %q in %s", query, text, got)
+		}
+	}
+	probe("", http.StatusServiceUnavailable, "no leader")
+	probe("?for=reads", http.StatusOK, "ready")
+	for _, query := range []string{"?for=read", "?for=", "?for=reads&for=writes"} {
+		probe(query, http.StatusBadRequest, "must be reads")
+	}
+	refusal = errors.New("shutting down")
+	probe("?for=reads", http.StatusServiceUnavailable, "shutting down")
+}

@@ -1,0 +1,67 @@
+package serve
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// AgeHeader carries the seconds since the state of a bounded or stale answer was last known to be
+// current, or "unknown". The standard header Age would mean that a cache has answered.
+const AgeHeader = "Floeberg-Age"
+
+// Ledger is the part of ledger.Ledger that bounded and stale reads need.
+type Ledger interface {
+	// AwaitAcknowledged briefly waits until this node has applied the changes that it has acknowledged.
+	AwaitAcknowledged(ctx context.Context)
+	// View returns the state as current as asked for.
+	View(ctx context.Context, read ledger.Read) (*state.View, error)
+}
+
+// acceptsOldState reports whether the call is a bounded or stale read.
+func (c *Call) acceptsOldState() bool {
+	return c.Read.Consistency != cluster.Linearizable && !c.Route.Operates && c.server.opts.Ledger != nil
+}
+
+// beginOldRead prepares a bounded or stale read. It comes before the authorization, which must also
+// see the client's last change. The time of the proof is taken before any state is read: a later
+// proof would make the answer look newer than it is.
+func (s *server) beginOldRead(ctx context.Context, c *Call) {
+	if c.acceptsOldState() {
+		s.opts.Ledger.AwaitAcknowledged(ctx)
+		c.provenAt = s.opts.ProvenAt()
+	}
+}
+
+// renewProof gets a new proof if the last one is too old for a bounded read. The handler would do
+// that too, but the answer would have the age of the old proof.
+func (s *server) renewProof(ctx context.Context, c *Call) error {
+	if !c.acceptsOldState() || c.Read.Consistency != cluster.Bounded || time.Since(c.provenAt) <= c.Read.MaxStaleness {
+		return nil
+	}
+	v, err := s.opts.Ledger.View(ctx, c.Read)
+	if err != nil {
+		return err
+	}
+	v.Close()
+	c.provenAt = s.opts.ProvenAt()
+	return nil
+}
+
+// setAge sets the age of a bounded or stale answer, rounded up to milliseconds. Errors have it too,
+// because a 404 may be out of date.
+func (c *Call) setAge(h http.Header) {
+	if !c.acceptsOldState() {
+		return
+	}
+	age := "unknown"
+	if !c.provenAt.IsZero() {
+		age = strconv.FormatFloat((time.Since(c.provenAt) + time.Millisecond - 1).Truncate(time.Millisecond).Seconds(), 'f', 3, 64)
+	}
+	h.Set(AgeHeader, age)
+}
