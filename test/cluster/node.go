@@ -86,6 +86,9 @@ func (n *Node) Move() error {
 	return n.Start()
 }
 
+// SetArgs replaces the arguments of the next start. The id, the folder and the addresses stay.
+func (n *Node) SetArgs(args ...string) { n.args = args }
+
 // Start starts the node's process. It returns an error if the process was not ended before.
 func (n *Node) Start() error {
 	n.mu.Lock()
