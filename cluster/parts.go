@@ -51,13 +51,13 @@ func (n *Node) makeReads(streams *raftStreams) {
 		openStream: streams.openTerms, status: n.survey.status, onRequest: n.opts.Events.ReadIndex, logger: n.logger,
 	}
 	n.readIndexes.open()
-	n.probe = &probe{
-		self: n.opts.ID, life: n.life, patience: max(n.opts.ReadyDelay, n.consensus.silence), consensus: n.consensus, caller: n.caller,
-		askOnce: n.readIndexes.askOnce, learn: n.catchUp.learn,
-	}
 	n.reads = &reads{
 		life: n.life, machine: n.machine, inCluster: n.inCluster, readIndex: n.readIndexes.readIndex,
 		writes: n.store.Writes(), progress: n.catchUp, readyDelay: n.opts.ReadyDelay,
+	}
+	n.probe = &probe{
+		self: n.opts.ID, life: n.life, patience: max(n.opts.ReadyDelay, n.consensus.silence), consensus: n.consensus, caller: n.caller,
+		askOnce: n.readIndexes.askOnce, learn: n.reads.learn,
 	}
 }
 

@@ -24,9 +24,9 @@ type probe struct {
 		nextChange() <-chan struct{}
 	}
 	caller *calls.Caller
-	// askOnce makes one request for a read index, and learn gets the index.
+	// askOnce makes one request for a read index, and learn gets the index with the time of the request.
 	askOnce func(context.Context) (uint64, error)
-	learn   func(index uint64)
+	learn   func(proof)
 
 	// began is the start of the probe that is under way; nil between two probes.
 	began atomic.Pointer[time.Time]
@@ -68,9 +68,10 @@ func (p *probe) once(ctx context.Context) error {
 			return err
 		}
 	}
+	asked := time.Now()
 	index, err := p.askOnce(ctx)
 	if err == nil {
-		p.learn(index)
+		p.learn(proof{asked, index})
 	}
 	return err
 }

@@ -203,9 +203,10 @@ func (r *reads) lastProof() *proof {
 	return nil
 }
 
-// expect remembers a proof that counts once this node has applied it. It keeps an earlier one that is
+// learn remembers a proof that counts once this node has applied it. It keeps an earlier one that is
 // still pending: otherwise a node that is always behind would never reach any.
-func (r *reads) expect(p proof) {
+func (r *reads) learn(p proof) {
+	r.progress.learn(p.index)
 	r.lastProof()
 	r.pending.CompareAndSwap(nil, &p)
 }
