@@ -1,4 +1,4 @@
-// Package disk writes files that survive a power loss.
+// Package disk writes files that survive a power loss, and watches for a disk that hangs.
 package disk
 
 import (

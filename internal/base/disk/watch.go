@@ -1,0 +1,89 @@
+package disk
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// Part is a part of a node's files. It is a text for operators, without a path.
+type Part string
+
+// The parts that a node watches.
+const (
+	RaftLog    Part = "raft log"
+	State      Part = "state"
+	AuditLog   Part = "audit log"
+	DataFolder Part = "data folder"
+)
+
+// Access is a call that waits for the disk.
+type Access struct {
+	Part Part
+	// Bytes is how much it writes or syncs. It matters only if that is megabytes.
+	Bytes int64
+	// Patience is how long it may take on a good disk, if that is more than a moment.
+	Patience time.Duration
+}
+
+const (
+	// slowestRate is the bytes per second that any disk writes.
+	slowestRate = 10 << 20
+	// largeBytes is the size from which a write also delays others.
+	largeBytes = 4 << 20
+)
+
+// Watch knows the accesses that are under way, to find a disk that hangs. The zero value is ready for use.
+type Watch struct {
+	mu       sync.Mutex
+	underWay []*access
+	// busyUntil is when the last large write ended.
+	busyUntil time.Time
+}
+
+type access struct {
+	part  Part
+	due   time.Time
+	large bool
+}
+
+// Do carries out an access.
+func (w *Watch) Do(a Access, do func() error) error {
+	takes := a.Patience + time.Duration(float64(a.Bytes)/slowestRate*float64(time.Second))
+	mine := &access{part: a.Part, due: time.Now().Add(takes), large: a.Bytes >= largeBytes}
+	w.mu.Lock()
+	w.underWay = append(w.underWay, mine)
+	w.mu.Unlock()
+	defer w.end(mine)
+	return do()
+}
+
+func (w *Watch) end(a *access) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	i := slices.Index(w.underWay, a)
+	w.underWay = slices.Delete(w.underWay, i, i+1)
+	if a.large {
+		w.busyUntil = time.Now()
+	}
+}
+
+// Overdue returns for each part how long its oldest access has been waiting. The time for a large write does not
+// count, neither for that write nor for those beside it. Overdue never waits for the disk.
+func (w *Watch) Overdue() map[Part]time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	busyUntil := w.busyUntil
+	for _, a := range w.underWay {
+		if a.large && a.due.After(busyUntil) {
+			busyUntil = a.due
+		}
+	}
+	out := make(map[Part]time.Duration)
+	for _, a := range w.underWay {
+		if late := min(time.Since(a.due), time.Since(busyUntil)); late > out[a.part] {
+			out[a.part] = late
+		}
+	}
+	return out
+}
