@@ -1,0 +1,74 @@
+package ops
+
+import (
+	"bytes"
+	"io"
+	"sync"
+	"time"
+)
+
+const (
+	// outputPatience is how long a log line waits for its output.
+	outputPatience = 500 * time.Millisecond
+	// maxWaitingBytes limits the lines that wait for an output that hangs.
+	maxWaitingBytes = 1 << 20
+)
+
+// LogOutput keeps a log's output that hangs, such as a file on a disk that does, from stopping everything that logs. Write
+// returns when the line is written, or when the output is late. Then lines wait in memory, and too many are dropped.
+type LogOutput struct {
+	// To is the output.
+	To io.Writer
+	// Dropped gets the number of dropped lines when the output works again. It may log.
+	Dropped func(lines int)
+
+	mu      sync.Mutex
+	waiting [][]byte
+	size    int
+	dropped int
+	// written is closed when no line waits any more, and nil then. due is when that should be.
+	written chan struct{}
+	due     time.Time
+}
+
+// Write implements io.Writer. Each line must be one call.
+func (o *LogOutput) Write(line []byte) (int, error) {
+	o.mu.Lock()
+	if o.size < maxWaitingBytes {
+		o.waiting, o.size = append(o.waiting, bytes.Clone(line)), o.size+len(line)
+	} else {
+		o.dropped++
+	}
+	if o.written == nil {
+		o.written, o.due = make(chan struct{}), time.Now().Add(outputPatience)
+		go o.drain()
+	}
+	written, late := o.written, time.NewTimer(time.Until(o.due))
+	o.mu.Unlock()
+	defer late.Stop()
+	select {
+	case <-written:
+	case <-late.C:
+	}
+	return len(line), nil
+}
+
+func (o *LogOutput) drain() {
+	o.mu.Lock()
+	for len(o.waiting) > 0 {
+		lines := o.waiting
+		o.waiting, o.size = nil, 0
+		o.mu.Unlock()
+		for _, line := range lines {
+			_, _ = o.To.Write(line) // there is no other place for the error
+		}
+		o.mu.Lock()
+	}
+	dropped := o.dropped
+	close(o.written)
+	o.written, o.dropped = nil, 0
+	o.mu.Unlock()
+	if dropped > 0 {
+		o.Dropped(dropped)
+	}
+}
