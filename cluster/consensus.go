@@ -26,16 +26,30 @@ type consensus struct {
 	// leaderChanged signals a new leader, or a new role of this node.
 	leaderChanged *wake.Signal
 	raftEnded     chan struct{} // closed when raft has stopped
+
+	// withdrawn is nil unless this node refuses requests because its disk hangs.
+	withdrawn atomic.Pointer[withdrawal]
+	// resignedTerm is the last term in which this node has resigned, and resigned signals a new one.
+	resignedTerm atomic.Uint64
+	resigned     *wake.Signal
+	// mute ends this node's messages as the leader of a term.
+	mute func(term uint64)
 }
 
 // leader returns the leader that this node knows of, which may be out of date.
 func (c *consensus) leader() (id, address string) {
+	if w := c.withdrawn.Load(); w != nil && w.leader.ID != "" {
+		return string(w.leader.ID), string(w.leader.Address)
+	}
+	if c.hasResigned() {
+		return "", ""
+	}
 	a, i := c.raft.LeaderWithID()
 	return string(i), string(a)
 }
 
 // isLeader reports whether raft has made this node the leader. It may not have opened its term yet.
-func (c *consensus) isLeader() bool { return c.raft.State() == raft.Leader }
+func (c *consensus) isLeader() bool { return c.state() == raft.Leader }
 
 func (c *consensus) term() uint64 { return c.raft.CurrentTerm() }
 
@@ -61,7 +75,7 @@ func (c *consensus) end() error {
 
 // leads reports whether this node is the leader and has opened its term.
 func (c *consensus) leads() bool {
-	return c.raft.State() == raft.Leader && c.openTerm.Load() == c.raft.CurrentTerm()
+	return c.isLeader() && c.openTerm.Load() == c.raft.CurrentTerm()
 }
 
 // leadsIn reports whether this node is the leader in the term and has opened it.
@@ -72,12 +86,15 @@ const silenceBound = 3
 
 // hearsLeader reports whether this node leads or has heard from its leader lately.
 func (c *consensus) hearsLeader() bool {
-	return c.raft.State() == raft.Leader || time.Since(c.raft.LastContact()) <= c.silence
+	return c.isLeader() || time.Since(c.raft.LastContact()) <= c.silence
 }
 
 // checkLog returns an error if this node can't write its log and has lost its leader. It can't
-// take part in an election then, and does not learn of the next leader.
+// take part in an election then, and does not learn of the next leader. It also returns the error of checkDisk.
 func (c *consensus) checkLog() error {
+	if err := c.checkDisk(); err != nil {
+		return err
+	}
 	if !c.writes.Failing() {
 		return nil // each read and each change asks this
 	}
@@ -95,7 +112,7 @@ func (c *consensus) awaitOpen(ctx context.Context) bool {
 		if c.leads() {
 			return true
 		}
-		if c.raft.State() != raft.Leader {
+		if !c.isLeader() {
 			return false
 		}
 		if c.life.pause(ctx, changed, lastPause) != nil {
@@ -106,13 +123,19 @@ func (c *consensus) awaitOpen(ctx context.Context) bool {
 
 // await waits for the result of a raft operation. When raft stops, it never answers
 // for committed entries that the state machine has not applied, so await returns
-// when raft has ended.
+// when raft has ended. It also returns when this node resigns: raft may be waiting for the disk.
 func (c *consensus) await(future raft.Future) error {
 	done := make(chan error, 1)
 	go func() { done <- future.Error() }()
+	resigned := c.resigned.Next()
+	if c.hasResigned() {
+		return raft.ErrLeadershipLost
+	}
 	select {
 	case err := <-done:
 		return err
+	case <-resigned:
+		return raft.ErrLeadershipLost
 	case <-c.raftEnded:
 	}
 	select {

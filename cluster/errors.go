@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/floeberg/floeberg/cluster/port"
 	"github.com/floeberg/floeberg/cluster/raftstore"
@@ -44,6 +45,8 @@ var (
 	ErrRefused = errors.New("cluster: refused")
 	// ErrDisk is returned when this node can't follow the cluster. Others may answer.
 	ErrDisk = errors.New("cluster: this node's disk is full or too slow")
+	// ErrDiskHangs is the ErrDisk of a node that refuses requests until its disk answers again.
+	ErrDiskHangs = fmt.Errorf("%w", ErrDisk)
 	// ErrNoSuchNode is returned when a named node is neither a member nor seen.
 	ErrNoSuchNode = errors.New("cluster: no such node")
 	// ErrNotReady is returned when a node should get no requests now; see Node.Ready.

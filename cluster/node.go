@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/cluster/transport"
 	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // maxAppendEntries bounds the entries that are sent to a follower, synced and applied at
@@ -67,10 +68,12 @@ type Node struct {
 	memberCheck *memberCheck
 	upgrades    *upgrades
 	compaction  *compaction
+	diskGuard   *diskGuard
 
 	services      sync.Map // the Service for each name; see HandleService
 	leaderChanges atomic.Uint64
 	lastLeaders   leaders
+	logFirst      disk.Figure[uint64]
 	draining      atomic.Bool // it hands its work over
 	broken        atomic.Bool // after a fatal error
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
@@ -109,6 +110,9 @@ type Options struct {
 	// is one small call to each member. Default: never.
 	VerifyInterval time.Duration
 
+	// Disk watches the writes to the Raft log. The node gives up its role while one of its accesses hangs, so the
+	// program adds those to its other files. Default: a new disk.Watch.
+	Disk DiskWatch
 	// Logger receives the log. Default: slog.Default().
 	Logger *slog.Logger
 	// Tracer traces the calls of other nodes for traced requests. Default: none.
@@ -186,6 +190,7 @@ func (o Options) withDefaults() (Options, error) {
 	orDefault(&o.SurveyInterval, defaultSurvey)
 	orDefault(&o.StabilizeAfter, defaultStabilize)
 	orDefault(&o.Logger, slog.Default())
+	orDefault[DiskWatch](&o.Disk, new(disk.Watch))
 	o.Events.setDefaults()
 	if o.Halt == nil {
 		o.Halt = func(error) {}

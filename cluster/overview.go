@@ -84,7 +84,7 @@ func (n *Node) Overview(ctx context.Context) (Overview, error) {
 
 // overviewOf asks another node for its overview; ok is false unless it leads and answers.
 func (n *Node) overviewOf(ctx context.Context, id, address string) (_ Overview, ok bool) {
-	if n.raft.State() == raft.Leader || id == "" || id == n.opts.ID {
+	if n.consensus.isLeader() || id == "" || id == n.opts.ID {
 		return Overview{}, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*memberTimeout)

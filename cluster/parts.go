@@ -15,6 +15,7 @@ func newNode(opts *Options, machine Machine) *Node {
 	n.clock = &clock{machine: machine, wall: opts.Wall, logger: n.logger}
 	n.consensus = &consensus{
 		life: n.life, silence: silenceBound * opts.HeartbeatTimeout, leaderChanged: wake.NewSignal(), raftEnded: make(chan struct{}),
+		resigned: wake.NewSignal(),
 	}
 	n.configuration, n.catchUp = newConfiguration(), &catchUp{machine: machine}
 	n.belonging = belonging{clusterID: n.identity.clusterID, inCluster: n.consensus.inCluster}
@@ -28,6 +29,10 @@ func (n *Node) makeParts(streams *raftStreams) {
 		self: Peer{ID: o.ID, Cluster: n.port.Address(), HTTP: o.HTTPAdvertise, Version: o.Version}, servers: n.consensus.servers, gossip: n.gossip,
 	}
 	n.survey = &survey{consensus: n.consensus, clock: n.clock, caller: n.caller, ownStatus: n.answerStatus}
+	n.diskGuard = &diskGuard{
+		self: o.ID, dir: o.Dir, hangAfter: max(minHang, hangHeartbeats*o.HeartbeatTimeout), watch: o.Disk, consensus: n.consensus,
+		setCandidacy: n.transport.SetCandidacy, logFails: n.store.Writes().Failing, status: n.survey.status, logger: n.logger,
+	}
 	n.makeReads(streams)
 	n.makeProposals()
 	n.makeMembership()
@@ -53,7 +58,7 @@ func (n *Node) makeReads(streams *raftStreams) {
 	n.readIndexes.open()
 	n.reads = &reads{
 		life: n.life, machine: n.machine, inCluster: n.inCluster, readIndex: n.readIndexes.readIndex,
-		writes: n.store.Writes(), progress: n.catchUp, readyDelay: n.opts.ReadyDelay,
+		writes: n.store.Writes(), progress: n.catchUp, readyDelay: n.opts.ReadyDelay, checkDisk: n.consensus.checkDisk,
 	}
 	n.probe = &probe{
 		self: n.opts.ID, life: n.life, patience: max(n.opts.ReadyDelay, n.consensus.silence), consensus: n.consensus, caller: n.caller,

@@ -22,6 +22,8 @@ type proposals struct {
 		nextChange() <-chan struct{}
 		awaitOpen(ctx context.Context) bool
 		checkLog() error
+		checkDisk() error
+		awaitsSuccessor() bool
 	}
 	clock  *clock
 	caller *calls.Caller
@@ -56,6 +58,9 @@ func (q *proposals) propose(ctx context.Context, tx *command.Transaction) (comma
 	if err := q.life.checkRemoved(); err != nil {
 		return command.Result{}, err
 	}
+	if err := q.consensus.checkDisk(); err != nil {
+		return command.Result{}, fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
 	ctx, cancel := q.life.withDeadline(ctx)
 	defer cancel()
 	if q.clock.known() == 0 {
@@ -79,7 +84,7 @@ func (q *proposals) propose(ctx context.Context, tx *command.Transaction) (comma
 		if done {
 			return result, err
 		}
-		if err := q.consensus.checkLog(); err != nil {
+		if err := q.consensus.checkLog(); err != nil && (!t.maybeLogged || !q.consensus.awaitsSuccessor()) {
 			return command.Result{}, t.giveUp(err)
 		}
 		if err := q.life.pause(ctx, changed, pauses.Next()); err != nil {

@@ -42,6 +42,7 @@ type reads struct {
 	writes     *raftstore.Writes
 	progress   *catchUp
 	readyDelay time.Duration
+	checkDisk  func() error
 
 	// proven is the latest proof that this node has applied, and pending a later one that it had not.
 	proven, pending atomic.Pointer[proof]
@@ -152,6 +153,9 @@ func (r *reads) waitApplied(ctx context.Context, index uint64) error {
 	for {
 		if err := r.life.checkRemoved(); err != nil {
 			return err
+		}
+		if err := r.checkDisk(); err != nil {
+			return fmt.Errorf("%w: entry %d is not applied here: %w", ErrUnavailable, index, err)
 		}
 		if reason := r.cannotFollow(time.Since(began)); reason != "" {
 			return fmt.Errorf("%w: %w: entry %d is not applied here: %s", ErrUnavailable, ErrDisk, index, reason)

@@ -790,6 +790,10 @@ type StatusResponse struct {
 	ClockMs uint64 `protobuf:"varint,17,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
 	// Space that is left for its data; 0 if unknown.
 	DiskFreeBytes uint64 `protobuf:"varint,18,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
+	// How long its disk needs for a write, at least 1; 0 from an older program.
+	DiskSyncMs uint32 `protobuf:"varint,20,opt,name=disk_sync_ms,json=diskSyncMs,proto3" json:"disk_sync_ms,omitempty"`
+	// Describes a disk that hangs; empty while it works.
+	DiskProblem string `protobuf:"bytes,21,opt,name=disk_problem,json=diskProblem,proto3" json:"disk_problem,omitempty"`
 	// It knows a leader, which has not answered its calls for some time.
 	CannotCallLeader bool `protobuf:"varint,19,opt,name=cannot_call_leader,json=cannotCallLeader,proto3" json:"cannot_call_leader,omitempty"`
 	unknownFields    protoimpl.UnknownFields
@@ -952,6 +956,20 @@ func (x *StatusResponse) GetDiskFreeBytes() uint64 {
 	return 0
 }
 
+func (x *StatusResponse) GetDiskSyncMs() uint32 {
+	if x != nil {
+		return x.DiskSyncMs
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetDiskProblem() string {
+	if x != nil {
+		return x.DiskProblem
+	}
+	return ""
+}
+
 func (x *StatusResponse) GetCannotCallLeader() bool {
 	if x != nil {
 		return x.CannotCallLeader
@@ -1023,7 +1041,7 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\rleader_commit\x18\x01 \x01(\x04R\fleaderCommit\x12\x1f\n" +
 	"\vmajority_ms\x18\x02 \x01(\x04R\n" +
 	"majorityMs\x12\x15\n" +
-	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\"\xf0\x04\n" +
+	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\"\xb5\x05\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -1044,7 +1062,10 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\x0enewest_command\x18\x0f \x01(\rR\rnewestCommand\x12\x1a\n" +
 	"\bwarnings\x18\x10 \x03(\tR\bwarnings\x12\x19\n" +
 	"\bclock_ms\x18\x11 \x01(\x04R\aclockMs\x12&\n" +
-	"\x0fdisk_free_bytes\x18\x12 \x01(\x04R\rdiskFreeBytes\x12,\n" +
+	"\x0fdisk_free_bytes\x18\x12 \x01(\x04R\rdiskFreeBytes\x12 \n" +
+	"\fdisk_sync_ms\x18\x14 \x01(\rR\n" +
+	"diskSyncMs\x12!\n" +
+	"\fdisk_problem\x18\x15 \x01(\tR\vdiskProblem\x12,\n" +
 	"\x12cannot_call_leader\x18\x13 \x01(\bR\x10cannotCallLeaderB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
 
 var (

@@ -73,7 +73,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 // restoring a snapshot.
 func (n *Node) openStore(logger *logging.Raft) (noRestore bool, err error) {
 	n.store, err = raftstore.Open(raftstore.Options{
-		Dir: n.opts.Dir, Logger: logger, Damaged: n.halt, Configured: n.configuration.update,
+		Dir: n.opts.Dir, Watch: n.opts.Disk.Do, Logger: logger, Damaged: n.halt, Configured: n.configuration.update,
 		Received: func(bytes int) { n.catchUp.received.Add(int64(bytes)) }, SnapshotTaken: n.opts.Events.SnapshotTaken,
 	})
 	if err != nil {
@@ -126,7 +126,7 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft, noRestore b
 		return fmt.Errorf("cluster: raft: %w", err)
 	}
 	ref.Store(n.raft)
-	n.consensus.raft, n.consensus.writes = n.raft, n.store.Writes()
+	n.consensus.raft, n.consensus.writes, n.consensus.mute = n.raft, n.store.Writes(), n.transport.Resign
 	// A node that has voted has a term. One without a term has a new disk, and does not
 	// know the votes on its old one.
 	n.admission.admitted.Store(n.InCluster() || n.raft.CurrentTerm() > 0)
@@ -157,6 +157,8 @@ func (n *Node) runParts() {
 	n.goRun(n.probe.run)
 	n.goRun(n.compaction.replaceDamaged)
 	n.goRun(n.compaction.limitLog)
+	n.goRun(n.diskGuard.runProbes)
+	n.goRun(n.diskGuard.run)
 	n.goRun(n.upgrades.run)
 	n.goRun(n.autopilot.run)
 	n.goRun(n.Verifier.run)

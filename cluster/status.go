@@ -8,8 +8,6 @@ import (
 
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
-
-	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // Status is a node's view of itself and its cluster.
@@ -54,7 +52,7 @@ func (n *Node) Status() Status {
 	applied, _ := n.machine.Applied()
 	s := Status{
 		ID: n.opts.ID, ClusterID: n.ClusterID(), Version: n.opts.Version,
-		State: n.raft.State().String(), LeaderID: leaderID,
+		State: n.consensus.state().String(), LeaderID: leaderID,
 		Term: n.raft.CurrentTerm(), CommitIndex: n.raft.CommitIndex(), AppliedIndex: applied,
 		LastContact: n.raft.LastContact(), NotReady: n.notReady(), Peers: n.peers.list(),
 	}
@@ -78,9 +76,10 @@ func (n *Node) Ready() error {
 // notReady returns why this node should get no requests; "" if it should. Anybody can
 // read the reason, so it must not contain paths.
 func (n *Node) notReady() string {
-	state := n.raft.State()
+	state := n.consensus.state()
 	leader, _ := n.consensus.leader()
 	failed := n.store.Writes().Failed()
+	hangs := n.consensus.withdrawnBecause()
 	behind := n.catchUp.delay()
 	switch {
 	case n.draining.Load():
@@ -91,6 +90,8 @@ func (n *Node) notReady() string {
 		return rejoinHint
 	case state == raft.Shutdown:
 		return "raft has stopped"
+	case hangs != "":
+		return hangs
 	case failed != "":
 		return failed
 	case !n.InCluster():
@@ -123,9 +124,7 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 		ClockMs: n.clock.read(), Warnings: n.clock.agree(req.GetMajorityMs()),
 		CannotCallLeader: s.LeaderID != "" && s.LeaderID != s.ID && n.probe.failing(),
 	}
-	if free, err := disk.Free(n.opts.Dir); err == nil {
-		resp.DiskFreeBytes = uint64(free)
-	}
+	resp.DiskFreeBytes, resp.DiskSyncMs, resp.DiskProblem = n.diskGuard.freeBytes(), n.diskGuard.syncMs(), n.diskGuard.problem()
 	if s.State != raft.Leader.String() && !s.LastContact.IsZero() {
 		resp.LastContactMs = uint64(max(time.Since(s.LastContact).Milliseconds(), 0))
 	}
@@ -167,6 +166,8 @@ type Figures struct {
 	VerifiedIndex uint64
 	// ClockDifference is how far this machine's clock is ahead of those of most nodes.
 	ClockDifference time.Duration
+	// DiskHang is how long an access to the disk has taken, if that is a hang; otherwise 0.
+	DiskHang time.Duration
 	// LogStore are the statistics of the Raft log's database.
 	LogStore bbolt.Stats
 }
@@ -175,12 +176,13 @@ type Figures struct {
 func (n *Node) Figures() (Figures, error) {
 	applied, _ := n.machine.Applied()
 	f := Figures{
-		State: n.raft.State().String(), Term: n.raft.CurrentTerm(),
+		State: n.consensus.state().String(), Term: n.raft.CurrentTerm(),
 		CommitIndex: n.raft.CommitIndex(), AppliedIndex: applied,
 		LeaderChanges: n.leaderChanges.Load(),
 		Entries:       n.leaderLog.entries.Load(), Transactions: n.leaderLog.transactions.Load(),
 		WaitingLocal: n.proposals.coalescer.waiting(), WaitingForward: n.proposals.forwarder.waiting(),
-		ClockDifference: n.clock.ahead(), LogStore: n.store.Stats(),
+		ClockDifference: n.clock.ahead(), LogStore: n.store.Stats(), DiskHang: n.diskGuard.hangsFor(),
+		LogLast: n.raft.LastIndex(),
 	}
 	if last := n.raft.LastContact(); f.State != raft.Leader.String() && !last.IsZero() {
 		f.LastContact = time.Since(last)
@@ -189,11 +191,8 @@ func (n *Node) Figures() (Figures, error) {
 		f.Different, f.VerifiedIndex = len(v.Different()), v.Index
 	}
 	var err error
-	if f.LogFirst, _, err = n.store.Log().Bounds(); err != nil {
-		return f, err
-	}
-	f.LogLast = n.raft.LastIndex()
-	return f, nil
+	f.LogFirst, err = n.logFirst.Get(time.Second, n.store.Log().FirstIndex) // a write holds its lock
+	return f, err
 }
 
 // FoundNoCluster reports whether this node is new, and has searched for a cluster in vain. It waits for other

@@ -5,20 +5,29 @@ import (
 	"errors"
 	"fmt"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 // HandOver makes the node not ready, and hands leadership over if it leads. The node
 // still serves and forwards, so that requests under way can finish. Shutdown includes it.
 func (n *Node) HandOver(ctx context.Context) {
 	n.draining.Store(true)
-	if n.raft.State() != raft.Leader || n.handover.isOnlyVoter() || n.store.EndedRaft() {
+	resigned := n.consensus.resigned.Next()
+	if !n.consensus.isLeader() || n.handover.isOnlyVoter() || n.store.EndedRaft() {
 		// After damage, raft has ended and would never answer.
 		return
 	}
+	// Raft does not answer while it waits for a disk that hangs.
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		select {
+		case <-resigned:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
 	// A transfer that takes too long may still succeed.
-	if err := n.handover.handOver(ctx, ""); err != nil && n.raft.State() == raft.Leader {
+	if err := n.handover.handOver(ctx, ""); err != nil && n.consensus.isLeader() {
 		n.logger.Warn("leadership not handed over; the others will elect a leader when this node stops", "error", err)
 	}
 }
@@ -64,7 +73,9 @@ func (n *Node) stop() error {
 	if n.raft != nil {
 		n.store.Release()
 		// Raft answers the pending proposals, and the coalescer waits for those answers.
-		errs = append(errs, n.raft.Shutdown().Error(), n.transport.Close())
+		stopped := n.raft.Shutdown()
+		n.transport.Resign(n.raft.CurrentTerm()) // heartbeats would go on while raft waits for the disk
+		errs = append(errs, stopped.Error(), n.transport.Close())
 		close(n.consensus.raftEnded)
 		n.transport.CloseStreams()
 	} else if n.transport != nil {

@@ -72,6 +72,8 @@ func unhealthy(s *StatusResponse, clusterID string) string {
 	switch {
 	case s.GetClusterId() != clusterID:
 		return "it has not learned the cluster's id yet"
+	case s.GetDiskProblem() != "":
+		return s.GetDiskProblem()
 	case s.GetNotReady() != "":
 		return s.GetNotReady()
 	}

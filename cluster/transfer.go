@@ -83,6 +83,10 @@ func (h *handover) successor(ctx context.Context, id string) (Peer, error) {
 	})
 	best := -1
 	for i, s := range statuses {
+		if s.err == nil && s.status.GetDiskProblem() != "" {
+			statuses[i].err = fmt.Errorf("%s: %s", voters[i].ID, s.status.GetDiskProblem())
+			continue
+		}
 		if s.err == nil && (best < 0 || s.status.GetAppliedIndex() > statuses[best].status.GetAppliedIndex()) {
 			best = i
 		}

@@ -98,8 +98,11 @@ var (
 // SpansDroppedTotal counts spans that did not reach the collector.
 var SpansDroppedTotal = newSeries("trace_spans_dropped_total", "Spans of traced requests that did not reach the collector.")
 
-// DataDirFreeBytes is about the whole data folder.
-var DataDirFreeBytes = newSeries("data_dir_free_bytes", "Free space of the file system that holds the data folder.")
+// The node's disk.
+var (
+	DataDirFreeBytes = newSeries("data_dir_free_bytes", "Free space of the file system that holds the data folder.")
+	DiskHangSeconds  = newSeries("disk_hang_seconds", "How long an access to the log, the state or the audit file has been hanging; 0 while the disk works.")
+)
 
 // The cache of manifests for plans of scans.
 var (

@@ -147,7 +147,7 @@ func (s *Store) runJournal() {
 			created = err == nil
 		}
 		if err == nil {
-			err = s.move()
+			err = s.opts.Watch(backgroundWrite, func() error { return s.move() })
 		}
 		if errors.Is(err, ErrDamaged) {
 			return

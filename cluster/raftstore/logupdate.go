@@ -27,7 +27,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 		if err := l.dropBeforeGap(entries[0].Index); err != nil {
 			return err
 		}
-		return l.store.storeEntries(entries)
+		return l.store.opts.Watch(entriesWrite(entries), func() error { return l.store.storeEntries(entries) })
 	})
 	if l.needsTrim() {
 		wake.One(l.store.trimSoon)
@@ -68,10 +68,12 @@ func (l *Log) DeleteRange(low, high uint64) error {
 }
 
 func (l *Log) deleteNow(low, high uint64) error {
-	if err := l.store.move(); err != nil {
-		return err
-	}
-	return l.store.update(func() error { return l.store.bolt.DeleteRange(low, high) })
+	return l.store.opts.Watch(l.deletion(low, high), func() error {
+		if err := l.store.move(); err != nil {
+			return err
+		}
+		return l.store.update(func() error { return l.store.bolt.DeleteRange(low, high) })
+	})
 }
 
 // update carries out a transaction of bolt. If it fails and takes effect, the node stops. The next transaction could

@@ -18,7 +18,9 @@ var _ raft.StableStore = (*stable)(nil)
 
 // Set implements raft.StableStore.
 func (s *stable) Set(key, value []byte) error {
-	return s.store.persist(func() error { return s.store.set(key, value) })
+	return s.store.persist(func() error {
+		return s.store.opts.Watch(valueWrite, func() error { return s.store.set(key, value) })
+	})
 }
 
 // SetUint64 implements raft.StableStore.

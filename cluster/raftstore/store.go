@@ -50,6 +50,8 @@ var (
 type Options struct {
 	// Dir is the folder of the files.
 	Dir string
+	// Watch carries out each write to the log; see disk.Watch.Do.
+	Watch func(a disk.Access, write func() error) error
 	// Logger receives the log.
 	Logger hclog.Logger
 	// Damaged is called once if damage is found while raft runs.
@@ -65,6 +67,9 @@ type Options struct {
 func (o *Options) setDefaults() {
 	if o.Logger == nil {
 		o.Logger = hclog.NewNullLogger()
+	}
+	if o.Watch == nil {
+		o.Watch = new(disk.Watch).Do
 	}
 	if o.Damaged == nil {
 		o.Damaged = func(error) {}

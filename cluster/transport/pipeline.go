@@ -96,6 +96,9 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 
 // send sends one request. The caller holds p.sending.
 func (p *pipeline) send(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse, own bool) (raft.AppendFuture, error) {
+	if p.transport.withdrawal.hasResigned(args.Term) {
+		return nil, errWithdrawn
+	}
 	limitCommit(args)
 	p.mu.Lock()
 	p.underWay = append(p.underWay, flight{sent: p.transport.acks.mark(), own: own})

@@ -26,10 +26,10 @@ const (
 	maxInFlight = 2
 )
 
-// Transport is raft's network transport with three additions: it records which peers accept
-// this node as leader (see acks), it announces commits (see pipeline), and it waits for
-// peers that are down (see awaitReturn). It must have RequestPreVote: without it, raft
-// silently turns pre-vote off.
+// Transport is raft's network transport with four additions: it records which peers accept
+// this node as leader (see acks), it announces commits (see pipeline), it waits for
+// peers that are down (see awaitReturn), and it can give up leadership (see withdrawal).
+// It must have RequestPreVote: without it, raft silently turns pre-vote off.
 type Transport struct {
 	*raft.NetworkTransport
 	acks     *acks
@@ -37,6 +37,7 @@ type Transport struct {
 	mainLoop chan<- raft.RPC
 	// handingOver is set during a transfer of leadership. Then awaitReturn must not wait.
 	handingOver atomic.Bool
+	withdrawal  withdrawal
 
 	mu        sync.Mutex
 	pipelines map[*pipeline]struct{}
@@ -153,11 +154,17 @@ func (t *Transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 
 // RequestVote implements raft.Transport.
 func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	if t.withdrawal.abstains.Load() {
+		return errWithdrawn
+	}
 	return t.NetworkTransport.RequestVote(id, withID(id, target), args, resp)
 }
 
 // RequestPreVote implements raft.WithPreVote.
 func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	if t.withdrawal.abstains.Load() {
+		return errWithdrawn
+	}
 	return t.NetworkTransport.RequestPreVote(id, withID(id, target), args, resp)
 }
 
@@ -168,6 +175,9 @@ func (t *Transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args
 
 // InstallSnapshot implements raft.Transport.
 func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if t.withdrawal.hasResigned(args.Term) {
+		return errWithdrawn
+	}
 	err := t.NetworkTransport.InstallSnapshot(id, withID(id, target), args, resp, data)
 	if err != nil {
 		// The stream can't be read again, so raft has to retry. It does when the peer is back.
@@ -195,7 +205,7 @@ func (t *Transport) awaitReturn(id raft.ServerID, term uint64) bool {
 	ticker := time.NewTicker(returnPoll)
 	defer ticker.Stop()
 	for {
-		if t.handingOver.Load() {
+		if t.handingOver.Load() || t.withdrawal.hasResigned(term) {
 			return false
 		}
 		if _, leads := t.opts.Committed(term); !leads || !t.opts.IsMember(id) {
@@ -209,6 +219,9 @@ func (t *Transport) awaitReturn(id raft.ServerID, term uint64) bool {
 }
 
 func (t *Transport) appendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if t.withdrawal.hasResigned(args.Term) {
+		return errWithdrawn
+	}
 	sent := t.acks.mark()
 	if err := t.NetworkTransport.AppendEntries(id, withID(id, target), args, resp); err != nil {
 		return err

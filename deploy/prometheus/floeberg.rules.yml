@@ -112,6 +112,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B left for its data folder."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-is-slow-or-full
+      - alert: FloebergDiskHangs
+        expr: floeberg_disk_hang_seconds > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} hangs: an access has taken {{ $value | humanizeDuration }}."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-hangs
       - alert: FloebergCertificateExpires
         expr: floeberg_certificate_expiry_seconds < 30 * 86400
         for: 5m

@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/backups"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
 	"github.com/floeberg/floeberg/internal/app/operator"
+	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/base/trace"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/datadir"
@@ -54,6 +55,7 @@ type App struct {
 	metrics *ops.Metrics
 	tracer  *trace.Tracer // nil if tracing is off
 
+	disk      disk.Watch
 	cleanup   cleanup
 	halted    chan error
 	haltGrace time.Duration // haltGrace, or longer in tests
@@ -96,11 +98,13 @@ func New(opts Options) (*App, error) {
 		opts:      opts,
 		config:    opts.Config,
 		level:     &slog.LevelVar{},
-		tail:      ops.NewTail(opts.Log, logTailBytes),
 		metrics:   ops.NewMetrics(opts.Version),
 		halted:    make(chan error, 1), // has room for the first error, so that halt never waits
 		haltGrace: haltGrace,
 	}
+	a.tail = ops.NewTail(&ops.LogOutput{To: opts.Log, Dropped: func(lines int) {
+		a.logger.Warn("log lines were dropped because their output did not take them", "lines", lines)
+	}}, logTailBytes)
 	a.level.Set(opts.Config.LogLevel)
 	logger, err := ops.NewLogger(ops.LogOptions{
 		Writer: a.tail, Format: string(opts.Config.LogFormat), Level: a.level, RequestID: cluster.RequestID,

@@ -70,6 +70,7 @@ func (a *App) openState(ctx context.Context) error {
 	begun := time.Now()
 	machine, err := fsm.Open(fsm.Options{
 		Dir:        a.dir.Join(datadir.State),
+		FS:         fsm.WatchedFS(&a.disk),
 		Logger:     a.logger.With("component", "fsm"),
 		CacheBytes: a.config.MemoryShare(32),
 		Halt:       a.halt,
@@ -143,6 +144,7 @@ func (a *App) clusterOptions() cluster.Options {
 		LogBytes:          int64(c.RaftLogMB) << 20,
 		QueueBytes:        int(c.MemoryShare(16)),
 
+		Disk:   &a.disk,
 		Logger: a.logger,
 		Tracer: a.tracer,
 		Events: metrics.ClusterEvents(a.metrics),

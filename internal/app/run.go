@@ -16,6 +16,8 @@ const (
 	// haltGrace limits the stop after a fatal error. It is short, because the other nodes can only
 	// replace this one when it has stopped.
 	haltGrace = 3 * time.Second
+	// hangGrace is how long a stop waits for one access to the disk.
+	hangGrace = 10 * time.Second
 )
 
 // ErrInterrupted is returned if a second signal ended the process before the node had stopped.
@@ -130,6 +132,8 @@ func (a *App) drain(signals <-chan os.Signal) error {
 	go func() { stopped <- a.Stop(ctx) }()
 	var reason error
 	late := time.After(drainGrace + a.haltGrace)
+	check := time.NewTicker(time.Second)
+	defer check.Stop()
 	for {
 		select {
 		case err := <-stopped:
@@ -144,6 +148,12 @@ func (a *App) drain(signals <-chan os.Signal) error {
 			late = time.After(a.haltGrace)
 		case <-late:
 			return errors.Join(reason, errStopHangs)
+		case <-check.C:
+			for part, took := range a.disk.Overdue() {
+				if took >= hangGrace {
+					return errors.Join(reason, fmt.Errorf("the disk hangs (%s); exiting without closing the files, which the next start recovers", part))
+				}
+			}
 		case s := <-signals:
 			if s != syscall.SIGHUP {
 				return ErrInterrupted

@@ -92,6 +92,8 @@ func (l *Ledger) View(ctx context.Context, read Read) (v *state.View, err error)
 	switch {
 	case errors.Is(err, cluster.ErrRemoved):
 		return nil, RefuseBecause(KindUnavailable, err, "This node was removed from its cluster; ask another one")
+	case errors.Is(err, cluster.ErrDiskHangs):
+		return nil, RefuseBecause(KindUnavailable, err, "This node's disk hangs; ask another node")
 	case errors.Is(err, cluster.ErrDisk):
 		return nil, RefuseBecause(KindUnavailable, err, "This node's disk is full or too slow; ask another node")
 	case err != nil && read.Consistency == cluster.Stale:
@@ -113,11 +115,11 @@ func (l *Ledger) Local() (*state.View, error) { return l.View(context.Background
 const appliedPoll = 100 * time.Millisecond
 
 // WaitApplied returns once this node has applied the log up to index. It waits until the context
-// ends, even if the node is far behind: a restored state takes long to apply.
+// ends, even if the node is far behind: a restored state takes long to apply. It does not wait for a disk that hangs.
 func (l *Ledger) WaitApplied(ctx context.Context, index uint64) error {
 	for {
 		err := l.log.WaitApplied(ctx, index)
-		if !errors.Is(err, cluster.ErrUnavailable) || ctx.Err() != nil {
+		if !errors.Is(err, cluster.ErrUnavailable) || errors.Is(err, cluster.ErrDiskHangs) || ctx.Err() != nil {
 			return err
 		}
 		backoff.Sleep(ctx, appliedPoll)
@@ -178,6 +180,8 @@ func notApplied(err error) error {
 	case errors.Is(err, cluster.ErrUnknown):
 	case errors.Is(err, cluster.ErrUnavailable) && errors.Is(err, cluster.ErrRemoved):
 		return RefuseBecause(KindUnavailable, err, "This node was removed from its cluster and nothing was changed; ask another one")
+	case errors.Is(err, cluster.ErrUnavailable) && errors.Is(err, cluster.ErrDiskHangs):
+		return RefuseBecause(KindUnavailable, err, "This node's disk hangs and nothing was changed; ask another node")
 	case errors.Is(err, cluster.ErrUnavailable) && errors.Is(err, cluster.ErrDisk):
 		return RefuseBecause(KindUnavailable, err, "This node's disk is full or too slow and nothing was changed; ask another node")
 	case errors.Is(err, cluster.ErrBusy):

@@ -53,7 +53,7 @@ func Open(opts Options) (*Log, error) {
 			}
 		}
 		w := &writer{
-			sink: sink, observer: opts.Observer, logger: opts.Logger, own: l.ownRecord,
+			sink: sink, observer: opts.Observer, logger: opts.Logger, own: l.ownRecord, watched: opts.watched(sink),
 			wake: make(chan struct{}, 1), done: make(chan struct{}), givenUp: make(chan struct{}),
 			reached: Mark{Sink: sink.Name(), Run: c.run, First: c.seq + 1},
 		}

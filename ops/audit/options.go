@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"slices"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // OnFailure is the behaviour while a sink fails.
@@ -74,6 +76,8 @@ type Options struct {
 	// NewFolder means that the node's data folder was empty. The first record of a new log says so, and a verification
 	// distinguishes an emptied folder from a deleted log by it.
 	NewFolder bool
+	// Disk watches the writes to a File if OnFailure is Refuse. Optional.
+	Disk *disk.Watch
 	// Logger gets a line when a sink fails and when it works again.
 	Logger   *slog.Logger
 	Observer Observer

@@ -42,7 +42,8 @@ type writer struct {
 	observer Observer
 	logger   *slog.Logger
 	own      func(Record) []byte // encodes a record about the log itself
-	wake     chan struct{}       // has one slot
+	watched  func(do func() error) error
+	wake     chan struct{} // has one slot
 	done     chan struct{}
 	givenUp  chan struct{} // closed when nobody waits for the sink any more
 	later    *time.Timer   // calls signal
@@ -248,7 +249,7 @@ func (w *writer) attempt(do func() error) error {
 	w.mu.Lock()
 	w.health.since = begun
 	w.mu.Unlock()
-	err := do()
+	err := w.watched(do)
 	w.mu.Lock()
 	was := w.health.err
 	w.health.err, w.health.since = err, time.Time{}

@@ -54,6 +54,7 @@ type Cluster struct {
 type member struct {
 	dir             string
 	cluster, gossip string
+	disk            delayedDisk
 	crashed         atomic.Bool // from a crash until the next start
 
 	mu      sync.Mutex
@@ -146,7 +147,7 @@ func (c *Cluster) TryStartNode(i int) error {
 	opts := cluster.Options{
 		ID: ID(i), Dir: filepath.Join(m.dir, "raft"), Version: "test", HTTPAdvertise: "http://" + ID(i),
 		Listen: m.cluster, GossipListen: m.gossip, BootstrapExpect: len(c.nodes),
-		Logger: logger, Halt: halt,
+		Disk: &m.disk, Logger: logger, Halt: halt,
 	}
 	if !c.opts.TCP {
 		opts.OpenListener, opts.OpenGossip = c.Network.openListener, c.Network.openGossip
@@ -220,6 +221,7 @@ func (c *Cluster) stop(i int, hard bool) {
 	if node == nil {
 		return
 	}
+	c.HealDisk(i)
 	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
 	defer cancel()
 	if hard {

@@ -24,7 +24,9 @@ var forbidden = []string{
 
 // common are the alerts that most faults cause. They fire if the recovery takes longer than they wait, such as on a slow
 // machine, and must end after it.
-var common = []string{"FloebergNoLeader", "FloebergRedundancyLost", "FloebergNodeDown", "FloebergNodeBehind", "FloebergDiskAlmostFull", "FloebergAuditLogFails"}
+var common = []string{
+	"FloebergNoLeader", "FloebergRedundancyLost", "FloebergNodeDown", "FloebergNodeBehind", "FloebergDiskAlmostFull", "FloebergDiskHangs", "FloebergAuditLogFails",
+}
 
 // lasting are the alerts that faults or the load cause, and that may outlast the test.
 var lasting = []string{"FloebergClockWrong", "FloebergSnapshotsFail", "FloebergRequestsFail", "FloebergCommitsSlow", "FloebergCommitConflicts"}

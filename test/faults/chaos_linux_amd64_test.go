@@ -124,6 +124,7 @@ func (c *chaos) kinds() []fault {
 		{"fill the disk", c.spoil(disk.Faults{Full: true})},
 		{"fail single writes of the disk", c.spoil(disk.Faults{FullEvery: 23})},
 		{"slow the disk", c.spoil(disk.Faults{Slow: 20 * time.Millisecond})},
+		{"hang the disk", c.hangDisk},
 		{"fail syncs", c.spoil(disk.Faults{SyncFails: true})},
 		{"write-protect the disk", c.spoil(disk.Faults{ReadOnly: true})},
 		{"set the clock", c.setClock},
@@ -183,6 +184,13 @@ func (c *chaos) pause(_ context.Context, i int) error {
 
 func (c *chaos) spoil(f disk.Faults) func(context.Context, int) error {
 	return func(_ context.Context, i int) error { c.nodes.disks[i].Set(f); return nil }
+}
+
+// hangDisk lets a disk hang for about as long as a node needs to notice it, so that it returns at any step of the withdrawal.
+func (c *chaos) hangDisk(_ context.Context, i int) error {
+	c.nodes.disks[i].Set(disk.Faults{Hangs: true})
+	hold(1500 * time.Millisecond)
+	return nil
 }
 
 // setClock changes a clock by up to ten minutes. That is less than the lifetime of an

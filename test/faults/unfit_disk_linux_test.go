@@ -144,7 +144,7 @@ func askUntilDone(ctx context.Context, c *client.Client, l *load.Load) (slowest 
 	for i := 0; ctx.Err() == nil; i++ {
 		request := client.Request{Method: http.MethodGet, Path: table}
 		if i%2 == 1 {
-			request = client.NamespaceRequest(c, nil, fmt.Sprintf("slow_%d", i))
+			request = client.NamespaceRequest(c, nil, fmt.Sprintf("%s_%d", l.Namespace(), i))
 		}
 		began := time.Now()
 		own, cancel := context.WithTimeout(context.WithoutCancel(ctx), await.Patience)

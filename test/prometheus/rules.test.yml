@@ -182,6 +182,18 @@ tests:
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-is-slow-or-full
   - interval: 1m
     input_series:
+      - {series: 'floeberg_disk_hang_seconds{job="floeberg",instance="n2"}', values: '0x3 4 0x4 30+60x10'}
+    alert_rule_test:
+      - {alertname: FloebergDiskHangs, eval_time: 4m}
+      - alertname: FloebergDiskHangs
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: floeberg, instance: n2}
+            exp_annotations:
+              summary: "The disk of n2 hangs: an access has taken 1m 30s."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-hangs
+  - interval: 1m
+    input_series:
       - {series: 'floeberg_certificate_expiry_seconds{job="floeberg",instance="n2",use="http"}', values: '2678400x10 864000x20'}
     alert_rule_test:
       - {alertname: FloebergCertificateExpires, eval_time: 10m}

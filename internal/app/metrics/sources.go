@@ -31,14 +31,26 @@ type Node struct {
 	// DataDir is the data folder.
 	DataDir string
 	Tracer  *trace.Tracer
+
+	// These may wait for the disk.
+	engine   disk.Figure[fsm.Metrics]
+	free     disk.Figure[int64]
+	entities disk.Figure[ops.EntityFigures]
 }
+
+const (
+	// figurePatience is how long a scrape waits for a figure that needs the disk. Then it gets the one before.
+	figurePatience = time.Second
+	// countPatience is the same for the numbers of records, which may need a scan of the state.
+	countPatience = 5 * time.Second
+)
 
 // Sources returns the values of the node's metrics, and those of more.
 func (n *Node) Sources(more ...func() ops.Figures) ops.Sources {
 	return ops.Sources{
 		Raft:         n.raft,
 		Cluster:      n.Status.figures,
-		Entities:     n.countEntities,
+		Entities:     n.recentEntities,
 		Certificates: n.certificates,
 		Figures:      append(more, n.raftLog, n.stateMachine, n.stateAge, n.dataKeys, n.planCache, n.freeSpace, n.spans),
 	}
@@ -73,6 +85,7 @@ func (n *Node) raftLog() ops.Figures {
 		ops.ForwardQueueLength:             float64(f.WaitingForward),
 		ops.RaftLogLastIndex:               float64(f.LogLast),
 		ops.ClockDifference:                f.ClockDifference.Seconds(),
+		ops.DiskHangSeconds:                f.DiskHang.Seconds(),
 		ops.StateDivergence:                float64(f.Different),
 		ops.StateVerifiedIndex:             float64(f.VerifiedIndex),
 		ops.BboltOpenTransactions:          float64(f.LogStore.OpenTxN),
@@ -92,9 +105,9 @@ func (n *Node) raftLog() ops.Figures {
 
 // stateMachine returns the figures of the state machine and its database.
 func (n *Node) stateMachine() ops.Figures {
-	f, err := n.Machine.Metrics()
+	f, err := n.engine.Get(figurePatience, n.Machine.Metrics)
 	if err != nil {
-		return nil // the state is being closed
+		return nil // the state is being closed, or its disk hangs
 	}
 	halted := 0.0
 	if f.Halted {
@@ -149,11 +162,15 @@ func (n *Node) spans() ops.Figures {
 }
 
 func (n *Node) freeSpace() ops.Figures {
-	free, err := disk.Free(n.DataDir)
+	free, err := n.free.Get(figurePatience, func() (int64, error) { return disk.Free(n.DataDir) })
 	if err != nil {
 		return nil
 	}
 	return ops.Figures{ops.DataDirFreeBytes: float64(free)}
+}
+
+func (n *Node) recentEntities(ctx context.Context) (ops.EntityFigures, error) {
+	return n.entities.Get(countPatience, func() (ops.EntityFigures, error) { return n.countEntities(ctx) })
 }
 
 // countEntities counts the records in this node's state.

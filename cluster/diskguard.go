@@ -1,0 +1,244 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"math"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/disk"
+)
+
+// DiskWatch knows the accesses to a node's disk that are under way; *disk.Watch implements it.
+type DiskWatch interface {
+	// Do carries out an access.
+	Do(a disk.Access, do func() error) error
+	// Overdue returns for each part of the files how long its oldest access has been waiting.
+	Overdue() map[disk.Part]time.Duration
+}
+
+const (
+	// diskProbeInterval is the pause between two probes of the disk.
+	diskProbeInterval = time.Second
+	// diskCheckInterval is how often a node looks for an access that hangs.
+	diskCheckInterval = 250 * time.Millisecond
+	// An access hangs after hangHeartbeats heartbeat timeouts, and not before minHang.
+	hangHeartbeats = 6
+	minHang        = 2 * time.Second
+	// fasterBy is how much faster the disks of a majority must be before a node leaves its work to them.
+	// An election needs eight syncs, one after the other, and never ends on slow disks.
+	fasterBy = 16
+	// unknownSyncTime is assumed for a node of an older program, which does not measure its disk.
+	unknownSyncTime = time.Second
+	// hopelessAfter is the length of a hang at which a node refuses requests even if the others can't do its work.
+	hopelessAfter = 15 * time.Second
+)
+
+// diskGuard withdraws this node while its disk hangs: it gives up leadership, asks for no votes and refuses requests.
+// It does nothing that waits for the disk, except in runProbes. The section "A disk that hangs" of DESIGN.md has the reasons.
+type diskGuard struct {
+	self, dir string
+	hangAfter time.Duration
+	watch     DiskWatch
+	consensus interface {
+		term() uint64
+		servers() ([]raft.Server, error)
+		resign()
+		withdraw(*withdrawal)
+	}
+	setCandidacy func(may bool)
+	logFails     func() bool
+	status       func(ctx context.Context, id, address string) (*StatusResponse, error)
+	logger       *slog.Logger
+
+	// probed is how long the last probe took, in nanoseconds.
+	probed atomic.Int64
+	// free is the free space of the disk.
+	free disk.Figure[int64]
+	// hang is nil while the disk works.
+	hang atomic.Pointer[hang]
+	// withdrawn is when this node withdrew; zero while it has not. Only run uses it.
+	withdrawn time.Time
+}
+
+// hang is the slowest access to a disk.
+type hang struct {
+	part disk.Part
+	took time.Duration
+}
+
+// String returns a text that anybody may read.
+func (h hang) String() string {
+	return fmt.Sprintf("disk hangs: an access to the %s has taken %s", h.part, h.took.Round(time.Second))
+}
+
+// runProbes writes to the disk from time to time. Without that, an idle node would not know whether its disk works, and
+// all followers of a leader that hangs are idle.
+func (g *diskGuard) runProbes(ctx context.Context) {
+	probe := &disk.Probe{Folder: g.dir}
+	defer probe.Close()
+	for ctx.Err() == nil {
+		began := time.Now()
+		if err := g.watch.Do(disk.Access{Part: disk.DataFolder}, probe.Write); err != nil {
+			g.logger.Debug("probing the disk failed", "error", err) // the writes to the log show a disk that fails
+		}
+		took := time.Since(began)
+		g.probed.Store(int64(took))
+		backoff.Sleep(ctx, diskProbeInterval-took)
+	}
+}
+
+// waiting returns the access that has been waiting longest.
+func (g *diskGuard) waiting() (longest hang) {
+	for part, took := range g.watch.Overdue() {
+		if took > longest.took {
+			longest = hang{part, took}
+		}
+	}
+	return longest
+}
+
+// slowest is waiting, or the last probe if that took longer. So a disk does not look good between two slow accesses.
+func (g *diskGuard) slowest() hang {
+	h := g.waiting()
+	if probed := time.Duration(g.probed.Load()); probed > h.took {
+		return hang{disk.DataFolder, probed}
+	}
+	return h
+}
+
+// syncMs returns how long this node's disk needs for a write, for StatusResponse.
+func (g *diskGuard) syncMs() uint32 {
+	if g.logFails() {
+		return math.MaxUint32
+	}
+	return uint32(min(max(g.slowest().took.Milliseconds(), 1), math.MaxUint32))
+}
+
+// freeBytes returns the free space of the disk, or the last known one if the disk does not answer; 0 if it is unknown.
+func (g *diskGuard) freeBytes() uint64 {
+	// A leader waits not much longer for the status of its successor.
+	free, _ := g.free.Get(100*time.Millisecond, func() (int64, error) { return disk.Free(g.dir) }) // 0 after an error
+	return uint64(free)
+}
+
+// problem describes the hang; "" if the disk works.
+func (g *diskGuard) problem() string {
+	if h := g.hang.Load(); h != nil {
+		return h.String()
+	}
+	return ""
+}
+
+// hangsFor returns the length of the hang; 0 if the disk works.
+func (g *diskGuard) hangsFor() time.Duration {
+	if h := g.hang.Load(); h != nil {
+		return h.took
+	}
+	return 0
+}
+
+func (g *diskGuard) run(ctx context.Context) {
+	suspect := false
+	for backoff.Sleep(ctx, diskCheckInterval) {
+		if g.hang.Load() == nil {
+			// Two checks in a row, because each access seems to hang after a pause of the process.
+			was := suspect
+			if suspect = g.waiting().took >= g.hangAfter; !was || !suspect {
+				continue
+			}
+		}
+		suspect = false
+		g.check(ctx)
+	}
+}
+
+// check decides what a node does whose disk hangs, or did at the last check.
+func (g *diskGuard) check(ctx context.Context) {
+	h := g.slowest()
+	if h.took < g.hangAfter {
+		g.setCandidacy(true)
+		g.consensus.withdraw(nil)
+		g.withdrawn = time.Time{}
+		if g.hang.Swap(nil) != nil {
+			g.logger.Info("the disk works again")
+		}
+		return
+	}
+	if g.hang.Swap(&h) == nil {
+		// Last, because the log's output may be on the same disk.
+		defer g.logger.Warn("the disk hangs; check it", "part", string(h.part), "for", h.took)
+	}
+	voters, others := g.askVoters(ctx)
+	replaceable := countFaster(others, min(h.took, g.slowest().took)) >= quorum(voters)
+	g.setCandidacy(!replaceable)
+	first := g.withdrawn.IsZero()
+	if first && !replaceable && !g.isHopeless() {
+		return
+	}
+	if first {
+		g.withdrawn = time.Now()
+	}
+	g.consensus.withdraw(&withdrawal{since: g.withdrawn, reason: h.String(), leader: leaderAmong(others, g.consensus.term())})
+	if replaceable {
+		g.consensus.resign()
+	}
+	if first {
+		g.logger.Error("this node refuses requests until its disk works again", "part", string(h.part), "others_take_over", replaceable)
+	}
+}
+
+// isHopeless reports whether the hang is too long for a slow disk. The audit log does not count: all nodes may share its
+// disk, and they serve reads without it.
+func (g *diskGuard) isHopeless() bool {
+	for part, took := range g.watch.Overdue() {
+		if part != disk.AuditLog && took >= max(hopelessAfter, g.hangAfter) {
+			return true
+		}
+	}
+	return false
+}
+
+// askVoters returns the number of voters, and the status of the others among them.
+func (g *diskGuard) askVoters(ctx context.Context) (voters int, others []memberStatus) {
+	servers, err := g.consensus.servers()
+	if err != nil {
+		return 0, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, g.hangAfter/2)
+	defer cancel()
+	asked := slices.DeleteFunc(slices.Clone(servers), func(s raft.Server) bool { return !isVoter(s) || string(s.ID) == g.self })
+	return len(votersOf(servers)), fromEach(asked, func(s raft.Server) memberStatus {
+		status, err := g.status(ctx, string(s.ID), string(s.Address))
+		return memberStatus{server: s, status: status, err: err}
+	})
+}
+
+// countFaster returns how many of the members could lead, and have a much faster disk than one that needs this time.
+func countFaster(members []memberStatus, own time.Duration) (n int) {
+	for _, m := range members {
+		takes := cmp.Or(time.Duration(m.status.GetDiskSyncMs())*time.Millisecond, unknownSyncTime)
+		// A node without a term has lost its data, and does not vote.
+		if m.err == nil && m.status.GetTerm() > 0 && m.status.GetState() != raft.Shutdown.String() && takes*fasterBy < own {
+			n++
+		}
+	}
+	return n
+}
+
+// leaderAmong returns the member that leads in the latest term, and not before the given one; the zero value if none does.
+func leaderAmong(members []memberStatus, term uint64) (leader raft.Server) {
+	for _, m := range members {
+		if m.status.GetState() == raft.Leader.String() && m.status.GetTerm() >= term {
+			leader, term = m.server, m.status.GetTerm()
+		}
+	}
+	return leader
+}

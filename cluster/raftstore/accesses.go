@@ -1,0 +1,37 @@
+package raftstore
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
+)
+
+// Each write to the log is an access of Options.Watch. It begins before its locks are taken, so it also counts while it
+// waits for another write.
+
+// backgroundWrite is a move of the journal: hundreds of system calls, for which nobody waits.
+var backgroundWrite = disk.Access{Part: disk.RaftLog, Patience: 5 * time.Second}
+
+// valueWrite is a write of the term or the vote.
+var valueWrite = disk.Access{Part: disk.RaftLog}
+
+// entriesWrite returns the access that stores entries.
+func entriesWrite(entries []*raft.Log) disk.Access {
+	a := disk.Access{Part: disk.RaftLog}
+	for _, entry := range entries {
+		a.Bytes += int64(len(entry.Data))
+	}
+	return a
+}
+
+// deletion returns the access that deletes entries. It reads a page or more for each of them.
+func (l *Log) deletion(low, high uint64) disk.Access {
+	const pageBytes = 4096
+	a := backgroundWrite
+	if first, last, err := l.Bounds(); err == nil && min(high, last) > max(low, first) {
+		a.Bytes = int64(min(high, last)-max(low, first)) * pageBytes
+	}
+	return a
+}

@@ -1,0 +1,73 @@
+package cluster
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// withdrawal is the state of a node that refuses requests because its disk hangs.
+type withdrawal struct {
+	since  time.Time
+	reason string
+	// leader is the voter that says it leads; the zero value if there is none. This node's raft can't learn of a
+	// new leader, because it would have to write the term.
+	leader raft.Server
+}
+
+// withdraw sets the withdrawal, or ends it with nil.
+func (c *consensus) withdraw(w *withdrawal) {
+	if was := c.withdrawn.Swap(w); (was == nil) != (w == nil) || w != nil && was.leader != w.leader {
+		c.leaderChanged.Changed()
+	}
+}
+
+// withdrawnBecause returns why this node refuses requests; "" if it does not.
+func (c *consensus) withdrawnBecause() string {
+	if w := c.withdrawn.Load(); w != nil {
+		return w.reason
+	}
+	return ""
+}
+
+// checkDisk returns an error if this node refuses requests because its disk hangs.
+func (c *consensus) checkDisk() error {
+	if reason := c.withdrawnBecause(); reason != "" {
+		return fmt.Errorf("%w: %s", ErrDiskHangs, reason)
+	}
+	return nil
+}
+
+// awaitsSuccessor reports whether this node has withdrawn so recently that the next leader may not be elected yet.
+// That leader can decide the proposals whose fate is unknown.
+func (c *consensus) awaitsSuccessor() bool {
+	w := c.withdrawn.Load()
+	return w != nil && time.Since(w.since) < 4*c.silence
+}
+
+// resign gives up leadership without raft's help. It does nothing if this node does not lead.
+func (c *consensus) resign() {
+	term := c.term() // first: a term that has ended meanwhile does no harm
+	if !c.isLeader() {
+		return
+	}
+	c.resignedTerm.Store(term)
+	c.mute(term)
+	c.resigned.Changed()
+	c.leaderChanged.Changed()
+}
+
+// hasResigned reports whether raft takes this node for the leader, although it has resigned.
+func (c *consensus) hasResigned() bool {
+	return c.raft.State() == raft.Leader && c.raft.CurrentTerm() <= c.resignedTerm.Load()
+}
+
+// state returns this node's role. A leader that has resigned is a follower.
+func (c *consensus) state() raft.RaftState {
+	state := c.raft.State()
+	if state == raft.Leader && c.raft.CurrentTerm() <= c.resignedTerm.Load() {
+		return raft.Follower
+	}
+	return state
+}

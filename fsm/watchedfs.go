@@ -1,0 +1,122 @@
+package fsm
+
+import (
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
+)
+
+// WatchedFS returns the operating system's file system for Options.FS, with its accesses in a watch. It watches single
+// system calls, so a flush or a restore may take any time while it makes progress. Pebble's own detection of slow disks
+// looks every two seconds, and does not report the end of a hang.
+func WatchedFS(w *disk.Watch) vfs.FS { return &watchedFS{vfs.Default, w} }
+
+type watchedFS struct {
+	vfs.FS
+	watch *disk.Watch
+}
+
+// removeTime is how long a good disk may need to free the blocks of large files.
+const removeTime = 10 * time.Second
+
+var (
+	stateAccess = disk.Access{Part: disk.State}
+	stateRemove = disk.Access{Part: disk.State, Patience: removeTime}
+)
+
+// watched carries out an access that has a result.
+func watched[T any](w *disk.Watch, a disk.Access, do func() (T, error)) (out T, err error) {
+	err = w.Do(a, func() (err error) {
+		out, err = do()
+		return err
+	})
+	return out, err
+}
+
+func (f *watchedFS) open(open func() (vfs.File, error)) (vfs.File, error) {
+	file, err := watched(f.watch, stateAccess, open)
+	if err != nil {
+		return nil, err
+	}
+	return &watchedFile{File: file, watch: f.watch}, nil
+}
+
+// Create implements vfs.FS.
+func (f *watchedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	return f.open(func() (vfs.File, error) { return f.FS.Create(name, category) })
+}
+
+// Open implements vfs.FS.
+func (f *watchedFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
+	return f.open(func() (vfs.File, error) { return f.FS.Open(name, opts...) })
+}
+
+// OpenDir implements vfs.FS.
+func (f *watchedFS) OpenDir(name string) (vfs.File, error) {
+	return f.open(func() (vfs.File, error) { return f.FS.OpenDir(name) })
+}
+
+// Link implements vfs.FS.
+func (f *watchedFS) Link(from, to string) error {
+	return f.watch.Do(stateAccess, func() error { return f.FS.Link(from, to) })
+}
+
+// Rename implements vfs.FS.
+func (f *watchedFS) Rename(from, to string) error {
+	return f.watch.Do(stateAccess, func() error { return f.FS.Rename(from, to) })
+}
+
+// MkdirAll implements vfs.FS.
+func (f *watchedFS) MkdirAll(dir string, perm os.FileMode) error {
+	return f.watch.Do(stateAccess, func() error { return f.FS.MkdirAll(dir, perm) })
+}
+
+// Remove implements vfs.FS.
+func (f *watchedFS) Remove(name string) error {
+	return f.watch.Do(stateRemove, func() error { return f.FS.Remove(name) })
+}
+
+// Unwrap implements vfs.FS.
+func (f *watchedFS) Unwrap() vfs.FS { return f.FS }
+
+type watchedFile struct {
+	vfs.File
+	watch *disk.Watch
+	// unsynced is how many bytes the next sync may have to write.
+	unsynced atomic.Int64
+}
+
+// ReadAt implements vfs.File.
+func (f *watchedFile) ReadAt(p []byte, at int64) (int, error) {
+	return watched(f.watch, disk.Access{Part: disk.State, Bytes: int64(len(p))}, func() (int, error) { return f.File.ReadAt(p, at) })
+}
+
+// Write implements vfs.File.
+func (f *watchedFile) Write(p []byte) (int, error) {
+	f.unsynced.Add(int64(len(p)))
+	return watched(f.watch, disk.Access{Part: disk.State, Bytes: int64(len(p))}, func() (int, error) { return f.File.Write(p) })
+}
+
+// Preallocate implements vfs.File.
+func (f *watchedFile) Preallocate(at, length int64) error {
+	return f.watch.Do(stateAccess, func() error { return f.File.Preallocate(at, length) })
+}
+
+// Sync implements vfs.File.
+func (f *watchedFile) Sync() error {
+	return f.watch.Do(disk.Access{Part: disk.State, Bytes: f.unsynced.Swap(0)}, f.File.Sync)
+}
+
+// SyncData implements vfs.File.
+func (f *watchedFile) SyncData() error {
+	return f.watch.Do(disk.Access{Part: disk.State, Bytes: f.unsynced.Swap(0)}, f.File.SyncData)
+}
+
+// SyncTo implements vfs.File. Pebble calls it for each 512 KB, and so keeps the last sync short.
+func (f *watchedFile) SyncTo(length int64) (fullSync bool, err error) {
+	return watched(f.watch, disk.Access{Part: disk.State, Bytes: f.unsynced.Swap(0)}, func() (bool, error) { return f.File.SyncTo(length) })
+}

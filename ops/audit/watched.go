@@ -1,0 +1,11 @@
+package audit
+
+import "github.com/floeberg/floeberg/internal/base/disk"
+
+// watched carries out a call of a sink. It is an access to the disk if the sink is a file and changes wait for it.
+func (o *Options) watched(sink Sink) func(do func() error) error {
+	if _, isFile := sink.(*File); !isFile || o.Disk == nil || o.OnFailure != Refuse {
+		return func(do func() error) error { return do() }
+	}
+	return func(do func() error) error { return o.Disk.Do(disk.Access{Part: disk.AuditLog}, do) }
+}
