@@ -27,6 +27,8 @@ const (
 	maxHeaderBytes = 64 << 10
 	// maxStreams is the number of HTTP/2 requests that may share a connection.
 	maxStreams = 128
+	// maxFrame and maxUnread limit the buffers of an HTTP/2 connection. Go's defaults are 1 MiB each.
+	maxFrame, maxUnread = 16 << 10, 256 << 10
 	// An HTTP/2 connection gets a ping after pingAfter without data, and is closed if it
 	// accepts no byte for writeTimeout. Request deadlines don't cover the connection.
 	pingAfter, writeTimeout = 30 * time.Second, 30 * time.Second
@@ -98,9 +100,12 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
 		Protocols:         protocols,
-		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxStreams, SendPingTimeout: pingAfter, WriteByteTimeout: writeTimeout},
-		ConnState:         opts.ConnState,
-		ErrorLog:          slog.NewLogLogger(opts.Logger.Handler(), slog.LevelInfo),
+		HTTP2: &http.HTTP2Config{
+			MaxConcurrentStreams: maxStreams, MaxReadFrameSize: maxFrame, MaxReceiveBufferPerConnection: maxUnread,
+			SendPingTimeout: pingAfter, WriteByteTimeout: writeTimeout,
+		},
+		ConnState: opts.ConnState,
+		ErrorLog:  slog.NewLogLogger(opts.Logger.Handler(), slog.LevelInfo),
 	}
 	if opts.TLS != nil {
 		certificate, err := tlsfiles.New(opts.TLS.Files, opts.TLS.parse, s.reloaded)

@@ -7,14 +7,14 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"sync/atomic"
 
 	"github.com/klauspost/compress/gzip"
 
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
-// Errors of Bodies.Read, besides ErrBusy.
+// Errors of Bodies.Read, besides those of package budget.
 var (
 	// ErrBodyTooLarge is returned when a body exceeds the limit.
 	ErrBodyTooLarge = errors.New("request body is too large")
@@ -38,89 +38,92 @@ const (
 	// drainFactor is how many times the limit is read and dropped: many clients report
 	// a broken connection instead of the answer if the server stops reading.
 	drainFactor = 4
+	// decompressorBytes is the memory of a decompressor.
+	decompressorBytes = 64 << 10
 )
 
-// Bodies reads request bodies into memory. It limits the size of each and the memory
-// for all of them together; BoundReads limits the time.
+// Bodies reads request bodies into memory. It limits their size; BoundReads limits the time.
 type Bodies struct {
-	maxBytes    int64
-	maxInFlight int64
-	inFlight    atomic.Int64
+	// MaxBytes limits the size of a body.
+	MaxBytes int64
+	// Copies is how many times its size a body needs in memory, at least.
+	Copies int64
 }
 
-// NewBodies returns a reader for bodies of at most maxBytes each and maxInFlight
-// together.
-func NewBodies(maxBytes, maxInFlight int64) *Bodies {
-	// While a buffer grows, the old and the new one are in memory.
-	return &Bodies{maxBytes: maxBytes, maxInFlight: max(maxInFlight, 2*maxBytes+firstRead)}
-}
-
-// Read reads a request's body. The caller must call release, also after an error, when
-// it no longer needs the bytes.
-func (b *Bodies) Read(r *http.Request) (body []byte, release func(), err error) {
+// Read reads a request's body, and adds its buffer to the account. After an error the account is as before.
+func (b Bodies) Read(r *http.Request, account *budget.Account) ([]byte, error) {
 	defer trace.Begin(r.Context(), trace.Body).End()
-	held := int64(0)
-	release = func() { b.inFlight.Add(-held) }
-	hold := func(n int64) bool {
-		if b.inFlight.Add(n) > b.maxInFlight {
-			b.inFlight.Add(-n)
-			return false
-		}
-		held += n
-		return true
-	}
 	if r.Body == nil || r.Body == http.NoBody {
-		return nil, release, nil
+		return nil, nil
 	}
-	if r.ContentLength > b.maxBytes {
-		return nil, release, b.refuse(r)
+	err := b.checkSize(r.ContentLength, account)
+	if err != nil && strings.EqualFold(r.Header.Get("Expect"), "100-continue") {
+		return nil, err // the client has sent nothing yet
 	}
+	var body []byte
+	if err == nil {
+		if body, err = b.read(r, account); err == nil {
+			return body, nil
+		}
+		account.Shrink(int64(cap(body)))
+	}
+	refused := errors.Is(err, ErrBodyTooLarge) || errors.Is(err, budget.ErrTooLarge) || errors.Is(err, budget.ErrBusy)
+	if refused && r.ContentLength <= drainFactor*b.MaxBytes {
+		// The answer is the same whether this fails or not.
+		_, _ = io.CopyN(io.Discard, r.Body, drainFactor*b.MaxBytes)
+	}
+	return nil, err
+}
+
+func (b Bodies) checkSize(size int64, account *budget.Account) error {
+	if size > b.MaxBytes {
+		return fmt.Errorf("%w: at most %d bytes are possible", ErrBodyTooLarge, b.MaxBytes)
+	}
+	return account.Check(size * b.Copies)
+}
+
+// read returns its buffer also after an error. The buffer grows as the body arrives, so that a header alone holds no memory.
+func (b Bodies) read(r *http.Request, account *budget.Account) (body []byte, err error) {
 	from, err := b.source(r)
 	if err != nil {
-		return nil, release, err
+		return nil, err
 	}
-	size := int64(firstRead)
-	if !from.compressed && 0 <= r.ContentLength && r.ContentLength < size {
-		size = r.ContentLength + 1 // one more to detect the end without growing
+	most := b.MaxBytes + 1 // one more to detect the end without growing
+	if from.compressed {
+		if err := account.Grow(decompressorBytes); err != nil {
+			return nil, err
+		}
+		defer account.Shrink(decompressorBytes)
+	} else if r.ContentLength >= 0 {
+		most = r.ContentLength + 1
 	}
-	if !hold(size) {
-		return nil, release, ErrBusy
-	}
-	body = make([]byte, 0, size)
 	for {
+		if old := int64(cap(body)); len(body) == cap(body) {
+			next := max(firstRead, 2*old)
+			if old < most {
+				next = min(next, most)
+			}
+			if err := account.Grow(next); err != nil {
+				return body, err
+			}
+			body = append(make([]byte, 0, next), body...)
+			account.Shrink(old)
+		}
 		n, err := from.Read(body[len(body):cap(body)])
 		body = body[:len(body)+n]
-		switch {
-		case int64(len(body)) > b.maxBytes:
-			return nil, release, b.refuse(r)
-		case errors.Is(err, io.EOF):
-			return body, release, nil
-		case err != nil:
+		if tooLarge := b.checkSize(int64(len(body)), account); tooLarge != nil {
+			return body, tooLarge
+		}
+		if errors.Is(err, io.EOF) {
+			return body, nil
+		}
+		if err != nil {
 			if err = from.failure(err); errors.Is(err, ErrBodyTooLarge) {
-				return nil, release, b.refuse(r)
+				err = b.checkSize(b.MaxBytes+1, account)
 			}
-			return nil, release, err
-		}
-		if len(body) == cap(body) {
-			next := min(2*int64(cap(body)), b.maxBytes+1)
-			if !hold(next) {
-				return nil, release, ErrBusy
-			}
-			old := int64(cap(body))
-			body = append(make([]byte, 0, next), body...)
-			b.inFlight.Add(-old)
-			held -= old
+			return body, err
 		}
 	}
-}
-
-// refuse keeps reading for a while, so that the client gets to read the answer.
-func (b *Bodies) refuse(r *http.Request) error {
-	if r.ContentLength <= drainFactor*b.maxBytes {
-		// The answer is the same whether this fails or not.
-		_, _ = io.CopyN(io.Discard, r.Body, drainFactor*b.maxBytes)
-	}
-	return fmt.Errorf("%w: at most %d bytes are possible", ErrBodyTooLarge, b.maxBytes)
 }
 
 // source reads a body, decompressed if necessary.
@@ -150,10 +153,9 @@ func (w *wire) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// source returns the reader of a request's body. The decompressor's own memory, some
-// tens of kilobytes, is not counted; the limit of concurrent requests bounds it.
-func (b *Bodies) source(r *http.Request) (*source, error) {
-	from := &source{wire: &wire{Reader: r.Body, left: b.maxBytes}}
+// source returns the reader of a request's body.
+func (b Bodies) source(r *http.Request) (*source, error) {
+	from := &source{wire: &wire{Reader: r.Body, left: b.MaxBytes}}
 	switch encodings := strings.Join(r.Header.Values("Content-Encoding"), ", "); strings.ToLower(encodings) {
 	case "", "identity":
 		from.Reader = from.wire

@@ -44,7 +44,7 @@ func FuzzBodies(f *testing.F) {
 	f.Add([]byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff}, "gzip", false)
 	f.Add(bytes.Repeat([]byte("x"), 5000), "identity", false)
 	f.Add([]byte("x"), "br, gzip", true)
-	bodies := middleware.NewBodies(4096, 1<<20)
+	bodies := middleware.Bodies{MaxBytes: 4096}
 	f.Fuzz(func(t *testing.T, data []byte, encoding string, announced bool) {
 		r := httptest.NewRequest("POST", "/", bytes.NewReader(data))
 		if !announced {
@@ -53,8 +53,7 @@ func FuzzBodies(f *testing.F) {
 		if encoding != "" {
 			r.Header["Content-Encoding"] = []string{encoding}
 		}
-		body, release, err := bodies.Read(r)
-		defer release()
+		body, err := bodies.Read(r, nil)
 		named := errors.Is(err, middleware.ErrBodyTooLarge) || errors.Is(err, middleware.ErrBodyCorrupt) || errors.Is(err, middleware.ErrBodyEncoded)
 		if err == nil && len(body) > 4096 || err != nil && !named {
 			t.Fatalf("%d bytes, %v", len(body), err)

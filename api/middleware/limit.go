@@ -1,26 +1,77 @@
 package middleware
 
 import (
+	"context"
 	"errors"
+	"net/http"
+	"time"
 
 	"github.com/gin-gonic/gin"
+
+	"github.com/floeberg/floeberg/internal/base/budget"
 )
 
-// ErrBusy is returned when there are too many concurrent requests, or their bodies need
-// too much memory. Nothing was done.
+// ErrBusy is returned when a client has its share of the concurrent requests. Nothing was done.
 var ErrBusy = errors.New("too many requests are under way")
 
-// Limit lets at most n requests run at once and rejects the others immediately: a queue
-// would only hide the overload from clients.
-func Limit(n int) gin.HandlerFunc {
-	slots := make(chan struct{}, n)
+// slot is the place of a request among the concurrent ones. Its pool is nil if the request has none.
+type slot struct {
+	pool  *budget.Pool
+	owner budget.Owner
+}
+
+func (s slot) release() {
+	if s.pool != nil {
+		s.pool.Release(s.owner, 1)
+	}
+}
+
+// slotlessAnswer is the time in which an HTTP/2 client must take the answer to a request that got no slot.
+const slotlessAnswer = 250 * time.Millisecond
+
+// Admit gives a request a slot of its address, until MoveSlot gives it another one or its answer is
+// sent. A request that gets none goes on, because it may have a valid key, but it must not wait
+// for anything: see HasSlot.
+func Admit(byAddress *budget.Pool) gin.HandlerFunc {
 	return func(c *gin.Context) {
-		select {
-		case slots <- struct{}{}:
-			defer func() { <-slots }()
-			c.Next()
-		default:
-			Fail(c, ErrBusy)
+		r := requestOf(c.Request.Context())
+		MoveSlot(c.Request.Context(), byAddress, budget.Owner{Address: Block(r.client)})
+		defer func() { r.slot.release() }()
+		c.Next()
+		if c.Request.ProtoMajor < 2 || c.Writer.Size() <= 0 {
+			return
 		}
+		// The server sends the end of an answer after the handler has returned. A client that takes
+		// no data would keep a goroutine for each of its streams, and no slot would count them.
+		if r.slot.pool == nil {
+			// If this fails, the usual deadline stays.
+			_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(slotlessAnswer))
+		}
+		c.Writer.Flush()
+	}
+}
+
+// MoveSlot exchanges the slot of a request for one in another pool. If the owner has its share of
+// that pool, it returns false, and the request keeps its slot.
+func MoveSlot(ctx context.Context, to *budget.Pool, owner budget.Owner) bool {
+	r, next := requestOf(ctx), slot{to, owner}
+	if r.slot == next {
+		return true
+	}
+	if !to.Acquire(owner, 1) {
+		return false
+	}
+	r.slot.release()
+	r.slot = next
+	return true
+}
+
+// HasSlot reports whether a request has a slot.
+func HasSlot(ctx context.Context) bool { return requestOf(ctx).slot.pool != nil }
+
+// RequireSlot refuses a request without a slot. It is for routes without authentication.
+func RequireSlot(c *gin.Context) {
+	if !HasSlot(c.Request.Context()) {
+		Fail(c, ErrBusy)
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/test/output"
 )
 
@@ -142,14 +143,14 @@ func TestBodies(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			bodies := middleware.NewBodies(limit, 0)
+			bodies, account := middleware.Bodies{MaxBytes: limit, Copies: 1}, budget.NewMemory(budget.Limits{Total: 5 * limit}).Open(budget.Owner{})
 			// More often than all would fit at one time: what was released counts no more.
 			for range 5 {
 				r := httptest.NewRequest("POST", "/", tc.body)
 				r.ContentLength = tc.length
 				r.Header.Set("Content-Encoding", tc.encoding)
-				got, release, err := bodies.Read(r)
-				release()
+				got, err := bodies.Read(r, account)
+				account.Shrink(int64(cap(got)))
 				if string(got) != tc.want || !errors.Is(err, tc.err) {
 					t.Fatalf("%d bytes, %v", len(got), err)
 				}
@@ -199,35 +200,36 @@ func (timeout) Error() string   { return "too slow" }
 func (timeout) Timeout() bool   { return true }
 func (timeout) Temporary() bool { return true }
 
-func TestBodiesHeldAreBounded(t *testing.T) {
+// A refused body holds no memory, and is read to its end so that the client gets the answer.
+func TestBodiesBeyondTheMemory(t *testing.T) {
 	t.Parallel()
-	bodies := middleware.NewBodies(1000, 0)
-	read := func() (func(), error) {
-		_, release, err := bodies.Read(httptest.NewRequest("POST", "/", strings.NewReader(strings.Repeat("x", 999))))
-		return release, err
-	}
-	var held []func()
-	for {
-		release, err := read()
-		if err != nil {
-			if !errors.Is(err, middleware.ErrBusy) {
-				t.Fatal(err)
-			}
-			release()
-			break
+	bodies, memory := middleware.Bodies{MaxBytes: 64 << 20, Copies: 2}, budget.NewMemory(budget.Limits{Total: 3 << 20})
+	read := func(account *budget.Account, body *strings.Reader, encoding string) error {
+		r := httptest.NewRequest("POST", "/", body)
+		r.Header.Set("Content-Encoding", encoding)
+		_, err := bodies.Read(r, account)
+		if body.Len() > 0 {
+			t.Errorf("%d bytes are unread after %v", body.Len(), err)
 		}
-		if held = append(held, release); len(held) > 1000 {
-			t.Fatal("no bound")
+		return err
+	}
+	open := func() *budget.Account { return memory.Open(budget.Owner{Principal: "ann"}) }
+	fits, large := strings.Repeat("x", 1_000_000), strings.Repeat("x", 2<<20)
+	for encoding, body := range map[string]*strings.Reader{"": strings.NewReader(large), "gzip": gzipped(t, large)} {
+		if err := read(open(), body, encoding); !errors.Is(err, budget.ErrTooLarge) {
+			t.Errorf("encoding %q: %v", encoding, err)
 		}
 	}
-	held[0]()
-	release, err := read()
-	if err != nil {
-		t.Fatalf("no place after a release: %v", err)
+	first := open()
+	if err := read(first, strings.NewReader(fits), ""); err != nil {
+		t.Fatal(err)
 	}
-	release()
-	for _, release := range held[1:] {
-		release()
+	if err := read(open(), strings.NewReader(fits), ""); !errors.Is(err, budget.ErrBusy) {
+		t.Errorf("a second body: %v", err)
+	}
+	first.Close()
+	if err := read(open(), strings.NewReader(fits), ""); err != nil {
+		t.Errorf("after the first request: %v", err)
 	}
 }
 

@@ -22,6 +22,7 @@ type request struct {
 	client                      netip.Addr
 	route, errorType, principal string
 	mayBeSlow                   bool
+	slot                        slot
 }
 
 type requestKey struct{}

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"log/slog"
 	"maps"
@@ -23,7 +22,6 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/test/await"
 )
 
 // answerOf reads an answer off a connection and insists on an error body.
@@ -132,41 +130,6 @@ func TestSlowHandlerAfterBody(t *testing.T) {
 			t.Errorf("%d, %v", resp.StatusCode, failed)
 		}
 	}
-}
-
-func TestMemoryOfBodiesIsBounded(t *testing.T) {
-	t.Parallel()
-	h := newSite(t).node("n1", func(o *nodeOptions) {
-		o.MaxBodyBytes, o.MaxBodyBytesInFlight = 1000, 1
-	})
-	createNamespace(t, h, "a")
-	address := listen(t, h)
-	awaitStatus := func(status int) (w *httptest.ResponseRecorder) {
-		t.Helper()
-		body := `{"namespace":["b"]` + strings.Repeat(" ", 900) + `}`
-		await.Success(t, fmt.Sprint("status ", status), func() error {
-			if w = (ask{method: "POST", path: "/v1/default/namespaces/a/tables/t", body: body}).of(h); w.Code != status {
-				return fmt.Errorf("%d %s", w.Code, w.Body)
-			}
-			return nil
-		})
-		return w
-	}
-	awaitStatus(404)
-	// 18 KB at most are held, and each of these takes 1 KB while it is on its way.
-	var waiting []net.Conn
-	for range 25 {
-		waiting = append(waiting, dial(t, address, head("/v1/default/namespaces", "Content-Length: 900")+"{"))
-	}
-	w := awaitStatus(503)
-	if w.Header().Get("Retry-After") != "1" || errorOf(t, w).Error.Type != "SlowDownException" {
-		t.Errorf("%v %s", w.Header(), w.Body)
-	}
-	for _, conn := range waiting {
-		_ = conn.Close()
-	}
-	// What they held comes back.
-	awaitStatus(404)
 }
 
 func TestRequestsUnderWayAreBounded(t *testing.T) {

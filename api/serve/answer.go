@@ -17,7 +17,6 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/base/trace"
-	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -45,10 +44,7 @@ func (s *server) serve(r Route) gin.HandlerFunc {
 			return
 		}
 		s.beginOldRead(g.Request.Context(), c)
-		rep, release, err := s.answerAndRecord(g, c)
-		// The catalog keeps no part of the body, so its memory is free once the call is
-		// answered.
-		defer release()
+		rep, err := s.answerAndRecord(g, c)
 		c.setAge(g.Writer.Header())
 		if err != nil {
 			middleware.Fail(g, err)
@@ -60,36 +56,37 @@ func (s *server) serve(r Route) gin.HandlerFunc {
 
 // answerAndRecord answers a call and records the outcome of a change in the audit log
 // before the client sees it.
-func (s *server) answerAndRecord(g *gin.Context, c *Call) (rep *Reply, release func(), err error) {
+func (s *server) answerAndRecord(g *gin.Context, c *Call) (rep *Reply, err error) {
 	returned := false
 	defer func() {
 		if !returned { // a panic
 			c.recordOutcome(nil, middleware.ErrPanic)
 		}
 	}()
-	rep, release, err = s.answer(g, c)
+	rep, err = s.answer(g, c)
 	returned = true
 	c.recordOutcome(rep, err)
-	return rep, release, err
+	return rep, err
 }
 
 // answer authorizes a call and runs its handler. If the rights that the call was
 // authorized by have changed meanwhile, it starts over, so that the client gets the
 // answer that its current rights allow.
-func (s *server) answer(g *gin.Context, c *Call) (rep *Reply, release func(), err error) {
-	release = func() {}
-	bodyRead := false
+func (s *server) answer(g *gin.Context, c *Call) (rep *Reply, err error) {
+	defer func() {
+		// The catalog keeps no part of the body, so a client that reads slowly does not hold it.
+		if c.Body = nil; c.account != nil {
+			c.account.Close()
+		}
+	}()
 	for range maxAttempts {
 		if err := s.authorize(g, c); err != nil {
-			return nil, release, err
+			return nil, err
 		}
-		if c.Route.Body && !bodyRead {
-			bodyRead = true
-			if c.Body, release, err = s.bodies.Read(g.Request); err != nil {
-				return nil, release, err
-			}
-			if c.Body, err = usertext.Decode(c.Body); err != nil {
-				return nil, release, BadRequest("Invalid body: %v", err)
+		if c.account == nil {
+			c.account = s.shares.open(c)
+			if err := s.readBody(c); err != nil {
+				return nil, err
 			}
 		}
 		rep, err = s.handle(g.Request.Context(), c)
@@ -97,7 +94,7 @@ func (s *server) answer(g *gin.Context, c *Call) (rep *Reply, release func(), er
 			break
 		}
 	}
-	return rep, release, err
+	return rep, err
 }
 
 // authorize authenticates the request and checks the right that the route requires. All that it may
@@ -108,15 +105,17 @@ func (s *server) authorize(g *gin.Context, c *Call) (err error) {
 	if c.Principal, err = s.authenticate(g, ctx); err != nil {
 		return err
 	}
-	if err := c.viewAs(ctx); err != nil || c.Route.ByBody {
-		return err
-	}
-	return c.Authorize(ctx, c.Route.Action, c.Route.Resource(c))
+	return s.shares.admit(ctx, c, func() error {
+		if err := c.viewAs(ctx); err != nil || c.Route.ByBody {
+			return err
+		}
+		return c.Authorize(ctx, c.Route.Action, c.Route.Resource(c))
+	})
 }
 
 func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Principal, error) {
 	credentials, from := middleware.Credentials(g.Request), middleware.Client(ctx)
-	credentials.Doubtful = s.opts.Rates.Doubtful(from)
+	credentials.Doubtful = s.opts.Rates.Doubtful(from) || !middleware.HasSlot(ctx)
 	p, err := s.opts.Authenticator.Authenticate(ctx, credentials)
 	if err != nil {
 		if s.opts.Events.AuthFailed != nil {
@@ -146,7 +145,7 @@ func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Princi
 func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	now := time.Now()
 	trace.Of(ctx).Authorized(now)
-	limit := &lazyTimeout{Context: ctx, end: now.Add(max(s.opts.RequestTimeout, c.Route.Timeout))}
+	limit := &lazyTimeout{Context: ctx, end: now.Add(max(s.opts.RequestTimeout, c.Route.Timeout)), account: c.account}
 	defer limit.cancel()
 	ctx = limit
 	if err := s.renewProof(ctx, c); err != nil {
@@ -192,15 +191,22 @@ func (s *server) writeBody(g *gin.Context, c *Call, rep *Reply) {
 			return
 		}
 	}
+	size := 0
+	for _, piece := range body {
+		size += len(piece)
+	}
+	release, err := s.shares.holdAnswer(c, body, size)
+	if err != nil {
+		middleware.Fail(g, err)
+		return
+	}
+	defer release()
 	s.writeHeaders(g, rep, e)
+	rep.Body = nil // only the compressed form is counted
 	if body == nil {
 		g.Writer.WriteHeader(rep.Status)
 		g.Writer.WriteHeaderNow()
 		return
-	}
-	size := 0
-	for _, piece := range body {
-		size += len(piece)
 	}
 	g.Writer.Header().Set("Content-Length", strconv.Itoa(size))
 	g.Writer.WriteHeader(rep.Status)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -36,7 +37,9 @@ type Call struct {
 	Read ledger.Read
 	Body []byte
 
-	server   *server
+	server *server
+	// account counts the memory of the call until it has a reply; nil until the call is authorized.
+	account  *budget.Account
 	params   gin.Params
 	accepted accepted
 	// provenAt is when the state of a bounded or stale read was last known to be current; zero if unknown.

@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/secret"
@@ -177,7 +178,9 @@ var otherErrors = []struct {
 	{middleware.ErrBodyCut, errorResponse{status: http.StatusBadRequest, errorType: "BadRequestException", message: "The request body is incomplete"}},
 	{middleware.ErrHeaders, errorResponse{status: http.StatusRequestHeaderFieldsTooLarge, errorType: "BadRequestException", message: "The request has too many header fields"}},
 	{middleware.ErrOrigin, errorResponse{status: http.StatusForbidden, errorType: "ForbiddenException", message: "Forbidden: requests from pages of another origin are not taken; --http-cors-origins allows origins"}},
-	{middleware.ErrBusy, errorResponse{status: http.StatusServiceUnavailable, errorType: "SlowDownException", message: "Too many requests are under way; nothing was changed, try again", retryAfter: retryBusy}},
+	{middleware.ErrBusy, errorResponse{status: http.StatusServiceUnavailable, errorType: "SlowDownException", message: "Too many requests are under way, and this client has its share of them; nothing was changed, try again", retryAfter: retryBusy}},
+	{budget.ErrBusy, errorResponse{status: http.StatusServiceUnavailable, errorType: "SlowDownException", retryAfter: retryBusy}},
+	{budget.ErrTooLarge, errorResponse{status: http.StatusRequestEntityTooLarge, errorType: "ContentTooLargeException"}},
 	// Once something was proposed, the catalog reports a deadline as an unknown
 	// outcome. So this one expired before.
 	{context.DeadlineExceeded, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "The request took too long; nothing was changed, try again", retryAfter: retryUnavailable}},

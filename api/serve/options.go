@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
@@ -78,13 +79,13 @@ type Options struct {
 	MaxHeaders int
 	// MaxBodyBytes limits the size of a body. Default 64 MiB: commits of 32 MB occur.
 	MaxBodyBytes int64
-	// MaxBodyBytesInFlight limits the memory for all bodies together. Default 512 MiB.
-	MaxBodyBytesInFlight int64
+	// Memory limits the memory of requests. Default: budget.Unlimited.
+	Memory budget.Limits
 	// PackedBytes limits the cache of compressed documents. Default 32 MiB: a tenth of
-	// their size uncompressed.
+	// their size uncompressed. The caches for restrictions get a half and an eighth of it.
 	PackedBytes int64
-	// MaxRequests limits concurrent reads, and separately concurrent changes. Default
-	// 1024.
+	// MaxRequests limits the concurrent reads of one client, and separately its changes.
+	// A third as many are kept for others. Default 1536.
 	MaxRequests int
 }
 
@@ -119,8 +120,8 @@ func (o *Options) complete() error {
 	o.WriteStall = cmp.Or(o.WriteStall, time.Minute)
 	o.MaxHeaders = cmp.Or(o.MaxHeaders, 128)
 	o.MaxBodyBytes = cmp.Or(o.MaxBodyBytes, 64<<20)
-	o.MaxBodyBytesInFlight = cmp.Or(o.MaxBodyBytesInFlight, 512<<20)
+	o.Memory = cmp.Or(o.Memory, budget.Unlimited)
 	o.PackedBytes = cmp.Or(o.PackedBytes, 32<<20)
-	o.MaxRequests = cmp.Or(o.MaxRequests, 1024)
+	o.MaxRequests = cmp.Or(o.MaxRequests, 1536)
 	return nil
 }

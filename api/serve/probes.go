@@ -23,10 +23,10 @@ func (s *server) registerProbes(engine *gin.Engine) {
 		engine.GET("/metrics", setRoute("/metrics"), gin.WrapH(s.opts.Metrics))
 	}
 	if s.opts.Console != nil {
-		engine.Any("/ui/*page", setRoute("/ui/"), gin.WrapH(s.opts.Console(engine)))
+		engine.Any("/ui/*page", setRoute("/ui/"), middleware.RequireSlot, gin.WrapH(s.opts.Console(engine)))
 	}
 	for _, r := range s.opts.Open {
-		engine.Handle(r.Method, r.Path, setRoute(r.Path), r.Handle)
+		engine.Handle(r.Method, r.Path, setRoute(r.Path), middleware.RequireSlot, r.Handle)
 	}
 }
 

@@ -31,14 +31,6 @@ type Reading struct {
 	lineages *newest.Cache[*iceberg.Lineage]
 }
 
-// lineageBytes limits the cache of table schemas for restricted loads: enough for a
-// hundred tables with some hundred columns and ten schema changes each.
-const lineageBytes = 16 << 20
-
-// fileAccessBytes limits the cache of access to files: enough for some 10,000 pairs of a
-// principal and a table.
-const fileAccessBytes = 4 << 20
-
 // load has the read restrictions that came with the right to load a table.
 type load struct {
 	table    authz.Resource

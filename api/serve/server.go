@@ -22,7 +22,8 @@ const NodeHeader = "Floeberg-Node"
 // server holds what all operations share.
 type server struct {
 	opts   Options
-	bodies *middleware.Bodies
+	bodies middleware.Bodies
+	shares *shares
 	packer *packer
 	// lineages caches the schemas of tables that were loaded with restrictions.
 	lineages *newest.Cache[*iceberg.Lineage]
@@ -39,15 +40,16 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	lineages, err := newest.New[*iceberg.Lineage](lineageBytes)
+	lineages, err := newest.New[*iceberg.Lineage](opts.PackedBytes / 2)
 	if err != nil {
 		return nil, fmt.Errorf("serve: cache of schemas: %w", err)
 	}
-	fileAccess, err := newest.New[authz.Access](fileAccessBytes)
+	fileAccess, err := newest.New[authz.Access](opts.PackedBytes / 8)
 	if err != nil {
 		return nil, fmt.Errorf("serve: cache of access to files: %w", err)
 	}
-	s := &server{fileAccess: fileAccess, opts: opts, bodies: middleware.NewBodies(opts.MaxBodyBytes, opts.MaxBodyBytesInFlight), packer: packer, lineages: lineages}
+	s := &server{fileAccess: fileAccess, opts: opts, shares: newShares(&opts), packer: packer, lineages: lineages}
+	s.bodies = middleware.Bodies{MaxBytes: opts.MaxBodyBytes, Copies: iceberg.BodyCopies}
 
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
@@ -66,6 +68,7 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 		middleware.Identify(opts.Proxies),
 		commonHeaders(opts.NodeID),
 		middleware.Access(opts.Logger, opts.Events, opts.SlowRequest, opts.Tracer),
+		middleware.Admit(s.shares.addresses),
 		middleware.AnswerErrors(s.answerError),
 		middleware.Recover(opts.Logger, opts.Events),
 		middleware.BoundWrites(opts.WriteTimeout, opts.WriteStall),
@@ -78,25 +81,18 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 	engine.NoMethod(func(g *gin.Context) { middleware.Fail(g, errNoMethod) })
 
 	s.registerProbes(engine)
-	// Changes may wait for a slow object store. They have a limit of their own, so that
-	// they do not keep reads out.
-	reads, changes := middleware.Limit(opts.MaxRequests), middleware.Limit(opts.MaxRequests)
 	for _, r := range routes {
 		if r.Action.Class() == authz.ClassNone || r.Resource == nil {
 			return nil, fmt.Errorf("serve: route %s %s has no action or resource, so no right could be checked", r.Method, r.Path)
 		}
-		limit := reads
-		if r.Change || r.Store {
-			limit = changes
-		}
-		engine.Handle(r.Method, ginPath(r.Path), setRoute(r.Path), limit, s.serve(r))
+		engine.Handle(r.Method, ginPath(r.Path), setRoute(r.Path), s.serve(r))
 		// Paths without a prefix belong to the default warehouse, except for those of a warehouse
 		// that is itself named "namespaces".
 		if path, ok := strings.CutPrefix(r.Path, "/v1/{prefix}"); ok {
-			engine.Handle(r.Method, ginPath("/v1"+path), setRoute(r.Path), limit, s.serve(r))
+			engine.Handle(r.Method, ginPath("/v1"+path), setRoute(r.Path), s.serve(r))
 			if strings.HasPrefix(path, "/namespaces") {
 				named := func(g *gin.Context) { g.AddParam("prefix", "namespaces") }
-				engine.Handle(r.Method, ginPath("/v1/namespaces"+path), named, setRoute(r.Path), limit, s.serve(r))
+				engine.Handle(r.Method, ginPath("/v1/namespaces"+path), named, setRoute(r.Path), s.serve(r))
 			}
 		}
 	}

@@ -17,10 +17,22 @@ const streamBuffer = 32 << 10
 
 // stream sends a body while it is produced.
 func (s *server) stream(g *gin.Context, c *Call, rep *Reply) {
-	w := &streamWriter{begin: func() (compressor, func()) {
-		s.writeHeaders(g, rep, c.accepted.best)
+	account := s.shares.memory.Open(c.owner())
+	defer account.Close()
+	w := &streamWriter{begin: func() (compressor, func(), error) {
+		e := c.accepted.best
+		if e != encodingNone {
+			// Without memory for a compressor the answer is sent as it is, if the client allows that.
+			if err := account.Grow(compressorBytes); err != nil && c.accepted.only {
+				return nil, func() {}, err
+			} else if err != nil {
+				e = encodingNone
+			}
+		}
+		s.writeHeaders(g, rep, e)
 		g.Writer.WriteHeader(rep.Status)
-		return s.packer.compressor(c.accepted.best, g.Writer)
+		to, release := s.packer.compressor(e, g.Writer)
+		return to, release, nil
 	}, release: func() {}}
 	defer func() { w.release() }()
 	start := time.Now()
@@ -51,7 +63,7 @@ func (s *server) logAborted(ctx context.Context, err error) {
 // full.
 type streamWriter struct {
 	held    bytes.Buffer
-	begin   func() (to compressor, release func())
+	begin   func() (to compressor, release func(), err error)
 	to      compressor
 	release func()
 	failed  bool // writing to the client failed
@@ -66,11 +78,13 @@ func (w *streamWriter) Write(p []byte) (int, error) {
 	return n, w.flush()
 }
 
-func (w *streamWriter) flush() error {
+func (w *streamWriter) flush() (err error) {
 	if w.to == nil {
-		w.to, w.release = w.begin()
+		if w.to, w.release, err = w.begin(); err != nil {
+			return err
+		}
 	}
-	_, err := w.to.Write(w.held.Bytes())
+	_, err = w.to.Write(w.held.Bytes())
 	w.failed = err != nil
 	w.held.Reset()
 	return err

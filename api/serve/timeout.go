@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/budget"
 )
 
 // lazyTimeout is like the context of context.WithTimeout, but starts its timer when something first
@@ -12,6 +14,7 @@ import (
 type lazyTimeout struct {
 	context.Context // the parent
 	end             time.Time
+	account         *budget.Account // of the request, see budget.Of
 	once            sync.Once
 	started         atomic.Pointer[context.Context]
 	stop            context.CancelFunc // set before started
@@ -38,6 +41,9 @@ func (l *lazyTimeout) Err() error                  { return l.start().Err() }
 
 // Value lets package context find the started context, so that its children need no goroutine.
 func (l *lazyTimeout) Value(key any) any {
+	if key == (budget.ContextKey{}) {
+		return l.account
+	}
 	if started := l.started.Load(); started != nil {
 		return (*started).Value(key)
 	}

@@ -116,10 +116,12 @@ type Options struct {
 	MaxConfirmations int
 	// ConfirmTimeout limits the wait for a current state. Default 5 s, enough for an election.
 	ConfirmTimeout time.Duration
+	// CacheBytes limits the cache of proofs. Default 8 MiB.
+	CacheBytes int64
 }
 
-// proofBytes limits the cache of proofs, and proofSize is what one takes.
-const proofBytes, proofSize = 8 << 20, 512
+// proofSize is the memory of a cached proof.
+const proofSize = 512
 
 // Keys authenticates by API keys in the replicated state, and by tokens issued for them.
 type Keys struct {
@@ -141,7 +143,7 @@ func NewKeys(opts Options) (*Keys, error) {
 	if opts.ConfirmTimeout <= 0 {
 		opts.ConfirmTimeout = 5 * time.Second
 	}
-	proofs, err := newest.New[Proof](proofBytes)
+	proofs, err := newest.New[Proof](cmp.Or(opts.CacheBytes, 8<<20))
 	if err != nil {
 		return nil, fmt.Errorf("authn: cache of proofs: %w", err)
 	}

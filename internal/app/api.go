@@ -117,6 +117,7 @@ func (a *App) serveAPI(context.Context) error {
 		Consistency:      a.config.ReadConsistency,
 		MaxStaleness:     a.config.MaxStaleness,
 		PackedBytes:      a.config.MemoryShare(32),
+		Memory:           a.config.RequestMemory(),
 		SlowRequest:      a.config.SlowRequest,
 		Tracer:           a.tracer,
 		ReadRestrictions: a.config.ReadRestrictions,

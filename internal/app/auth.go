@@ -65,6 +65,8 @@ func (a *App) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
 		Current: a.currentView,
 		NowMs:   a.node.NowMs,
 		Used:    uses.Note,
+
+		CacheBytes: a.config.MemoryShare(128),
 	})
 	if err != nil {
 		return nil, nil, err
@@ -105,8 +107,9 @@ func (a *App) acceptTokens(others authn.Authenticator) (authn.Authenticator, err
 		Mapping: oidc.Mapping{
 			Tenant: c.TenantClaim, Groups: c.GroupsClaim, Names: c.GroupsMap, Type: c.TypeClaim, Types: c.TypeMap,
 		},
-		Client: a.issuers,
-		Logger: a.logger.With("component", "oidc"),
+		Client:     a.issuers,
+		CacheBytes: a.config.MemoryShare(128),
+		Logger:     a.logger.With("component", "oidc"),
 	})
 	if err != nil {
 		return nil, err

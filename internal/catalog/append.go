@@ -32,9 +32,6 @@ func (r Rebase) allows(t *iceberg.Table) bool {
 	return t.FormatVersion() > 1 && (r == RebaseAlways || r == RebaseByTable && t.RebasesAppends())
 }
 
-// listBytes limits the cached manifest lists.
-const listBytes = 32 << 20
-
 // appends combines the appends that wait for the same table into one change. Each gets its own
 // snapshot, but they share the metadata file and the log entry. Every node can do that. Normally the leader
 // does it for all, so that the others don't write files for changes that lose against each other.
@@ -45,7 +42,7 @@ type appends struct {
 	waiting map[string]chan *pendingAppend // by the table's key, while a goroutine carries them out
 }
 
-func newAppends() (*appends, error) {
+func newAppends(listBytes int64) (*appends, error) {
 	lists, err := newest.New[*manifest.List](listBytes)
 	if err != nil {
 		return nil, fmt.Errorf("catalog: cache of manifest lists: %w", err)

@@ -7,6 +7,10 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/singleflight"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -22,10 +26,12 @@ type tableCache struct {
 	tables    *newest.Cache[*iceberg.Table]
 	named     *newest.Cache[[]iceberg.NamedLocation]
 	lookup    func(hit bool) // may be nil
-}
 
-// namedBytes limits the cache of paths, for some 30,000 tables.
-const namedBytes = 8 << 20
+	// A table may be too large for the cache. So that each request does not make a copy of its own, those that come
+	// together share one, and only one large table is decoded at a time.
+	shared   singleflight.Group
+	decoding sync.Mutex
+}
 
 func newTableCache(bytes int64, lookup func(hit bool)) (*tableCache, error) {
 	documents, err := newest.New[[][]byte](bytes / 2)
@@ -37,7 +43,7 @@ func newTableCache(bytes int64, lookup func(hit bool)) (*tableCache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("catalog: table cache: %w", err)
 	}
-	named, err := newest.New[[]iceberg.NamedLocation](namedBytes)
+	named, err := newest.New[[]iceberg.NamedLocation](bytes / 8) // 8 MiB are enough for some 30,000 tables
 	if err != nil {
 		return nil, fmt.Errorf("catalog: cache of locations: %w", err)
 	}
@@ -75,13 +81,17 @@ func (c *tableCache) document(v *state.View, e *tableEntry, refsOnly bool) ([][]
 			return doc, nil
 		}
 	}
-	t, err := c.table(v, e)
-	if err != nil {
-		return nil, err
-	}
-	doc = t.Pieces(refsOnly)
-	c.putDocument(e.record.Id, e.revision, refsOnly, doc)
-	return doc, nil
+	joined, err, _ := c.shared.Do(fmt.Sprint("document ", e.revision, documentName(e.record.Id, refsOnly)), func() (any, error) {
+		t, err := c.table(v, e)
+		if err != nil {
+			return nil, err
+		}
+		doc := t.Pieces(refsOnly)
+		c.putDocument(e.record.Id, e.revision, refsOnly, doc)
+		return doc, nil
+	})
+	doc, _ = joined.([][]byte)
+	return slices.Clip(doc), err
 }
 
 // maxCachedDocument limits the documents that are cached. Larger ones take little time to join
@@ -99,7 +109,35 @@ func (c *tableCache) table(v *state.View, e *tableEntry) (*iceberg.Table, error)
 	if t, _ := c.tables.Get(string(e.record.Id), e.revision); t != nil {
 		return t, nil
 	}
-	t, n, err := readStored(v, e.record.Id, math.MaxInt, iceberg.TableFromParts)
+	decoded, err, _ := c.shared.Do(fmt.Sprint("table ", e.revision, string(e.record.Id)), func() (any, error) {
+		return c.decode(v, e)
+	})
+	t, _ := decoded.(*iceberg.Table)
+	return t, err
+}
+
+// decode reads a generation from the state and caches it.
+func (c *tableCache) decode(v *state.View, e *tableEntry) (*iceberg.Table, error) {
+	large := false
+	t, n, err := readStored(v, e.record.Id, math.MaxInt, func(head []byte, parts iter.Seq[iceberg.Part]) (*iceberg.Table, error) {
+		defer func() {
+			if large {
+				c.decoding.Unlock()
+			}
+		}()
+		return iceberg.TableFromParts(head, func(yield func(iceberg.Part) bool) {
+			read := len(head)
+			for part := range parts {
+				if read += len(part.JSON); read > maxCachedDocument && !large {
+					large = true
+					c.decoding.Lock()
+				}
+				if !yield(part) {
+					return
+				}
+			}
+		})
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -131,10 +169,10 @@ func readStored[T any](
 }
 
 // putTable caches decoded metadata; bytes is the size of its document. Decoded metadata
-// takes an eighth more memory, and a fixed amount for each table.
+// takes an eighth more memory, a fixed amount for each table, and its properties and parsed schemas.
 func (c *tableCache) putTable(id []byte, revision uint64, t *iceberg.Table, bytes int) {
 	const fixed = 2 << 10
-	c.tables.Keep(string(id), revision, t, fixed+bytes+bytes/8)
+	c.tables.Keep(string(id), revision, t, fixed+bytes+bytes/8+int(t.DecodedBytes()))
 }
 
 func size(doc [][]byte) int {

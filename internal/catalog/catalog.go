@@ -36,7 +36,7 @@ type Options struct {
 	// DefaultWarehouse is used for requests that name no warehouse.
 	DefaultWarehouse func() string
 	// CacheBytes is half of the memory for cached tables: their documents and their decoded
-	// metadata. Default 64 MiB.
+	// metadata. Manifest lists get another half of it, and paths an eighth. Default 64 MiB.
 	CacheBytes int64
 	// MaxMetadataBytes bounds a table's document. Default 256 MiB.
 	MaxMetadataBytes int64
@@ -92,7 +92,7 @@ func New(opts Options) (*Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	appends, err := newAppends()
+	appends, err := newAppends(opts.CacheBytes / 2)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -130,6 +131,11 @@ func (f *files) readEarlier(ctx context.Context, wh *WarehouseInfo, location, uu
 	if ledger.KindOf(err) == ledger.KindUnavailable && !errors.Is(err, storage.ErrDenied) {
 		return nil, err
 	}
+	cost := iceberg.FileCost(doc)
+	if err := reserve(ctx, "An earlier metadata file of the table is too large", cost); err != nil {
+		return nil, err
+	}
+	defer budget.Of(ctx).Shrink(cost)
 	if old, err := iceberg.ParseTable(doc); err == nil && old.WithUUID(uuid).UUID() == uuid {
 		return old.WithUUID(uuid), nil
 	}

@@ -3,8 +3,11 @@ package catalog
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -189,6 +192,40 @@ func (f *files) read(ctx context.Context, wh *WarehouseInfo, location string, ma
 		}
 	}
 	return body, nil
+}
+
+// Most metadata files have less than usualDocument. Those up to smallDocument are read without waiting for a turn.
+const usualDocument, smallDocument = 512 << 10, 8 << 20
+
+// readInSteps is read for a file that a client names. Its size is not known, so it tries rising limits, and reserves
+// the memory for each while it reads. Large files are read one at a time; leave ends the turn.
+func (f *files) readInSteps(ctx context.Context, wh *WarehouseInfo, location string, maxBytes int64) (doc []byte, leave func(), err error) {
+	account := budget.Of(ctx)
+	fits := min(maxBytes, account.Limit()/iceberg.FileCopies)
+	leave = func() {}
+	for _, limit := range slices.Compact([]int64{min(usualDocument, fits), min(smallDocument, fits), fits}) {
+		if limit > smallDocument {
+			if leave, err = f.large.Enter(ctx, "documents"); err != nil {
+				return nil, nil, err
+			}
+		}
+		if err = reserveStored(ctx, limit); err != nil {
+			break
+		}
+		doc, err = f.read(ctx, wh, location, limit)
+		account.Shrink(limit)
+		if err == nil {
+			return doc, leave, nil
+		}
+		if ledger.KindOf(err) != ledger.KindTooLarge {
+			break
+		}
+	}
+	leave()
+	if ledger.KindOf(err) == ledger.KindTooLarge && fits < maxBytes {
+		err = checkMemory(ctx, fmt.Sprintf("The metadata file has more than %d MB", fits>>20), account.Limit()+1)
+	}
+	return nil, nil, err
 }
 
 // readOld reads the metadata file that an earlier answer showed and that may have been

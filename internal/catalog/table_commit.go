@@ -62,6 +62,9 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	if err != nil {
 		return nil, err
 	}
+	if err := p.reserve(ctx, base.TextBytes()+base.ChangeCost(req.Updates)); err != nil {
+		return nil, err
+	}
 	p.Require(command.KeyUnchanged(e.key, e.revision))
 	t, changes, err := iceberg.Apply(ctx, p.env(e.record.MetadataLocation), base, req.Requirements, req.Updates)
 	switch {
@@ -71,6 +74,9 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 		return nil, badMetadata(err)
 	case changes.Empty:
 		return nil, nil
+	}
+	if err := checkGrowth(ctx, base, t); err != nil {
+		return nil, err
 	}
 	rec := nextRecord(e, t)
 	if err := p.foldersOf(req.Identifier, rec, req.MayWrite).change(base.Paths(), t); err != nil {

@@ -204,22 +204,14 @@ func (r *registration) store(ctx context.Context, p *plan, rec *state.Table, par
 	return made, nil
 }
 
-// smallDocument is the size up to which a document is read without waiting for a turn.
-const smallDocument = 8 << 20
-
-// readTable reads and parses a metadata file. Large ones are read one at a time, so that
-// a few requests can't fill the memory; leave ends the turn. Old files of version 1 have no UUID:
+// readTable reads and parses a metadata file; see readInSteps for leave. Old files of version 1 have no UUID:
 // their tables get the given one, because clients name it in each commit.
 func (f *files) readTable(ctx context.Context, wh *WarehouseInfo, location, uuid string) (t *iceberg.Table, leave func(), err error) {
-	leave = func() {}
-	doc, err := f.read(ctx, wh, location, min(smallDocument, f.maxBytes))
-	if ledger.KindOf(err) == ledger.KindTooLarge && f.maxBytes > smallDocument {
-		if leave, err = f.large.Enter(ctx, "documents"); err != nil {
-			return nil, nil, err
-		}
-		doc, err = f.read(ctx, wh, location, f.maxBytes)
+	doc, leave, err := f.readInSteps(ctx, wh, location, f.maxBytes)
+	if err != nil {
+		return nil, nil, err
 	}
-	if err == nil {
+	if err = reserve(ctx, "The metadata file is too large", iceberg.FileCost(doc)); err == nil {
 		t, err = parseTable(location, doc)
 	}
 	if err != nil {

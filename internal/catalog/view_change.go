@@ -100,8 +100,12 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 
 // readView reads and parses a view's metadata file.
 func (c *Catalog) readView(ctx context.Context, wh *WarehouseInfo, location string) (*iceberg.View, error) {
-	doc, err := c.files.read(ctx, wh, location, maxViewBytes)
+	doc, leave, err := c.files.readInSteps(ctx, wh, location, maxViewBytes)
 	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	if err := reserve(ctx, "The view's metadata file is too large", iceberg.BodyCost(doc)); err != nil {
 		return nil, err
 	}
 	view, err := iceberg.ParseView(doc)
@@ -126,6 +130,10 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 		if err := checkInside(p.wh, req.Identifier, e.record.Location); err != nil {
 			return nil, err
 		}
+		baseCost := iceberg.BodyCost(e.record.Metadata)
+		if err := p.reserve(ctx, baseCost); err != nil {
+			return nil, err
+		}
 		base, err := iceberg.ParseView(e.record.Metadata)
 		if err != nil {
 			return nil, ledger.Unreadable(err)
@@ -139,6 +147,11 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 			// The view already is as requested: a repeated request, or the same one of
 			// another client.
 			return p.keepView(e), nil
+		}
+		if cost := iceberg.BodyCost(view.Document()); cost > baseCost {
+			if err := checkMemory(ctx, "The view's metadata would be too large; keep fewer versions (version.history.num-entries)", cost); err != nil {
+				return nil, err
+			}
 		}
 		rec := &state.ViewEntry{Id: e.record.Id, Location: e.record.Location, Uuid: view.UUID(), CreatedMs: e.record.CreatedMs}
 		if view.Location() != base.Location() {

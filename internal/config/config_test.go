@@ -269,23 +269,23 @@ func TestDefaults(t *testing.T) {
 // Sizes follow the memory of the process, unless they are given.
 func TestMemory(t *testing.T) {
 	t.Parallel()
-	type sizes struct{ memory, plans, connections int }
+	type sizes struct{ memory, plans, connections, perAddress int }
 	for _, tc := range []struct {
 		limit int
 		flags map[string]string
 		want  sizes
 	}{
-		{limit: 0, want: sizes{0, 64, 16384}},
-		{limit: 256, want: sizes{256, 16, 4096}},
-		{limit: 8192, want: sizes{8192, 512, 16384}},
-		{limit: 8192, flags: map[string]string{"memory-mb": "512"}, want: sizes{512, 32, 8192}},
-		{limit: 256, flags: map[string]string{"plan-cache-mb": "100", "http-max-connections": "9999"}, want: sizes{256, 100, 9999}},
+		{limit: 0, want: sizes{0, 64, 16384, 4096}},
+		{limit: 256, want: sizes{256, 16, 4096, 3072}},
+		{limit: 8192, want: sizes{8192, 512, 16384, 4096}},
+		{limit: 8192, flags: map[string]string{"memory-mb": "512"}, want: sizes{512, 32, 8192, 4096}},
+		{limit: 256, flags: map[string]string{"plan-cache-mb": "100", "http-max-connections": "9999"}, want: sizes{256, 100, 9999, 4096}},
 	} {
 		got, err := load(t, config.Sources{Flags: tc.flags, MemoryLimitMB: tc.limit})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if shown := (sizes{got.MemoryMB, got.PlanCacheMB, got.Limits.MaxConnections}); shown != tc.want {
+		if shown := (sizes{got.MemoryMB, got.PlanCacheMB, got.Limits.MaxConnections, got.Limits.MaxConnectionsPerAddress}); shown != tc.want {
 			t.Errorf("with a limit of %d MB and %v: %+v, want %+v", tc.limit, tc.flags, shown, tc.want)
 		}
 	}

@@ -80,7 +80,7 @@ func limitSettings() []Setting {
 			parse: parseCount(func(c *Config) *int { return &c.Limits.MaxConnections }, 1, maxConnections),
 		},
 		{
-			Name: "http-max-connections-per-address", Default: "4096", Usage: "maximum number of open connections from one address, trusted proxies excepted; 0 disables the limit",
+			Name: "http-max-connections-per-address", Note: "4096, or three quarters of --http-max-connections if that is less", Usage: "maximum number of open connections from one address, trusted proxies excepted; 0 disables the limit",
 			parse: parseCount(func(c *Config) *int { return &c.Limits.MaxConnectionsPerAddress }, 0, maxConnections),
 		},
 		{

@@ -7,6 +7,8 @@ import (
 	"runtime/debug"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"github.com/floeberg/floeberg/internal/base/budget"
 )
 
 // unlimitedMB is the memory for which caches are sized if the process has no limit.
@@ -46,6 +48,14 @@ func (c *Config) MemoryShare(part int) int64 {
 	return int64(cmp.Or(c.MemoryMB, unlimitedMB)) << 20 / int64(part)
 }
 
+// RequestMemory returns the limits of the memory for requests: three eighths of the node's.
+func (c *Config) RequestMemory() budget.Limits {
+	if c.MemoryMB == 0 {
+		return budget.Unlimited
+	}
+	return budget.Limits{Total: 3 * c.MemoryShare(8)}
+}
+
 // fitMemory sets the limits that depend on the memory, unless they are given.
 func (c *Config) fitMemory(limitMB int) {
 	if c.values["memory-mb"] == "" {
@@ -56,5 +66,8 @@ func (c *Config) fitMemory(limitMB int) {
 	}
 	if c.values["http-max-connections"] == "" {
 		c.Limits.MaxConnections = min(16384, int(c.MemoryShare(64<<10)))
+	}
+	if c.values["http-max-connections-per-address"] == "" {
+		c.Limits.MaxConnectionsPerAddress = min(4096, c.Limits.MaxConnections-c.Limits.MaxConnections/4)
 	}
 }

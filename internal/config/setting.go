@@ -121,7 +121,7 @@ func nodeSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.DataDir }, notEmpty),
 		},
 		{
-			Name: "memory-mb", Note: "the limit of the container, if it has one", Usage: "memory in MB that the node may use: sizes its caches, and limits the garbage collector unless GOMEMLIMIT is set",
+			Name: "memory-mb", Note: "the limit of the container, if it has one", Usage: "memory in MB that the node may use: sizes its caches, limits requests, and limits the garbage collector unless GOMEMLIMIT is set",
 			parse: parseCount(func(c *Config) *int { return &c.MemoryMB }, 128, 1<<30),
 		},
 		{

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 )
 
 // maxSchemaDepth limits the nesting of types, because readers use recursion.
@@ -25,6 +26,9 @@ type Schema struct {
 	once sync.Once
 	body *schemaBody
 	err  error
+	// isParsed and knownCost are for the estimates of memory.
+	isParsed  atomic.Bool
+	knownCost atomic.Int64
 }
 
 type schemaBody struct {
@@ -92,7 +96,7 @@ func newSchema(id int, fields []Field, identifiers []int) (*Schema, error) {
 		return nil, err
 	}
 	s := &Schema{id: id, body: body}
-	s.once.Do(func() {})
+	s.once.Do(func() { s.isParsed.Store(true) })
 	s.raw = s.encode(id)
 	return s, nil
 }
@@ -100,7 +104,7 @@ func newSchema(id int, fields []Field, identifiers []int) (*Schema, error) {
 // withID returns a copy of the schema with another id.
 func (s *Schema) withID(id int) *Schema {
 	out := &Schema{id: id, body: s.body, raw: s.encode(id)}
-	out.once.Do(func() {})
+	out.once.Do(func() { out.isParsed.Store(true) })
 	return out
 }
 
@@ -122,6 +126,7 @@ func (s *Schema) HasField(id int) (bool, error) {
 func (s *Schema) parsed() (*schemaBody, error) {
 	s.once.Do(func() {
 		s.body, s.err = parseSchemaBody(s.raw)
+		s.isParsed.Store(true)
 		if s.err != nil && s.stored {
 			s.err = corrupt(s.err)
 		}

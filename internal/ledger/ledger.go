@@ -36,6 +36,8 @@ type Options struct {
 	// MaxWaiters bounds the changes of one entity that wait for each other on this
 	// node. Default 256.
 	MaxWaiters int
+	// QueueBytes is the size of the log's queue of proposals, which a larger transaction would never enter. Optional.
+	QueueBytes int
 	// Conflict is called each time another change invalidates a proposal. Optional.
 	Conflict func()
 }

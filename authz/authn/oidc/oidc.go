@@ -64,6 +64,8 @@ type Options struct {
 	Logger *slog.Logger
 	// Now returns the time. Default time.Now.
 	Now func() time.Time
+	// CacheBytes limits the cache of proofs. A proof takes up to twice its token. Default 8 MiB, for some thousand tokens.
+	CacheBytes int64
 }
 
 func (o *Options) setDefaults() error {
@@ -84,6 +86,9 @@ func (o *Options) setDefaults() error {
 	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
+	}
+	if o.CacheBytes == 0 {
+		o.CacheBytes = 8 << 20
 	}
 	if o.Now == nil {
 		o.Now = time.Now
@@ -108,9 +113,6 @@ type proof struct {
 	keys    *keySet
 }
 
-// proofBytes limits the cache of proofs, for some thousand tokens. A proof takes up to twice its token.
-const proofBytes = 8 << 20
-
 // issuer is a trusted provider.
 type issuer struct {
 	keys     *keySet
@@ -122,7 +124,7 @@ func New(opts Options) (*Tokens, error) {
 	if err := opts.setDefaults(); err != nil {
 		return nil, err
 	}
-	proofs, err := newest.New[proof](proofBytes)
+	proofs, err := newest.New[proof](opts.CacheBytes)
 	if err != nil {
 		return nil, fmt.Errorf("oidc: cache of proofs: %w", err)
 	}

@@ -1,16 +1,19 @@
 package planner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -23,6 +26,20 @@ type reader struct {
 	*Planner
 	table Table
 	store *warehouse.Store
+	// reserved is the memory of the manifests that were not in the cache and are still in use.
+	reserved atomic.Int64
+}
+
+// reserve adds the memory for a part of a manifest to the account of the request.
+func (r *reader) reserve(ctx context.Context, bytes int) error {
+	account := budget.Of(ctx)
+	if err := account.Check(r.reserved.Add(int64(bytes))); err != nil {
+		return ledger.Refuse(ledger.KindTooLarge, "The manifests are too large, so %s: %v", planAtClient, err)
+	}
+	if err := account.Grow(int64(bytes)); err != nil {
+		return ledger.Refuse(ledger.KindBusy, "Too many large requests are under way: %v", err)
+	}
+	return nil
 }
 
 // list returns the manifests of a snapshot.
@@ -53,9 +70,13 @@ const listEntryBytes = 300
 func (r *reader) manifests(ctx context.Context, files []listed) ([]*manifest.Manifest, error) {
 	return parallel(ctx, files, func(ctx context.Context, f listed) (*manifest.Manifest, error) {
 		return read(ctx, r, f.Path, inherited(f.File), f.Encrypted, func(in io.Reader) (*manifest.Manifest, int, error) {
-			m, err := manifest.Read(in, f.File)
+			var refusal error // the reader may wrap it as a fault of the file
+			m, err := manifest.ReadWithin(in, f.File, func(bytes int) error {
+				refusal = r.reserve(ctx, bytes)
+				return refusal
+			})
 			if err != nil {
-				return nil, 0, err
+				return nil, 0, cmp.Or(refusal, err)
 			}
 			return m, m.Bytes(), nil
 		})

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -114,6 +115,7 @@ func (p *Planner) Plan(ctx context.Context, t Table, s *scan.Scan, part Part) (*
 	if err := p.compute(ctx, func() (err error) { index, err = s.Deletes(deleted); return err }); err != nil {
 		return nil, err
 	}
+	forDeletes := r.reserved.Load()
 	// Each request repeats the work up to here, so it goes on for at least as long, and for one step.
 	end := time.Now().Add(max(quick, time.Since(begun)))
 	for more := true; more; more = len(data) > 0 && len(out.Tasks) < stepFiles && time.Now().Before(end) {
@@ -126,6 +128,7 @@ func (p *Planner) Plan(ctx context.Context, t Table, s *scan.Scan, part Part) (*
 		if err != nil {
 			return nil, err
 		}
+		budget.Of(ctx).Shrink(r.reserved.Swap(forDeletes) - forDeletes)
 		data = data[n:]
 	}
 	out.Rest = split(data)

@@ -16,6 +16,9 @@ const (
 // builder collects the columns of a manifest.
 type builder struct {
 	list *File
+	// reserve has been called for reserved bytes.
+	reserve  func(bytes int) error
+	reserved int
 	// The current entry is read into these.
 	entry, file fields
 	status      int64
@@ -121,7 +124,14 @@ func (b *builder) add() error {
 // checkMemory limits the memory for the columns. Each value of a column takes up to 8 bytes.
 func (b *builder) checkMemory() error {
 	perFile := 8 * (int(numNumbers) + int(numTexts) + len(b.partitions) + len(b.columns)*(int(numCounts)+2))
-	return checkMemory(b.bytes + b.files*perFile + 512*len(b.columns))
+	needed := b.bytes + b.files*perFile + 512*len(b.columns)
+	if more := needed - b.reserved; more >= 256<<10 {
+		b.reserved = needed
+		if err := b.reserve(more); err != nil {
+			return err
+		}
+	}
+	return checkMemory(needed)
 }
 
 func readList(text *[]byte) func(*decoder, *schema) error {

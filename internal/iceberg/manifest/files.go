@@ -82,7 +82,13 @@ type Column struct {
 // Read reads a manifest. The entry of the manifest list has the values that the files of
 // the manifest inherit.
 func Read(r io.Reader, f *File) (*Manifest, error) {
+	return ReadWithin(r, f, func(int) error { return nil })
+}
+
+// ReadWithin is Read with a budget: it calls reserve for each further amount of memory, and stops if that fails.
+func ReadWithin(r io.Reader, f *File, reserve func(bytes int) error) (*Manifest, error) {
 	b := newBuilder(f)
+	b.reserve = reserve
 	for _, err := range readObjects(r, b.readEntry) {
 		if err != nil {
 			return nil, err

@@ -1,0 +1,233 @@
+package rest_test
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/base/budget"
+	"github.com/floeberg/floeberg/internal/catalog"
+)
+
+// crowd is requests that hang until the test ends. It needs virtual time.
+type crowd struct {
+	h     http.Handler
+	leave chan struct{}
+	wg    sync.WaitGroup
+}
+
+func newCrowd(t *testing.T) *crowd {
+	t.Helper()
+	c := &crowd{leave: make(chan struct{})}
+	t.Cleanup(c.end)
+	return c
+}
+
+func (c *crowd) end() {
+	close(c.leave)
+	c.wg.Wait()
+	c.leave = make(chan struct{})
+}
+
+// Read is the rest of a body that does not come.
+func (c *crowd) Read([]byte) (int, error) {
+	<-c.leave
+	return 0, io.ErrUnexpectedEOF
+}
+
+// send sends n requests, one after the other has come to a halt, and returns how many hang.
+func (c *crowd) send(n int, serve func()) int {
+	var hanging atomic.Int64
+	for range n {
+		hanging.Add(1)
+		c.wg.Go(func() { serve(); hanging.Add(-1) })
+		synctest.Wait()
+	}
+	return int(hanging.Load())
+}
+
+// slowBodies sends requests whose bodies lack the last byte.
+func (c *crowd) slowBodies(n int, a ask) int {
+	return c.send(n, func() {
+		r := a.request()
+		r.Body, r.ContentLength = io.NopCloser(io.MultiReader(strings.NewReader(a.body), c)), int64(len(a.body)+1)
+		c.h.ServeHTTP(httptest.NewRecorder(), r)
+	})
+}
+
+// slowReaders sends requests, and takes no successful answer.
+func (c *crowd) slowReaders(n int, a ask) int {
+	return c.send(n, func() { c.h.ServeHTTP(stalled{httptest.NewRecorder(), c}, a.request()) })
+}
+
+type stalled struct {
+	*httptest.ResponseRecorder
+	crowd *crowd
+}
+
+func (s stalled) Write(p []byte) (int, error) {
+	if s.Code != http.StatusOK {
+		return len(p), nil
+	}
+	return s.crowd.Read(nil)
+}
+
+func TestOneClientLeavesSlotsToOthers(t *testing.T) {
+	t.Parallel()
+	for name, occupy := range map[string]func(c *crowd, n int, as string) int{
+		"slow bodies": func(c *crowd, n int, as string) int {
+			return c.slowBodies(n, ask{method: "POST", path: table + "/metrics", as: as, body: " "})
+		},
+		"slow readers": func(c *crowd, n int, as string) int {
+			return c.slowReaders(n, ask{method: "GET", path: table, as: as})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s, c := newSite(t), newCrowd(t)
+				c.h = s.node("n1")
+				s.giveKey("greedy", authz.GroupReader)
+				s.giveKey("team", authz.GroupReader)
+				createNamespace(t, c.h, "a")
+				ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, c.h, 200)
+
+				if got := occupy(c, 1600, "greedy"); got != 1536 {
+					t.Errorf("a client that is alone got %d slots", got)
+				}
+				w := ask{method: "GET", path: table, as: "greedy"}.want(t, c.h, 503)
+				if w.Header().Get("Retry-After") != "1" {
+					t.Errorf("%v %s", w.Header(), w.Body)
+				}
+				if got := occupy(c, 200, "team"); got != 200 {
+					t.Errorf("200 executors with one key got %d slots", got)
+				}
+				ask{method: "GET", path: table}.want(t, c.h, 200)
+				ask{method: "GET", path: "/ready", as: "-"}.want(t, c.h, 200)
+				c.end()
+				ask{method: "GET", path: table, as: "greedy"}.want(t, c.h, 200)
+			})
+		})
+	}
+}
+
+// The operator's own key may be the busy one, and other keys may have taken the rest.
+func TestSlotsAreKeptForAdministration(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, c := newSite(t), newCrowd(t)
+		opts := s.Options("n1")
+		opts.MaxRequests = 4
+		cluster := func(*serve.Call) authz.Resource { return authz.Resource{Kind: authz.KindCluster} }
+		done := func(context.Context, *serve.Call) (*serve.Reply, error) { return serve.JSON(0, "done") }
+		c.h = s.Handler(opts, []serve.Route{
+			{Method: "GET", Path: "/read", Action: authz.ActionListWarehouses, Resource: cluster, Handle: done},
+			{Method: "GET", Path: "/status", Action: authz.ActionShowCluster, Resource: cluster, Handle: done},
+		})
+		s.giveKey("greedy", authz.GroupReader)
+		c.slowReaders(10, ask{method: "GET", path: "/read"})
+		ask{method: "GET", path: "/read"}.want(t, c.h, 503)
+		ask{method: "GET", path: "/status"}.want(t, c.h, 200)
+		c.slowReaders(10, ask{method: "GET", path: "/read", as: "greedy"})
+		ask{method: "GET", path: "/status", as: "greedy"}.want(t, c.h, 403)
+	})
+}
+
+// Requests without a key count for their address, and do not keep out those with a key from the same one.
+func TestRequestsWithoutAKeyAreBounded(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCrowd(t)
+		c.h = newSite(t).node("n1", func(o *nodeOptions) {
+			o.MaxRequests = 400
+			o.Console = func(http.Handler) http.Handler {
+				return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _ = r.ParseForm() })
+			}
+		})
+		form := ask{method: "POST", path: "/ui/sign-in", as: "-", body: "k", header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}}
+		if got := c.slowBodies(150, form); got != 100 {
+			t.Errorf("%d requests without a key hang", got)
+		}
+		ask{method: "POST", path: "/v1/oauth/tokens", as: "-"}.wantError(t, c.h, 503, "SlowDownException")
+		ask{method: "GET", path: "/v1/config"}.want(t, c.h, 200)
+		ask{method: "GET", path: "/health", as: "-"}.want(t, c.h, 200)
+		elsewhere, w := form.request(), httptest.NewRecorder()
+		elsewhere.RemoteAddr = "198.51.100.7:1234"
+		if c.h.ServeHTTP(w, elsewhere); w.Code != 200 {
+			t.Errorf("another address: %d %s", w.Code, w.Body)
+		}
+	})
+}
+
+// unflushed is an HTTP/2 stream whose client takes no data: the server buffers a small answer.
+type unflushed struct {
+	*httptest.ResponseRecorder
+	crowd *crowd
+}
+
+func (u unflushed) Flush() {
+	if u.Code == http.StatusOK {
+		<-u.crowd.leave
+	}
+}
+
+func TestBufferedAnswersOfHTTP2KeepTheirSlots(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCrowd(t)
+		c.h = newSite(t).node("n1", func(o *nodeOptions) { o.MaxRequests = 8 })
+		hanging := c.send(20, func() {
+			r := ask{method: "GET", path: "/v1/config"}.request()
+			r.ProtoMajor = 2
+			c.h.ServeHTTP(unflushed{httptest.NewRecorder(), c}, r)
+		})
+		if hanging != 8 {
+			t.Errorf("%d streams hang", hanging)
+		}
+	})
+}
+
+func TestOneClientLeavesMemoryToOthers(t *testing.T) {
+	t.Parallel()
+	spaces := strings.Repeat(" ", 200<<10)
+	for name, occupy := range map[string]func(*crowd) int{
+		"slow bodies": func(c *crowd) int {
+			return c.slowBodies(100, ask{method: "POST", path: table + "/metrics", as: "greedy", body: spaces})
+		},
+		"slow readers": func(c *crowd) int { return c.slowReaders(100, ask{method: "GET", path: table, as: "greedy"}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s, c := newSite(t), newCrowd(t)
+				c.h = s.node("n1", func(o *nodeOptions) {
+					o.Memory = budget.Limits{Total: 4 << 20}
+					o.Catalog = spy{Catalog: o.Catalog, load: func(context.Context) (*catalog.Table, error) {
+						return &catalog.Table{Metadata: [][]byte{[]byte("{}" + spaces)}}, nil
+					}}
+				})
+				s.giveKey("greedy", authz.GroupAdmin)
+				createNamespace(t, c.h, "a")
+				ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, c.h, 200)
+				occupy(c)
+				large := ask{method: "POST", path: table, as: "greedy", body: "{}" + spaces}
+				w := large.want(t, c.h, 503)
+				if w.Header().Get("Retry-After") != "1" || !strings.Contains(w.Body.String(), "4 MB that --memory-mb leaves") {
+					t.Errorf("%v %s", w.Header(), w.Body)
+				}
+				ask{method: "GET", path: table}.want(t, c.h, 200)
+				createNamespace(t, c.h, "b")
+				c.end()
+				large.want(t, c.h, 200)
+			})
+		})
+	}
+}

@@ -1,0 +1,109 @@
+package serve
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/api/middleware"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/internal/base/budget"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+const (
+	// adminSlots and adminBytes are kept for administration, beyond Options.MaxRequests and Options.Memory.
+	adminSlots, adminBytes = 48, 8 << 20
+	// minHeldAnswer is the size from which an answer counts as memory. The buffer of a socket takes a smaller one at once.
+	minHeldAnswer = 32 << 10
+	// compressorBytes is the memory of a compressor.
+	compressorBytes = 1 << 20
+)
+
+// shares divides the node among its clients.
+type shares struct {
+	// addresses has the requests whose principal is not known. Changes may wait for a slow object store.
+	// They have a pool of their own, so that they do not keep reads out.
+	addresses, reads, changes, admin *budget.Pool
+	memory, adminMemory              *budget.Memory
+}
+
+func newShares(opts *Options) *shares {
+	n := int64(opts.MaxRequests)
+	return &shares{
+		addresses: budget.NewPool(max(n/4, adminSlots)), reads: budget.NewPool(n), changes: budget.NewPool(n), admin: budget.NewPool(adminSlots),
+		memory: budget.NewMemory(opts.Memory), adminMemory: budget.NewMemory(budget.Limits{Total: adminBytes}),
+	}
+}
+
+// owner returns the client whose share a call uses.
+func (c *Call) owner() budget.Owner {
+	if c.Principal.ID == authn.AnonymousID {
+		return budget.Owner{Address: middleware.Block(middleware.Client(c.Request.Context()))}
+	}
+	return budget.Owner{Principal: c.Principal.ID}
+}
+
+// administers reports whether a route may use what is kept for administration, once the call is authorized.
+func (r *Route) administers() bool {
+	class := r.Action.Class()
+	return !r.ByBody && (class == authz.ClassManage || class == authz.ClassAudit)
+}
+
+// admit gives an authenticated call a slot of its principal, and runs authorize.
+func (s *shares) admit(ctx context.Context, c *Call, authorize func() error) error {
+	pool := s.reads
+	if c.Route.Change || c.Route.Store {
+		pool = s.changes
+	}
+	if middleware.MoveSlot(ctx, pool, c.owner()) {
+		return authorize()
+	}
+	if !c.Route.administers() {
+		return middleware.ErrBusy
+	}
+	if err := authorize(); err != nil {
+		return err
+	}
+	if !middleware.MoveSlot(ctx, s.admin, c.owner()) {
+		return middleware.ErrBusy
+	}
+	return nil
+}
+
+// open returns the account for the memory of a call. Administration has its own memory for small bodies,
+// unless it works on a table.
+func (s *shares) open(c *Call) *budget.Account {
+	const small = 16 << 10
+	r := c.Request
+	if c.Route.Body && c.Route.administers() && c.Name == "" && 0 <= r.ContentLength && r.ContentLength <= small && r.Header.Get("Content-Encoding") == "" {
+		return s.adminMemory.Open(c.owner())
+	}
+	return s.memory.Open(c.owner())
+}
+
+// holdAnswer counts a large answer while the client reads it. Only that of an ordinary read can be refused.
+func (s *shares) holdAnswer(c *Call, body [][]byte, size int) (release func(), err error) {
+	if size < minHeldAnswer {
+		return func() {}, nil
+	}
+	return s.memory.HoldAnswer(c.owner(), body, c.Route.Change || c.Route.Operates)
+}
+
+// readBody reads the body of a call if it has one, and reserves the memory for decoding and committing it.
+func (s *server) readBody(c *Call) (err error) {
+	if !c.Route.Body {
+		return nil
+	}
+	if c.Body, err = s.bodies.Read(c.Request, c.account); err != nil {
+		return err
+	}
+	if c.Body, err = usertext.Decode(c.Body); err != nil {
+		return BadRequest("Invalid body: %v", err)
+	}
+	cost := iceberg.BodyCost(c.Body)
+	if err := c.account.Check(cost); err != nil {
+		return err
+	}
+	return c.account.Grow(max(0, cost-int64(cap(c.Body))))
+}

@@ -1,0 +1,81 @@
+package budget_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/internal/base/budget"
+)
+
+var ann, bob = budget.Owner{Principal: "ann"}, budget.Owner{Principal: "bob"}
+
+func TestSharesOfAPool(t *testing.T) {
+	t.Parallel()
+	p := budget.NewPool(1536)
+	fill := func(name string) (n int) {
+		for p.Acquire(budget.Owner{Principal: name}, 1) {
+			n++
+		}
+		return n
+	}
+	if got, want := []int{fill("ann"), fill("bob"), fill("cy"), fill("di")}, []int{1536, 256, 128, 64}; !slices.Equal(got, want) {
+		t.Errorf("four busy owners got %v, want %v", got, want)
+	}
+	// What the first one releases goes to those that hold less.
+	p.Release(ann, 400)
+	if first, second := fill("ann"), fill("bob"); first != 0 || second != 104 {
+		t.Errorf("after a release the first got %d more, the second %d", first, second)
+	}
+}
+
+func TestAccounts(t *testing.T) {
+	t.Parallel()
+	m := budget.NewMemory(budget.Limits{Total: 96 << 20})
+	large, small := m.Open(ann), m.Open(ann)
+	if err := large.Check(64 << 20); err != nil {
+		t.Error(err)
+	}
+	if err := large.Check(64<<20 + 1); !errors.Is(err, budget.ErrTooLarge) || !strings.Contains(err.Error(), "--memory-mb leaves 64 MB") {
+		t.Errorf("beyond the limit: %v", err)
+	}
+	// A stored table of any size fits beside small requests, but not beside a second one.
+	if err := errors.Join(small.Grow(1<<20), large.Grow(1<<30), m.Open(bob).Grow(1<<20)); err != nil {
+		t.Fatal(err)
+	}
+	if err := m.Open(bob).Grow(1 << 30); !errors.Is(err, budget.ErrBusy) {
+		t.Errorf("a second large request: %v", err)
+	}
+	large.Close()
+	if err := errors.Join(large.Grow(1<<30), m.Open(bob).Grow(1<<30)); err != nil {
+		t.Errorf("after the first has ended: %v", err)
+	}
+}
+
+func TestAnswersCountSharedPiecesOnce(t *testing.T) {
+	t.Parallel()
+	m := budget.NewMemory(budget.Limits{Total: 4000})
+	document, other := make([]byte, 2000), [][]byte{make([]byte, 2000)}
+	var releases []func()
+	for range 200 {
+		release, err := m.HoldAnswer(ann, [][]byte{document, nil, make([]byte, 1)}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		releases = append(releases, release)
+	}
+	if _, err := m.HoldAnswer(ann, other, false); !errors.Is(err, budget.ErrBusy) {
+		t.Errorf("another document: %v", err)
+	}
+	forced, err := m.HoldAnswer(ann, other, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, release := range append(releases, forced) {
+		release()
+	}
+	if err := errors.Join(m.Open(ann).Grow(2000), m.Open(ann).Grow(1000)); err != nil {
+		t.Errorf("after all answers: %v", err)
+	}
+}

@@ -1,0 +1,136 @@
+package budget
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"sync"
+)
+
+var (
+	// ErrBusy is returned when other requests hold the memory that a request needs.
+	ErrBusy = errors.New("the memory for requests is in use")
+	// ErrTooLarge is returned when a request needs more memory than one can ever get.
+	ErrTooLarge = errors.New("the request is too large for this node's memory")
+)
+
+// Limits are the sizes of a Memory, in bytes.
+type Limits struct {
+	// Total is the memory for all requests.
+	Total int64
+	// Request is the most that one request may need. Default: two thirds of Total. A request that
+	// needs more than those holds only them, which keeps other large requests out.
+	Request int64
+}
+
+// Unlimited are the limits of a node whose memory has no limit. The largest body and the largest
+// metadata file fit, unless they are made to expand.
+var Unlimited = Limits{Total: 768 << 20, Request: 4 << 30}
+
+// Memory is the memory for requests: their bodies, the work on them, and their answers.
+type Memory struct {
+	limits Limits
+	pool   *Pool
+	// mostHeld is less than one owner can hold, so that a large request fits beside small ones.
+	mostHeld int64
+
+	mu      sync.Mutex
+	sending map[*byte]*piece // by the first byte
+}
+
+// NewMemory returns a Memory of the given sizes.
+func NewMemory(l Limits) *Memory {
+	mostHeld := l.Total * 2 / 3
+	l.Request = max(l.Request, mostHeld)
+	return &Memory{limits: l, pool: NewPool(l.Total * 3 / 4), mostHeld: mostHeld, sending: make(map[*byte]*piece)}
+}
+
+func (m *Memory) busy() error {
+	return fmt.Errorf("%w: this client has its share of the %d MB that --memory-mb leaves for them; nothing was changed, try again", ErrBusy, m.limits.Total>>20)
+}
+
+// Open returns the account of a new request. Close it.
+func (m *Memory) Open(o Owner) *Account { return &Account{memory: m, owner: o} }
+
+// Account counts the memory that one request needs. It is safe for concurrent use. A nil Account
+// has no limits.
+type Account struct {
+	memory *Memory
+	owner  Owner
+
+	mu     sync.Mutex
+	needed int64
+	closed bool
+}
+
+// Limit returns the most that one request may need.
+func (a *Account) Limit() int64 {
+	if a == nil {
+		return math.MaxInt64
+	}
+	return a.memory.limits.Request
+}
+
+// Check returns ErrTooLarge if no request can get n bytes.
+func (a *Account) Check(n int64) error {
+	if n <= a.Limit() {
+		return nil
+	}
+	return fmt.Errorf("%w: it needs at least %d MB, and --memory-mb leaves %d MB for one request; raise that setting, or make the request smaller",
+		ErrTooLarge, (n+1<<20-1)>>20, a.Limit()>>20)
+}
+
+// Grow adds n bytes to what the request needs. It returns ErrBusy if they are not free now. It sets
+// no limit, so that a table that exists can always be read and made smaller; see Check.
+func (a *Account) Grow(n int64) error {
+	if a == nil {
+		return nil
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.closed {
+		return nil
+	}
+	if more := a.held(a.needed+n) - a.held(a.needed); more > 0 && !a.memory.pool.Acquire(a.owner, more) {
+		return a.memory.busy()
+	}
+	a.needed += n
+	return nil
+}
+
+// Shrink undoes a Grow.
+func (a *Account) Shrink(n int64) {
+	if a == nil {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.shrink(min(n, a.needed))
+}
+
+// Close releases all memory of the request. Later calls of any method have no effect.
+func (a *Account) Close() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.shrink(a.needed)
+	a.closed = true
+}
+
+func (a *Account) shrink(n int64) {
+	if less := a.held(a.needed) - a.held(a.needed-n); less > 0 {
+		a.memory.pool.Release(a.owner, less)
+	}
+	a.needed -= n
+}
+
+func (a *Account) held(needed int64) int64 { return min(needed, a.memory.mostHeld) }
+
+// ContextKey is the key under which a context has the *Account of its request.
+type ContextKey struct{}
+
+// Of returns the account of a request's context, or nil for work that belongs to no request.
+func Of(ctx context.Context) *Account {
+	a, _ := ctx.Value(ContextKey{}).(*Account)
+	return a
+}

@@ -1,0 +1,58 @@
+// Package budget divides a node's request slots and memory among its clients.
+package budget
+
+import (
+	"net/netip"
+	"sync"
+)
+
+// Owner identifies a client: by its principal, or by its address if it has none.
+type Owner struct {
+	Principal string
+	Address   netip.Prefix
+}
+
+// Pool divides a resource among owners. It has a reserve of a quarter, and one rule: an owner must
+// leave as much free as it holds, or the reserve if that is less. So the first busy owner gets three
+// quarters, the second an eighth, the third a sixteenth, and a new one always finds some.
+type Pool struct {
+	reserve int64
+
+	mu   sync.Mutex
+	free int64
+	held map[Owner]int64
+}
+
+// NewPool returns a pool of which one owner can hold most.
+func NewPool(most int64) *Pool {
+	reserve := max(2, most/3)
+	return &Pool{reserve: reserve, free: most + reserve, held: make(map[Owner]int64)}
+}
+
+// Acquire adds n to what an owner holds, and reports whether the rule allows that. It never waits: a
+// queue would only hide the overload from clients.
+func (p *Pool) Acquire(o Owner, n int64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	held := p.held[o] + n
+	if p.free-n < min(held, p.reserve) {
+		return false
+	}
+	p.free, p.held[o] = p.free-n, held
+	return true
+}
+
+// Release returns n of what an owner holds.
+func (p *Pool) Release(o Owner, n int64) { p.add(o, -n) }
+
+// add changes what an owner holds, regardless of the rule.
+func (p *Pool) add(o Owner, n int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.free -= n
+	if held := p.held[o] + n; held == 0 {
+		delete(p.held, o)
+	} else {
+		p.held[o] = held
+	}
+}

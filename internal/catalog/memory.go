@@ -1,0 +1,50 @@
+package catalog
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/internal/base/budget"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// reserve adds memory to the account of a request. It refuses more than any request can get.
+func reserve(ctx context.Context, what string, bytes int64) error {
+	if err := checkMemory(ctx, what, bytes); err != nil {
+		return err
+	}
+	return reserveStored(ctx, bytes)
+}
+
+// reserveStored is reserve for a table or view that exists. It is never too large, or nobody could make it smaller.
+func reserveStored(ctx context.Context, bytes int64) error {
+	if err := budget.Of(ctx).Grow(bytes); err != nil {
+		return ledger.Refuse(ledger.KindBusy, "Too many large requests are under way: %v", err)
+	}
+	return nil
+}
+
+func checkMemory(ctx context.Context, what string, bytes int64) error {
+	if err := budget.Of(ctx).Check(bytes); err != nil {
+		return ledger.Refuse(ledger.KindTooLarge, "%s: %v", what, err)
+	}
+	return nil
+}
+
+// reserve reserves the memory for changing a stored table or view, until the attempt is abandoned or the request ends.
+func (p *plan) reserve(ctx context.Context, bytes int64) error {
+	if err := reserveStored(ctx, bytes); err != nil {
+		return err
+	}
+	p.OnAbandoned(func() { budget.Of(ctx).Shrink(bytes) })
+	return nil
+}
+
+// checkGrowth keeps many commits from making a table that is too large to be changed. Snapshots do not count,
+// so a table of any size takes appends.
+func checkGrowth(ctx context.Context, base, t *iceberg.Table) error {
+	if cost := t.MaxChangeCost(); budget.Of(ctx).Check(cost) != nil && cost > base.MaxChangeCost() {
+		return checkMemory(ctx, "The table would have too many properties, schemas or references", cost)
+	}
+	return nil
+}

@@ -1,0 +1,183 @@
+package iceberg
+
+import "bytes"
+
+// The estimates of memory are made before a text is parsed, so that a node can refuse it in time.
+// TestCostsCoverTheHeap compares them with the heap.
+const (
+	// BodyCopies is how many times a node holds the text of a commit: as body, compacted, decoded, in the
+	// document, in the transaction, and on its way through the log.
+	BodyCopies = 8
+	// FileCopies is the same for a metadata file, which passes through the log in small parts.
+	FileCopies = 3
+	// valueBytes is the memory for one value or member while it is parsed, checked and applied.
+	valueBytes = 200
+	// keptValueBytes is the memory for one that a table keeps.
+	keptValueBytes = 80
+	// pathCopies is how often a schema holds the name of a field for each field within it.
+	pathCopies = 4
+)
+
+// BodyCost estimates the memory for decoding and committing the JSON of a request or a view. The text may be invalid.
+func BodyCost(text []byte) int64 {
+	return BodyCopies*int64(len(text)) + measure(text, false).cost(valueBytes)
+}
+
+// FileCost estimates the memory for parsing and registering a table's metadata file. The text may be invalid.
+func FileCost(text []byte) int64 {
+	return FileCopies*int64(len(text)) + measure(text, true).cost(valueBytes)
+}
+
+// shape has the properties of a JSON text, besides its length, that decide the memory for decoding it.
+type shape struct {
+	values int64
+	// paths is the longest string of each object times the objects within it: a field's path has the names of all fields above it.
+	paths int64
+}
+
+func (s shape) cost(perValue int64) int64 { return perValue*s.values + pathCopies*s.paths }
+
+// measure scans a text without validating it. With history set, the elements of a table's history count as one value each,
+// except for the largest one: they are parsed one after the other, and only their text is kept.
+func measure(text []byte, history bool) (s shape) {
+	type object struct{ longest, objectsBefore int64 }
+	var (
+		open             = make([]object, 0, 16)
+		objects          int64
+		name             []byte // the last string of the outermost object
+		before, greatest int64  // values before the current element of the history, and in the largest one
+	)
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case '"':
+			end := closingQuote(text, i)
+			if n := len(open); n > 0 {
+				open[n-1].longest = max(open[n-1].longest, int64(end-i))
+			}
+			if len(open) == 1 {
+				name = text[i+1 : end]
+			}
+			i = end
+		case ',', '[':
+			s.values++
+		case '{':
+			if len(open) == maxMeasuredDepth {
+				return shape{values: int64(len(text))} // no parser takes it
+			}
+			if len(open) == 1 {
+				before = s.values
+			}
+			s.values++
+			objects++
+			open = append(open, object{objectsBefore: objects})
+		case '}':
+			if len(open) == 0 {
+				continue
+			}
+			closed := open[len(open)-1]
+			if open = open[:len(open)-1]; len(open) > 0 {
+				s.paths += closed.longest * (objects - closed.objectsBefore)
+			}
+			if history && len(open) == 1 && isHistory(name) {
+				greatest, s.values = max(greatest, s.values-before), before
+			}
+		}
+	}
+	s.values += greatest
+	return s
+}
+
+// maxMeasuredDepth is the limit of encoding/json.
+const maxMeasuredDepth = 10_000
+
+// closingQuote returns the index of the quote that ends the string at start, or the length of the text.
+func closingQuote(text []byte, start int) int {
+	for i := start + 1; i < len(text); i++ {
+		switch text[i] {
+		case '"':
+			return i
+		case '\\':
+			i++
+		}
+	}
+	return len(text)
+}
+
+func isHistory(name []byte) bool {
+	for l := Snapshots; l <= PartitionStatistics; l++ {
+		if bytes.Equal(name, []byte(listNames[l])) {
+			return true
+		}
+	}
+	return false
+}
+
+// cost estimates the memory of a schema once it is parsed.
+func (s *Schema) cost() int64 {
+	cost := s.knownCost.Load()
+	if cost == 0 {
+		cost = 2*int64(len(s.raw)) + measure(s.raw, false).cost(keptValueBytes)
+		s.knownCost.Store(cost)
+	}
+	return cost
+}
+
+// DecodedBytes estimates the memory that a table takes besides the text of its document.
+func (t *Table) DecodedBytes() int64 {
+	n := keptValueBytes * int64(len(t.properties)+len(t.refs)+len(t.extra))
+	for _, s := range t.schemas {
+		if s.isParsed.Load() {
+			n += s.cost()
+		}
+	}
+	return n
+}
+
+// ChangeCost estimates the memory for applying updates to a table, besides the table and the updates. It does
+// not depend on the table's history.
+func (t *Table) ChangeCost(ups []Update) int64 {
+	all := false
+	for _, u := range ups {
+		all = all || u.action == "add-schema" || u.action == "set-current-schema"
+	}
+	return t.headCost(all)
+}
+
+// MaxChangeCost is the ChangeCost of the most expensive updates.
+func (t *Table) MaxChangeCost() int64 { return t.headCost(true) }
+
+func (t *Table) headCost(allSchemas bool) int64 {
+	n := valueBytes * int64(len(t.properties)+len(t.refs)+len(t.extra))
+	for name, value := range t.properties {
+		n += BodyCopies * int64(len(name)+len(value))
+	}
+	for _, ref := range t.refs {
+		n += BodyCopies * int64(len(ref.name))
+	}
+	for _, k := range t.encryptionKeys {
+		n += FileCopies * int64(len(k.raw))
+	}
+	for _, s := range t.specs {
+		n += BodyCopies * int64(len(s.raw))
+	}
+	for _, o := range t.sortOrders {
+		n += BodyCopies * int64(len(o.raw))
+	}
+	for _, s := range t.schemas {
+		if n += int64(len(s.raw)); allSchemas || s.id == t.currentSchemaID {
+			n += s.cost()
+		}
+	}
+	return n
+}
+
+// TextBytes returns the size of a table's lists, which is about that of its document.
+func (t *Table) TextBytes() int64 {
+	n := 0
+	for l := range t.lists {
+		for _, c := range t.lists[l].chunks {
+			n += len(c.text)
+		}
+	}
+	return int64(n)
+}
