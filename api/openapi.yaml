@@ -1369,6 +1369,32 @@ paths:
         "415": { $ref: "#/components/responses/bodyEncoded" }
         "500": { $ref: "#/components/responses/failed" }
         "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/cluster/upgrade/finish:
+    post:
+      tags: [cluster]
+      operationId: finishUpgrade
+      summary: Make an upgrade final
+      description: |
+        While a node runs with `--upgrade manual`, the cluster keeps the older program's formats until this call.
+        The answer 409 names the members that are too old or don't answer. The call can be repeated.
+      parameters:
+        - $ref: "#/components/parameters/idempotencyKey"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: The upgrade is finished, now or already.
+          headers: *nodeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/FinishedUpgrade" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "409": { $ref: "#/components/responses/refused" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
   /management/v1/cluster/keyring:
     get:
       tags: [cluster]
@@ -2519,6 +2545,12 @@ components:
               node: { type: string, description: The id. }
               level: { type: [string, "null"], description: debug, info, warn or error. Null if the node does not answer. }
               error: { type: [string, "null"], description: Why the node failed or does not answer. }
+    FinishedUpgrade:
+      type: object
+      required: [command_version]
+      additionalProperties: false
+      properties:
+        command_version: { type: integer, minimum: 1, description: The command version in use. }
     MembershipChange:
       type: object
       required: [id, result]

@@ -43,6 +43,7 @@ type changer struct {
 	survey        *survey
 	voterCheck    *voterCheck
 	handOver      func(ctx context.Context, id string) error
+	finishUpgrade func(ctx context.Context) error
 	clusterID     func() string
 	nowMs         func() uint64
 	logger        *slog.Logger
@@ -96,6 +97,8 @@ func (c *changer) change(ctx context.Context, req *MembershipRequest) *Membershi
 		err = c.demote(ctx, b, id)
 	case MembershipRequest_KIND_TRANSFER:
 		err = c.transfer(ctx, b, id)
+	case MembershipRequest_KIND_FINISH_UPGRADE:
+		err = c.finishUpgrade(ctx)
 	default:
 		err = refuse("this node's program is too old for this change: it does not know it")
 	}

@@ -89,10 +89,11 @@ type NodeMeta = gossip.NodeMeta
 
 // meta returns the metadata that this node gossips.
 func (n *Node) meta() *NodeMeta {
+	offered, held := advertisedVersions(n.machine, n.opts.ManualUpgrade)
 	return &NodeMeta{
 		Id: n.opts.ID, HttpAddress: n.opts.HTTPAdvertise, ClusterAddress: n.port.Address(),
 		Version: n.opts.Version, BootstrapExpect: n.opts.expects(),
-		ClusterHash: port.ClusterHash(n.ClusterID()), NewestCommand: newestCommand(n.machine), Stopping: n.draining.Load(),
+		ClusterHash: port.ClusterHash(n.ClusterID()), NewestCommand: offered, HeldCommand: held, Stopping: n.draining.Load(),
 	}
 }
 

@@ -91,6 +91,9 @@ type Options struct {
 	// RemoveDeadAfter is how long a voter must have been down before the leader removes it.
 	// Default: 0, never: that is an operator's decision.
 	RemoveDeadAfter time.Duration
+	// ManualUpgrade keeps the cluster at its command version until FinishUpgrade, as long as this node is a member.
+	// Default: the leader raises the version as soon as all members can apply it.
+	ManualUpgrade bool
 
 	// ProposeTimeout bounds proposals and reads if their context has no deadline.
 	// Default: 30 s.

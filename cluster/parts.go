@@ -100,7 +100,8 @@ func (n *Node) makeMembership() {
 			self: o.ID, life: n.life, silence: n.consensus.silence, term: n.consensus.term,
 			statuses: n.survey.statuses, lastContact: n.transport.LastContact,
 		},
-		changing: make(chan struct{}, 1),
+		finishUpgrade: func(ctx context.Context) error { return n.upgrades.raise(ctx, finalVersion) },
+		changing:      make(chan struct{}, 1),
 	}
 	n.Membership = &Membership{
 		belonging: n.belonging, self: o.ID, life: n.life, consensus: n.consensus, caller: n.caller, change: changer.change,

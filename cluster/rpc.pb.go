@@ -796,8 +796,10 @@ type StatusResponse struct {
 	DiskProblem string `protobuf:"bytes,21,opt,name=disk_problem,json=diskProblem,proto3" json:"disk_problem,omitempty"`
 	// It knows a leader, which has not answered its calls for some time.
 	CannotCallLeader bool `protobuf:"varint,19,opt,name=cannot_call_leader,json=cannotCallLeader,proto3" json:"cannot_call_leader,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// As in NodeMeta.
+	HeldCommand   uint32 `protobuf:"varint,30,opt,name=held_command,json=heldCommand,proto3" json:"held_command,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -977,6 +979,13 @@ func (x *StatusResponse) GetCannotCallLeader() bool {
 	return false
 }
 
+func (x *StatusResponse) GetHeldCommand() uint32 {
+	if x != nil {
+		return x.HeldCommand
+	}
+	return 0
+}
+
 var File_cluster_rpc_proto protoreflect.FileDescriptor
 
 const file_cluster_rpc_proto_rawDesc = "" +
@@ -1041,7 +1050,7 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\rleader_commit\x18\x01 \x01(\x04R\fleaderCommit\x12\x1f\n" +
 	"\vmajority_ms\x18\x02 \x01(\x04R\n" +
 	"majorityMs\x12\x15\n" +
-	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\"\xb5\x05\n" +
+	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\"\xd8\x05\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -1066,7 +1075,8 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\fdisk_sync_ms\x18\x14 \x01(\rR\n" +
 	"diskSyncMs\x12!\n" +
 	"\fdisk_problem\x18\x15 \x01(\tR\vdiskProblem\x12,\n" +
-	"\x12cannot_call_leader\x18\x13 \x01(\bR\x10cannotCallLeaderB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
+	"\x12cannot_call_leader\x18\x13 \x01(\bR\x10cannotCallLeader\x12!\n" +
+	"\fheld_command\x18\x1e \x01(\rR\vheldCommandB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
 
 var (
 	file_cluster_rpc_proto_rawDescOnce sync.Once

@@ -145,7 +145,10 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft, noRestore b
 
 // runParts starts the work in the background.
 func (n *Node) runParts() {
-	createID := func(ctx context.Context) { n.identity.create(ctx, n.clock.now, n.proposals.propose) }
+	createID := func(ctx context.Context) {
+		n.upgrades.begin(ctx)
+		n.identity.create(ctx, n.clock.now, n.proposals.propose)
+	}
 	n.goRun(func(context.Context) { n.readIndexes.answerTermStreams(n.port.Terms()) })
 	n.goRun(func(ctx context.Context) { n.leaderLog.openTerms(ctx, createID) })
 	n.goRun(n.port.WatchCertificates)

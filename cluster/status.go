@@ -119,12 +119,13 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 	resp := &StatusResponse{
 		Id: s.ID, ClusterId: s.ClusterID, State: s.State, LeaderId: s.LeaderID, Term: s.Term,
 		CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex, Version: s.Version,
-		HttpAddress: n.opts.HTTPAdvertise, NotReady: s.NotReady, NewestCommand: s.NewestCommand,
+		HttpAddress: n.opts.HTTPAdvertise, NotReady: s.NotReady,
 		ClusterAddress: n.port.Address(), GossipAddress: n.gossip.Address(), Nonvoter: n.opts.Nonvoter,
 		ClockMs: n.clock.read(), Warnings: n.clock.agree(req.GetMajorityMs()),
 		CannotCallLeader: s.LeaderID != "" && s.LeaderID != s.ID && n.probe.failing(),
 	}
 	resp.DiskFreeBytes, resp.DiskSyncMs, resp.DiskProblem = n.diskGuard.freeBytes(), n.diskGuard.syncMs(), n.diskGuard.problem()
+	resp.NewestCommand, resp.HeldCommand = advertisedVersions(n.machine, n.opts.ManualUpgrade)
 	if s.State != raft.Leader.String() && !s.LastContact.IsZero() {
 		resp.LastContactMs = uint64(max(time.Since(s.LastContact).Milliseconds(), 0))
 	}

@@ -19,15 +19,18 @@ import (
 const upgradePoll = time.Second
 
 // upgrades raises the cluster's command version as soon as every member applies a
-// newer one than is in use.
+// newer one than is in use. If a member has ManualUpgrade, it waits for FinishUpgrade.
 type upgrades struct {
 	consensus interface {
 		leads() bool
 		servers() ([]raft.Server, error)
 		nextChange() <-chan struct{}
 	}
-	machine versioned
-	gossip  interface {
+	machine interface {
+		versioned
+		viewer
+	}
+	gossip interface {
 		NextChange() <-chan struct{}
 		Last(id string) (gossip.Member, bool)
 	}
@@ -55,8 +58,8 @@ func (u *upgrades) run(ctx context.Context) {
 	for {
 		members, leader := u.gossip.NextChange(), u.consensus.nextChange()
 		reason := ""
-		if inUse, newest := u.machine.CommandVersions(); u.consensus.leads() && inUse < newest {
-			reason = u.raise(ctx, inUse)
+		if err := u.raiseIfBehind(ctx, automaticVersion); err != nil {
+			reason = err.Error()
 		}
 		if reason != logged && reason != "" {
 			u.logger.Info("command version not raised yet", "because", reason)
@@ -73,49 +76,77 @@ func (u *upgrades) run(ctx context.Context) {
 	}
 }
 
-// raise raises the command version to the newest that all members apply, or returns why
-// it can't. No node can join meanwhile.
-func (u *upgrades) raise(ctx context.Context, inUse uint32) (reason string) {
-	if !u.changes.lock(ctx) {
-		return ""
-	}
-	defer u.changes.unlock()
-	to, reason := u.commonVersion(ctx, inUse)
-	if reason != "" {
-		return reason
-	}
-	err := u.write(&command.Command{Kind: &command.Command_RaiseVersion{RaiseVersion: &command.RaiseVersion{Version: to}}})
+// begin gives a new cluster the newest version, also with ManualUpgrade: it has no older program to go back to. A
+// cluster is new until it has an id, so a leader calls this after it has opened its term and before it creates the id.
+func (u *upgrades) begin(ctx context.Context) {
+	view, err := u.machine.View()
 	if err != nil {
-		return fmt.Sprintf("raising it to %d failed: %v", to, err)
+		return // the node stops
 	}
-	u.logger.Info("command version raised; older programs can no longer take part", "from", inUse, "to", to)
-	return ""
+	_, hasID, err := view.Cluster()
+	view.Close()
+	if err == nil && !hasID {
+		_ = u.raiseIfBehind(ctx, commonVersion) // run reports why the version is not raised
+	}
 }
 
-// commonVersion returns the newest command version that every member applies, voter or
-// not. It asks the members, because one may run an older program than it last gossiped.
-// For a member that is down the gossiped version counts.
-func (u *upgrades) commonVersion(ctx context.Context, inUse uint32) (to uint32, reason string) {
-	servers, err := u.consensus.servers()
+// raiseIfBehind calls raise if this node leads and its program has a newer version than is in use.
+func (u *upgrades) raiseIfBehind(ctx context.Context, rule versionRule) error {
+	behind := func() bool { return u.consensus.leads() && commandVersion(u.machine) < newestCommand(u.machine) }
+	if !behind() || !u.changes.lock(ctx) {
+		return nil
+	}
+	defer u.changes.unlock()
+	if !behind() {
+		return nil
+	}
+	return u.raise(ctx, rule)
+}
+
+// raise raises the command version by a rule. The caller has locked changes, so no node can join meanwhile.
+func (u *upgrades) raise(ctx context.Context, rule versionRule) error {
+	inUse, to, err := u.decide(ctx, rule)
+	if err != nil || to <= inUse {
+		return err
+	}
+	err = u.write(&command.Command{Kind: &command.Command_RaiseVersion{RaiseVersion: &command.RaiseVersion{Version: to}}})
 	if err != nil {
-		return 0, fmt.Sprintf("the members are not known: %v", err)
+		return fmt.Errorf("raising the command version to %d failed: %w", to, err)
 	}
-	to = newestCommand(u.machine)
-	for _, m := range u.statuses(ctx, servers) {
-		newest := orFirstVersion(m.status.GetNewestCommand())
-		if m.err != nil {
-			last, seen := u.gossip.Last(string(m.server.ID))
-			if !seen {
-				return 0, fmt.Sprintf("%s is down and its program's version is unknown: start it, or remove it", m.server.ID)
-			}
-			newest = orFirstVersion(last.GetNewestCommand())
-		}
-		if newest <= inUse {
-			return 0, fmt.Sprintf("%s knows command versions up to %d: upgrade it", m.server.ID, newest)
-		}
-		to = min(to, newest)
+	u.blocked.Store("")
+	u.logger.Info("command version raised; older programs can no longer take part", "from", inUse, "to", to)
+	return nil
+}
+
+// decide applies a rule to the members' programs.
+func (u *upgrades) decide(ctx context.Context, rule versionRule) (inUse, to uint32, err error) {
+	programs, err := u.programs(ctx)
+	if err != nil {
+		return 0, 0, err
 	}
-	return to, ""
+	inUse = commandVersion(u.machine)
+	to, err = rule(programs, inUse)
+	return inUse, to, err
+}
+
+// FinishUpgrade raises the command version to that of the members' programs, also if some have ManualUpgrade, and
+// returns the version in use. It is no error if there is nothing to raise. The errors are those of Membership; a
+// refusal names the members that are too old or don't answer.
+func (n *Node) FinishUpgrade(ctx context.Context) (version uint32, err error) {
+	if err := n.CatchUp(ctx); err != nil {
+		return 0, err
+	}
+	// The leader decides again. But one of an older release would only say that it does not know the request.
+	if inUse, to, err := n.upgrades.decide(ctx, finalVersion); err != nil || to == inUse {
+		return inUse, err
+	}
+	if err := n.Membership.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_FINISH_UPGRADE}); err != nil {
+		return 0, err
+	}
+	if err := n.CatchUp(ctx); err != nil {
+		return 0, fmt.Errorf("%w: %s", ErrUnknown, err.Error())
+	}
+	return commandVersion(n.machine), nil
 }
 
 // orFirstVersion returns the version that a node sent. The first programs sent none.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -159,6 +160,98 @@ func TestVersionOfANewCluster(t *testing.T) {
 		}
 		c := clustertest.Start(t, p.options())
 		awaitVersion(c, newer)
+	})
+}
+
+// manualOn returns the options for nodes of which some run with ManualUpgrade.
+func (p programs) manualOn(nodes ...int) clustertest.Options {
+	opts := p.options()
+	opts.Adjust = func(i int, o *cluster.Options) { o.ManualUpgrade = slices.Contains(nodes, i) }
+	return opts
+}
+
+func TestNewClusterWithManualUpgrade(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, make(programs, 3).manualOn(0, 1, 2))
+		awaitVersion(c, command.NewestVersion)
+	})
+}
+
+// One node with ManualUpgrade holds the version: as a follower, as the leader, while it is down, and after a crash of
+// all nodes. FinishUpgrade needs an answer from all members, and can be repeated.
+func TestManualUpgrade(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		p := make(programs, 3)
+		for i := range p {
+			p[i].Store(older)
+		}
+		c := clustertest.Start(t, p.manualOn(2))
+		held := func(reason string) {
+			t.Helper()
+			time.Sleep(5 * time.Second)
+			awaitWaits(t, c, reason)
+			awaitVersion(c, older)
+		}
+		refused := func(reason string) {
+			t.Helper()
+			if _, err := c.Node(0).FinishUpgrade(t.Context()); !errors.Is(err, cluster.ErrRefused) || !strings.Contains(err.Error(), reason) {
+				t.Errorf("FinishUpgrade: %v; want a refusal with %q", err, reason)
+			}
+		}
+		const waits = `waits for "floeberg cluster upgrade finish", because --upgrade is manual on n3;`
+		p.replace(c, 0, newer)
+		refused("n2 knows command versions up to 1: upgrade it; n3 knows command versions up to 1")
+		p.replace(c, 1, newer)
+		p.replace(c, 2, newer)
+		for _, leader := range []int{2, 1} {
+			if err := c.Node(0).Transfer(t.Context(), clustertest.ID(leader)); err != nil {
+				t.Fatal(err)
+			}
+			held(waits)
+		}
+		c.KillNode(2)
+		held(waits)
+		refused("n3 does not answer")
+		c.KillNodes(0, 1)
+		c.StartNode(0)
+		c.StartNode(1)
+		held("n3 is down")
+		c.StartNode(2)
+		c.WaitReady()
+		held(waits)
+
+		finish := func(i int) {
+			t.Helper()
+			if version, err := c.Node(i).FinishUpgrade(t.Context()); err != nil || version != newer {
+				t.Fatalf("FinishUpgrade: version %d, %v", version, err)
+			}
+		}
+		finish(c.Follower())
+		if text := warnings(t, c.Node(0)); strings.Contains(text, "command version") {
+			t.Errorf("after the upgrade: %s", text)
+		}
+		c.StopNode(c.Follower())
+		finish(c.Leader())
+		awaitVersion(c, newer)
+	})
+}
+
+// A node with ManualUpgrade and an empty disk joins a cluster of any version that its program applies.
+func TestManualUpgradeWithANewDisk(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, make(programs, 3).manualOn(0, 1, 2))
+		awaitVersion(c, command.NewestVersion)
+		i := c.Follower()
+		c.StopNode(i)
+		if err := os.RemoveAll(c.Dir(i)); err != nil {
+			t.Fatal(err)
+		}
+		c.StartNode(i)
+		c.WaitReady()
+		awaitVersion(c, command.NewestVersion)
 	})
 }
 

@@ -31,6 +31,8 @@ type Cluster interface {
 	Promote(ctx context.Context, id string) error
 	// Demote makes a node a nonvoter.
 	Demote(ctx context.Context, id string) error
+	// FinishUpgrade makes an upgrade final, and returns the command version in use.
+	FinishUpgrade(ctx context.Context) (uint32, error)
 	// Verify compares the states of all nodes. If deep is true, they also read their
 	// disks.
 	Verify(ctx context.Context, deep bool) (*ClusterVerification, error)
@@ -101,6 +103,11 @@ type MembershipChange struct {
 	Result string `json:"result"`
 }
 
+// FinishedUpgrade is the result of finishing an upgrade.
+type FinishedUpgrade struct {
+	CommandVersion uint32 `json:"command_version"`
+}
+
 // JoinRequest has gossip addresses of a cluster.
 type JoinRequest struct {
 	Addresses []string `json:"addresses"`
@@ -127,6 +134,7 @@ func (a *api) clusterRoutes() []serve.Route {
 		with(change, pathCluster+"/join", true, a.join),
 		with(change, pathCluster+"/leave", false, a.leave),
 		with(change, pathCluster+"/transfer", true, a.transfer),
+		with(change, pathCluster+"/upgrade/finish", false, a.finishUpgrade),
 		with(change, pathMember+"/remove", false, a.onMember("removed", a.Cluster.Remove)),
 		with(change, pathMember+"/promote", false, a.onMember("promoted", a.Cluster.Promote)),
 		with(change, pathMember+"/demote", false, a.onMember("demoted", a.Cluster.Demote)),
@@ -217,6 +225,11 @@ func (a *api) transfer(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 		}
 	}
 	return serve.JSON(0, MembershipChange{ID: leader, Result: "leads"})
+}
+
+func (a *api) finishUpgrade(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+	version, err := a.Cluster.FinishUpgrade(ctx)
+	return jsonReply(&FinishedUpgrade{CommandVersion: version}, err)
 }
 
 // onMember returns the handler for a change of the node in the path.

@@ -36,7 +36,10 @@ type NodeMeta struct {
 	// Newest version of commands that its program applies; 0 is 1.
 	NewestCommand uint32 `protobuf:"varint,7,opt,name=newest_command,json=newestCommand,proto3" json:"newest_command,omitempty"`
 	// The node is being stopped in order: errors when others call it are no fault.
-	Stopping      bool `protobuf:"varint,8,opt,name=stopping,proto3" json:"stopping,omitempty"`
+	Stopping bool `protobuf:"varint,8,opt,name=stopping,proto3" json:"stopping,omitempty"`
+	// With --upgrade manual, the newest version of commands that its program applies;
+	// newest_command is 1 then, so that no leader raises the version by itself.
+	HeldCommand   uint32 `protobuf:"varint,9,opt,name=held_command,json=heldCommand,proto3" json:"held_command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -127,11 +130,18 @@ func (x *NodeMeta) GetStopping() bool {
 	return false
 }
 
+func (x *NodeMeta) GetHeldCommand() uint32 {
+	if x != nil {
+		return x.HeldCommand
+	}
+	return 0
+}
+
 var File_cluster_gossip_meta_proto protoreflect.FileDescriptor
 
 const file_cluster_gossip_meta_proto_rawDesc = "" +
 	"\n" +
-	"\x19cluster/gossip/meta.proto\x12\x13floeberg.cluster.v1\"\x91\x02\n" +
+	"\x19cluster/gossip/meta.proto\x12\x13floeberg.cluster.v1\"\xb4\x02\n" +
 	"\bNodeMeta\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fhttp_address\x18\x02 \x01(\tR\vhttpAddress\x12'\n" +
@@ -140,7 +150,8 @@ const file_cluster_gossip_meta_proto_rawDesc = "" +
 	"\x10bootstrap_expect\x18\x05 \x01(\rR\x0fbootstrapExpect\x12!\n" +
 	"\fcluster_hash\x18\x06 \x01(\fR\vclusterHash\x12%\n" +
 	"\x0enewest_command\x18\a \x01(\rR\rnewestCommand\x12\x1a\n" +
-	"\bstopping\x18\b \x01(\bR\bstoppingB-Z+github.com/floeberg/floeberg/cluster/gossipb\x06proto3"
+	"\bstopping\x18\b \x01(\bR\bstopping\x12!\n" +
+	"\fheld_command\x18\t \x01(\rR\vheldCommandB-Z+github.com/floeberg/floeberg/cluster/gossipb\x06proto3"
 
 var (
 	file_cluster_gossip_meta_proto_rawDescOnce sync.Once

@@ -134,6 +134,7 @@ func (a *App) clusterOptions() cluster.Options {
 		Nonvoter:        c.Nonvoter,
 		StabilizeAfter:  c.StabilizeAfter,
 		RemoveDeadAfter: c.RemoveDeadAfter,
+		ManualUpgrade:   c.ManualUpgrade,
 		VerifyInterval:  c.VerifyInterval,
 
 		HeartbeatTimeout:  c.RaftHeartbeatTimeout,

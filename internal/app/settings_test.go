@@ -31,6 +31,7 @@ var tested = map[string]string{
 	"nonvoter":          "test/cluster TestNodesComeAndGo",
 	"stabilize-after":   "test/cluster TestMembership",
 	"remove-dead-after": "internal/app TestDeadNodesAreRemoved",
+	"upgrade":           "test/failover TestManualUpgrade",
 
 	"warehouse":            "internal/app TestWarehouseSettings",
 	"warehouse-name":       "internal/app TestWarehouseSettings",

@@ -86,7 +86,8 @@ func labelsOf(rec *state.Labels, revision uint64) Labels {
 func (k *kind[R]) changeLabels(ctx context.Context, c *Catalog, ch ledger.Change, warehouse string, id Identifier, change LabelsChange) (uint64, error) {
 	res, err := k.change(ctx, c, ch, warehouse, id, "label", func(_ context.Context, p *plan) error {
 		if p.View.CommandVersion < command.LabelsVersion {
-			return ledger.Refuse(ledger.KindUnavailable, "Labels need this release on all nodes: upgrade the others (floeberg cluster status names them); nothing was changed")
+			return ledger.Refuse(ledger.KindUnavailable, "Labels need this release on all nodes: upgrade the others (floeberg cluster status names them), "+
+				"and with --upgrade manual run floeberg cluster upgrade finish; nothing was changed")
 		}
 		e, err := k.find(p.View, p.wh, id)
 		if err != nil {

@@ -75,6 +75,7 @@ func wants(t *testing.T) map[string]want {
 		"nonvoter":             {value: "true", inFile: "true", got: func(c *config.Config) any { return c.Nonvoter }, want: true, with: map[string]string{"join": "a:1"}},
 		"stabilize-after":      {value: "3s", inFile: `"3s"`, got: func(c *config.Config) any { return c.StabilizeAfter }, want: 3 * time.Second},
 		"remove-dead-after":    {value: "1h", inFile: `"1h"`, got: func(c *config.Config) any { return c.RemoveDeadAfter }, want: time.Hour},
+		"upgrade":              {value: "manual", inFile: `"manual"`, got: func(c *config.Config) any { return c.ManualUpgrade }, want: true},
 		"warehouse":            str("s3://bucket/wh", func(c *config.Config) any { return c.Warehouse }),
 		"warehouse-name":       str("prod", func(c *config.Config) any { return c.WarehouseName }),
 		"s3-endpoint":          str("http://minio:9000", func(c *config.Config) any { return c.S3.Endpoint }),

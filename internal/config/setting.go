@@ -173,6 +173,14 @@ func membershipSettings() []Setting {
 			Name: "remove-dead-after", Default: "0s", Usage: "remove a voter that has been dead for this long, if at least three others remain; 0s never does", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.RemoveDeadAfter }, 0, 30*24*time.Hour),
 		},
+		{
+			Name: "upgrade", Default: "automatic",
+			Usage: `when an upgrade becomes final: automatic, once all nodes run the new program, or manual, with "cluster upgrade finish"; one manual node is enough`,
+			parse: func(c *Config, value string) error {
+				c.ManualUpgrade = value == "manual"
+				return oneOf(new(string), value, "automatic", "manual")
+			},
+		},
 	}
 }
 

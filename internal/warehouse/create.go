@@ -123,7 +123,8 @@ func setPathStyle(rec *state.Warehouse, byPath *bool) {
 func checkHostStyle(v *state.View, rec *state.Warehouse) error {
 	if rec.GetStore().GetHostStyle() && v.CommandVersion < command.HostStyleVersion {
 		return ledger.Refuse(ledger.KindUnavailable, "A path_style of false needs this release on all nodes: "+
-			"upgrade the others (floeberg cluster status names them), or leave it out; nothing was changed")
+			"upgrade the others (floeberg cluster status names them), and with --upgrade manual run floeberg cluster upgrade finish; "+
+			"or leave it out; nothing was changed")
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func TestPathStyle(t *testing.T) {
 	}
 	q.PathStyle = new(false)
 	_, err := y.Create(t.Context(), by(""), q)
-	refused(t, err, ledger.KindUnavailable, "upgrade the others")
+	refused(t, err, ledger.KindUnavailable, "floeberg cluster upgrade finish")
 	q.PathStyle = nil
 	want(y.create(q), false, false)
 	_, err = y.Update(t.Context(), by(""), warehouse.Update{Name: "w", PathStyle: new(false)})

@@ -21,5 +21,6 @@ var (
 	errTakenOver = errors.New("another node works on this restore")
 	// errRefused is returned when the state machine rejects the snapshot.
 	errRefused = errors.New("the state machine rejects the snapshot: it is damaged, " +
-		"or of a cluster that uses newer commands than some node of this one knows")
+		"or of a cluster that uses newer commands than some node of this one knows; " +
+		"upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish")
 )

@@ -27,6 +27,8 @@ type Node struct {
 	ID, Dir, URL string
 	// Program is the program for the next start; "" uses Binary.
 	Program string
+	// Args are added to the command line at the next start.
+	Args []string
 	// Env is added to the environment of the next start, and overrides Options.Env.
 	Env []string
 
@@ -107,14 +109,14 @@ func (n *Node) Start() error {
 		return fmt.Errorf("opening the log of %s: %w", n.ID, err)
 	}
 	defer log.Close() // the child has its own copy
-	cmd := exec.Command(path, append([]string{
+	cmd := exec.Command(path, slices.Concat([]string{
 		"serve",
 		"--node-id", n.ID,
 		"--data-dir", n.Dir,
 		"--http-listen", n.http,
 		"--cluster-listen", n.cluster,
 		"--gossip-listen", n.gossip,
-	}, n.args...)...)
+	}, n.args, n.Args)...)
 	cmd.Env = slices.Concat(os.Environ(), n.env, n.Env)
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := n.host.Start(cmd); err != nil {

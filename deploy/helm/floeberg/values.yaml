@@ -15,6 +15,8 @@ settings:
   cluster-cert: /etc/floeberg/node.crt
   cluster-key: /etc/floeberg/node.key
   secret-key: env://SECRET_KEY
+  # Lets the pods go back to the older image until "floeberg cluster upgrade finish". Older images refuse this setting.
+  # upgrade: manual
 
 # The Secret whose entries become environment variables: FLOEBERG_BOOTSTRAP_KEY (the first admin key), FLOEBERG_GOSSIP_KEY,
 # SECRET_KEY, and credentials of the object store such as FLOEBERG_S3_SECRET_ACCESS_KEY.

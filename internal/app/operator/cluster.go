@@ -130,6 +130,12 @@ func (c *Cluster) Demote(ctx context.Context, id string) error {
 	return membershipError(id, c.Node.Demote(ctx, id))
 }
 
+// FinishUpgrade implements management.Cluster.
+func (c *Cluster) FinishUpgrade(ctx context.Context) (uint32, error) {
+	version, err := c.Node.FinishUpgrade(ctx)
+	return version, membershipError(c.NodeID(), err)
+}
+
 // Verify implements management.Cluster.
 func (c *Cluster) Verify(ctx context.Context, deep bool) (*management.ClusterVerification, error) {
 	v, err := c.Node.Verify(ctx, deep)

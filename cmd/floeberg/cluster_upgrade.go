@@ -1,0 +1,34 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
+func clusterUpgradeCommand(connect connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "upgrade",
+		Short: "Finish an upgrade of nodes that run with --upgrade manual",
+		Args:  noArgs,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(&cobra.Command{
+		Use:   "finish",
+		Short: "Make an upgrade final: use the new formats and features",
+		Long: `Make an upgrade final: use the new formats and features. Afterwards the older program
+refuses the data folders. While one node runs with --upgrade manual, the cluster waits for
+this command. All members must answer and run the new program; the refusal names the others.`,
+		Args: noArgs,
+		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
+			return postAndPrint(cmd, r, clusterPath+"/upgrade/finish", nil, func(w io.Writer, done *management.FinishedUpgrade) error {
+				_, err := fmt.Fprintln(w, "the upgrade is finished: the cluster uses command version", done.CommandVersion)
+				return err
+			})
+		}),
+	})
+	return cmd
+}
