@@ -26,6 +26,8 @@ type Remains struct {
 	store *raftstore.Store
 	opts  raftstore.Options
 	facts Facts
+	// committedRevision is the revision before Replay, which applies entries that may be uncommitted.
+	committedRevision uint64
 }
 
 // Facts are the end of a node's log and the members that it knows.
@@ -203,6 +205,11 @@ const replayBatch = 64
 // which of the last entries a majority had, so all of them count, as in raft's own
 // recovery.
 func (r *Remains) Replay(ctx context.Context, machine *fsm.Machine) error {
+	before, err := machine.Metrics()
+	if err != nil {
+		return err
+	}
+	r.committedRevision = before.Revision
 	applied, _ := machine.Applied()
 	_, last, err := r.store.Log().Bounds()
 	if err != nil {
@@ -248,7 +255,7 @@ func (r *Remains) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 		return 0, err
 	}
 	id := uuid.New()
-	if err := machine.SkipRevisions(id[:]); err != nil {
+	if err := machine.SkipRevisions(id[:], r.committedRevision); err != nil {
 		return 0, err
 	}
 	version, _ := machine.CommandVersions()

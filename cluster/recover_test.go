@@ -145,6 +145,36 @@ func leaveOneUntold(t *testing.T, c *clustertest.Cluster, name string) int {
 	}
 }
 
+// A leader that was cut off has a change that the majority dropped. The majority gave its revision to another change,
+// which clients saw. A recovery from that leader applies the first change, with another revision.
+func TestRecoverWithUncommittedChanges(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 3})
+		survivor, other := c.Leader(), c.Follower()
+		kept := mustPropose(t, c.Node(survivor), put("kept", "1")).Revision
+		c.Isolate(survivor)
+		if _, err := c.Node(survivor).Propose(within(t, time.Second), put("a", "dropped")); !errors.Is(err, cluster.ErrUnknown) {
+			t.Fatalf("a proposal without a majority: %v", err)
+		}
+		seen := mustPropose(t, c.Node(other), put("a", "seen")).Revision
+		for i := range 3 {
+			c.StopNode(i)
+		}
+		recoverNode(t, c, survivor)
+		c.StartNode(survivor)
+		awaitReady(c, survivor)
+		n := c.Node(survivor)
+		value, revision, err := read(t.Context(), n, cluster.Linearizable, "a")
+		if err != nil || value != "dropped" || revision <= seen {
+			t.Errorf("a is %q at revision %d, %v; clients saw another value at %d", value, revision, err, seen)
+		}
+		if next := mustPropose(t, n, put("a", "next", atRevision("a", revision), atRevision("kept", kept))); next.Revision <= revision {
+			t.Errorf("revision %d follows %d", next.Revision, revision)
+		}
+	})
+}
+
 // After the loss of two of three nodes, the remaining one has all acknowledged writes and continues
 // alone: with its state, from a snapshot and the log, or from the log alone.
 func TestRecover(t *testing.T) {

@@ -4,7 +4,10 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/zeebo/xxh3"
+
+	"github.com/floeberg/floeberg/fsm/command"
 )
 
 // A restore or a recovery continues an earlier state. The lost history went on from that state too, and so may other
@@ -23,9 +26,13 @@ const (
 // revisionsToSkip returns how many revisions the continuation with a random id skips.
 func revisionsToSkip(id []byte) uint64 { return leastSkip + xxh3.Hash(id)%skipRange }
 
-// SkipRevisions advances the revision for the recovery with a random id. It changes the state without an entry, so no
-// raft instance may use the machine, and other nodes must get the state by a snapshot.
-func (m *Machine) SkipRevisions(id []byte) (err error) {
+// SkipRevisions advances the revision for the recovery with a random id. committed is the last revision that a
+// majority is known to have had. Values with later ones move too, because the majority may have dropped their entries
+// and used these revisions for other changes.
+//
+// It changes the state without an entry, so no raft instance may use the machine, and other nodes must get the state
+// by a snapshot.
+func (m *Machine) SkipRevisions(id []byte, committed uint64) (err error) {
 	m.applying.Lock()
 	defer m.applying.Unlock()
 	if err := m.Failure(); err != nil {
@@ -39,9 +46,31 @@ func (m *Machine) SkipRevisions(id []byte) (err error) {
 	b := newBatch(s, m.pos.Load(), m.nextExpiry)
 	defer func() { err = errors.Join(err, b.close()) }()
 	b.moved = true
-	b.pos.revision += revisionsToSkip(id)
-	if err := b.writeBookkeeping(); err != nil {
+	if err := b.skipRevisions(s.db, committed, revisionsToSkip(id)); err != nil {
 		return fmt.Errorf("fsm: skip revisions: %w", err)
 	}
 	return m.commit(s, b)
+}
+
+// skipRevisions adds skip to all revisions after one.
+func (b *batch) skipRevisions(stored pebble.Reader, after, skip uint64) error {
+	for row, err := range scan(stored, []byte{command.FirstOpenSpace}, nil) {
+		if err != nil {
+			return err
+		}
+		v, err := parseValue(row.value)
+		if err != nil {
+			return err
+		}
+		if v.revision <= after {
+			continue
+		}
+		v.revision += skip
+		b.value = appendValue(b.value[:0], v)
+		if err := b.set(row.key, b.value); err != nil {
+			return err
+		}
+	}
+	b.pos.revision += skip
+	return b.writeBookkeeping()
 }
