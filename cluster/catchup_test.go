@@ -73,7 +73,7 @@ func comeBack(t *testing.T, adjust func(o *cluster.Options), meanwhile func(c *c
 		},
 	})
 	back = r.Follower()
-	r.KillNode(back)
+	r.StopNode(back) // after a crash, its start would wait for the machine
 	meanwhile(r.Cluster)
 	r.StartNode(back)
 	r.node = r.Node(back)

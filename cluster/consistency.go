@@ -4,7 +4,7 @@ package cluster
 var consistencies = [...]string{Linearizable: "linearizable", Bounded: "bounded", Stale: "stale"}
 
 // String returns the name that settings and requests use.
-func (c Consistency) String() string { return consistencies[c] }
+func (c Consistency) String() string { return consistencies[min(c, Stale)] }
 
 // ParseConsistency returns the consistency of a name.
 func ParseConsistency(name string) (c Consistency, ok bool) {

@@ -24,8 +24,10 @@ var (
 	ErrClosed = port.ErrClosed
 	// ErrInUse is returned when another process holds the data folder.
 	ErrInUse = raftstore.ErrInUse
-	// ErrLogLost is returned when the state machine is ahead of the log.
+	// ErrLogLost is returned when the node's files show that the log has lost entries, its term or its vote.
 	ErrLogLost = raftstore.ErrLogLost
+	// ErrUnsettled is returned with ErrUnavailable when an answer could be older than one from before the start.
+	ErrUnsettled = errors.New("since its start this node may lack data that it has shown before; it waits for a leader")
 	// ErrLogCut is returned when a snapshot has replaced entries of the log.
 	ErrLogCut = errors.New("cluster: the entry was cut off the log")
 	// ErrTooOld is returned when the log holds commands that this program does not know.

@@ -139,7 +139,7 @@ func TestDamagedLogDoesNotStart(t *testing.T) {
 	})
 }
 
-// Raft gets a large entry without its data, so its damage is found when it is applied.
+// Raft gets a large entry without its data, but the damage is found before it is applied again.
 func TestDamagedLargeEntryIsNotApplied(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -153,17 +153,9 @@ func TestDamagedLargeEntryIsNotApplied(t *testing.T) {
 		c.StopNode(i)
 		loseState(t, c.Dir(i))
 		flipByte(t, filepath.Join(c.Dir(i), "raft", "raft.db"), "damaged-on-one-node-")
-		c.StartNode(i)
-		c.Await("the node to stop", func() string {
-			if err := c.Halted(i); !errors.Is(err, cluster.ErrDamaged) {
-				return fmt.Sprint(err)
-			}
-			return ""
-		})
-		if index, _ := c.Machine(i).Applied(); index >= res.Index {
-			t.Errorf("entry %d is applied", index)
+		if err := c.TryStartNode(i); !errors.Is(err, cluster.ErrDamaged) || !strings.Contains(err.Error(), fmt.Sprint("log entry ", res.Index)) {
+			t.Errorf("the start: %v", err)
 		}
-		c.StopNode(i)
 		mustPropose(t, c.Node(c.Leader()), put("b", "2"))
 	})
 }

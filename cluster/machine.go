@@ -83,6 +83,7 @@ var _ raft.BatchingFSM = (*watchedMachine)(nil)
 // ApplyBatch implements raft.BatchingFSM.
 func (m *watchedMachine) ApplyBatch(logs []*raft.Log) []any {
 	m.before()
+	m.log.MarkCommitted(logs[len(logs)-1])
 	start := time.Now()
 	results := make([]any, 0, len(logs))
 	for len(results) < len(logs) {

@@ -51,6 +51,7 @@ type Node struct {
 	consensus     *consensus
 	configuration *configuration // the last committed one
 	catchUp       *catchUp
+	unsettled     *unsettled
 	admission     *admission
 
 	// These do the node's work.

@@ -57,7 +57,7 @@ func (n *Node) makeReads(streams *raftStreams) {
 	}
 	n.readIndexes.open()
 	n.reads = &reads{
-		life: n.life, machine: n.machine, inCluster: n.inCluster, readIndex: n.readIndexes.readIndex,
+		life: n.life, machine: n.machine, inCluster: n.inCluster, readIndex: n.readIndexes.readIndex, unsettled: n.unsettled.check,
 		writes: n.store.Writes(), progress: n.catchUp, readyDelay: n.opts.ReadyDelay, checkDisk: n.consensus.checkDisk,
 	}
 	n.probe = &probe{

@@ -20,8 +20,10 @@ const (
 	Linearizable Consistency = iota
 	// Bounded reads show everything that was acknowledged a given time before.
 	Bounded
-	// Stale reads show the state that this node has.
+	// Stale reads show the state that this node has, and are refused if that could be older than an earlier answer.
 	Stale
+	// Local is Stale without that refusal, for work whose result is checked again. Clients can't ask for it.
+	Local
 )
 
 // reads gives a node's state to readers. There are two kinds of state:
@@ -37,6 +39,7 @@ type reads struct {
 		viewer
 	}
 	inCluster func() bool
+	unsettled func() error
 	readIndex func(context.Context) (uint64, error)
 	// writes, progress and readyDelay show whether this node's disk can follow the leader.
 	writes     *raftstore.Writes
@@ -68,6 +71,11 @@ func (r *reads) view(ctx context.Context, c Consistency, maxStaleness time.Durat
 	}
 	switch c {
 	case Stale:
+		if err := r.unsettled(); err != nil {
+			return nil, err
+		}
+		return r.machine.View()
+	case Local:
 		return r.machine.View()
 	case Bounded:
 		if p := r.lastProof(); p != nil && time.Since(p.at) <= maxStaleness {
@@ -109,6 +117,9 @@ func (r *reads) provenView(ctx context.Context) (*state.View, error) {
 func (n *Node) ReadyForReads() error {
 	if n.draining.Load() || n.broken.Load() || n.life.isRemoved() || !n.InCluster() {
 		return n.Ready()
+	}
+	if n.StaleRefusal() != nil {
+		return fmt.Errorf("%w: %w", ErrNotReady, ErrUnsettled)
 	}
 	view, err := n.reads.view(n.life.ctx, Stale, 0)
 	if err != nil {

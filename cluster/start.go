@@ -38,8 +38,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	var found atomic.Pointer[gossip.Gossip] // some parts need gossip and start before it
 	logger := logging.NewRaft(n.opts.Logger)
 	logger.IsStopped = func(node string) bool { return found.Load().IsStopped(node) }
-	noRestore, err := n.openStore(logger)
-	if err != nil {
+	if err := n.openStore(ctx, logger); err != nil {
 		return err
 	}
 	// Before the port opens, so that nodes of another cluster are refused.
@@ -51,7 +50,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := n.startRaft(streams, logger, noRestore); err != nil {
+	if err := n.startRaft(streams, logger); err != nil {
 		return err
 	}
 	n.gossip, err = gossip.Start(ctx, gossip.Options{
@@ -69,20 +68,26 @@ func (n *Node) start(ctx context.Context) (err error) {
 	return nil
 }
 
-// openStore opens raft's files and checks them against the state machine. noRestore is set if raft can start without
-// restoring a snapshot.
-func (n *Node) openStore(logger *logging.Raft) (noRestore bool, err error) {
+// openStore opens raft's files, checks them against the state machine, and applies the committed entries.
+func (n *Node) openStore(ctx context.Context, logger *logging.Raft) (err error) {
 	n.store, err = raftstore.Open(raftstore.Options{
 		Dir: n.opts.Dir, Watch: n.opts.Disk.Do, Logger: logger, Damaged: n.halt, Configured: n.configuration.update,
 		Received: func(bytes int) { n.catchUp.received.Add(int64(bytes)) }, SnapshotTaken: n.opts.Events.SnapshotTaken,
 	})
 	if err != nil {
-		return false, err
+		return err
 	}
-	if noRestore, err = n.store.Check(n.machine); err != nil {
-		return false, err
+	if _, err := n.store.Check(n.machine); err != nil {
+		return err
 	}
-	return noRestore, checkKnown(n.store.Log(), newestCommand(n.machine))
+	if err := checkKnown(n.store.Log(), newestCommand(n.machine)); err != nil {
+		return err
+	}
+	if err := n.store.Replay(ctx, n.machine); err != nil {
+		return err
+	}
+	n.unsettled, err = findUnsettled(ctx, n.store, n.machine, n.catchUp)
+	return err
 }
 
 // openPort opens the cluster port, and makes the parts that use it before gossip has started.
@@ -106,7 +111,7 @@ func (n *Node) openPort(found *atomic.Pointer[gossip.Gossip]) (_ *raftStreams, e
 }
 
 // startRaft starts raft with its transport, and observes it.
-func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft, noRestore bool) (err error) {
+func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft) (err error) {
 	var ref atomic.Pointer[raft.Raft] // the transport is made before raft
 	n.transport, err = transport.New(transport.Options{
 		Streams: streams, Closed: n.port.Raft().Closed(), Load: n.store.Log().Load, Logger: logger,
@@ -122,7 +127,7 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft, noRestore b
 		before: n.transport.Announce, after: n.opts.Events.Applied,
 		damaged: n.stopForGood,
 	}
-	if n.raft, err = n.store.Start(n.raftConfig(logger, noRestore), watched, n.transport); err != nil {
+	if n.raft, err = n.store.Start(n.raftConfig(logger), watched, n.transport); err != nil {
 		return fmt.Errorf("cluster: raft: %w", err)
 	}
 	ref.Store(n.raft)
@@ -197,7 +202,7 @@ func (n *Node) observe(ctx context.Context, seen <-chan raft.Observation) {
 	}
 }
 
-func (n *Node) raftConfig(logger *logging.Raft, noRestore bool) *raft.Config {
+func (n *Node) raftConfig(logger *logging.Raft) *raft.Config {
 	conf := raft.DefaultConfig()
 	conf.LocalID = raft.ServerID(n.opts.ID)
 	conf.HeartbeatTimeout = n.opts.HeartbeatTimeout
@@ -208,7 +213,7 @@ func (n *Node) raftConfig(logger *logging.Raft, noRestore bool) *raft.Config {
 	conf.SnapshotInterval = n.opts.SnapshotInterval
 	conf.SnapshotThreshold = n.opts.SnapshotThreshold
 	conf.TrailingLogs = n.opts.TrailingLogs
-	conf.NoSnapshotRestoreOnStart = noRestore
+	conf.NoSnapshotRestoreOnStart = true // openStore has done it
 	conf.NoLegacyTelemetry = true
 	// memberCheck ends raft after a removal, and logs the reason.
 	conf.ShutdownOnRemove = false

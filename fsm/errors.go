@@ -21,3 +21,8 @@ var (
 	// ErrReservedKey is returned when a view is asked for a key that belongs to the machine.
 	ErrReservedKey = errors.New("fsm: key in a reserved keyspace")
 )
+
+// rebuildHint explains how to repair a damaged state in the machine's folder.
+func rebuildHint(dir string) string {
+	return "move " + dir + " away and start again: the state is rebuilt from the log and the snapshot"
+}

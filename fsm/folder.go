@@ -97,7 +97,7 @@ func (f *folder) checkFormat() error {
 	number, ok := strings.CutPrefix(strings.TrimSpace(text), formatMagic)
 	format, err := strconv.Atoi(number)
 	if !ok || err != nil || format < 1 {
-		return fmt.Errorf("%w: %s has no valid format number", ErrCorrupt, f.path(formatFile))
+		return fmt.Errorf("%w: %s has no valid format number; %s", ErrCorrupt, f.path(formatFile), rebuildHint(f.dir))
 	}
 	if format > FolderFormat {
 		return fmt.Errorf("%w: data folder %s has format %d, this program supports formats up to %d",
@@ -116,8 +116,8 @@ func (f *folder) readCurrent() (string, error) {
 			return "", err
 		}
 		if len(states) > 0 {
-			return "", fmt.Errorf("%w: %s is missing although %s exists: restore the file, or move %s away: the state is rebuilt from the log and the snapshot",
-				ErrCorrupt, f.path(currentFile), f.path(states[0]), f.dir)
+			return "", fmt.Errorf("%w: %s is missing although %s exists: restore the file, or %s",
+				ErrCorrupt, f.path(currentFile), f.path(states[0]), rebuildHint(f.dir))
 		}
 		first := stateName(1)
 		return first, f.replace(currentFile, first+"\n")
@@ -127,7 +127,7 @@ func (f *folder) readCurrent() (string, error) {
 	}
 	name := strings.TrimSpace(text)
 	if _, ok := stateNumber(name); !ok {
-		return "", fmt.Errorf("%w: %s does not name a state folder", ErrCorrupt, f.path(currentFile))
+		return "", fmt.Errorf("%w: %s does not name a state folder; %s", ErrCorrupt, f.path(currentFile), rebuildHint(f.dir))
 	}
 	return name, nil
 }

@@ -1,20 +1,31 @@
 package fsm
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
 
 // halt stops the machine for good: it applies nothing any more, and waiting calls return the error. Only the first
 // reason counts.
 func (m *Machine) halt(err error) {
-	if m.setFailed(err) {
+	if err = m.withHint(err); m.setFailed(err) {
 		m.opts.Halt(err)
 	}
 }
 
 // haltAsync is halt for callers that hold a lock of the storage engine.
 func (m *Machine) haltAsync(err error) {
-	if m.setFailed(err) {
+	if err = m.withHint(err); m.setFailed(err) {
 		go m.opts.Halt(err)
 	}
+}
+
+// withHint adds the repair to the error of a damaged state.
+func (m *Machine) withHint(err error) error {
+	if !errors.Is(err, ErrCorrupt) {
+		return err
+	}
+	return fmt.Errorf("%w; %s", err, rebuildHint(m.opts.Dir))
 }
 
 func (m *Machine) setFailed(err error) bool {

@@ -84,7 +84,7 @@ func Open(opts Options) (_ *Machine, err error) {
 	}
 	pos, err := readMoment(s.db)
 	if err != nil {
-		err = openError(f.path(name), err)
+		err = m.openError(f.path(name), err)
 	} else {
 		err = m.checkVersion(pos)
 	}

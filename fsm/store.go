@@ -30,7 +30,7 @@ func (m *Machine) openStore(name string) (*store, error) {
 	}
 	db, err := openEngine(dir, opts)
 	if err != nil {
-		return nil, openError(dir, err)
+		return nil, m.openError(dir, err)
 	}
 	s := &store{db: db, name: name, machine: m, recent: recent{values: make(map[string]recentValue)}}
 	s.refs.Store(1)
@@ -38,11 +38,11 @@ func (m *Machine) openStore(name string) (*store, error) {
 }
 
 // openError returns the error for a state that can't be opened.
-func openError(dir string, err error) error {
+func (m *Machine) openError(dir string, err error) error {
 	if pebble.IsCorruptionError(err) {
-		return fmt.Errorf("%w: damaged file in %s: %w", ErrCorrupt, dir, err)
+		return fmt.Errorf("%w: damaged file in %s: %w; %s", ErrCorrupt, dir, err, rebuildHint(m.opts.Dir))
 	}
-	return fmt.Errorf("fsm: open the state in %s: %w", dir, err)
+	return fmt.Errorf("fsm: open the state in %s: %w; if a file there is missing or damaged, %s", dir, err, rebuildHint(m.opts.Dir))
 }
 
 // retain adds a reference. The caller must know that there is another one.

@@ -2,15 +2,11 @@ package journal
 
 import (
 	"encoding/binary"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 
 	"github.com/zeebo/xxh3"
 )
 
-// A batch in the file is a frame, and zeros up to the end of its last block:
+// A batch in the file is a frame, and filler up to the end of its last block:
 //
 //	magic 8 | xxh3 of everything behind it 8 | journal 8 | sequence 8 | first index 8 | bytes of the values 8 | values
 //	value: length 4 | content
@@ -41,67 +37,30 @@ func appendFrame(to []byte, journal uint64, b *Batch) []byte {
 	}
 	binary.BigEndian.PutUint64(to[headerBytes-8:], uint64(len(to)-headerBytes))
 	binary.BigEndian.PutUint64(to[len(magic):], xxh3.Hash(to[len(magic)+8:]))
-	return append(to, make([]byte, -len(to)&(blockBytes-1))...)
+	return append(to, filler[:-len(to)&(blockBytes-1)]...)
 }
 
-// parseFrame returns the batch that data begins with. ok is false unless a whole frame of the journal is there.
-func parseFrame(data []byte, journal uint64) (b Batch, ok bool) {
+// parseFrame returns the batch that data begins with, and its journal. ok is false unless a whole frame is there.
+func parseFrame(data []byte) (b Batch, journal uint64, ok bool) {
 	if len(data) < headerBytes || string(data[:len(magic)]) != magic {
-		return b, false
+		return b, 0, false
 	}
 	field := func(i int) uint64 { return binary.BigEndian.Uint64(data[len(magic)+8*i:]) }
 	sum, size := field(0), field(4)
-	if field(1) != journal || size > uint64(len(data)-headerBytes) || xxh3.Hash(data[len(magic)+8:headerBytes+int(size)]) != sum {
-		return b, false
+	if size > uint64(len(data)-headerBytes) || xxh3.Hash(data[len(magic)+8:headerBytes+int(size)]) != sum {
+		return b, 0, false
 	}
 	b.sequence, b.First = field(2), field(3)
 	for values := data[headerBytes : headerBytes+int(size)]; len(values) > 0; {
 		if len(values) < lengthBytes {
-			return b, false
+			return b, 0, false
 		}
 		end := lengthBytes + int(binary.BigEndian.Uint32(values))
 		if end > len(values) {
-			return b, false
+			return b, 0, false
 		}
 		b.Values = append(b.Values, values[lengthBytes:end])
 		values = values[end:]
 	}
-	return b, true
-}
-
-// Read returns the batches behind a position, after a crash. A batch counts only if it is whole. The last one may be
-// missing: its write was interrupted, so that nobody relies on it. Each was written after the sync of the one before.
-// So if one is missing in front of another, or the file is, acknowledged values are damaged. Then the error is no fs.PathError.
-func Read(path string, moved Position) ([]Batch, error) {
-	data, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, errors.New("the file is missing")
-	}
-	if err != nil {
-		return nil, err
-	}
-	if len(data) != fileBlocks*blockBytes {
-		return nil, fmt.Errorf("it has %d bytes, not %d", len(data), fileBlocks*blockBytes)
-	}
-	found := make(map[uint64]Batch)
-	for len(data) > 0 {
-		b, ok := parseFrame(data, moved.Journal)
-		if ok && b.sequence > moved.Sequence {
-			found[b.sequence] = b
-		}
-		blocks := uint64(1)
-		if ok {
-			blocks = blocksOf(b.Values)
-		}
-		data = data[blocks*blockBytes:]
-	}
-	batches := make([]Batch, 0, len(found))
-	for sequence := moved.Sequence + 1; len(batches) < len(found); sequence++ {
-		b, ok := found[sequence]
-		if !ok {
-			return nil, fmt.Errorf("batch %d is damaged", sequence)
-		}
-		batches = append(batches, b)
-	}
-	return batches, nil
+	return b, field(1), len(b.Values) > 0
 }

@@ -3,8 +3,8 @@
 package journal
 
 import (
+	"bytes"
 	"errors"
-	"math/rand/v2"
 	"os"
 	"sort"
 	"sync"
@@ -59,9 +59,9 @@ func (j *Journal) Create(path string) error {
 		return err
 	}
 	// The sync of a batch is fast if the file has all its blocks already, and not only their number.
-	zeros := make([]byte, maxBlocks*blockBytes)
-	for at := 0; at < fileBlocks*blockBytes && err == nil; at += len(zeros) {
-		_, err = file.WriteAt(zeros, int64(at))
+	unused := bytes.Repeat(filler, maxBlocks)
+	for at := 0; at < fileBlocks*blockBytes && err == nil; at += len(unused) {
+		_, err = file.WriteAt(unused, int64(at))
 	}
 	if err == nil {
 		err = errors.Join(file.Sync(), disk.SyncParent(path))
@@ -71,12 +71,12 @@ func (j *Journal) Create(path string) error {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.file, j.last = file, Position{Journal: rand.Uint64() | 1}
+	j.file, j.last = file, Position{Journal: newJournal()}
 	return nil
 }
 
-// Append writes a batch. It returns ErrFull if the batch is too large, does not continue the last one, or must wait
-// until others have moved. It must not be called concurrently.
+// Append writes a batch. It returns ErrFull if the batch is too large, has a sector of zeros, does not continue the last
+// one, or must wait until others have moved. It must not be called concurrently.
 func (j *Journal) Append(first uint64, values [][]byte) error {
 	b := Batch{First: first, Values: values}
 	blocks := blocksOf(values)
@@ -88,6 +88,9 @@ func (j *Journal) Append(first uint64, values [][]byte) error {
 		return ErrFull
 	}
 	j.frame = appendFrame(j.frame[:0], id, &b)
+	if zeroSector(j.frame) >= 0 {
+		return ErrFull
+	}
 	_, err := file.WriteAt(j.frame, int64(b.block%fileBlocks*blockBytes))
 	if err == nil {
 		err = disk.SyncData(file)

@@ -114,7 +114,7 @@ func TestInterruptedWrite(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		for range rapid.IntRange(0, 10).Draw(t, "batches") {
 			size := rapid.SampledFrom([]int{0, 10, 2_000, 4_044, 4_045, 30_000, 200_000}).Draw(t, "size")
-			if ok, err := d.append(bytes.Repeat([]byte{byte(size)}, size), []byte("second")); err != nil {
+			if ok, err := d.append(bytes.Repeat([]byte{byte(size) | 1}, size), []byte("second")); err != nil {
 				t.Fatal(err)
 			} else if !ok || rapid.IntRange(0, 9).Draw(t, "move") == 0 {
 				d.move()
@@ -145,7 +145,7 @@ func TestInterruptedWrite(t *testing.T) {
 				written++
 			}
 		}
-		// It can be whole without the zeros behind it.
+		// It can be whole without the filler behind it.
 		got, err := d.readFrom(t, torn)
 		if err != nil || got != accepted+2 && (got != accepted || written == len(changed)) {
 			t.Fatalf("%d of %d sectors written: %d values, %d were accepted before, %v", written, len(changed), got, accepted, err)
@@ -159,7 +159,7 @@ func TestFullJournal(t *testing.T) {
 	d := open(t)
 	fill := func(most int) {
 		for i := range most {
-			ok, err := d.append(bytes.Repeat([]byte{byte(len(d.accepted))}, 30_000+20_000*(i%9)))
+			ok, err := d.append(bytes.Repeat([]byte{byte(len(d.accepted)), 1}, 15_000+10_000*(i%9)))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -237,12 +237,37 @@ func TestFlippedByte(t *testing.T) {
 	}
 }
 
+// Zeros in place of the last batches are damage. In a journal of an earlier release they are unused space.
+func TestZeroedEnd(t *testing.T) {
+	t.Parallel()
+	d := open(t)
+	if ok, err := d.append(make([]byte, 2_000)); ok || err != nil {
+		t.Fatalf("a batch that looks like damage was accepted: %t, %v", ok, err)
+	}
+	for range 3 {
+		if ok, err := d.append([]byte("value")); !ok || err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, zeroed := range [][2]int{{2 * 4096, 2*4096 + 512}, {2*4096 + 20, 3 * 4096}, {4096, 4 << 20}, {0, 4 << 20}} {
+		file := content(t, d.path)
+		clear(file[zeroed[0]:zeroed[1]])
+		if got, err := d.readFrom(t, file); err == nil {
+			t.Errorf("zeros from byte %d to %d: %d values and no error", zeroed[0], zeroed[1], got)
+		}
+	}
+	d.position.Journal |= 1
+	if got, err := d.readFrom(t, make([]byte, 4<<20)); err != nil || got != 0 {
+		t.Errorf("an unused journal of an earlier release: %d values, %v", got, err)
+	}
+}
+
 // Whatever the disk does to the file, Read returns no value that was not written, and does not panic.
 func TestDamagedFile(t *testing.T) {
 	t.Parallel()
 	d := open(t)
 	for i := range 20 {
-		if ok, err := d.append(bytes.Repeat([]byte{byte(i)}, 1_000*i)); !ok || err != nil {
+		if ok, err := d.append(bytes.Repeat([]byte{byte(i + 1)}, 1_000*i)); !ok || err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // backgroundWrite is a move of the journal: hundreds of system calls, for which nobody waits.
 var backgroundWrite = disk.Access{Part: disk.RaftLog, Patience: 5 * time.Second}
 
-// valueWrite is a write of the term or the vote.
+// valueWrite is a write of the term, the vote or the marks.
 var valueWrite = disk.Access{Part: disk.RaftLog}
 
 // entriesWrite returns the access that stores entries.

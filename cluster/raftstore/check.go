@@ -3,6 +3,7 @@ package raftstore
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 )
 
 // State is the state machine that log and snapshots must match.
@@ -14,7 +15,7 @@ type State interface {
 }
 
 // Check returns an error if the state machine does not match log and snapshots. noRestore
-// is set if raft can start without restoring a snapshot.
+// is set if the state needs no snapshot.
 func (s *Store) Check(machine State) (noRestore bool, err error) {
 	first, last, err := s.Log().Bounds()
 	if err != nil {
@@ -24,43 +25,52 @@ func (s *Store) Check(machine State) (noRestore bool, err error) {
 	if err != nil {
 		return false, fmt.Errorf("cluster: snapshots: %w", err)
 	}
-	if last == 0 && snapshot == 0 {
+	if s.file == salvagedFile {
+		return !machine.NeedsRestore(snapshot.index), nil
+	}
+	if first > snapshot.index+1 {
+		return false, fmt.Errorf("%w: %s begins with entry %d, and %s has no undamaged snapshot of what came before; %s",
+			ErrLogLost, s.path(), first, filepath.Join(s.dir, snapshotFolder), RepairHint)
+	}
+	applied, appliedTerm := machine.Applied()
+	committed, end := max(applied, s.Committed()), max(last, snapshot.index)
+	if committed > end {
+		return false, lost(s.path(), "or a snapshot was lost or replaced by an older copy: entry %d was applied, but log and snapshots end at %d", committed, end)
+	}
+	term, err := s.Term()
+	if err != nil {
+		return false, err
+	}
+	if term < appliedTerm {
+		return false, s.lostTerm(term, appliedTerm)
+	}
+	if end == 0 {
 		if err := s.resetBootstrap(); err != nil {
 			return false, err
 		}
 	}
-	if first > snapshot+1 {
-		return false, fmt.Errorf("%w: %s begins with entry %d, and there is no undamaged snapshot of what came before; %s",
-			ErrLogLost, s.path(), first, RepairHint)
-	}
-	s.appliedBefore, _ = machine.Applied()
-	if applied := s.appliedBefore; applied > max(last, snapshot) {
-		return false, fmt.Errorf("%w: entry %d is applied, but log and snapshots end at %d. "+
-			"%s was lost or replaced by an older copy. Put the right one back, or %s", ErrLogLost, applied, max(last, snapshot), s.path(), RepairHint)
-	}
-	return !machine.NeedsRestore(snapshot), nil
+	return !machine.NeedsRestore(snapshot.index), nil
 }
 
-// usable returns the index of the snapshot that raft will start from; 0 if there is none.
-// If the state must be restored, it opens the snapshot before raft does: otherwise raft
-// could silently use an older one.
-func (s *Store) usable(machine State) (index uint64, err error) {
+// usable returns the position of the snapshot that the node will start from; zero if there is none.
+// If the state must be restored, it opens the snapshot, and takes the one before if that is damaged.
+func (s *Store) usable(machine State) (position, error) {
 	for {
 		snaps, err := s.snapshots.List()
 		if err != nil || len(snaps) == 0 {
-			return 0, err
+			return position{}, err
 		}
-		index = snaps[0].Index
+		newest := position{snaps[0].Term, snaps[0].Index}
 		s.opts.Configured(snaps[0].ConfigurationIndex, snaps[0].Configuration.Servers)
-		if !machine.NeedsRestore(index) {
-			return index, nil
+		if !machine.NeedsRestore(newest.index) {
+			return newest, nil
 		}
 		_, stream, err := s.snapshots.Open(snaps[0].ID)
 		if err == nil {
-			return index, stream.Close()
+			return newest, stream.Close()
 		}
 		if !errors.Is(err, ErrDamaged) {
-			return 0, err
+			return position{}, err
 		}
 	}
 }
@@ -81,6 +91,3 @@ func (s *Store) resetBootstrap() error {
 	}
 	return nil
 }
-
-// AppliedBefore returns the last entry that the state had at Check.
-func (s *Store) AppliedBefore() uint64 { return s.appliedBefore }

@@ -43,7 +43,8 @@ func wholeLog(t *testing.T, entries uint64) string {
 	}
 	votes := &stable{s}
 	if err := errors.Join(
-		s.Log().StoreLogs(all), votes.SetUint64(keyTerm, 3), votes.Set([]byte("LastVoteCand"), []byte("node-2")), s.Close(),
+		s.Log().StoreLogs(all), votes.SetUint64(keyTerm, 3), votes.SetUint64(keyVoteTerm, 3), votes.Set(keyCandidate, []byte("node-2")),
+		s.Close(),
 	); err != nil {
 		t.Fatal(err)
 	}
@@ -260,7 +261,7 @@ func TestLogWithoutChecksums(t *testing.T) {
 	}
 	if err := errors.Join(
 		bolt.StoreLogs([]*raft.Log{entryOf(1), entryOf(2)}), bolt.SetUint64(keyTerm, 3),
-		bolt.Set([]byte("LastVoteCand"), []byte("node-2")), bolt.Close(),
+		bolt.SetUint64(keyVoteTerm, 3), bolt.Set(keyCandidate, []byte("node-2")), bolt.Close(),
 	); err != nil {
 		t.Fatal(err)
 	}
@@ -280,7 +281,8 @@ func TestLogWithoutChecksums(t *testing.T) {
 		t.Fatal(err)
 	}
 	var read raft.Log
-	if err := errors.Join(bolt.GetLog(3, &read), bolt.StoreLog(entryOf(4)), bolt.Close()); err != nil || !bytes.Equal(read.Data, entryOf(3).Data) {
+	if err := errors.Join(bolt.GetLog(3, &read), bolt.StoreLogs([]*raft.Log{entryOf(4), sealEntry(entryOf(5))}), bolt.Close()); err != nil ||
+		!bytes.Equal(read.Data, entryOf(3).Data) {
 		t.Fatalf("an earlier program reads entry 3 as %v: %v", read, err)
 	}
 	if s, err = openIn(dir); err != nil {
@@ -351,8 +353,10 @@ func TestDamageEndsRaftWithoutAPanic(t *testing.T) {
 			if next < 0 {
 				return b
 			}
-			at += next
-			b[at] ^= 0x20
+			// Open reads the last entry.
+			if at += next; !bytes.HasPrefix(b[at:], []byte("payload of entry 000060")) {
+				b[at] ^= 0x20
+			}
 		}
 	})
 	s, err := openIn(dir)

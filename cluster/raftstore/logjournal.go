@@ -41,32 +41,31 @@ var storedFormat = func() *codec.MsgpackHandle {
 
 func (s *Store) journalPath() string { return filepath.Join(s.dir, journalFile) }
 
-// recoverJournal moves the entries that a crash has left in the journal.
-func (s *Store) recoverJournal() error {
-	position, err := s.get(keyJournal)
+// readJournal returns the entries that a crash has left in the journal. crashed is set if bolt has a position in it.
+func (s *Store) readJournal() (left []journal.Batch, crashed bool, err error) {
+	moved, err := s.get(keyJournal)
 	if errors.Is(err, errNoKey) {
-		return os.RemoveAll(s.journalPath()) // its entries have moved
+		return nil, false, nil
 	}
 	if err != nil {
-		return err
+		return nil, false, err
 	}
-	if len(position) != 16 {
-		return s.damage.report(s.path(), fmt.Errorf("%s has %d bytes, not 16", keyJournal, len(position)))
+	if len(moved) != 16 {
+		return nil, false, s.damage.report(s.path(), fmt.Errorf("%s has %d bytes, not 16", keyJournal, len(moved)))
 	}
-	left, err := journal.Read(s.journalPath(), journal.Position{
-		Journal: binary.BigEndian.Uint64(position), Sequence: binary.BigEndian.Uint64(position[8:]),
+	left, err = journal.Read(s.journalPath(), journal.Position{
+		Journal: binary.BigEndian.Uint64(moved), Sequence: binary.BigEndian.Uint64(moved[8:]),
 	})
 	var refused *fs.PathError
-	if errors.As(err, &refused) {
-		return err
+	switch {
+	case err == nil, errors.As(err, &refused):
+	case errors.Is(err, journal.ErrOtherJournal):
+		err = lost(s.journalPath(), "and %s are from different starts of this node, so one is an older copy", s.path())
+	default:
+		// A journal is overwritten after its entries have moved, and removed at a clean stop.
+		err = s.damage.report(s.journalPath(), fmt.Errorf("%w (or %s is an older copy)", err, s.path()))
 	}
-	if err != nil {
-		return s.damage.report(s.journalPath(), err)
-	}
-	if err := s.put(left, journal.Position{}); err != nil {
-		return err
-	}
-	return os.RemoveAll(s.journalPath())
+	return left, true, err
 }
 
 // put writes batches of encoded entries to bolt, and the position up to which the journal has moved.
@@ -124,6 +123,14 @@ func (s *Store) storeEntries(entries []*raft.Log) error {
 	if err := s.damage.err(); err != nil {
 		return err
 	}
+	if err := s.storeBatch(batch); err != nil {
+		return err
+	}
+	s.acknowledged.raise(func(m *marks) { m.last = positionOf(entries[len(entries)-1]) })
+	return nil
+}
+
+func (s *Store) storeBatch(batch journal.Batch) error {
 	err := s.journal.Append(batch.First, batch.Values)
 	if err == nil {
 		if s.journal.IsCrowded() {

@@ -52,6 +52,7 @@ func TestLogAfterCrashes(t *testing.T) {
 	random := rand.New(rand.NewPCG(2026, 12))
 	s := newTestStore(t)
 	startJournal(t, s)
+	setTerm(t, s, 1)
 	want := make(map[uint64]*raft.Log)
 	first, last, term := uint64(1), uint64(0), uint64(1)
 	check := func(s *Store, when string) {
@@ -76,12 +77,13 @@ func TestLogAfterCrashes(t *testing.T) {
 			var batch []*raft.Log
 			for range 1 + random.IntN(4) {
 				last++
-				want[last] = &raft.Log{Index: last, Term: term, Data: bytes.Repeat([]byte{byte(step)}, size)}
+				want[last] = &raft.Log{Index: last, Term: term, Data: bytes.Repeat([]byte{byte(step / 8)}, size)}
 				batch = append(batch, want[last])
 			}
 			err = s.Log().StoreLogs(batch)
 		case do < 14: // another leader replaces the end
 			from := first + 1 + random.Uint64N(last-first)
+			setTerm(t, s, term+1)
 			err = s.Log().DeleteRange(from, last)
 			last, term = from-1, term+1
 		case do < 15:

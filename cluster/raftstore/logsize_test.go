@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,7 +16,7 @@ func storeEntries(tb testing.TB, l *Log, from, to uint64, size int) {
 	for from <= to {
 		var batch []*raft.Log
 		for ; from <= to && len(batch) <= 200<<10/size; from++ {
-			batch = append(batch, &raft.Log{Index: from, Term: 1, Data: make([]byte, size)})
+			batch = append(batch, &raft.Log{Index: from, Term: 1, Data: bytes.Repeat([]byte{1}, size)})
 		}
 		if err := l.StoreLogs(batch); err != nil {
 			tb.Fatal(err)

@@ -72,6 +72,11 @@ func (l *Log) deleteNow(low, high uint64) error {
 		if err := l.store.move(); err != nil {
 			return err
 		}
+		if marked := &l.store.acknowledged; high >= marked.get().last.index {
+			if err := marked.lower(func(m *marks) { m.last = m.committed }); err != nil {
+				return err
+			}
+		}
 		return l.store.update(func() error { return l.store.bolt.DeleteRange(low, high) })
 	})
 }

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"reflect"
@@ -65,7 +66,7 @@ func TestNoWriteAfterUnfinishedWrite(t *testing.T) {
 	writes := map[string]func(s *Store) error{
 		"entry":    func(s *Store) error { return s.Log().StoreLog(entryOf(6)) },
 		"deletion": func(s *Store) error { return s.Log().DeleteRange(4, 5) },
-		"term":     func(s *Store) error { return s.set(keyTerm, make([]byte, 8)) },
+		"term":     func(s *Store) error { return s.set(keyTerm, binary.BigEndian.AppendUint64(nil, 4)) },
 	}
 	for name, write := range writes {
 		s, err := openIn(wholeLog(t, 5))

@@ -107,6 +107,11 @@ func (f *snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 		return nil, nil, err
 	}
 	meta, stream, err := f.SnapshotStore.Open(id)
+	if errors.Is(err, os.ErrNotExist) {
+		if _, removed := os.Stat(f.path(id, "")); removed == nil {
+			return nil, nil, f.quarantine(id, "", err)
+		}
+	}
 	var refused *fs.PathError
 	var failed syscall.Errno
 	if err == nil || errors.As(err, &refused) || errors.As(err, &failed) {
@@ -236,7 +241,11 @@ func (f *snapshotFiles) removeOld(written string) error {
 	snapshots, err := f.SnapshotStore.List()
 	for i, snapshot := range snapshots {
 		if i >= retainSnapshots && snapshot.ID != written {
-			err = errors.Join(err, os.RemoveAll(f.path(snapshot.ID, "")))
+			// With the suffix, a half removed snapshot does not look like a damaged one.
+			if os.Rename(f.path(snapshot.ID, ""), f.path(snapshot.ID+partialSuffix, "")) != nil {
+				err = errors.Join(err, os.RemoveAll(f.path(snapshot.ID, "")))
+			}
+			err = errors.Join(err, f.removePartial(snapshot.ID))
 		}
 	}
 	return err

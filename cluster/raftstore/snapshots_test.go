@@ -246,6 +246,19 @@ func TestDamagedSnapshotIsNotSent(t *testing.T) {
 	}
 }
 
+// A snapshot without its content is replaced like a damaged one. Otherwise a leader would try to send it forever.
+func TestSnapshotWithoutItsContent(t *testing.T) {
+	t.Parallel()
+	s, err := openIn(withSnapshots(t, 60, 30, 50))
+	must(t, err)
+	metas, err := s.snapshots.List()
+	must(t, err, os.Remove(s.files.path(metas[0].ID, stateFile)))
+	if _, _, err := s.snapshots.Open(metas[0].ID); !errors.Is(err, ErrDamaged) || !slices.Equal(indexes(t, s), []uint64{30}) {
+		t.Errorf("opened with %v; usable are %v", err, indexes(t, s))
+	}
+	must(t, s.Close())
+}
+
 // If raft reports an error after it has moved a snapshot into its place, the snapshot keeps its content.
 func TestCompleteSnapshotIsNotDiscarded(t *testing.T) {
 	t.Parallel()

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -19,7 +20,12 @@ var _ raft.StableStore = (*stable)(nil)
 // Set implements raft.StableStore.
 func (s *stable) Set(key, value []byte) error {
 	return s.store.persist(func() error {
-		return s.store.opts.Watch(valueWrite, func() error { return s.store.set(key, value) })
+		return s.store.opts.Watch(valueWrite, func() error {
+			if err := s.store.set(key, value); err != nil {
+				return err
+			}
+			return s.store.markVote(key)
+		})
 	})
 }
 
@@ -33,6 +39,22 @@ func (s *stable) Get(key []byte) ([]byte, error) { return s.store.get(key) }
 
 // GetUint64 implements raft.StableStore.
 func (s *stable) GetUint64(key []byte) (uint64, error) { return s.store.getUint64(key) }
+
+// markVote raises the marks after a key was written.
+func (s *Store) markVote(key []byte) (err error) {
+	var term uint64
+	switch {
+	case bytes.Equal(key, keyTerm):
+		if term, err = s.getUint64(keyTerm); err == nil {
+			s.acknowledged.raise(func(m *marks) { m.term = markedTerm(term) })
+		}
+	case bytes.Equal(key, keyCandidate):
+		if term, err = s.getUint64(keyVoteTerm); err == nil {
+			s.acknowledged.raise(func(m *marks) { m.vote = term })
+		}
+	}
+	return err
+}
 
 func (s *Store) set(key, value []byte) error {
 	return s.update(func() error { return s.bolt.Set(key, sealValue(key, value)) })
@@ -70,12 +92,18 @@ func (s *Store) getUint64(key []byte) (uint64, error) {
 // written by an older program.
 var keySealed = []byte("floeberg.sealed-from")
 
+// The keys of raft's vote, in the order of their writes.
+var (
+	keyVoteTerm  = []byte("LastVoteTerm")
+	keyCandidate = []byte("LastVoteCand")
+)
+
 // voteKeys are the keys of raft's term and vote.
-var voteKeys = [][]byte{keyTerm, []byte("LastVoteTerm"), []byte("LastVoteCand")}
+var voteKeys = [][]byte{keyTerm, keyVoteTerm, keyCandidate}
 
 // seal reads the first entry that must have a seal. In a new folder, or one of an older
 // program, that is the next entry, and term and vote get their seals now.
-func (s *Store) seal() error {
+func (s *Store) seal(known marks) error {
 	from, err := s.getUint64(keySealed)
 	if err == nil {
 		s.sealedFrom = from
@@ -83,6 +111,9 @@ func (s *Store) seal() error {
 	}
 	if !errors.Is(err, errNoKey) {
 		return err
+	}
+	if known.term > 0 || known.last.index > 0 { // marks are written after the key
+		return lost(s.path(), "lacks the key %s", keySealed)
 	}
 	if err := s.copyVote(s); err != nil {
 		return err

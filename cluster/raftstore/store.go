@@ -38,8 +38,8 @@ var keyTerm = []byte("CurrentTerm")
 var (
 	// ErrInUse is returned when another process holds the folder.
 	ErrInUse = errors.New("cluster: the data folder is in use by another process")
-	// ErrLogLost is returned when the state machine is ahead of the log.
-	ErrLogLost = errors.New("cluster: the raft log is behind the state machine")
+	// ErrLogLost is returned when the node's files show that the log has lost entries, its term or its vote.
+	ErrLogLost = errors.New("cluster: the raft log has lost data")
 	// ErrDamaged is returned when a file does not match its checksum, or when further writes could damage it.
 	ErrDamaged = errors.New("cluster: damaged file")
 	// ErrStopped is returned when a node must not run with the folder; see MarkStopped.
@@ -88,6 +88,7 @@ func (o *Options) setDefaults() {
 // Store has raft's files: log, term and vote in one bolt file, and the snapshots.
 type Store struct {
 	dir  string
+	file string // the name of bolt's file
 	bolt *raftboltdb.BoltStore
 	db   *bbolt.DB // the one in bolt
 	// journal has the newest entries until they move to bolt. moving is held meanwhile, and moveSoon wakes mover.
@@ -99,10 +100,13 @@ type Store struct {
 	files     *snapshotFiles
 	opts      Options
 	logger    hclog.Logger
+	// acknowledged has the marks. uncertain is the end of the log at the start, unless they were exact.
+	acknowledged acknowledged
+	uncertain    position
 	// sealedFrom is the first entry that must have a seal; 0 until it is known.
 	sealedFrom uint64
 	damage     damage
-	// appliedBefore is the last entry that the state had when the node started.
+	// appliedBefore is the last entry that the state has when raft starts.
 	appliedBefore uint64
 	// obsolete is the last entry that the log no longer needs; 0 if none is left to delete. trimSoon
 	// wakes the caller of Trim.
@@ -121,20 +125,33 @@ type Store struct {
 	once    sync.Once
 }
 
-// Open opens the files, and creates them if they don't exist.
-func Open(opts Options) (_ *Store, err error) {
+func newStore(opts Options) *Store {
 	opts.setDefaults()
 	s := &Store{
-		dir: opts.Dir, opts: opts, logger: opts.Logger, closed: make(chan struct{}),
+		dir: opts.Dir, file: LogFile, opts: opts, logger: opts.Logger, closed: make(chan struct{}),
 		writes: new(Writes), trimSoon: make(chan struct{}, 1), moveSoon: make(chan struct{}),
 	}
 	s.damage.onFound = opts.Damaged
+	s.acknowledged.unsynced = make(chan struct{}, 1)
 	s.spare.Store(minSpare)
+	return s
+}
+
+// Open opens the files, and creates them in a new folder. It returns ErrLogLost if one has forgotten something.
+func Open(opts Options) (_ *Store, err error) {
+	s := newStore(opts)
 	if err := os.MkdirAll(opts.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("cluster: data folder: %w", err)
 	}
 	if err := CheckStopped(opts.Dir); err != nil {
 		return nil, err
+	}
+	known, err := readMarks(s.marksPath(), s.logger)
+	if err == nil {
+		err = s.checkPresent(known)
+	}
+	if err != nil {
+		return nil, logError(err)
 	}
 	if err := s.openLog(); err != nil {
 		return nil, err
@@ -144,26 +161,33 @@ func Open(opts Options) (_ *Store, err error) {
 			err = errors.Join(err, s.Close())
 		}
 	}()
-	if err := s.recoverJournal(); err != nil {
+	if err := s.seal(known); err != nil {
 		return nil, logError(err)
 	}
-	if err := s.seal(); err != nil {
+	if err := s.openSnapshots(); err != nil {
+		return nil, err
+	}
+	if err := s.restore(known); err != nil {
 		return nil, logError(err)
 	}
-	// After openLog: its lock makes sure that no other process writes snapshots.
-	if err := removePartialSnapshots(opts.Dir); err != nil {
-		return nil, fmt.Errorf("cluster: snapshots in %s: %w", opts.Dir, err)
-	}
-	if s.files, err = openSnapshots(opts.Dir, s.logger); err != nil {
-		return nil, fmt.Errorf("cluster: snapshots in %s: %w", opts.Dir, err)
-	}
-	s.snapshots = &watchedSnapshots{SnapshotStore: s.files, store: s}
 	// After a power loss a synced file can lack its name. So sync the folders that have the
 	// names of the log, the snapshots and this folder.
 	if err := errors.Join(disk.SyncParent(filepath.Join(opts.Dir, LogFile)), disk.SyncParent(opts.Dir)); err != nil {
 		return nil, fmt.Errorf("cluster: data folder: %w", err)
 	}
 	return s, nil
+}
+
+// openSnapshots runs after openLog, whose lock makes sure that no other process writes snapshots.
+func (s *Store) openSnapshots() (err error) {
+	if err = removePartialSnapshots(s.dir); err == nil {
+		s.files, err = openSnapshots(s.dir, s.logger)
+	}
+	if err != nil {
+		return fmt.Errorf("cluster: snapshots in %s: %w", s.dir, err)
+	}
+	s.snapshots = &watchedSnapshots{SnapshotStore: s.files, store: s}
+	return nil
 }
 
 // Log returns the log.
@@ -206,7 +230,7 @@ func (s *Store) openLog() error {
 }
 
 func logError(err error) error {
-	if errors.Is(err, ErrDamaged) {
+	if errors.Is(err, ErrDamaged) || errors.Is(err, ErrLogLost) {
 		return err // it has the path
 	}
 	return fmt.Errorf("cluster: raft log: %w", err)
@@ -223,7 +247,7 @@ func (s *Store) Close() error {
 	go func() {
 		done <- catchPanic(func() error {
 			s.mover.Wait()
-			return errors.Join(s.closeJournal(), s.bolt.Close())
+			return errors.Join(s.closeJournal(), s.closeMarks(), s.bolt.Close(), s.removeSalvaged())
 		})
 	}()
 	if s.damage.err() == nil {
@@ -240,7 +264,7 @@ func (s *Store) Close() error {
 // Release ends the retries of failed writes, so that raft can stop.
 func (s *Store) Release() { s.once.Do(func() { close(s.closed) }) }
 
-func (s *Store) path() string { return filepath.Join(s.dir, LogFile) }
+func (s *Store) path() string { return filepath.Join(s.dir, s.file) }
 
 // Start starts raft with these files. Raft panics if it can't read its log then, and start
 // returns that as damage.
@@ -252,6 +276,9 @@ func (s *Store) Start(conf *raft.Config, machine raft.FSM, transport raft.Transp
 			err = found
 		}
 	}()
+	if err := s.acknowledged.lower(func(m *marks) { m.exact = false }); err != nil {
+		return nil, logError(err)
+	}
 	r, err = raft.NewRaft(conf, machine, s.Log(), &stable{s}, s.snapshots, transport)
 	if err != nil {
 		return nil, err
@@ -260,5 +287,6 @@ func (s *Store) Start(conf *raft.Config, machine raft.FSM, transport raft.Transp
 	s.applied.Store(&applied)
 	s.damage.running.Store(true)
 	s.mover.Go(s.runJournal)
+	s.mover.Go(s.syncMarks)
 	return r, nil
 }

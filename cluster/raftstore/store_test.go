@@ -107,7 +107,7 @@ func TestPartialSnapshotsAreRemoved(t *testing.T) {
 		}
 		return sink
 	}
-	if err := create(1).Close(); err != nil {
+	if err := errors.Join((&stable{s}).SetUint64(keyTerm, 1), create(1).Close()); err != nil {
 		t.Fatal(err)
 	}
 	create(2) // and the process ends

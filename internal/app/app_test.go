@@ -65,8 +65,8 @@ func TestReadyOnlyWithALeader(t *testing.T) {
 	if err := n.Ready(); err == nil {
 		t.Error("it says that it is ready")
 	}
-	// A stale read needs no leader. Any other would wait for one.
-	n.must(t, 404, "GET", "/v1/config", "")
+	// A stale read does not wait for a leader, and does not show an empty catalog.
+	n.must(t, 503, "GET", "/v1/config", "")
 }
 
 func TestSecondProcessInTheDataFolder(t *testing.T) {

@@ -66,7 +66,7 @@ type pendingAppend struct {
 }
 
 // local reads this node's own state.
-var local = ledger.Read{Consistency: cluster.Stale}
+var local = ledger.Read{Consistency: cluster.Local}
 
 // rebasable is a table that allowed a rebase when this node last heard of it. The change itself checks that again.
 type rebasable struct {

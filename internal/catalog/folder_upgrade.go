@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/backoff"
@@ -168,7 +167,7 @@ func (c *Catalog) upgradeTable(ctx context.Context, key []byte) error {
 
 // pathsEver returns the id of a table and all paths that it is known to have had.
 func (c *Catalog) pathsEver(ctx context.Context, warehouse string, id Identifier) ([]byte, []iceberg.NamedLocation, error) {
-	v, wh, err := c.view(ctx, ledger.Read{Consistency: cluster.Stale}, warehouse)
+	v, wh, err := c.view(ctx, local, warehouse)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -80,7 +80,7 @@ type Read struct {
 }
 
 // local reads the state of this node, which may be behind.
-var local = Read{Consistency: cluster.Stale}
+var local = Read{Consistency: cluster.Local}
 
 // View returns the state as current as asked for, or a refusal. A bounded read also has all changes
 // that this node has acknowledged. The caller closes the view.
@@ -98,7 +98,9 @@ func (l *Ledger) View(ctx context.Context, read Read) (v *state.View, err error)
 		return nil, RefuseBecause(KindUnavailable, err, "This node's disk hangs; ask another node")
 	case errors.Is(err, cluster.ErrDisk):
 		return nil, RefuseBecause(KindUnavailable, err, "This node's disk is full or too slow; ask another node")
-	case err != nil && read.Consistency == cluster.Stale:
+	case errors.Is(err, cluster.ErrUnsettled):
+		return nil, RefuseBecause(KindUnavailable, err, "Since its start this node may lack data that it has shown before, so it waits for a leader; ask another node")
+	case err != nil && (read.Consistency == cluster.Stale || read.Consistency == cluster.Local):
 		return nil, Unreadable(err)
 	case err != nil:
 		return nil, RefuseBecause(KindUnavailable, err, "The catalog can't prove that its state is current; try again")

@@ -108,13 +108,16 @@ func openFolder(dir, version string, logger *slog.Logger) (_ *folder, err error)
 			err = errors.Join(err, f.closeAll())
 		}
 	}()
-	if f.raft, err = cluster.OpenRemains(d.Join(datadir.Raft), logger); err != nil {
-		return nil, fmt.Errorf("data-dir: %s: %w", dir, err)
-	}
 	f.machine, err = fsm.Open(fsm.Options{Dir: d.Join(datadir.State), Logger: logger, Halt: func(error) {}})
 	if err != nil {
-		return nil, fmt.Errorf("data-dir: %s: the state can't be opened: %w; if it is damaged, move %s away: it is rebuilt from the log and the snapshot",
-			dir, err, d.Join(datadir.State))
+		return nil, fmt.Errorf("data-dir: %s: the state can't be opened: %w", dir, err)
+	}
+	var lost error
+	if f.raft, lost, err = cluster.SalvageRemains(d.Join(datadir.Raft), f.machine, logger); err != nil {
+		return nil, fmt.Errorf("data-dir: %s: %w", dir, err)
+	}
+	if lost != nil {
+		logger.Warn("the data folder has lost data, perhaps acknowledged changes; a recovery uses what is left", "data_dir", dir, "error", lost)
 	}
 	return f, nil
 }

@@ -151,7 +151,7 @@ func TestDamagedFiles(t *testing.T) {
 			if err := os.Remove(path); err != nil {
 				t.Fatal(err)
 			}
-		}, "the raft log is behind the state machine"},
+		}, "raft/raft.db is missing"},
 		"a block of the state":      {func(t *testing.T) { path, _ := only(t, n, state+"*.sst"); flipAt(t, path, 30) }, "state/state-"},
 		"the end of a table":        {func(t *testing.T) { path, size := only(t, n, state+"*.sst"); flipAt(t, path, size-30) }, "state/state-"},
 		"the state's list of files": {func(t *testing.T) { path, _ := only(t, n, state+"MANIFEST-*"); flipAt(t, path, 12) }, "state/state-"},

@@ -1,0 +1,33 @@
+package raftstore
+
+import "github.com/hashicorp/raft"
+
+// Committed returns the last entry that this node knows to be committed, also from before its start.
+func (s *Store) Committed() uint64 { return s.acknowledged.committed.Load() }
+
+// MarkCommitted records a committed entry. The state machine's goroutine calls it before it applies the entry.
+func (l *Log) MarkCommitted(entry *raft.Log) {
+	a := &l.store.acknowledged
+	if entry.Index > a.committed.Load() {
+		a.committed.Store(entry.Index)
+		a.raise(func(m *marks) { m.committed = positionOf(entry) })
+	}
+}
+
+// Uncertain returns the last entry that the state machine may have applied before the start; 0 if it has applied none
+// after Committed.
+func (s *Store) Uncertain() uint64 { return s.uncertain.index }
+
+// closeMarks records a clean stop, unless it is still open what was applied before an earlier crash.
+func (s *Store) closeMarks() error {
+	if s.applied.Load() != nil {
+		committed := s.Committed()
+		err := s.acknowledged.lower(func(m *marks) {
+			m.exact = committed >= s.uncertain.index || m.committed.term > s.uncertain.term
+		})
+		if err != nil {
+			s.logger.Warn("recording the commit index failed; the next start is like one after a crash", "error", err)
+		}
+	}
+	return s.acknowledged.close()
+}

@@ -1,0 +1,263 @@
+package raftstore
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/raft"
+	"go.etcd.io/bbolt"
+)
+
+func must(t testing.TB, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func setTerm(t testing.TB, s *Store, term uint64) {
+	t.Helper()
+	must(t, (&stable{s}).SetUint64(keyTerm, term))
+}
+
+// copyOf returns a copy of a folder.
+func copyOf(t *testing.T, dir string) string {
+	t.Helper()
+	to := filepath.Join(t.TempDir(), "raft")
+	must(t, os.CopyFS(to, os.DirFS(dir)))
+	return to
+}
+
+// history has copies of one node's folder at several times. The node has term 3 and has voted in it.
+type history struct {
+	// earlier is from a crash in an earlier run, and stopped from its clean stop. Both have 10 entries.
+	earlier, stopped string
+	// running has 15 entries and crashed has 20. Those after 10 are only in the journal.
+	running, crashed string
+}
+
+func newHistory(t *testing.T) (h history) {
+	t.Helper()
+	dir := wholeLog(t, 9)
+	run := func(first uint64, copies map[uint64]*string) {
+		s, err := openIn(dir)
+		must(t, err, s.journal.Create(s.journalPath()), s.move())
+		for index := first; len(copies) > 0; index++ {
+			must(t, s.Log().StoreLog(entryOf(index)))
+			if to := copies[index]; to != nil {
+				*to = copyOf(t, dir)
+				delete(copies, index)
+			}
+		}
+		must(t, s.Close())
+	}
+	run(10, map[uint64]*string{10: &h.earlier})
+	h.stopped = copyOf(t, dir)
+	run(11, map[uint64]*string{15: &h.running, 20: &h.crashed})
+	return h
+}
+
+// loss changes a folder.
+type loss func(dir string) error
+
+func removed(name string) loss {
+	return func(dir string) error { return os.Remove(filepath.Join(dir, name)) }
+}
+
+func emptied(name string) loss {
+	return func(dir string) error { return os.Truncate(filepath.Join(dir, name), 0) }
+}
+
+func takenFrom(other, name string) loss {
+	return func(dir string) error { return copyFile(filepath.Join(other, name), filepath.Join(dir, name)) }
+}
+
+// withKey changes a key in the log's file; a nil value removes it.
+func withKey(key, value []byte) loss {
+	return func(dir string) error {
+		db, err := bbolt.Open(filepath.Join(dir, LogFile), 0o600, nil)
+		if err != nil {
+			return err
+		}
+		return errors.Join(db.Update(func(tx *bbolt.Tx) error {
+			if value == nil {
+				return tx.Bucket(valueBucket).Delete(key)
+			}
+			return tx.Bucket(valueBucket).Put(key, sealValue(key, value))
+		}), db.Close())
+	}
+}
+
+// zeroedFrom zeroes the journal from a batch on.
+func zeroedFrom(batch int) loss {
+	return func(dir string) error {
+		path := filepath.Join(dir, journalFile)
+		data, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		clear(data[batch*4096:])
+		return os.WriteFile(path, data, 0o600)
+	}
+}
+
+// A node refuses a folder that has forgotten something, however often it is started, and keeps the journal. Most losses
+// are also found without the marks. A recovery gets all entries that are left.
+func TestForgottenData(t *testing.T) {
+	t.Parallel()
+	h := newHistory(t)
+	for name, c := range map[string]struct {
+		lose loss
+		// file is the file that the error names.
+		file       string
+		needsMarks bool
+		// left is the last entry for a recovery with a state of 10 entries.
+		left uint64
+	}{
+		"log missing":                 {removed(LogFile), LogFile, false, 20},
+		"log empty":                   {emptied(LogFile), LogFile, false, 20},
+		"log from a clean stop":       {takenFrom(h.stopped, LogFile), LogFile, false, 20},
+		"log from an earlier run":     {takenFrom(h.earlier, LogFile), LogFile, false, 20},
+		"no term":                     {withKey(keyTerm, nil), LogFile, false, 20},
+		"older term":                  {withKey(keyTerm, binary.BigEndian.AppendUint64(nil, 2)), LogFile, false, 20},
+		"no term of the vote":         {withKey(keyVoteTerm, nil), LogFile, false, 20},
+		"no candidate":                {withKey(keyCandidate, nil), LogFile, true, 20},
+		"no position in the journal":  {withKey(keyJournal, nil), LogFile, false, 20},
+		"no start of the seals":       {withKey(keySealed, nil), LogFile, true, 20},
+		"journal missing":             {removed(journalFile), journalFile, false, 10},
+		"journal empty":               {emptied(journalFile), journalFile, false, 10},
+		"journal from an earlier run": {takenFrom(h.earlier, journalFile), journalFile, false, 10},
+		"journal from this run":       {takenFrom(h.running, journalFile), journalFile, true, 15},
+		"journal with a zeroed end":   {zeroedFrom(9), journalFile, false, 19},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := copyOf(t, h.crashed)
+			must(t, c.lose(dir))
+			journal, _ := os.ReadFile(filepath.Join(dir, journalFile))
+			refuses := func(when string) {
+				t.Helper()
+				_, err := openIn(dir)
+				if !errors.Is(err, ErrLogLost) && !errors.Is(err, ErrDamaged) ||
+					!strings.Contains(err.Error(), filepath.Join(dir, c.file)) || !strings.Contains(err.Error(), RepairHint) {
+					t.Fatalf("%s: %v", when, err)
+				}
+				if now, _ := os.ReadFile(filepath.Join(dir, journalFile)); !bytes.Equal(now, journal) {
+					t.Fatalf("%s: the journal has changed", when)
+				}
+			}
+			refuses("at first")
+
+			s, err := Salvage(Options{Dir: dir}, &behind{applied: 10})
+			must(t, err)
+			var last raft.Log
+			_, end, err := s.Log().Bounds()
+			term, termErr := s.Term()
+			must(t, err, termErr, s.Log().Read(end, &last), s.Close())
+			if end != c.left || term != 3 || !bytes.Equal(last.Data, entryOf(end).Data) {
+				t.Errorf("a recovery gets term %d and entries up to %d, want 3 and %d", term, end, c.left)
+			}
+			refuses("after a survey")
+
+			if !c.needsMarks {
+				must(t, removed(acknowledgedFile)(dir))
+				refuses("without marks")
+			}
+		})
+	}
+}
+
+// After a clean stop there is no journal, and the state may be older than the log.
+func TestOlderLogAfterACleanStop(t *testing.T) {
+	t.Parallel()
+	h := newHistory(t)
+	for name, change := range map[string]func(*Store) error{
+		"entry": func(s *Store) error { return s.Log().StoreLog(entryOf(11)) },
+		"term":  func(s *Store) error { return (&stable{s}).SetUint64(keyTerm, 4) },
+	} {
+		dir := copyOf(t, h.stopped)
+		s, err := openIn(dir)
+		must(t, err, change(s), s.Close(), takenFrom(h.stopped, LogFile)(dir))
+		if _, err := openIn(dir); !errors.Is(err, ErrLogLost) {
+			t.Errorf("without the last %s: %v", name, err)
+		}
+	}
+}
+
+func TestEmptyLogBesideASnapshot(t *testing.T) {
+	t.Parallel()
+	dir := withSnapshots(t, 60, 50)
+	must(t, emptied(LogFile)(dir), removed(acknowledgedFile)(dir))
+	if _, err := openIn(dir); !errors.Is(err, ErrLogLost) || !strings.Contains(err.Error(), LogFile+" is empty") {
+		t.Error(err)
+	}
+}
+
+// These are the folders that a crash at an awkward moment or an earlier release leaves. They have lost nothing.
+func TestNoFalseAlarm(t *testing.T) {
+	t.Parallel()
+	h := newHistory(t)
+	// opened changes a folder through a store. With oldMarks it is an earlier release, which does not know the marks.
+	opened := func(oldMarks bool, change func(*Store) error) loss {
+		return func(dir string) error {
+			s, err := openIn(dir)
+			if err != nil {
+				return err
+			}
+			if err = errors.Join(change(s), s.Close()); err != nil || !oldMarks {
+				return err
+			}
+			return takenFrom(h.crashed, acknowledgedFile)(dir)
+		}
+	}
+	replace := func(s *Store) error {
+		return errors.Join((&stable{s}).SetUint64(keyTerm, 4), s.Log().DeleteRange(18, 20))
+	}
+	for name, c := range map[string]struct {
+		change loss
+		last   uint64
+	}{
+		"marks missing": {removed(acknowledgedFile), 20},
+		"marks empty":   {emptied(acknowledgedFile), 20},
+		"marks older":   {takenFrom(h.stopped, acknowledgedFile), 20},
+		"marks torn":    {func(dir string) error { return os.Truncate(filepath.Join(dir, acknowledgedFile), 20) }, 20},
+		"journal moved and not removed": {func(dir string) error {
+			return errors.Join(opened(false, func(*Store) error { return nil })(dir), takenFrom(h.crashed, journalFile)(dir))
+		}, 20},
+		"journal half created": {opened(false, func(s *Store) error {
+			return os.WriteFile(s.journalPath(), make([]byte, 5_000), 0o600)
+		}), 20},
+		"end deleted and not replaced yet":      {opened(false, replace), 17},
+		"the same by an earlier release":        {opened(true, replace), 17},
+		"next vote half written":                {opened(false, func(s *Store) error { return errors.Join(replace(s), (&stable{s}).SetUint64(keyVoteTerm, 4)) }), 17},
+		"log replaced by the leader's snapshot": {opened(true, installSnapshot), 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := copyOf(t, h.crashed)
+			must(t, c.change(dir))
+			s, err := openIn(dir)
+			must(t, err)
+			_, err = s.Check(&behind{})
+			last, lastErr := s.Log().LastIndex()
+			must(t, err, lastErr, s.Close())
+			if last != c.last {
+				t.Errorf("the log ends at %d, want %d", last, c.last)
+			}
+		})
+	}
+}
+
+// installSnapshot replaces the log by a snapshot of a later entry with an earlier term.
+func installSnapshot(s *Store) error {
+	sink, err := s.snapshots.Create(1, 30, 2, raft.Configuration{}, 1, nil)
+	if err != nil {
+		return err
+	}
+	return errors.Join(sink.Close(), s.Log().DeleteRange(1, 20))
+}

@@ -1,0 +1,83 @@
+package raftstore
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/hashicorp/raft"
+)
+
+// Machine is a state to which entries and snapshots can be applied. It answers with an error if it has halted.
+type Machine interface {
+	State
+	raft.BatchingFSM
+}
+
+// Replay brings the state to the last entry that is known to be committed. It runs after Check and before Start. The
+// state has no write-ahead log, so a crash takes it back, and raft applies nothing without a leader.
+//
+// Raft's RestoreCommittedLogs can't do this in v1.8.0: it skips the configurations among these entries, and waits forever
+// if they are more than its queue holds.
+func (s *Store) Replay(ctx context.Context, machine Machine) error {
+	snapshots, err := s.snapshots.List()
+	if err != nil {
+		return fmt.Errorf("cluster: snapshots: %w", err)
+	}
+	var snapshot uint64
+	if len(snapshots) > 0 {
+		snapshot = snapshots[0].Index
+	}
+	if machine.NeedsRestore(snapshot) {
+		_, stream, err := s.snapshots.Open(snapshots[0].ID)
+		if err == nil {
+			err = machine.Restore(stream)
+		}
+		if err != nil {
+			return fmt.Errorf("cluster: restoring the state from %s: %w", s.files.path(snapshots[0].ID, ""), err)
+		}
+	}
+	applied, _ := machine.Applied()
+	err = s.Log().Forwards(ctx, max(applied, snapshot)+1, s.Committed(), func(entries []*raft.Log) error {
+		for _, answer := range machine.ApplyBatch(entries) {
+			if err, failed := answer.(error); failed {
+				return fmt.Errorf("cluster: applying the committed entries again: %w", err)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	applied, term := machine.Applied()
+	s.appliedBefore = applied
+	// The state may be from an earlier release, which kept no marks.
+	s.Log().MarkCommitted(&raft.Log{Index: applied, Term: term})
+	s.acknowledged.committed.Store(max(s.Committed(), snapshot))
+	return nil
+}
+
+// replayBatch is how many entries Forwards reads at once.
+const replayBatch = 64
+
+// Forwards reads the entries from first to last that are for the state machine, some at a time.
+func (l *Log) Forwards(ctx context.Context, first, last uint64, visit func([]*raft.Log) error) error {
+	for next := first; next <= last; {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		var entries []*raft.Log
+		for size := 0; next <= last && len(entries) < replayBatch && size < loadBytes; next++ {
+			entry := new(raft.Log)
+			if err := l.Read(next, entry); err != nil {
+				return fmt.Errorf("entry %d of %s: %w", next, l.store.path(), err)
+			}
+			if entry.Type == raft.LogCommand || entry.Type == raft.LogConfiguration {
+				entries, size = append(entries, entry), size+len(entry.Data)
+			}
+		}
+		if err := visit(entries); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,142 @@
+package raftstore
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/floeberg/floeberg/cluster/journal"
+)
+
+// salvagedFile is the copy of LogFile on which a salvaged store works.
+const salvagedFile = LogFile + ".salvaged"
+
+// Salvage opens what is left in a folder that Open or Check refuses, for a recovery. The log has the entries of
+// its file and those of the journal that continue the log, the snapshot or the state. Salvage works on a copy, so that
+// a node still refuses the folder afterwards. Raft must not start with the store.
+func Salvage(opts Options, machine State) (_ *Store, err error) {
+	s := newStore(opts)
+	s.file = salvagedFile
+	if err := copyFile(filepath.Join(s.dir, LogFile), s.path()); err != nil {
+		return nil, errors.Join(logError(err), os.RemoveAll(s.path()))
+	}
+	if err := s.openLog(); err != nil {
+		return nil, errors.Join(err, os.RemoveAll(s.path()))
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, s.Close())
+		}
+	}()
+	if err := s.openSnapshots(); err != nil {
+		return nil, err
+	}
+	if err := s.salvage(machine); err != nil {
+		return nil, logError(err)
+	}
+	return s, nil
+}
+
+func (s *Store) salvage(machine State) error {
+	if err := s.seal(marks{}); err != nil {
+		return err
+	}
+	var base position // the state needs no entry up to here
+	base.index, base.term = machine.Applied()
+	snapshot, err := s.usable(machine)
+	if err != nil {
+		return err
+	}
+	if snapshot.index > base.index {
+		base = snapshot
+	}
+	end, err := s.salvageJournal(base)
+	if err != nil {
+		return err
+	}
+	first, _, err := s.Log().Bounds()
+	if err != nil {
+		return err
+	}
+	if first > base.index+1 {
+		return fmt.Errorf("%w: entries %d to %d are in no file of %s", ErrLogLost, base.index+1, first-1, s.dir)
+	}
+	known, err := readMarks(s.marksPath(), s.logger)
+	if err != nil {
+		return err
+	}
+	term, err := s.Term()
+	if err != nil {
+		return err
+	}
+	// The recovered cluster has a new id, so the vote does not matter.
+	for _, key := range [][]byte{keyTerm, keyVoteTerm} {
+		if err := s.set(key, binary.BigEndian.AppendUint64(nil, max(term, known.term, end.term, base.term))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// salvageJournal adds the batches of the journal that continue the log or base, and returns the end of the log.
+func (s *Store) salvageJournal(base position) (end position, err error) {
+	if end, err = s.lastPosition(nil); err != nil {
+		return end, err
+	}
+	batches, err := journal.ReadAll(s.journalPath())
+	if err != nil {
+		return end, err
+	}
+	var added []journal.Batch
+	for _, b := range batches {
+		last, err := s.endOf([]journal.Batch{b})
+		if err != nil {
+			return end, err
+		}
+		if !end.before(last) || b.First > max(end.index, base.index)+1 || last.index > base.index && last.term < base.term {
+			continue // the log has it, it continues nothing, or a later leader has replaced it
+		}
+		if b.First != end.index+1 {
+			from := b.First // it replaces the end
+			if b.First > end.index {
+				from = 0 // the log has no gaps
+			}
+			if err := errors.Join(s.put(added, journal.Position{}), s.Log().deleteNow(from, end.index)); err != nil {
+				return end, err
+			}
+			added = nil
+		}
+		added, end = append(added, b), last
+	}
+	return end, s.put(added, journal.Position{})
+}
+
+// copyFile copies a file. A missing one is copied as an empty one.
+func copyFile(from, to string) (err error) {
+	out, err := os.OpenFile(to, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, out.Close()) }()
+	in, err := os.Open(from)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return errors.Join(err, in.Close())
+}
+
+// removeSalvaged removes the copy of a salvaged store.
+func (s *Store) removeSalvaged() error {
+	if s.file != salvagedFile {
+		return nil
+	}
+	return os.RemoveAll(s.path())
+}

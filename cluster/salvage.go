@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+
+	"github.com/floeberg/floeberg/cluster/internal/logging"
+	"github.com/floeberg/floeberg/cluster/raftstore"
+	"github.com/floeberg/floeberg/fsm"
+)
+
+// SalvageRemains is OpenRemains, also for a folder that a node refuses because its files have lost data. Then lost is
+// the node's reason, and the remains have all entries that are left in log, journal, snapshot and state.
+func SalvageRemains(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *Remains, lost, err error) {
+	r, lost := OpenRemains(dir, logger)
+	if lost == nil {
+		if _, lost = r.Check(machine); lost == nil {
+			return r, nil, nil
+		}
+		if err := r.Close(); err != nil {
+			return nil, nil, err
+		}
+	}
+	if !errors.Is(lost, ErrLogLost) && !errors.Is(lost, ErrDamaged) && !errors.Is(lost, ErrNoRemains) || raftstore.CheckStopped(dir) != nil {
+		return nil, nil, lost
+	}
+	r = &Remains{opts: raftstore.Options{Dir: dir, Logger: logging.NewRaft(logger)}}
+	if r.store, err = raftstore.Salvage(r.opts, machine); err == nil {
+		if err = r.readWith(machine); err == nil {
+			return r, lost, nil
+		}
+		err = errors.Join(err, r.Close())
+	}
+	if errors.Is(err, ErrDamaged) {
+		err = fmt.Errorf("%w. If no better node is left, move %s away: a recovery then uses the snapshot, the state and the journal",
+			lost, filepath.Join(dir, raftstore.LogFile))
+	}
+	return nil, nil, err
+}
+
+// readWith is read for a log that may end before the state.
+func (r *Remains) readWith(machine *fsm.Machine) error {
+	err := r.read()
+	index, term := machine.Applied()
+	if index <= r.facts.LastIndex || err != nil && !errors.Is(err, ErrNoRemains) {
+		return err
+	}
+	r.facts.LastIndex, r.facts.LastTerm, r.facts.ChangedMs = index, term, 0
+	return nil
+}

@@ -1,0 +1,126 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/raftstore"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// unsettled knows the entries at the end of the log that this node may have applied before a crash. Only a leader can tell
+// whether they are committed. Until then, an answer from the state could go back behind an earlier one.
+type unsettled struct {
+	machine interface {
+		applier
+		viewer
+	}
+	// index and term are those of the last such entry; 0 if there is none.
+	index, term uint64
+	// rights are the keys in these entries that decide rights. They may have more.
+	rights []state.KeyRange
+	// blank is set if the node has started without a log. It may have had any entry, until it has caught up.
+	blank    bool
+	progress *catchUp
+}
+
+// findUnsettled reads the entries after the committed ones.
+func findUnsettled(ctx context.Context, store *raftstore.Store, machine Machine, progress *catchUp) (*unsettled, error) {
+	u := &unsettled{machine: machine, progress: progress, blank: store.Committed() == 0 && store.Uncertain() == 0}
+	return u, store.Log().Forwards(ctx, store.Committed()+1, store.Uncertain(), func(entries []*raft.Log) error {
+		for _, entry := range entries {
+			u.index, u.term = entry.Index, entry.Term
+			if entry.Type == raft.LogCommand {
+				u.rights = append(u.rights, changedRights(entry.Data)...)
+			}
+		}
+		return nil
+	})
+}
+
+// changedRights returns the keys that an entry may change, at least those that decide rights.
+func changedRights(data []byte) (keys []state.KeyRange) {
+	entry, err := command.Decode(data, command.NewestVersion)
+	if err != nil || entry.Restores() {
+		return []state.KeyRange{{End: []byte{0xFF}}}
+	}
+	for _, c := range entry.GetCommands() {
+		for _, w := range c.GetTransaction().GetWrites() {
+			if r := w.GetDeleteRange(); r != nil {
+				keys = append(keys, state.KeyRange{Start: r.GetStart(), End: r.GetEnd()})
+			}
+			for _, key := range [][]byte{w.GetPut().GetKey(), w.GetDelete()} {
+				if len(key) > 0 && state.DecidesRights(key) {
+					keys = append(keys, onlyKey(key))
+				}
+			}
+		}
+	}
+	return keys
+}
+
+func onlyKey(key []byte) state.KeyRange {
+	return state.KeyRange{Start: key, End: append(slices.Clip(key), 0)}
+}
+
+// check returns an error until the state has all of the entries that are committed. Committed entries of a term come
+// before those of later terms.
+func (u *unsettled) check() error {
+	index, term := u.machine.Applied()
+	if (index >= u.index || term > u.term) && (!u.blank || u.progress.done.Load()) {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", ErrUnavailable, ErrUnsettled)
+}
+
+// StaleRefusal returns why this node refuses stale reads; nil if it serves them. The reason has no paths.
+func (n *Node) StaleRefusal() error { return n.unsettled.check() }
+
+// RightsView returns this node's state for authentication and authorization. It asks no other node. After a crash,
+// a record that the node may have changed before can't be read until a leader has settled it. So a revoked key stays
+// refused, and other keys work. The caller closes the view.
+func (n *Node) RightsView() (*state.View, error) {
+	refusal := n.unsettled.check() // before the view is made
+	view, err := n.machine.View()
+	if err != nil || refusal == nil {
+		return view, err
+	}
+	// Its Rights are unknown, so nothing is cached from it.
+	guarded := state.NewView(&guardedReader{view, n.unsettled.rights, refusal}, view.Index, view.TimeMs, view.Close)
+	guarded.CommandVersion = view.CommandVersion
+	return guarded, nil
+}
+
+// guardedReader refuses to read some keys.
+type guardedReader struct {
+	reader  state.Reader
+	refused []state.KeyRange
+	refusal error
+}
+
+// Get implements state.Reader.
+func (g *guardedReader) Get(key []byte) (state.Value, bool, error) {
+	if g.refuses(onlyKey(key)) {
+		return state.Value{}, false, g.refusal
+	}
+	return g.reader.Get(key)
+}
+
+// Scan implements state.Reader.
+func (g *guardedReader) Scan(keys state.KeyRange, visit func([]byte, state.Value) bool) error {
+	if g.refuses(keys) {
+		return g.refusal
+	}
+	return g.reader.Scan(keys, visit)
+}
+
+func (g *guardedReader) refuses(keys state.KeyRange) bool {
+	return slices.ContainsFunc(g.refused, func(r state.KeyRange) bool {
+		return bytes.Compare(r.Start, keys.End) < 0 && bytes.Compare(keys.Start, r.End) < 0
+	})
+}
