@@ -3,6 +3,8 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"net"
+	"sync"
 	"sync/atomic"
 
 	"github.com/floeberg/floeberg/cluster/port"
@@ -11,7 +13,12 @@ import (
 var (
 	errOtherNode   = errors.New("the stream is for another node")
 	errNotAdmitted = errors.New("this node has no state and was not added yet")
+	errOldCopy     = errors.New("this node was started from an old copy of its data folder")
 )
+
+// oldCopyHint is the reason why an old copy is not ready.
+const oldCopyHint = "this node was started from an old copy of its data folder, and takes no part until a majority of the other voters " +
+	`has a leader: start them, or see "A node is an old copy" in the manual`
 
 // admission decides whether this node takes part in Raft. The port asks it before raft and gossip have started.
 type admission struct {
@@ -23,6 +30,41 @@ type admission struct {
 	others func() []string
 	// admitted is set if this node has a state, or may begin without one.
 	admitted atomic.Bool
+	// oldCopy is set while this node has forgotten entries or votes, and may still count as a voter.
+	oldCopy atomic.Bool
+	// readmitted is set once a leader has made this process a nonvoter. What it had forgotten no longer matters then.
+	readmitted atomic.Bool
+	changing   sync.Mutex // of these two
+}
+
+// markOldCopy takes this node out of Raft until readmit. It reports whether that is a change. A node that was
+// not admitted yet waits for a leader anyway.
+func (a *admission) markOldCopy() bool {
+	a.changing.Lock()
+	defer a.changing.Unlock()
+	return a.admitted.Load() && !a.readmitted.Load() && !a.oldCopy.Swap(true)
+}
+
+// readmit lets this node take part after a leader has made it a nonvoter.
+func (a *admission) readmit() {
+	a.changing.Lock()
+	defer a.changing.Unlock()
+	a.readmitted.Store(true)
+	a.oldCopy.Store(false)
+	a.admitted.Store(true)
+}
+
+// takesPart returns an error if this node must send no message of Raft now.
+func (a *admission) takesPart() error {
+	if a.oldCopy.Load() {
+		return errOldCopy
+	}
+	return nil
+}
+
+// guard returns a listener whose streams answer only while this node takes part.
+func (a *admission) guard(streams net.Listener) net.Listener {
+	return &checkedListener{Listener: streams, check: a.takesPart}
 }
 
 // alone reports whether this node bootstraps a cluster of its own without asking: it
@@ -44,5 +86,5 @@ func (a *admission) accepts(hash []byte, node string) error {
 	case !a.admitted.Load():
 		return errNotAdmitted
 	}
-	return nil
+	return a.takesPart()
 }

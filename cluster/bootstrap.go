@@ -239,7 +239,7 @@ func (j *joining) answerHello(_ context.Context, req *HelloRequest) (*HelloRespo
 	}
 	return &HelloResponse{
 		Id: j.self, ClusterId: j.clusterID(), HasState: j.consensus.inCluster(),
-		Founds: agrees, Blank: !j.admission.admitted.Load(), OnlyFounded: j.neverLed(),
+		Founds: agrees, Blank: !j.admission.admitted.Load() || j.admission.oldCopy.Load(), OnlyFounded: j.neverLed(),
 		BootstrapExpect: j.expect, Founders: j.founders(), NewestCommand: newestCommand(j.machine),
 		OldestCommand: command.FirstVersion,
 	}, nil

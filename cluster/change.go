@@ -217,14 +217,14 @@ func (c *changer) vacate(ctx context.Context, b *basis, address string) error {
 	return nil
 }
 
-// demoteBlank takes the vote of a voter that was restarted without its data. It has
+// demoteBlank takes the vote of a voter that was restarted without its data, or with an old copy. It has
 // forgotten its votes and the entries that it acknowledged, so it must not count
 // until it has all entries again.
 func (c *changer) demoteBlank(ctx context.Context, b *basis, id string) error {
-	if err := c.checkQuorum(ctx, b, "taking the vote of "+id+", which came back without its data,", id); err != nil {
+	if err := c.checkQuorum(ctx, b, "taking the vote of "+id+", which came back without its data or with an old copy,", id); err != nil {
 		return err
 	}
-	c.logger.Warn("voter restarted with an empty data folder; demoted until it has caught up", "id", id)
+	c.logger.Warn("voter restarted with an empty data folder or an old copy; demoted until it has caught up", "id", id)
 	return c.commit(ctx, b, "demote", id, c.raft.DemoteVoter(raft.ServerID(id), b.index, c.enqueueTimeout))
 }
 

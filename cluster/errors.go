@@ -37,6 +37,8 @@ var (
 	// ErrDiverged is the reason of a node that stops because its state differs from the
 	// others'.
 	ErrDiverged = errors.New("its state is not that of the others")
+	// ErrLostChanges is the reason of a node that stops because its leader lacks committed entries.
+	ErrLostChanges = raftstore.ErrLostChanges
 	// ErrStopped is returned when a node must not run with its data folder.
 	ErrStopped = raftstore.ErrStopped
 	// ErrNoRemains is returned when a cluster can't be recovered from a folder.
@@ -64,6 +66,8 @@ var (
 	errNotLeader   = errors.New("not the leader")
 	errTermNotOpen = errors.New("the leader has not yet applied an entry of its term")
 )
+
+const lostChangesPage = raftstore.LostChangesPage
 
 // foreignDataHint follows the name of a node that has the data of another cluster.
 const foreignDataHint = `its data folder may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, move its data aside (all but audit/)`

@@ -40,7 +40,7 @@ func (j *joining) join(ctx context.Context, seen []clusterNode) (waiting string)
 	for _, s := range seen {
 		err := j.greeter.requestAdd(ctx, s.member.GetClusterAddress())
 		if err == nil {
-			j.admission.admitted.Store(true) // as a nonvoter, so it does not matter what it may have forgotten
+			j.admission.readmit() // as a nonvoter, so it does not matter what it may have forgotten
 			return fmt.Sprintf("cluster %s has added this node, which waits for the log", ids[0])
 		}
 		reasons = append(reasons, err.Error())

@@ -71,6 +71,7 @@ type watchedMachine struct {
 	// configuration gets a committed change before raft answers the caller that made it.
 	configuration *configuration
 	catchUp       *catchUp
+	lineage       *lineage
 	before        func()
 	after         func(took time.Duration)
 	// damaged is called if a snapshot could not be written because the state does not
@@ -87,9 +88,10 @@ func (m *watchedMachine) ApplyBatch(logs []*raft.Log) []any {
 	start := time.Now()
 	results := make([]any, 0, len(logs))
 	for len(results) < len(logs) {
-		applied, _ := m.Applied()
+		applied, term := m.Applied()
 		part := m.log.LoadCommitted(logs[len(results):], applied)
 		results = append(results, m.Machine.ApplyBatch(part)...)
+		m.lineage.observe(applied, term, part)
 		m.configuration.applyEntries(part)
 		m.catchUp.deliver(part)
 	}

@@ -19,8 +19,8 @@ const (
 	memberCheckTimeout = 2 * time.Second
 )
 
-// memberCheck finds out whether this node was removed from its cluster, and gives the
-// leader its new address if that has changed. A node that was removed while it was
+// memberCheck finds out whether this node was removed from its cluster. It tells the leader
+// if its address has changed, or if it is an old copy. A node that was removed while it was
 // down has a log in which it is a member, and gets no message about the removal.
 type memberCheck struct {
 	self, advertise string
@@ -35,6 +35,7 @@ type memberCheck struct {
 	}
 	machine        applier
 	configuration  *configuration
+	admission      *admission
 	caller         *calls.Caller
 	clusterID      func() string
 	otherAddresses func() []string
@@ -61,9 +62,14 @@ func (m *memberCheck) run(ctx context.Context) {
 		if !m.consensus.inCluster() {
 			continue
 		}
-		if m.maybeRemoved() && m.wasRemoved(ctx) {
-			m.end()
-			return
+		if m.maybeRemoved() {
+			switch member, certain := m.isMember(ctx); {
+			case certain && !member:
+				m.end()
+				return
+			case m.admission.oldCopy.Load() && (certain || m.clusterID() == ""):
+				m.giveUpVote(ctx)
+			}
 		}
 		if reason := m.updateAddress(ctx); reason != logged {
 			if logged = reason; reason != "" {
@@ -88,12 +94,12 @@ func (m *memberCheck) maybeRemoved() bool {
 	return leader == "" || !m.consensus.hearsLeader()
 }
 
-// wasRemoved asks other nodes until a leader answers that has proven its leadership.
-// Without such an answer it returns false. A node that does not know its cluster's id asks
+// isMember asks other nodes until a leader answers that has proven its leadership.
+// Without such an answer certain is false. A node that does not know its cluster's id asks
 // nobody, because the leader of any cluster would answer it.
-func (m *memberCheck) wasRemoved(ctx context.Context) bool {
+func (m *memberCheck) isMember(ctx context.Context) (member, certain bool) {
 	if m.clusterID() == "" {
-		return false
+		return false, false
 	}
 	asked := make(map[string]bool)
 	for queue := m.otherAddresses(); len(queue) > 0; queue = queue[1:] {
@@ -106,12 +112,34 @@ func (m *memberCheck) wasRemoved(ctx context.Context) bool {
 		case err != nil:
 			m.logger.Debug("node did not answer whether this node is a member", "address", queue[0], "error", err)
 		case resp.GetCertain():
-			return !resp.GetMember()
+			return resp.GetMember(), true
 		case resp.GetLeaderAddress() != "":
 			queue = append(queue, resp.GetLeaderAddress())
 		}
 	}
-	return false
+	return false, false
+}
+
+// giveUpVote asks the leader to make this node, an old copy, a nonvoter. The autopilot promotes it when it has caught up.
+func (m *memberCheck) giveUpVote(ctx context.Context) {
+	if err := m.askLeaderToAdd(ctx); err != nil {
+		m.logger.Debug("old copy not admitted yet", "error", err)
+		return
+	}
+	m.admission.readmit()
+	m.logger.Info("old copy admitted as a nonvoter; it gets its vote back when it has caught up")
+}
+
+// askLeaderToAdd sends a request to be added to other nodes, until the leader grants or refuses it.
+func (m *memberCheck) askLeaderToAdd(ctx context.Context) error {
+	err := errors.New("no other node is known")
+	for _, address := range m.otherAddresses() {
+		var refusal *Refusal
+		if err = m.requestAdd(ctx, address); err == nil || errors.As(err, &refusal) {
+			break
+		}
+	}
+	return err
 }
 
 func (m *memberCheck) askMember(ctx context.Context, address string) (*BelongingResponse, error) {
@@ -160,18 +188,11 @@ func (m *memberCheck) updateAddress(ctx context.Context) (reason string) {
 		resp := m.change(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_ADD, Id: m.self, ClusterAddress: m.advertise})
 		return resp.GetReason()
 	}
-	err = errors.New("no other node is known")
-	for _, address := range m.otherAddresses() {
-		if err = m.requestAdd(ctx, address); err == nil {
-			m.logger.Info("the cluster has this node's new address", "address", m.advertise, "was", string(own.Address))
-			return ""
-		}
-		var refusal *Refusal
-		if errors.As(err, &refusal) {
-			break
-		}
+	if err := m.askLeaderToAdd(ctx); err != nil {
+		return err.Error()
 	}
-	return err.Error()
+	m.logger.Info("the cluster has this node's new address", "address", m.advertise, "was", string(own.Address))
+	return ""
 }
 
 // rejoinHint explains how a removed node can join again.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster/calls"
 	"github.com/floeberg/floeberg/cluster/gossip"
+	"github.com/floeberg/floeberg/cluster/internal/wake"
 	"github.com/floeberg/floeberg/cluster/port"
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/cluster/transport"
@@ -53,6 +54,8 @@ type Node struct {
 	catchUp       *catchUp
 	unsettled     *unsettled
 	admission     *admission
+	handshakes    *handshakes
+	memory        *memory
 
 	// These do the node's work.
 	greeter     *greeter
@@ -78,6 +81,7 @@ type Node struct {
 	draining      atomic.Bool // it hands its work over
 	broken        atomic.Bool // after a fatal error
 
+	lost       chan struct{} // see stopForLoss
 	cancel     context.CancelFunc
 	background sync.WaitGroup
 	halted     sync.Once
@@ -171,7 +175,25 @@ func (n *Node) stopForGood(reason error) {
 		// It stops anyway. If it is started again, the fault is found again.
 		n.logger.Error("writing "+raftstore.StoppedFile+" failed", "error", err)
 	}
-	n.halt(fmt.Errorf("%w: %w; %s", ErrStopped, reason, raftstore.RepairHint))
+	n.halt(fmt.Errorf("%w: %w; %s", ErrStopped, reason, raftstore.StoppedHint(reason.Error())))
+}
+
+// stopForLoss stops this node because its leader lacks committed entries. Raft ends at once, so that no read gets an
+// index of the other history.
+func (n *Node) stopForLoss(reason error) {
+	n.stopForGood(reason)
+	wake.One(n.lost)
+}
+
+// endAfterLoss ends raft after stopForLoss, which raft's own goroutine may call.
+func (n *Node) endAfterLoss(ctx context.Context) {
+	select {
+	case <-n.lost:
+		if err := n.consensus.end(); err != nil {
+			n.logger.Error("stopping raft failed", "error", err)
+		}
+	case <-ctx.Done():
+	}
 }
 
 // Snapshot takes a snapshot now and cuts the log.

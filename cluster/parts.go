@@ -10,6 +10,7 @@ import (
 func newNode(opts *Options, machine Machine) *Node {
 	running, cancel := context.WithCancel(context.Background())
 	n := &Node{opts: opts, machine: machine, logger: opts.Logger.With("component", "cluster"), cancel: cancel}
+	n.lost = make(chan struct{}, 1)
 	n.life = &lifetime{ctx: running, removed: make(chan struct{}), timeout: opts.ProposeTimeout}
 	n.identity = &identity{machine: machine, logger: n.logger}
 	n.clock = &clock{machine: machine, wall: opts.Wall, logger: n.logger}
@@ -20,6 +21,21 @@ func newNode(opts *Options, machine Machine) *Node {
 	n.configuration, n.catchUp = newConfiguration(), &catchUp{machine: machine}
 	n.belonging = belonging{clusterID: n.identity.clusterID, inCluster: n.consensus.inCluster}
 	return n
+}
+
+// makeHandshakes makes the parts that must be there before raft starts, and reads what they have on disk.
+func (n *Node) makeHandshakes() error {
+	saveSoon := make(chan struct{}, 1)
+	terms, members := &lineage{machine: n.machine, saveSoon: saveSoon}, newWitness()
+	n.handshakes = &handshakes{
+		self: n.opts.ID, identity: n.identity, admission: n.admission, lineage: terms, witness: members, log: n.store.Log(),
+		caller: n.caller, stop: n.stopForLoss, saveSoon: saveSoon, roundSoon: make(chan struct{}, 1), logger: n.logger,
+	}
+	n.memory = &memory{
+		notes: n.store, lineage: terms, witness: members, admission: n.admission, failing: n.store.Writes().Failing,
+		saveSoon: saveSoon, logger: n.logger,
+	}
+	return n.memory.load()
 }
 
 // makeParts makes the parts that need raft and gossip. Each part gets only the parts and options that it uses.
@@ -115,7 +131,7 @@ func (n *Node) makeMembership() {
 	}
 	n.memberCheck = &memberCheck{
 		self: o.ID, advertise: n.port.Address(), life: n.life, consensus: n.consensus, machine: n.machine, configuration: n.configuration,
-		caller: n.caller, clusterID: n.clusterID, otherAddresses: n.peers.otherAddresses, requestAdd: n.greeter.requestAdd,
+		caller: n.caller, clusterID: n.clusterID, otherAddresses: n.peers.otherAddresses, requestAdd: n.greeter.requestAdd, admission: n.admission,
 		change: changer.change, confirm: n.readIndexes.confirming.join, logger: n.logger,
 	}
 	n.upgrades = &upgrades{

@@ -9,6 +9,7 @@ import (
 // The node-to-node calls. Old and new programs share these paths.
 const (
 	pathBelonging  = "/cluster/v1/belonging"
+	pathHandshake  = "/cluster/v1/handshake"
 	pathHello      = "/cluster/v1/hello"
 	pathKeyring    = "/cluster/v1/keyring"
 	pathMembership = "/cluster/v1/membership"
@@ -25,6 +26,7 @@ const (
 func (n *Node) serveCalls() *calls.Server {
 	s := calls.NewServer(n.ClusterID, n.opts.Logger, n.opts.Tracer)
 	calls.Handle(s, pathBelonging, n.memberCheck.answerMember)
+	calls.Handle(s, pathHandshake, n.handshakes.answerHandshake)
 	calls.Handle(s, pathHello, n.joining.answerHello)
 	calls.Handle(s, pathKeyring, n.answerKeyring)
 	calls.Handle(s, pathPropose, n.proposals.answerPropose)

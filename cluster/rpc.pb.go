@@ -170,8 +170,8 @@ type HelloResponse struct {
 	NewestCommand uint32 `protobuf:"varint,6,opt,name=newest_command,json=newestCommand,proto3" json:"newest_command,omitempty"`
 	// It takes part in the founding that it was told of.
 	Founds bool `protobuf:"varint,7,opt,name=founds,proto3" json:"founds,omitempty"`
-	// It has no state, promised nothing since it has its disk, and takes no part in
-	// Raft before it is let in.
+	// It has no state, or an old copy of it, and takes no part in Raft before it is
+	// let in.
 	Blank bool `protobuf:"varint,8,opt,name=blank,proto3" json:"blank,omitempty"`
 	// It has nothing but a founding configuration: that cluster has not begun.
 	OnlyFounded bool `protobuf:"varint,9,opt,name=only_founded,json=onlyFounded,proto3" json:"only_founded,omitempty"`

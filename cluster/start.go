@@ -71,7 +71,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 // openStore opens raft's files, checks them against the state machine, and applies the committed entries.
 func (n *Node) openStore(ctx context.Context, logger *logging.Raft) (err error) {
 	n.store, err = raftstore.Open(raftstore.Options{
-		Dir: n.opts.Dir, Watch: n.opts.Disk.Do, Logger: logger, Damaged: n.halt, Configured: n.configuration.update,
+		Dir: n.opts.Dir, Watch: n.opts.Disk.Do, Logger: logger, Damaged: n.halt, Lost: n.stopForLoss, Configured: n.configuration.update,
 		Received: func(bytes int) { n.catchUp.received.Add(int64(bytes)) }, SnapshotTaken: n.opts.Events.SnapshotTaken,
 	})
 	if err != nil {
@@ -104,9 +104,13 @@ func (n *Node) openPort(found *atomic.Pointer[gossip.Gossip]) (_ *raftStreams, e
 	}
 	n.caller = calls.NewCaller(n.opts.ID, n.port, n.clusterID, n.logger)
 	n.greeter = &greeter{self: n.opts.ID, advertise: n.port.Address(), clusterID: n.clusterID, caller: n.caller}
+	if err := n.makeHandshakes(); err != nil {
+		return nil, err
+	}
 	return &raftStreams{
-		Listener: n.port.Raft(), self: n.opts.ID, clusterID: n.clusterID, dial: n.port.Dial, locate: n.greeter.locate,
+		Listener: n.admission.guard(n.port.Raft()), self: n.opts.ID, clusterID: n.clusterID, dial: n.port.Dial, locate: n.greeter.locate,
 		addresses: func(node, configured string) []string { return found.Load().Addresses(node, configured) },
+		handshake: n.handshakes.exchange, leadingTerm: n.handshakes.leadingTerm, takesPart: n.admission.takesPart,
 	}, nil
 }
 
@@ -125,7 +129,7 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft) (err error)
 	watched := &watchedMachine{
 		Machine: n.machine, log: n.store.Log(), configuration: n.configuration, catchUp: n.catchUp,
 		before: n.transport.Announce, after: n.opts.Events.Applied,
-		damaged: n.stopForGood,
+		damaged: n.stopForGood, lineage: n.handshakes.lineage,
 	}
 	if n.raft, err = n.store.Start(n.raftConfig(logger), watched, n.transport); err != nil {
 		return fmt.Errorf("cluster: raft: %w", err)
@@ -135,6 +139,7 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft) (err error)
 	// A node that has voted has a term. One without a term has a new disk, and does not
 	// know the votes on its old one.
 	n.admission.admitted.Store(n.InCluster() || n.raft.CurrentTerm() > 0)
+	n.handshakes.raft.Store(n.raft)
 
 	seen := make(chan raft.Observation, 64)
 	n.raft.RegisterObserver(raft.NewObserver(seen, false, func(o *raft.Observation) bool {
@@ -154,7 +159,7 @@ func (n *Node) runParts() {
 		n.upgrades.begin(ctx)
 		n.identity.create(ctx, n.clock.now, n.proposals.propose)
 	}
-	n.goRun(func(context.Context) { n.readIndexes.answerTermStreams(n.port.Terms()) })
+	n.goRun(func(context.Context) { n.readIndexes.answerTermStreams(n.admission.guard(n.port.Terms())) })
 	n.goRun(func(ctx context.Context) { n.leaderLog.openTerms(ctx, createID) })
 	n.goRun(n.port.WatchCertificates)
 	n.goRun(func(ctx context.Context) { n.identity.watch(ctx, n.gossip.Refresh) })
@@ -171,6 +176,9 @@ func (n *Node) runParts() {
 	n.goRun(n.autopilot.run)
 	n.goRun(n.Verifier.run)
 	n.goRun(n.memberCheck.run)
+	n.goRun(func(ctx context.Context) { n.handshakes.run(ctx, n.consensus.servers, n.readIndexes.confirming.join) })
+	n.goRun(n.memory.run)
+	n.goRun(n.endAfterLoss)
 }
 
 // goRun runs f in the background until the node shuts down. After a panic it runs f again.

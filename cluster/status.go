@@ -88,6 +88,8 @@ func (n *Node) notReady() string {
 		return "fatal error, see this node's log"
 	case n.life.isRemoved():
 		return rejoinHint
+	case n.admission.oldCopy.Load():
+		return oldCopyHint
 	case state == raft.Shutdown:
 		return "raft has stopped"
 	case hangs != "":
@@ -132,6 +134,7 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 	if text := n.store.Writes().Warning(); text != "" {
 		resp.Warnings = append(resp.Warnings, text)
 	}
+	resp.Warnings = append(resp.Warnings, n.handshakes.witness.warnings()...)
 	for _, c := range n.Certificates() {
 		if text := c.Warning(time.Now()); text != "" {
 			resp.Warnings = append(resp.Warnings, text)
@@ -162,7 +165,8 @@ type Figures struct {
 	WaitingLocal, WaitingForward int
 	LogFirst, LogLast            uint64
 	// Different is how many members had another state than the rest when this node, as
-	// leader, last compared them at VerifiedIndex; 0 if it never did.
+	// leader, last compared them at VerifiedIndex; 0 if it never did. Members whose committed entries
+	// this node lacks count too.
 	Different     int
 	VerifiedIndex uint64
 	// ClockDifference is how far this machine's clock is ahead of those of most nodes.
@@ -191,6 +195,7 @@ func (n *Node) Figures() (Figures, error) {
 	if v := n.Verified(); v != nil {
 		f.Different, f.VerifiedIndex = len(v.Different()), v.Index
 	}
+	f.Different = max(f.Different, len(n.handshakes.witness.warnings()))
 	var err error
 	f.LogFirst, err = n.logFirst.Get(time.Second, n.store.Log().FirstIndex) // a write holds its lock
 	return f, err

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"net"
 	"time"
 
@@ -21,6 +22,11 @@ type raftStreams struct {
 	addresses func(node, configured string) []string
 	// locate returns the one at which the node answers.
 	locate func(ctx context.Context, node string, addresses []string) (string, error)
+	// handshake and takesPart return an error if this node must send nothing to a node, or to any node.
+	handshake func(ctx context.Context, node, address string) error
+	takesPart func() error
+	// leadingTerm returns the term in which this node leads; 0 if it does not.
+	leadingTerm func() uint64
 }
 
 var _ raft.StreamLayer = (*raftStreams)(nil)
@@ -46,5 +52,52 @@ func (s *raftStreams) open(ctx context.Context, header []byte, node, address str
 			return nil, err
 		}
 	}
-	return s.dial(ctx, address, header)
+	conn, err := s.dial(ctx, address, header)
+	if err != nil {
+		return nil, err
+	}
+	// After the dial, so that the stream can't lead to a later process than the handshake.
+	checked := s.leadingTerm()
+	if err := s.handshake(ctx, node, address); err != nil {
+		return nil, errors.Join(err, conn.Close())
+	}
+	return &checkedConn{Conn: conn, check: func() error {
+		// A stream outlives terms, and each leader must have the entries that the node has committed.
+		if term := s.leadingTerm(); term > checked {
+			if err := s.handshake(context.Background(), node, address); err != nil {
+				return err
+			}
+			checked = term
+		}
+		return s.takesPart()
+	}}, nil
+}
+
+// checkedConn is a stream that writes only after a check. One goroutine at a time may write.
+type checkedConn struct {
+	net.Conn
+	check func() error
+}
+
+// Write implements net.Conn.
+func (c *checkedConn) Write(p []byte) (int, error) {
+	if err := c.check(); err != nil {
+		return 0, err
+	}
+	return c.Conn.Write(p)
+}
+
+// checkedListener accepts streams that write only after a check.
+type checkedListener struct {
+	net.Listener
+	check func() error
+}
+
+// Accept implements net.Listener.
+func (l *checkedListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return &checkedConn{Conn: conn, check: l.check}, nil
 }

@@ -47,6 +47,9 @@ func callProtocols() *http.Protocols {
 // ErrNotDialled is returned when a request has certainly not reached the other node.
 var ErrNotDialled = errors.New("no connection")
 
+// ErrUnknownCall is returned when the other node's program is too old for a call.
+var ErrUnknownCall = errors.New("404 Not Found")
+
 // Caller makes calls to other nodes. It keeps one connection to each.
 type Caller struct {
 	self      string
@@ -125,6 +128,8 @@ func (c *Caller) Call(ctx context.Context, address, path string, in, out proto.M
 			return fmt.Errorf("answer from %s: %w", address, err)
 		}
 		return nil
+	case http.StatusNotFound:
+		return fmt.Errorf("answer from %s: %w", address, ErrUnknownCall)
 	case http.StatusMisdirectedRequest:
 		return fmt.Errorf("%w: %s: %w", ErrNotDialled, address, port.ErrOtherCluster)
 	default:

@@ -58,6 +58,11 @@ func (l *Log) DeleteRange(low, high uint64) error {
 		l.store.obsolete.Store(high - 1)
 		return l.Trim()
 	}
+	if first <= low && low <= last {
+		if err := l.checkReplace(low); err != nil {
+			return err
+		}
+	}
 	if applied := l.store.applied.Load(); applied == nil || low <= (*applied)() {
 		return l.deleteNow(low, high) // a snapshot replaces the whole log
 	}

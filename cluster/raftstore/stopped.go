@@ -33,5 +33,13 @@ func CheckStopped(dir string) error {
 	if err != nil {
 		return fmt.Errorf("cluster: data folder: %w", err)
 	}
-	return fmt.Errorf("%w, as %s says: %s; %s", ErrStopped, filepath.Join(dir, StoppedFile), strings.TrimSpace(string(reason)), RepairHint)
+	return fmt.Errorf("%w, as %s says: %s; %s", ErrStopped, filepath.Join(dir, StoppedFile), strings.TrimSpace(string(reason)), StoppedHint(string(reason)))
+}
+
+// StoppedHint returns the next step for a node that was stopped for a reason.
+func StoppedHint(reason string) string {
+	if strings.Contains(reason, ErrLostChanges.Error()) {
+		return "its data folder may have the only copy of them: keep it, and " + LostChangesPage
+	}
+	return RepairHint
 }

@@ -56,6 +56,8 @@ type Options struct {
 	Logger hclog.Logger
 	// Damaged is called once if damage is found while raft runs.
 	Damaged func(error)
+	// Lost is called with ErrLostChanges when a leader tries to replace a committed entry.
+	Lost func(error)
 	// Configured is called with the configuration of a snapshot, which is always committed.
 	Configured func(index uint64, servers []raft.Server)
 	// Received is called for each part of a snapshot that the leader sends.
@@ -73,6 +75,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.Damaged == nil {
 		o.Damaged = func(error) {}
+	}
+	if o.Lost == nil {
+		o.Lost = func(error) {}
 	}
 	if o.Configured == nil {
 		o.Configured = func(uint64, []raft.Server) {}

@@ -1,0 +1,216 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/cluster/internal/wake"
+	"github.com/floeberg/floeberg/cluster/port"
+	"github.com/floeberg/floeberg/cluster/raftstore"
+)
+
+// handshakeInterval is how often a node compares itself with each member, and writes down the result.
+const handshakeInterval = 2 * time.Second
+
+var (
+	errConflict = errors.New("the node has committed other entries than this one")
+	errStarting = errors.New("this node is starting")
+)
+
+// handshakes finds what Raft assumes never to happen: a node that has forgotten entries or votes, and two nodes that
+// have committed different entries. The section "Old copies" of DESIGN.md has the reasons.
+type handshakes struct {
+	self      string
+	identity  *identity
+	admission *admission
+	lineage   *lineage
+	witness   *witness
+	log       *raftstore.Log
+	caller    *calls.Caller
+	// raft is nil until it has started. It may dial before that.
+	raft atomic.Pointer[raft.Raft]
+	// stop stops this node for good.
+	stop     func(error)
+	saveSoon chan<- struct{}
+	// roundSoon gets a message after a new conflict.
+	roundSoon chan struct{}
+	logger    *slog.Logger
+}
+
+// leadingTerm returns the term in which this node leads; 0 if it does not.
+func (h *handshakes) leadingTerm() uint64 {
+	r := h.raft.Load()
+	if r == nil {
+		return 0
+	}
+	term := r.CurrentTerm()
+	if r.State() != raft.Leader || r.CurrentTerm() != term {
+		return 0
+	}
+	return term
+}
+
+// introduce describes this node to another one.
+func (h *handshakes) introduce(to string) *Introduction {
+	r := h.raft.Load()
+	spans := h.lineage.list()
+	applied, _ := h.lineage.machine.Applied()
+	own := &Introduction{
+		Id: h.self, To: to, ClusterId: h.identity.clusterID(), Recovered: h.identity.recovered.Load(), HasLog: r.LastIndex() > 0,
+		Leads: h.leadingTerm() > 0, Spans: spans, Remembered: h.witness.markOf(to), Readmitted: h.admission.readmitted.Load(),
+	}
+	if own.GetHasLog() {
+		// The term is read last, so each entry of the spans was committed in it or before.
+		own.Own = &LogMark{Index: applied, Term: r.CurrentTerm()}
+	}
+	return own
+}
+
+// exchange returns an error if this node and another one must not exchange Raft's messages. Older programs pass.
+func (h *handshakes) exchange(ctx context.Context, id, address string) error {
+	_, err := h.call(ctx, id, address, 0)
+	return err
+}
+
+// call makes one handshake. It returns an entry that the other node has committed and this one lacks; 0 if there is none.
+func (h *handshakes) call(ctx context.Context, id, address string, lacks uint64) (uint64, error) {
+	if h.raft.Load() == nil {
+		return 0, errStarting
+	}
+	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
+	defer cancel()
+	own, peer := h.introduce(id), &Introduction{}
+	own.Lacks = lacks
+	if err := h.caller.Call(ctx, address, pathHandshake, own, peer); errors.Is(err, calls.ErrUnknownCall) {
+		return 0, nil
+	} else if err != nil {
+		return 0, err
+	}
+	return h.compare(own, peer)
+}
+
+func (h *handshakes) answerHandshake(_ context.Context, peer *Introduction) (*Introduction, error) {
+	if peer.GetTo() != h.self {
+		return nil, fmt.Errorf("%w: %q", errOtherNode, peer.GetTo())
+	}
+	own := h.introduce(peer.GetId())
+	if index := peer.GetLacks(); index > 0 && index <= lastOf(own.GetSpans()) {
+		h.stop(fmt.Errorf("%w: this node has applied entry %d, which the leader %s lacks", ErrLostChanges, index, peer.GetId()))
+	}
+	if _, err := h.compare(own, peer); err != nil && !errors.Is(err, errConflict) {
+		return nil, err
+	}
+	return own, nil // the caller finds a conflict by itself
+}
+
+// compare judges the other side of a handshake, and this node by what the other side remembers.
+func (h *handshakes) compare(own, peer *Introduction) (lacks uint64, err error) {
+	if predates(own, peer) || predates(peer, own) {
+		return 0, port.ErrOtherCluster
+	}
+	sameCluster := own.GetClusterId() != "" && own.GetClusterId() == peer.GetClusterId()
+	if sameCluster {
+		if lacks = contradiction(own.GetSpans(), peer.GetSpans()); lacks == 0 {
+			lacks = h.missingInLog(lastOf(own.GetSpans()), peer)
+		}
+	}
+	if lacks > 0 {
+		if h.witness.recordConflict(peer.GetId(), lacks) {
+			h.logger.Error("ACKNOWLEDGED CHANGES WERE LOST: another node has committed an entry that this one lacks; "+lostChangesPage,
+				"id", peer.GetId(), "index", lacks)
+			wake.One(h.roundSoon)
+			wake.One(h.saveSoon)
+		}
+		return lacks, fmt.Errorf("%s, entry %d: %w", peer.GetId(), lacks, errConflict)
+	}
+	h.checkOwnMark(peer)
+	h.witness.recordMark(peer)
+	if sameCluster && peer.GetLeads() {
+		h.lineage.adopt(peer.GetSpans())
+	}
+	return 0, nil
+}
+
+// predates reports whether a node has the log of the cluster from which another one's was recovered. A recovered
+// cluster begins with a snapshot, so its members have no log without its id.
+func predates(node, other *Introduction) bool {
+	return node.GetClusterId() == "" && node.GetHasLog() && other.GetRecovered()
+}
+
+// missingInLog returns an entry after known that a peer has committed, and that this node lacks although it leads;
+// 0 if there is none. A leader has all entries that were committed in its term or before.
+func (h *handshakes) missingInLog(known uint64, peer *Introduction) (lacks uint64) {
+	term := h.leadingTerm()
+	if term == 0 || term < peer.GetOwn().GetTerm() {
+		return 0
+	}
+	differs := func(index uint64, equal func(*raft.Log) bool) bool {
+		var entry raft.Log
+		return index > known && (index > h.raft.Load().LastIndex() || h.log.Read(index, &entry) == nil && !equal(&entry))
+	}
+	for _, s := range peer.GetSpans() {
+		switch {
+		case lacks > 0:
+		case differs(s.GetOpenedAt(), func(e *raft.Log) bool { return e.Term == s.GetTerm() && openingOf(e) == s.GetOpening() }):
+			lacks = s.GetOpenedAt()
+		case differs(s.GetLast(), func(e *raft.Log) bool { return e.Term == s.GetTerm() }):
+			lacks = s.GetLast()
+		}
+	}
+	if h.leadingTerm() != term {
+		return 0 // another leader may have replaced the entries meanwhile
+	}
+	return lacks
+}
+
+// checkOwnMark takes this node out of Raft if a peer has once seen it further than it is now.
+func (h *handshakes) checkOwnMark(peer *Introduction) {
+	r, was := h.raft.Load(), peer.GetRemembered()
+	applied, _ := h.lineage.machine.Applied() // a snapshot reaches the state before raft counts it
+	term, last := r.CurrentTerm(), max(applied, r.LastIndex())
+	if (term < was.GetTerm() || last < was.GetIndex()) && h.admission.markOldCopy() {
+		h.logger.Warn(oldCopyHint, "witness", peer.GetId(), "term", term, "had_term", was.GetTerm(), "last_index", last, "had_index", was.GetIndex())
+		wake.One(h.saveSoon)
+	}
+}
+
+// run makes a handshake with each member at an interval. If this node can prove that it leads, it stops the members
+// whose committed entries it lacks. confirm is that proof.
+func (h *handshakes) run(ctx context.Context, members func() ([]raft.Server, error), confirm func(context.Context) (uint64, error)) {
+	ticker := time.NewTicker(handshakeInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+		case <-h.roundSoon:
+		case <-ctx.Done():
+			return
+		}
+		servers, err := members()
+		if err != nil || h.raft.Load().State() == raft.Shutdown {
+			continue
+		}
+		fromEach(servers, func(s raft.Server) error {
+			id, address := string(s.ID), string(s.Address)
+			if id == h.self {
+				return nil
+			}
+			lacks, err := h.call(ctx, id, address, 0)
+			if lacks == 0 || h.leadingTerm() == 0 {
+				return err
+			}
+			if _, err = confirm(ctx); err == nil {
+				_, err = h.call(ctx, id, address, lacks)
+			}
+			return err // the next round tries again
+		})
+		h.witness.keepOnly(servers)
+	}
+}

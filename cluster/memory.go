@@ -1,0 +1,91 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+)
+
+// The notes of memory.
+const (
+	lineageNote = "lineage"
+	witnessNote = "witness"
+)
+
+// memory keeps the results of handshakes on disk. No commit waits for it: what a crash loses is only missing as evidence.
+type memory struct {
+	notes     notes
+	lineage   *lineage
+	witness   *witness
+	admission *admission
+	// failing reports whether the log can't be written.
+	failing  func() bool
+	saveSoon <-chan struct{}
+	logger   *slog.Logger
+
+	// saved are the notes on disk.
+	saved map[string][]byte
+}
+
+// load reads the notes, before the node takes part in Raft.
+func (m *memory) load() error {
+	spans, peers := &LineageNote{}, &WitnessNote{}
+	m.saved = make(map[string][]byte)
+	for name, note := range map[string]proto.Message{lineageNote: spans, witnessNote: peers} {
+		data, err := m.notes.Note(name)
+		if err != nil {
+			return err
+		}
+		if err := proto.Unmarshal(data, note); err != nil {
+			return fmt.Errorf("cluster: note %s in the raft log: %w", name, err)
+		}
+		m.saved[name] = data
+	}
+	m.lineage.add(spans.GetSpans()...)
+	m.witness.load(peers)
+	m.admission.oldCopy.Store(peers.GetOldCopy())
+	return nil
+}
+
+// run writes the notes that have changed: at an interval, when asked, and when the node stops.
+func (m *memory) run(ctx context.Context) {
+	ticker := time.NewTicker(handshakeInterval)
+	defer ticker.Stop()
+	for ctx.Err() == nil {
+		select {
+		case <-ticker.C:
+		case <-m.saveSoon:
+		case <-ctx.Done():
+		}
+		spans := m.lineage.list()
+		if n := len(spans); n > 0 {
+			// The state has the end of the last term. Without it, the note changes only with the term.
+			last := proto.CloneOf(spans[n-1])
+			last.Last = max(last.GetFirst(), last.GetOpenedAt())
+			spans[n-1] = last
+		}
+		peers := m.witness.export()
+		peers.OldCopy = m.admission.oldCopy.Load()
+		m.save(lineageNote, &LineageNote{Spans: spans})
+		m.save(witnessNote, peers)
+	}
+}
+
+func (m *memory) save(name string, note proto.Message) {
+	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(note)
+	if err == nil && (bytes.Equal(data, m.saved[name]) || m.failing()) {
+		return
+	}
+	if err == nil {
+		err = m.notes.SetNote(name, data)
+	}
+	if err != nil {
+		m.logger.Warn("writing a note to the raft log failed; will retry", "note", name, "error", err)
+		return
+	}
+	m.saved[name] = data
+}

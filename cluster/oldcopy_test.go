@@ -1,0 +1,241 @@
+package cluster_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/cluster/raftstore"
+	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/damage"
+)
+
+// copyFolder copies the folder of a node, which it stops meanwhile. It returns a function that puts the copy back.
+func copyFolder(t *testing.T, c *clustertest.Cluster, i int) (putBack func()) {
+	t.Helper()
+	image := filepath.Join(t.TempDir(), "image")
+	c.StopNode(i)
+	if err := damage.Copy(c.Dir(i), image); err != nil {
+		t.Fatal(err)
+	}
+	c.StartNode(i)
+	awaitReady(c, i)
+	return func() {
+		t.Helper()
+		if err := damage.Copy(image, c.Dir(i)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func putMany(t *testing.T, n *cluster.Node, name string, count int) {
+	t.Helper()
+	for i := range count {
+		mustPropose(t, n, put(name, fmt.Sprint(i+1)))
+	}
+}
+
+func awaitAllVote(c *clustertest.Cluster, i int) {
+	c.Await("all members to vote", func() string {
+		for _, p := range c.Node(i).Status().Peers {
+			if !p.Voter {
+				return p.ID + " does not"
+			}
+		}
+		return ""
+	})
+}
+
+func warningsOf(t *testing.T, n *cluster.Node) string {
+	t.Helper()
+	o, err := n.Overview(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(o.Warnings, "\n")
+}
+
+// A node that lacks the last changes has seen the old copy further than it is. The two elect nobody, also after
+// restarts, and nothing is lost when the node with the changes returns.
+func TestOldCopyAbstains(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		identified(c)
+		whole := c.Leader()
+		old, witness := (whole+1)%3, (whole+2)%3
+		putBack := copyFolder(t, c, old)
+		putMany(t, c.Node(whole), "seen", 3)
+		time.Sleep(5 * time.Second)
+		c.KillNode(witness)
+		putMany(t, c.Node(whole), "gold", 5)
+		c.KillNodes(whole, old)
+		putBack()
+		for range 2 {
+			c.StartNode(old)
+			c.StartNode(witness)
+			time.Sleep(5 * time.Second)
+			if err := c.Node(old).Ready(); err == nil || !strings.Contains(err.Error(), "old copy") {
+				t.Fatalf("the old copy is ready: %v", err)
+			}
+			if leader := c.Node(witness).LeaderID(); leader != "" {
+				t.Fatalf("%s was elected", leader)
+			}
+			if text := warningsOf(t, c.Node(witness)); !strings.Contains(text, "old copy") {
+				t.Errorf("warnings: %s", text)
+			}
+			c.KillNodes(old, witness)
+		}
+		// The old copy knows it without the witness.
+		c.StartNode(old)
+		if err := c.Node(old).Ready(); err == nil || !strings.Contains(err.Error(), "old copy") {
+			t.Errorf("after a restart: %v", err)
+		}
+		c.StartAll()
+		c.WaitReady()
+		if got := mustRead(t, c.Node(old), "gold"); got != "5" {
+			t.Errorf("gold is %q, want 5", got)
+		}
+		awaitAllVote(c, old)
+		c.KillNode(whole)
+		mustPropose(t, c.Node(old), put("goes on", "1"))
+	})
+}
+
+// Crashes, and a replacement that a witness has missed, make no node an old copy.
+func TestNoFalseOldCopy(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 5})
+		identified(c)
+		putMany(t, c.Node(0), "a", 5)
+		time.Sleep(5 * time.Second)
+		c.KillNodes(3, 4)
+		if err := damage.Copy(t.TempDir(), c.Dir(4)); err != nil {
+			t.Fatal(err)
+		}
+		c.StartNode(4)
+		c.WaitReady()
+		awaitAllVote(c, 4)
+		for round := range 3 {
+			putMany(t, c.Node(0), "a", 5)
+			time.Sleep(time.Duration(round) * 1500 * time.Millisecond)
+			c.KillNodes(0, 1, 2, 3, 4)
+			c.StartAll()
+			c.WaitReady()
+			time.Sleep(3 * time.Second)
+			if text := warningsOf(t, c.Node(0)); text != "" {
+				t.Errorf("round %d: %s", round, text)
+			}
+			for _, p := range c.Node(0).Status().Peers {
+				if !p.Voter {
+					t.Errorf("round %d: %s has lost its vote", round, p.ID)
+				}
+			}
+		}
+	})
+}
+
+// An old copy and a node that knows nothing of it go on without acknowledged changes. The node that has them stops
+// when it returns, whatever Raft would have done with it, and its folder gives them back.
+func TestNodeWithLostChangesStops(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		// elections is how many terms only the lost side has seen; later is how many changes the other side makes.
+		elections, later int
+		snapshot, cutOff bool
+	}{
+		"the leader's log is longer":         {later: 30},
+		"the leader's log is shorter":        {},
+		"the leader sends a snapshot":        {later: 30, snapshot: true},
+		"the term is used again":             {elections: 1, later: 30},
+		"the lost side has a later term":     {elections: 3, later: 30},
+		"the node was cut off, and not down": {later: 30, cutOff: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			clustertest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{Adjust: func(_ int, o *cluster.Options) { o.TrailingLogs = 4 }})
+				identified(c)
+				time.Sleep(3 * time.Second) // the entries of the cluster's beginning
+				whole := c.Leader()
+				old, behind := (whole+1)%3, (whole+2)%3
+				putBack := copyFolder(t, c, old)
+				c.StopNode(behind)
+				for range tc.elections {
+					leader := c.Leader()
+					c.KillNode(leader)
+					c.StartNode(leader)
+				}
+				putMany(t, c.Node(whole), "gold", 10)
+				mustRead(t, c.Node(whole), "gold")
+				if tc.cutOff {
+					c.Isolate(whole)
+				} else {
+					c.KillNode(whole)
+				}
+				c.KillNode(old)
+				putBack()
+				c.StartNode(old)
+				c.StartNode(behind)
+				mustPropose(t, c.Node(old), put("silver", "0"))
+				putMany(t, c.Node(old), "silver", tc.later)
+				for _, i := range []int{old, behind} {
+					if tc.snapshot {
+						if err := c.Node(i).Snapshot(); err != nil {
+							t.Fatal(err)
+						}
+					}
+				}
+				c.Heal(whole)
+				c.StartAll()
+				checkStopsForLoss(t, c, whole)
+
+				leader := c.Leader()
+				c.StopNode(leader)
+				c.StartNode(leader)
+				awaitReady(c, old)
+				awaitReady(c, behind)
+				if text := warningsOf(t, c.Node(behind)); !strings.Contains(text, "ACKNOWLEDGED CHANGES WERE LOST: "+clustertest.ID(whole)) {
+					t.Errorf("warnings after a restart of the leader: %s", text)
+				}
+				if err := os.Remove(filepath.Join(c.Dir(whole), "raft", raftstore.StoppedFile)); err != nil {
+					t.Fatal(err)
+				}
+				recoverNode(t, c, whole)
+				c.StartNode(whole)
+				if got := mustRead(t, c.Node(whole), "gold"); got != "10" {
+					t.Errorf("gold is %q in the stopped node's folder, want 10", got)
+				}
+			})
+		})
+	}
+}
+
+// checkStopsForLoss checks that a node stops for good, and serves nothing before or after that.
+func checkStopsForLoss(t *testing.T, c *clustertest.Cluster, i int) {
+	t.Helper()
+	n := c.Node(i)
+	for stopped, tries := false, 0; !stopped; tries++ {
+		if tries > 500 {
+			t.Fatalf("%s still runs: %+v", clustertest.ID(i), n.Status())
+		}
+		stopped = c.Halted(i) != nil
+		if _, _, err := read(within(t, 20*time.Millisecond), n, cluster.Linearizable, "gold"); err == nil || n.Ready() == nil {
+			t.Fatalf("%s serves its own history: read: %v, ready: %v", clustertest.ID(i), err, n.Ready())
+		}
+	}
+	if err := c.Halted(i); !errors.Is(err, cluster.ErrLostChanges) {
+		t.Errorf("it stops with %v", err)
+	}
+	c.StopNode(i)
+	err := c.TryStartNode(i)
+	if !errors.Is(err, cluster.ErrStopped) || !strings.Contains(err.Error(), "only copy") || strings.Contains(err.Error(), "cluster remove") {
+		t.Fatalf("next start: %v", err)
+	}
+}
