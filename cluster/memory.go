@@ -51,31 +51,37 @@ func (m *memory) load() error {
 	return nil
 }
 
-// run writes the notes that have changed: at an interval, when asked, and when the node stops.
+// run saves at an interval, and when asked.
 func (m *memory) run(ctx context.Context) {
 	ticker := time.NewTicker(handshakeInterval)
 	defer ticker.Stop()
-	for ctx.Err() == nil {
+	for {
 		select {
 		case <-ticker.C:
 		case <-m.saveSoon:
 		case <-ctx.Done():
+			return
 		}
-		spans := m.lineage.list()
-		if n := len(spans); n > 0 {
-			// The state has the end of the last term. Without it, the note changes only with the term.
-			last := proto.CloneOf(spans[n-1])
-			last.Last = max(last.GetFirst(), last.GetOpenedAt())
-			spans[n-1] = last
-		}
-		peers := m.witness.export()
-		peers.OldCopy = m.admission.oldCopy.Load()
-		m.save(lineageNote, &LineageNote{Spans: spans})
-		m.save(witnessNote, peers)
+		m.save()
 	}
 }
 
-func (m *memory) save(name string, note proto.Message) {
+// save writes the notes that have changed. Only one goroutine at a time may call it.
+func (m *memory) save() {
+	spans := m.lineage.list()
+	if n := len(spans); n > 0 {
+		// The state has the end of the last term. Without it, the note changes only with the term.
+		last := proto.CloneOf(spans[n-1])
+		last.Last = max(last.GetFirst(), last.GetOpenedAt())
+		spans[n-1] = last
+	}
+	peers := m.witness.export()
+	peers.OldCopy = m.admission.oldCopy.Load()
+	m.saveNote(lineageNote, &LineageNote{Spans: spans})
+	m.saveNote(witnessNote, peers)
+}
+
+func (m *memory) saveNote(name string, note proto.Message) {
 	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(note)
 	if err == nil && (bytes.Equal(data, m.saved[name]) || m.failing()) {
 		return

@@ -93,6 +93,9 @@ func (n *Node) stop() error {
 		n.caller.Close()
 	}
 	n.background.Wait()
+	if n.calls != nil {
+		n.memory.save() // raft may have applied entries since the work in the background ended
+	}
 	if n.store != nil {
 		errs = append(errs, n.store.Close())
 	}

@@ -77,7 +77,7 @@ var (
 	StateRevision               = newSeries("state_revision", "Revision of the last change that wrote something.")
 	StateEventsTotal            = newSeries("state_events_total", "Events since the cluster was created.")
 	StateOpenViews              = newSeries("state_open_views", "Open read views, each of which keeps old data on disk.")
-	StateDivergence             = newSeries("state_divergence", "Members whose state differed from the others' when this node, as leader, last compared them.")
+	StateDivergence             = newSeries("state_divergence", "Members whose state differed from the others' when this node, as leader, last compared them, or whose committed entries this node lacks.")
 	StateVerifiedIndex          = newSeries("state_verified_index", "Log index at which this node, as leader, last compared the members' states; 0 on other nodes.")
 	CommandVersion              = newSeries("command_version", "Command version in use in the cluster.")
 	NewestCommandVersion        = newSeries("newest_command_version", "Newest command version that this node's program supports.")

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -97,6 +98,27 @@ func TestFollowerDropsEntriesBeforeAGap(t *testing.T) {
 		t.Fatalf("the log begins with entry %d instead of %d: %v", first, index+1, err)
 	}
 	f.expectAfterRestart(log[index:]...)
+}
+
+// A leader replaces entries that are not committed. If it tries that with a committed one, the follower keeps its log.
+func TestFollowerKeepsCommittedEntries(t *testing.T) {
+	t.Parallel()
+	s := newTestStore(t)
+	lost := make(chan error, 1)
+	s.opts.Lost = func(err error) { lost <- err }
+	f := newFollower(t, s)
+	commit := appendRequest(3, 1, 1, 2)
+	commit.LeaderCommitIndex = 3
+	if err := f.leader.AppendEntries("follower", "follower", commit, &raft.AppendEntriesResponse{}); err != nil {
+		t.Fatal(err)
+	}
+	if !f.send(3, 1, 1, 2, 3) || len(lost) > 0 {
+		t.Fatal("an entry that is not committed was not replaced")
+	}
+	if f.send(2, 1, 1, 4) || len(lost) == 0 || !errors.Is(<-lost, ErrLostChanges) {
+		t.Error("a committed entry was replaced, or the loss was not reported")
+	}
+	f.expectAfterRestart(1, 1, 2, 3)
 }
 
 // appendRequest has the entries of a leader's log that come after an index. The log is given by the terms of its entries.

@@ -144,7 +144,7 @@ groups:
         expr: floeberg_state_divergence > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} leads and found members whose data differs: {{ $value }}."
+          summary: "{{ $labels.instance }} found members whose data differs: {{ $value }}."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#verify
       - alert: FloebergSecretsLocked
         expr: floeberg_secret_data_keys_closed > 0

@@ -10,9 +10,7 @@ import (
 )
 
 // TestOldDisk restarts a follower from an old copy of its disk. The node has lost entries that
-// it acknowledged and votes that it gave. Raft does not support that, so it is safe only while
-// all other nodes are up: they have everything that was acknowledged, the node catches up, and
-// it can't become the leader before.
+// it acknowledged and votes that it gave. It catches up, and has its vote again when the leader dies.
 func TestOldDisk(t *testing.T) {
 	parallel(t)
 	c, tr := trial.Start(t, cluster.Options{})
