@@ -238,7 +238,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: floeberg, instance: n1}
             exp_annotations:
-              summary: "n1 leads and found members whose data differs: 1."
+              summary: "n1 found members whose data differs: 1."
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#verify
   - interval: 1m
     input_series:
