@@ -17,7 +17,8 @@ func (s *Store) Note(name string) ([]byte, error) {
 // SetNote writes a value into the file of the log, with a checksum, and syncs it. So a note is never older than the
 // term, and a recovery leaves it behind with the old log.
 func (s *Store) SetNote(name string, value []byte) error {
-	if err := s.set([]byte(notePrefix+name), value); err != nil {
+	err := s.opts.Watch(backgroundWrite, func() error { return s.set([]byte(notePrefix+name), value) })
+	if err != nil {
 		return logError(err)
 	}
 	return nil

@@ -1,10 +1,13 @@
 package faults
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
 
+	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/trial"
 )
@@ -29,6 +32,19 @@ func TestOldDisk(t *testing.T) {
 	must(t, os.Chmod(victim.Dir, 0o700))
 	must(t, victim.Start())
 	must(t, c.AwaitReady(trial.Context(t)))
+	await.Success(t, "three voters", func() error {
+		res, err := c.Client().Do(trial.Context(t), client.Get("/management/v1/cluster"))
+		if err != nil {
+			return err
+		}
+		var status struct {
+			FailureTolerance int `json:"failure_tolerance"`
+		}
+		if err := res.Decode(&status); err != nil || status.FailureTolerance == 1 {
+			return err
+		}
+		return errors.New(res.String())
+	})
 
 	leader := c.Nodes[c.MustLeader(t)]
 	tr.Inject(leader.Kill9)
