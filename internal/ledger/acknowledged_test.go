@@ -57,7 +57,7 @@ func TestReadsShowAcknowledgedChanges(t *testing.T) {
 			defer v.Close()
 			return v.Index, nil
 		}
-		bounded := Read{Consistency: cluster.Bounded, MaxStaleness: time.Hour}
+		bounded, stale := Read{Consistency: cluster.Bounded, MaxStaleness: time.Hour}, Read{Consistency: cluster.Stale}
 
 		want := change(100 * time.Millisecond)
 		if got, err := shown(bounded); got < want {
@@ -65,13 +65,13 @@ func TestReadsShowAcknowledgedChanges(t *testing.T) {
 		}
 		want = change(100 * time.Millisecond)
 		l.AwaitAcknowledged(t.Context())
-		if got, err := shown(local); got < want {
+		if got, err := shown(stale); got < want {
 			t.Errorf("a stale read shows entry %d after a change in entry %d: %v", got, want, err)
 		}
 
 		want = change(3 * maxStaleWait)
 		l.AwaitAcknowledged(t.Context())
-		if got, err := shown(local); got >= want || err != nil {
+		if got, err := shown(stale); got >= want || err != nil {
 			t.Errorf("a stale read did not give up waiting for entry %d: %d, %v", want, got, err)
 		}
 		if got, err := shown(bounded); KindOf(err) != KindUnavailable {

@@ -102,8 +102,17 @@ func TestMoveAfterALoss(t *testing.T) {
 	if got := must.Load(t, second, ns, table); got.MetadataLocation != last.MetadataLocation {
 		t.Errorf("the table is at %s, and was at %s", got.MetadataLocation, last.MetadataLocation)
 	}
-	must.Append(t, second, ns, table)
+	last = must.Append(t, second, ns, table)
 
+	// The old site starts by mistake, and must not reach the new cluster.
+	for _, n := range s.main {
+		s.paste(n, start)
+	}
+	for _, n := range s.main {
+		awaitNode(t, n)
+	}
+	must.Append(t, s.linearizable(s.main), ns, table)
+	s.kill(s.main...)
 	for _, n := range s.main {
 		lastEntry(t, s.paste(n, survey))
 		s.paste(n, setAside)
@@ -111,6 +120,9 @@ func TestMoveAfterALoss(t *testing.T) {
 		s.paste(n, start)
 	}
 	s.awaitRoles(s.second, s.main)
+	if got := must.Load(t, s.linearizable(s.main), ns, table); got.MetadataLocation != last.MetadataLocation {
+		t.Errorf("the old site shows the table at %s, and the new cluster had it at %s", got.MetadataLocation, last.MetadataLocation)
+	}
 	if err := s.Verify(patient(t)); err != nil {
 		t.Error(err)
 	}
