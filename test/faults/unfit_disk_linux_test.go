@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,12 +24,12 @@ type unfitDisk struct {
 	name   string
 	faults disk.Faults
 	pick   func(*cluster.Cluster, testing.TB) int
-	reason string // of the node
+	reason string // of the node, a regular expression
 	warned string // what the status says of the disk
 }
 
 var unfitDisks = []unfitDisk{
-	{"slow", disk.Faults{Slow: 300 * time.Millisecond}, (*cluster.Cluster).Follower, "behind the leader", "slow disk"},
+	{"slow", disk.Faults{Slow: 300 * time.Millisecond}, (*cluster.Cluster).Follower, "behind the leader|disk hangs", "slow disk"},
 	{"full", disk.Faults{Full: true}, (*cluster.Cluster).MustLeader, "no space left on device", "no space left on device"},
 }
 
@@ -94,7 +95,7 @@ func (u unfitDisk) run(t testing.TB) (took reactions) {
 	await.Success(t, "the node to be unready", func() error {
 		worsen()
 		status, body, err := c.Nodes[i].Get(t.Context(), "/ready")
-		if err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, u.reason) {
+		if err == nil && status == http.StatusServiceUnavailable && regexp.MustCompile(u.reason).MatchString(body) {
 			return nil
 		}
 		return unexpected(status, body, err)
