@@ -6,31 +6,28 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
-
-	"github.com/floeberg/floeberg/internal/base/disk"
 )
+
+// Watch carries out a call that waits for the disk. The call transfers or syncs some bytes, and patience is how long
+// it may take on a good disk besides.
+type Watch func(bytes int64, patience time.Duration, do func() error) error
 
 // WatchedFS returns the operating system's file system for Options.FS, with its accesses in a watch. It watches single
 // system calls, so a flush or a restore may take any time while it makes progress. Pebble's own detection of slow disks
 // looks every two seconds, and does not report the end of a hang.
-func WatchedFS(w *disk.Watch) vfs.FS { return &watchedFS{vfs.Default, w} }
+func WatchedFS(w Watch) vfs.FS { return &watchedFS{vfs.Default, w} }
 
 type watchedFS struct {
 	vfs.FS
-	watch *disk.Watch
+	watch Watch
 }
 
 // removeTime is how long a good disk may need to free the blocks of large files.
 const removeTime = 10 * time.Second
 
-var (
-	stateAccess = disk.Access{Part: disk.State}
-	stateRemove = disk.Access{Part: disk.State, Patience: removeTime}
-)
-
 // watched carries out an access that has a result.
-func watched[T any](w *disk.Watch, a disk.Access, do func() (T, error)) (out T, err error) {
-	err = w.Do(a, func() (err error) {
+func watched[T any](w Watch, bytes int64, do func() (T, error)) (out T, err error) {
+	err = w(bytes, 0, func() (err error) {
 		out, err = do()
 		return err
 	})
@@ -38,7 +35,7 @@ func watched[T any](w *disk.Watch, a disk.Access, do func() (T, error)) (out T, 
 }
 
 func (f *watchedFS) open(open func() (vfs.File, error)) (vfs.File, error) {
-	file, err := watched(f.watch, stateAccess, open)
+	file, err := watched(f.watch, 0, open)
 	if err != nil {
 		return nil, err
 	}
@@ -62,22 +59,22 @@ func (f *watchedFS) OpenDir(name string) (vfs.File, error) {
 
 // Link implements vfs.FS.
 func (f *watchedFS) Link(from, to string) error {
-	return f.watch.Do(stateAccess, func() error { return f.FS.Link(from, to) })
+	return f.watch(0, 0, func() error { return f.FS.Link(from, to) })
 }
 
 // Rename implements vfs.FS.
 func (f *watchedFS) Rename(from, to string) error {
-	return f.watch.Do(stateAccess, func() error { return f.FS.Rename(from, to) })
+	return f.watch(0, 0, func() error { return f.FS.Rename(from, to) })
 }
 
 // MkdirAll implements vfs.FS.
 func (f *watchedFS) MkdirAll(dir string, perm os.FileMode) error {
-	return f.watch.Do(stateAccess, func() error { return f.FS.MkdirAll(dir, perm) })
+	return f.watch(0, 0, func() error { return f.FS.MkdirAll(dir, perm) })
 }
 
 // Remove implements vfs.FS.
 func (f *watchedFS) Remove(name string) error {
-	return f.watch.Do(stateRemove, func() error { return f.FS.Remove(name) })
+	return f.watch(0, removeTime, func() error { return f.FS.Remove(name) })
 }
 
 // Unwrap implements vfs.FS.
@@ -85,38 +82,38 @@ func (f *watchedFS) Unwrap() vfs.FS { return f.FS }
 
 type watchedFile struct {
 	vfs.File
-	watch *disk.Watch
+	watch Watch
 	// unsynced is how many bytes the next sync may have to write.
 	unsynced atomic.Int64
 }
 
 // ReadAt implements vfs.File.
 func (f *watchedFile) ReadAt(p []byte, at int64) (int, error) {
-	return watched(f.watch, disk.Access{Part: disk.State, Bytes: int64(len(p))}, func() (int, error) { return f.File.ReadAt(p, at) })
+	return watched(f.watch, int64(len(p)), func() (int, error) { return f.File.ReadAt(p, at) })
 }
 
 // Write implements vfs.File.
 func (f *watchedFile) Write(p []byte) (int, error) {
 	f.unsynced.Add(int64(len(p)))
-	return watched(f.watch, disk.Access{Part: disk.State, Bytes: int64(len(p))}, func() (int, error) { return f.File.Write(p) })
+	return watched(f.watch, int64(len(p)), func() (int, error) { return f.File.Write(p) })
 }
 
 // Preallocate implements vfs.File.
 func (f *watchedFile) Preallocate(at, length int64) error {
-	return f.watch.Do(stateAccess, func() error { return f.File.Preallocate(at, length) })
+	return f.watch(0, 0, func() error { return f.File.Preallocate(at, length) })
 }
 
 // Sync implements vfs.File.
 func (f *watchedFile) Sync() error {
-	return f.watch.Do(disk.Access{Part: disk.State, Bytes: f.unsynced.Swap(0)}, f.File.Sync)
+	return f.watch(f.unsynced.Swap(0), 0, f.File.Sync)
 }
 
 // SyncData implements vfs.File.
 func (f *watchedFile) SyncData() error {
-	return f.watch.Do(disk.Access{Part: disk.State, Bytes: f.unsynced.Swap(0)}, f.File.SyncData)
+	return f.watch(f.unsynced.Swap(0), 0, f.File.SyncData)
 }
 
 // SyncTo implements vfs.File. Pebble calls it for each 512 KB, and so keeps the last sync short.
 func (f *watchedFile) SyncTo(length int64) (fullSync bool, err error) {
-	return watched(f.watch, disk.Access{Part: disk.State, Bytes: f.unsynced.Swap(0)}, func() (bool, error) { return f.File.SyncTo(length) })
+	return watched(f.watch, f.unsynced.Swap(0), func() (bool, error) { return f.File.SyncTo(length) })
 }

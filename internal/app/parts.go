@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/backups"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
 	"github.com/floeberg/floeberg/internal/app/metrics"
+	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/base/trace"
 	"github.com/floeberg/floeberg/internal/datadir"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -70,7 +71,7 @@ func (a *App) openState(ctx context.Context) error {
 	begun := time.Now()
 	machine, err := fsm.Open(fsm.Options{
 		Dir:        a.dir.Join(datadir.State),
-		FS:         fsm.WatchedFS(&a.disk),
+		FS:         fsm.WatchedFS(a.watchState),
 		Logger:     a.logger.With("component", "fsm"),
 		CacheBytes: a.config.MemoryShare(32),
 		Halt:       a.halt,
@@ -84,6 +85,10 @@ func (a *App) openState(ctx context.Context) error {
 	index, _ := machine.Applied()
 	a.logger.DebugContext(ctx, "state opened", "applied_index", index, "took", time.Since(begun))
 	return nil
+}
+
+func (a *App) watchState(bytes int64, patience time.Duration, do func() error) error {
+	return a.disk.Do(disk.Access{Part: disk.State, Bytes: bytes, Patience: patience}, do)
 }
 
 // stateReplaced is called after a snapshot from another node has replaced the whole state, which
