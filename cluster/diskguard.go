@@ -64,8 +64,10 @@ type diskGuard struct {
 	free disk.Figure[int64]
 	// hang is nil while the disk works.
 	hang atomic.Pointer[hang]
-	// withdrawn is when this node withdrew; zero while it has not. Only run uses it.
+	// withdrawn is when this node withdrew; zero while it has not. replaced is set once the others could do its work
+	// during this hang. Only run uses them.
 	withdrawn time.Time
+	replaced  bool
 }
 
 // hang is the slowest access to a disk.
@@ -160,13 +162,13 @@ func (g *diskGuard) run(ctx context.Context) {
 	}
 }
 
-// check decides what a node does whose disk hangs, or did at the last check.
+// check begins, continues or ends the withdrawal. The disk hangs, or did at the last check.
 func (g *diskGuard) check(ctx context.Context) {
 	h := g.slowest()
 	if h.took < g.hangAfter {
 		g.setCandidacy(true)
 		g.consensus.withdraw(nil)
-		g.withdrawn = time.Time{}
+		g.withdrawn, g.replaced = time.Time{}, false
 		if g.hang.Swap(nil) != nil {
 			g.logger.Info("the disk works again")
 		}
@@ -179,10 +181,12 @@ func (g *diskGuard) check(ctx context.Context) {
 	voters, others := g.askVoters(ctx)
 	replaceable := countFaster(others, min(h.took, g.slowest().took)) >= quorum(voters)
 	g.setCandidacy(!replaceable)
-	first := g.withdrawn.IsZero()
-	if first && !replaceable && !g.isHopeless() {
+	if g.replaced = g.replaced || replaceable; !g.replaced && !g.isHopeless() {
+		g.consensus.withdraw(nil)
+		g.withdrawn = time.Time{}
 		return
 	}
+	first := g.withdrawn.IsZero()
 	if first {
 		g.withdrawn = time.Now()
 	}
@@ -195,11 +199,12 @@ func (g *diskGuard) check(ctx context.Context) {
 	}
 }
 
-// isHopeless reports whether the hang is too long for a slow disk. The audit log does not count: all nodes may share its
-// disk, and they serve reads without it.
+// isHopeless reports whether the hang is too long for a disk that is only as slow as the last probe. The audit log does
+// not count: all nodes may share its disk, and they serve reads without it.
 func (g *diskGuard) isHopeless() bool {
+	limit := max(hopelessAfter, g.hangAfter, fasterBy*time.Duration(g.probed.Load()))
 	for part, took := range g.watch.Overdue() {
-		if part != disk.AuditLog && took >= max(hopelessAfter, g.hangAfter) {
+		if part != disk.AuditLog && took >= limit {
 			return true
 		}
 	}

@@ -163,15 +163,17 @@ func TestSlowDisksCauseNoElection(t *testing.T) {
 				c := clustertest.Start(t, clustertest.Options{})
 				leader := c.Leader()
 				n := c.Node(leader)
-				term := n.Status().Term
+				term, began := n.Status().Term, time.Now()
 				for k, seconds := range takes {
 					c.SlowDisk((leader+k)%3, seconds*time.Second)
 				}
+				c.HangAccess(leader, disk.Access{Part: disk.RaftLog, Patience: 5 * time.Second}) // a write with many syncs
 				for k := range 3 {
 					if _, err := n.Propose(within(t, time.Minute), put("a", fmt.Sprint(k))); err != nil {
 						t.Fatal(err)
 					}
 				}
+				time.Sleep(40*time.Second - time.Since(began))
 				checkDiskNamed(t, n, n.ID())
 				if s := n.Status(); s.Term != term || s.State != "Leader" || s.NotReady != "" {
 					t.Errorf("the leader of term %d: %+v", term, s)

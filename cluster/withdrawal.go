@@ -40,7 +40,7 @@ func (c *consensus) checkDisk() error {
 }
 
 // awaitsSuccessor reports whether this node has withdrawn so recently that the next leader may not be elected yet.
-// That leader can decide the proposals whose fate is unknown.
+// A retry at the next leader gets the result of an open proposal.
 func (c *consensus) awaitsSuccessor() bool {
 	w := c.withdrawn.Load()
 	return w != nil && time.Since(w.since) < 4*c.silence
