@@ -30,11 +30,11 @@ func TestRequestsThatNeverFit(t *testing.T) {
 		return ask{method: "POST", path: register, body: registerBody(name, s.putFile(s.root+"/default/"+name+"/v1.json", []byte("{"+members+"}")))}
 	}
 	s.commitSnapshot(large, table, location, 1, s.manifestOf(location, "eu", 10_000))
-	commit(manyProperties("a", 2500)).want(t, small, 200)
+	commit(manyProperties("a", 2200)).want(t, small, 200)
 	for name, a := range map[string]ask{
 		"a long body":           commit(`{"k":"` + strings.Repeat("v", 200<<10) + `"}`),
 		"many values":           commit(manyProperties("", 6000)),
-		"a table that grows":    commit(manyProperties("b", 2500)),
+		"a table that grows":    commit(manyProperties("b", 2200)),
 		"a long file":           file("long", `"k":"`+strings.Repeat("v", 400<<10)+`"`),
 		"a file of many values": file("many", `"properties":`+manyProperties("", 6000)),
 		"a large manifest":      {method: "POST", path: table + "/plan", body: `{}`},

@@ -197,7 +197,7 @@ func TestBufferedAnswersOfHTTP2KeepTheirSlots(t *testing.T) {
 
 func TestOneClientLeavesMemoryToOthers(t *testing.T) {
 	t.Parallel()
-	spaces := strings.Repeat(" ", 200<<10)
+	spaces := strings.Repeat(" ", 120<<10)
 	for name, occupy := range map[string]func(*crowd) int{
 		"slow bodies": func(c *crowd) int {
 			return c.slowBodies(100, ask{method: "POST", path: table + "/metrics", as: "greedy", body: spaces})

@@ -44,7 +44,7 @@ func (c *Call) owner() budget.Owner {
 	return budget.Owner{Principal: c.Principal.ID}
 }
 
-// administers reports whether a route may use what is kept for administration, once the call is authorized.
+// administers reports whether a route may use the slots and memory for administration, once the call is authorized.
 func (r *Route) administers() bool {
 	class := r.Action.Class()
 	return !r.ByBody && (class == authz.ClassManage || class == authz.ClassAudit)

@@ -109,7 +109,7 @@ func (a *App) joinCluster(ctx context.Context) error {
 		return fmt.Errorf("joining the cluster: %w", err)
 	}
 	a.node = node
-	a.ledger = ledger.New(node, ledger.Options{AnswerLifetime: answerLifetime, QueueBytes: a.clusterOptions().QueueBytes, Conflict: a.metrics.CommitConflict})
+	a.ledger = ledger.New(node, ledger.Options{AnswerLifetime: answerLifetime, MaxChangeBytes: a.config.MaxChangeBytes(), Conflict: a.metrics.CommitConflict})
 	a.cleanup.add("leaving the cluster", func(ctx context.Context) error {
 		// No error of the stop: leadership is already handed over, all acknowledged changes are
 		// on disk, and the other nodes notice that this one is gone.

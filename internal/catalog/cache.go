@@ -31,7 +31,12 @@ type tableCache struct {
 	// together share one, and only one large table is decoded at a time.
 	shared   singleflight.Group
 	decoding sync.Mutex
+	// joining limits the documents that are read from the state at once.
+	joining chan struct{}
 }
+
+// joinsAtOnce is enough to keep a disk busy.
+const joinsAtOnce = 16
 
 func newTableCache(bytes int64, lookup func(hit bool)) (*tableCache, error) {
 	documents, err := newest.New[[][]byte](bytes / 2)
@@ -47,7 +52,7 @@ func newTableCache(bytes int64, lookup func(hit bool)) (*tableCache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("catalog: cache of locations: %w", err)
 	}
-	return &tableCache{documents: documents, tables: tables, named: named, lookup: lookup}, nil
+	return &tableCache{documents: documents, tables: tables, named: named, lookup: lookup, joining: make(chan struct{}, joinsAtOnce)}, nil
 }
 
 // documentName names a table's document, with all snapshots or only referenced ones.
@@ -70,28 +75,36 @@ func (c *tableCache) document(v *state.View, e *tableEntry, refsOnly bool) ([][]
 	if doc != nil {
 		return doc, nil
 	}
-	if !hit && !refsOnly {
-		joined, n, err := readStored(v, e.record.Id, maxCachedDocument, iceberg.JoinParts)
-		if err != nil {
-			return nil, err
-		}
-		if n <= maxCachedDocument {
-			doc = [][]byte{joined}
-			c.putDocument(e.record.Id, e.revision, refsOnly, doc)
-			return doc, nil
-		}
-	}
 	joined, err, _ := c.shared.Do(fmt.Sprint("document ", e.revision, documentName(e.record.Id, refsOnly)), func() (any, error) {
-		t, err := c.table(v, e)
-		if err != nil {
-			return nil, err
+		doc, err := c.join(v, e, refsOnly, hit)
+		if err == nil {
+			c.putDocument(e.record.Id, e.revision, refsOnly, doc)
 		}
-		doc := t.Pieces(refsOnly)
-		c.putDocument(e.record.Id, e.revision, refsOnly, doc)
-		return doc, nil
+		return doc, err
 	})
 	doc, _ = joined.([][]byte)
 	return slices.Clip(doc), err
+}
+
+// join makes a document: a small one from the state, unless its table is decoded already.
+func (c *tableCache) join(v *state.View, e *tableEntry, refsOnly, decoded bool) ([][]byte, error) {
+	if !decoded && !refsOnly {
+		joined, n, err := c.joinStored(v, e)
+		if err != nil || n <= maxCachedDocument {
+			return [][]byte{joined}, err
+		}
+	}
+	t, err := c.table(v, e)
+	if err != nil {
+		return nil, err
+	}
+	return t.Pieces(refsOnly), nil
+}
+
+func (c *tableCache) joinStored(v *state.View, e *tableEntry) (joined []byte, size int, err error) {
+	c.joining <- struct{}{}
+	defer func() { <-c.joining }()
+	return readStored(v, e.record.Id, maxCachedDocument, iceberg.JoinParts)
 }
 
 // maxCachedDocument limits the documents that are cached. Larger ones take little time to join

@@ -80,11 +80,10 @@ func TestTransactionTooLargeForTheLog(t *testing.T) {
 	s.wantFiles(t, 2, c)
 }
 
-// The queue would answer "busy" for ever.
-func TestTransactionTooLargeForTheQueue(t *testing.T) {
+func TestTransactionTooLargeForTheMemory(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	c := s.node(func(o *Options) { o.Ledger = ledger.New(s.log, ledger.Options{QueueBytes: 100 << 10}) })
+	c := s.node(func(o *Options) { o.Ledger = ledger.New(s.log, ledger.Options{MaxChangeBytes: 100 << 10}) })
 	s.tables(t, c, "a")
 	_, err := c.CommitTable(t.Context(), ledger.Change{}, "", setProperty(t, ident("ns", "a"), "k", strings.Repeat("x", 100<<10)))
 	wantKind(t, err, ledger.KindTooLarge)

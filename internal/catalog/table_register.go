@@ -80,6 +80,10 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 		if len(part.JSON) > command.MaxValueBytes {
 			return nil, ledger.Refuse(ledger.KindTooLarge, "A part of the table's %s is too large: %d bytes, at most %d are possible", part.List, len(part.JSON), command.MaxValueBytes)
 		}
+		// A part passes through the log in one piece.
+		if err := checkMemory(ctx, "A part of the table is too large", iceberg.BodyCopies*int64(len(part.JSON))); err != nil {
+			return nil, err
+		}
 	}
 	id := r.upload.id
 	if id == nil {

@@ -56,6 +56,15 @@ func (c *Config) RequestMemory() budget.Limits {
 	return budget.Limits{Total: 3 * c.MemoryShare(8)}
 }
 
+// MaxChangeBytes returns the size of the largest change in the log, or 0 if the memory has no limit. Every node holds
+// several copies of it. It is at least 5 MB, because a table is registered in parts of 4 MB.
+func (c *Config) MaxChangeBytes() int {
+	if c.MemoryMB == 0 {
+		return 0
+	}
+	return int(min(max(5<<20, c.MemoryShare(48)), math.MaxInt32))
+}
+
 // fitMemory sets the limits that depend on the memory, unless they are given.
 func (c *Config) fitMemory(limitMB int) {
 	if c.values["memory-mb"] == "" {

@@ -6,8 +6,8 @@ import "bytes"
 // TestCostsCoverTheHeap compares them with the heap.
 const (
 	// BodyCopies is how many times a node holds the text of a commit: as body, compacted, decoded, in the
-	// document, in the transaction, and on its way through the log.
-	BodyCopies = 8
+	// document and in the transaction. Half of it is for the log and the state, which also get the commits of other nodes.
+	BodyCopies = 16
 	// FileCopies is the same for a metadata file, which passes through the log in small parts.
 	FileCopies = 3
 	// valueBytes is the memory for one value or member while it is parsed, checked and applied.

@@ -64,7 +64,7 @@ func TestCostsCoverTheHeap(t *testing.T) { //nolint:paralleltest // it measures 
 		}
 		doc := table.Pieces(false)
 		held, cost := liveHeap()-before, iceberg.BodyCost([]byte(`{"updates":`+string(body)+`}`))
-		if held+2*int64(len(body)) > cost || cost > 8*held {
+		if held+8*int64(len(body)) > cost || cost > 16*held {
 			t.Errorf("%s: %d bytes take %d of memory, and the estimate is %d", name, len(body), held, cost)
 		}
 		runtime.KeepAlive([]any{body, ups, table, changes, doc, updates})

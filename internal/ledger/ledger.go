@@ -36,8 +36,9 @@ type Options struct {
 	// MaxWaiters bounds the changes of one entity that wait for each other on this
 	// node. Default 256.
 	MaxWaiters int
-	// QueueBytes is the size of the log's queue of proposals, which a larger transaction would never enter. Optional.
-	QueueBytes int
+	// MaxChangeBytes is the largest transaction that the nodes' memory allows; 0 leaves only MaxTransactionBytes.
+	// It must fit into the log's queue of proposals.
+	MaxChangeBytes int
 	// Conflict is called each time another change invalidates a proposal. Optional.
 	Conflict func()
 }

@@ -151,8 +151,8 @@ func (l *Ledger) transaction(ch Change, p *Plan) (*command.Transaction, error) {
 	switch size := proto.Size(tx); {
 	case size > MaxTransactionBytes:
 		return nil, Refuse(KindTooLarge, "The change is too large: %d bytes, at most %d are possible", size, MaxTransactionBytes)
-	case l.opts.QueueBytes > 0 && size > l.opts.QueueBytes:
-		return nil, Refuse(KindTooLarge, "The change is too large: %d bytes, and --memory-mb leaves %d for the queue of changes; raise that setting", size, l.opts.QueueBytes)
+	case l.opts.MaxChangeBytes > 0 && size > l.opts.MaxChangeBytes:
+		return nil, Refuse(KindTooLarge, "The change is too large: %d bytes, and --memory-mb leaves %d for one change; raise that setting", size, l.opts.MaxChangeBytes)
 	}
 	for _, w := range tx.Writes {
 		if size := len(w.GetPut().GetValue()); size > command.MaxValueBytes {

@@ -41,7 +41,7 @@ tolerations: []
 storageSize: 10Gi
 storageClassName: ""
 
-# A node derives all its limits of memory from limits.memory. With 256Mi it takes commits of 8 MB and registers
+# A node derives all its limits of memory from limits.memory. With 256Mi it takes commits of 4 MB and registers
 # metadata files of 16 MB; see "Shares and memory" in docs/security.md.
 resources:
   requests:

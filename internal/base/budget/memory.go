@@ -81,7 +81,7 @@ func (a *Account) Check(n int64) error {
 		ErrTooLarge, (n+1<<20-1)>>20, a.Limit()>>20)
 }
 
-// Grow adds n bytes to what the request needs. It returns ErrBusy if they are not free now. It sets
+// Grow adds n bytes to the account. It returns ErrBusy if they are not free now. It sets
 // no limit, so that a table that exists can always be read and made smaller; see Check.
 func (a *Account) Grow(n int64) error {
 	if a == nil {

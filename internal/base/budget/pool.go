@@ -29,7 +29,7 @@ func NewPool(most int64) *Pool {
 	return &Pool{reserve: reserve, free: most + reserve, held: make(map[Owner]int64)}
 }
 
-// Acquire adds n to what an owner holds, and reports whether the rule allows that. It never waits: a
+// Acquire adds n to an owner's share, and reports whether the rule allows that. It never waits: a
 // queue would only hide the overload from clients.
 func (p *Pool) Acquire(o Owner, n int64) bool {
 	p.mu.Lock()
@@ -42,10 +42,10 @@ func (p *Pool) Acquire(o Owner, n int64) bool {
 	return true
 }
 
-// Release returns n of what an owner holds.
+// Release returns n of an owner's share to the pool.
 func (p *Pool) Release(o Owner, n int64) { p.add(o, -n) }
 
-// add changes what an owner holds, regardless of the rule.
+// add changes an owner's share, regardless of the rule.
 func (p *Pool) add(o Owner, n int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
