@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/port"
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/cluster/transport"
+	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
@@ -83,7 +84,12 @@ func (n *Node) openStore(ctx context.Context, logger *logging.Raft) (err error) 
 	if err := checkKnown(n.store.Log(), newestCommand(n.machine)); err != nil {
 		return err
 	}
-	if err := n.store.Replay(ctx, n.machine); err != nil {
+	err = n.store.Replay(ctx, n.machine)
+	if errors.Is(err, fsm.ErrForeignSnapshot) {
+		return fmt.Errorf("%w; after an interrupted recovery, move the folder state into the newest before-recovery folder and start again: "+
+			"the state is rebuilt from the log and the snapshot", err)
+	}
+	if err != nil {
 		return err
 	}
 	n.unsettled, err = findUnsettled(ctx, n.store, n.machine, n.catchUp)

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// unsettled knows the entries at the end of the log that this node may have applied before a crash. Only a leader can tell
+// unsettled knows the entries at the end of the log that this node may have applied before a crash. Only a leader knows
 // whether they are committed. Until then, an answer from the state could go back behind an earlier one.
 type unsettled struct {
 	machine interface {

@@ -32,7 +32,7 @@ func (p position) before(other position) bool {
 	return p.term < other.term || p.term == other.term && p.index < other.index
 }
 
-// marks are the least that the other files must have. Each is written after the sync of what it describes. So old
+// marks are the least that the other files must have. A mark is written after the sync of its term, vote or entry. So old
 // marks are still true, and no write needs to wait for their sync.
 type marks struct {
 	// term is the newest term, and vote the newest one in which the node has voted.

@@ -18,7 +18,7 @@ func (l *Log) MarkCommitted(entry *raft.Log) {
 // after Committed.
 func (s *Store) Uncertain() uint64 { return s.uncertain.index }
 
-// closeMarks records a clean stop, unless it is still open what was applied before an earlier crash.
+// closeMarks records a clean stop. The marks are not exact while the entries from an earlier crash are unsettled.
 func (s *Store) closeMarks() error {
 	if s.applied.Load() != nil {
 		committed := s.Committed()

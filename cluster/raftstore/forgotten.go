@@ -45,7 +45,7 @@ func (s *Store) checkPresent(known marks) error {
 	return nil
 }
 
-// contents is what the log's files have.
+// contents describes the log's files.
 type contents struct {
 	// term is the newest term, and vote the term of the last complete vote.
 	term, vote uint64
@@ -156,8 +156,8 @@ func checkEnd(c contents, known marks, files string) error {
 	return lost(files, "lacks entries: this node has had entry %d, and log and snapshots now end at %d", had, c.end())
 }
 
-// checkUnknownJournal compares the log with a journal of which it has no position. That is harmless if the node has
-// crashed just after it had created the journal, or just before it would have removed it.
+// checkUnknownJournal compares the log with a journal of which it has no position. A crash just after the creation
+// of a journal, or just before its removal, also leaves one.
 func (s *Store) checkUnknownJournal(c contents) error {
 	batches, err := journal.ReadAll(s.journalPath())
 	if err != nil {

@@ -88,8 +88,10 @@ func BenchmarkStoreLog(b *testing.B) {
 			}
 			startJournal(b, s)
 			b.ReportAllocs()
+			s.mover.Go(s.syncMarks)
 			for next := entries + 1; b.Loop(); next++ {
 				storeEntries(b, l, next, next, 2<<10)
+				l.MarkCommitted(&raft.Log{Index: next, Term: 1})
 			}
 			if err := s.Close(); err != nil {
 				b.Error(err)

@@ -15,7 +15,7 @@ import (
 // salvagedFile is the copy of LogFile on which a salvaged store works.
 const salvagedFile = LogFile + ".salvaged"
 
-// Salvage opens what is left in a folder that Open or Check refuses, for a recovery. The log has the entries of
+// Salvage opens the remains of a folder that Open or Check refuses, for a recovery. The log has the entries of
 // its file and those of the journal that continue the log, the snapshot or the state. Salvage works on a copy, so that
 // a node still refuses the folder afterwards. Raft must not start with the store.
 func Salvage(opts Options, machine State) (_ *Store, err error) {

@@ -117,6 +117,11 @@ func openFolder(dir, version string, logger *slog.Logger) (_ *folder, err error)
 		return nil, fmt.Errorf("data-dir: %s: %w", dir, err)
 	}
 	if lost != nil {
+		// A start after an interrupted recovery makes an empty log. The real one has more than the state.
+		_, missing := os.Stat(filepath.Join(dir, buildFolder, datadir.Raft))
+		if hint := interruptedHint(dir); missing == nil && hint != "" && len(f.raft.Facts().Servers) == 0 {
+			return nil, fmt.Errorf("data-dir: %w: %s has no entries, so remove it%s", ErrNoDataFolder, d.Join(datadir.Raft), hint)
+		}
 		logger.Warn("the data folder has lost data, perhaps acknowledged changes; a recovery uses what is left", "data_dir", dir, "error", lost)
 	}
 	return f, nil
