@@ -59,10 +59,12 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	installOnAll := func(program string, args ...string) {
 		t.Helper()
 		leader := c.MustLeader(t)
-		for _, i := range []int{(leader + 1) % 3, (leader + 2) % 3, leader} {
-			tr.Inject(func() error { return c.Nodes[i].Term(await.Patience) })
+		for _, i := range []int{(leader + 1) % 3, (leader + 2) % 3} {
+			must(t, c.Nodes[i].Term(await.Patience))
 			startWith(t, c, i, program, args...)
 		}
+		tr.Inject(func() error { return c.Nodes[leader].Term(await.Patience) })
+		startWith(t, c, leader, program, args...)
 	}
 
 	installOnAll("", manual...)
