@@ -162,9 +162,18 @@ func (a *Archiver) updateStatus(change func(*Status)) {
 func (a *Archiver) run(ctx context.Context) {
 	ticker := time.NewTicker(a.opts.Interval)
 	defer ticker.Stop()
+	// A new leader does not wait for a long interval, because its status counts all entries as pending meanwhile.
+	var sooner <-chan time.Time
+	if a.opts.Interval > defaultInterval {
+		sooner = time.Tick(defaultInterval)
+	}
 	for {
 		select {
 		case <-ticker.C:
+		case <-sooner:
+			if s := a.Status(); !s.Active || s.Known {
+				continue
+			}
 		case <-ctx.Done():
 			return
 		}

@@ -273,6 +273,30 @@ func TestNewLeaderWithoutTheStore(t *testing.T) {
 	})
 }
 
+// With a long interval, a new leader still finds the end of the archive within seconds, so no alert fires.
+func TestNewLeaderWithALongInterval(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		p := open(t, nil)
+		to := over(t, fileStore(t, p), "file://"+parent(p), nil)
+		c := clustertest.Start(t, clustertest.Options{Nodes: 1})
+		a, err := archive.StartArchiver(archive.ArchiverOptions{
+			Archive: func() (*archive.Archive, error) { return to, nil },
+			Log:     c.Node(0), Bases: &bases{ok: true}, LogCut: cluster.ErrLogCut, Interval: time.Hour,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(6 * time.Second)
+		if s := a.Status(); !s.Known || s.Pending != 0 {
+			t.Errorf("status %+v", s)
+		}
+		if err := a.Stop(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // hanging is a store whose listings can be told to wait until it is back.
 type hanging struct {
 	archive.Store
