@@ -131,7 +131,9 @@ func (k *Keeper) poll(ctx context.Context) {
 		return // The node does not know its cluster yet.
 	}
 	k.mu.Lock()
-	stale := time.Since(k.listed) >= refreshEvery || k.listFailed != nil && time.Since(k.listed) >= k.opts.RetryAfter
+	// Until a node has seen a snapshot, it could report no age if the store went away.
+	unknown := k.listFailed != nil || k.newest == nil
+	stale := time.Since(k.listed) >= refreshEvery || unknown && time.Since(k.listed) >= k.opts.RetryAfter
 	k.mu.Unlock()
 	if stale {
 		k.refresh(ctx, v)

@@ -190,7 +190,11 @@ func TestStoreAwayAndBack(t *testing.T) {
 		await.True(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
 		first := c.list()[0]
 		await.True(t, "the status", func() bool { return c.keepers["a"].Status().AgeSeconds != nil })
+		looks()
 		c.store.set(func(f *faultyStore) { f.down = true })
+		if c.keepers["b"].Status().AgeSeconds == nil {
+			t.Error("the other node has not noticed the first snapshot, so it would know no age as the leader")
+		}
 		c.addRows(1)
 		c.pass(2 * time.Hour)
 		await.True(t, "three failures", func() bool { return c.failed.Load() >= 3 })

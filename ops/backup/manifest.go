@@ -52,7 +52,7 @@ type Manifest struct {
 	Version string `json:"version"`
 }
 
-// Origin returns where the cluster came from, to append to its id. It is "" for a cluster that began empty.
+// Origin names the clusters that this one came from, as a suffix for its id. It is "" for a cluster that began empty.
 func (m *Manifest) Origin() string {
 	var out strings.Builder
 	for _, id := range m.Predecessors {
@@ -64,7 +64,7 @@ func (m *Manifest) Origin() string {
 	return out.String()
 }
 
-// Summary returns the facts by which an operator can tell the snapshot's cluster from others in the store.
+// Summary describes the snapshot so that an operator can recognize its cluster.
 func (m *Manifest) Summary() string {
 	text := "snapshot of " + m.Time.UTC().Format("2006-01-02T15:04:05.000Z")
 	for i, member := range m.Members {

@@ -188,8 +188,8 @@ func newestFirst(a, b *Manifest) int {
 // NewestID can be used as the id of the newest snapshot.
 const NewestID = "newest"
 
-// Find returns a snapshot by its id, or ErrNoSnapshot. The newest is that of the first cluster that has one: a cluster
-// from which this one was recovered may still write later snapshots.
+// Find returns a snapshot by its id, or ErrNoSnapshot. The newest is this cluster's own, if it has one: after a
+// recovery, the old majority may still write later snapshots.
 func (v *Repository) Find(ctx context.Context, id string) (*Manifest, error) {
 	if id == NewestID {
 		l, err := v.List(ctx)
