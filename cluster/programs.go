@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
-// program is what a node knows of a member's program.
+// program describes the program of a member.
 type program struct {
 	id string
 	// newest is the newest command version that it applies; 0 if that is unknown.

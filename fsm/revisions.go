@@ -19,7 +19,7 @@ const (
 	// skipRange makes it unlikely that two continuations meet. Revisions still stay below 2^53, which every JSON
 	// library reads exactly, for more than a hundred skips in a row.
 	skipRange = 1 << 46
-	// fixedSkip is what a restore skips before command.RandomSkipVersion.
+	// fixedSkip is the skip of a restore before command.RandomSkipVersion.
 	fixedSkip = 1 << 32
 )
 

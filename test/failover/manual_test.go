@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/load"
 	check "github.com/floeberg/floeberg/test/must"
 	"github.com/floeberg/floeberg/test/trial"
 )
@@ -39,10 +40,12 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	released := release.Program(t)
 	_, err := cluster.Binary() // so that no node waits for it
 	must(t, err)
-	c, tr := trial.Start(t, cluster.Options{Program: released, Args: []string{
+	c := cluster.Start(t, cluster.Options{Program: released, Args: []string{
 		"--snapshot-store", "file://" + t.TempDir(), "--log-archive-interval", "1s",
 		"--raft-snapshot-threshold", "50", "--raft-snapshot-interval", "1s",
 	}})
+	tr := trial.New(t, c, c.Client(), load.Options{})
+	tr.Go(c.Client(), trial.Workers/2)
 	metrics, err := c.Nodes[0].Metrics(t.Context())
 	must(t, err)
 	old := metrics["floeberg_newest_command_version"]
