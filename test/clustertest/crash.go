@@ -25,9 +25,7 @@ func (c *Cluster) KillNodes(nodes ...int) {
 		}
 		return
 	}
-	// Virtual time advances only when all goroutines wait, and no other timer ends at this odd moment. So no file
-	// changes during the copy.
-	time.Sleep(time.Nanosecond)
+	awaitStillness()
 	var crashed []int
 	for _, i := range nodes {
 		if m := c.nodes[i]; c.Running(i) && m.crashed.CompareAndSwap(false, true) {
@@ -49,6 +47,28 @@ func (c *Cluster) KillNodes(nodes ...int) {
 		}
 	}
 }
+
+// EmptyNode crashes a node if it runs, and empties its folder, as if its machine was replaced.
+func (c *Cluster) EmptyNode(i int) {
+	c.t.Helper()
+	c.stop(i, true)
+	if err := errors.Join(os.RemoveAll(c.Dir(i)), os.Mkdir(c.Dir(i), 0o700)); err != nil {
+		c.t.Errorf("emptying the folder of %s: %v", ID(i), err)
+	}
+}
+
+// CopyDir replaces a folder by a copy of a node's, like a snapshot of its machine. A running node needs virtual time.
+func (c *Cluster) CopyDir(i int, to string) {
+	c.t.Helper()
+	awaitStillness()
+	if err := errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(c.Dir(i)))); err != nil {
+		c.t.Errorf("copy of %s: %v", ID(i), err)
+	}
+}
+
+// awaitStillness returns when no file changes until the caller waits. Virtual time advances only when all goroutines
+// wait, and no other timer ends at this odd moment.
+func awaitStillness() { time.Sleep(time.Nanosecond) }
 
 // crashDir has the files from the moment of a crash, while the node closes its own.
 func (m *member) crashDir() string { return m.dir + ".crash" }

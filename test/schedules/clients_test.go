@@ -1,0 +1,247 @@
+package schedules
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	warehouse = "default"
+	principal = "client"
+	// requestTimeout is the deadline of the clients' requests.
+	requestTimeout = 4 * time.Second
+	// answerLifetime is longer than all clock jumps of a schedule, so no answer expires.
+	answerLifetime = 365 * 24 * time.Hour
+)
+
+var namespace = []string{"ns"}
+
+func tableName(table int) string { return "t" + strconv.Itoa(table) }
+
+var errNoCluster = errors.New("the node's state has no cluster id")
+
+// signal wakes all goroutines that wait for it.
+type signal struct {
+	mu   sync.Mutex
+	next chan struct{}
+}
+
+func (s *signal) wait() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.next == nil {
+		s.next = make(chan struct{})
+	}
+	return s.next
+}
+
+func (s *signal) wake() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.next != nil {
+		close(s.next)
+		s.next = nil
+	}
+}
+
+// startClients starts a reader and a writer, which end with the process.
+func (p *process) startClients(random *rand.Rand) {
+	p.startClient(random, func(ctx context.Context, _ *rand.Rand) {
+		_, _ = p.read(ctx, cluster.Linearizable) // a read may fail; checkReadyServes has the limits
+	})
+	p.startClient(random, func(ctx context.Context, random *rand.Rand) {
+		switch again, ok := p.model.takeRepeat(); {
+		case p.quiet.Load():
+		case ok && again.key != "":
+			p.transact(ctx, again)
+		case ok:
+			p.resend(ctx, again)
+		case random.IntN(2) == 0:
+			p.transact(ctx, repeat{table: random.IntN(tables), key: fmt.Sprintf("%016x", random.Uint64())})
+		default:
+			_ = p.propose(ctx, random.IntN(tables)) // like a read
+		}
+	})
+}
+
+func (p *process) startClient(seeds *rand.Rand, request func(context.Context, *rand.Rand)) {
+	random := rand.New(rand.NewPCG(seeds.Uint64(), 0))
+	p.clients.Go(func() {
+		for {
+			select {
+			case <-p.ctx.Done():
+				return
+			case <-time.After(between(random, time.Millisecond, 600*time.Millisecond)):
+			case <-p.model.rush.wait():
+			}
+			ctx, cancel := context.WithTimeout(p.ctx, requestTimeout)
+			request(ctx, random)
+			cancel()
+		}
+	})
+}
+
+// read reads the tables, and has the model check the result.
+func (p *process) read(ctx context.Context, c cluster.Consistency) (point, error) {
+	f := p.model.floorOf(p.id, c == cluster.Linearizable)
+	v, err := p.node.View(ctx, c, 0)
+	if err != nil {
+		return point{}, err
+	}
+	defer v.Close()
+	seen, err := p.model.observe(p.id, v)
+	if err != nil {
+		return point{}, err
+	}
+	p.model.checkRead(p.id, f, seen)
+	if seen.lineage == nil {
+		return seen, errNoCluster
+	}
+	if c == cluster.Linearizable {
+		totals.add("linearizable read")
+		p.caughtUp.Store(true)
+	}
+	return seen, nil
+}
+
+// plan returns the next change of a table in a state, and its transaction.
+func (p *process) plan(v *state.View, table int, key string) (*lineage, *change, *command.Transaction, error) {
+	seen, err := p.model.observe(p.id, v)
+	if err != nil || seen.lineage == nil {
+		return nil, nil, nil, errors.Join(err, errNoCluster)
+	}
+	c := p.model.newChange(table, seen.tables[table], key)
+	at := state.TableKey(warehouse, namespace, tableName(table))
+	was, _, err := v.Get(at)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	value, err := state.Encode(&state.Table{MetadataLocation: c.String()})
+	return seen.lineage, c, &command.Transaction{
+		Preconditions: []*command.Precondition{command.KeyUnchanged(at, was.Revision)},
+		Writes:        []*command.Write{command.PutValue(at, value)},
+	}, err
+}
+
+// repeat is a request that a client sends again, through any node.
+type repeat struct {
+	// table and key belong to a request with an Idempotency-Key.
+	table int
+	key   string
+
+	// The others belong to a transaction. first is its first result, or the zero value if that is unknown.
+	lineage *lineage
+	change  *change
+	tx      *command.Transaction
+	first   command.Result
+}
+
+// offerRepeat queues each request with an unknown outcome, and some of the others.
+func (m *model) offerRepeat(r repeat, unknown bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if unknown || len(m.changes)%3 == 0 {
+		m.repeats = append(m.repeats, r)
+	}
+}
+
+func (m *model) takeRepeat() (r repeat, ok bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if ok = len(m.repeats) > 0; ok {
+		r, m.repeats = m.repeats[0], m.repeats[1:]
+	}
+	return r, ok
+}
+
+// propose proposes a change of a table. It returns nil if the cluster has decided it.
+func (p *process) propose(ctx context.Context, table int) error {
+	v, err := p.node.View(ctx, cluster.Stale, 0)
+	if err != nil {
+		return err
+	}
+	l, c, tx, err := p.plan(v, table, "")
+	v.Close()
+	if err != nil {
+		return err
+	}
+	result, err := p.node.Propose(ctx, tx)
+	unknown := errors.Is(err, cluster.ErrUnknown)
+	switch {
+	case unknown:
+		totals.add("change with an unknown outcome")
+	case err != nil:
+		p.model.refused(p.id, l, c)
+		return err
+	case result.Outcome == command.Applied:
+		p.model.acknowledged(p.id, l, c, result.Revision)
+	default:
+		p.model.refused(p.id, l, c)
+	}
+	if result.Outcome != command.Expired {
+		p.model.offerRepeat(repeat{lineage: l, change: c, tx: tx, first: result}, unknown)
+	}
+	return err
+}
+
+// resend sends a transaction again, and checks I3.
+func (p *process) resend(ctx context.Context, r repeat) {
+	if p.node.ClusterID() != r.lineage.id {
+		return
+	}
+	result, err := p.node.Propose(ctx, proto.CloneOf(r.tx))
+	if err != nil {
+		return // it says nothing about the first copy
+	}
+	totals.add("resent transaction")
+	switch {
+	case result.Outcome == command.Expired:
+		// After a clock jump, the cluster may have forgotten the first copy.
+		if seen, err := p.read(ctx, cluster.Linearizable); err == nil && seen.timeMs <= r.tx.GetDeadlineMs() {
+			p.model.update(func() {
+				p.model.contradiction(r.lineage, "I3: change %v expires on %s before its deadline", r.change, p.id)
+			})
+		}
+	case r.first != command.Result{} && result != r.first:
+		p.model.update(func() {
+			p.model.contradiction(r.lineage, "I3: change %v gets %+v on %s, and got %+v first", r.change, result, p.id, r.first)
+		})
+	case result.Outcome == command.Applied:
+		p.model.acknowledged(p.id, r.lineage, r.change, result.Revision)
+	default:
+		p.model.refused(p.id, r.lineage, r.change)
+	}
+}
+
+// transact changes a table with an Idempotency-Key.
+func (p *process) transact(ctx context.Context, r repeat) {
+	request := ledger.Change{Principal: principal, Key: r.key, Fingerprint: []byte(r.key)}
+	result, err := p.ledger.Transact(ctx, request, func(_ context.Context, plan *ledger.Plan) error {
+		l, c, tx, err := p.plan(plan.View, r.table, r.key)
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		plan.Require(tx.GetPreconditions()...)
+		plan.Write(tx.GetWrites()...)
+		plan.OnApplied(func(result ledger.Result) { p.model.acknowledged(p.id, l, c, result.Revision) })
+		plan.OnAbandoned(func() { p.model.refused(p.id, l, c) })
+		return nil
+	})
+	if result.Answer != nil {
+		totals.add("stored answer")
+	} else {
+		p.model.offerRepeat(r, ledger.KindOf(err) == ledger.KindCommitUnknown)
+	}
+}

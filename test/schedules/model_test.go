@@ -1,0 +1,320 @@
+package schedules
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// tables is the number of tables that clients change.
+const tables = 2
+
+// change is one attempt to change a table. It applies only if the table is still at its parent, so the applied changes
+// of a table form one chain. nil is the table before its creation.
+type change struct {
+	id, table int
+	parent    *change
+	// key is the Idempotency-Key of the request, or "".
+	key string
+	// refusedIn is the cluster that said that the change will never apply. The model's lock guards it.
+	refusedIn *lineage
+}
+
+// includes reports whether other is the change or one of its ancestors.
+func (c *change) includes(other *change) bool {
+	for c != nil && other != nil && c.id > other.id {
+		c = c.parent
+	}
+	return other == nil || c == other
+}
+
+// hasKey reports whether the change or one of its ancestors was made for an Idempotency-Key.
+func (c *change) hasKey(key string) bool {
+	for c != nil && c.key != key {
+		c = c.parent
+	}
+	return c != nil
+}
+
+func (c *change) String() string {
+	if c == nil {
+		return "none"
+	}
+	return strconv.Itoa(c.id)
+}
+
+// point is a state that a node has shown. The zero value is that of a new node.
+type point struct {
+	lineage       *lineage
+	index, timeMs uint64
+	tables        [tables]*change
+}
+
+// covers reports whether the point has all changes of an earlier one, and no earlier time.
+func (p point) covers(earlier point) bool {
+	for i, c := range p.tables {
+		if !c.includes(earlier.tables[i]) {
+			return false
+		}
+	}
+	return p.timeMs >= earlier.timeMs && (p.lineage != earlier.lineage || p.index >= earlier.index)
+}
+
+func (p point) String() string {
+	return fmt.Sprintf("entry %d (changes %v, time %d)", p.index, p.tables, p.timeMs)
+}
+
+// lineage is the history of one cluster id. A recovery and a restore each begin a new one.
+type lineage struct {
+	id string
+	// known has every change that was acknowledged or shown.
+	known point
+	sums  map[uint64]checksum // by index
+	// mayFork is set while an old copy of a node can form a majority with nodes that lack what it has forgotten. No node
+	// can notice that, so the loss is legitimate. forked is set once it has happened.
+	mayFork, forked bool
+}
+
+// checksum is that of the state after an entry, with the first node that had it.
+type checksum struct {
+	sum  [16]byte
+	term uint64
+	node string
+}
+
+// model compares the answers of all nodes. Its methods may be called concurrently.
+type model struct {
+	journal *journal
+	// rush makes all clients send a request now.
+	rush signal
+
+	mu       sync.Mutex
+	lineages []*lineage
+	// current is the cluster that the operator keeps; nil while a new one is expected.
+	current   *lineage
+	changes   []*change // by id
+	revisions map[revision]*change
+	// shown is the newest state that each node has shown since it last lost files.
+	shown   map[string]point
+	repeats []repeat
+}
+
+type revision struct {
+	table  int
+	number uint64
+}
+
+func newModel(j *journal) *model {
+	return &model{journal: j, revisions: make(map[revision]*change), shown: make(map[string]point)}
+}
+
+// locked returns a value of the model or of a lineage.
+func locked[T any](m *model, read func() T) T {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return read()
+}
+
+func (m *model) update(change func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	change()
+}
+
+func (m *model) currentLineage() *lineage { return locked(m, func() *lineage { return m.current }) }
+
+func (m *model) shownBy(node string) point { return locked(m, func() point { return m.shown[node] }) }
+
+func (m *model) mayFork() bool {
+	return locked(m, func() bool { return m.current != nil && m.current.mayFork })
+}
+
+// isForked reports whether a legitimate loss has happened.
+func (m *model) isForked() bool {
+	return locked(m, func() bool { return slices.ContainsFunc(m.lineages, func(l *lineage) bool { return l.forked }) })
+}
+
+// contradiction reports answers that no single history explains. The caller holds m.mu.
+func (m *model) contradiction(l *lineage, format string, args ...any) {
+	switch {
+	case l.forked:
+	case l.mayFork:
+		l.forked = true
+		m.journal.step("legitimate loss", format, args...)
+	default:
+		m.journal.violation(format, args...)
+	}
+}
+
+// newChange returns a change with an id that is larger than its parent's.
+func (m *model) newChange(table int, parent *change, key string) *change {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c := &change{id: len(m.changes), table: table, parent: parent, key: key}
+	m.changes = append(m.changes, c)
+	return c
+}
+
+// lineageOf returns the lineage of a cluster id. The caller holds m.mu.
+func (m *model) lineageOf(node, id string) *lineage {
+	for _, l := range m.lineages {
+		if l.id == id {
+			return l
+		}
+	}
+	l := &lineage{id: id, sums: make(map[uint64]checksum)}
+	l.known.lineage = l
+	m.lineages = append(m.lineages, l)
+	if m.current != nil {
+		m.journal.violation("%s is in a new cluster %s, which nobody asked for", node, id)
+	}
+	m.current = l
+	return l
+}
+
+// observe checks a state against all that was acknowledged or shown before.
+func (m *model) observe(node string, v *state.View) (p point, err error) {
+	record, ok, err := v.Cluster()
+	if err != nil || !ok {
+		return p, err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	l := m.lineageOf(node, record.GetId())
+	p = point{lineage: l, index: v.Index, timeMs: v.TimeMs}
+	for i := range p.tables {
+		table, number, ok, err := v.Table(warehouse, namespace, tableName(i))
+		if err != nil {
+			return p, err
+		}
+		if !ok {
+			continue
+		}
+		id, err := strconv.Atoi(table.GetMetadataLocation())
+		if err != nil || id >= len(m.changes) {
+			m.journal.violation("%s shows a change that nobody has made: %v", node, table)
+			continue
+		}
+		p.tables[i] = m.changes[id]
+		m.commit(node, l, p.tables[i], number)
+	}
+	if p.index >= l.known.index && p.timeMs < l.known.timeMs || p.index <= l.known.index && p.timeMs > l.known.timeMs {
+		m.contradiction(l, "replicated time goes back: %s shows %v beside %v", node, p, l.known)
+	}
+	if p.index > l.known.index {
+		l.known.index, l.known.timeMs = p.index, p.timeMs
+	}
+	return p, m.checkAnswers(node, v, p)
+}
+
+// checkAnswers checks I4 for the latest changes. The caller holds m.mu.
+func (m *model) checkAnswers(node string, v *state.View, p point) error {
+	for _, c := range m.changes[max(0, len(m.changes)-4):] {
+		if c.key == "" {
+			continue
+		}
+		_, answered, err := v.Answer(principal, c.key)
+		if err != nil {
+			return err
+		}
+		if made := p.tables[c.table].hasKey(c.key); made != answered {
+			m.journal.violation("I4: at %v, %s has the change of key %s: %t, and its answer: %t", p, node, c.key, made, answered)
+		}
+	}
+	return nil
+}
+
+// commit records that a change was applied with a revision. The caller holds m.mu.
+func (m *model) commit(node string, l *lineage, c *change, number uint64) {
+	at := revision{c.table, number}
+	if other, ok := m.revisions[at]; ok && other != c {
+		m.contradiction(l, "revision %d names change %v on %s, and named change %v before", number, c, node, other)
+	}
+	m.revisions[at] = c
+	known := l.known.tables[c.table]
+	if known.includes(c) {
+		return
+	}
+	if !c.includes(known) {
+		m.contradiction(l, "I2: %s has change %v, which does not follow the committed change %v", node, c, known)
+		return
+	}
+	l.known.tables[c.table] = c
+	for ; c != known; c = c.parent {
+		if c.refusedIn == l {
+			m.contradiction(l, "I2: %s has change %v, which was refused", node, c)
+		}
+		if c.key != "" && c.parent.hasKey(c.key) {
+			m.journal.violation("I4: %s has a second change %v for key %s", node, c, c.key)
+		}
+	}
+}
+
+// acknowledged records that a client was told that its change was applied.
+func (m *model) acknowledged(node string, l *lineage, c *change, number uint64) {
+	totals.add("acknowledged change")
+	m.update(func() { m.commit(node, l, c, number) })
+}
+
+// refused records that a client was told that its change will never apply.
+func (m *model) refused(node string, l *lineage, c *change) {
+	totals.add("refused change")
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c.refusedIn = l
+	if l.known.tables[c.table].includes(c) {
+		m.contradiction(l, "I2: %s has refused change %v, which is committed", node, c)
+	}
+}
+
+// floor is what a read must show, as of the moment at which it begins.
+type floor struct {
+	shown point
+	known []point // of all lineages, because a new node has none yet; empty for a stale read
+}
+
+func (m *model) floorOf(node string, linearizable bool) floor {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f := floor{shown: m.shown[node]}
+	if linearizable {
+		for _, l := range m.lineages {
+			f.known = append(f.known, l.known)
+		}
+	}
+	return f
+}
+
+// checkRead checks the result of a read. Not even a legitimate loss lets a node drop changes that it has shown: it is the
+// only witness of the loss.
+func (m *model) checkRead(node string, f floor, p point) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !p.covers(f.shown) {
+		m.journal.violation("%s goes back from %v to %v", node, f.shown, p)
+	}
+	if shown := m.shown[node]; p.lineage != nil && (p.lineage != shown.lineage || p.index > shown.index) {
+		m.shown[node] = p
+	}
+	for _, known := range f.known {
+		if known.lineage == p.lineage && !p.covers(known) {
+			m.contradiction(p.lineage, "I6: a linearizable read on %s shows %v after %v", node, p, known)
+		}
+	}
+}
+
+// checkSum checks I1 for one entry.
+func (m *model) checkSum(l *lineage, index uint64, own checksum) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	first, ok := l.sums[index]
+	if !ok {
+		l.sums[index] = own
+	} else if first.sum != own.sum || first.term != own.term {
+		m.contradiction(l, "I1: after entry %d, %s has checksum %x in term %d, and %s had %x in term %d",
+			index, own.node, own.sum[:4], own.term, first.node, first.sum[:4], first.term)
+	}
+}

@@ -1,0 +1,394 @@
+package schedules
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/ops/backup"
+	"github.com/floeberg/floeberg/ops/recovery"
+	"github.com/floeberg/floeberg/ops/restore"
+)
+
+const (
+	// mendingTime is how long a cluster without faults may take to become whole.
+	mendingTime = 2 * time.Minute
+	// leaderlessTime is how long the operator waits for a leader before a recovery.
+	leaderlessTime = 3 * time.Second
+)
+
+// await polls until missing returns "", and ends the schedule after mendingTime.
+func (r *run) await(what string, missing func() string) {
+	for began := time.Now(); ; r.pause(100 * time.Millisecond) {
+		why := missing()
+		if why == "" {
+			return
+		}
+		if time.Since(began) > mendingTime {
+			r.fatalf("waited %s for %s: %s", mendingTime, what, why)
+		}
+	}
+}
+
+// request sends an operator's request.
+func request(do func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	return do(ctx)
+}
+
+// mend ends all faults, and demands a whole cluster.
+func (r *run) mend() {
+	r.journal.step("mend", "network, disks and clocks; all nodes start")
+	for _, n := range r.nodes {
+		r.c.Heal(n.index)
+		r.healDisk(n)
+		n.clock.Store(0)
+	}
+	r.startAll()
+	if r.split {
+		r.endSplit()
+	}
+	r.demandWhole()
+	r.journal.printf("the cluster is whole")
+}
+
+// demandWhole follows the advice of the nodes until all are ready voters with equal states.
+func (r *run) demandWhole() {
+	led := time.Now()
+	var witnesses []*node
+	r.await("a whole cluster", func() string {
+		for _, n := range r.nodes {
+			if n.refusal != nil && !n.damaged {
+				witnesses = append(witnesses, n)
+			}
+		}
+		leader := r.pick(isLeader)
+		if leader == nil {
+			if time.Since(led) > leaderlessTime && r.hasLostMajority() {
+				r.recoverBest()
+				led = time.Now()
+			}
+			return "there is no leader"
+		}
+		led = time.Now()
+		return r.repair(leader)
+	})
+	if len(witnesses) > 0 && !r.model.isForked() {
+		r.fatalf("false alarm: %s has lost nothing, and the cluster has lost nothing either", witnesses[0])
+	}
+	r.model.update(func() { r.model.current.mayFork = r.model.current.forked })
+}
+
+// repair does the next repair, and returns why the cluster is not whole; "" if it is.
+func (r *run) repair(leader *node) string {
+	admin := leader.process.node
+	for _, n := range r.matching(isUsed) {
+		switch {
+		case n.refusal != nil && strings.Contains(n.refusal.Error(), "rebuilt from the log"):
+			r.journal.step("advice", "remove the state of %s", n)
+			r.must(os.RemoveAll(filepath.Join(r.c.Dir(n.index), "state")))
+			r.start(n)
+			return n.id + " was repaired"
+		case n.refusal != nil:
+			r.founders, n.removalAsked = 0, true
+			err := request(func(ctx context.Context) error { return admin.Remove(ctx, n.id) })
+			if err != nil && !errors.Is(err, cluster.ErrNoSuchNode) {
+				return fmt.Sprintf("%s can't be removed: %v", n, err)
+			}
+			fallthrough
+		case isRemoved(n):
+			r.journal.step("advice", "empty the folder of the removed node %s", n)
+			r.empty(n)
+			r.start(n)
+			return n.id + " was repaired"
+		}
+	}
+	for _, n := range r.matching(isUsed) {
+		if !isReady(n) {
+			return n.id + " is not ready"
+		}
+		if n.demotionAsked {
+			if err := request(func(ctx context.Context) error { return admin.Promote(ctx, n.id) }); err != nil {
+				return fmt.Sprintf("%s can't be promoted: %v", n, err)
+			}
+		}
+	}
+	return r.verify(admin)
+}
+
+// verify returns why a cluster of ready nodes is not whole; "" if it is.
+func (r *run) verify(admin *cluster.Node) string {
+	nodes := r.matching(isUsed)
+	for _, n := range nodes {
+		if voters := n.voters(); len(voters) != len(nodes) {
+			return fmt.Sprintf("the voters of %s are %v", n, voters)
+		}
+	}
+	for _, n := range nodes {
+		if err := request(func(ctx context.Context) error {
+			seen, err := n.process.read(ctx, cluster.Linearizable)
+			if err == nil && seen.lineage != r.model.currentLineage() {
+				return errors.New("it is in another cluster")
+			}
+			if err != nil || r.restoring {
+				return err
+			}
+			return n.process.propose(ctx, 0)
+		}); err != nil {
+			return fmt.Sprintf("%s does not serve: %v", n, err)
+		}
+	}
+	if err := request(func(ctx context.Context) error {
+		result, err := admin.Verify(ctx, slices.ContainsFunc(nodes, func(n *node) bool { return n.damaged }))
+		if err == nil && !result.OK() {
+			return fmt.Errorf("%+v", result.Nodes)
+		}
+		return err
+	}); err != nil {
+		return "the states are not equal: " + err.Error()
+	}
+	return ""
+}
+
+// empty stops a node and empties its folder.
+func (r *run) empty(n *node) {
+	if isRunning(n) {
+		r.detach(n)
+		r.healDisk(n)
+	}
+	r.c.EmptyNode(n.index)
+	n.damaged, n.forgetful, n.refusal = false, true, nil
+	r.model.update(func() { delete(r.model.shown, n.id) })
+}
+
+// hasLostMajority reports whether losses excuse that there is no leader: for some node, the voters with all their data
+// are no majority.
+func (r *run) hasLostMajority() bool {
+	members := r.matching(func(n *node) bool { return isRunning(n) && !isRemoved(n) && len(n.voters()) > 0 })
+	if r.model.currentLineage() == nil {
+		return false
+	}
+	return len(members) == 0 || slices.ContainsFunc(members, func(n *node) bool { return !r.hasMajority(n, isRunning) })
+}
+
+// hasMajority reports whether most voters that a node knows are running with their data, and belong to its cluster.
+func (r *run) hasMajority(n *node, belongs func(*node) bool) bool {
+	voters := n.voters()
+	able := r.matching(func(n *node) bool {
+		return belongs(n) && !n.forgetful && slices.Contains(voters, n.id)
+	})
+	return len(able) > len(voters)/2
+}
+
+// recoverOne recovers the cluster from any node, although it may be behind, and the others may return.
+func (r *run) recoverOne() {
+	survivor := r.pick(r.isSound)
+	if survivor == nil || !r.isCalm() {
+		return
+	}
+	r.journal.step("crash", "%s", named(r.matching(isRunning)...))
+	r.crash(r.nodes...)
+	r.recoverFrom(survivor, r.random.IntN(2) == 0)
+}
+
+// recoverBest recovers the cluster from the undamaged folder with the most entries.
+func (r *run) recoverBest() {
+	r.journal.printf("the majority is lost:\n%s", r.describe())
+	r.crash(r.nodes...)
+	var dirs []string
+	sound := r.matching(r.isSound)
+	for _, n := range sound {
+		dirs = append(dirs, r.c.Dir(n.index))
+	}
+	all, best, err := recovery.Survey(dirs, "test", r.journal.logger)
+	r.must(err)
+	if best == nil {
+		r.fatalf("no folder is left for a recovery")
+	}
+	r.recoverFrom(sound[slices.Index(all, best)], false)
+	r.startAll()
+}
+
+// recoverFrom makes a new cluster of a stopped node. The model demands all that this node has shown. The others keep
+// their folders if split is set.
+func (r *run) recoverFrom(survivor *node, split bool) {
+	r.journal.step("recovery", "from %s; the others keep their folders: %t", survivor, split)
+	rec, err := recovery.Open(recovery.Options{
+		DataDir: r.c.Dir(survivor.index), NodeID: survivor.id, Version: "test", Logger: r.journal.logger,
+		Peers: []recovery.Peer{{ID: survivor.id, Address: r.c.Address(survivor.index)}},
+	})
+	r.must(err)
+	before, err := rec.Run(context.Background(), func(string, ...any) {})
+	r.must(errors.Join(err, rec.Close(), os.RemoveAll(before)))
+	r.founders, r.split = 0, split
+	for _, n := range r.nodes {
+		n.oldCopy = ""
+		if n != survivor && !split {
+			r.empty(n)
+		}
+	}
+	r.model.update(func() { r.model.current = nil })
+	r.start(survivor)
+	r.await("the recovered cluster", func() string {
+		if r.model.currentLineage() == nil {
+			return survivor.id + " shows no new cluster"
+		}
+		return ""
+	})
+}
+
+// endSplit demands that both clusters work and that they warn of each other. Then it gives one of them up.
+func (r *run) endSplit() {
+	recovered := r.model.currentLineage()
+	isIn := func(l *lineage) func(*node) bool {
+		return func(n *node) bool { return isRunning(n) && n.process.node.ClusterID() == l.id }
+	}
+	isOld := func(n *node) bool {
+		l := r.model.shownBy(n.id).lineage
+		return l != nil && l != recovered && isRunning(n) && !isRemoved(n)
+	}
+	var kept *lineage
+	r.await("two working clusters", func() string {
+		kept = recovered
+		newer, older := r.matching(isIn(recovered)), r.matching(isOld)
+		switch {
+		case !slices.ContainsFunc(newer, isLeader):
+			return "the recovered cluster has no leader"
+		case len(older) == 0:
+			return ""
+		case !slices.ContainsFunc(slices.Concat(newer, older), func(n *node) bool { return len(n.process.node.ForeignNodes()) > 0 }):
+			return "no node warns of another cluster"
+		case slices.ContainsFunc(older, isLeader):
+			totals.add("old majority beside a recovered cluster")
+			kept = oneOf(r.random, recovered, r.model.shownBy(older[0].id).lineage)
+		case !slices.ContainsFunc(older, func(n *node) bool { return !r.hasMajority(n, isOld) }):
+			return "the old majority has no leader"
+		}
+		return ""
+	})
+	r.checkReadyServes()
+	r.journal.printf("the recovered cluster stays: %t", kept == recovered)
+	for _, n := range r.matching(func(n *node) bool { return n.used && !isIn(kept)(n) }) {
+		r.empty(n)
+	}
+	r.model.update(func() { r.model.current = kept })
+	r.split = false
+	r.startAll()
+}
+
+// backedUp is a snapshot in the snapshot store.
+type backedUp struct {
+	place    *restore.Place
+	manifest *backup.Manifest
+	// has is a state that the node had shown before.
+	has point
+}
+
+func (r *run) backUp() {
+	n := r.pick(func(n *node) bool { return isReady(n) && r.isSound(n) })
+	if n == nil || !r.isCalm() {
+		return
+	}
+	r.journal.step("backup", "on %s", named(n))
+	root := "file://" + r.t.TempDir()
+	store, err := storage.Open(root, storage.Config{})
+	r.must(err)
+	r.t.Cleanup(func() { r.must(store.Close()) })
+	has := r.model.shownBy(n.id)
+	repository, err := backup.Open(backup.Options{Store: store, Root: root, ClusterID: has.lineage.id, FullSpeed: true})
+	r.must(err)
+	manifest, err := repository.Create(context.Background(), n.process.machine, backup.About{Node: n.id}, nil)
+	r.must(err)
+	r.backup = &backedUp{&restore.Place{Store: store, Root: root}, manifest, has}
+}
+
+// restore loses all folders, and restores the backup into a new cluster. A crash may interrupt that.
+func (r *run) restore() {
+	if r.backup == nil || !r.isCalm() {
+		return
+	}
+	r.journal.step("restore", "%v into a new cluster", r.backup.has)
+	for _, n := range r.nodes {
+		r.empty(n)
+		n.used, n.oldCopy = n.index < 3, ""
+	}
+	r.model.update(func() { r.model.current = nil })
+	r.founders, r.restoring = 3, true
+	r.mend()
+	interruptions := r.random.IntN(3)
+	r.await("the end of the restore", func() string {
+		n := r.pick(isReady)
+		if n == nil {
+			return "no node is ready"
+		}
+		why := r.continueRestore(n, interruptions > 0)
+		if interruptions--; interruptions >= 0 {
+			r.crashAndStart()
+			return "it was interrupted"
+		}
+		return why
+	})
+	r.await("the restored state", func() string {
+		n := r.pick(isRunning)
+		if err := request(func(ctx context.Context) error {
+			seen, err := n.process.read(ctx, cluster.Linearizable)
+			if err == nil && !seen.covers(r.backup.has) {
+				r.fatalf("%s shows %v after a restore of %v", n, seen, r.backup.has)
+			}
+			return err
+		}); err != nil {
+			return err.Error()
+		}
+		return ""
+	})
+	r.restoring = false
+	for _, n := range r.matching(isRunning) {
+		n.process.quiet.Store(false)
+	}
+}
+
+// continueRestore starts or continues the restore on a node, and returns why it has not ended. The restorer ends with the
+// node's process.
+func (r *run) continueRestore(n *node, briefly bool) string {
+	p, b := n.process, r.backup
+	restorer, err := restore.New(restore.Options{
+		Ledger: p.ledger, Node: n.id, Scratch: filepath.Join(r.c.Dir(n.index), "scratch"), Logger: r.journal.logger,
+		Open:     func(context.Context, string) (*restore.Place, error) { return b.place, nil },
+		Exists:   func(context.Context, string, string) (bool, error) { return true, nil },
+		Restored: func() error { return nil },
+	})
+	r.must(err)
+	p.clients.Go(func() {
+		<-p.ctx.Done()
+		_ = restorer.Stop(context.Background()) // it never fails
+	})
+	var status *restore.Restore
+	err = request(func(ctx context.Context) (err error) {
+		status, err = restorer.Start(ctx, restore.Request{ID: fmt.Sprint("restore-", r.restores), ClusterID: b.manifest.ClusterID})
+		return err
+	})
+	if briefly {
+		time.Sleep(between(r.random, 0, 30*time.Millisecond))
+	}
+	switch {
+	case err != nil:
+		return err.Error()
+	case status.Status == restore.Failed:
+		// A restore fails if it loses the majority for long. It has changed nothing then.
+		r.journal.step("failed restore", "%s", status.Error)
+		r.restores++
+	case status.Status == restore.Done && status.Checksum != b.manifest.StateChecksum:
+		r.fatalf("the restore has checksum %s, and its snapshot %s", status.Checksum, b.manifest.StateChecksum)
+	case status.Status == restore.Done:
+		return ""
+	}
+	return fmt.Sprintf("%+v", status)
+}

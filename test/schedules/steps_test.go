@@ -1,0 +1,305 @@
+package schedules
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/test/damage"
+)
+
+// step is a kind of step. It chooses its nodes, and does nothing if there are none.
+type step struct {
+	weight int
+	do     func(*run)
+}
+
+// families are the steps, in groups that a schedule has or lacks together. A schedule with few families gets deeper into
+// each of them. All schedules have the first.
+var families = [][]step{
+	{{3, (*run).crashSome}, {2, (*run).crashAndStart}, {1, (*run).stopOne}, {1, (*run).restartOne}, {6, (*run).startSome}, {1, (*run).mend}},
+	{{2, (*run).cutOneWay}, {2, (*run).cutAllWays}, {3, (*run).partition}, {4, (*run).heal}},
+	{{3, (*run).jumpClocks}},
+	{{2, (*run).hangDisk}, {1, (*run).hangState}, {1, (*run).slowDisks}, {3, (*run).healDisks}},
+	{{2, (*run).removeOne}, {2, (*run).addOne}, {2, (*run).demoteOne}, {1, (*run).promoteOne}, {2, (*run).transfer}, {2, (*run).replaceOne}},
+	{{3, (*run).copyOne}, {3, (*run).loseFile}, {2, (*run).rollBack}, {1, (*run).replaceOne}, {1, (*run).rollBackUnseen}},
+	{{2, (*run).recoverOne}},
+	{{2, (*run).backUp}, {2, (*run).restore}},
+}
+
+func drawSteps(random *rand.Rand, count int) (steps []step) {
+	var urn []step
+	for i, family := range families {
+		if i == 0 || random.IntN(5) < 2 {
+			for _, s := range family {
+				urn = append(urn, slices.Repeat([]step{s}, s.weight)...)
+			}
+		}
+	}
+	for range count {
+		steps = append(steps, oneOf(random, urn...))
+	}
+	return steps
+}
+
+// some returns one, two or all of the matching nodes.
+func (r *run) some(holds func(*node) bool) []*node {
+	nodes := r.shuffled(holds)
+	return nodes[:min(len(nodes), oneOf(r.random, 1, 1, 1, 2, 2, len(r.nodes)))]
+}
+
+func (r *run) crashSome() {
+	if nodes := r.some(isRunning); len(nodes) > 0 {
+		r.journal.step("crash", "%s", named(nodes...))
+		r.crash(nodes...)
+	}
+}
+
+func (r *run) crashAndStart() {
+	if nodes := r.some(isRunning); len(nodes) > 0 {
+		r.journal.step("crash and start", "%s", named(nodes...))
+		r.crash(nodes...)
+		for _, n := range nodes {
+			r.start(n)
+		}
+	}
+}
+
+func (r *run) stopOne() {
+	if n := r.pick(isRunning); n != nil {
+		r.journal.step("stop", "%s", named(n))
+		r.stop(n)
+	}
+}
+
+func (r *run) restartOne() {
+	if n := r.pick(isRunning); n != nil {
+		r.journal.step("restart", "%s", named(n))
+		r.stop(n)
+		r.start(n)
+	}
+}
+
+func (r *run) startSome() {
+	for _, n := range r.some(isStopped) {
+		r.journal.step("start", "%s", n)
+		r.start(n)
+	}
+}
+
+func (r *run) cut(from, to []*node) {
+	for _, a := range from {
+		for _, b := range to {
+			r.c.Cut(a.index, b.index)
+		}
+	}
+}
+
+func (r *run) cutOneWay() {
+	nodes := r.shuffled(isUsed)[:2]
+	if r.random.IntN(2) == 0 {
+		slices.Reverse(nodes)
+	}
+	r.journal.step("cut one way", "%s can't call %s", named(nodes[0]), named(nodes[1]))
+	r.cut(nodes[:1], nodes[1:])
+}
+
+// cutAllWays cuts all calls of one node, or all calls to it.
+func (r *run) cutAllWays() {
+	nodes := r.shuffled(isUsed)
+	from, to := nodes[:1], nodes[1:]
+	if r.random.IntN(2) == 0 {
+		from, to = to, from
+	}
+	r.journal.step("cut one way", "%s can't call %s", named(from...), named(to...))
+	r.cut(from, to)
+}
+
+func (r *run) partition() {
+	nodes := r.shuffled(isUsed)
+	at := 1 + r.random.IntN(len(nodes)/2)
+	a, b := nodes[:at], nodes[at:]
+	if r.random.IntN(4) == 0 {
+		b = b[1:] // this node reaches both sides
+	}
+	r.journal.step("partition", "%s | %s", named(a...), named(b...))
+	r.cut(a, b)
+	r.cut(b, a)
+}
+
+func (r *run) heal() {
+	r.journal.step("heal", "the network")
+	for _, n := range r.nodes {
+		r.c.Heal(n.index)
+	}
+}
+
+func (r *run) jumpClocks() {
+	nodes := r.some(isUsed)
+	by := oneOf(r.random, 2*time.Second, 2*time.Minute, 5*time.Hour) * oneOf[time.Duration](r.random, -1, 1)
+	r.journal.step("clock jump", "%s by %s", named(nodes...), by)
+	for _, n := range nodes {
+		n.clock.Add(int64(by))
+	}
+}
+
+// isCalm reports whether the operator may change members and folders: there is one cluster, and no undetected loss.
+// Otherwise a step could destroy the witness of a loss.
+func (r *run) isCalm() bool {
+	return r.model.currentLineage() != nil && !r.split && !r.model.mayFork()
+}
+
+// changeMember asks any node for a change. A short deadline leaves the change under way during the next step.
+func (r *run) changeMember(kind string, change func(*cluster.Membership, context.Context, string) error) {
+	target, asked := r.pick(isUsed), r.pick(isRunning)
+	if asked == nil || !r.isCalm() {
+		return
+	}
+	if kind == "remove" {
+		r.founders, target.removalAsked = 0, true
+	}
+	target.demotionAsked = target.demotionAsked || kind == "demote"
+	what := named(target) + " through " + named(asked)
+	ctx, cancel := context.WithTimeout(context.Background(), oneOf(r.random, 10*time.Millisecond, 2*time.Second, 2*time.Second))
+	defer cancel()
+	err := change(asked.process.node.Membership, ctx, target.id)
+	r.journal.step(kind, "%s: %v", what, err)
+}
+
+func (r *run) removeOne()  { r.changeMember("remove", (*cluster.Membership).Remove) }
+func (r *run) demoteOne()  { r.changeMember("demote", (*cluster.Membership).Demote) }
+func (r *run) promoteOne() { r.changeMember("promote", (*cluster.Membership).Promote) }
+func (r *run) transfer()   { r.changeMember("transfer", (*cluster.Membership).Transfer) }
+
+// addOne starts the spare machine, or brings a removed node back.
+func (r *run) addOne() {
+	n := r.pick(func(n *node) bool { return !n.used || isRemoved(n) && r.mayLose(n) })
+	if n == nil || !r.isCalm() {
+		return
+	}
+	r.journal.step("add", "%s", n)
+	r.empty(n)
+	r.start(n)
+}
+
+// isSound reports whether a node has undamaged data of the current cluster.
+func (r *run) isSound(n *node) bool {
+	return !n.damaged && !n.forgetful && r.model.shownBy(n.id).lineage == r.model.currentLineage()
+}
+
+// mayLose reports whether a node may lose files: another one must remain from which the cluster can be recovered.
+func (r *run) mayLose(n *node) bool {
+	return n.used && r.isCalm() && slices.ContainsFunc(r.nodes, func(other *node) bool { return other != n && r.isSound(other) })
+}
+
+// replaceOne gives a node an empty folder without removing it first.
+func (r *run) replaceOne() {
+	if n := r.pick(r.mayLose); n != nil {
+		r.journal.step("replace", "%s", named(n))
+		r.empty(n)
+		r.start(n)
+	}
+}
+
+func (r *run) copyOne() {
+	if n := r.pick(isRunning); n != nil && r.isCalm() {
+		r.copyFolder(n)
+	}
+}
+
+// copyFolder copies the folder of a running node, like a snapshot of its machine.
+func (r *run) copyFolder(n *node) {
+	r.journal.step("copy", "the folder of %s", named(n))
+	n.oldCopy, n.oldVoters = r.c.Dir(n.index)+".old", len(n.voters())
+	r.c.CopyDir(n.index, n.oldCopy)
+}
+
+// loseFile damages any file or folder of a node.
+func (r *run) loseFile() {
+	n := r.pick(r.mayLose)
+	if n == nil {
+		return
+	}
+	r.end(n)
+	losses, err := damage.List(r.c.Dir(n.index), n.oldCopy)
+	r.must(err)
+	// Nodes in virtual time use no other files.
+	losses = slices.DeleteFunc(losses, func(l damage.Loss) bool {
+		return !strings.HasPrefix(l.Path, "raft") && !strings.HasPrefix(l.Path, "state")
+	})
+	if len(losses) > 0 {
+		r.lose(n, oneOf(r.random, losses...))
+	}
+	r.start(n)
+}
+
+// end crashes a node or stops it in order.
+func (r *run) end(n *node) {
+	switch crashes := r.random.IntN(3) > 0; {
+	case !isRunning(n):
+	case crashes:
+		r.journal.step("crash", "%s", named(n))
+		r.crash(n)
+	default:
+		r.journal.step("stop", "%s", named(n))
+		r.stop(n)
+	}
+}
+
+// rollBack starts a node from an old copy of its folder.
+func (r *run) rollBack() {
+	if n := r.pick(func(n *node) bool { return n.oldCopy != "" && r.mayLose(n) }); n != nil {
+		r.end(n)
+		r.lose(n, damage.Loss{Path: ".", Kind: damage.Older})
+		r.start(n)
+	}
+}
+
+// rollBackUnseen aims at a legitimate loss: a node forgets changes that only it and a stopped node have.
+func (r *run) rollBackUnseen() {
+	nodes := r.shuffled(isRunning)
+	if len(nodes) != 3 || !r.mayLose(nodes[0]) {
+		return
+	}
+	forgets, witness, behind := nodes[0], nodes[1], nodes[2]
+	r.copyFolder(forgets)
+	r.end(behind)
+	r.pause(between(r.random, 500*time.Millisecond, 2*time.Second))
+	r.end(witness)
+	r.end(forgets)
+	r.lose(forgets, damage.Loss{Path: ".", Kind: damage.Older})
+	r.start(forgets)
+	r.start(behind)
+	r.pause(between(r.random, time.Second, 3*time.Second))
+}
+
+// lose damages the folder of a stopped node. The node must notice any loss of its log by itself, except an older log.
+func (r *run) lose(n *node, loss damage.Loss) {
+	unnoticed := loss.Kind == damage.Older && !strings.HasPrefix(loss.Path, "state")
+	mayFork := unnoticed && (n.oldVoters == 1 || !r.othersHaveAll(n))
+	r.journal.step("loss "+string(loss.Kind), "%s of %s; it may go unnoticed: %t", loss.Path, n, mayFork)
+	r.must(loss.Apply(r.c.Dir(n.index), n.oldCopy))
+	n.damaged, n.forgetful = true, true
+	r.model.update(func() {
+		delete(r.model.shown, n.id)
+		r.model.current.mayFork = mayFork
+	})
+}
+
+// othersHaveAll reports whether all other nodes have everything that a stopped node has acknowledged. None of them then
+// votes for a node that lacks a part of it.
+func (r *run) othersHaveAll(stopped *node) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), 1500*time.Millisecond)
+	defer cancel()
+	others := r.matching(func(n *node) bool { return n.used && n != stopped })
+	if slices.ContainsFunc(others, isStopped) {
+		return false
+	}
+	return !slices.ContainsFunc(others, func(n *node) bool {
+		_, err := n.process.read(ctx, cluster.Linearizable)
+		return err != nil
+	})
+}
