@@ -52,8 +52,8 @@ func (m *Membership) Demote(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_DEMOTE, Id: id})
 }
 
-// Transfer hands leadership to another voter. If id is empty, that is the most
-// current voter that answers.
+// Transfer hands leadership to another voter. If id is empty, that is the first
+// voter that has the whole log.
 func (m *Membership) Transfer(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_TRANSFER, Id: id})
 }

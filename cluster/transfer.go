@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 // handOverTries is how often a leader tries to hand over: under load, the successor
@@ -16,10 +18,11 @@ const handOverTries = 3
 // handover hands this node's leadership to another voter.
 type handover struct {
 	self string
-	// timeout bounds the status requests to the voters that could lead.
+	// timeout bounds each status request to the voters that could lead, and the wait until one has the whole log.
 	timeout time.Duration
 	raft    interface {
 		State() raft.RaftState
+		LastIndex() uint64
 		LeadershipTransferToServer(id raft.ServerID, address raft.ServerAddress) raft.Future
 	}
 	list   func() []Peer
@@ -66,10 +69,9 @@ func (h *handover) handOverOnce(ctx context.Context, id string) error {
 	}
 }
 
-// successor returns the voter that is to lead next: the named one, or the one that has
-// applied most.
+// successor returns the voter that is to lead next: the named one, or the first that has the whole log.
 func (h *handover) successor(ctx context.Context, id string) (Peer, error) {
-	ctx, cancel := context.WithTimeout(ctx, h.timeout)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	voters := slices.DeleteFunc(h.list(), func(p Peer) bool {
 		return !p.Voter || p.ID == h.self || id != "" && p.ID != id
@@ -77,24 +79,41 @@ func (h *handover) successor(ctx context.Context, id string) (Peer, error) {
 	if len(voters) == 0 {
 		return Peer{}, fmt.Errorf("%w among the other voters: %q", ErrNoSuchNode, id)
 	}
-	statuses := fromEach(voters, func(p Peer) memberStatus {
-		status, err := h.status(ctx, p.ID, p.Cluster)
-		return memberStatus{status: status, err: err}
+	last := h.raft.LastIndex()
+	errs := fromEach(voters, func(p Peer) error {
+		err := h.awaitFit(ctx, p, last)
+		if err == nil {
+			cancel()
+		}
+		return err
 	})
-	best := -1
-	for i, s := range statuses {
-		if s.err == nil && s.status.GetDiskProblem() != "" {
-			statuses[i].err = fmt.Errorf("%s: %s", voters[i].ID, s.status.GetDiskProblem())
-			continue
-		}
-		if s.err == nil && (best < 0 || s.status.GetAppliedIndex() > statuses[best].status.GetAppliedIndex()) {
-			best = i
+	if fit := slices.Index(errs, nil); fit >= 0 {
+		return voters[fit], nil
+	}
+	return Peer{}, fmt.Errorf("cluster: nobody can take over the leadership: %w", errs[0])
+}
+
+// fitPoll is the pause between two status requests to a successor.
+const fitPoll = 5 * time.Millisecond
+
+// awaitFit waits briefly until a voter knows that an entry is committed. That shows that replication to the voter works. Otherwise
+// a second transfer would block in raft until it works again, and raft refuses all writes meanwhile.
+func (h *handover) awaitFit(ctx context.Context, p Peer, index uint64) error {
+	for began := time.Now(); ; backoff.Sleep(ctx, fitPoll) {
+		asked, cancel := context.WithTimeout(ctx, h.timeout)
+		status, err := h.status(asked, p.ID, p.Cluster)
+		cancel()
+		switch {
+		case err != nil:
+			return err
+		case status.GetDiskProblem() != "":
+			return fmt.Errorf("%s: %s", p.ID, status.GetDiskProblem())
+		case status.GetCommitIndex() >= index:
+			return nil
+		case time.Since(began) > h.timeout:
+			return fmt.Errorf("%s is %d entries behind", p.ID, index-status.GetCommitIndex())
 		}
 	}
-	if best < 0 {
-		return Peer{}, fmt.Errorf("cluster: nobody can take over the leadership: %w", statuses[0].err)
-	}
-	return voters[best], nil
 }
 
 // isOnlyVoter reports whether no other node votes.

@@ -130,3 +130,28 @@ func TestTransferWithALostResponse(t *testing.T) {
 		})
 	}
 }
+
+// A voter with an empty folder answers status requests and takes no entries. A transfer to it must not stop the writes.
+func TestTransferToAVoterThatTakesNoEntries(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		blank := -1
+		c := clustertest.Start(t, clustertest.Options{Adjust: func(i int, o *cluster.Options) {
+			if i == blank {
+				o.GossipListen, o.Join, o.BootstrapExpect = "127.0.0.1:1", nil, cluster.NeverBootstrap // it finds nobody
+			}
+		}})
+		leader := c.Node(c.Leader())
+		blank = c.Follower()
+		c.EmptyNode(blank)
+		c.StartNode(blank)
+		mustPropose(t, leader, put("before", "1"))
+		time.Sleep(time.Second)
+		for i := range 3 {
+			if err := leader.Transfer(within(t, 20*time.Second), clustertest.ID(blank)); !errors.Is(err, cluster.ErrRefused) {
+				t.Errorf("transfer %d: %v, want a refusal", i, err)
+			}
+			mustPropose(t, leader, put("after", "1"))
+		}
+	})
+}
