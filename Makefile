@@ -154,6 +154,10 @@ engines-tools: test-tools
 chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m); CHAOS_SEED repeats a printed seed
 	$(PROCESS_TEST) -timeout 0 -tags faults ./test/faults -run '^TestChaos$$' -chaos $(or $(CHAOS_FOR),10m) -seed $(or $(CHAOS_SEED),0)
 
+.PHONY: schedules
+schedules: ## Search SCHEDULES (10000) schedules of faults in virtual time, from seed SCHEDULES_SEED (1001) on
+	cd test/schedules && go test -timeout 0 -schedules $(or $(SCHEDULES),10000) -seed $(or $(SCHEDULES_SEED),1001) -failures 20
+
 .PHONY: scale
 scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables
 	SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/scale

@@ -2,8 +2,9 @@
 // of files, partitions, clock jumps, membership changes, recoveries and restores. Clients use all nodes meanwhile, and
 // a model compares each answer with all earlier ones.
 //
-//	steps_test.go     the kinds of steps; a new one goes there
+//	steps_test.go     the list of steps; disks_test.go and losses_test.go have more of them
 //	model_test.go     the invariants of the replicated state
+//	ready_test.go     the invariant that a ready node serves
 //	clients_test.go   reads and writes, which report to the model
 //	nodes_test.go     starts, stops and false alarms
 //	operator_test.go  the manual's repairs, and the demand for a whole cluster

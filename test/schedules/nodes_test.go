@@ -244,7 +244,8 @@ func (r *run) detach(n *node) {
 func (r *run) refuses(n *node, err error) {
 	n.refusal = err
 	r.journal.step("refusal", "%s: %v", n, err)
-	if !n.damaged && !r.model.mayFork() {
+	isWitness := r.model.mayFork() && strings.Contains(err.Error(), cluster.ErrLostChanges.Error())
+	if !n.damaged && !isWitness {
 		r.journal.violation("false alarm: %s has lost nothing", n)
 	}
 }

@@ -60,7 +60,7 @@ func TestSchedules(t *testing.T) {
 		})
 	}
 	workers.Wait()
-	t.Logf("%d schedules, %d failed\n%s", min(next.Load(), count), failed.Load(), &totals)
+	fmt.Printf("%d schedules, %d failed\n%s", min(next.Load(), count), failed.Load(), &totals)
 }
 
 // run is one schedule with its cluster. Only the test's goroutine changes it; clients use the model.

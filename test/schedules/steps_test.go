@@ -4,11 +4,9 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/test/damage"
 )
 
 // step is a kind of step. It chooses its nodes, and does nothing if there are none.
@@ -25,7 +23,7 @@ var families = [][]step{
 	{{3, (*run).jumpClocks}},
 	{{2, (*run).hangDisk}, {1, (*run).hangState}, {1, (*run).slowDisks}, {3, (*run).healDisks}},
 	{{2, (*run).removeOne}, {2, (*run).addOne}, {2, (*run).demoteOne}, {1, (*run).promoteOne}, {2, (*run).transfer}, {2, (*run).replaceOne}},
-	{{3, (*run).copyOne}, {3, (*run).loseFile}, {2, (*run).rollBack}, {1, (*run).replaceOne}, {1, (*run).rollBackUnseen}},
+	{{3, (*run).copyOne}, {3, (*run).loseFile}, {2, (*run).rollBack}, {1, (*run).replaceOne}, {1, (*run).rollBackUnseen}, {1, (*run).rollBackSeen}},
 	{{2, (*run).recoverOne}},
 	{{2, (*run).backUp}, {2, (*run).restore}},
 }
@@ -183,123 +181,4 @@ func (r *run) addOne() {
 	r.journal.step("add", "%s", n)
 	r.empty(n)
 	r.start(n)
-}
-
-// isSound reports whether a node has undamaged data of the current cluster.
-func (r *run) isSound(n *node) bool {
-	return !n.damaged && !n.forgetful && r.model.shownBy(n.id).lineage == r.model.currentLineage()
-}
-
-// mayLose reports whether a node may lose files: another one must remain from which the cluster can be recovered.
-func (r *run) mayLose(n *node) bool {
-	return n.used && r.isCalm() && slices.ContainsFunc(r.nodes, func(other *node) bool { return other != n && r.isSound(other) })
-}
-
-// replaceOne gives a node an empty folder without removing it first.
-func (r *run) replaceOne() {
-	if n := r.pick(r.mayLose); n != nil {
-		r.journal.step("replace", "%s", named(n))
-		r.empty(n)
-		r.start(n)
-	}
-}
-
-func (r *run) copyOne() {
-	if n := r.pick(isRunning); n != nil && r.isCalm() {
-		r.copyFolder(n)
-	}
-}
-
-// copyFolder copies the folder of a running node, like a snapshot of its machine.
-func (r *run) copyFolder(n *node) {
-	r.journal.step("copy", "the folder of %s", named(n))
-	n.oldCopy, n.oldVoters = r.c.Dir(n.index)+".old", len(n.voters())
-	r.c.CopyDir(n.index, n.oldCopy)
-}
-
-// loseFile damages any file or folder of a node.
-func (r *run) loseFile() {
-	n := r.pick(r.mayLose)
-	if n == nil {
-		return
-	}
-	r.end(n)
-	losses, err := damage.List(r.c.Dir(n.index), n.oldCopy)
-	r.must(err)
-	// Nodes in virtual time use no other files.
-	losses = slices.DeleteFunc(losses, func(l damage.Loss) bool {
-		return !strings.HasPrefix(l.Path, "raft") && !strings.HasPrefix(l.Path, "state")
-	})
-	if len(losses) > 0 {
-		r.lose(n, oneOf(r.random, losses...))
-	}
-	r.start(n)
-}
-
-// end crashes a node or stops it in order.
-func (r *run) end(n *node) {
-	switch crashes := r.random.IntN(3) > 0; {
-	case !isRunning(n):
-	case crashes:
-		r.journal.step("crash", "%s", named(n))
-		r.crash(n)
-	default:
-		r.journal.step("stop", "%s", named(n))
-		r.stop(n)
-	}
-}
-
-// rollBack starts a node from an old copy of its folder.
-func (r *run) rollBack() {
-	if n := r.pick(func(n *node) bool { return n.oldCopy != "" && r.mayLose(n) }); n != nil {
-		r.end(n)
-		r.lose(n, damage.Loss{Path: ".", Kind: damage.Older})
-		r.start(n)
-	}
-}
-
-// rollBackUnseen aims at a legitimate loss: a node forgets changes that only it and a stopped node have.
-func (r *run) rollBackUnseen() {
-	nodes := r.shuffled(isRunning)
-	if len(nodes) != 3 || !r.mayLose(nodes[0]) {
-		return
-	}
-	forgets, witness, behind := nodes[0], nodes[1], nodes[2]
-	r.copyFolder(forgets)
-	r.end(behind)
-	r.pause(between(r.random, 500*time.Millisecond, 2*time.Second))
-	r.end(witness)
-	r.end(forgets)
-	r.lose(forgets, damage.Loss{Path: ".", Kind: damage.Older})
-	r.start(forgets)
-	r.start(behind)
-	r.pause(between(r.random, time.Second, 3*time.Second))
-}
-
-// lose damages the folder of a stopped node. The node must notice any loss of its log by itself, except an older log.
-func (r *run) lose(n *node, loss damage.Loss) {
-	unnoticed := loss.Kind == damage.Older && !strings.HasPrefix(loss.Path, "state")
-	mayFork := unnoticed && (n.oldVoters == 1 || !r.othersHaveAll(n))
-	r.journal.step("loss "+string(loss.Kind), "%s of %s; it may go unnoticed: %t", loss.Path, n, mayFork)
-	r.must(loss.Apply(r.c.Dir(n.index), n.oldCopy))
-	n.damaged, n.forgetful = true, true
-	r.model.update(func() {
-		delete(r.model.shown, n.id)
-		r.model.current.mayFork = mayFork
-	})
-}
-
-// othersHaveAll reports whether all other nodes have everything that a stopped node has acknowledged. None of them then
-// votes for a node that lacks a part of it.
-func (r *run) othersHaveAll(stopped *node) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), 1500*time.Millisecond)
-	defer cancel()
-	others := r.matching(func(n *node) bool { return n.used && n != stopped })
-	if slices.ContainsFunc(others, isStopped) {
-		return false
-	}
-	return !slices.ContainsFunc(others, func(n *node) bool {
-		_, err := n.process.read(ctx, cluster.Linearizable)
-		return err != nil
-	})
 }
