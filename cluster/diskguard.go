@@ -33,7 +33,7 @@ const (
 	hangHeartbeats = 6
 	minHang        = 2 * time.Second
 	// fasterBy is how much faster the disks of a majority must be before a node leaves its work to them.
-	// An election needs eight syncs, one after the other, and never ends on slow disks.
+	// An election needs eight syncs, one after the other, and takes long on slow disks.
 	fasterBy = 16
 	// unknownSyncTime is assumed for a node of an older program, which does not measure its disk.
 	unknownSyncTime = time.Second

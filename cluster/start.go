@@ -174,6 +174,7 @@ func (n *Node) runParts() {
 		n.catchUp.run(ctx, n.readIndexes.readIndex, n.life.isRemoved, n.opts.ReadyLag)
 	})
 	n.goRun(n.probe.run)
+	n.goRun((&elections{timeout: n.opts.ElectionTimeout, raft: n.raft, logger: n.logger}).run)
 	n.goRun(n.compaction.replaceDamaged)
 	n.goRun(n.compaction.limitLog)
 	n.goRun(n.diskGuard.runProbes)
