@@ -32,7 +32,7 @@ type admission struct {
 	admitted atomic.Bool
 	// oldCopy is set while this node has forgotten entries or votes, and may still count as a voter.
 	oldCopy atomic.Bool
-	// readmitted is set once a leader has made this process a nonvoter. What it had forgotten no longer matters then.
+	// readmitted is set once a leader has made this process a nonvoter. Forgotten entries and votes no longer matter then.
 	readmitted atomic.Bool
 	changing   sync.Mutex // of these two
 }

@@ -110,7 +110,7 @@ func (h *handshakes) answerHandshake(_ context.Context, peer *Introduction) (*In
 	return own, nil // the caller finds a conflict by itself
 }
 
-// compare judges the other side of a handshake, and this node by what the other side remembers.
+// compare checks the other node's committed entries against this node's, and this node against its mark there.
 func (h *handshakes) compare(own, peer *Introduction) (lacks uint64, err error) {
 	if predates(own, peer) || predates(peer, own) {
 		return 0, port.ErrOtherCluster
@@ -181,8 +181,8 @@ func (h *handshakes) checkOwnMark(peer *Introduction) {
 	}
 }
 
-// run makes a handshake with each member at an interval. If this node can prove that it leads, it stops the members
-// whose committed entries it lacks. confirm is that proof.
+// run makes a handshake with each member at an interval. A leader stops the members whose committed entries it
+// lacks, after it has proven its leadership with confirm.
 func (h *handshakes) run(ctx context.Context, members func() ([]raft.Server, error), confirm func(context.Context) (uint64, error)) {
 	ticker := time.NewTicker(handshakeInterval)
 	defer ticker.Stop()

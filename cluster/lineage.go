@@ -26,7 +26,7 @@ type lineage struct {
 	spans []*TermSpan // by term
 }
 
-// openingOf tells apart the first commands of two leaders that had the same term. It is never 0.
+// openingOf distinguishes the first commands of two leaders that had the same term. It is never 0.
 func openingOf(entry *raft.Log) uint64 { return xxh3.Hash(entry.Data) | 1 }
 
 // observe records the terms that begin in entries which the state machine has just got. Before them, it had applied

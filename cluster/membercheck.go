@@ -19,7 +19,7 @@ const (
 	memberCheckTimeout = 2 * time.Second
 )
 
-// memberCheck finds out whether this node was removed from its cluster. It tells the leader
+// memberCheck finds out whether this node was removed from its cluster. It informs the leader
 // if its address has changed, or if it is an old copy. A node that was removed while it was
 // down has a log in which it is a member, and gets no message about the removal.
 type memberCheck struct {

@@ -16,7 +16,7 @@ const (
 	witnessNote = "witness"
 )
 
-// memory keeps the results of handshakes on disk. No commit waits for it: what a crash loses is only missing as evidence.
+// memory keeps the results of handshakes on disk. No commit waits for it, because a lost result causes no false alarm.
 type memory struct {
 	notes     notes
 	lineage   *lineage
