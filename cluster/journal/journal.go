@@ -32,6 +32,9 @@ type Batch struct {
 	sequence, block uint64
 }
 
+// Sequence returns the number of a batch in its journal; 0 if it was not written to one.
+func (b Batch) Sequence() uint64 { return b.sequence }
+
 // Position names the last batch that has moved. The database stores it in the transaction that moves the values.
 type Position struct {
 	Journal  uint64 // a random number, so that old content of the file never counts

@@ -189,6 +189,22 @@ func TestOlderLogAfterACleanStop(t *testing.T) {
 	}
 }
 
+// A power cut loses the newest marks. A journal that ends before entries that have moved from it is still found.
+func TestOlderJournalAfterAPowerCut(t *testing.T) {
+	t.Parallel()
+	s, err := openIn(wholeLog(t, 9))
+	must(t, err, s.journal.Create(s.journalPath()), s.move(), s.Log().StoreLog(entryOf(10)))
+	older := copyOf(t, s.dir)
+	must(t, s.Log().StoreLog(entryOf(11)), s.move())
+	synced := copyOf(t, s.dir)
+	must(t, s.Log().StoreLog(entryOf(12)))
+	dir := copyOf(t, s.dir)
+	must(t, s.Close(), takenFrom(older, journalFile)(dir), takenFrom(synced, acknowledgedFile)(dir))
+	if _, err := openIn(dir); !errors.Is(err, ErrLogLost) || !strings.Contains(err.Error(), journalFile+" is older") {
+		t.Error(err)
+	}
+}
+
 func TestEmptyLogBesideASnapshot(t *testing.T) {
 	t.Parallel()
 	dir := withSnapshots(t, 60, 50)

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -32,6 +33,13 @@ const moveInterval = time.Second
 // keyJournal has the position up to which the journal has moved. There is no such key if there is no journal.
 var keyJournal = []byte("floeberg.journal")
 
+// keyWritten has the position of the last batch that has moved from the file. keyJournal also counts failed writes.
+var keyWritten = []byte("floeberg.journal-written")
+
+func encodePosition(p journal.Position) []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, p.Journal), p.Sequence)
+}
+
 // storedFormat is how raft-boltdb writes entries.
 var storedFormat = func() *codec.MsgpackHandle {
 	format := new(codec.MsgpackHandle)
@@ -58,7 +66,11 @@ func (s *Store) readJournal() (left []journal.Batch, crashed bool, err error) {
 	})
 	var refused *fs.PathError
 	switch {
-	case err == nil, errors.As(err, &refused):
+	case err == nil:
+		if len(left) == 0 {
+			err = s.checkWritten(moved[:8])
+		}
+	case errors.As(err, &refused):
 	case errors.Is(err, journal.ErrOtherJournal):
 		err = lost(s.journalPath(), "and %s are from different starts of this node, so one is an older copy", s.path())
 	default:
@@ -68,13 +80,32 @@ func (s *Store) readJournal() (left []journal.Batch, crashed bool, err error) {
 	return left, true, err
 }
 
+// checkWritten returns an error if the journal with this number ends before a batch that has moved from it. It is an
+// older copy then, and may lack later batches too.
+func (s *Store) checkWritten(number []byte) error {
+	written, err := s.get(keyWritten)
+	if errors.Is(err, errNoKey) || err == nil && (len(written) != 16 || !bytes.HasPrefix(written, number)) {
+		return nil // no batch of this journal has moved, or an earlier release has written it
+	}
+	if err != nil {
+		return err
+	}
+	batches, err := journal.ReadAll(s.journalPath())
+	if err == nil && (len(batches) == 0 || batches[len(batches)-1].Sequence() < binary.BigEndian.Uint64(written[8:])) {
+		return lost(s.journalPath(), "is older than %s, and may lack the newest entries", s.path())
+	}
+	return err
+}
+
 // put writes batches of encoded entries to bolt, and the position up to which the journal has moved.
 func (s *Store) put(batches []journal.Batch, moved journal.Position) error {
 	total, largest := 0, 0
 	err := s.update(func() error {
 		return s.db.Update(func(tx *bbolt.Tx) error {
 			entries := tx.Bucket(logBucket)
+			written := journal.Position{Journal: moved.Journal}
 			for _, b := range batches {
+				written.Sequence = max(written.Sequence, b.Sequence())
 				for i, value := range b.Values {
 					if err := entries.Put(binary.BigEndian.AppendUint64(nil, b.First+uint64(i)), value); err != nil {
 						return err
@@ -85,8 +116,12 @@ func (s *Store) put(batches []journal.Batch, moved journal.Position) error {
 			if moved == (journal.Position{}) {
 				return tx.Bucket(valueBucket).Delete(keyJournal)
 			}
-			position := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, moved.Journal), moved.Sequence)
-			return tx.Bucket(valueBucket).Put(keyJournal, sealValue(keyJournal, position))
+			if written.Sequence > 0 {
+				if err := tx.Bucket(valueBucket).Put(keyWritten, sealValue(keyWritten, encodePosition(written))); err != nil {
+					return err
+				}
+			}
+			return tx.Bucket(valueBucket).Put(keyJournal, sealValue(keyJournal, encodePosition(moved)))
 		})
 	})
 	s.spare.Store(int64(max(minSpare, 2*total, spareEntries*largest)))
