@@ -183,7 +183,8 @@ func (r *run) hasLostMajority() bool {
 func (r *run) hasMajority(n *node, belongs func(*node) bool) bool {
 	voters := n.voters()
 	able := r.matching(func(n *node) bool {
-		return belongs(n) && !n.forgetful && slices.Contains(voters, n.id)
+		// A node whose disk hung during the bootstrap may never have got any data.
+		return belongs(n) && !n.forgetful && n.process.node.InCluster() && slices.Contains(voters, n.id)
 	})
 	return len(able) > len(voters)/2
 }
