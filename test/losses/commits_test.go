@@ -1,0 +1,70 @@
+package losses
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// answerWithin is how long a ready node may take for a request, in virtual time. It is enough for some elections.
+const answerWithin = 5 * time.Second
+
+// commits are the names of commits. Each writes a key of its own.
+type commits []string
+
+// valueOf returns what a commit writes. It can't be compressed, so that the files have several blocks.
+func valueOf(name string) []byte {
+	value := make([]byte, 700)
+	_, _ = rand.NewChaCha8(sha256.Sum256([]byte(name))).Read(value) // never fails
+	return value
+}
+
+// commit returns nil if the node has acknowledged a commit.
+func commit(n *cluster.Node, name string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
+	defer cancel()
+	result, err := n.Propose(ctx, &command.Transaction{Writes: []*command.Write{command.PutValue(state.WarehouseKey(name), valueOf(name))}})
+	if err == nil && result.Outcome != command.Applied {
+		err = fmt.Errorf("commit %s has outcome %d", name, result.Outcome)
+	}
+	return err
+}
+
+// read returns those of the commits that a node shows.
+func (c commits) read(n *cluster.Node, consistency cluster.Consistency) (commits, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
+	defer cancel()
+	view, err := n.View(ctx, consistency, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer view.Close()
+	return c.in(view)
+}
+
+// in returns those of the commits that a state has with the right value.
+func (c commits) in(view *state.View) (found commits, err error) {
+	for _, name := range c {
+		value, ok, err := view.Get(state.WarehouseKey(name))
+		if err != nil {
+			return nil, err
+		}
+		if ok && bytes.Equal(value.Data, valueOf(name)) {
+			found = append(found, name)
+		}
+	}
+	return found, nil
+}
+
+// without returns the commits that are not among the others.
+func (c commits) without(others commits) commits {
+	return slices.DeleteFunc(slices.Clone(c), func(name string) bool { return slices.Contains(others, name) })
+}
