@@ -158,6 +158,10 @@ chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m); CHAOS_SEE
 schedules: ## Search SCHEDULES (10000) schedules of faults in virtual time, from seed SCHEDULES_SEED (1001) on
 	cd test/schedules && go test -timeout 0 -schedules $(or $(SCHEDULES),10000) -seed $(or $(SCHEDULES_SEED),1001) -failures 20
 
+.PHONY: losses
+losses: faults-tools build ## Run the whole table of losses, of which test and faults run a part; needs Linux and root
+	$(PROCESS_TEST) -timeout 1h ./test/losses ./test/cluster ./test/faults -run '^TestLosses$$' -all-losses
+
 .PHONY: scale
 scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables
 	SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/scale
