@@ -132,7 +132,10 @@ func (f *files) readEarlier(ctx context.Context, wh *WarehouseInfo, location, uu
 		return nil, err
 	}
 	cost := iceberg.FileCost(doc)
-	if err := reserve(ctx, "An earlier metadata file of the table is too large", cost); err != nil {
+	if cost > budget.Of(ctx).Limit() {
+		return nil, nil
+	}
+	if err := reserveStored(ctx, cost); err != nil {
 		return nil, err
 	}
 	defer budget.Of(ctx).Shrink(cost)

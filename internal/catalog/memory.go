@@ -41,9 +41,9 @@ func (p *plan) reserve(ctx context.Context, bytes int64) error {
 }
 
 // checkGrowth keeps many commits from making a table that is too large to be changed. Snapshots do not count,
-// so a table of any size takes appends.
-func checkGrowth(ctx context.Context, base, t *iceberg.Table) error {
-	if cost := t.MaxChangeCost(); budget.Of(ctx).Check(cost) != nil && cost > base.MaxChangeCost() {
+// so a table of any size takes appends. Old schemas count in full only for changes of the schema.
+func checkGrowth(ctx context.Context, base, t *iceberg.Table, ups []iceberg.Update) error {
+	if cost := t.ChangeCost(ups); budget.Of(ctx).Check(cost) != nil && cost > base.ChangeCost(ups) {
 		return checkMemory(ctx, "The table would have too many properties, schemas or references", cost)
 	}
 	return nil

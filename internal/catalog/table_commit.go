@@ -75,7 +75,7 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	case changes.Empty:
 		return nil, nil
 	}
-	if err := checkGrowth(ctx, base, t); err != nil {
+	if err := checkGrowth(ctx, base, t, req.Updates); err != nil {
 		return nil, err
 	}
 	rec := nextRecord(e, t)

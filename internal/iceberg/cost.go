@@ -143,9 +143,6 @@ func (t *Table) ChangeCost(ups []Update) int64 {
 	return t.headCost(all)
 }
 
-// MaxChangeCost is the ChangeCost of the most expensive updates.
-func (t *Table) MaxChangeCost() int64 { return t.headCost(true) }
-
 func (t *Table) headCost(allSchemas bool) int64 {
 	n := valueBytes * int64(len(t.properties)+len(t.refs)+len(t.extra))
 	for name, value := range t.properties {
