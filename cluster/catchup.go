@@ -139,6 +139,12 @@ func (c *catchUp) why() string {
 	return "catching up after the start"
 }
 
+// redelivers reports whether the state has entries that raft has not given it since the start.
+func (c *catchUp) redelivers() bool {
+	applied, _ := c.machine.Applied()
+	return c.delivered.Load() < applied
+}
+
 // deliver records entries that raft gave to the state machine.
 func (c *catchUp) deliver(logs []*raft.Log) {
 	if len(logs) > 0 {

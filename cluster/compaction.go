@@ -53,7 +53,7 @@ func (c *compaction) limitLog(ctx context.Context) {
 		}
 		pause = logSizeCheck
 		var err error
-		if !started && c.progress.done.Load() {
+		if !started && c.progress.done.Load() && !c.progress.redelivers() {
 			started = true
 			err = c.replaceOldSnapshot()
 		}
@@ -94,8 +94,8 @@ func (c *compaction) replaceOldSnapshot() error {
 
 // cover reports whether a snapshot includes an entry. It takes one if the last one is too old.
 func (c *compaction) cover(index uint64) (bool, error) {
-	// Before raft has delivered the entry, a snapshot does not include it.
-	if c.progress.delivered.Load() < index {
+	// Before raft has delivered the entry, a snapshot does not include it. None is taken while the state is ahead.
+	if c.progress.delivered.Load() < index || c.progress.redelivers() {
 		return false, nil
 	}
 	snapshots, err := c.store.Snapshots().List()

@@ -108,6 +108,10 @@ func (m *watchedMachine) Restore(snapshot io.ReadCloser) error {
 
 // Snapshot implements raft.FSM.
 func (m *watchedMachine) Snapshot() (raft.FSMSnapshot, error) {
+	if m.catchUp.redelivers() {
+		// Raft would give the snapshot an earlier index than the state has. A node that gets it would be ahead of its log.
+		return nil, raft.ErrNothingNewToSnapshot
+	}
 	snapshot, err := m.Machine.Snapshot()
 	if err != nil {
 		return nil, err
