@@ -32,6 +32,7 @@ type File struct {
 	next    uint64    // the number of the next line
 	start   uint64    // the number of the file's first line; 0 if it has none
 	oldest  uint64    // the number of the oldest line that the next rotation keeps
+	full    bool      // there are as many files as Keep allows
 	lastSeq uint64
 	lastSum Hash
 	beganAt time.Time // when the chain began in an empty data folder; zero if that is unknown

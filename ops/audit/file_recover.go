@@ -156,8 +156,14 @@ func firstLine(path string) (*Line, error) {
 	return line, nil
 }
 
-// first implements history.
-func (f *File) first() uint64 { return f.oldest }
+// first implements history. Rotations delete only from a full set of files. If lines before a smaller set are gone, the
+// cluster must keep its number, or a restart would hide their loss.
+func (f *File) first() uint64 {
+	if f.oldest > 1 && !f.full {
+		return 0
+	}
+	return f.oldest
+}
 
 // findOldest finds the oldest line that the next rotation keeps. The cluster remembers this number, so the line must
 // not be deleted before the cluster has a newer one.
@@ -167,8 +173,8 @@ func (f *File) findOldest() error {
 	if err != nil {
 		return err
 	}
-	if f.opts.Keep > 0 {
-		files = files[max(0, len(files)+1-f.opts.Keep):]
+	if f.full = f.opts.Keep > 0 && len(files) >= f.opts.Keep; f.full {
+		files = files[len(files)+1-f.opts.Keep:]
 	}
 	for _, path := range files {
 		if f.oldest, err = firstSeq(path); err != nil || f.oldest > 0 {

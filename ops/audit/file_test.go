@@ -56,6 +56,21 @@ func TestFilesOfOthersAreClosed(t *testing.T) {
 	}
 }
 
+func TestRestartDoesNotHideADeletedFile(t *testing.T) {
+	t.Parallel()
+	dir, c := t.TempDir(), newClock()
+	rotate := func(o *audit.FileOptions) { o.MaxBytes, o.Keep = 1000, 100 }
+	before := writeLog(t, dir, c, 20, rotate)
+	if err := os.Remove(files(t, dir)[0]); err != nil {
+		t.Fatal(err)
+	}
+	after := writeLog(t, dir, c, 1, rotate)
+	v, err := audit.Verify(t.Context(), files(t, dir), heads(before, after))
+	if err != nil || v.OK {
+		t.Errorf("%+v %v", v, err)
+	}
+}
+
 func TestRotation(t *testing.T) {
 	t.Parallel()
 	for name, adjust := range map[string]func(*audit.FileOptions){

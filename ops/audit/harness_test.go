@@ -1,6 +1,7 @@
 package audit_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -180,7 +181,7 @@ func heads(marks ...[]audit.Mark) []audit.Head {
 	h := audit.Head{Node: "n1", Sink: "file"}
 	for _, run := range marks {
 		for _, m := range run {
-			h.Kept = m.Kept
+			h.Kept = cmp.Or(m.Kept, h.Kept)
 			h.Runs = append(h.Runs, audit.RunHead{Run: m.Run, First: m.First, Seq: m.Seq, Hash: m.Hash.String()})
 		}
 	}

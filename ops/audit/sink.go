@@ -23,7 +23,7 @@ type Sink interface {
 type history interface {
 	// last returns the end of the chain: the number and the hash of the last line.
 	last() (seq uint64, prev Hash)
-	// first returns the number of the oldest line that will stay for a while, or 0 if there is none.
+	// first returns the number of the oldest line that will stay for a while, or 0 if that is unknown.
 	first() uint64
 	// began returns when the chain began in an empty data folder, or the zero time if that is unknown.
 	began() time.Time
