@@ -45,7 +45,7 @@ func TestSchedules(t *testing.T) {
 	}
 	// With t.Parallel, all subtests would wait in memory.
 	var workers sync.WaitGroup
-	var next atomic.Uint64
+	var next, ended atomic.Uint64
 	var failed atomic.Int64
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
@@ -56,11 +56,12 @@ func TestSchedules(t *testing.T) {
 				}) {
 					failed.Add(1)
 				}
+				ended.Add(1)
 			}
 		})
 	}
 	workers.Wait()
-	fmt.Printf("%d schedules, %d failed\n%s", min(next.Load(), count), failed.Load(), &totals)
+	fmt.Printf("%d schedules, %d failed\n%s", ended.Load(), failed.Load(), &totals)
 }
 
 // run is one schedule with its cluster. Only the test's goroutine changes it; clients use the model.
