@@ -136,7 +136,7 @@ func (c *Cluster) TryStartNode(i int) error {
 		m.halted = err
 	}
 	halt(nil)
-	ofState := fsm.Options{Dir: filepath.Join(m.dir, "state"), Logger: logger, Halt: halt}
+	ofState := fsm.Options{Dir: filepath.Join(m.dir, "state"), FS: fsm.WatchedFS(m.disk.watchState), Logger: logger, Halt: halt}
 	if c.opts.NewestCommand != nil {
 		ofState.NewestCommand = c.opts.NewestCommand(i)
 	}

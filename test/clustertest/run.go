@@ -36,8 +36,6 @@ func VerifyTestMain(m *testing.M) {
 		goleak.IgnoreTopFunction("github.com/hashicorp/memberlist.(*Memberlist).handleIndirectPing.func2"),
 		// Raft does not answer some requests when it stops.
 		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"),
-		// Pebble does not stop its check for slow disks if it can't open a damaged state.
-		goleak.IgnoreTopFunction("github.com/cockroachdb/pebble/v2/vfs.(*diskHealthCheckingFS).startTickerLocked.func1"),
 		// test/process starts programs from a goroutine that never ends.
 		goleak.IgnoreTopFunction("github.com/floeberg/floeberg/test/process.init.func1.1"),
 	)
