@@ -96,7 +96,7 @@ func (h *handover) successor(ctx context.Context, id string) (Peer, error) {
 // fitPoll is the pause between two status requests to a successor.
 const fitPoll = 5 * time.Millisecond
 
-// awaitFit waits briefly until a voter knows that an entry is committed. That shows that replication to the voter works. Otherwise
+// awaitFit waits briefly until a voter knows that an entry is committed, so replication to the voter works. Otherwise
 // a second transfer would block in raft until it works again, and raft refuses all writes meanwhile.
 func (h *handover) awaitFit(ctx context.Context, p Peer, index uint64) error {
 	for began := time.Now(); ; backoff.Sleep(ctx, fitPoll) {
