@@ -41,14 +41,11 @@ type Position struct {
 	Sequence uint64
 }
 
-// A sequence that is a multiple of noBatch need not be in the file. A new journal has one, and one whose write has failed.
-const noBatch = 1 << 32
-
 // Journal is an open journal. The zero value is one without a file, which is always full.
 type Journal struct {
 	mu   sync.RWMutex
 	file *os.File
-	// last is the last batch that was written, or a position behind the one whose write failed.
+	// last is the last batch that was written, or whose write failed.
 	last Position
 	// ready is false until the database has the position of this journal. After a failure it is false until
 	// the database has a position behind it: the failed batch may be in the file.
@@ -105,7 +102,7 @@ func (j *Journal) Append(first uint64, values [][]byte) error {
 	defer j.mu.Unlock()
 	j.last.Sequence = b.sequence
 	if err != nil {
-		j.ready, j.last.Sequence = false, b.sequence-b.sequence%noBatch+noBatch
+		j.ready = false
 		return err
 	}
 	j.next = b.block + blocks

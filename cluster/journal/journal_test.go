@@ -262,24 +262,6 @@ func TestZeroedEnd(t *testing.T) {
 	}
 }
 
-func TestOlderFile(t *testing.T) {
-	t.Parallel()
-	d := open(t)
-	var copies [][]byte
-	for range 3 {
-		copies = append(copies, content(t, d.path))
-		if ok, err := d.append([]byte("value")); !ok || err != nil {
-			t.Fatal(err)
-		}
-	}
-	d.move()
-	for batches, file := range copies {
-		if _, err := d.readFrom(t, file); !errors.Is(err, journal.ErrOlder) {
-			t.Errorf("a copy with %d of 3 batches: %v", batches, err)
-		}
-	}
-}
-
 // Whatever the disk does to the file, Read returns no value that was not written, and does not panic.
 func TestDamagedFile(t *testing.T) {
 	t.Parallel()

@@ -12,9 +12,6 @@ import (
 // ErrOtherJournal is returned if the file and the position are from different starts of a node.
 var ErrOtherJournal = errors.New("the position is that of another journal")
 
-// ErrOlder is returned if the file ends before the position. Later batches may be lost too.
-var ErrOlder = errors.New("the file ends before the position")
-
 // Read returns the batches behind a position, after a crash. A batch counts only if it is whole. The last one may be
 // missing: its write was interrupted, so that nobody relies on it. Each was written after the sync of the one before.
 // So if one is missing in front of another, or the file is, acknowledged values are damaged. Then the error is no fs.PathError.
@@ -35,11 +32,6 @@ func Read(path string, moved Position) ([]Batch, error) {
 	}
 	if at := zeroSector(data); at >= 0 && isFilled(moved.Journal) {
 		return nil, fmt.Errorf("it has zeros at byte %d, which were never written", at)
-	}
-	// Earlier releases don't mark a failed write in the position.
-	written := moved.Sequence%noBatch > 0 && isFilled(moved.Journal)
-	if written && (len(batches) == 0 || batches[len(batches)-1].sequence < moved.Sequence) {
-		return nil, ErrOlder
 	}
 	batches = slices.DeleteFunc(batches, func(b Batch) bool { return b.sequence <= moved.Sequence })
 	for i, b := range batches {

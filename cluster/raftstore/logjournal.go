@@ -73,8 +73,6 @@ func (s *Store) readJournal() (left []journal.Batch, crashed bool, err error) {
 	case errors.As(err, &refused):
 	case errors.Is(err, journal.ErrOtherJournal):
 		err = lost(s.journalPath(), "and %s are from different starts of this node, so one is an older copy", s.path())
-	case errors.Is(err, journal.ErrOlder):
-		err = lost(s.journalPath(), "is an older copy: it ends before the entries that have moved to %s", s.path())
 	default:
 		// A journal is overwritten after its entries have moved, and removed at a clean stop.
 		err = s.damage.report(s.journalPath(), fmt.Errorf("%w (or %s is an older copy)", err, s.path()))
