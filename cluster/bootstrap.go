@@ -50,6 +50,8 @@ type joining struct {
 	greeter   *greeter
 	gossip    *gossip.Gossip // nil without gossip
 	clusterID func() string
+	// adoptRecovered makes the id of a recovered cluster this node's.
+	adoptRecovered func(id string)
 	// recoveredAt returns the last entry that this node had when the cluster was recovered from its data.
 	recoveredAt func() (uint64, error)
 	logger      *slog.Logger

@@ -142,6 +142,12 @@ func (i *identity) adopt(id string) {
 	i.use(id)
 }
 
+// adoptRecovered is adopt for the id of a recovered cluster.
+func (i *identity) adoptRecovered(id string) {
+	i.recovered.Store(true)
+	i.adopt(id)
+}
+
 func (i *identity) use(id string) {
 	i.known.Store(&id)
 	i.logger.Info("node belongs to a cluster", "cluster", id)

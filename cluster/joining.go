@@ -21,7 +21,12 @@ func (j *joining) join(ctx context.Context, seen []clusterNode) (waiting string)
 	var ids []string
 	for _, s := range seen {
 		if s.hello.GetOnlyFounded() {
-			// The cluster never had a leader, so no vote or entry of it can be forgotten.
+			// The cluster never had a leader, so no vote or entry of it can be forgotten. If it was recovered, it has an
+			// id, which keeps nodes of the old cluster from judging this node or getting its vote.
+			if id := s.hello.GetClusterId(); id != "" && j.clusterID() == "" {
+				j.adoptRecovered(id)
+				j.gossip.Refresh()
+			}
 			j.admission.admitted.Store(true)
 			return fmt.Sprintf("%s has bootstrapped a cluster that has no leader yet", s.member.GetId())
 		}

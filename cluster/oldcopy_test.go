@@ -239,3 +239,25 @@ func checkStopsForLoss(t *testing.T, c *clustertest.Cluster, i int) {
 		t.Fatalf("next start: %v", err)
 	}
 }
+
+// A node of the old cluster still runs during a recovery, and remembers how far an emptied member had come there.
+func TestOldClusterDoesNotJudgeARecoveredOne(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{})
+		identified(c)
+		putMany(t, c.Node(0), "a", 5)
+		time.Sleep(5 * time.Second)
+		c.KillNodes(0, 1)
+		recoverNode(t, c, 0, 1)
+		c.EmptyNode(1)
+		c.StartNode(0)
+		c.StartNode(1)
+		time.Sleep(10 * time.Second)
+		c.StopNode(2)
+		c.WaitReady()
+		if c.Node(0).ClusterID() != c.Node(1).ClusterID() {
+			t.Errorf("the emptied node is in cluster %s", c.Node(1).ClusterID())
+		}
+	})
+}

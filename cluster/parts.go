@@ -102,7 +102,7 @@ func (n *Node) makeMembership() {
 	n.joining = &joining{
 		self: o.ID, advertise: n.port.Address(), gossipAdvertise: o.GossipAdvertise, expect: o.expects(),
 		raft: n.raft, consensus: n.consensus, machine: n.machine, admission: n.admission, greeter: n.greeter, gossip: n.gossip,
-		clusterID: n.clusterID, recoveredAt: n.store.RecoveredAt, logger: n.logger,
+		clusterID: n.clusterID, adoptRecovered: n.identity.adoptRecovered, recoveredAt: n.store.RecoveredAt, logger: n.logger,
 	}
 	n.handover = &handover{
 		self: o.ID, timeout: o.HeartbeatTimeout, raft: n.raft, list: n.peers.list, status: n.survey.status, setHandingOver: n.transport.SetHandingOver,
