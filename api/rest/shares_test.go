@@ -158,11 +158,47 @@ func TestRequestsWithoutAKeyAreBounded(t *testing.T) {
 		}
 		ask{method: "POST", path: "/v1/oauth/tokens", as: "-"}.wantError(t, c.h, 503, "SlowDownException")
 		ask{method: "GET", path: "/v1/config"}.want(t, c.h, 200)
+		// Another node may have just created this key.
+		ask{method: "GET", path: "/v1/config", as: "new"}.wantError(t, c.h, 503, "SlowDownException")
 		ask{method: "GET", path: "/health", as: "-"}.want(t, c.h, 200)
 		elsewhere, w := form.request(), httptest.NewRecorder()
 		elsewhere.RemoteAddr = "198.51.100.7:1234"
 		if c.h.ServeHTTP(w, elsewhere); w.Code != 200 {
 			t.Errorf("another address: %d %s", w.Code, w.Body)
+		}
+	})
+}
+
+// behind is the ledger of a follower that has not applied a change that it has acknowledged.
+type behind struct {
+	serve.Ledger
+	crowd *crowd
+}
+
+func (b behind) AwaitAcknowledged(context.Context) { <-b.crowd.leave }
+
+func TestStaleReadsWaitInSlotsOfTheirPrincipal(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, c := newSite(t), newCrowd(t)
+		c.h = s.node("n1", func(o *nodeOptions) { o.MaxRequests, o.Ledger = 200, behind{o.Ledger, c} })
+		s.giveKey("team", authz.GroupReader)
+		read := ask{method: "GET", path: "/v1/default/namespaces", as: "team", header: http.Header{serve.ConsistencyHeader: {"stale"}}}
+		var revoked atomic.Int64
+		waiting := c.send(210, func() {
+			if read.of(c.h).Code == http.StatusUnauthorized {
+				revoked.Add(1)
+			}
+		})
+		if waiting != 200 {
+			t.Errorf("%d reads wait", waiting)
+		}
+		if w := (ask{method: "POST", path: "/v1/oauth/tokens", as: "-"}).of(c.h); w.Code == http.StatusServiceUnavailable {
+			t.Errorf("the address has no slot left: %s", w.Body)
+		}
+		s.revokeKey("team") // the change that they wait for
+		if c.end(); revoked.Load() != 200 {
+			t.Errorf("%d reads saw the change", revoked.Load())
 		}
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gin-gonic/gin"
+
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -28,14 +30,23 @@ func (c *Call) acceptsOldState() bool {
 	return c.Read.Consistency != cluster.Linearizable && !c.Route.Operates && c.server.opts.Ledger != nil
 }
 
-// beginOldRead prepares a bounded or stale read. It comes before the authorization, which must also
-// see the client's last change. The time of the proof is taken before any state is read: a later
-// proof would make the answer look newer than it is.
-func (s *server) beginOldRead(ctx context.Context, c *Call) {
-	if c.acceptsOldState() {
-		s.opts.Ledger.AwaitAcknowledged(ctx)
-		c.provenAt = s.opts.ProvenAt()
+// beginOldRead prepares a bounded or stale read. It waits for the client's last change in a slot of the
+// principal, because many clients may share an address. The call is authenticated again afterwards, since
+// that change may have revoked a key. The time of the proof is taken before the state of the answer is read:
+// a later proof would make the answer look newer than it is.
+func (s *server) beginOldRead(g *gin.Context, c *Call) (err error) {
+	if !c.acceptsOldState() {
+		return nil
 	}
+	ctx := g.Request.Context()
+	if c.Principal, err = s.authenticate(g, ctx); err == nil && !s.shares.takeSlot(ctx, c) {
+		err = s.authorize(g, c) // for a slot for administration
+	}
+	if err == nil {
+		s.opts.Ledger.AwaitAcknowledged(ctx)
+	}
+	c.provenAt = s.opts.ProvenAt()
+	return err
 }
 
 // renewProof gets a new proof if the last one is too old for a bounded read. The handler would do

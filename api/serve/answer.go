@@ -43,7 +43,6 @@ func (s *server) serve(r Route) gin.HandlerFunc {
 			middleware.Fail(g, err)
 			return
 		}
-		s.beginOldRead(g.Request.Context(), c)
 		rep, err := s.answerAndRecord(g, c)
 		c.setAge(g.Writer.Header())
 		if err != nil {
@@ -75,16 +74,18 @@ func (s *server) answerAndRecord(g *gin.Context, c *Call) (rep *Reply, err error
 func (s *server) answer(g *gin.Context, c *Call) (rep *Reply, err error) {
 	defer func() {
 		// The catalog keeps no part of the body, so a client that reads slowly does not hold it.
-		if c.Body = nil; c.account != nil {
-			c.account.Close()
-		}
+		c.Body = nil
+		c.account.Close()
 	}()
-	for range maxAttempts {
+	if err := s.beginOldRead(g, c); err != nil {
+		return nil, err
+	}
+	for attempt := range maxAttempts {
 		if err := s.authorize(g, c); err != nil {
 			return nil, err
 		}
-		if c.account == nil {
-			c.account = s.shares.open(c)
+		if attempt == 0 {
+			c.account = *s.shares.memoryOf(c).Open(c.owner())
 			if err := s.readBody(c); err != nil {
 				return nil, err
 			}
@@ -124,6 +125,9 @@ func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Princi
 		s.recordAuthFailure(g, err)
 		// A request without credentials is no attempt to guess any.
 		if errors.Is(err, authn.ErrUnauthenticated) && !errors.Is(err, authn.ErrMissing) {
+			if !middleware.HasSlot(ctx) {
+				return p, middleware.ErrBusy // the key may be new: no other node was asked
+			}
 			if tooOften := s.opts.Rates.Failed(from); tooOften != nil {
 				return p, tooOften
 			}
@@ -145,7 +149,7 @@ func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Princi
 func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	now := time.Now()
 	trace.Of(ctx).Authorized(now)
-	limit := &lazyTimeout{Context: ctx, end: now.Add(max(s.opts.RequestTimeout, c.Route.Timeout)), account: c.account}
+	limit := &lazyTimeout{Context: ctx, end: now.Add(max(s.opts.RequestTimeout, c.Route.Timeout)), account: &c.account}
 	defer limit.cancel()
 	ctx = limit
 	if err := s.renewProof(ctx, c); err != nil {

@@ -38,8 +38,8 @@ type Call struct {
 	Body []byte
 
 	server *server
-	// account counts the memory of the call until it has a reply; nil until the call is authorized.
-	account  *budget.Account
+	// account counts the memory of the call until it has a reply; it is opened once the call is authorized.
+	account  budget.Account
 	params   gin.Params
 	accepted accepted
 	// provenAt is when the state of a bounded or stale read was last known to be current; zero if unknown.

@@ -50,13 +50,18 @@ func (r *Route) administers() bool {
 	return !r.ByBody && (class == authz.ClassManage || class == authz.ClassAudit)
 }
 
-// admit gives an authenticated call a slot of its principal, and runs authorize.
-func (s *shares) admit(ctx context.Context, c *Call, authorize func() error) error {
+// takeSlot gives an authenticated call a slot of its principal, unless that has its share.
+func (s *shares) takeSlot(ctx context.Context, c *Call) bool {
 	pool := s.reads
 	if c.Route.Change || c.Route.Store {
 		pool = s.changes
 	}
-	if middleware.MoveSlot(ctx, pool, c.owner()) {
+	return middleware.MoveSlot(ctx, pool, c.owner())
+}
+
+// admit gives an authenticated call a slot, if need be one for administration, and runs authorize.
+func (s *shares) admit(ctx context.Context, c *Call, authorize func() error) error {
+	if s.takeSlot(ctx, c) {
 		return authorize()
 	}
 	if !c.Route.administers() {
@@ -71,15 +76,15 @@ func (s *shares) admit(ctx context.Context, c *Call, authorize func() error) err
 	return nil
 }
 
-// open returns the account for the memory of a call. Administration has its own memory for small bodies,
+// memoryOf returns the memory that a call uses. Administration has its own memory for small bodies,
 // unless it works on a table.
-func (s *shares) open(c *Call) *budget.Account {
+func (s *shares) memoryOf(c *Call) *budget.Memory {
 	const small = 16 << 10
 	r := c.Request
 	if c.Route.Body && c.Route.administers() && c.Name == "" && 0 <= r.ContentLength && r.ContentLength <= small && r.Header.Get("Content-Encoding") == "" {
-		return s.adminMemory.Open(c.owner())
+		return s.adminMemory
 	}
-	return s.memory.Open(c.owner())
+	return s.memory
 }
 
 // holdAnswer counts a large answer while the client reads it. Only that of an ordinary read can be refused.
@@ -95,7 +100,7 @@ func (s *server) readBody(c *Call) (err error) {
 	if !c.Route.Body {
 		return nil
 	}
-	if c.Body, err = s.bodies.Read(c.Request, c.account); err != nil {
+	if c.Body, err = s.bodies.Read(c.Request, &c.account); err != nil {
 		return err
 	}
 	if c.Body, err = usertext.Decode(c.Body); err != nil {

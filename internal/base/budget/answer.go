@@ -1,28 +1,36 @@
 package budget
 
+import "slices"
+
 // piece is a part of an answer that is being sent.
 type piece struct {
-	owner   Owner // of the first answer that had it
 	held    int64
+	holders []holder // the first one is charged
+}
+
+// holder is an owner with answers that have a piece.
+type holder struct {
+	owner   Owner
 	answers int
 }
 
+func (p *piece) find(o Owner) int {
+	return slices.IndexFunc(p.holders, func(h holder) bool { return h.owner == o })
+}
+
 // HoldAnswer counts the pieces of an answer until release is called. A piece counts once, however
-// many answers have it, because the loads of a table share its document. If there is no room, it
-// returns ErrBusy, unless force is set: the answer to a change must be sent.
+// many answers have it, because the loads of a table share its document. It counts for the owner that has had
+// it longest. If there is no room, HoldAnswer returns ErrBusy, unless force is set: the answer to a change must be sent.
 func (m *Memory) HoldAnswer(o Owner, pieces [][]byte, force bool) (release func(), err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	added := int64(0)
-	for _, p := range pieces {
-		if len(p) > 0 && m.sending[&p[0]] == nil {
-			added += int64(len(p))
-		}
-	}
+	added, joins := m.missing(o, pieces)
 	added = min(added, m.mostHeld)
-	if force {
+	switch {
+	case force:
 		m.pool.add(o, added)
-	} else if added > 0 && !m.pool.Acquire(o, added) {
+	// An owner inherits the charge for the pieces that it joins, so it could grow without end.
+	case joins && m.pool.overdrawn(o), added > 0 && !m.pool.Acquire(o, added):
 		return nil, m.busy()
 	}
 	for _, p := range pieces {
@@ -31,17 +39,38 @@ func (m *Memory) HoldAnswer(o Owner, pieces [][]byte, force bool) (release func(
 		}
 		known := m.sending[&p[0]]
 		if known == nil {
-			known = &piece{owner: o, held: min(added, int64(len(p)))}
+			known = &piece{held: min(added, int64(len(p)))}
 			added -= known.held
 			m.sending[&p[0]] = known
 		}
-		known.answers++
+		if i := known.find(o); i >= 0 {
+			known.holders[i].answers++
+		} else {
+			known.holders = append(known.holders, holder{o, 1})
+		}
 	}
-	m.pool.Release(o, added) // not 0 if the answer has a piece twice
-	return func() { m.releaseAnswer(pieces) }, nil
+	if added > 0 { // the answer has a piece twice
+		m.pool.Release(o, added)
+	}
+	return func() { m.releaseAnswer(o, pieces) }, nil
 }
 
-func (m *Memory) releaseAnswer(pieces [][]byte) {
+// missing returns the size of the pieces that no answer has, and whether only other owners have some of the rest.
+func (m *Memory) missing(o Owner, pieces [][]byte) (size int64, joins bool) {
+	for _, p := range pieces {
+		if len(p) == 0 {
+			continue
+		}
+		if known := m.sending[&p[0]]; known == nil {
+			size += int64(len(p))
+		} else if known.find(o) < 0 {
+			joins = true
+		}
+	}
+	return size, joins
+}
+
+func (m *Memory) releaseAnswer(o Owner, pieces [][]byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, p := range pieces {
@@ -49,9 +78,18 @@ func (m *Memory) releaseAnswer(pieces [][]byte) {
 			continue
 		}
 		known := m.sending[&p[0]]
-		if known.answers--; known.answers == 0 {
-			delete(m.sending, &p[0])
-			m.pool.Release(known.owner, known.held)
+		i := known.find(o)
+		if known.holders[i].answers--; known.holders[i].answers > 0 {
+			continue
 		}
+		if known.holders = slices.Delete(known.holders, i, i+1); i > 0 {
+			continue
+		}
+		if len(known.holders) > 0 {
+			m.pool.add(known.holders[0].owner, known.held)
+		} else {
+			delete(m.sending, &p[0])
+		}
+		m.pool.Release(o, known.held)
 	}
 }

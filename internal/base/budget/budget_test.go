@@ -79,3 +79,33 @@ func TestAnswersCountSharedPiecesOnce(t *testing.T) {
 		t.Errorf("after all answers: %v", err)
 	}
 }
+
+func TestAStalledReaderInheritsTheChargeForAnAnswer(t *testing.T) {
+	t.Parallel()
+	m := budget.NewMemory(budget.Limits{Total: 9600})
+	var stalled []func()
+	for i := range 200 {
+		commit, answer := m.Open(ann), [][]byte{make([]byte, 100)}
+		if err := commit.Grow(1000); err != nil {
+			t.Fatalf("the writer is refused after %d answers: %v", i, err)
+		}
+		commit.Close()
+		sent, err := m.HoldAnswer(ann, answer, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if release, err := m.HoldAnswer(bob, answer, false); err == nil {
+			stalled = append(stalled, release)
+		}
+		sent()
+	}
+	if len(stalled) != 72 {
+		t.Errorf("the reader holds %d answers", len(stalled))
+	}
+	for _, release := range stalled {
+		release()
+	}
+	if err := errors.Join(m.Open(bob).Grow(6000), m.Open(bob).Grow(1200)); err != nil {
+		t.Errorf("after all answers: %v", err)
+	}
+}

@@ -54,7 +54,7 @@ func (m *Memory) busy() error {
 func (m *Memory) Open(o Owner) *Account { return &Account{memory: m, owner: o} }
 
 // Account counts the memory that one request needs. It is safe for concurrent use. A nil Account
-// has no limits.
+// has no limits. A zero Account can only be closed.
 type Account struct {
 	memory *Memory
 	owner  Owner
@@ -118,6 +118,9 @@ func (a *Account) Close() {
 }
 
 func (a *Account) shrink(n int64) {
+	if n == 0 {
+		return
+	}
 	if less := a.held(a.needed) - a.held(a.needed-n); less > 0 {
 		a.memory.pool.Release(a.owner, less)
 	}

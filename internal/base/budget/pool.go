@@ -42,6 +42,14 @@ func (p *Pool) Acquire(o Owner, n int64) bool {
 	return true
 }
 
+// overdrawn reports whether an owner holds more than the rule allows now.
+func (p *Pool) overdrawn(o Owner) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	held := p.held[o]
+	return held > 0 && p.free < min(held, p.reserve)
+}
+
 // Release returns n of an owner's share to the pool.
 func (p *Pool) Release(o Owner, n int64) { p.add(o, -n) }
 
