@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 
 	"github.com/spf13/cobra"
 
@@ -144,8 +145,13 @@ func (r *remote) verifyAll(ctx context.Context, names []client.Name) ([]*verific
 	found := make([]*verification, 0, len(names))
 	for i, name := range names {
 		v, err := r.verify(ctx, name)
+		var refusal *client.Error
 		switch {
 		case client.IsNotFound(err):
+		case errors.As(err, &refusal) && refusal.Status == http.StatusRequestEntityTooLarge:
+			v = newVerification(name)
+			v.Problem = &refusal.Message
+			found = append(found, v)
 		case err != nil:
 			return nil, fmt.Errorf("%s: %w", name, err)
 		default:

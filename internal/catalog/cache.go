@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 
+	"golang.org/x/sync/semaphore"
 	"golang.org/x/sync/singleflight"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -33,6 +34,8 @@ type tableCache struct {
 	decoding sync.Mutex
 	// joining limits the documents that are read from the state at once.
 	joining chan struct{}
+	// lent limits the text of tables that commits hold outside of their accounts; see plan.reserveText.
+	lent *semaphore.Weighted
 }
 
 // joinsAtOnce is enough to keep a disk busy.
@@ -44,7 +47,8 @@ func newTableCache(bytes int64, lookup func(hit bool)) (*tableCache, error) {
 		return nil, fmt.Errorf("catalog: document cache: %w", err)
 	}
 	// Large documents need no other memory than that of their table.
-	tables, err := newest.New[*iceberg.Table](bytes + bytes/2)
+	tableBytes := bytes + bytes/2
+	tables, err := newest.New[*iceberg.Table](tableBytes)
 	if err != nil {
 		return nil, fmt.Errorf("catalog: table cache: %w", err)
 	}
@@ -52,7 +56,10 @@ func newTableCache(bytes int64, lookup func(hit bool)) (*tableCache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("catalog: cache of locations: %w", err)
 	}
-	return &tableCache{documents: documents, tables: tables, named: named, lookup: lookup, joining: make(chan struct{}, joinsAtOnce)}, nil
+	return &tableCache{
+		documents: documents, tables: tables, named: named, lookup: lookup,
+		joining: make(chan struct{}, joinsAtOnce), lent: semaphore.NewWeighted(tableBytes),
+	}, nil
 }
 
 // documentName names a table's document, with all snapshots or only referenced ones.

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"context"
+	"sync"
 
 	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -26,7 +27,7 @@ func reserveStored(ctx context.Context, bytes int64) error {
 
 func checkMemory(ctx context.Context, what string, bytes int64) error {
 	if err := budget.Of(ctx).Check(bytes); err != nil {
-		return ledger.Refuse(ledger.KindTooLarge, "%s: %v", what, err)
+		return ledger.RefuseBecause(ledger.KindTooLarge, budget.ErrTooLarge, "%s: %v", what, err)
 	}
 	return nil
 }
@@ -40,11 +41,25 @@ func (p *plan) reserve(ctx context.Context, bytes int64) error {
 	return nil
 }
 
+// reserveText is reserve for the text of a stored table. A commit does not copy the text, but keeps it in memory even if
+// the cache drops it. So commits whose client has no room may together keep as much as the cache holds.
+func (p *plan) reserveText(ctx context.Context, bytes int64) error {
+	err := p.reserve(ctx, bytes)
+	if err == nil || !p.cache.lent.TryAcquire(bytes) {
+		return err
+	}
+	release := sync.OnceFunc(func() { p.cache.lent.Release(bytes) })
+	context.AfterFunc(ctx, release)
+	p.OnAbandoned(release)
+	return nil
+}
+
 // checkGrowth keeps many commits from making a table that is too large to be changed. Snapshots do not count,
 // so a table of any size takes appends. Old schemas count in full only for changes of the schema.
 func checkGrowth(ctx context.Context, base, t *iceberg.Table, ups []iceberg.Update) error {
 	if cost := t.ChangeCost(ups); budget.Of(ctx).Check(cost) != nil && cost > base.ChangeCost(ups) {
-		return checkMemory(ctx, "The table would have too many properties, schemas or references", cost)
+		return ledger.Refuse(ledger.KindTooLarge, "The table would have too many schemas, properties or references: a change of it would need %d MB, and --memory-mb leaves %d MB "+
+			"for one request; raise that setting, or first remove old schemas (the update remove-schemas), properties or references", (cost+1<<20-1)>>20, budget.Of(ctx).Limit()>>20)
 	}
 	return nil
 }

@@ -231,12 +231,20 @@ func (f *files) readInSteps(ctx context.Context, wh *WarehouseInfo, location str
 // readOld reads the metadata file that an earlier answer showed and that may have been
 // deleted since.
 func (f *files) readOld(ctx context.Context, wh *WarehouseInfo, location string, maxBytes int64) ([]byte, error) {
-	doc, err := f.read(ctx, wh, location, maxBytes)
-	if kind := ledger.KindOf(err); kind == ledger.KindNotFound || kind == ledger.KindInvalid {
-		// With either kind, the client would conclude that the change was not made.
-		return nil, ledger.RefuseBecause(ledger.KindCommitUnknown, err, "The change was made before; its result has been deleted since")
+	doc, leave, err := f.readInSteps(ctx, wh, location, maxBytes)
+	if err == nil {
+		err = reserveStored(ctx, int64(len(doc)))
+		leave()
 	}
-	return doc, err
+	// With these kinds, the client would conclude that the change was not made.
+	switch ledger.KindOf(err) {
+	case ledger.KindNotFound, ledger.KindInvalid:
+		return nil, ledger.RefuseBecause(ledger.KindCommitUnknown, err, "The change was made before; its result has been deleted since")
+	case ledger.KindTooLarge, ledger.KindBusy:
+		return nil, ledger.RefuseBecause(ledger.KindCommitUnknown, err, "The change was made before; this node lacks the memory to show its result")
+	default:
+		return doc, err
+	}
 }
 
 // checkExists refuses a metadata file that is missing.

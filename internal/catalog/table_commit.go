@@ -62,7 +62,10 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	if err != nil {
 		return nil, err
 	}
-	if err := p.reserve(ctx, base.TextBytes()+base.ChangeCost(req.Updates)); err != nil {
+	if err := p.reserve(ctx, base.ChangeCost(req.Updates)); err != nil {
+		return nil, err
+	}
+	if err := p.reserveText(ctx, base.TextBytes()); err != nil {
 		return nil, err
 	}
 	p.Require(command.KeyUnchanged(e.key, e.revision))

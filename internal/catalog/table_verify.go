@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -63,6 +65,9 @@ func (c *Catalog) VerifyTable(ctx context.Context, read ledger.Read, warehouse s
 	file, leave, err := c.files.readTable(ctx, wh, e.record.MetadataLocation, e.record.Uuid)
 	if err == nil {
 		defer leave()
+	} else if errors.Is(err, budget.ErrTooLarge) {
+		// This says nothing about the table or its file.
+		return nil, ledger.RefuseBecause(ledger.KindTooLarge, err, "The table was not checked. %s", ledger.MessageOf(err))
 	}
 	found := &Verification{MetadataLocation: e.record.MetadataLocation, Revision: e.revision, Index: v.Index}
 	switch ledger.KindOf(err) {
@@ -269,6 +274,11 @@ func (c *Catalog) RebuildTable(ctx context.Context, ch ledger.Change, warehouse 
 		before, err = p.rebuild(ctx, id)
 		return err
 	})
+	if before != nil && ledger.KindOf(err) == ledger.KindTooLarge {
+		// A registration of the table's current file changes nothing.
+		return nil, ledger.RefuseBecause(ledger.KindTooLarge, err, "The table can't be rebuilt at once: copy %s within its folder, and register the copy with overwrite instead. %s",
+			before.MetadataLocation, ledger.MessageOf(err))
+	}
 	if err != nil {
 		return nil, withoutConflict(id, err)
 	}
@@ -312,10 +322,6 @@ func (p *plan) replaceMetadata(id Identifier, e *tableEntry, file *iceberg.Table
 	if p.smallHeads() {
 		file = file.WithSmallHead()
 	}
-	parts := file.Parts()
-	if size := partsSize(parts); size > ledger.MaxTransactionBytes {
-		return ledger.Refuse(ledger.KindTooLarge, "The table's metadata is too large to be rebuilt at once: %d bytes, at most %d are possible; register %s with overwrite instead", size, ledger.MaxTransactionBytes, e.record.MetadataLocation)
-	}
 	p.Answer = tableAnswer(e.record)
 	p.Require(command.KeyUnchanged(e.key, e.revision))
 	// The stored metadata may be damaged, so only the record says which paths the table had.
@@ -324,7 +330,7 @@ func (p *plan) replaceMetadata(id Identifier, e *tableEntry, file *iceberg.Table
 	}
 	old := state.PartsOf(e.record.Id)
 	p.Write(command.DeleteKeys(old.Start, old.End))
-	writeParts(p.Plan, e.record.Id, file, iceberg.Changes{Put: parts})
+	writeParts(p.Plan, e.record.Id, file, iceberg.Changes{Put: file.Parts()})
 	p.Event(eventOf("table.rebuild", p.wh, id, e.record))
 	return p.Put(e.key, e.record)
 }

@@ -60,6 +60,7 @@ func (p *plan) draftAll(ctx context.Context, reqs []CommitTable) ([]*draft, erro
 	var drafts []*draft
 	var committed *Identifier
 	var refusal error
+	var held int64
 	for i := range reqs {
 		d, _, err := p.draft(ctx, reqs[i])
 		switch {
@@ -67,8 +68,13 @@ func (p *plan) draftAll(ctx context.Context, reqs []CommitTable) ([]*draft, erro
 			committed = &reqs[i].Identifier
 		case err != nil && refusal == nil:
 			refusal = inTable(reqs[i].Identifier, err)
-		case err == nil && d != nil:
-			drafts = append(drafts, d)
+		case refusal == nil && d != nil: // after a refusal, the loop only looks for a table that has its commit
+			if drafts = append(drafts, d); d.base != nil {
+				held += d.base.TextBytes() + d.base.ChangeCost(reqs[i].Updates)
+			}
+			if len(drafts) > 1 {
+				refusal = checkMemory(ctx, "The tables of the transaction are too large together", held)
+			}
 		}
 	}
 	if committed != nil {

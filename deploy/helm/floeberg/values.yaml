@@ -42,7 +42,7 @@ storageSize: 10Gi
 storageClassName: ""
 
 # A node derives all its limits of memory from limits.memory. With 256Mi it takes commits of 4 MB and registers
-# metadata files of 16 MB; see "Shares and memory" in docs/security.md.
+# metadata files with 16 MB of snapshots or 50,000 columns in all schemas; see "Shares and memory" in docs/security.md.
 resources:
   requests:
     cpu: 250m

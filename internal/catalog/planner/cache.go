@@ -7,6 +7,8 @@ import (
 
 	"github.com/maypok86/otter/v2"
 	"golang.org/x/sync/singleflight"
+
+	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // cache has the parsed content of files, which never change. Concurrent calls for a file share
@@ -33,6 +35,12 @@ func newCache(bytes int64) (*cache, error) {
 // errLeft is returned when the caller that read a file for others has left.
 var errLeft = errors.New("the request that read the file has ended")
 
+// lacksRoom reports whether a read has met a limit of its request. Another request may have the room.
+func lacksRoom(err error) bool {
+	kind := ledger.KindOf(err)
+	return kind == ledger.KindBusy || kind == ledger.KindTooLarge
+}
+
 // get returns the value of a key. If the cache lacks it, get calls read, whose context must be ctx.
 func (c *cache) get(ctx context.Context, key string, read func() (value any, bytes int, err error)) (any, error) {
 	if e, ok := c.entries.GetIfPresent(key); ok {
@@ -41,10 +49,12 @@ func (c *cache) get(ctx context.Context, key string, read func() (value any, byt
 	}
 	c.misses.Add(1)
 	for {
+		own := false
 		result := c.reading.DoChan(key, func() (any, error) {
 			if e, ok := c.entries.GetIfPresent(key); ok { // another call was first
 				return e.value, nil
 			}
+			own = true
 			value, bytes, err := read()
 			if err != nil {
 				if ctx.Err() != nil {
@@ -58,7 +68,7 @@ func (c *cache) get(ctx context.Context, key string, read func() (value any, byt
 		})
 		select {
 		case r := <-result:
-			if !errors.Is(r.Err, errLeft) {
+			if !errors.Is(r.Err, errLeft) && (own || !lacksRoom(r.Err)) {
 				return r.Val, r.Err
 			}
 		case <-ctx.Done():
