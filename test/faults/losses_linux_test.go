@@ -116,6 +116,8 @@ func (h *hangingFiles) hang(t *testing.T, pattern string) (outcome string) {
 	if h.others == "behind" {
 		must(t, third.Start())
 	}
+	// A node writes its audit log only for its own requests. The change may hang or be refused.
+	_ = succeeds(t.Context(), h.At(0), client.NamespaceRequest(h.At(0), nil, client.NewName("audited")))
 	for began := time.Now(); h.disk.Met() == met && time.Since(began) < h.writesWithin; {
 		hold(50 * time.Millisecond)
 	}
@@ -164,7 +166,13 @@ func (h *hangingFiles) awaitReaction(t *testing.T) (outcome string) {
 		}
 		outcome = "whole"
 		name := client.NewName("served")
-		if err := succeeds(t.Context(), own, client.NamespaceRequest(own, nil, name)); err != nil {
+		err = succeeds(t.Context(), own, client.NamespaceRequest(own, nil, name))
+		if err != nil && h.others == "down" && strings.Contains(err.Error(), "The audit log takes no records now") {
+			// The majority needs this node, so it stays ready. It must serve reads, which need no audit log.
+			outcome = "refused"
+			return succeeds(t.Context(), own, client.Get("/v1/default/namespaces"))
+		}
+		if err != nil {
 			return fmt.Errorf("the node is ready, but a change fails: %w", err)
 		}
 		return succeeds(t.Context(), own, client.Get(own.NamespacePath(name)))
