@@ -25,8 +25,8 @@ type unreached struct {
 	notBefore  time.Time
 }
 
-// observe gets the result of each survey of this node as leader. It acts after two in a row, because the first one of a
-// term may tell of the last leader.
+// observe gets the result of each survey of this node as leader. Two in a row must have such a majority, because the
+// first one of a term may tell of the last leader.
 func (u *unreached) observe(ctx context.Context, term uint64, members []memberStatus) {
 	voters := 0
 	var failing []string
