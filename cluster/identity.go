@@ -31,6 +31,7 @@ type identity struct {
 	machine interface {
 		applier
 		viewer
+		Flush() error
 	}
 	notes  notes
 	logger *slog.Logger
@@ -163,6 +164,11 @@ func (i *identity) watch(ctx context.Context, learned func()) {
 			return
 		}
 		if id != "" {
+			// The state shows from now on that this node has had a log. Otherwise a node that has lost Raft's folder
+			// would take itself for a new one.
+			if err := i.machine.Flush(); err != nil {
+				i.logger.Warn("writing the state with the cluster's id failed", "error", err)
+			}
 			i.adopt(id)
 			learned()
 			return

@@ -32,6 +32,8 @@ type Machine interface {
 	ChecksumAt(index uint64) (sum [16]byte, term uint64, ok bool)
 	// VerifyDisk reads the whole state from disk and compares it with its checksum.
 	VerifyDisk(ctx context.Context) (sum [16]byte, index uint64, err error)
+	// Flush makes everything durable that is applied.
+	Flush() error
 	// NeedsRestore reports whether the state must be restored from the snapshot with this
 	// index before more of the log can be applied.
 	NeedsRestore(latestSnapshotIndex uint64) bool

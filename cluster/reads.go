@@ -118,7 +118,7 @@ func (n *Node) ReadyForReads() error {
 	if n.draining.Load() || n.broken.Load() || n.life.isRemoved() || !n.InCluster() {
 		return n.Ready()
 	}
-	if n.StaleRefusal() != nil {
+	if n.unsettled.check() != nil {
 		return fmt.Errorf("%w: %w", ErrNotReady, ErrUnsettled)
 	}
 	view, err := n.reads.view(n.life.ctx, Stale, 0)

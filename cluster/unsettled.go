@@ -78,9 +78,6 @@ func (u *unsettled) check() error {
 	return fmt.Errorf("%w: %w", ErrUnavailable, ErrUnsettled)
 }
 
-// StaleRefusal returns why this node refuses stale reads; nil if it serves them. The reason has no paths.
-func (n *Node) StaleRefusal() error { return n.unsettled.check() }
-
 // RightsView returns this node's state for authentication and authorization. It asks no other node. After a crash,
 // a record that the node may have changed before can't be read until a leader has settled it. So a revoked key stays
 // refused, and other keys work. The caller closes the view.

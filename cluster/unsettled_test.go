@@ -95,8 +95,8 @@ func TestPowerCutDoesNotGoBack(t *testing.T) {
 		}
 		c.StartAll()
 		c.WaitReady()
-		if got, err := keyOn(t, c.Node(0), "leaked"); got != "revoked" || err != nil || c.Node(0).StaleRefusal() != nil {
-			t.Errorf("with a leader the key is %q, %v; stale reads: %v", got, err, c.Node(0).StaleRefusal())
+		if got, err := keyOn(t, c.Node(0), "leaked"); got != "revoked" || err != nil || c.Node(0).ReadyForReads() != nil {
+			t.Errorf("with a leader the key is %q, %v; stale reads: %v", got, err, c.Node(0).ReadyForReads())
 		}
 	})
 }
@@ -120,7 +120,7 @@ func TestEntriesThatWereNeverCommitted(t *testing.T) {
 		}
 		c.KillNode(leader)
 		c.StartNode(leader)
-		if err := c.Node(leader).StaleRefusal(); !errors.Is(err, cluster.ErrUnsettled) {
+		if err := c.Node(leader).ReadyForReads(); !errors.Is(err, cluster.ErrUnsettled) {
 			t.Errorf("after a crash: %v", err)
 		}
 		c.Heal(leader)
@@ -139,6 +139,23 @@ func TestNoStaleReadsWithoutData(t *testing.T) {
 		c.StartNode(0)
 		if _, _, err := read(t.Context(), c.Node(0), cluster.Stale, "a"); !errors.Is(err, cluster.ErrUnsettled) {
 			t.Error(err)
+		}
+	})
+}
+
+// A single node that has lost Raft's whole folder must not begin an empty cluster, also if it was young.
+func TestYoungNodeWithoutItsRaftFolder(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 1})
+		identified(c)
+		mustPropose(t, c.Node(0), put("k", "v"))
+		c.KillNode(0)
+		if err := os.RemoveAll(filepath.Join(c.Dir(0), "raft")); err != nil {
+			t.Fatal(err)
+		}
+		if err := c.TryStartNode(0); !errors.Is(err, cluster.ErrLogLost) {
+			t.Errorf("got %v", err)
 		}
 	})
 }
