@@ -242,6 +242,8 @@ func (n *Node) warnings(o Overview, voters, answering int) []string {
 		warn("%s leads, and does not answer this node: ask another node for the leader's view", heard)
 	case o.Leader == "" && voters > 0:
 		warn("there is no leader: %s, %s from here, and %d are needed", counted(voters, "voter"), answer(answering), quorum(voters))
+	case answering < quorum(voters) && voters > 1:
+		warn("writes may wait or fail: only %d of %d voters are healthy, and %d are needed", answering, voters, quorum(voters))
 	case voters > 1 && o.FailureTolerance == 0:
 		warn("the loss of one more voter stops all writes: %s, %s, and %d are needed", counted(voters, "voter"), answer(answering), quorum(voters))
 	case voters == 1 && n.joining.wasRecovered():
