@@ -109,7 +109,7 @@ func (r *Remains) read() error {
 		return configured && f.ChangedMs > 0, err
 	})
 	if err == nil && f.LastIndex == 0 {
-		err = fmt.Errorf("%w: %s belongs to no cluster yet", ErrNoRemains, r.opts.Dir)
+		err = fmt.Errorf("%w: %s has no entries", ErrNoRemains, r.opts.Dir)
 	}
 	return err
 }

@@ -11,10 +11,13 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 )
 
-// SalvageRemains is OpenRemains, also for a folder that a node refuses because its files have lost data. Then lost is
+// SalvageRemains is OpenRemains, also for a folder that a node refuses because its files have lost data or it was stopped for good. Then lost is
 // the node's reason, and the remains have all entries that are left in log, journal, snapshot and state.
 func SalvageRemains(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *Remains, lost, err error) {
 	r, lost := OpenRemains(dir, logger)
+	if errors.Is(lost, ErrNoRemains) && raftstore.CheckStopped(dir) != nil {
+		lost = raftstore.CheckStopped(dir)
+	}
 	if lost == nil {
 		if _, lost = r.Check(machine); lost == nil {
 			return r, nil, nil
@@ -23,7 +26,7 @@ func SalvageRemains(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *R
 			return nil, nil, err
 		}
 	}
-	if !errors.Is(lost, ErrLogLost) && !errors.Is(lost, ErrDamaged) && !errors.Is(lost, ErrNoRemains) || raftstore.CheckStopped(dir) != nil {
+	if !errors.Is(lost, ErrLogLost) && !errors.Is(lost, ErrDamaged) && !errors.Is(lost, ErrNoRemains) && !errors.Is(lost, ErrStopped) {
 		return nil, nil, lost
 	}
 	r = &Remains{opts: raftstore.Options{Dir: dir, Logger: logging.NewRaft(logger)}}
@@ -33,7 +36,10 @@ func SalvageRemains(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *R
 		}
 		err = errors.Join(err, r.Close())
 	}
-	if errors.Is(err, ErrDamaged) {
+	switch {
+	case errors.Is(err, ErrNoRemains):
+		err = fmt.Errorf("%w: %s has no entries and no snapshot, and the state is empty. If the node was in a cluster, use another node or a backup", ErrNoRemains, dir)
+	case errors.Is(err, ErrDamaged):
 		err = fmt.Errorf("%w. If no better node is left, move %s away: a recovery then uses the snapshot, the state and the journal",
 			lost, filepath.Join(dir, raftstore.LogFile))
 	}

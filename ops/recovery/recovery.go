@@ -68,6 +68,9 @@ func Open(opts Options) (_ *Recovery, err error) {
 			err = errors.Join(err, r.Close())
 		}
 	}()
+	if f.stopped != nil {
+		return nil, fmt.Errorf("data-dir: %s: %w", f.Path(), f.stopped)
+	}
 	if r.Folder, err = f.info(); err != nil {
 		return nil, err
 	}

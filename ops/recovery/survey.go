@@ -66,6 +66,9 @@ func Survey(dirs []string, version string, logger *slog.Logger) (all []*FolderIn
 		if err != nil {
 			return nil, nil, err
 		}
+		if o.stopped != nil {
+			logger.Warn("a recovery refuses this data folder", "data_dir", dir, "error", o.stopped)
+		}
 		f, err := o.info()
 		if err := errors.Join(err, o.closeAll()); err != nil {
 			return nil, nil, err
@@ -86,6 +89,8 @@ type folder struct {
 	*datadir.Dir
 	raft    *cluster.Remains
 	machine *fsm.Machine
+	// stopped is the reason if the node was stopped for good.
+	stopped error
 }
 
 // openFolder locks a data folder and opens its log and its state. It changes no more than
@@ -116,7 +121,9 @@ func openFolder(dir, version string, logger *slog.Logger) (_ *folder, err error)
 	if f.raft, lost, err = cluster.SalvageRemains(d.Join(datadir.Raft), f.machine, logger); err != nil {
 		return nil, fmt.Errorf("data-dir: %s: %w", dir, err)
 	}
-	if lost != nil {
+	if errors.Is(lost, cluster.ErrStopped) {
+		f.stopped = lost
+	} else if lost != nil {
 		// A start after an interrupted recovery makes an empty log. The real one has more than the state.
 		_, missing := os.Stat(filepath.Join(dir, buildFolder, datadir.Raft))
 		if hint := interruptedHint(dir); missing == nil && hint != "" && len(f.raft.Facts().Servers) == 0 {

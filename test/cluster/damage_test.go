@@ -258,6 +258,14 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 		t.Errorf("while the damaged node is down: %s", results)
 	}
 
+	if code, stdout, stderr := floeberg(t, "", "cluster", "recover", "--survey", "--data-dir", odd.Dir); code != 0 ||
+		!strings.Contains(stdout, odd.ID) || !strings.Contains(stderr, "STOPPED") {
+		t.Errorf("a survey must show the folder and its reason: exit code %d, %s %s", code, stdout, stderr)
+	}
+	if code, _, stderr := floeberg(t, "", "cluster", "recover", "--force", "--yes", "--data-dir", odd.Dir); code != 1 || !strings.Contains(stderr, "STOPPED") {
+		t.Errorf("a recovery must refuse the folder: exit code %d, %s", code, stderr)
+	}
+
 	// docs/operations.md gives this command.
 	mustRun(t, other, "cluster", "remove", odd.ID, "--yes")
 	if err := os.RemoveAll(odd.Dir); err != nil {
