@@ -77,6 +77,8 @@ func newChaos(t *testing.T) *chaos {
 	// The fourth host is for the node that joins and leaves.
 	c.meshed = mesh(t, 4, cluster.Options{Dir: dir, Args: []string{
 		"--snapshot-store", "file://" + dir + "/snapshots", "--snapshot-upload-interval", "2s", "--stabilize-after", "500ms",
+		// In a long run, a node that joins gets a snapshot. Otherwise each join would take longer than the last.
+		"--raft-snapshot-threshold", "4096", "--raft-trailing-logs", "4096", "--raft-snapshot-interval", "20s",
 	}})
 	c.nodes = supervise(c.Cluster, disks)
 	return c
@@ -225,7 +227,7 @@ func (c *chaos) joinAndLeave(ctx context.Context, _ int) error {
 	joined := trial.Context(c.t)
 	err = c.nodes.during(c.t, func() error { return await.Check(joined, n.ID+" to join", n.Ready) })
 	if err != nil {
-		return err
+		return fmt.Errorf("%w; its log:\n%s", err, n.Log(40))
 	}
 	ctx, cancel := context.WithTimeout(ctx, await.Patience)
 	defer cancel()
