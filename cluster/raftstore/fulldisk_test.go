@@ -30,6 +30,7 @@ func TestJournalOnAFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	must(t, (&stable{s}).SetUint64(keyTerm, entryOf(1).Term))
 	startJournal(t, s)
 	filler := filepath.Join(dir, "filler")
 	if err := os.WriteFile(filler, make([]byte, 24<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
