@@ -54,11 +54,11 @@ type Server struct {
 
 // OpenRemains opens the Raft files in a folder. No other process may have them open.
 func OpenRemains(dir string, logger *slog.Logger) (_ *Remains, err error) {
-	if _, err := os.Stat(filepath.Join(dir, raftstore.LogFile)); errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("%w: there is no %s in %s", ErrNoRemains, raftstore.LogFile, dir)
-	}
 	if err := raftstore.CheckStopped(dir); err != nil {
 		return nil, fmt.Errorf("%w; if no better node is left, remove that file", err)
+	}
+	if _, err := os.Stat(filepath.Join(dir, raftstore.LogFile)); errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("%w: there is no %s in %s", ErrNoRemains, raftstore.LogFile, dir)
 	}
 	opts := raftstore.Options{Dir: dir, Logger: logging.NewRaft(logger)}
 	s, err := raftstore.Open(opts)

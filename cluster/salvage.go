@@ -11,13 +11,10 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 )
 
-// SalvageRemains is OpenRemains, also for a folder that a node refuses because its files have lost data or it was stopped for good. Then lost is
-// the node's reason, and the remains have all entries that are left in log, journal, snapshot and state.
+// SalvageRemains is OpenRemains, also for a folder that a node refuses: its files have lost data, or it was stopped for
+// good. Then lost is the node's reason, and the remains have all entries that are left in log, journal, snapshot and state.
 func SalvageRemains(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *Remains, lost, err error) {
 	r, lost := OpenRemains(dir, logger)
-	if errors.Is(lost, ErrNoRemains) && raftstore.CheckStopped(dir) != nil {
-		lost = raftstore.CheckStopped(dir)
-	}
 	if lost == nil {
 		if _, lost = r.Check(machine); lost == nil {
 			return r, nil, nil
