@@ -123,7 +123,7 @@ func (h *handshakes) compare(own, peer *Introduction) (lacks uint64, err error) 
 	}
 	if lacks > 0 {
 		if h.witness.recordConflict(peer.GetId(), lacks) {
-			h.logger.Error("ACKNOWLEDGED CHANGES WERE LOST: another node has committed an entry that this one lacks; "+lostChangesPage,
+			h.logger.Error("ACKNOWLEDGED CHANGES WERE LOST: another node has committed an entry that this one lacks; "+raftstore.LostChangesPage,
 				"id", peer.GetId(), "index", lacks)
 			wake.One(h.roundSoon)
 			wake.One(h.saveSoon)

@@ -23,7 +23,7 @@ func newNode(opts *Options, machine Machine) *Node {
 	return n
 }
 
-// makeHandshakes makes the parts that must be there before raft starts, and reads what they have on disk.
+// makeHandshakes makes the handshakes and loads their notes. Raft needs them for its first stream.
 func (n *Node) makeHandshakes() error {
 	saveSoon := make(chan struct{}, 1)
 	terms, members := &lineage{machine: n.machine, saveSoon: saveSoon}, newWitness()

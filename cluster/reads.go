@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -118,10 +119,10 @@ func (n *Node) ReadyForReads() error {
 	if n.draining.Load() || n.broken.Load() || n.life.isRemoved() || !n.InCluster() {
 		return n.Ready()
 	}
-	if n.unsettled.check() != nil {
+	view, err := n.reads.view(n.life.ctx, Stale, 0)
+	if errors.Is(err, ErrUnsettled) {
 		return fmt.Errorf("%w: %w", ErrNotReady, ErrUnsettled)
 	}
-	view, err := n.reads.view(n.life.ctx, Stale, 0)
 	if err != nil {
 		return fmt.Errorf("%w: the state can't be read", ErrNotReady)
 	}

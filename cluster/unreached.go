@@ -25,8 +25,8 @@ type unreached struct {
 	notBefore  time.Time
 }
 
-// observe gets the result of each survey of this node as leader. Two in a row must have such a majority, because the
-// first one of a term may tell of the last leader.
+// observe gets the result of each survey of this node as leader. The leader hands over after two failing surveys in a row,
+// because a term's first survey may still describe the previous leader.
 func (u *unreached) observe(ctx context.Context, term uint64, members []memberStatus) {
 	voters := 0
 	var failing []string

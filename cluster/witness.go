@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/cluster/raftstore"
 )
 
 // witness remembers how far each member has come, and which members have committed other entries than this node.
@@ -68,7 +70,7 @@ func (w *witness) warnings() []string {
 	var out []string
 	for _, id := range slices.Sorted(maps.Keys(w.conflicts)) {
 		out = append(out, fmt.Sprintf("ACKNOWLEDGED CHANGES WERE LOST: %s has committed entry %d, which this node lacks; keep the data of both, and %s",
-			id, w.conflicts[id], lostChangesPage))
+			id, w.conflicts[id], raftstore.LostChangesPage))
 	}
 	return out
 }
