@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"time"
+
+	"github.com/floeberg/floeberg/test/damage"
 )
 
 // KillNode crashes a node, like kill -9; see KillNodes.
@@ -61,7 +63,7 @@ func (c *Cluster) EmptyNode(i int) {
 func (c *Cluster) CopyDir(i int, to string) {
 	c.t.Helper()
 	awaitStillness()
-	if err := errors.Join(os.RemoveAll(to), os.CopyFS(to, os.DirFS(c.Dir(i)))); err != nil {
+	if err := damage.Copy(c.Dir(i), to); err != nil {
 		c.t.Errorf("copy of %s: %v", ID(i), err)
 	}
 }
