@@ -19,6 +19,8 @@ import (
 // handshakeInterval is how often a node compares itself with each member, and writes down the result.
 const handshakeInterval = 2 * time.Second
 
+const lostChangesWarning = "ACKNOWLEDGED CHANGES WERE LOST: another node has committed an entry that this one lacks; " + raftstore.LostChangesPage
+
 var (
 	errConflict = errors.New("the node has committed other entries than this one")
 	errStarting = errors.New("this node is starting")
@@ -123,8 +125,7 @@ func (h *handshakes) compare(own, peer *Introduction) (lacks uint64, err error) 
 	}
 	if lacks > 0 {
 		if h.witness.recordConflict(peer.GetId(), lacks) {
-			h.logger.Error("ACKNOWLEDGED CHANGES WERE LOST: another node has committed an entry that this one lacks; "+raftstore.LostChangesPage,
-				"id", peer.GetId(), "index", lacks)
+			h.logger.Error(lostChangesWarning, "id", peer.GetId(), "index", lacks)
 			wake.One(h.roundSoon)
 			wake.One(h.saveSoon)
 		}

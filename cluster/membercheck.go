@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -43,7 +44,10 @@ type memberCheck struct {
 	change         func(context.Context, *MembershipRequest) *MembershipResponse
 	// confirm has a quorum confirm that this node leads, and returns a read index.
 	confirm func(context.Context) (uint64, error)
-	logger  *slog.Logger
+	// spans returns the entries that this node has applied, and stop stops it for good.
+	spans  func() []*TermSpan
+	stop   func(error)
+	logger *slog.Logger
 }
 
 func (m *memberCheck) run(ctx context.Context) {
@@ -63,11 +67,14 @@ func (m *memberCheck) run(ctx context.Context) {
 			continue
 		}
 		if m.maybeRemoved() {
-			switch member, certain := m.isMember(ctx); {
-			case certain && !member:
+			switch answer := m.askLeader(ctx); {
+			case answer.GetLacks() > 0:
+				m.stop(fmt.Errorf("%w: this node has applied entry %d, and its cluster knows neither that entry nor this node", ErrLostChanges, answer.GetLacks()))
+				return
+			case answer.GetCertain() && !answer.GetMember():
 				m.end()
 				return
-			case m.admission.oldCopy.Load() && (certain || m.clusterID() == ""):
+			case m.admission.oldCopy.Load() && (answer.GetCertain() || m.clusterID() == ""):
 				m.giveUpVote(ctx)
 			}
 		}
@@ -94,12 +101,12 @@ func (m *memberCheck) maybeRemoved() bool {
 	return leader == "" || !m.consensus.hearsLeader()
 }
 
-// isMember asks other nodes until a leader answers that has proven its leadership.
-// Without such an answer certain is false. A node that does not know its cluster's id asks
+// askLeader asks other nodes whether this node is a member, until a leader answers that has proven
+// its leadership. Without such an answer it returns nil. A node that does not know its cluster's id asks
 // nobody, because the leader of any cluster would answer it.
-func (m *memberCheck) isMember(ctx context.Context) (member, certain bool) {
+func (m *memberCheck) askLeader(ctx context.Context) *BelongingResponse {
 	if m.clusterID() == "" {
-		return false, false
+		return nil
 	}
 	asked := make(map[string]bool)
 	for queue := m.otherAddresses(); len(queue) > 0; queue = queue[1:] {
@@ -112,12 +119,12 @@ func (m *memberCheck) isMember(ctx context.Context) (member, certain bool) {
 		case err != nil:
 			m.logger.Debug("node did not answer whether this node is a member", "address", queue[0], "error", err)
 		case resp.GetCertain():
-			return resp.GetMember(), true
+			return resp
 		case resp.GetLeaderAddress() != "":
 			queue = append(queue, resp.GetLeaderAddress())
 		}
 	}
-	return false, false
+	return nil
 }
 
 // giveUpVote asks the leader to make this node, an old copy, a nonvoter. The autopilot promotes it when it has caught up.
@@ -145,8 +152,8 @@ func (m *memberCheck) askLeaderToAdd(ctx context.Context) error {
 func (m *memberCheck) askMember(ctx context.Context, address string) (*BelongingResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, memberCheckTimeout)
 	defer cancel()
-	resp := &BelongingResponse{}
-	err := m.caller.Call(ctx, address, pathBelonging, &BelongingRequest{Id: m.self, TimeoutMs: calls.RemainingMs(ctx)}, resp)
+	req, resp := &BelongingRequest{Id: m.self, TimeoutMs: calls.RemainingMs(ctx), Spans: m.spans()}, &BelongingResponse{}
+	err := m.caller.Call(ctx, address, pathBelonging, req, resp)
 	return resp, err
 }
 
@@ -169,8 +176,19 @@ func (m *memberCheck) answerMember(ctx context.Context, req *BelongingRequest) (
 		return &BelongingResponse{}, nil
 	}
 	_, servers := m.configuration.committed()
-	_, in := find(servers, req.GetId())
-	return &BelongingResponse{Certain: true, Member: in}, nil
+	if _, in := find(servers, req.GetId()); in {
+		return &BelongingResponse{Certain: true, Member: true}, nil
+	}
+	// Handshakes compare only members. This leader has applied all that was committed before the node asked.
+	ours := m.spans()
+	lacks := contradiction(ours, req.GetSpans())
+	if last := lastOf(req.GetSpans()); lacks == 0 && last > lastOf(ours) {
+		lacks = last
+	}
+	if lacks > 0 {
+		m.logger.Error(lostChangesWarning, "id", req.GetId(), "index", lacks)
+	}
+	return &BelongingResponse{Certain: true, Lacks: lacks}, nil
 }
 
 // updateAddress has the leader take over this node's address if that has changed. It

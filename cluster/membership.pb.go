@@ -287,9 +287,11 @@ func (x *MembershipResponse) GetReason() string {
 
 // BelongingRequest asks whether a node is a member.
 type BelongingRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	TimeoutMs     uint64                 `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Id        string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	TimeoutMs uint64                 `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	// The entries that the node has applied.
+	Spans         []*TermSpan `protobuf:"bytes,3,rep,name=spans,proto3" json:"spans,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -338,6 +340,13 @@ func (x *BelongingRequest) GetTimeoutMs() uint64 {
 	return 0
 }
 
+func (x *BelongingRequest) GetSpans() []*TermSpan {
+	if x != nil {
+		return x.Spans
+	}
+	return nil
+}
+
 type BelongingResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether the answer counts: it is a leader's, which has proven that it leads.
@@ -345,6 +354,9 @@ type BelongingResponse struct {
 	Member  bool `protobuf:"varint,2,opt,name=member,proto3" json:"member,omitempty"`
 	// Whom to ask instead, where this node knows.
 	LeaderAddress string `protobuf:"bytes,3,opt,name=leader_address,json=leaderAddress,proto3" json:"leader_address,omitempty"`
+	// An entry that the node has applied and the leader lacks, if the node is no member. The
+	// cluster has then forgotten the node, and has not removed it.
+	Lacks         uint64 `protobuf:"varint,4,opt,name=lacks,proto3" json:"lacks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -398,6 +410,13 @@ func (x *BelongingResponse) GetLeaderAddress() string {
 		return x.LeaderAddress
 	}
 	return ""
+}
+
+func (x *BelongingResponse) GetLacks() uint64 {
+	if x != nil {
+		return x.Lacks
+	}
+	return 0
 }
 
 // OverviewRequest asks the leader how the cluster and each of its members is.
@@ -677,7 +696,7 @@ var File_cluster_membership_proto protoreflect.FileDescriptor
 
 const file_cluster_membership_proto_rawDesc = "" +
 	"\n" +
-	"\x18cluster/membership.proto\x12\x13floeberg.cluster.v1\"\xd6\x02\n" +
+	"\x18cluster/membership.proto\x12\x13floeberg.cluster.v1\x1a\x17cluster/handshake.proto\"\xd6\x02\n" +
 	"\x11MembershipRequest\x12?\n" +
 	"\x04kind\x18\x01 \x01(\x0e2+.floeberg.cluster.v1.MembershipRequest.KindR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12'\n" +
@@ -702,15 +721,17 @@ const file_cluster_membership_proto_rawDesc = "" +
 	"\x12OUTCOME_NOT_LEADER\x10\x02\x12\x18\n" +
 	"\x14OUTCOME_NO_SUCH_NODE\x10\x03\x12\x13\n" +
 	"\x0fOUTCOME_REFUSED\x10\x04\x12\x13\n" +
-	"\x0fOUTCOME_UNKNOWN\x10\x05\"A\n" +
+	"\x0fOUTCOME_UNKNOWN\x10\x05\"v\n" +
 	"\x10BelongingRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x02 \x01(\x04R\ttimeoutMs\"l\n" +
+	"timeout_ms\x18\x02 \x01(\x04R\ttimeoutMs\x123\n" +
+	"\x05spans\x18\x03 \x03(\v2\x1d.floeberg.cluster.v1.TermSpanR\x05spans\"\x82\x01\n" +
 	"\x11BelongingResponse\x12\x18\n" +
 	"\acertain\x18\x01 \x01(\bR\acertain\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12%\n" +
-	"\x0eleader_address\x18\x03 \x01(\tR\rleaderAddress\"0\n" +
+	"\x0eleader_address\x18\x03 \x01(\tR\rleaderAddress\x12\x14\n" +
+	"\x05lacks\x18\x04 \x01(\x04R\x05lacks\"0\n" +
 	"\x0fOverviewRequest\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x01 \x01(\x04R\ttimeoutMs\"\xe4\x01\n" +
@@ -761,16 +782,18 @@ var file_cluster_membership_proto_goTypes = []any{
 	(*OverviewRequest)(nil),         // 6: floeberg.cluster.v1.OverviewRequest
 	(*OverviewResponse)(nil),        // 7: floeberg.cluster.v1.OverviewResponse
 	(*MemberState)(nil),             // 8: floeberg.cluster.v1.MemberState
+	(*TermSpan)(nil),                // 9: floeberg.cluster.v1.TermSpan
 }
 var file_cluster_membership_proto_depIdxs = []int32{
 	0, // 0: floeberg.cluster.v1.MembershipRequest.kind:type_name -> floeberg.cluster.v1.MembershipRequest.Kind
 	1, // 1: floeberg.cluster.v1.MembershipResponse.outcome:type_name -> floeberg.cluster.v1.MembershipResponse.Outcome
-	8, // 2: floeberg.cluster.v1.OverviewResponse.members:type_name -> floeberg.cluster.v1.MemberState
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	9, // 2: floeberg.cluster.v1.BelongingRequest.spans:type_name -> floeberg.cluster.v1.TermSpan
+	8, // 3: floeberg.cluster.v1.OverviewResponse.members:type_name -> floeberg.cluster.v1.MemberState
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_cluster_membership_proto_init() }
@@ -778,6 +801,7 @@ func file_cluster_membership_proto_init() {
 	if File_cluster_membership_proto != nil {
 		return
 	}
+	file_cluster_handshake_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -217,6 +217,47 @@ func TestNodeWithLostChangesStops(t *testing.T) {
 	}
 }
 
+// The only voter returns as a copy from before another node joined. That node was forgotten, and not removed.
+func TestForgottenNodeStops(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct{ elections, later int }{
+		"the leader's log is longer":     {later: 30},
+		"the leader's log is shorter":    {},
+		"the lost side has a later term": {elections: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			clustertest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{Nodes: 2, Stopped: true, Adjust: func(i int, o *cluster.Options) {
+					o.BootstrapExpect, o.Nonvoter = 1, i == 1
+					if i == 0 {
+						o.Join = nil
+					}
+				}})
+				c.StartNode(0)
+				awaitReady(c, 0)
+				putBack := copyFolder(t, c, 0)
+				for range tc.elections {
+					c.KillNode(0)
+					c.StartNode(0)
+					awaitReady(c, 0)
+				}
+				c.StartNode(1)
+				awaitReady(c, 1)
+				putMany(t, c.Node(0), "gold", 10)
+				mustRead(t, c.Node(1), "gold")
+				c.KillNodes(0, 1)
+				putBack()
+				c.StartNode(0)
+				awaitReady(c, 0)
+				putMany(t, c.Node(0), "silver", tc.later)
+				c.StartNode(1)
+				checkStopsForLoss(t, c, 1)
+			})
+		})
+	}
+}
+
 // checkStopsForLoss checks that a node stops for good, and serves nothing before or after that.
 func checkStopsForLoss(t *testing.T, c *clustertest.Cluster, i int) {
 	t.Helper()

@@ -132,7 +132,7 @@ func (n *Node) makeMembership() {
 	n.memberCheck = &memberCheck{
 		self: o.ID, advertise: n.port.Address(), life: n.life, consensus: n.consensus, machine: n.machine, configuration: n.configuration,
 		caller: n.caller, clusterID: n.clusterID, otherAddresses: n.peers.otherAddresses, requestAdd: n.greeter.requestAdd, admission: n.admission,
-		change: changer.change, confirm: n.readIndexes.confirming.join, logger: n.logger,
+		change: changer.change, confirm: n.readIndexes.confirming.join, spans: n.handshakes.lineage.list, stop: n.stopForLoss, logger: n.logger,
 	}
 	n.upgrades = &upgrades{
 		consensus: n.consensus, machine: n.machine, gossip: n.gossip, changes: changer,
