@@ -7,8 +7,11 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
+	"strconv"
 	"testing"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
@@ -27,6 +30,9 @@ var (
 
 // repeats is how many faults a round has in addition to one of each kind.
 const repeats = 4
+
+// chaosMemoryMB is the smallest --memory-mb. An hour fills the caches of that size, so further growth would be a leak.
+const chaosMemoryMB = 128
 
 // TestChaos injects every kind of fault in a random order, some before the cluster has recovered from
 // the last one, while a node joins and leaves, leadership is transferred and snapshots are written. Then
@@ -61,6 +67,7 @@ type chaos struct {
 	nodes  *supervisor
 	clocks [3]takenClock
 	random *rand.Rand
+	memory uint64 // the most that a node had in this round, in bytes
 }
 
 // takenClock is the clock of a process. Each life of a node has its own.
@@ -79,13 +86,14 @@ func newChaos(t *testing.T) *chaos {
 		"--snapshot-store", "file://" + dir + "/snapshots", "--snapshot-upload-interval", "2s", "--stabilize-after", "500ms",
 		// In a long run, a node that joins gets a snapshot. Otherwise each join would take longer than the last.
 		"--raft-snapshot-threshold", "4096", "--raft-trailing-logs", "4096", "--raft-snapshot-interval", "20s",
+		"--memory-mb", strconv.Itoa(chaosMemoryMB),
 	}})
 	c.nodes = supervise(c.Cluster, disks)
 	return c
 }
 
 func (c *chaos) round(t *testing.T, seed uint64) {
-	c.t, c.random = t, rand.New(rand.NewPCG(seed, seed))
+	c.t, c.random, c.memory = t, rand.New(rand.NewPCG(seed, seed)), 0
 	tr := trial.New(t, c.Cluster, c.Client(), load.Options{Namespace: fmt.Sprintf("load%d", seed)})
 	tr.Go(c.Client(), trial.Workers+trial.Workers/2)
 	faults := c.kinds()
@@ -102,6 +110,23 @@ func (c *chaos) round(t *testing.T, seed uint64) {
 	c.nodes.awaitReady(t)
 	tr.Verify(trial.Trouble)
 	t.Log(c.network)
+	c.measureMemory()
+	t.Logf("a node had up to %d MB of memory", c.memory>>20)
+	if c.memory>>20 > chaosMemoryMB {
+		t.Errorf("that is more than --memory-mb %d", chaosMemoryMB)
+	}
+}
+
+// measureMemory counts RssAnon, because the rest is pages of files, which the system can drop.
+func (c *chaos) measureMemory() {
+	for _, n := range c.Nodes {
+		// A node may have ended.
+		if process, err := procfs.NewProc(n.PID()); err == nil {
+			if status, err := process.NewStatus(); err == nil {
+				c.memory = max(c.memory, status.RssAnon)
+			}
+		}
+	}
 }
 
 // fault is a kind of fault. It begins at a node, and mend ends it.
@@ -145,6 +170,7 @@ func (c *chaos) inject(l *load.Load, f fault, patient bool) {
 	if patient {
 		c.awaitProgress(l)
 	}
+	c.measureMemory()
 	node, lasts := c.random.IntN(len(c.Nodes)), time.Duration(500+c.random.IntN(2500))*time.Millisecond
 	if c.random.IntN(2) == 0 {
 		// There may be no leader.
