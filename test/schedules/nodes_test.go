@@ -60,6 +60,12 @@ func isRemoved(n *node) bool {
 	return errors.Is(err, cluster.ErrRemoved)
 }
 
+// abstains reports whether a running node has lost data, and was told so by another. It may have caught up before, with a
+// leader that it should not have elected.
+func abstains(n *node) bool {
+	return n.damaged && strings.Contains(n.process.node.Status().NotReady, "old copy")
+}
+
 // voters returns the voters in the newest configuration that a running node has.
 func (n *node) voters() (ids []string) {
 	for _, peer := range n.process.node.Status().Peers {

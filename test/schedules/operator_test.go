@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/ops/backup"
 	"github.com/floeberg/floeberg/ops/recovery"
@@ -184,7 +185,7 @@ func (r *run) hasMajority(n *node, belongs func(*node) bool) bool {
 	voters := n.voters()
 	able := r.matching(func(n *node) bool {
 		// A node whose disk hung during the bootstrap may never have got any data.
-		return belongs(n) && !n.forgetful && n.process.node.InCluster() && slices.Contains(voters, n.id)
+		return belongs(n) && !n.forgetful && !abstains(n) && n.process.node.InCluster() && slices.Contains(voters, n.id)
 	})
 	return len(able) > len(voters)/2
 }
@@ -214,7 +215,12 @@ func (r *run) recoverBest() {
 	if best == nil {
 		r.fatalf("no folder is left for a recovery")
 	}
-	r.recoverFrom(sound[slices.Index(all, best)], false)
+	survivor := sound[slices.Index(all, best)]
+	if survivor.refusal != nil {
+		r.journal.step("advice", "keep the side of %s, which has the lost changes", survivor)
+		r.must(os.Remove(filepath.Join(r.c.Dir(survivor.index), "raft", raftstore.StoppedFile)))
+	}
+	r.recoverFrom(survivor, false)
 	r.startAll()
 }
 

@@ -30,8 +30,11 @@ func (r *run) checkReadyServes() {
 
 // mustWrite reports whether a node must serve writes. "Ready" promises only reads, which need no disk of a majority.
 func (r *run) mustWrite(n *node) bool {
-	return isReady(n) && (!slices.ContainsFunc(r.nodes, hasBadDisk) ||
-		r.hasMajority(n, func(voter *node) bool { return isReady(voter) && !voter.badDisk }))
+	writes := func(voter *node) bool {
+		// After a recovery, a voter may be ready in another cluster.
+		return isReady(voter) && !voter.badDisk && voter.process.node.ClusterID() == n.process.node.ClusterID()
+	}
+	return isReady(n) && (!slices.ContainsFunc(r.nodes, hasBadDisk) || r.hasMajority(n, writes))
 }
 
 // checkServes retries a request until it succeeds, or the node no longer promises to serve it.

@@ -51,7 +51,8 @@ func TestSchedules(t *testing.T) {
 		workers.Go(func() {
 			for i := next.Add(1) - 1; i < count && failed.Load() < *failures; i = next.Add(1) - 1 {
 				seed := *firstSeed + i / *repeats
-				if !t.Run(fmt.Sprint(seed), func(t *testing.T) {
+				// Go would tell equal names apart by a "#", which the location of a backup must not have.
+				if !t.Run(fmt.Sprintf("%d.%d", seed, i%*repeats), func(t *testing.T) {
 					clustertest.Run(t, func(t *testing.T) { newRun(t, seed).play() })
 				}) {
 					failed.Add(1)
