@@ -19,8 +19,12 @@ import (
 
 // forbidden are the alerts for which no fault of TestChaos gives a cause.
 var forbidden = []string{
-	"FloebergNoNodes", "FloebergSnapshotOld", "FloebergLogNotArchived", "FloebergCertificateExpires", "FloebergStatesDiffer", "FloebergSecretsLocked",
+	"FloebergNoNodes", "FloebergSnapshotOld", "FloebergCertificateExpires", "FloebergStatesDiffer", "FloebergSecretsLocked",
 }
+
+// brief are the alerts whose condition is true for some seconds after an election. They must not fire. A new leader
+// counts the entries as not archived until it has read the archive.
+var brief = []string{"FloebergLogNotArchived"}
 
 // common are the alerts that most faults cause. They fire if the recovery takes longer than they wait, such as on a slow
 // machine, and must end after it.
@@ -47,7 +51,7 @@ func newWatch(t *testing.T, nodes []*cluster.Node) *watch {
 		}
 	}
 	slices.Sort(alerts)
-	if known := slices.Sorted(slices.Values(slices.Concat(forbidden, common, lasting))); !slices.Equal(slices.Compact(alerts), known) {
+	if known := slices.Sorted(slices.Values(slices.Concat(forbidden, brief, common, lasting))); !slices.Equal(slices.Compact(alerts), known) {
 		t.Fatalf("the rules have the alerts %v, but this test judges %v", alerts, known)
 	}
 	var targets []string
@@ -87,14 +91,24 @@ func (w *watch) awaitEnd(t *testing.T) {
 	}))
 }
 
-// judge reports the forbidden alerts, even if their condition was true for a moment only.
+// judge reports the brief alerts that fired. It reports forbidden alerts and gaps in the log archive even if they were
+// there for a moment only.
 func (w *watch) judge(t *testing.T) {
 	t.Helper()
-	found, err := w.server.Query(t.Context(), fmt.Sprintf("count_over_time(ALERTS[%dms])", time.Since(w.since).Milliseconds()))
+	run := time.Since(w.since).Milliseconds()
+	found, err := w.server.Query(t.Context(), fmt.Sprintf("count_over_time(ALERTS[%dms])", run))
 	must(t, err)
 	for _, a := range found {
-		if slices.Contains(forbidden, a["alertname"]) {
+		switch name := a["alertname"]; {
+		case slices.Contains(forbidden, name), slices.Contains(brief, name) && a["alertstate"] == "firing":
 			t.Errorf("an alert without a cause: %v", a)
+		case slices.Contains(brief, name):
+			t.Logf("an alert that did not fire: %v", a)
 		}
+	}
+	gaps, err := w.server.Query(t.Context(), fmt.Sprintf("max_over_time(floeberg_log_archive_gap[%dms]) > 0", run))
+	must(t, err)
+	if len(gaps) > 0 {
+		t.Errorf("the log archive had gaps: %v", gaps)
 	}
 }
