@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
@@ -99,8 +101,8 @@ func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedC
 		restart()
 	}
 	c.createTables(t, victim)
-	// The cluster remembers how long the audit log of a stopping node is. It may not notice the loss of later records.
 	restart()
+	c.awaitAuditHead(t)
 	leader := c.Nodes[holder]
 	if victimLeads {
 		leader = n
@@ -116,6 +118,24 @@ func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedC
 		noErrors(t, damage.Copy(n.Dir, filepath.Join(c.copies, n.ID)))
 	}
 	return c
+}
+
+// awaitAuditHead waits until the cluster remembers the audited records. It may not notice the loss of later ones.
+// A node that stops tries to report its position for only a second, so the report of its next start may be the first.
+func (c *crashedCluster) awaitAuditHead(t *testing.T) {
+	var last uint64
+	for _, line := range c.audited {
+		var record struct{ Seq uint64 }
+		noErrors(t, json.Unmarshal([]byte(line), &record))
+		last = max(last, record.Seq)
+	}
+	await.True(t, "the cluster to remember the audit records", func() bool {
+		var known management.AuditHeads
+		noErrors(t, json.Unmarshal(must.Send(t, c.At(holder), client.Get("/management/v1/audit/heads")).Body, &known))
+		return slices.ContainsFunc(known.Heads, func(h audit.Head) bool {
+			return h.Node == c.Nodes[victim].ID && slices.ContainsFunc(h.Runs, func(r audit.RunHead) bool { return r.Seq >= last })
+		})
+	})
 }
 
 func (c *crashedCluster) createTables(t *testing.T, through int) {
