@@ -131,7 +131,7 @@ func (c *crashedCluster) awaitAuditHead(t *testing.T) {
 	}
 	await.True(t, "the cluster to remember the audit records", func() bool {
 		var known management.AuditHeads
-		noErrors(t, json.Unmarshal(must.Send(t, c.At(holder), client.Get("/management/v1/audit/heads")).Body, &known))
+		noErrors(t, must.Send(t, c.At(holder), client.Get("/management/v1/audit/heads")).Decode(&known))
 		return slices.ContainsFunc(known.Heads, func(h audit.Head) bool {
 			return h.Node == c.Nodes[victim].ID && slices.ContainsFunc(h.Runs, func(r audit.RunHead) bool { return r.Seq >= last })
 		})
