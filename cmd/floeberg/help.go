@@ -48,6 +48,13 @@ func didYouMean(group *cobra.Command, name, prefix string) string {
 
 // flagError adds similar flags to the error about an unknown one.
 func flagError(cmd *cobra.Command, err error) error {
+	var invalid *pflag.InvalidValueError
+	if errors.As(err, &invalid) {
+		switch f := invalid.GetFlag(); f.Value.(type) {
+		case *durationValue, *momentValue: // their errors already quote the value
+			return &usageError{fmt.Errorf("--%s: %w", f.Name, invalid.Unwrap())}
+		}
+	}
 	hint := ""
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) {

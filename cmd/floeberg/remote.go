@@ -70,7 +70,7 @@ func remoteCommand(use, short, long string, formats ...string) (*cobra.Command, 
 	key := flags.String("key", "", "API key (default $"+keyEnv+")")
 	warehouse := flags.String("warehouse", "", "name of the warehouse (default the server's)")
 	flags.Lookup("warehouse").Hidden = !slices.Contains(ofWarehouse, cmd.Name())
-	timeout := flags.Duration("timeout", 45*time.Second, "time limit for a request, with all its attempts")
+	timeout := durationFlag(flags, "timeout", 45*time.Second, "time limit for a request, with all its attempts")
 	output := outputFlag(flags, formats...)
 	return cmd, func(cmd *cobra.Command) (*remote, error) {
 		out, err := output(cmd)

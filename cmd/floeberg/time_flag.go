@@ -1,0 +1,70 @@
+package main
+
+import (
+	"errors"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/floeberg/floeberg/internal/base/timetext"
+)
+
+// momentForms belongs into the usage of each momentFlag.
+const momentForms = "2026-01-31T12:00Z, 2026-01-31 (00:00 UTC), or an age such as 2d"
+
+// durationFlag adds a flag for a duration, which may have days. The caller checks the range.
+func durationFlag(flags *pflag.FlagSet, name string, value time.Duration, usage string) *time.Duration {
+	f := flags.VarPF((*durationValue)(&value), name, "", usage)
+	if value == 0 {
+		f.DefValue = ""
+	}
+	return &value
+}
+
+type durationValue time.Duration
+
+// String implements pflag.Value.
+func (v *durationValue) String() string { return timetext.FormatDuration(time.Duration(*v)) }
+
+// Set implements pflag.Value.
+func (v *durationValue) Set(text string) error {
+	d, err := timetext.ParseDuration(text)
+	*v = durationValue(d)
+	return err
+}
+
+// Type implements pflag.Value.
+func (*durationValue) Type() string { return "duration" }
+
+// momentFlag adds a flag for a time, a date or an age. The time is zero if the flag is missing or
+// empty, else in UTC.
+func momentFlag(flags *pflag.FlagSet, name, usage string) *time.Time {
+	v := &momentValue{}
+	flags.Var(v, name, usage)
+	return &v.at
+}
+
+type momentValue struct{ at time.Time }
+
+// String implements pflag.Value.
+func (v *momentValue) String() string {
+	if v.at.IsZero() {
+		return ""
+	}
+	return v.at.Format(time.RFC3339Nano)
+}
+
+// Set implements pflag.Value.
+func (v *momentValue) Set(text string) (err error) {
+	if text == "" {
+		v.at = time.Time{}
+		return nil
+	}
+	if v.at, err = timetext.ParseMoment(text, time.Now()); err == nil && v.at.IsZero() {
+		return errors.New("expected a time after the year 1") // it would count as missing
+	}
+	return err
+}
+
+// Type implements pflag.Value.
+func (*momentValue) Type() string { return "time" }
