@@ -1517,6 +1517,31 @@ paths:
         "415": { $ref: "#/components/responses/bodyEncoded" }
         "500": { $ref: "#/components/responses/failed" }
         "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/cluster/traffic:
+    get:
+      tags: [cluster]
+      operationId: showTraffic
+      summary: Show the requests, errors and latency of the last hour
+      description: |
+        Adds up the requests to the Iceberg API of all members. Each node keeps its history in
+        memory until it restarts. Works without a leader. A node that does not answer, or runs
+        an older release, is listed as missing.
+      parameters:
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: The history.
+          headers: *nodeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Traffic" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
   /management/v1/cluster/log-level:
     get:
       tags: [cluster]
@@ -2530,6 +2555,37 @@ components:
       properties:
         level: { type: string, enum: [debug, info, warn, error] }
         nodes: { type: [array, "null"], items: { type: string }, description: The ids of the nodes to change. None means all. }
+    Traffic:
+      type: object
+      required: [step_seconds, intervals, missing]
+      additionalProperties: false
+      properties:
+        step_seconds: { type: integer, description: The length of an interval. }
+        intervals:
+          type: array
+          description: The oldest is first, and the last is still running. Intervals that no node has are left out.
+          items:
+            type: object
+            required: [start, nodes, requests, client_errors, server_errors, p50_seconds, p99_seconds]
+            additionalProperties: false
+            properties:
+              start: { type: string, format: date-time }
+              nodes: { type: integer, minimum: 1, description: The number of nodes whose requests are counted. }
+              requests: { type: integer, minimum: 0 }
+              client_errors: { type: integer, minimum: 0, description: Answers with a status from 400 to 499. }
+              server_errors: { type: integer, minimum: 0, description: Answers with a status from 500. }
+              p50_seconds: { type: [number, "null"], description: An estimate of the median latency. Null without requests. }
+              p99_seconds: { type: [number, "null"], description: An estimate of the 99th percentile. Null without requests. }
+        missing:
+          type: array
+          description: Nodes that did not answer.
+          items:
+            type: object
+            required: [node, reason]
+            additionalProperties: false
+            properties:
+              node: { type: string }
+              reason: { type: string }
     LogLevelState:
       type: object
       required: [nodes]

@@ -13,10 +13,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/ops/traffic"
 )
 
-// latencyBuckets reach from a cached load to a request's deadline.
-var latencyBuckets = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
+var latencyBuckets = traffic.Buckets[:]
 
 // The label values that are known in advance.
 var (

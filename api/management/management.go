@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -57,6 +58,8 @@ type Options struct {
 	Audit Audit
 	// Secrets is nil if the cluster stores no secrets.
 	Secrets Secrets
+	// Traffic reaches traffic.Service on the members. It may be nil.
+	Traffic peers.Peers
 	// StoreProblems returns for each node that can't use the store of a warehouse the reason. It may be nil.
 	StoreProblems func(ctx context.Context, warehouse string) map[string]string
 }
@@ -79,6 +82,7 @@ func Routes(opts Options) ([]serve.Route, error) {
 		{Method: http.MethodDelete, Path: pathTable + "/folders", Action: authz.ActionDropTable, Resource: onTable, Query: []string{"location"}, Handle: a.releaseFolder, Change: true},
 		{Method: http.MethodGet, Path: pathTable + "/reports", Action: authz.ActionListReports, Resource: onTable, Handle: a.listReports},
 
+		a.trafficRoute(),
 		{Method: http.MethodGet, Path: pathSupport, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Sensitive: true, Handle: a.gatherSupport},
 
 		{Method: http.MethodGet, Path: pathTasks, Action: authz.ActionListTasks, Resource: onCluster, Query: []string{"status", "page_token", "page_size"}, Handle: a.listTasks},

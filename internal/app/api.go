@@ -27,6 +27,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops"
+	"github.com/floeberg/floeberg/ops/traffic"
 	"github.com/floeberg/floeberg/ui"
 )
 
@@ -183,6 +184,10 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 		Catalog: cat, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
 		Tasks: a.tasks, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
+	requests := traffic.NewHistory(a.metrics.ClientRequests)
+	a.node.HandleService(traffic.Service, requests.Answer)
+	a.cleanup.background("recording the history of requests", a.logger, requests.Run)
+	opts.Traffic = cluster.ServicePeers{Node: a.node, Service: traffic.Service, MembersOnly: true}
 	var figures []func() ops.Figures
 	if a.backups != nil {
 		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus

@@ -138,6 +138,7 @@ func TestMetrics(t *testing.T) {
 			t.Errorf("%s is missing", series)
 		}
 	}
+	checkTraffic(t, nodes)
 }
 
 // Snapshots, the log archive and the comparison of states have their own metrics.

@@ -1,0 +1,55 @@
+package management
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/ops/traffic"
+)
+
+// Traffic has the requests to the Iceberg API of all nodes in the last hour.
+type Traffic struct {
+	// StepSeconds is the length of an interval.
+	StepSeconds int `json:"step_seconds"`
+	// Intervals are in the order of time. The last one is still running.
+	Intervals []TrafficInterval `json:"intervals"`
+	// Missing are nodes that did not answer.
+	Missing []traffic.MissingNode `json:"missing"`
+}
+
+// TrafficInterval has the requests that were answered in one interval.
+type TrafficInterval struct {
+	Start time.Time `json:"start"`
+	// Nodes is the number of nodes whose requests are counted.
+	Nodes        int    `json:"nodes"`
+	Requests     uint64 `json:"requests"`
+	ClientErrors uint64 `json:"client_errors"`
+	ServerErrors uint64 `json:"server_errors"`
+	// P50Seconds and P99Seconds are estimates of the latency; null without requests.
+	P50Seconds *float64 `json:"p50_seconds"`
+	P99Seconds *float64 `json:"p99_seconds"`
+}
+
+func (a *api) trafficRoute() serve.Route {
+	return serve.Route{Method: http.MethodGet, Path: pathCluster + "/traffic", Action: authz.ActionShowCluster, Resource: onCluster, Operates: true, Handle: a.showTraffic}
+}
+
+func (a *api) showTraffic(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+	out := Traffic{StepSeconds: int(traffic.Step.Seconds()), Intervals: []TrafficInterval{}, Missing: []traffic.MissingNode{}}
+	if a.Traffic == nil {
+		return serve.JSON(0, out)
+	}
+	all := traffic.Gather(ctx, a.Traffic)
+	out.Missing = append(out.Missing, all.Missing...)
+	for i := range all.Intervals {
+		sum := &all.Intervals[i]
+		out.Intervals = append(out.Intervals, TrafficInterval{
+			Start: sum.Start, Nodes: sum.Nodes, Requests: sum.Requests, ClientErrors: sum.ClientErrors, ServerErrors: sum.ServerErrors,
+			P50Seconds: sum.Quantile(.5), P99Seconds: sum.Quantile(.99),
+		})
+	}
+	return serve.JSON(0, out)
+}

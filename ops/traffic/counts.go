@@ -1,0 +1,47 @@
+// Package traffic keeps the last hour of a node's requests in memory, and adds up those of all
+// nodes. It samples the metrics, so it costs a request nothing.
+package traffic
+
+import "slices"
+
+// Buckets are the upper limits of durations in seconds. They reach from a cached load to a
+// request's deadline. Nodes exchange their counts by position, so a change needs a new Service.
+var Buckets = [...]float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
+
+// Counts are numbers of answered requests.
+type Counts struct {
+	Requests uint64 `json:"requests,omitempty"`
+	// ClientErrors have a status from 400 to 499, and ServerErrors a higher one.
+	ClientErrors uint64 `json:"client_errors,omitempty"`
+	ServerErrors uint64 `json:"server_errors,omitempty"`
+	// Within has for each of the Buckets the requests that took at most that long.
+	Within [len(Buckets)]uint64 `json:"within,omitzero"`
+}
+
+// addDifference adds the requests that are in now and were not in before.
+func (c *Counts) addDifference(now, before *Counts) {
+	c.Requests += now.Requests - before.Requests
+	c.ClientErrors += now.ClientErrors - before.ClientErrors
+	c.ServerErrors += now.ServerErrors - before.ServerErrors
+	for i := range c.Within {
+		c.Within[i] += now.Within[i] - before.Within[i]
+	}
+}
+
+// Quantile estimates the seconds within which a share of the requests were answered, as
+// Prometheus does. It returns nil if there are no requests.
+func (c *Counts) Quantile(share float64) *float64 {
+	if c.Requests == 0 {
+		return nil
+	}
+	rank := share * float64(c.Requests)
+	i := slices.IndexFunc(c.Within[:], func(n uint64) bool { return float64(n) >= rank })
+	if i < 0 {
+		return new(Buckets[len(Buckets)-1])
+	}
+	var lower, below float64
+	if i > 0 {
+		lower, below = Buckets[i-1], float64(c.Within[i-1])
+	}
+	return new(lower + (Buckets[i]-lower)*(rank-below)/(float64(c.Within[i])-below))
+}

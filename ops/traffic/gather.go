@@ -1,0 +1,63 @@
+package traffic
+
+import (
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/peers"
+)
+
+// Service is the name of the service that answers with History.Answer.
+const Service = "traffic"
+
+// gatherTimeout is short, because the console's first page waits for the result.
+const gatherTimeout = time.Second
+
+// Cluster has the requests of all nodes that answered.
+type Cluster struct {
+	// Intervals are in the order of time. Those that no node has are left out.
+	Intervals []Sum
+	// Missing has the reason for each node that did not answer, such as one of an older release.
+	Missing []MissingNode
+}
+
+// Sum is an interval with the requests of several nodes.
+type Sum struct {
+	Interval
+	// Nodes is the number of nodes that have the interval. A node loses its intervals when it restarts.
+	Nodes int
+}
+
+// MissingNode is a node whose requests are unknown.
+type MissingNode struct {
+	Node   string `json:"node"`
+	Reason string `json:"reason"`
+}
+
+// Gather adds up the histories of all nodes.
+func Gather(ctx context.Context, all peers.Peers) Cluster {
+	var out Cluster
+	first := currentStart().Add(-Span)
+	sums := make([]Sum, Span/Step+1)
+	for _, reply := range peers.Ask[[]Interval](ctx, gatherTimeout, all, all.Nodes(), nil) {
+		if reply.Err != nil {
+			out.Missing = append(out.Missing, MissingNode{reply.Node, reply.Err.Error()})
+			continue
+		}
+		for i := range reply.Answer {
+			one := &reply.Answer[i]
+			// The other node's clock may differ.
+			if at := int(one.Start.Sub(first) / Step); at >= 0 && at < len(sums) {
+				sums[at].Start = one.Start
+				sums[at].Nodes++
+				sums[at].addDifference(&one.Counts, &Counts{})
+			}
+		}
+	}
+	for i := range sums {
+		if sums[i].Nodes > 0 {
+			out.Intervals = append(out.Intervals, sums[i])
+		}
+	}
+	return out
+}

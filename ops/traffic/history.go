@@ -1,0 +1,71 @@
+package traffic
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// Step is the length of an interval. Intervals begin at multiples of it, so those of all nodes match.
+	Step = 15 * time.Second
+	// Span is how long a node keeps an interval.
+	Span = time.Hour
+)
+
+// Interval has the requests of one Step.
+type Interval struct {
+	Start time.Time `json:"start"`
+	Counts
+}
+
+// History has the intervals of one node.
+type History struct {
+	read func() Counts
+
+	mu sync.Mutex
+	// counted is the last result of read.
+	counted Counts
+	// intervals are in the order of time. The last one is still running.
+	intervals []Interval
+}
+
+// NewHistory returns a history of the counts that read returns. They must never decrease.
+func NewHistory(read func() Counts) *History {
+	return &History{read: read, intervals: []Interval{{Start: currentStart()}}}
+}
+
+func currentStart() time.Time { return time.Now().UTC().Truncate(Step) }
+
+// Run ends each interval on time, until the context ends.
+func (h *History) Run(ctx context.Context) {
+	for {
+		select {
+		case <-time.After(time.Until(currentStart().Add(Step))):
+			h.sample()
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// sample adds the new requests to the running interval, begins the next one if it is due, and
+// returns all intervals.
+func (h *History) sample() []Interval {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	running, counts := &h.intervals[len(h.intervals)-1], h.read()
+	running.addDifference(&counts, &h.counted)
+	h.counted = counts
+	if start := currentStart(); !start.Equal(running.Start) {
+		// Later intervals exist if the clock was set back.
+		h.intervals = slices.DeleteFunc(h.intervals, func(i Interval) bool { return !i.Start.Before(start) || start.Sub(i.Start) > Span })
+		h.intervals = append(h.intervals, Interval{Start: start})
+	}
+	return slices.Clone(h.intervals)
+}
+
+// Answer returns this node's intervals to Gather on any node.
+func (h *History) Answer(context.Context, []byte) ([]byte, error) { return json.Marshal(h.sample()) }
