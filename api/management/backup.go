@@ -97,7 +97,7 @@ func backupsAfter(list []*Backup, id string) ([]*Backup, error) {
 			return list[i+1:], nil
 		}
 	}
-	return nil, serve.BadRequest("Invalid query: the snapshot that page_token refers to was deleted; list from the start")
+	return nil, serve.BadRequest("Invalid query: the backup that page_token refers to was deleted; list from the start")
 }
 
 func (a *api) showBackup(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

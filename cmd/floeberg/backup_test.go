@@ -77,7 +77,7 @@ func TestBackupCommands(t *testing.T) {
 		{[]string{"backup", "show", "nothing"}, exitFailed, `no "nothing"`},
 		{[]string{"backup", "verify", "a", "b"}, exitUsage, "unexpected argument"},
 		{[]string{"backup", "list", "--from", "file://" + dir + "/nowhere"}, exitFailed, "no such file"},
-		{[]string{"backup", "list", "--from", "file://" + dir}, exitFailed, "no such snapshot"},
+		{[]string{"backup", "list", "--from", "file://" + dir}, exitFailed, "no such backup"},
 		{[]string{"backup", "list", "--from", "ftp://x"}, exitUsage, "--from"},
 		{[]string{"backup", "list", "--from", url, "--snapshot-key", dir + "/nowhere"}, exitUsage, "snapshot-key"},
 		{[]string{"backup", "keygen"}, exitUsage, "--out"},

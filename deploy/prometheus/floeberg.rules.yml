@@ -88,12 +88,12 @@ groups:
         annotations:
           summary: "The newest backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
-      # Also before the first snapshot, when there is no age.
+      # Also before the first backup, when there is no age.
       - alert: FloebergSnapshotsFail
         expr: sum by (job) (increase(floeberg_snapshot_upload_failures_total[30m])) > 2
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }} can't write backups to its snapshot store."
+          summary: "{{ $labels.job }} can't write to its backup store."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
       - alert: FloebergLogNotArchived
         expr: |
@@ -104,7 +104,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} leads and does not archive its log: the latest changes are in no backup."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
-      # A snapshot from the leader needs as much space as the state, and the log up to 1 GB.
+      # A Raft snapshot from the leader needs as much space as the state, and the log up to 1 GB.
       - alert: FloebergDiskAlmostFull
         expr: floeberg_data_dir_free_bytes < 2e9 + floeberg_pebble_disk_bytes
         for: 10m

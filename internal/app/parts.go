@@ -255,7 +255,7 @@ func (a *App) startSnapshots(context.Context) (err error) {
 		Scratch: a.dir.Join(datadir.Scratch), Metrics: a.metrics, Logger: a.logger,
 	})
 	if err == nil {
-		a.cleanup.add("closing the snapshot store", a.backups.Stop)
+		a.cleanup.add("closing the backup store", a.backups.Stop)
 	}
 	return err
 }
@@ -287,7 +287,7 @@ func (a *App) startRestorer(context.Context) (err error) {
 	return err
 }
 
-// openBackups opens the snapshot store at a URL, or this cluster's own for "".
+// openBackups opens the backup store at a URL, or this cluster's own for "".
 func (a *App) openBackups(_ context.Context, url string) (*restore.Place, error) {
 	if url == "" {
 		if a.backups == nil {
@@ -301,7 +301,7 @@ func (a *App) openBackups(_ context.Context, url string) (*restore.Place, error)
 	}
 	place, err := backups.OpenExisting(url, keys, a.storageConfig())
 	if err != nil {
-		return nil, fmt.Errorf("%w: node %s can't open the snapshot store: %w", restore.ErrBadRequest, a.config.NodeID, err)
+		return nil, fmt.Errorf("%w: node %s can't open the backup store: %w", restore.ErrBadRequest, a.config.NodeID, err)
 	}
 	return place, nil
 }

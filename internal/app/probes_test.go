@@ -26,7 +26,7 @@ func TestProbesRevealNoNames(t *testing.T) {
 	var ready string
 	await.True(t, "both to be told of", func() bool {
 		ready = unauthorized.must(t, 200, "GET", "/ready", "")
-		return strings.Contains(ready, "audit log") && strings.Contains(ready, "snapshot store")
+		return strings.Contains(ready, "audit log") && strings.Contains(ready, "backup store")
 	})
 	for what, answer := range map[string]string{
 		"/ready": ready, "/health": unauthorized.must(t, 200, "GET", "/health", ""), "/metrics": unauthorized.must(t, 200, "GET", "/metrics", ""),

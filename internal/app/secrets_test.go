@@ -91,7 +91,7 @@ func TestWrongSecretKey(t *testing.T) {
 	n = startReady(t, dir, more)
 	await.True(t, "the node to say so", func() bool {
 		_, body := n.try(t, "GET", "/ready", "")
-		return strings.Contains(body, "cluster key is another one")
+		return strings.Contains(body, "secret key differs")
 	})
 	if _, body := n.try(t, "GET", "/ready", ""); strings.Contains(body, "local:") {
 		t.Errorf("everybody is told too much: %s", body)

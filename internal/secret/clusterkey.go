@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The URL schemes of cluster keys that the node reads itself.
+// The URL schemes of secret keys that the node reads itself.
 const (
 	schemeFile = "file"
 	schemeEnv  = "env"
@@ -37,7 +37,7 @@ type service struct {
 // settingPrefix is the prefix of environment variables that are settings.
 const settingPrefix = "FLOEBERG_"
 
-// CheckURL validates the URL of a cluster key. It reads a key from a file or the
+// CheckURL validates the URL of a secret key. It reads a key from a file or the
 // environment, but makes no request to a service.
 func CheckURL(address string) error {
 	_, err := parseURL(address, Cloud{})
@@ -97,7 +97,7 @@ func parseURL(address string, cloud Cloud) (*clusterKey, error) {
 	return &clusterKey{name: u.Scheme + "://" + u.Host + u.Path, scheme: u.Scheme, keeper: k}, nil
 }
 
-// keyForms are the forms of a cluster key's URL, for messages.
+// keyForms are the forms of a secret key's URL, for messages.
 const keyForms = "file:///PATH, env://NAME, hashivault://KEY, awskms://…, gcpkms://… or azurekeyvault://…"
 
 func localKey(key []byte) (*clusterKey, error) {
@@ -138,7 +138,7 @@ func (k *clusterKey) unwrap(ctx context.Context, wrapped []byte) ([]byte, error)
 	return key, nil
 }
 
-// keyring has the node's cluster keys. The first one wraps new data keys; the others are
+// keyring has the node's secret keys. The first one wraps new data keys; the others are
 // earlier keys that only unwrap.
 type keyring []*clusterKey
 
@@ -168,7 +168,7 @@ func (r keyring) names() []string {
 	return out
 }
 
-// unwrap decrypts a data key that the named cluster key wrapped. Nodes may know the same
+// unwrap decrypts a data key that the named secret key wrapped. Nodes may know the same
 // key of a service by different names, and a name may have moved to another key, so all
 // keys of that service are tried, those of that name first.
 func (r keyring) unwrap(ctx context.Context, name string, wrapped []byte) ([]byte, error) {

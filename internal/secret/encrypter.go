@@ -30,9 +30,9 @@ type Options struct {
 	Logger *slog.Logger
 	// Node is this node's id.
 	Node string
-	// Key is the URL of the cluster key; "" if this node has none.
+	// Key is the URL of the secret key; "" if this node has none.
 	Key string
-	// Previous are the URLs of earlier cluster keys.
+	// Previous are the URLs of earlier secret keys.
 	Previous []string
 	// Cloud is this node's identity at key management services.
 	Cloud Cloud
@@ -61,7 +61,7 @@ func (o *Options) setDefaults() {
 // minPollPause is the shortest pause between two polls, however many callers ask for one.
 const minPollPause = 10 * time.Millisecond
 
-// Encrypter encrypts secrets that only nodes with the cluster key can read. New starts
+// Encrypter encrypts secrets that only nodes with the secret key can read. New starts
 // it and Close stops it. It is safe for concurrent use.
 type Encrypter struct {
 	opts Options
@@ -80,7 +80,7 @@ type Encrypter struct {
 
 	rotating   sync.Mutex // held during a rotation
 	unfinished attempt    // the completion of an interrupted rotation
-	checkAt    time.Time  // the next check of the cluster keys; only the polling loop uses it
+	checkAt    time.Time  // the next check of the secret keys; only the polling loop uses it
 }
 
 // attempt is an operation that is retried.
@@ -324,10 +324,10 @@ func (b *Encrypter) poll(ctx context.Context) {
 	}
 }
 
-// checkInterval is how often the cluster keys are checked.
+// checkInterval is how often the secret keys are checked.
 const checkInterval = time.Hour
 
-// checkKeys uses the cluster keys as this node would after a restart, and renews Vault's
+// checkKeys uses the secret keys as this node would after a restart, and renews Vault's
 // token. Otherwise the loss of a key would go unnoticed until then.
 func (b *Encrypter) checkKeys(ctx context.Context, known *state.DataKeys) {
 	if _, shut := b.Counts(); shut > 0 || known.Seals == nil || time.Now().Before(b.checkAt) {
@@ -350,7 +350,7 @@ func (b *Encrypter) checkKeys(ctx context.Context, known *state.DataKeys) {
 	}
 	b.checkAt = time.Now().Add(next)
 	if err != nil && ctx.Err() == nil {
-		b.opts.Logger.Warn("failed to use the cluster key; after a restart, this node may not decrypt the cluster's secrets", "error", err)
+		b.opts.Logger.Warn("failed to use the secret key; after a restart, this node may not decrypt the cluster's secrets", "error", err)
 	}
 }
 
@@ -370,7 +370,7 @@ func (b *Encrypter) forgetOthers(known *state.DataKeys) {
 	}
 }
 
-// unwrap decrypts a data key with the cluster key and keeps it in memory.
+// unwrap decrypts a data key with the secret key and keeps it in memory.
 func (b *Encrypter) unwrap(ctx context.Context, rec *state.DataKey) {
 	id, err := readID(rec.GetId())
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// keyBytes is the length of a local cluster key.
+	// keyBytes is the length of a local secret key.
 	keyBytes = 32
 	// maxKeyFile bounds the bytes that are read from a key file.
 	maxKeyFile = 4 << 10
@@ -24,11 +24,12 @@ const (
 
 // localName names a local key by a short hash, since keys are never shown or logged.
 func localName(key []byte) string {
+	// The text is part of the format: stored data keys have this name.
 	sum := sha256.Sum256(append([]byte("floeberg cluster key\x00"), key...))
 	return "local:" + hex.EncodeToString(sum[:8])
 }
 
-// NewKey creates a cluster key and returns the contents of its file and its name.
+// NewKey creates a secret key and returns the contents of its file and its name.
 func NewKey() (file, name string) {
 	key := make([]byte, keyBytes)
 	_, _ = rand.Read(key) // never fails

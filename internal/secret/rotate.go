@@ -28,11 +28,11 @@ type Rotation struct {
 	Index uint64
 }
 
-// Rotate creates a data key, wrapped by this node's cluster key, encrypts all secrets with
+// Rotate creates a data key, wrapped by this node's secret key, encrypts all secrets with
 // it, and deletes the data keys that are no longer used. If it is interrupted, the leader
 // completes it; calling Rotate again creates one more key.
 //
-// Unless force is set, it refuses if a node lacks the cluster key or if this node can't
+// Unless force is set, it refuses if a node lacks the secret key or if this node can't
 // decrypt all secrets.
 func (b *Encrypter) Rotate(ctx context.Context, force bool) (*Rotation, error) {
 	if len(b.ring) == 0 {
@@ -78,8 +78,8 @@ func (b *Encrypter) checkDataKeys(ctx context.Context) error {
 			return err
 		}
 		if _, err := b.waitForDataKey(ctx, id); err != nil {
-			return fmt.Errorf("%w: secrets under data key %s, wrapped by %s, would not be rotated: %w; give this node that cluster key too, "+
-				"as --secret-key-previous, or use force if the cluster key is lost", ErrRefused, id, rec.GetClusterKey(), err)
+			return fmt.Errorf("%w: secrets under data key %s, wrapped by %s, would not be rotated: %w; give this node that secret key too, "+
+				"as --secret-key-previous, or use force if the secret key is lost", ErrRefused, id, rec.GetClusterKey(), err)
 		}
 	}
 	return nil
@@ -99,7 +99,7 @@ func (b *Encrypter) checkNodes(ctx context.Context, rec *state.DataKey) error {
 	if len(behind) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: nothing was changed, because these nodes could not read the secrets any more: %s; give every node the cluster key, or use force", ErrRefused, strings.Join(behind, "; "))
+	return fmt.Errorf("%w: nothing was changed, because these nodes could not read the secrets any more: %s; give every node the secret key, or use force", ErrRefused, strings.Join(behind, "; "))
 }
 
 // activate stores a data key as the active one, in place of the current one.

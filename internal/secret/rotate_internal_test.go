@@ -61,7 +61,7 @@ func TestRotate(t *testing.T) {
 	})
 }
 
-// Another cluster key comes in the place of the first one without a secret being out
+// Another secret key comes in the place of the first one without a secret being out
 // of reach for a moment.
 func TestAnotherClusterKey(t *testing.T) {
 	t.Parallel()
@@ -241,7 +241,7 @@ func TestRotationLeavesNobodyBehind(t *testing.T) {
 	})
 }
 
-// Where the cluster key is lost, what it kept is too, and stays as it is; secrets to
+// Where the secret key is lost, what it kept is too, and stays as it is; secrets to
 // come can be kept again.
 func TestLostClusterKey(t *testing.T) {
 	t.Parallel()

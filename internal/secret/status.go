@@ -30,9 +30,9 @@ type DataKeyStatus struct {
 // NodeStatus describes one node's keys.
 type NodeStatus struct {
 	Node string `json:"node"`
-	// ClusterKey is the name of the node's cluster key; "" if it has none.
+	// ClusterKey is the name of the node's secret key; "" if it has none.
 	ClusterKey string `json:"cluster_key"`
-	// Previous are the earlier cluster keys that the node also has.
+	// Previous are the earlier secret keys that the node also has.
 	Previous []string `json:"previous"`
 	// Open and Closed count the data keys that the node has and has not unwrapped.
 	Open   int `json:"open"`
@@ -159,9 +159,9 @@ func (b *Encrypter) Hint() string {
 	case err == nil:
 		return ""
 	case errors.Is(err, ErrNoKey):
-		return "this node has no cluster key: it can't read the cluster's secrets"
+		return "this node has no secret key: it can't read the cluster's secrets"
 	case errors.Is(err, ErrWrongKey):
-		return "this node's cluster key is another one than the cluster's: it can't read the cluster's secrets"
+		return "this node's secret key differs from the cluster's: it can't read the cluster's secrets"
 	}
-	return "this node can't use the cluster key now: it can't read the cluster's secrets"
+	return "this node can't use the secret key now: it can't read the cluster's secrets"
 }

@@ -163,7 +163,7 @@ func TestClusterKeysAreCheckedHourly(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, want := range []int{0, 1, 2} {
-				if got := strings.Count(logged.String(), "failed to use the cluster key"); got != want {
+				if got := strings.Count(logged.String(), "failed to use the secret key"); got != want {
 					t.Errorf("%s: %d warnings, want %d:\n%s", address, got, want, logged)
 				}
 				time.Sleep(time.Hour)
@@ -190,7 +190,7 @@ func TestLostKeyFileIsLogged(t *testing.T) {
 			t.Fatal(err)
 		}
 		await.True(t, "a warning", func() bool {
-			return strings.Contains(logged.String(), "failed to use the cluster key") && strings.Contains(logged.String(), "no such file")
+			return strings.Contains(logged.String(), "failed to use the secret key") && strings.Contains(logged.String(), "no such file")
 		})
 	})
 }

@@ -298,7 +298,7 @@ func (a *Archiver) findNextEntry(ctx context.Context, to *Archive) error {
 	if a.based = ok; ok {
 		a.gap = findGap(segments, newest.Index, a.next)
 	} else {
-		a.opts.Bases.Request("the log archive needs a first snapshot")
+		a.opts.Bases.Request("the log archive needs a first backup")
 	}
 	a.updateStatus(func(s *Status) { s.Known, s.Archived, s.Gap = true, a.next-1, a.gap })
 	return nil
@@ -354,7 +354,7 @@ func (a *Archiver) skipMissing() error {
 		gap.From = a.gap.From
 	}
 	a.gap = &gap
-	a.opts.Logger.Warn("log entries were truncated before they were archived: point-in-time restore is impossible from the first of them until the next snapshot",
+	a.opts.Logger.Warn("log entries were truncated before they were archived: point-in-time restore is impossible from the first of them until the next backup",
 		"from", gap.From, "to", gap.To)
 	return nil
 }
@@ -372,7 +372,7 @@ func (a *Archiver) closeGap(ctx context.Context) error {
 		a.opts.Bases.Request(fmt.Sprintf("entries %d to %d are missing in the log archive", a.gap.From, a.gap.To))
 		return nil
 	}
-	a.opts.Logger.Info("a new snapshot closed the gap in the log archive", "from", a.gap.From, "to", a.gap.To, "snapshot", newest.Index)
+	a.opts.Logger.Info("a new backup closed the gap in the log archive", "from", a.gap.From, "to", a.gap.To, "snapshot", newest.Index)
 	a.gap = nil
 	return nil
 }
@@ -396,6 +396,6 @@ func (a *Archiver) prune(ctx context.Context) {
 	case err != nil:
 		a.opts.Logger.Warn("deleting old log segments failed; retrying at the next interval", "error", err)
 	case gone > 0:
-		a.opts.Logger.Info("deleted log segments that no snapshot needs", "segments", gone)
+		a.opts.Logger.Info("deleted log segments that no backup needs", "segments", gone)
 	}
 }

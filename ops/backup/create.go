@@ -77,7 +77,7 @@ func (v *Repository) Create(ctx context.Context, from Source, about About, progr
 		return nil, v.discard(ctx, m, fmt.Errorf("%w: the state belongs to %q, this store's folder to %s", ErrForeign, id, v.opts.ClusterID))
 	}
 	if err := v.Check(ctx, m, progress); err != nil {
-		return nil, v.discard(ctx, m, fmt.Errorf("the uploaded snapshot failed its check: %w", err))
+		return nil, v.discard(ctx, m, fmt.Errorf("the uploaded backup failed its check: %w", err))
 	}
 	data, err := m.encode()
 	if err != nil {

@@ -4,17 +4,17 @@ import "errors"
 
 var (
 	// ErrNoSnapshot is returned when there is no snapshot with that id, or none at all.
-	ErrNoSnapshot = errors.New("no such snapshot")
+	ErrNoSnapshot = errors.New("no such backup")
 	// ErrDamaged is returned if a snapshot or its manifest was changed or truncated after it was written.
-	ErrDamaged = errors.New("damaged snapshot")
+	ErrDamaged = errors.New("damaged backup")
 	// ErrNewerFormat is returned when a snapshot was written by a newer program.
-	ErrNewerFormat = errors.New("snapshot of a newer program")
+	ErrNewerFormat = errors.New("backup of a newer program")
 	// ErrForeign is returned when a snapshot belongs to another cluster.
-	ErrForeign = errors.New("snapshot of another cluster")
+	ErrForeign = errors.New("backup of another cluster")
 	// ErrKey is returned when no key opens a snapshot, or when keys can't be read.
-	ErrKey = errors.New("snapshot key")
+	ErrKey = errors.New("backup key")
 	// ErrNoStore is returned when a node has no snapshot store.
-	ErrNoStore = errors.New("there is no snapshot store: start the nodes with --snapshot-store")
+	ErrNoStore = errors.New("there is no backup store: start the nodes with --snapshot-store")
 	// ErrNotNow is returned when nothing was started and a retry may succeed.
 	ErrNotNow = errors.New("not now")
 	// ErrKeyReused is returned when an earlier, different request had the same key.

@@ -162,7 +162,7 @@ func (k *Keeper) poll(ctx context.Context) {
 		return err
 	})
 	if err != nil && ctx.Err() == nil {
-		k.opts.Logger.Warn("writing a snapshot to the snapshot store failed; retrying", "error", err)
+		k.opts.Logger.Warn("writing a backup failed; retrying", "error", err)
 	}
 }
 
@@ -248,15 +248,15 @@ func (k *Keeper) write(ctx context.Context, v *Repository, progress Progress) (*
 	if k.opts.Observer.Uploaded != nil {
 		k.opts.Observer.Uploaded(took, m.Bytes)
 	}
-	k.opts.Logger.Info("snapshot written to the snapshot store and checked", "id", m.ID,
+	k.opts.Logger.Info("backup written and checked", "id", m.ID,
 		"index", m.Index, "bytes", m.Bytes, "took", took)
 	gone, err := v.Prune(ctx, k.opts.Retention)
 	if err != nil && ctx.Err() == nil {
 		// The next snapshot triggers another attempt.
-		k.opts.Logger.Warn("deleting old snapshots failed; the next snapshot triggers a retry", "error", err)
+		k.opts.Logger.Warn("deleting old backups failed; the next backup triggers a retry", "error", err)
 	}
 	if len(gone) > 0 {
-		k.opts.Logger.Info("old snapshots deleted", "ids", gone)
+		k.opts.Logger.Info("old backups deleted", "ids", gone)
 	}
 	return m, nil
 }

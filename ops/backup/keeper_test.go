@@ -203,7 +203,7 @@ func TestStoreAwayAndBack(t *testing.T) {
 			t.Errorf("status %+v", s)
 		}
 		warned := strings.Join(s.Warnings, "; ")
-		for _, want := range []string{"snapshots can't be written", "the test says so", "h0m"} {
+		for _, want := range []string{"backups can't be written", "the test says so", "h0m"} {
 			if !strings.Contains(warned, want) {
 				t.Errorf("warnings %q say nothing of %q", warned, want)
 			}

@@ -66,7 +66,7 @@ func (m *Manifest) Origin() string {
 
 // Summary describes the snapshot so that an operator can recognize its cluster.
 func (m *Manifest) Summary() string {
-	text := "snapshot of " + m.Time.UTC().Format("2006-01-02T15:04:05.000Z")
+	text := "backup of " + m.Time.UTC().Format("2006-01-02T15:04:05.000Z")
 	for i, member := range m.Members {
 		if i == 0 {
 			text += ", nodes"

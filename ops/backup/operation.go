@@ -106,7 +106,7 @@ func (o *operations) close(ctx context.Context) error {
 	case <-ended:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("work on snapshots did not stop in time: %w", ctx.Err())
+		return fmt.Errorf("work on backups did not stop in time: %w", ctx.Err())
 	}
 }
 
@@ -134,7 +134,7 @@ func (o *operations) start(kind Kind, backup, key string, work func(context.Cont
 		}
 	}
 	if waiting >= maxWaiting {
-		return Operation{}, fmt.Errorf("%w: too many operations on snapshots are waiting", ErrNotNow)
+		return Operation{}, fmt.Errorf("%w: too many operations on backups are waiting", ErrNotNow)
 	}
 	op := &operation{key: key, subject: backup, Operation: Operation{
 		ID: strings.ToLower(rand.Text()[:12]) + "@" + o.node, Kind: kind, Status: StatusWaiting, Node: o.node, Backup: backup, StartedAt: o.now().UTC(),
@@ -176,7 +176,7 @@ func (o *operations) run(op *operation, work func(context.Context, *operation) e
 		}
 	})
 	if err != nil {
-		o.logger.Warn("snapshot operation failed", "operation", op.ID, "kind", op.Kind, "error", err)
+		o.logger.Warn("backup operation failed", "operation", op.ID, "kind", op.Kind, "error", err)
 	}
 }
 

@@ -42,10 +42,10 @@ func (k *Keeper) Status() Status {
 	if k.failed != nil {
 		text := k.failed.Error()
 		s.LastError = &text
-		warn("snapshots can't be written to the snapshot store", fmt.Sprintf(" (%d attempts): %s", k.failures, text))
+		warn("backups can't be written to the backup store", fmt.Sprintf(" (%d attempts): %s", k.failures, text))
 	}
 	if k.listFailed != nil {
-		warn("the snapshot store can't be read", ": "+k.listFailed.Error())
+		warn("the backup store can't be read", ": "+k.listFailed.Error())
 	}
 	switch {
 	case k.newest != nil:
@@ -56,10 +56,10 @@ func (k *Keeper) Status() Status {
 		seconds := age.Seconds()
 		s.AgeSeconds = &seconds
 		if age > k.overdue() {
-			warn(fmt.Sprintf("the newest snapshot in the snapshot store is %s old", age.Round(time.Second)), "")
+			warn(fmt.Sprintf("the newest backup is %s old", age.Round(time.Second)), "")
 		}
 	case k.listFailed == nil && !k.listed.IsZero() && !k.writing && time.Since(k.started) > time.Minute:
-		warn("there is no snapshot of this cluster in the snapshot store yet", "")
+		warn("there is no backup of this cluster in the backup store yet", "")
 	}
 	if k.opts.ExtraWarnings != nil {
 		for _, hint := range k.opts.ExtraWarnings() {

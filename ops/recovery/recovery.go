@@ -166,7 +166,7 @@ func (r *Recovery) build(ctx context.Context, dir string, printf func(format str
 		return err
 	}
 	if needsRestore {
-		printf("copying the state from the snapshot of entry %d", r.Folder.SnapshotIndex)
+		printf("copying the state from the Raft snapshot of entry %d", r.Folder.SnapshotIndex)
 		stream, err := r.folder.raft.Snapshot()
 		if err != nil {
 			return err
@@ -186,7 +186,7 @@ func (r *Recovery) build(ctx context.Context, dir string, printf func(format str
 	if err := r.folder.raft.Replay(ctx, machine); err != nil {
 		return err
 	}
-	printf("writing a snapshot with the new members")
+	printf("writing a Raft snapshot with the new members")
 	members := make([]cluster.Server, len(r.Peers))
 	for i, p := range r.Peers {
 		members[i] = cluster.Server{ID: p.ID, Address: p.Address, Voter: !p.NonVoter}

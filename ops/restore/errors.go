@@ -11,7 +11,7 @@ var (
 	ErrUnderWay = errors.New("a restore is under way")
 	// ErrForeign is returned when the store has snapshots of other clusters and the request
 	// does not name one.
-	ErrForeign = errors.New("snapshots of another cluster")
+	ErrForeign = errors.New("backups of another cluster")
 	// ErrOutOfRange is returned when the backups do not reach the requested point.
 	ErrOutOfRange = errors.New("not a point that can be restored")
 	// ErrNoRestore is returned when no restore has the id.
@@ -20,7 +20,7 @@ var (
 	// errTakenOver is returned when another node runs this restore now.
 	errTakenOver = errors.New("another node works on this restore")
 	// errRefused is returned when the state machine rejects the snapshot.
-	errRefused = errors.New("the state machine rejects the snapshot: it is damaged, " +
+	errRefused = errors.New("the state machine rejects the backup: it is damaged, " +
 		"or of a cluster that uses newer commands than some node of this one knows; " +
 		"upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish")
 )

@@ -118,7 +118,7 @@ func planFrom(ctx context.Context, place *Place, source string, r Request) (_ *p
 		return nil, err
 	}
 	if p.snapshot.Encryption != nil && !place.Keys.CanDecrypt() {
-		return nil, fmt.Errorf("%w: snapshot %s is encrypted for %s, and this node has no secret key to decrypt it: add one to its --snapshot-key file",
+		return nil, fmt.Errorf("%w: backup %s is encrypted for %s, and this node has no private key to decrypt it: add one to its --snapshot-key file",
 			backup.ErrKey, p.snapshot.ID, strings.Join(p.snapshot.Encryption.Recipients, ", "))
 	}
 	return p, nil
@@ -197,7 +197,7 @@ func (c *coverage) lastFrom(m *backup.Manifest) uint64 {
 func (c *coverage) check(ctx context.Context) error {
 	q, m := c.plan.request, c.plan.snapshot
 	if m == nil {
-		return c.refuse(ctx, "it is before the oldest snapshot")
+		return c.refuse(ctx, "it is before the oldest backup")
 	}
 	if q.ToEnd {
 		return nil
@@ -212,7 +212,7 @@ func (c *coverage) check(ctx context.Context) error {
 	}
 	switch {
 	case q.ToIndex > 0 && q.ToIndex < m.Index, q.ToIndex == 0 && q.ToTime.Before(m.Time):
-		return c.refuse(ctx, fmt.Sprintf("it is before snapshot %s, which has index %d and is of %s", m.ID, m.Index, format(m.Time)))
+		return c.refuse(ctx, fmt.Sprintf("it is before backup %s, which has index %d and is of %s", m.ID, m.Index, format(m.Time)))
 	case q.ToIndex > end, q.ToTime.After(at):
 		return c.refuse(ctx, "it is after the last entry that is archived without a gap")
 	}

@@ -155,7 +155,7 @@ var mustBeEmpty = []struct {
 	{state.SpaceNamespace, "namespaces"},
 	{state.SpaceTable, "tables"},
 	{state.SpaceView, "views"},
-	{state.SpaceTask, "background jobs"},
+	{state.SpaceTask, "tasks"},
 }
 
 // stillEmpty returns the preconditions that the cluster is empty.

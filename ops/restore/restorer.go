@@ -308,7 +308,7 @@ func (r *Restorer) replaceState(ctx context.Context, rec *record, c *content) er
 	stream := state.RestorePieces()
 	return rec.update(ctx, step{
 		preconditions: stillEmpty(),
-		refused:       fmt.Errorf("%w any more: something was created in it while the snapshot was read", ErrNotEmpty),
+		refused:       fmt.Errorf("%w any more: something was created in it while the backup was read", ErrNotEmpty),
 		// The restored state may itself have pieces, if a restore was running in its cluster.
 		writes:  append(own, deletePieces()),
 		restore: command.RestoreFrom(stream.Start, stream.End),

@@ -25,7 +25,7 @@ func (c *content) add(key []byte) error {
 	case state.SpaceWarehouse:
 		name, err := state.WarehouseName(key)
 		if err != nil {
-			return fmt.Errorf("the name of a warehouse in the snapshot: %w", err)
+			return fmt.Errorf("the name of a warehouse in the backup: %w", err)
 		}
 		c.warehouses[name] = true
 	case state.SpaceTable, state.SpaceView:

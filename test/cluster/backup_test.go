@@ -37,8 +37,8 @@ type listed struct {
 	Predecessors []string `json:"predecessors"`
 }
 
-// backupWarnings are parts of all warnings about snapshots, the archive and restores, and of a node that fails.
-var backupWarnings = []string{"snapshot", "archiv", "log segments", "restore", "fatal error", "panic"}
+// backupWarnings are parts of all warnings about backups, Raft snapshots, the archive and restores, and of a node that fails.
+var backupWarnings = []string{"backup", "snapshot", "archiv", "log segments", "restore", "fatal error", "panic"}
 
 // backups runs "backup list" with further arguments.
 func backups(t *testing.T, addr string, args ...string) []listed {
@@ -108,7 +108,7 @@ func TestSnapshotsToAFolder(t *testing.T) {
 	if trial.Backup != list[1].ID || trial.StateChecksum != list[1].StateChecksum {
 		t.Errorf("verifying from the store: got %+v, want %+v", trial, list[1])
 	}
-	if code, _, stderr := floeberg(t, "", "backup", "verify", "--from", url); code != 1 || !strings.Contains(stderr, "no secret key") {
+	if code, _, stderr := floeberg(t, "", "backup", "verify", "--from", url); code != 1 || !strings.Contains(stderr, "no private key") {
 		t.Errorf("verifying without the key: exit code %d, %s", code, stderr)
 	}
 
@@ -175,7 +175,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 			return err
 		case m["floeberg_snapshot_upload_failures_total"] < 1:
 			return errors.New("no upload has failed")
-		case status != http.StatusOK || !strings.Contains(body, "snapshots can't be written"):
+		case status != http.StatusOK || !strings.Contains(body, "backups can't be written"):
 			return fmt.Errorf("/ready: %d %s", status, body)
 		}
 		return nil
@@ -186,7 +186,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 			Warnings []string `json:"warnings"`
 		}
 		asJSON(t, &status, s.Nodes[s.Follower(t)].URL, "cluster", "status")
-		if status.Age == nil || !strings.Contains(strings.Join(status.Warnings, "\n"), "snapshots can't be written") {
+		if status.Age == nil || !strings.Contains(strings.Join(status.Warnings, "\n"), "backups can't be written") {
 			return fmt.Errorf("cluster status: %+v", status)
 		}
 		return nil

@@ -136,7 +136,7 @@ func TestLoseAllMachines(t *testing.T) {
 	refuse(addr, first.ClusterID, "latest")
 	refuse(addr, "not a point that can be restored", "--cluster-id", first.ClusterID, "--to-index", fmt.Sprint(end+1000))
 	refuse(addr, "there is index ", "--cluster-id", first.ClusterID, "--to-time", "2001-01-01T00:00:00Z")
-	refuse(addr, "no such snapshot", "--cluster-id", first.ClusterID, "none")
+	refuse(addr, "no such backup", "--cluster-id", first.ClusterID, "none")
 	refuse(addr, "no such file or directory", "--from", "file://"+filepath.Join(dir, "nowhere"))
 	for _, wrong := range [][]string{{"--to-time", "yesterday"}, {"--to-index", "0"}, {"--to-index", "1", "--to-time", "2026-01-01T00:00:00Z"}} {
 		if code, _, stderr := floeberg(t, addr, append([]string{"backup", "restore", "--yes"}, wrong...)...); code != 2 {

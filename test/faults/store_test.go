@@ -193,7 +193,7 @@ func TestSnapshotStore(t *testing.T) {
 				}
 				status, body, err := leader.Get(ctx, "/ready")
 				const failures = "floeberg_snapshot_upload_failures_total"
-				if err == nil && status == http.StatusOK && strings.Contains(body, "snapshots can't be written") && now[failures] > before[failures] {
+				if err == nil && status == http.StatusOK && strings.Contains(body, "backups can't be written") && now[failures] > before[failures] {
 					return nil
 				}
 				return unexpected(status, body, err)

@@ -140,7 +140,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
-              summary: "floeberg can't write backups to its snapshot store."
+              summary: "floeberg can't write to its backup store."
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
   - interval: 1m
     input_series:

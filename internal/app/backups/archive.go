@@ -82,7 +82,7 @@ func (s *Store) Request(reason string) {
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 		defer cancel()
 		if _, err := s.Create(ctx, ""); err != nil {
-			s.opts.Logger.Warn("starting a snapshot for the log archive failed; retrying", "reason", reason, "error", err)
+			s.opts.Logger.Warn("starting a backup for the log archive failed; retrying", "reason", reason, "error", err)
 		}
 	}()
 }
@@ -120,10 +120,10 @@ func (s *Store) archiveWarnings() []string {
 	var out []string
 	status := archiver.Status()
 	if status.Failures > 0 {
-		out = append(out, "the log can't be archived to the snapshot store")
+		out = append(out, "the log can't be archived to the backup store")
 	}
 	if status.Gap != nil {
-		out = append(out, "entries are missing in the log archive until the next snapshot")
+		out = append(out, "entries are missing in the log archive until the next backup")
 	}
 	return out
 }

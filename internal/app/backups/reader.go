@@ -88,13 +88,13 @@ func (r *Reader) demandCluster(ctx context.Context) error {
 	}
 	var choices []string
 	for _, id := range r.clusters {
-		about := "only damaged snapshots"
+		about := "only damaged backups"
 		if i := slices.IndexFunc(l.Snapshots, func(m *backup.Manifest) bool { return m.ClusterID == id }); i >= 0 {
 			about = l.Snapshots[i].Summary()
 		}
 		choices = append(choices, fmt.Sprintf("--cluster-id=%s (%s)", id, about))
 	}
-	return fmt.Errorf("%s has snapshots of %d clusters; name one: %s", r.place.Root, len(choices), strings.Join(choices, " or "))
+	return fmt.Errorf("%s has backups of %d clusters; name one: %s", r.place.Root, len(choices), strings.Join(choices, " or "))
 }
 
 // Verify restores a snapshot into a temporary folder and compares its checksum.
