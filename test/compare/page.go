@@ -42,8 +42,8 @@ func (r *results) writeBenchmarks(w io.Writer) {
 	}
 }
 
-// median returns the median of a figure in the runs of a server; ok is false for runs without it.
-func (r *results) median(server, format string, figure func(one run) (value float64, ok bool)) string {
+// median returns the median of a figure in the runs of a server. The figure reports false for runs without it.
+func (r *results) median(server string, figure func(one run) (value float64, ok bool)) (float64, bool) {
 	var all []float64
 	for _, one := range r.runs {
 		if value, ok := figure(one); ok && one.name() == server {
@@ -51,38 +51,91 @@ func (r *results) median(server, format string, figure func(one run) (value floa
 		}
 	}
 	if len(all) == 0 {
-		return "not possible"
+		return 0, false
 	}
 	slices.Sort(all)
-	return fmt.Sprintf(format, (all[(len(all)-1)/2]+all[len(all)/2])/2)
+	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2, true
+}
+
+const impossible = "not possible"
+
+// text formats the median of a figure.
+func (r *results) text(server, format string, figure func(one run) (float64, bool)) string {
+	if value, ok := r.median(server, figure); ok {
+		return fmt.Sprintf(format, value)
+	}
+	return impossible
+}
+
+// figureOf selects a figure of one operation with a number of connections.
+func figureOf(operation string, connections int, of func(bench.Result) float64) func(run) (float64, bool) {
+	return func(one run) (float64, bool) {
+		i := slices.IndexFunc(one.Results, func(res bench.Result) bool { return res.Operation == operation && res.Connections == connections })
+		if i < 0 {
+			return 0, false
+		}
+		return of(one.Results[i]), true
+	}
 }
 
 // table is a table with one row for each operation.
 type table struct {
 	title, format string
 	of            func(bench.Result) float64
-	only          string // the operation that it is for; "" is all
+	row           func(operation string) string // "" leaves the operation out
 }
 
 var tables = []table{
-	{"Processor time per request, in milliseconds, of all processes of a server", "%.3f", func(res bench.Result) float64 { return *cmp.Or(res.CPUMs, new(float64)) }, ""},
-	{"Median response time, in milliseconds", "%.2f", func(res bench.Result) float64 { return res.P50Ms }, ""},
-	{"Appends to one table per second", "%.0f", func(res bench.Result) float64 { return res.PerSecond }, "append-shared"},
+	{"Processor time per request, in milliseconds, of all processes of a server", "%.3f", processorTime, measuredAs},
+	{"Median response time, in milliseconds", "%.2f", func(res bench.Result) float64 { return res.P50Ms }, func(operation string) string { return operation }},
+	{"Appends to one table per second", "%.0f", func(res bench.Result) float64 { return res.PerSecond }, func(operation string) string {
+		if operation != "append-shared" {
+			return ""
+		}
+		return operation
+	}},
+}
+
+func processorTime(res bench.Result) float64 { return *cmp.Or(res.CPUMs, new(float64)) }
+
+// mixed is the operation whose reads and writes run together. They have one processor time.
+const mixed = "mixed"
+
+// measuredAs returns the name of the measurement that gave an operation its processor time.
+func measuredAs(operation string) string {
+	if strings.HasPrefix(operation, mixed+"-") {
+		return mixed
+	}
+	return operation
 }
 
 // cell has one figure for each number of connections.
 func (r *results) cell(server, operation string, t table) string {
 	var all []string
 	for _, n := range r.connections {
-		all = append(all, r.median(server, t.format, func(one run) (float64, bool) {
-			i := slices.IndexFunc(one.Results, func(res bench.Result) bool { return res.Operation == operation && res.Connections == n })
-			if i < 0 {
-				return 0, false
-			}
-			return t.of(one.Results[i]), true
-		}))
+		all = append(all, r.text(server, t.format, figureOf(operation, n, t.of)))
 	}
 	return strings.Join(all, " / ")
+}
+
+// relative returns the best and the worst ratio of a server's processor time to the first server's, for all reads or all changes.
+func (r *results) relative(server string, write bool) string {
+	var ratios []float64
+	for _, res := range r.runs[0].Results {
+		figure := figureOf(res.Operation, res.Connections, processorTime)
+		own, _ := r.median(server, figure)
+		first, _ := r.median(r.servers[0], figure)
+		if res.Write == write && measuredAs(res.Operation) != mixed && own > 0 && first > 0 {
+			ratios = append(ratios, own/first)
+		}
+	}
+	switch {
+	case server == r.servers[0]:
+		return "1"
+	case len(ratios) == 0:
+		return impossible
+	}
+	return fmt.Sprintf("%.2f to %.2f", slices.Min(ratios), slices.Max(ratios))
 }
 
 // markdown returns all tables, with a column for each server.
@@ -100,23 +153,27 @@ func (r *results) markdown() string {
 		row("", func(server string) string { return server })
 		row("---", func(string) string { return "---" })
 	}
+	begin("Processor time as a multiple of " + r.servers[0] + "'s, from the best case to the worst")
+	row("reads", func(server string) string { return r.relative(server, false) })
+	row("changes", func(server string) string { return r.relative(server, true) })
+	b.WriteString("\n")
 	for _, t := range tables {
 		begin(t.title + ", with " + strings.Trim(strings.ReplaceAll(fmt.Sprint(r.connections), " ", " / "), "[]") + " connections")
 		var done []string
 		for _, res := range r.runs[0].Results {
-			if !slices.Contains(done, res.Operation) && (t.only == "" || t.only == res.Operation) {
-				done = append(done, res.Operation)
-				row(res.Operation, func(server string) string { return r.cell(server, res.Operation, t) })
+			if name := t.row(res.Operation); name != "" && !slices.Contains(done, name) {
+				done = append(done, name)
+				row(name, func(server string) string { return r.cell(server, res.Operation, t) })
 			}
 		}
 		b.WriteString("\n")
 	}
 	begin("The processes themselves")
 	row("start until the first answer, in ms", func(server string) string {
-		return r.median(server, "%.0f", func(one run) (float64, bool) { return float64(one.started.Milliseconds()), true })
+		return r.text(server, "%.0f", func(one run) (float64, bool) { return float64(one.started.Milliseconds()), true })
 	})
 	row("memory after the run, in MB", func(server string) string {
-		return r.median(server, "%.0f", func(one run) (float64, bool) { return float64(one.memory) / 1e6, true })
+		return r.text(server, "%.0f", func(one run) (float64, bool) { return float64(one.memory) / 1e6, true })
 	})
 	return b.String()
 }

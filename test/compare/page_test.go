@@ -1,0 +1,35 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/bench"
+)
+
+// TestProcessorTime checks that the tables show each measurement once, and the range of the ratios.
+func TestProcessorTime(t *testing.T) {
+	t.Parallel()
+	measured := func(s *server, load, list, commit, mixed float64) run {
+		return run{server: s, Report: &bench.Report{Results: []bench.Result{
+			{Operation: "table-load", Connections: 1, CPUMs: &load},
+			{Operation: "table-list", Connections: 1, CPUMs: &list},
+			{Operation: "append", Write: true, Connections: 1, CPUMs: &commit},
+			{Operation: "mixed-read", Connections: 1, CPUMs: &mixed, P50Ms: 1},
+			{Operation: "mixed-write", Write: true, Connections: 1, CPUMs: &mixed, P50Ms: 5},
+		}}}
+	}
+	all := results{servers: []string{"rustberg", "3 nodes"}, connections: []int{1}, runs: []run{
+		measured(&server{program: rustbergProgram}, 2, 10, 1, 1),
+		measured(&server{program: thisProgram, nodes: 3}, 1, 1, 3, 9),
+	}}
+	page := all.markdown()
+	for _, row := range []string{
+		"| reads | 1 | 0.10 to 0.50 |", "| changes | 1 | 3.00 to 3.00 |",
+		"| mixed | 1.000 | 9.000 |", "| 9.000 |", "| mixed-write | 5.00 | 5.00 |",
+	} {
+		if got := strings.Count(page, row); got != 1 {
+			t.Errorf("%q appears %d times, want once:\n%s", row, got, page)
+		}
+	}
+}
