@@ -87,14 +87,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The newest backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
       # Also before the first backup, when there is no age.
       - alert: FloebergSnapshotsFail
         expr: sum by (job) (increase(floeberg_snapshot_upload_failures_total[30m])) > 2
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} can't write to its backup store."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
       - alert: FloebergLogNotArchived
         expr: |
           floeberg_log_archive_gap > 0
@@ -103,7 +103,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} leads and does not archive its log: the latest changes are in no backup."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
       # A Raft snapshot from the leader needs as much space as the state, and the log up to 1 GB.
       - alert: FloebergDiskAlmostFull
         expr: floeberg_data_dir_free_bytes < 2e9 + floeberg_pebble_disk_bytes

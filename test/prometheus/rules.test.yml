@@ -129,7 +129,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "The newest backup of floeberg is 2h 30m 0s old."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_snapshot_upload_failures_total{job="floeberg",instance="n1"}', values: '0x10 5x20'}
@@ -141,7 +141,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "floeberg can't write to its backup store."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_log_archive_gap{job="floeberg",instance="n1"}', values: '0x10 1x20'}
@@ -153,7 +153,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n1}
             exp_annotations:
               summary: "n1 leads and does not archive its log: the latest changes are in no backup."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_log_archive_index{job="floeberg",instance="n1"}', values: '0+100x10 1000x30'}
@@ -166,7 +166,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n1}
             exp_annotations:
               summary: "n1 leads and does not archive its log: the latest changes are in no backup."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#snapshots-fail
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_data_dir_free_bytes{job="floeberg",instance="n2"}', values: '5000000000x10 3000000000x20'}
