@@ -3,6 +3,7 @@ package main
 import (
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -101,15 +102,32 @@ func TestInstallPage(t *testing.T) {
 // TestLinks checks that links between Markdown files lead to a file, and to a heading in it.
 func TestLinks(t *testing.T) {
 	t.Parallel()
+	// The alerts link to the manual on the web.
+	checkLinks(t, "../..", "deploy/prometheus/floeberg.rules.yml")
+}
+
+// TestLinksOfPackages checks the links of the manual that archives and packages contain.
+func TestLinksOfPackages(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "../../deploy/package/manual.sh", dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	checkLinks(t, dir)
+}
+
+// checkLinks checks the Markdown files below a folder, and other files that name them by their address on the web.
+func checkLinks(t *testing.T, root string, others ...string) {
+	t.Helper()
 	var pages []string
-	err := filepath.WalkDir("../..", func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && filepath.Ext(path) == ".md" {
 			pages = append(pages, path)
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("%d pages: %v", len(pages), err)
 	}
 	code := regexp.MustCompile("(?ms)^```.*?^```$")
 	heading := regexp.MustCompile(`(?m)^#+ (.*)$`)
@@ -124,9 +142,10 @@ func TestLinks(t *testing.T) {
 		}
 		return found
 	}
-	// The alerts link to the manual on the web.
-	alerts := filepath.FromSlash("../../deploy/prometheus/floeberg.rules.yml")
-	links := map[string]*regexp.Regexp{alerts: regexp.MustCompile(`https://github\.com/floeberg/floeberg/blob/main/(\S+)#(\S+)`)}
+	links := map[string]*regexp.Regexp{}
+	for _, file := range others {
+		links[filepath.Join(root, file)] = regexp.MustCompile(`https://github\.com/floeberg/floeberg/blob/main/(\S+)#(\S+)`)
+	}
 	for _, page := range pages {
 		links[page] = regexp.MustCompile(`\]\(([^):#]*)(?:#([^)]*))?\)`)
 	}
@@ -136,8 +155,8 @@ func TestLinks(t *testing.T) {
 			t.Fatal(err)
 		}
 		folder := filepath.Dir(page)
-		if page == alerts {
-			folder = filepath.FromSlash("../..")
+		if filepath.Ext(page) != ".md" {
+			folder = root
 		}
 		for _, m := range link.FindAllSubmatch(text, -1) {
 			target := page

@@ -36,7 +36,8 @@ for platform; do
 	export ARCH=${platform#*/}
 	name=floeberg_${PACKAGE_VERSION}_${os}_$ARCH
 	mkdir "dist/$name"
-	cp README.md deploy/systemd/floeberg.service deploy/package/{floeberg.toml,environment} "dist/$name"
+	deploy/package/manual.sh "dist/$name"
+	cp deploy/systemd/floeberg.service deploy/package/{floeberg.toml,environment} "dist/$name"
 	cp -r "$work"/{man,completion} "dist/$name"
 	[ ! -e LICENSE ] || cp LICENSE "dist/$name"
 	GOOS=$os GOARCH=$ARCH go build -overlay "$work/overlay.json" -ldflags "$LDFLAGS -buildid=" -o "dist/$name/floeberg" ./cmd/floeberg

@@ -11,6 +11,8 @@ contents:
   - {src: floeberg, dst: /usr/bin/floeberg}
   - {src: floeberg.service, dst: /usr/lib/systemd/system/floeberg.service}
   - {src: README.md, dst: /usr/share/doc/floeberg/README.md}
+  - {src: CHANGELOG.md, dst: /usr/share/doc/floeberg/CHANGELOG.md}
+  - {src: docs/*, dst: /usr/share/doc/floeberg/docs/}
   - {src: man/*.1, dst: /usr/share/man/man1/}
   - {src: completion/floeberg.bash, dst: /usr/share/bash-completion/completions/floeberg}
   - {src: completion/floeberg.fish, dst: /usr/share/fish/vendor_completions.d/floeberg.fish}
