@@ -19,13 +19,13 @@ tags:
   - name: keys
     description: API keys and their principals.
   - name: tasks
-    description: Background jobs, such as deleting the files of a dropped table.
+    description: Background work, such as deleting the files of a dropped table.
   - name: policies
     description: Access policies.
   - name: secrets
     description: The keys that encrypt the secrets in the state.
   - name: backups
-    description: Snapshots of the catalog's state in the snapshot store.
+    description: Copies of the catalog in the backup store.
   - name: cluster
     description: The nodes of the cluster and their membership.
   - name: audit
@@ -620,12 +620,12 @@ paths:
     get:
       tags: [tasks]
       operationId: listTasks
-      summary: List background jobs
-      description: The oldest first. Ended jobs stay listed for seven days.
+      summary: List tasks
+      description: The oldest first. Ended tasks stay listed for seven days.
       parameters:
         - name: status
           in: query
-          description: Only jobs with this status.
+          description: Only tasks with this status.
           schema: { type: string, enum: [waiting, running, done, cancelled] }
         - $ref: "#/components/parameters/pageToken"
         - $ref: "#/components/parameters/pageSize"
@@ -634,7 +634,7 @@ paths:
         - $ref: "#/components/parameters/acceptEncoding"
       responses:
         "200":
-          description: The jobs.
+          description: The tasks.
           headers: *readHeaders
           content:
             application/json:
@@ -651,14 +651,14 @@ paths:
     get:
       tags: [tasks]
       operationId: showTask
-      summary: Show a background job
+      summary: Show a task
       parameters:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/requestId"
         - $ref: "#/components/parameters/acceptEncoding"
       responses:
         "200":
-          description: The job.
+          description: The task.
           headers: *readHeaders
           content:
             application/json:
@@ -676,15 +676,15 @@ paths:
     post:
       tags: [tasks]
       operationId: cancelTask
-      summary: Cancel a background job
-      description: This undoes nothing. A job that has ended stays unchanged.
+      summary: Cancel a task
+      description: This undoes nothing. A task that has ended stays unchanged.
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/requestId"
         - $ref: "#/components/parameters/acceptEncoding"
       responses:
         "200":
-          description: The changed job.
+          description: The changed task.
           headers: *readHeaders
           content:
             application/json:
@@ -998,8 +998,8 @@ paths:
     get:
       tags: [backups]
       operationId: listBackups
-      summary: List the snapshots in the snapshot store
-      description: The newest first. Without a snapshot store, this and the following operations answer 406.
+      summary: List the backups
+      description: The newest first. Without a backup store, this and the following operations answer 406.
       parameters:
         - $ref: "#/components/parameters/pageToken"
         - $ref: "#/components/parameters/pageSize"
@@ -1007,7 +1007,7 @@ paths:
         - $ref: "#/components/parameters/acceptEncoding"
       responses:
         "200":
-          description: The snapshots of this cluster, and of those from which it was recovered.
+          description: The backups of this cluster, and of those from which it was recovered.
           headers: *readHeaders
           content:
             application/json:
@@ -1021,10 +1021,10 @@ paths:
     post:
       tags: [backups]
       operationId: createBackup
-      summary: Create a snapshot
+      summary: Create a backup
       description: |
-        The leader creates the snapshot. Request its progress with the id of the operation. If another creation is already
-        waiting, the answer has its id: that snapshot will contain everything that is acknowledged now.
+        The leader creates the backup. Request its progress with the id of the operation. If another creation is already
+        waiting, the answer has its id: that backup will contain everything that is acknowledged now.
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/requestId"
@@ -1050,7 +1050,7 @@ paths:
     get:
       tags: [backups]
       operationId: showBackup
-      summary: Show the manifest of a snapshot
+      summary: Show the manifest of a backup
       parameters:
         - $ref: "#/components/parameters/requestId"
         - $ref: "#/components/parameters/acceptEncoding"
@@ -1075,9 +1075,9 @@ paths:
     post:
       tags: [backups]
       operationId: verifyBackup
-      summary: Verify a snapshot by restoring it into a temporary state
+      summary: Verify a backup by restoring it into a temporary state
       description: |
-        This node restores the snapshot into a temporary folder and compares the checksum of the state. Request the progress with
+        This node restores the backup into a temporary folder and compares the checksum of the state. Request the progress with
         the id of the operation.
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
@@ -1103,7 +1103,7 @@ paths:
     get:
       tags: [backups]
       operationId: listBackupOperations
-      summary: List the recent operations on snapshots
+      summary: List the recent operations on backups
       description: Those that the nodes remember, the latest first. A node remembers the last 64 ended operations until it restarts.
       parameters:
         - $ref: "#/components/parameters/requestId"
@@ -1127,7 +1127,7 @@ paths:
     get:
       tags: [backups]
       operationId: showBackupOperation
-      summary: Show the progress of an operation on a snapshot
+      summary: Show the progress of an operation on a backup
       description: Any node can answer. A node remembers the last 64 ended operations until it restarts.
       parameters:
         - $ref: "#/components/parameters/requestId"
@@ -1184,7 +1184,7 @@ paths:
         - $ref: "#/components/parameters/acceptEncoding"
       responses:
         "200":
-          description: The data keys of the state, and the cluster keys of all nodes.
+          description: The data keys of the state, and the secret keys of all nodes.
           headers: *readHeaders
           content:
             application/json:
@@ -1201,13 +1201,13 @@ paths:
       operationId: rotateSecrets
       summary: Encrypt all secrets again with a new data key
       description: |
-        The cluster key of the called node encrypts the new data key. Data keys that are no longer used are deleted. The leader
-        completes an interrupted rotation. Without `force` the request fails if a node does not have that cluster key or does not
+        The secret key of the called node encrypts the new data key. Data keys that are no longer used are deleted. The leader
+        completes an interrupted rotation. Without `force` the request fails if a node does not have that secret key or does not
         answer, or if some secrets can't be decrypted.
       parameters:
         - name: force
           in: query
-          description: Rotate even if some nodes lack the cluster key or some secrets can't be decrypted.
+          description: Rotate even if some nodes lack the secret key or some secrets can't be decrypted.
           allowEmptyValue: true
           schema: { type: boolean }
         - $ref: "#/components/parameters/idempotencyKey"
@@ -1835,8 +1835,8 @@ paths:
       operationId: startRestore
       summary: Restore a backup into this empty cluster
       description: |
-        Restores a snapshot, or with the archived log the state at a later point. The called node does this; request its progress
-        with the id of the restore. The cluster must have no namespaces, tables, views or jobs (otherwise 409), and keeps its
+        Restores a backup, or with the archived log the state at a later point. The called node does this; request its progress
+        with the id of the restore. The cluster must have no namespaces, tables, views or tasks (otherwise 409), and keeps its
         identity and its keys. Another request with the same id returns the same restore, and continues it if it is `interrupted`.
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
@@ -2048,7 +2048,7 @@ components:
       name: task
       in: path
       required: true
-      description: A job's id, a UUID.
+      description: A task's id, a UUID.
       example: 0198f2e4-9f8e-7c3a-8e7b-5a3d2c1b0a99
       schema: { type: string, minLength: 1 }
     key:
@@ -2062,7 +2062,7 @@ components:
       name: backup
       in: path
       required: true
-      description: A snapshot's id, or "newest".
+      description: A backup's id, or "newest".
       example: newest
       schema: { type: string, minLength: 1 }
     operation:
@@ -2168,7 +2168,7 @@ components:
       description: Another change was made first, or the change conflicts with the current state.
       content: *error
     damagedBackup:
-      description: The snapshot can't be used. The message has the reason.
+      description: The backup can't be used. The message has the reason.
       content: *error
     bodySlow:
       description: The body did not arrive in time.
@@ -2190,7 +2190,7 @@ components:
         has the reason.
       content: *error
     secretsRefused:
-      description: Nothing was changed. No cluster key is set, some nodes lack it, or some secrets can't be decrypted. The message has the reason and the next step.
+      description: Nothing was changed. No secret key is set, some nodes lack it, or some secrets can't be decrypted. The message has the reason and the next step.
       content: *error
     keyringRefused:
       description: Nothing was changed, because a node does not answer or does not have the key. The message names the node and the next step.
@@ -2250,7 +2250,7 @@ components:
         term: { type: integer, minimum: 0 }
         commit_index: { type: integer, minimum: 0 }
         failure_tolerance: { type: integer, minimum: 0, description: Number of voters that can still fail before writes stop. }
-        snapshot_age_seconds: { type: [number, "null"], description: Age of the newest snapshot in the snapshot store. Null if none is known. }
+        snapshot_age_seconds: { type: [number, "null"], description: Age of the newest backup. Null if none is known. }
         warnings:
           type: array
           description: Problems that an operator should fix, one line each.
@@ -2506,7 +2506,7 @@ components:
             additionalProperties: false
             properties:
               id: { type: string }
-              cluster_key: { type: string, description: The name of the cluster key that encrypts it., example: "local:0123456789abcdef" }
+              cluster_key: { type: string, description: The name of the secret key that encrypts it., example: "local:0123456789abcdef" }
               created_at: { type: string, format: date-time }
               seals: { type: boolean, description: True if it encrypts new secrets. }
               secrets: { type: integer, description: Number of secrets that it encrypts. }
@@ -2518,8 +2518,8 @@ components:
             additionalProperties: false
             properties:
               node: { type: string, description: The id. }
-              cluster_key: { type: [string, "null"], description: The name of the node's cluster key. Null if it has none or does not answer. }
-              previous: { type: array, items: { type: string }, description: Earlier cluster keys that can still decrypt. }
+              cluster_key: { type: [string, "null"], description: The name of the node's secret key. Null if it has none or does not answer. }
+              previous: { type: array, items: { type: string }, description: Earlier secret keys that can still decrypt. }
               open: { type: integer, description: Number of data keys that the node can decrypt. }
               closed: { type: integer, description: Number of data keys that it can't decrypt. }
               problem: { type: [string, "null"], description: Why the node can't decrypt secrets or does not answer. }
@@ -2529,7 +2529,7 @@ components:
       additionalProperties: false
       properties:
         data_key: { type: string, description: The id of the new data key. }
-        cluster_key: { type: string, description: The name of the cluster key that encrypts it. }
+        cluster_key: { type: string, description: The name of the secret key that encrypts it. }
         secrets: { type: integer, description: Number of secrets that it encrypts. }
         left: { type: integer, description: Number of secrets that could not be decrypted and stay unchanged. }
         forgotten: { type: array, items: { type: string }, description: The ids of the deleted data keys. }
@@ -2976,7 +2976,7 @@ components:
         kind: { type: string, enum: [purge] }
         status: { type: string, enum: [waiting, running, done, cancelled] }
         created_at: { type: string, format: date-time }
-        principal: { type: string, description: The principal that requested the job. }
+        principal: { type: string, description: The principal that requested the task. }
         warehouse: { type: string }
         namespace: { type: array, items: { type: string } }
         name: { type: string, description: The former name of the table. }
@@ -3191,7 +3191,7 @@ components:
           items: { $ref: "#/components/schemas/Backup" }
         damaged:
           type: array
-          description: Snapshots that can't be restored. Only on the first page.
+          description: Backups that can't be restored. Only on the first page.
           items:
             type: object
             required: [id, problem]
@@ -3208,7 +3208,7 @@ components:
         format: { type: integer }
         id: { type: string }
         cluster_id: { type: string }
-        index: { type: integer, description: The last log entry in the snapshot. }
+        index: { type: integer, description: The last log entry in the backup. }
         term: { type: integer }
         time: { type: string, format: date-time, description: The replicated time at that entry. }
         revision: { type: integer }
@@ -3237,15 +3237,15 @@ components:
             method: { type: string, enum: [age] }
             recipients: { type: array, items: { type: string } }
         created_at: { type: string, format: date-time }
-        node: { type: string, description: The node that wrote the snapshot. }
-        version: { type: string, description: Version of the program that wrote the snapshot. }
+        node: { type: string, description: The node that wrote the backup. }
+        version: { type: string, description: Version of the program that wrote the backup. }
     RestoreRequest:
       type: object
       properties:
         id: { type: string, description: "The id of the restore. Default the Idempotency-Key, or a new id." }
-        from: { type: string, description: URL of the snapshot store. Default the cluster's own. }
-        cluster_id: { type: string, description: "The cluster that created the snapshots. Default this cluster, or one from which it was recovered." }
-        snapshot: { type: string, description: "The id of a snapshot, or `newest`. Default the newest suitable one." }
+        from: { type: string, description: URL of the backup store. Default the cluster's own. }
+        cluster_id: { type: string, description: "The cluster that created the backups. Default this cluster, or one from which it was recovered." }
+        snapshot: { type: string, description: "The id of a backup, or `newest`. Default the newest suitable one." }
         to_index: { type: integer, description: Restore the state after this log entry. At most one of the three fields is possible. }
         to_time: { type: [string, "null"], format: date-time, description: Restore the state at this time. }
         to_end: { type: boolean, description: Restore everything that is archived. }
@@ -3266,13 +3266,13 @@ components:
         started_at: { type: string, format: date-time }
         finished_at: { type: [string, "null"], format: date-time }
         store: { type: string }
-        cluster_id: { type: string, description: The cluster that created the snapshot. }
-        backup: { type: string, description: The snapshot. }
+        cluster_id: { type: string, description: The cluster that created the backup. }
+        backup: { type: string, description: The id of the backup. }
         index: { type: integer, description: The last log entry in the restored state. }
         term: { type: integer }
         time: { type: [string, "null"], format: date-time, description: The replicated time at that entry. }
         state_checksum: { type: [string, "null"], description: "The checksum of the lost cluster's state at that entry, which each node has compared." }
-        bytes_done: { type: integer, description: Bytes of the snapshot that were read. }
+        bytes_done: { type: integer, description: Bytes of the backup that were read. }
         bytes_total: { type: integer }
         bytes_written: { type: integer, description: Bytes written to the log. }
         entries: { type: integer, description: Number of archived log entries that were applied. }
@@ -3312,7 +3312,7 @@ components:
         kind: { type: string, enum: [create, verify] }
         status: { type: string, enum: [waiting, running, done, failed] }
         node: { type: string, description: The node that works on it. }
-        backup: { type: string, description: The id of the snapshot. Empty until it exists. }
+        backup: { type: string, description: The id of the backup. Empty until it exists. }
         phase: { type: string, enum: ["", writing, checking, restoring] }
         bytes_done: { type: integer }
         bytes_total: { type: integer, description: 0 if unknown. }
