@@ -1,4 +1,4 @@
-// Package usertext reads files and bodies that people wrote in an editor.
+// Package usertext reads files, bodies and paths that people typed or pasted.
 package usertext
 
 import (
@@ -23,8 +23,9 @@ func Decode(raw []byte) ([]byte, error) {
 	return text, nil
 }
 
-// ReadFile returns the text of a file, as Decode does.
+// ReadFile returns the text of a file, as Decode does. The path may be a file:// URL.
 func ReadFile(path string) ([]byte, error) {
+	path = Path(path)
 	text, err := os.ReadFile(path)
 	if err == nil {
 		if text, err = Decode(text); err != nil {

@@ -1,0 +1,39 @@
+package usertext
+
+import (
+	"fmt"
+	"strings"
+)
+
+// lookalikes are characters that word processors, chats and web pages put in place of ASCII.
+var lookalikes = []struct{ characters, name, plain, mend string }{
+	{"\u00a0\u2007\u202f", "a no-break space", " ", "type a plain space, or remove it"},
+	{"\u2002\u2003\u2009\u3000", "a typographic space", " ", "type a plain space, or remove it"},
+	{"\u00ad\u200b\u200e\u200f\u2060\ufeff", "an invisible character", "", "remove it"},
+	{"“”„", "a curly quote", `"`, `type a straight quote (")`},
+	{"‘’‚", "a curly quote", "'", "type a straight quote (')"},
+	{"\u2010\u2011–—−", "a typographic dash", "-", "type a hyphen (-)"},
+}
+
+// Lookalike returns an error that names the first character of a text that only looks like ASCII, or nil if there is
+// none. The error reads on from the name of the text. It does not quote the text, which may be a secret.
+func Lookalike(text string) error {
+	for _, r := range text {
+		for _, l := range lookalikes {
+			if strings.ContainsRune(l.characters, r) {
+				return fmt.Errorf("has %s (%U): %s", l.name, r, l.mend)
+			}
+		}
+	}
+	return nil
+}
+
+// Plain returns a text with ASCII in place of the characters that Lookalike finds.
+func Plain(text string) string {
+	for _, l := range lookalikes {
+		for _, r := range l.characters {
+			text = strings.ReplaceAll(text, string(r), l.plain)
+		}
+	}
+	return text
+}

@@ -1,0 +1,49 @@
+package usertext
+
+import (
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// Path returns the path of a file:// URL, and any other text unchanged. It decodes escapes such as %20, unless a
+// file has the name as it is written.
+func Path(text string) string {
+	const scheme = "file:"
+	if len(text) < len(scheme) || !strings.EqualFold(text[:len(scheme)], scheme) {
+		return text
+	}
+	path := text[len(scheme):]
+	if rest, ok := strings.CutPrefix(path, "//"); ok {
+		path = strings.TrimPrefix(rest, "localhost")
+	}
+	if !strings.HasPrefix(path, "/") {
+		return text
+	}
+	if decoded, err := url.PathUnescape(path); err == nil && decoded != path {
+		if _, err := os.Lstat(path); err != nil {
+			return decoded
+		}
+	}
+	return path
+}
+
+// Location returns the file:// location of an absolute path, and any other text unchanged.
+func Location(text string) string {
+	if strings.HasPrefix(text, "/") {
+		return "file://" + text
+	}
+	return text
+}
+
+// LocalLocation is Location for a text that was typed on this machine. It also resolves a path that begins with "./"
+// or "../". Other relative paths stay unchanged: lake/sales may be a bucket without its scheme.
+func LocalLocation(text string) string {
+	if first, _, _ := strings.Cut(text, "/"); text != "" && (first == "" || first == "." || first == "..") {
+		if path, err := filepath.Abs(text); err == nil {
+			return Location(path)
+		}
+	}
+	return text
+}
