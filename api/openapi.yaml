@@ -2660,6 +2660,11 @@ components:
         sts_role: { type: [string, "null"], description: ARN of the role whose temporary credentials clients get. }
         sts_external_id: { type: [string, "null"] }
         delegation: { $ref: "#/components/schemas/Delegation" }
+        client_access:
+          type: string
+          description: What this node gives to a client that requests no particular access to files. Lists leave it out.
+          enum: [temporary-credentials, store-credentials, signed-requests, none]
+        client_access_note: { type: string, description: "The cause of that access and how to change it, for people." }
         share_credentials: { type: boolean, description: Clients may get the store's own credentials if it can't make temporary ones. }
         client_defaults: { $ref: "#/components/schemas/ClientSettings" }
         client_overrides: { $ref: "#/components/schemas/ClientSettings" }
@@ -2676,7 +2681,7 @@ components:
       type: object
       description: |
         An access key for s3://, the key of a service account for gs://, an account key or a shared access signature for abfss://.
-        The cluster's key encrypts them, and they are never shown.
+        The secret key encrypts them, and they are never shown.
       properties:
         access_key_id: { type: string }
         secret_access_key: { type: string }
@@ -2685,7 +2690,7 @@ components:
         sas_token: { type: string }
     Delegation:
       type: string
-      description: How clients get access to files if they ask for no way in particular.
+      description: The access to files for clients that request none, if the store supports it.
       enum: [vended-credentials, remote-signing, none]
     ClientSettings:
       type: object
@@ -2699,7 +2704,7 @@ components:
       required: [name, root]
       properties:
         name: { type: string, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", maxLength: 128 }
-        root: { type: string, minLength: 1, description: "file://, s3://, gs:// or abfss://" }
+        root: { type: string, minLength: 1, description: "An absolute path, file://, s3://, gs:// or abfss://" }
         allowed_roots:
           type: array
           maxItems: 32

@@ -36,8 +36,12 @@ type Warehouse struct {
 	STSEndpoint   *string `json:"sts_endpoint"`
 	STSRole       *string `json:"sts_role"`
 	STSExternalID *string `json:"sts_external_id"`
-	// Delegation is how clients that ask for nothing get access to files.
+	// Delegation is the preferred access to files for clients that request none.
 	Delegation warehouse.Delegation `json:"delegation"`
+	// ClientAccess is what those clients really get, and ClientAccessNote has the cause and the
+	// mend. Lists have neither, because the node must open the store to know.
+	ClientAccess     warehouse.ClientAccess `json:"client_access,omitempty"`
+	ClientAccessNote string                 `json:"client_access_note,omitempty"`
 	// ShareCredentials is true if clients may get the store's own credentials.
 	ShareCredentials bool `json:"share_credentials"`
 	// ClientDefaults and ClientOverrides are settings for clients.
@@ -71,6 +75,18 @@ func (wh *Warehouse) Access() string {
 		return "access with its own credentials"
 	}
 	return "access with its own credentials: " + *wh.Credentials
+}
+
+// ClientsGet describes to people what clients get for the files of tables.
+func (wh *Warehouse) ClientsGet() string {
+	text := map[warehouse.ClientAccess]string{
+		warehouse.AccessTemporary: "temporary credentials for each table", warehouse.AccessShared: "the store's own credentials",
+		warehouse.AccessSigned: "signed requests", warehouse.AccessNone: "no credentials",
+	}[wh.ClientAccess]
+	if wh.ClientAccessNote != "" {
+		text += " (" + wh.ClientAccessNote + ")"
+	}
+	return text
 }
 
 // WarehouseList is a page of warehouses.
@@ -185,7 +201,14 @@ func (a *api) showWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(wh.Index, warehouseOf(wh, c.Sees(ctx, authz.ActionManageWarehouse, warehouseNamed(wh.Name))))
+	return a.warehouseReply(ctx, wh, c.Sees(ctx, authz.ActionManageWarehouse, warehouseNamed(wh.Name)))
+}
+
+// warehouseReply returns one warehouse, with what its clients get.
+func (a *api) warehouseReply(ctx context.Context, wh *warehouse.Info, manages bool) (*serve.Reply, error) {
+	out := warehouseOf(wh, manages)
+	out.ClientAccess, out.ClientAccessNote = a.Warehouses.ClientAccess(ctx, wh.Name)
+	return serve.JSON(wh.Index, out)
 }
 
 func (a *api) showWarehouseStatus(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -232,7 +255,7 @@ func (a *api) createWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(made.Index, warehouseOf(made, true))
+	return a.warehouseReply(ctx, made, true)
 }
 
 func (a *api) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -256,7 +279,7 @@ func (a *api) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(changed.Index, warehouseOf(changed, true))
+	return a.warehouseReply(ctx, changed, true)
 }
 
 func (a *api) deleteWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

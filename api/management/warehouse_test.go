@@ -2,6 +2,7 @@ package management_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -55,7 +56,12 @@ func TestWarehouses(t *testing.T) {
 		t.Errorf("page by page: %s", diff)
 	}
 	one := apitest.Ask{Method: "GET", Path: warehouses + "/a%2Fb+c"}.Want(t, h, 200)
-	if diff := cmp.Diff(want[0], apitest.Decode[management.Warehouse](t, one)); diff != "" {
+	shown := apitest.Decode[management.Warehouse](t, one)
+	if !strings.HasPrefix(shown.ClientsGet(), "no credentials (clients need their own, because no STS") {
+		t.Errorf("without an STS, clients get %s", shown.ClientsGet())
+	}
+	want[0].ClientAccess, want[0].ClientAccessNote = "none", shown.ClientAccessNote
+	if diff := cmp.Diff(want[0], shown); diff != "" {
 		t.Error(diff)
 	}
 

@@ -20,8 +20,8 @@ func warehousePath(name string) string { return warehousesPath + "/" + client.Se
 func warehouseCommand() *cobra.Command {
 	cmd, connect := remoteCommand("warehouse", "Create, list, change and delete warehouses", `A warehouse is a storage location for namespaces and their tables. The default warehouse
 comes from the nodes' settings. Others are created here, and all nodes serve them at once.
-Before a warehouse is created or changed, the node checks that it overlaps with no other
-one, and writes, reads and deletes an object in its store.`)
+Before it creates or changes a warehouse, the node checks that no other warehouse overlaps
+it, and writes, reads and deletes an object in its store.`)
 	cmd.AddCommand(warehouseCreateCommand(connect), warehouseListCommand(connect), warehouseShowCommand(connect),
 		warehouseUpdateCommand(connect), warehouseDeleteCommand(connect))
 	return cmd
@@ -44,7 +44,7 @@ func warehouseListCommand(connect connect) *cobra.Command {
 func warehouseShowCommand(connect connect) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show NAME",
-		Short: "Show a warehouse: locations of its tables, access to its store",
+		Short: "Show a warehouse: its locations, its store, and the access that clients get",
 		Args:  oneArg("a warehouse's name"),
 		RunE: connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 			return getAndPrint(cmd, r, warehousePath(args[0]), writeWarehouse)
@@ -57,7 +57,7 @@ func writeWarehouse(w io.Writer, wh *management.Warehouse) error {
 		{"warehouse", wh.Name}, {"root", wh.Root}, {"allowed roots", strings.Join(wh.AllowedRoots, ", ")},
 		{"generation", strconv.FormatUint(wh.Generation, 10)}, {"endpoint", text(wh.Endpoint)}, {"region", text(wh.Region)},
 		{"path style", yes(wh.PathStyle)}, {"host style", yes(wh.HostStyle)}, {"store", wh.Access()},
-		{"sts endpoint", text(wh.STSEndpoint)}, {"sts role", text(wh.STSRole)}, {"clients get", delegationText(wh)},
+		{"sts endpoint", text(wh.STSEndpoint)}, {"sts role", text(wh.STSRole)}, {"clients get", wh.ClientsGet()},
 		{"client defaults", settingsText(wh.ClientDefaults)}, {"client overrides", settingsText(wh.ClientOverrides)},
 		{"server planning", yes(wh.ServerPlanning)}, {"read only", yes(wh.ReadOnly)}, {"max format version", maxFormatText(wh.MaxFormatVersion)},
 		{"created", timeOr(wh.CreatedAt, "")}, {"changed", timeOr(wh.ChangedAt, "")},
@@ -70,14 +70,6 @@ func settingsText(settings map[string]string) string {
 		out = append(out, key+"="+settings[key])
 	}
 	return strings.Join(out, ", ")
-}
-
-// delegationText returns nothing for a folder, which clients reach by themselves.
-func delegationText(wh *management.Warehouse) string {
-	if strings.HasPrefix(wh.Root, "file:") {
-		return ""
-	}
-	return string(wh.Delegation)
 }
 
 func maxFormatText(version uint32) string {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
@@ -22,8 +23,8 @@ other users of the machine can see flags. They are one JSON object. For s3://:
   {"access_key_id": "…", "secret_access_key": "…"}
 
 For abfss:// {"account_key": "…"} or {"sas_token": "…"}, for gs:// the unchanged key file
-of a service account. The cluster key encrypts them, and no command shows them. Without
-them the nodes use their own credentials, which is possible only in --warehouse-locations.`
+of a service account. The secret key encrypts them, and no command shows them. Without
+them the nodes use their own credentials, but only below their --warehouse-locations.`
 
 // warehouseFlags are the flags that create and update share.
 type warehouseFlags struct {
@@ -55,7 +56,7 @@ func addWarehouseFlags(cmd *cobra.Command) warehouseFlags {
 		stsRole:       flags.String("sts-role", "", "ARN of the role whose temporary credentials clients get, limited to their table"),
 		stsExternalID: flags.String("sts-external-id", "", "external id that the role's trust policy demands"),
 
-		delegation: flags.String("delegation", string(warehouse.DelegateCredentials), "access for clients that ask for nothing: vended-credentials, remote-signing or none"),
+		delegation: flags.String("delegation", string(warehouse.DelegateCredentials), "how clients reach files unless they request another way: vended-credentials, remote-signing or none"),
 		share:      flags.Bool("share-credentials", false, "let clients have the store's own credentials if it can't make temporary ones"),
 		defaults:   flags.StringArray("client-default", nil, "setting for clients, KEY=VALUE; may be repeated"),
 		overrides:  flags.StringArray("client-override", nil, "setting that replaces the clients' own, KEY=VALUE; may be repeated"),
@@ -71,14 +72,14 @@ func warehouseCreateCommand(connect connect) *cobra.Command {
 		Long:  "Create a warehouse, after a test of its store.\n\n" + credentialsHelp,
 		Args:  oneArg("a name for the warehouse"),
 	}
-	root := cmd.Flags().String("root", "", "storage location of its tables: file://, s3://, gs:// or abfss://")
+	root := cmd.Flags().String("root", "", "storage location of its tables: a folder, s3://, gs:// or abfss://")
 	given := addWarehouseFlags(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if *root == "" {
 			return &usageError{fmt.Errorf("--root is required: the storage location of the tables, such as s3://lake/%s (see %s --help)", args[0], cmd.CommandPath())}
 		}
 		body := management.CreateWarehouse{
-			Name: args[0], Root: *root, AllowedRoots: trimmed(*given.allowed),
+			Name: args[0], Root: usertext.LocalLocation(*root), AllowedRoots: locations(*given.allowed),
 			Endpoint: *given.endpoint, Region: *given.region, PathStyle: changed(cmd.Flags(), "path-style", given.pathStyle),
 			STSEndpoint: *given.stsEndpoint, STSRole: *given.stsRole, STSExternalID: *given.stsExternalID,
 			Delegation: warehouse.Delegation(*given.delegation), ShareCredentials: *given.share,
@@ -118,7 +119,7 @@ be dropped afterwards.
 		body := management.UpdateWarehouse{NodeCredentials: *nodes}
 		flags := cmd.Flags()
 		if flags.Changed("allow-locations") {
-			allowed := trimmed(*given.allowed)
+			allowed := locations(*given.allowed)
 			body.AllowedRoots = &allowed
 		}
 		body.Endpoint = changed(flags, "endpoint", given.endpoint)
@@ -221,6 +222,9 @@ func parseCredentials(raw []byte) (*management.WarehouseCredentials, error) {
 		Type string `json:"type"`
 	}
 	if err := json.Unmarshal(raw, &kind); err != nil {
+		if err := usertext.Lookalike(string(raw)); err != nil {
+			return nil, &usageError{fmt.Errorf("--credentials: the JSON %w", err)}
+		}
 		return nil, &usageError{errors.New("--credentials: expected one JSON object (see --help)")}
 	}
 	if kind.Type != "" {
@@ -235,12 +239,12 @@ func parseCredentials(raw []byte) (*management.WarehouseCredentials, error) {
 	return &given, nil
 }
 
-// trimmed removes the spaces around the items of a comma-separated list.
-func trimmed(list []string) []string {
+// locations returns the items of a comma-separated list of locations or paths.
+func locations(list []string) []string {
 	out := make([]string, 0, len(list))
 	for _, item := range list {
 		if item = strings.TrimSpace(item); item != "" {
-			out = append(out, item)
+			out = append(out, usertext.LocalLocation(item))
 		}
 	}
 	return out

@@ -104,6 +104,28 @@ func (c *cloudIssuer) giveUp(cause error, g Grant) error {
 	return err
 }
 
+// Issuing says whether an Issuer is known to make credentials.
+type Issuing int
+
+// The states of an Issuer.
+const (
+	IssuingWorks Issuing = iota
+	IssuingUntried
+	IssuingFails
+)
+
+// IssuingOf returns what is known of an Issuer. One that the settings demand, such as an STS, counts as working: its
+// failures are errors.
+func IssuingOf(i Issuer) Issuing {
+	switch c, ok := i.(*cloudIssuer); {
+	case !ok || c.works.Load():
+		return IssuingWorks
+	case c.failed.Load() != nil:
+		return IssuingFails
+	}
+	return IssuingUntried
+}
+
 func notIssued(cause error) error { return &failure{kind: ErrNotIssued, cause: cause} }
 
 // fingerprint identifies a secret without revealing it.

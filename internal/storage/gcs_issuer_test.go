@@ -167,10 +167,16 @@ func TestGoogleStoreThatMakesNoTokens(t *testing.T) {
 		"uniform bucket-level access": {list: http.StatusForbidden},
 	} {
 		issuer := gcsIssuer(t, f)
+		if storage.IssuingOf(issuer) != storage.IssuingUntried {
+			t.Error("a new issuer counts as tried")
+		}
 		for range 2 { // The second call is answered without a request.
 			_, err := issuer.Issue(t.Context(), grant)
 			if !errors.Is(err, storage.ErrNotIssued) || !strings.Contains(err.Error(), says) || len(f.exchanged) != 1 {
 				t.Errorf("%v after %d requests, want %q", err, len(f.exchanged), says)
+			}
+			if storage.IssuingOf(issuer) != storage.IssuingFails {
+				t.Error("the refusal is not remembered")
 			}
 			if f.failures != 0 {
 				t.Error("a store that makes no tokens counts as one that fails")
@@ -183,8 +189,8 @@ func TestGoogleStoreThatMakesNoTokens(t *testing.T) {
 	// Once it has worked, clients rely on it, and failures count.
 	f := &fakeGoogle{}
 	issuer := gcsIssuer(t, f)
-	if _, err := issuer.Issue(t.Context(), grant); err != nil {
-		t.Fatal(err)
+	if _, err := issuer.Issue(t.Context(), grant); err != nil || storage.IssuingOf(issuer) != storage.IssuingWorks {
+		t.Fatal(err, storage.IssuingOf(issuer))
 	}
 	f.exchange = refuse
 	if _, err := issuer.Issue(t.Context(), grant); !errors.Is(err, storage.ErrDenied) || errors.Is(err, storage.ErrNotIssued) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -69,6 +70,9 @@ func (c *Credentials) check(scheme string) (name string, err error) {
 	case scheme == "s3" && count != 2:
 		return "", invalid("credentials: access_key_id and secret_access_key are both needed")
 	case scheme == "s3":
+		if err := usertext.Lookalike(c.AccessKeyID + c.SecretAccessKey); err != nil {
+			return "", invalid("credentials: the access key %v", err)
+		}
 		if strings.ContainsFunc(c.AccessKeyID+c.SecretAccessKey, func(r rune) bool { return r <= ' ' || r >= 0x7F }) {
 			return "", invalid("credentials: an access key must have printable ASCII characters only, without spaces")
 		}

@@ -140,6 +140,11 @@ func (m *Monitor) check(ctx context.Context, name, record string) error {
 		return nil //nolint:nilerr // the node is stopping, so the result says nothing about the store
 	}
 	m.opts.Stores.writeFailed.Delete(name) // also what the check itself has recorded
+	if err != nil {
+		m.opts.Stores.checkFailed.Store(name, true)
+	} else {
+		m.opts.Stores.checkFailed.Delete(name)
+	}
 	m.mu.Lock()
 	last := m.checked[name]
 	m.checked[name] = checkedStore{record: record, at: time.Now(), err: err}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -22,7 +23,7 @@ type Places struct {
 	// Allowed are the locations where warehouses may use the nodes' own credentials or
 	// folders. Everywhere else, creating a warehouse must not grant the nodes' rights.
 	Allowed []string
-	// Kept are the nodes' own locations, such as snapshots. No warehouse may overlap them.
+	// Kept are the nodes' own locations, such as the backup store. No warehouse may overlap them.
 	Kept []string
 }
 
@@ -72,7 +73,7 @@ func checkRoots(roots []string) ([]string, error) {
 }
 
 func checkRoot(root string) (string, error) {
-	canonical, err := storage.Canonical(root)
+	canonical, err := storage.Canonical(usertext.Location(root))
 	if err != nil {
 		return "", ledger.Refuse(ledger.KindInvalid, "Invalid warehouse: %v", err)
 	}
@@ -100,9 +101,9 @@ func (w *Warehouses) checkPlaces(rec *state.Warehouse, roots []string) error {
 			return invalid("%s is a folder and takes no credentials", root)
 		case own || w.opts.Places.open(root):
 		case schemeOf(root) == schemeFile:
-			return invalid("%s is a folder that --warehouse-locations does not allow", root)
+			return invalid("%s is a folder that --warehouse-locations does not allow: add the folder to that setting on all nodes, and restart them", root)
 		default:
-			return invalid("%s needs the nodes' credentials, which --warehouse-locations does not allow there: give the warehouse its own credentials, or allow the location on all nodes", root)
+			return invalid("%s needs the nodes' credentials, which --warehouse-locations does not allow there: give the warehouse its own credentials, or add the location to that setting on all nodes and restart them", root)
 		}
 	}
 	return nil

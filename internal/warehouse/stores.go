@@ -52,6 +52,8 @@ type Stores struct {
 	// writeFailed has the names of the warehouses in whose store a write has failed since the
 	// Monitor last checked it.
 	writeFailed sync.Map
+	// checkFailed has the names of the warehouses whose last check by the Monitor has failed.
+	checkFailed sync.Map
 }
 
 // kept is an open store and the record that it was opened for. The record is compared by

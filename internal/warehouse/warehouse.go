@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Sealer encrypts secrets under the cluster key.
+// Sealer encrypts secrets under the secret key.
 type Sealer interface {
 	// Seal encrypts a secret. Only a caller that names the same purpose can decrypt it.
 	Seal(ctx context.Context, purpose string, plain []byte) ([]byte, error)

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"slices"
-	"strings"
 
 	"github.com/maypok86/otter/v2"
 	"golang.org/x/sync/singleflight"
@@ -55,31 +53,13 @@ type Offer struct {
 }
 
 // Choose returns the way in which a client gets access to the files of a warehouse; "" is the
-// default one. The client asks for any of some ways, or for none of them with DelegateNothing.
-// If asked is empty, the warehouse decides.
+// default one. See [warehouse.Store.Choose].
 func (a *Access) Choose(ctx context.Context, name string, asked []warehouse.Delegation) (*Offer, error) {
 	store, err := a.stores.Of(ctx, cmp.Or(name, a.defaultWarehouse()))
 	if err != nil {
 		return nil, err
 	}
-	return &Offer{Way: choose(store, asked), Store: store, access: a}, nil
-}
-
-func choose(store *warehouse.Store, asked []warehouse.Delegation) warehouse.Delegation {
-	usual := cmp.Or(store.Clients.Delegation, warehouse.DelegateCredentials)
-	if len(asked) == 0 {
-		asked = []warehouse.Delegation{usual}
-	}
-	signs := slices.Contains(asked, warehouse.DelegateSigning) ||
-		// Clients ask for credentials by themselves. If there are none, the warehouse decides.
-		usual == warehouse.DelegateSigning && !slices.Contains(asked, warehouse.DelegateNothing)
-	switch {
-	case store.Issuer != nil && slices.Contains(asked, warehouse.DelegateCredentials):
-		return warehouse.DelegateCredentials
-	case signs && strings.HasPrefix(store.Root, "s3://"):
-		return warehouse.DelegateSigning
-	}
-	return warehouse.DelegateNothing
+	return &Offer{Way: store.Choose(asked...), Store: store, access: a}, nil
 }
 
 // Settings returns the settings with which clients find the store. None of them is secret.

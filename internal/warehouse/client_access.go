@@ -1,0 +1,82 @@
+package warehouse
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// Choose returns the way in which a client gets access to the files in the store. The client asks for any of some
+// ways, or for none of them with DelegateNothing. If asked is empty, the warehouse decides.
+func (s *Store) Choose(asked ...Delegation) Delegation {
+	usual := cmp.Or(s.Clients.Delegation, DelegateCredentials)
+	if len(asked) == 0 {
+		asked = []Delegation{usual}
+	}
+	signs := slices.Contains(asked, DelegateSigning) ||
+		// Clients ask for credentials by themselves. If there are none, the warehouse decides.
+		usual == DelegateSigning && !slices.Contains(asked, DelegateNothing)
+	switch {
+	case s.Issuer != nil && slices.Contains(asked, DelegateCredentials):
+		return DelegateCredentials
+	case signs && schemeOf(s.Root) == "s3":
+		return DelegateSigning
+	}
+	return DelegateNothing
+}
+
+// ClientAccess is what a client with only an address and a key gets for the files of a table.
+type ClientAccess string
+
+// The kinds of access.
+const (
+	AccessTemporary ClientAccess = "temporary-credentials"
+	AccessShared    ClientAccess = "store-credentials"
+	AccessSigned    ClientAccess = "signed-requests"
+	AccessNone      ClientAccess = "none"
+)
+
+// ClientAccess returns what this node gives to the clients of a warehouse that ask for no particular way, and a note
+// with the cause and the mend if there are any. It makes no request to the store.
+func (w *Warehouses) ClientAccess(ctx context.Context, name string) (access ClientAccess, note string) {
+	store, err := w.opts.Stores.Of(ctx, name)
+	if err != nil {
+		return AccessNone, "this node can't open the store; floeberg cluster status names the cause"
+	}
+	access, note = store.clientAccess()
+	if _, failed := w.opts.Stores.checkFailed.Load(name); failed && access != AccessNone {
+		note = "but the store or its STS failed the last check; floeberg cluster status names the cause"
+	}
+	return access, note
+}
+
+func (s *Store) clientAccess() (access ClientAccess, note string) {
+	const own = "clients need their own, because "
+	way, scheme := s.Choose(), schemeOf(s.Root)
+	switch {
+	case scheme == schemeFile:
+		return AccessNone, "clients must be able to read and write the folder themselves"
+	case way == DelegateSigning && s.Issuer != nil:
+		return AccessSigned, "clients that ask for credentials get those instead"
+	case way == DelegateSigning:
+		return AccessSigned, ""
+	case s.Issuer == nil && scheme == "s3":
+		return AccessNone, own + "no STS is configured. Configure one, or update the warehouse with --delegation remote-signing"
+	case s.Issuer == nil:
+		return AccessNone, own + "the nodes use a SAS token or no credentials, and can't make temporary ones from that"
+	case way == DelegateNothing:
+		return AccessNone, "clients get credentials only if they ask for them, because the delegation is " + string(s.Clients.Delegation)
+	case s.Issuer.Lifetime() == 0:
+		return AccessShared, "they don't expire, and reach all files that the nodes reach"
+	}
+	switch storage.IssuingOf(s.Issuer) {
+	case storage.IssuingFails:
+		return AccessNone, own + "the store has refused to make temporary ones; the node's log has the cause"
+	case storage.IssuingUntried:
+		return AccessTemporary, "if the store makes them; no client has asked this node yet"
+	default:
+		return AccessTemporary, ""
+	}
+}
