@@ -585,15 +585,18 @@ paths:
       operationId: search
       summary: Search namespaces, tables and views
       description: |
-        Looks at names, columns, properties and labels, and returns what the caller may load. Names that have the words come
-        first. The first search reads the whole catalog. While a very large catalog changes all the time, a result can be some
+        Searches names, columns, comments, properties, labels, locations and UUIDs, and returns only what the caller may load.
+        Hits by name come first, and hits by location or UUID last. The path of a file finds the table whose location contains
+        it. The first search reads the whole catalog. While a very large catalog changes all the time, a result can be some
         seconds old.
       parameters:
         - name: q
           in: query
           required: true
-          description: Up to eight words. A hit has all of them, also as parts of other words, in any case.
-          schema: { type: string, minLength: 1, maxLength: 256 }
+          description: |
+            Up to eight words. A hit has all of them, also as parts of other words. Case, accents and double quotes are ignored.
+            A word needs three characters to match a location, and eight if it has only hexadecimal digits, as a UUID has.
+          schema: { type: string, minLength: 1, maxLength: 1024 }
         - name: warehouse
           in: query
           description: Only in this warehouse. Default all.
@@ -2867,18 +2870,19 @@ components:
               name: { type: string }
               matches:
                 type: array
-                description: The first columns, properties and labels that have a word of the query.
+                description: The first five texts besides the name that have a word of the query.
                 items:
                   type: object
                   required: [in, text]
                   additionalProperties: false
                   properties:
-                    in: { type: string, enum: [column, property, label] }
-                    text: { type: string }
+                    in: { type: string, enum: [column, comment, property, label, location, uuid] }
+                    column: { type: string, description: The column that the comment or the label belongs to. }
+                    text: { type: string, description: A long comment is cut to the part with the word. }
         only_names:
           type: boolean
           description: |
-            True if columns, properties and labels were left out, because the catalog is too large for the node's memory.
+            True if only names were searched, because the catalog is too large for the node's memory.
         next_page_token: { type: string, description: Token of the next page. Missing on the last page. }
     ChangeLabels:
       type: object

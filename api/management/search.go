@@ -12,8 +12,7 @@ import (
 // SearchResult is one page of hits. Those whose names have the words come first.
 type SearchResult struct {
 	Hits []SearchHit `json:"hits"`
-	// OnlyNames is true if columns, properties and labels were left out, because the catalog is too large for this
-	// node's memory.
+	// OnlyNames is true if only names were searched, because the catalog is too large for this node's memory.
 	OnlyNames     bool   `json:"only_names"`
 	NextPageToken string `json:"next_page_token,omitempty"`
 }
@@ -27,10 +26,21 @@ type SearchHit struct {
 	Matches   []SearchMatch `json:"matches"`
 }
 
-// SearchMatch is a column, property or label that has a word of the query.
+// SearchMatch is a text besides the name that has a word of the query.
 type SearchMatch struct {
-	In   string `json:"in"`
-	Text string `json:"text"`
+	// In is column, comment, property, label, location or uuid.
+	In string `json:"in"`
+	// Column is the column that a comment or a label belongs to.
+	Column string `json:"column,omitempty"`
+	Text   string `json:"text"`
+}
+
+// String describes the match for people.
+func (m SearchMatch) String() string {
+	if m.Column != "" {
+		return m.In + " on " + m.Column + ": " + m.Text
+	}
+	return m.In + ": " + m.Text
 }
 
 func (a *api) searchRoute() serve.Route {
@@ -63,7 +73,7 @@ func (a *api) search(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	for _, h := range found.Hits {
 		hit := SearchHit{Kind: string(h.Kind), Warehouse: h.Warehouse, Namespace: h.Namespace, Name: h.Name, Matches: []SearchMatch{}}
 		for _, m := range h.Matches {
-			hit.Matches = append(hit.Matches, SearchMatch{string(m.Place), m.Text})
+			hit.Matches = append(hit.Matches, SearchMatch{In: string(m.Place), Column: m.Column, Text: m.Text})
 		}
 		out.Hits = append(out.Hits, hit)
 	}

@@ -117,8 +117,14 @@ func (s *Schema) FieldIDs(names []string, caseSensitive bool) ([]int, error) {
 	return slices.Compact(ids), nil
 }
 
-// FieldNames returns the full names of all columns and of the fields within them. A nil schema has none.
-func (s *Schema) FieldNames() ([]string, error) {
+// NamedField is a field at any level of a schema, with its full name, such as shipping.street.
+type NamedField struct {
+	*Field
+	Path string
+}
+
+// AllFields returns all columns and the fields within them. A nil schema has none.
+func (s *Schema) AllFields() ([]NamedField, error) {
 	if s == nil {
 		return nil, nil
 	}
@@ -126,9 +132,9 @@ func (s *Schema) FieldNames() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	names := make([]string, len(b.fields))
+	all := make([]NamedField, len(b.fields))
 	for i, f := range b.fields {
-		names[i] = f.path
+		all[i] = NamedField{f.Field, f.path}
 	}
-	return names, nil
+	return all, nil
 }

@@ -2,15 +2,9 @@ package search
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"errors"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -30,12 +24,13 @@ type entry struct {
 	// revision and labels are the revisions of its record and of its labels.
 	revision, labels uint64
 	texts            []uint32
+	identity         *identity // nil if the index has only names
 }
 
-// The memory of an entry besides its key and texts, and of a text besides its bytes, is about this.
-const entryBytes, textBytes = 72, 100
+// The memory of an entry besides its key and texts, of an identity, and of a text besides its bytes, is about this.
+const entryBytes, identityBytes, textBytes = 80, 48, 150
 
-// known numbers the columns, properties and labels. Many tables share them, so each is in memory once.
+// known numbers the columns, comments, properties, labels and folders. Many tables share them, so each is in memory once.
 type known struct {
 	texts   []Match
 	numbers map[Match]uint32
@@ -47,7 +42,7 @@ func (k *known) add(m Match) uint32 {
 	if !ok {
 		n = uint32(len(k.texts))
 		k.texts, k.numbers[m] = append(k.texts, m), n
-		k.bytes += int64(len(m.Text)) + textBytes
+		k.bytes += int64(len(m.Text)+len(m.Column)) + textBytes
 	}
 	return n
 }
@@ -122,7 +117,7 @@ func (u *updater) add(key []byte, value state.Value) error {
 	if len(u.old) > 0 && u.old[0].key == string(key) {
 		e.key = u.old[0].key
 		if u.old[0].revision == e.revision && u.old[0].labels == e.labels && !u.next.onlyNames {
-			e.texts = u.old[0].texts
+			e.texts, e.identity = u.old[0].texts, u.old[0].identity
 			u.keep(e)
 			return nil
 		}
@@ -130,10 +125,15 @@ func (u *updater) add(key []byte, value state.Value) error {
 		e.key = string(key)
 	}
 	if !u.next.onlyNames {
-		found, err := u.read(state.Space(key[0]), value, labels)
+		d, err := describe(u.View, e.key, value)
 		if err != nil {
 			return err
 		}
+		found, err := d.texts(labels)
+		if err != nil {
+			return err
+		}
+		e.identity = newIdentity(d, u.next.known)
 		e.texts = make([]uint32, len(found))
 		for i, m := range found {
 			e.texts[i] = u.next.known.add(m)
@@ -145,7 +145,7 @@ func (u *updater) add(key []byte, value state.Value) error {
 
 func (u *updater) keep(e entry) {
 	u.next.entries = append(u.next.entries, e)
-	u.bytes += int64(len(e.key) + 4*len(e.texts) + entryBytes)
+	u.bytes += int64(len(e.key) + 4*len(e.texts) + entryBytes + identityBytes)
 }
 
 func (u *updater) dropTexts() {
@@ -154,96 +154,6 @@ func (u *updater) dropTexts() {
 	}
 	u.next.onlyNames, u.next.known = true, &known{numbers: map[Match]uint32{}}
 	for i := range u.next.entries {
-		u.next.entries[i].texts = nil
+		u.next.entries[i].texts, u.next.entries[i].identity = nil, nil
 	}
-}
-
-// read returns the texts of an entry.
-func (u *updater) read(space state.Space, value, labels state.Value) ([]Match, error) {
-	var schema *iceberg.Schema
-	var properties map[string]string
-	switch space {
-	case state.SpaceNamespace:
-		rec := &state.Namespace{}
-		if err := state.Decode(value, rec); err != nil {
-			return nil, err
-		}
-		properties = rec.GetProperties()
-	case state.SpaceTable:
-		rec := &state.Table{}
-		if err := state.Decode(value, rec); err != nil {
-			return nil, err
-		}
-		t, err := u.readTable(rec.GetId())
-		if err != nil {
-			return nil, err
-		}
-		schema, properties = t.Schema(nil), t.Properties()
-	case state.SpaceView:
-		rec := &state.ViewEntry{}
-		if err := state.Decode(value, rec); err != nil {
-			return nil, err
-		}
-		view, err := iceberg.ParseView(rec.GetMetadata())
-		if err != nil {
-			return nil, err
-		}
-		schema, properties = view.Schema(), view.Properties()
-	}
-	columns, err := schema.FieldNames()
-	if err != nil {
-		return nil, err
-	}
-	var out []Match
-	for _, name := range columns {
-		out = append(out, Match{InColumn, name})
-	}
-	out = append(out, pairs(InProperty, properties)...)
-	rec := &state.Labels{}
-	if labels.Revision > 0 {
-		if err := state.Decode(labels, rec); err != nil {
-			return nil, err
-		}
-	}
-	out = append(out, pairs(InLabel, rec.GetObject())...)
-	for _, id := range slices.Sorted(maps.Keys(rec.GetFields())) {
-		out = append(out, pairs(InLabel, rec.GetFields()[id].GetLabels())...)
-	}
-	return out, nil
-}
-
-// maxPairBytes limits the text of a property. Some engines store whole schemas in one.
-const maxPairBytes = 300
-
-func pairs(in Place, of map[string]string) (out []Match) {
-	for _, key := range slices.Sorted(maps.Keys(of)) {
-		text := key + "=" + of[key]
-		if len(text) > maxPairBytes {
-			text = strings.ToValidUTF8(text[:maxPairBytes], "")
-		}
-		out = append(out, Match{in, text})
-	}
-	return out
-}
-
-var errNoHead = errors.New("search: a table has no metadata")
-
-// readTable reads a table without its history.
-func (u *updater) readTable(id []byte) (*iceberg.Table, error) {
-	head, ok, err := u.Get(state.HeadKey(id))
-	if err != nil || !ok {
-		return nil, cmp.Or(err, errNoHead)
-	}
-	var parts []iceberg.Part
-	if iceberg.IsSmallHead(head.Data) {
-		small := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Schemas), 0), End: state.PartsOf(id).End}
-		if err := u.Scan(small, func(key []byte, value state.Value) bool {
-			list, ordinal, _ := state.PartOf(key) // it is one, by the range
-			parts = append(parts, iceberg.Part{PartKey: iceberg.PartKey{List: iceberg.List(list), Ordinal: ordinal}, JSON: bytes.Clone(value.Data)})
-			return true
-		}); err != nil {
-			return nil, err
-		}
-	}
-	return iceberg.TableFromParts(head.Data, slices.Values(parts))
 }

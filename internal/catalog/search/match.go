@@ -9,66 +9,122 @@ import (
 const (
 	nameIsWord byte = iota + 1
 	nameHasWords
-	otherPlaces
+	textsHaveWords
+	identityHasWord
 )
 
 // found is an entry that has all words.
 type found struct {
 	place
-	texts []uint32
+	entry *entry
 }
 
 // find returns the entries that have all words, best first.
 func (c content) find(words []string, warehouse string) []found {
-	in := make([][]bool, len(words)) // which texts have the word
-	for i, word := range words {
-		in[i] = make([]bool, len(c.texts))
-		for n, m := range c.texts {
-			in[i][n] = strings.Contains(fold(m.Text), word)
+	in := make([]uint8, len(c.texts)) // bit i is set if the text has word i; maxWords is 8
+	for n, m := range c.texts {
+		text := fold(m.Text)
+		for i, word := range words {
+			if strings.Contains(text, word) {
+				in[n] |= 1 << i
+			}
 		}
 	}
 	var out []found
-	for _, e := range c.entries {
+	for i := range c.entries {
+		e := &c.entries[i]
 		hit, err := parseKey(e.key)
 		if err != nil || warehouse != "" && hit.Warehouse != warehouse {
 			continue
 		}
-		if rank := rank(fold(strings.Join(hit.Path(), ".")), e.texts, words, in); rank > 0 {
-			out = append(out, found{place{rank, e.key}, e.texts})
+		if rank := c.rank(e, hit, words, in); rank > 0 {
+			out = append(out, found{place{rank, e.key}, e})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b found) int { return a.compare(b.place) })
 	return out
 }
 
+func foldedPath(hit *Hit) string { return fold(strings.Join(hit.Path(), ".")) }
+
 // rank returns how well an entry fits, or 0 if it lacks a word.
-func rank(path string, texts []uint32, words []string, in [][]bool) byte {
-	best := nameHasWords
+func (c content) rank(e *entry, hit *Hit, words []string, in []uint8) byte {
+	path, worst, exact := foldedPath(hit), nameHasWords, false
 	for i, word := range words {
 		switch {
-		case strings.HasSuffix("."+path, "."+word):
-			best = nameIsWord
 		case strings.Contains(path, word):
-		case !slices.ContainsFunc(texts, func(n uint32) bool { return in[i][n] }):
-			return 0
-		case best == nameHasWords:
-			best = otherPlaces
+			exact = exact || strings.HasSuffix("."+path, "."+word)
+		case slices.ContainsFunc(e.texts, func(n uint32) bool { return in[n]&(1<<i) != 0 }):
+			worst = max(worst, textsHaveWords)
+		default:
+			if _, ok := c.matchIdentity(e.identity, hit.Name, word); !ok {
+				return 0
+			}
+			worst = identityHasWord
 		}
 	}
-	return best
+	if exact {
+		return nameIsWord
+	}
+	return worst
 }
 
-// hit returns a found entry with the texts that have a word.
-func (c content) hit(f found, words []string) (*Hit, error) {
-	hit, err := parseKey(f.key)
+// hit returns a found entry with the texts that have a word. It has the location or the UUID only for a word that is
+// nowhere else, because a location usually repeats the name.
+func (c content) hit(e *entry, words []string) (*Hit, error) {
+	hit, err := parseKey(e.key)
 	if err != nil {
 		return nil, err
 	}
-	for _, n := range f.texts {
+	path := foldedPath(hit)
+	missing := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return strings.Contains(path, word) })
+	var first, more []Match // first has a match for each word, so that the limit cuts the others
+	for _, n := range e.texts {
 		m := c.texts[n]
-		if len(hit.Matches) < maxMatches && slices.ContainsFunc(words, func(word string) bool { return strings.Contains(fold(m.Text), word) }) {
-			hit.Matches = append(hit.Matches, m)
+		has := hasWord(m.Text)
+		if !slices.ContainsFunc(words, has) {
+			continue
+		}
+		if m.Place == InComment {
+			m.Text = excerpt(m.Text, words)
+		}
+		if slices.ContainsFunc(missing, has) {
+			first, missing = append(first, m), slices.DeleteFunc(missing, has)
+		} else if len(more) < maxMatches {
+			more = append(more, m)
 		}
 	}
+	for _, word := range missing {
+		if m, ok := c.matchIdentity(e.identity, hit.Name, word); ok && !slices.Contains(first, m) {
+			first = append(first, m)
+		}
+	}
+	hit.Matches = slices.Concat(first, more)
+	hit.Matches = hit.Matches[:min(len(hit.Matches), maxMatches)]
 	return hit, nil
+}
+
+// hasWord returns a function that reports whether a text has a word of the query.
+func hasWord(text string) func(word string) bool {
+	folded := fold(text)
+	return func(word string) bool { return strings.Contains(folded, word) }
+}
+
+// excerpt cuts a long comment to the part around the first word of the query in it.
+func excerpt(comment string, words []string) string {
+	const before, length = 4, 16 // words
+	all := strings.Fields(comment)
+	if len(all) <= length {
+		return comment
+	}
+	at := slices.IndexFunc(all, func(text string) bool { return slices.ContainsFunc(words, hasWord(text)) })
+	start := min(max(at-before, 0), len(all)-length)
+	text := strings.Join(all[start:start+length], " ")
+	if start > 0 {
+		text = "… " + text
+	}
+	if start+length < len(all) {
+		text += " …"
+	}
+	return text
 }

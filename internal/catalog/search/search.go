@@ -1,4 +1,5 @@
-// Package search finds namespaces, tables and views by their names, columns, properties and labels.
+// Package search finds namespaces, tables and views by their names, columns, comments, properties, labels,
+// locations and UUIDs.
 package search
 
 import (
@@ -31,14 +32,16 @@ type Hit struct {
 	// Namespace has the levels above the name.
 	Namespace []string
 	Name      string
-	// Matches are the first columns, properties and labels that have a word of the query.
+	// Matches are the first texts besides the name that have a word of the query.
 	Matches []Match
 }
 
 // Match is a place with a word.
 type Match struct {
 	Place Place
-	Text  string
+	// Column is the column that a comment or a label belongs to, or empty.
+	Column string
+	Text   string
 }
 
 // Place is the kind of text that matched.
@@ -47,13 +50,17 @@ type Place string
 // The places.
 const (
 	InColumn   Place = "column"
+	InComment  Place = "comment"
+	InLocation Place = "location"
+	InUUID     Place = "uuid"
 	InProperty Place = "property"
 	InLabel    Place = "label"
 )
 
 // Query is what to look for.
 type Query struct {
-	// Text has one or more words. A hit has all of them, as parts of other words too, in any case.
+	// Text has one or more words. A hit has all of them, as parts of other words too, in any case and
+	// with any accents.
 	Text string
 	// Warehouse limits the search to one; empty means all.
 	Warehouse string
@@ -68,14 +75,14 @@ type Result struct {
 	Hits  []Hit
 	// Next is the token of the next page, or empty.
 	Next string
-	// OnlyNames is true if the index of columns, properties and labels would need too much memory.
+	// OnlyNames is true if an index of the other texts would need too much memory.
 	OnlyNames bool
 }
 
 const (
 	defaultSize, maxSize = 50, 1000
 	maxWords             = 8
-	maxTextBytes         = 256
+	maxTextBytes         = 1024
 	maxMatches           = 5
 	// keptFor is how long the index stays in memory after the last search.
 	keptFor = 15 * time.Minute
@@ -109,7 +116,7 @@ func (x *Index) Find(ctx context.Context, read ledger.Read, q Query, visible fun
 	words := strings.Fields(fold(q.Text))
 	switch {
 	case len(words) == 0:
-		return nil, ledger.Refuse(ledger.KindInvalid, "The query has no words")
+		return nil, ledger.Refuse(ledger.KindInvalid, "The query has no words: enter a part of a name, a column, a comment, a label, a location or a UUID")
 	case len(words) > maxWords || len(q.Text) > maxTextBytes:
 		return nil, ledger.Refuse(ledger.KindInvalid, "The query is too long: it may have %d words and %d bytes", maxWords, maxTextBytes)
 	}
@@ -130,7 +137,7 @@ func (x *Index) Find(ctx context.Context, read ledger.Read, q Query, visible fun
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		hit, err := c.hit(f, words)
+		hit, err := c.hit(f.entry, words)
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
@@ -176,9 +183,6 @@ func (x *Index) current(ctx context.Context, read ledger.Read) (content, error) 
 	x.took, x.at = time.Since(began), time.Now()
 	return next, nil
 }
-
-// fold makes texts comparable without case.
-func fold(text string) string { return strings.ToLower(text) }
 
 // place is the position of a hit in a result: by rank, then by key.
 type place struct {

@@ -1,0 +1,130 @@
+package search
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// description has the searchable parts of a namespace, a table or a view.
+type description struct {
+	name, location, uuid string
+	schema               *iceberg.Schema
+	properties           map[string]string
+}
+
+// describe reads the entry with a key.
+func describe(v *state.View, key string, value state.Value) (*description, error) {
+	hit, err := parseKey(key)
+	if err != nil {
+		return nil, err
+	}
+	switch hit.Kind {
+	case Table:
+		rec := &state.Table{}
+		if err := state.Decode(value, rec); err != nil {
+			return nil, err
+		}
+		t, err := readTable(v, rec.GetId())
+		if err != nil {
+			return nil, err
+		}
+		return &description{hit.Name, t.Location(), t.UUID(), t.Schema(nil), t.Properties()}, nil
+	case View:
+		rec := &state.ViewEntry{}
+		if err := state.Decode(value, rec); err != nil {
+			return nil, err
+		}
+		view, err := iceberg.ParseView(rec.GetMetadata())
+		if err != nil {
+			return nil, err
+		}
+		return &description{hit.Name, view.Location(), view.UUID(), view.Schema(), view.Properties()}, nil
+	}
+	rec := &state.Namespace{}
+	if err := state.Decode(value, rec); err != nil {
+		return nil, err
+	}
+	return &description{name: hit.Name, location: rec.GetLocation(), properties: rec.GetProperties()}, nil
+}
+
+// Longer texts are cut. Some engines store whole schemas in a property.
+const maxPairBytes, maxCommentBytes = 300, 1000
+
+// texts returns the columns, comments, properties and labels.
+func (d *description) texts(labels state.Value) ([]Match, error) {
+	fields, err := d.schema.AllFields()
+	if err != nil {
+		return nil, err
+	}
+	rec := &state.Labels{}
+	if labels.Revision > 0 {
+		if err := state.Decode(labels, rec); err != nil {
+			return nil, err
+		}
+	}
+	var out []Match
+	columns := map[int]string{} // of those with labels
+	for _, f := range fields {
+		out = append(out, Match{Place: InColumn, Text: f.Path})
+		if f.Doc != nil && *f.Doc != "" {
+			out = append(out, Match{InComment, f.Path, cut(*f.Doc, maxCommentBytes)})
+		}
+		if len(rec.GetFields()) > 0 {
+			columns[f.ID] = f.Path
+		}
+	}
+	out = append(out, pairs(InProperty, "", d.properties)...)
+	out = append(out, pairs(InLabel, "", rec.GetObject())...)
+	for _, id := range slices.Sorted(maps.Keys(rec.GetFields())) {
+		out = append(out, pairs(InLabel, columns[int(id)], rec.GetFields()[id].GetLabels())...)
+	}
+	return out, nil
+}
+
+func pairs(in Place, column string, of map[string]string) (out []Match) {
+	for _, key := range slices.Sorted(maps.Keys(of)) {
+		if in == InProperty && key == "comment" { // where engines store COMMENT
+			out = append(out, Match{Place: InComment, Text: cut(of[key], maxCommentBytes)})
+		} else {
+			out = append(out, Match{in, column, cut(key+"="+of[key], maxPairBytes)})
+		}
+	}
+	return out
+}
+
+// cut returns at most limit bytes of a text. The result does not keep a longer text in memory.
+func cut(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	return strings.Clone(strings.ToValidUTF8(text[:limit], ""))
+}
+
+var errNoHead = errors.New("search: a table has no metadata")
+
+// readTable reads a table without its history.
+func readTable(v *state.View, id []byte) (*iceberg.Table, error) {
+	head, ok, err := v.Get(state.HeadKey(id))
+	if err != nil || !ok {
+		return nil, cmp.Or(err, errNoHead)
+	}
+	var parts []iceberg.Part
+	if iceberg.IsSmallHead(head.Data) {
+		small := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Schemas), 0), End: state.PartsOf(id).End}
+		if err := v.Scan(small, func(key []byte, value state.Value) bool {
+			list, ordinal, _ := state.PartOf(key) // it is one, by the range
+			parts = append(parts, iceberg.Part{PartKey: iceberg.PartKey{List: iceberg.List(list), Ordinal: ordinal}, JSON: bytes.Clone(value.Data)})
+			return true
+		}); err != nil {
+			return nil, err
+		}
+	}
+	return iceberg.TableFromParts(head.Data, slices.Values(parts))
+}
