@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/base/timetext"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -59,16 +60,16 @@ func numberParam(c *serve.Call, name string) (*uint64, error) {
 	return &number, nil
 }
 
-// timeParam parses a parameter that is a time, or returns the zero time if it is
-// missing.
+// timeParam parses a parameter that is a time, a date or an age, or returns the zero time
+// if it is missing.
 func timeParam(c *serve.Call, name string) (time.Time, error) {
 	text := c.Query.Get(name)
 	if text == "" {
 		return time.Time{}, nil
 	}
-	t, err := time.Parse(time.RFC3339Nano, text)
+	t, err := timetext.ParseMoment(text, time.Now())
 	if err != nil {
-		return t, serve.BadRequest("Invalid query: %s must be a moment such as %s, not %q", name, "2026-01-31T12:00:00Z", text)
+		return t, serve.BadRequest("Invalid query: %s: %v", name, err)
 	}
 	return t, nil
 }
