@@ -17,7 +17,8 @@ type Service func(ctx context.Context, question []byte) (answer []byte, err erro
 func (n *Node) HandleService(name string, answer Service) { n.services.Store(name, answer) }
 
 // AskService sends a request to a service of a node, which may be this one. It does not
-// retry: after an error, the request may have arrived.
+// retry: after an error, the request may have arrived. It needs no leader, so its errors are
+// not ErrUnavailable.
 func (n *Node) AskService(ctx context.Context, node, service string, question []byte) ([]byte, error) {
 	in := &ServiceRequest{Service: service, Body: question, TimeoutMs: calls.RemainingMs(ctx)}
 	if node == n.opts.ID {
@@ -30,7 +31,7 @@ func (n *Node) AskService(ctx context.Context, node, service string, question []
 	}
 	out := &ServiceResponse{}
 	if err := n.caller.Call(ctx, address, pathService, in, out); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return nil, err
 	}
 	return out.GetBody(), nil
 }

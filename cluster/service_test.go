@@ -38,7 +38,7 @@ func TestAskService(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		if _, err := c.Node(0).AskService(ctx, ids[1], "echo", []byte("wait")); !errors.Is(err, cluster.ErrUnavailable) {
+		if _, err := c.Node(0).AskService(ctx, ids[1], "echo", []byte("wait")); !errors.Is(err, context.Canceled) || errors.Is(err, cluster.ErrUnavailable) {
 			t.Errorf("a caller that gives up: %v", err)
 		}
 		leader := c.Node(0).LeaderID()
