@@ -455,6 +455,12 @@ paths:
         Sorted by id, without their secrets. Ended keys stay listed for 30 days. A principal with a tenant sees only the keys of
         that tenant.
       parameters:
+        - name: created_by
+          in: query
+          description: |
+            Only the keys that this creator has made, those that were made with them, and so on. It is the id of a key, or the id
+            or name of a principal. A creator that is no key and has made none is refused.
+          schema: { type: string }
         - $ref: "#/components/parameters/pageToken"
         - $ref: "#/components/parameters/pageSize"
         - $ref: "#/components/parameters/consistency"
@@ -1634,11 +1640,12 @@ paths:
         Failed authentications, denials, allowed changes with their outcomes, and issued credentials of all nodes, the newest
         first. Each node keeps its last 16,384 records in memory, up to 16 MiB, and searches its files for older ones. A page has
         100 records by default, and 1000 at most. It may be empty although there is a next page, because nodes search 16 MiB of
-        their files for each page. `missing` has the nodes that did not answer.
+        their files for each page. `missing` has the nodes that did not answer. An unknown action, decision, event or node is
+        refused, and so are filters that exclude each other.
       parameters:
         - name: principal
           in: query
-          description: Only records of this principal, by its id.
+          description: Only records of this principal, by its name, its id, or the id of one of its keys.
           schema: { type: string }
         - name: tenant
           in: query
@@ -1646,12 +1653,16 @@ paths:
           schema: { type: string }
         - name: action
           in: query
-          description: "Only this action, such as DropTable."
+          description: "Only this operation or action, such as CreateKey or ManageKeys."
           schema: { type: string }
         - name: except_action
           in: query
           description: "Not this action, such as ReadAudit: each read of the audit log adds a record."
           schema: { type: string }
+        - name: changes
+          in: query
+          description: Only the outcomes of changes, and the denials of changes.
+          schema: { type: boolean }
         - name: decision
           in: query
           description: Only records with this decision.
@@ -1674,7 +1685,7 @@ paths:
           schema: { type: string }
         - name: resource
           in: query
-          description: Only records about this namespace, table or view, and everything in it. Levels are separated by %1F.
+          description: Only records whose resource or object has this name or id, or is below it. Levels are separated by %1F.
           schema: { type: string }
         - name: since
           in: query
@@ -2341,7 +2352,18 @@ components:
             properties:
               node: { type: string }
               reason: { type: string }
+        warnings: { type: array, items: { type: string }, description: "Possible mistakes in the filter, if the first page has no records." }
         next_page_token: { type: string, description: Token of the next page. Missing on the last page. }
+    AuditResource:
+      type: object
+      required: [kind]
+      additionalProperties: false
+      properties:
+        kind: { type: string, description: "Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, DataKey, Backup or Task." }
+        warehouse: { type: string }
+        namespace: { type: array, items: { type: string } }
+        name: { type: string }
+        id: { type: string, description: "The id of a key. For a backup, the id of the operation or restore." }
     AuditRecord:
       type: object
       required: [time, node, event]
@@ -2357,16 +2379,11 @@ components:
         tenant: { type: string }
         groups: { type: array, items: { type: string } }
         source: { type: string, description: The client's address. }
-        action: { type: string }
-        resource:
-          type: object
-          required: [kind]
-          additionalProperties: false
-          properties:
-            kind: { type: string }
-            warehouse: { type: string }
-            namespace: { type: array, items: { type: string } }
-            name: { type: string }
+        operation: { type: string, description: "The verb of a change, such as CreateKey. Records of older versions have none." }
+        object: { $ref: "#/components/schemas/AuditResource", description: The object of a change. A transaction has an outcome for each table. }
+        to: { $ref: "#/components/schemas/AuditResource", description: "The object after a rename, or the key that replaces a rotated one." }
+        action: { type: string, description: The action that the policies decide. }
+        resource: { $ref: "#/components/schemas/AuditResource", description: The resource of the action. }
         decision: { type: string, enum: [allow, deny] }
         reason: { type: string, description: "The cause of a failure, or the kind of credentials." }
         policies: { type: array, items: { type: string }, description: The policies that determined the decision. }
@@ -2921,10 +2938,11 @@ components:
         keys:
           type: array
           items: { $ref: "#/components/schemas/Key" }
+        warnings: { type: array, items: { type: string }, description: Why the keys of one creator may be incomplete. }
         next_page_token: { type: string, description: Token of the next page. Missing on the last page. }
     Key:
       type: object
-      required: [id, name, principal, groups, tenant, status, created_at, expires_at, revoked_at, last_used_at]
+      required: [id, name, principal, groups, tenant, status, created_at, expires_at, revoked_at, last_used_at, created_by, created_by_name]
       additionalProperties: false
       properties:
         id: { type: string }
@@ -2943,6 +2961,12 @@ components:
           type: [string, "null"]
           format: date-time
           description: Updated at most once an hour, up to a minute after the use.
+        created_by:
+          type: [string, "null"]
+          description: |
+            The principal that created the key, or that rotated the key before it. Null for the first key, for keys of older
+            versions, and if the caller has a tenant and the creator has none.
+        created_by_name: { type: [string, "null"], description: The name of that principal. }
     NewKey:
       type: object
       required: [id, name, key, groups, tenant, expires_at]

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/api/serve"
@@ -16,6 +15,8 @@ import (
 type Audit interface {
 	// Find returns the records after a position, newest first.
 	Find(ctx context.Context, q audit.Query, after audit.Position, most int) (*audit.Page, error)
+	// Nodes returns the ids of the nodes whose logs are searched.
+	Nodes() []string
 	// Heads returns up to which record the log of each node is known to be complete.
 	Heads(ctx context.Context) ([]audit.Head, error)
 	// VerifyAll makes every node check its own files against the heads.
@@ -29,8 +30,10 @@ type AuditRecord = audit.Record
 type AuditList struct {
 	Records []AuditRecord `json:"records"`
 	// Missing are nodes that did not answer.
-	Missing       []audit.MissingNode `json:"missing"`
-	NextPageToken string              `json:"next_page_token,omitempty"`
+	Missing []audit.MissingNode `json:"missing"`
+	// Warnings are possible mistakes in the filter, if the first page has no records.
+	Warnings      []string `json:"warnings,omitempty"`
+	NextPageToken string   `json:"next_page_token,omitempty"`
 }
 
 const (
@@ -42,10 +45,6 @@ const (
 	// Default and maximum page size.
 	defaultRecords, maxRecords = 100, 1000
 )
-
-var auditQuery = []string{
-	"principal", "tenant", "action", "except_action", "decision", "event", "request_id", "node", "warehouse", "resource", "since", "until", "page_token", "page_size",
-}
 
 func (a *api) auditRoutes() []serve.Route {
 	return []serve.Route{
@@ -68,14 +67,18 @@ func (a *api) listAudit(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, serve.BadRequest("Invalid query: page_token does not belong to this listing")
 	}
-	q, err := readAuditQuery(c)
+	q, err := a.readAuditQuery(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	out := AuditList{Records: []AuditRecord{}, Missing: []audit.MissingNode{}}
 	// A principal with a tenant only sees the records of that tenant.
 	q.Tenant = cmp.Or(q.Tenant, c.Principal.Tenant)
-	if a.Audit == nil || !c.Principal.Knows(q.Tenant) {
+	if !c.Principal.Knows(q.Tenant) {
+		out.Warnings = []string{"members of the tenant " + c.Principal.Tenant + " see only that tenant's records"}
+		return serve.JSON(0, out)
+	}
+	if a.Audit == nil {
 		return serve.JSON(0, out)
 	}
 	found, err := a.Audit.Find(ctx, q, after, size)
@@ -83,6 +86,9 @@ func (a *api) listAudit(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		return nil, err
 	}
 	out.Records, out.Missing = found.Records, found.Missing
+	if len(out.Records) == 0 && p.Token == "" {
+		out.Warnings = a.emptyReasons(ctx, c, &q)
+	}
 	if found.Next != nil {
 		out.NextPageToken = found.Next.String()
 	}
@@ -127,28 +133,4 @@ func (a *api) verifyAudit(ctx context.Context, _ *serve.Call) (*serve.Reply, err
 	}
 	out.Nodes = append(out.Nodes, nodes...)
 	return serve.JSON(0, out)
-}
-
-// readAuditQuery parses the filter of a request.
-func readAuditQuery(c *serve.Call) (audit.Query, error) {
-	q := audit.Query{
-		Principal: c.Query.Get("principal"), Tenant: c.Query.Get("tenant"), Action: c.Query.Get("action"),
-		ExceptAction: c.Query.Get("except_action"), Decision: audit.Verdict(c.Query.Get("decision")), Event: audit.Event(c.Query.Get("event")),
-		RequestID: c.Query.Get("request_id"), Node: c.Query.Get("node"), Warehouse: c.Query.Get("warehouse"),
-		Resource: serve.SplitNamespace(c.Query.Get("resource")),
-	}
-	switch q.Decision {
-	case "", audit.Allow, audit.Deny:
-	default:
-		return q, serve.BadRequest("Invalid query: decision must be allow or deny, not %q", q.Decision)
-	}
-	if q.Event != "" && !slices.Contains(audit.Events(), q.Event) {
-		return q, serve.BadRequest("Invalid query: event must be one of %v, not %q", audit.Events(), q.Event)
-	}
-	var err error
-	if q.Since, err = timeParam(c, "since"); err != nil {
-		return q, err
-	}
-	q.Until, err = timeParam(c, "until")
-	return q, err
 }

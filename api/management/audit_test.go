@@ -7,11 +7,14 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/test/apitest"
 )
@@ -61,8 +64,12 @@ func openLog(t testing.TB, node string, sinks ...audit.Sink) *audit.Log {
 func auditNode(t testing.TB, l logs) (*apitest.Site, http.Handler) {
 	t.Helper()
 	s := apitest.NewSite(t)
+	keys, err := identity.NewKeys(s.Ledger(), authn.MintKey)
+	if err != nil {
+		t.Fatal(err)
+	}
 	routes, err := management.Routes(management.Options{
-		Catalog: s.Catalog(), Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
+		Catalog: s.Catalog(), Cluster: &fakeCluster{}, Keys: keys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -138,18 +145,36 @@ func TestFilterAudit(t *testing.T) {
 	l["n2"].Add(audit.Record{Event: audit.Decision, Decision: audit.Allow, Action: "DropTable", Principal: "q", Tenant: "b", RequestID: "3", Resource: table("v", "a", "b", "tt")})
 	middle := time.Now().UTC()
 	l["n2"].Add(audit.Record{Event: audit.Decision, Decision: audit.Deny, Action: "ListTables", Principal: "q", RequestID: "4", Resource: &audit.Resource{Kind: "Namespace", Warehouse: "w", Namespace: []string{"a"}}})
+	l["n1"].Add(audit.Record{
+		Event: audit.Outcome, Operation: "RenameTable", Action: "RenameTable", Principal: "r", PrincipalName: "quentin", RequestID: "5",
+		Resource: &audit.Resource{Kind: "Warehouse", Warehouse: "x"}, Object: table("x", "old", "t"), To: table("x", "new", "t"),
+	})
+	l["n1"].Add(audit.Record{
+		Event: audit.Decision, Decision: audit.Deny, Operation: "RevokeKey", Action: "ManageKeys", Principal: "r", PrincipalName: "quentin", RequestID: "6",
+		Object: &audit.Resource{Kind: audit.KindKey, ID: "key-1"},
+	})
+	l["n1"].Add(audit.Record{Event: audit.Outcome, Operation: "CreateWarehouse", RequestID: "7", Object: &audit.Resource{Kind: "Warehouse", Warehouse: "lake"}})
 	for query, want := range map[string][]string{
 		"principal=p":                         {"2", "1"},
 		"principal=P":                         {},
 		"tenant=b":                            {"3"},
 		"action=DropTable":                    {"3", "2"},
-		"decision=deny":                       {"4", "1"},
+		"decision=deny":                       {"6", "4", "1"},
 		"except_action=DropTable&warehouse=w": {"4", "1"},
 		"decision=allow&principal=q":          {"3"},
-		"event=outcome":                       {"2"},
+		"event=outcome":                       {"7", "5", "2"},
 		"request_id=3":                        {"3"},
 		"node=n2&decision=deny":               {"4"},
-		"node=n9":                             {},
+		"principal=quentin":                   {"6", "5"},
+		"action=RenameTable":                  {"5"},
+		"action=RevokeKey":                    {"6"},
+		"action=ManageKeys":                   {"6"},
+		"changes=true":                        {"7", "6", "5", "2"},
+		"changes=true&decision=deny":          {"6"},
+		"resource=old%1Ft":                    {"5"},
+		"resource=new&warehouse=x":            {"5"},
+		"resource=key-1":                      {"6"},
+		"resource=lake":                       {"7"},
 		"warehouse=w":                         {"4", "2", "1"},
 		"resource=a":                          {"4", "3", "1"},
 		"resource=a%1Fb":                      {"3", "1"},
@@ -157,7 +182,7 @@ func TestFilterAudit(t *testing.T) {
 		"resource=a.b":                        {"2"},
 		"resource=a%1Fb%1Ft%1Fx":              {},
 		"resource=a&warehouse=w":              {"4", "1"},
-		"since=" + url.QueryEscape(middle.Format(time.RFC3339Nano)) + "&decision=deny": {"4"},
+		"since=" + url.QueryEscape(middle.Format(time.RFC3339Nano)) + "&decision=deny": {"6", "4"},
 		"until=" + url.QueryEscape(middle.Format(time.RFC3339Nano)) + "&decision=deny": {"1"},
 	} {
 		values, err := url.ParseQuery(query)
@@ -174,6 +199,69 @@ func TestFilterAudit(t *testing.T) {
 	}
 	for _, query := range []string{"decision=maybe", "event=x", "since=yesterday", "until=2026", "page_size=0", "page_size=x", "page_token=x", "page_token=e30", "since=a&since=b"} {
 		apitest.Ask{Method: "GET", Path: auditPath + "?" + query}.WantError(t, h, 400, "BadRequestException")
+	}
+}
+
+// A mistake in a filter never looks like a log in which nothing has happened.
+func TestMistakesInAuditFilters(t *testing.T) {
+	t.Parallel()
+	_, h := auditNode(t, logs{"n1": openLog(t, "n1")})
+	for status, cases := range map[int]map[string]string{
+		400: {
+			"action=droptable": `did you mean \"DropTable\"?`, "action=CreateKeys": `did you mean \"CreateKey\"?`, "action=xyz": "must be one of CancelTask, ",
+			"except_action=ReadAudits": `did you mean \"ReadAudit\"?`, "event=outcomes": `did you mean \"outcome\"?`, "decision=denied": `did you mean \"deny\"?`,
+			"node=N1": `did you mean \"n1\"?`, "since=2026-02-01T00:00:00Z&until=2026-01-01T00:00:00Z": "earlier than until",
+			"decision=allow&event=outcome": "have no decision", "changes=true&decision=allow": "by its outcome", "changes=true&event=begin": "not changes",
+			"action=DropTable&except_action=DropTable": "the same",
+		},
+		200: {
+			"principal=Writer": `did you mean \"writer\"?`, "principal=key-0123456789abcdef": "no API key has", "action=LoadTable": "if they are denied",
+			"action=CreateKey": "older versions", "resource=default%1Fsales": "not with its warehouse", "warehouse=defualt": "spelled exactly",
+			"since=2999-01-01T00:00:00Z": "in the future",
+		},
+	} {
+		for query, says := range cases {
+			if w := (apitest.Ask{Method: "GET", Path: auditPath + "?" + query}).Want(t, h, status); !strings.Contains(w.Body.String(), says) {
+				t.Errorf("%s: %s, want %s", query, w.Body, says)
+			}
+		}
+	}
+}
+
+// releasedLogs answer like the released programs, which ignore newer fields of a query.
+type releasedLogs struct{ logs }
+
+func (l releasedLogs) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
+	return l.logs.Ask(ctx, node, []byte(strings.NewReplacer(`"principals"`, `"x"`, `"changes"`, `"y"`).Replace(string(question))))
+}
+
+// The new filters also select among the records of nodes that don't know them, on pages of any size.
+func TestFiltersOnOlderNodes(t *testing.T) {
+	t.Parallel()
+	l := logs{"n1": openLog(t, "n1"), "n2": openLog(t, "n2")}
+	var want []string
+	for i := range 60 {
+		r := audit.Record{Event: audit.Events()[1+i%2], PrincipalName: fmt.Sprint("p", i%5), RequestID: fmt.Sprint(i)}
+		if l[fmt.Sprint("n", 1+i/7%2)].Add(r); r.Event == audit.Outcome && r.PrincipalName == "p1" {
+			want = append(want, r.RequestID)
+		}
+	}
+	slices.Sort(want)
+	for _, size := range []int{1, 4, 100} {
+		var got []string
+		for after := (&audit.Position{}); after != nil; {
+			page, err := (&audit.Trail{Peers: releasedLogs{l}}).Find(t.Context(), audit.Query{Principals: []string{"p1"}, Changes: true}, *after, size)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, r := range page.Records {
+				got = append(got, r.RequestID)
+			}
+			after = page.Next
+		}
+		if slices.Sort(got); !slices.Equal(got, want) {
+			t.Errorf("pages of %d: %v, want %v", size, got, want)
+		}
 	}
 }
 

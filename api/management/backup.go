@@ -1,6 +1,7 @@
 package management
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
@@ -105,11 +106,13 @@ func (a *api) showBackup(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 }
 
 func (a *api) createBackup(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return operationReply(a.Backups.Create(ctx, c.Change().Key))
+	op, err := a.Backups.Create(ctx, c.Change().Key)
+	return operationReply(c, op, err)
 }
 
 func (a *api) verifyBackup(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return operationReply(a.Backups.Verify(ctx, c.Param("backup"), c.Change().Key))
+	op, err := a.Backups.Verify(ctx, c.Param("backup"), c.Change().Key)
+	return operationReply(c, op, err)
 }
 
 func (a *api) showBackupWork(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -122,10 +125,13 @@ func (a *api) listBackupWork(ctx context.Context, _ *serve.Call) (*serve.Reply, 
 
 // operationReply answers the start of a long operation with its progress, for the client to
 // poll.
-func operationReply(op *backup.Operation, err error) (*serve.Reply, error) {
+func operationReply(c *serve.Call, op *backup.Operation, err error) (*serve.Reply, error) {
 	reply, err := jsonReply(op, err)
 	if err == nil {
 		reply.Status = http.StatusAccepted
+		// A new backup has no id yet, so the record has that of the operation.
+		object := &c.Target().Object
+		object.Name, object.ID = cmp.Or(op.Backup, object.Name), op.ID
 	}
 	return reply, err
 }

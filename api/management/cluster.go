@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/ops/audit"
 )
 
 // Cluster shows and changes the cluster. Changes are idempotent.
@@ -120,7 +121,10 @@ type TransferRequest struct {
 
 func (a *api) clusterRoutes() []serve.Route {
 	look := serve.Route{Method: http.MethodGet, Action: authz.ActionShowCluster, Resource: onCluster, Operates: true}
-	change := serve.Route{Method: http.MethodPost, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Change: true}
+	change := func(operation string, targets func(*serve.Call) []serve.Target) serve.Route {
+		return serve.Route{Method: http.MethodPost, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Change: true, Operation: operation, Targets: targets}
+	}
+	member := inPath(audit.KindNode, "node")
 	with := func(r serve.Route, path string, body bool, handle serve.Handler) serve.Route {
 		r.Path, r.Body, r.Handle = path, body, handle
 		return r
@@ -131,13 +135,13 @@ func (a *api) clusterRoutes() []serve.Route {
 		verify,
 		with(look, pathCluster, false, a.clusterStatus),
 		with(look, pathMembers, false, a.listMembers),
-		with(change, pathCluster+"/join", true, a.join),
-		with(change, pathCluster+"/leave", false, a.leave),
-		with(change, pathCluster+"/transfer", true, a.transfer),
-		with(change, pathCluster+"/upgrade/finish", false, a.finishUpgrade),
-		with(change, pathMember+"/remove", false, a.onMember("removed", a.Cluster.Remove)),
-		with(change, pathMember+"/promote", false, a.onMember("promoted", a.Cluster.Promote)),
-		with(change, pathMember+"/demote", false, a.onMember("demoted", a.Cluster.Demote)),
+		with(change("JoinCluster", thisNode), pathCluster+"/join", true, a.join),
+		with(change("LeaveCluster", thisNode), pathCluster+"/leave", false, a.leave),
+		with(change("TransferLeadership", newLeader), pathCluster+"/transfer", true, a.transfer),
+		with(change("FinishUpgrade", nil), pathCluster+"/upgrade/finish", false, a.finishUpgrade),
+		with(change("RemoveMember", member), pathMember+"/remove", false, a.onMember("removed", a.Cluster.Remove)),
+		with(change("PromoteMember", member), pathMember+"/promote", false, a.onMember("promoted", a.Cluster.Promote)),
+		with(change("DemoteMember", member), pathMember+"/demote", false, a.onMember("demoted", a.Cluster.Demote)),
 	}
 }
 
@@ -224,6 +228,7 @@ func (a *api) transfer(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 			leader = *status.Leader
 		}
 	}
+	c.Target().Object.Name = leader
 	return serve.JSON(0, MembershipChange{ID: leader, Result: "leads"})
 }
 

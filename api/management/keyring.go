@@ -44,15 +44,17 @@ type KeyringChange struct {
 }
 
 func (a *api) keyringRoutes() []serve.Route {
-	change := func(path string, do func(context.Context, string) ([]NodeKeys, error)) serve.Route {
+	change := func(path, operation string, do func(context.Context, string) ([]NodeKeys, error)) serve.Route {
 		return serve.Route{
 			Method: http.MethodPost, Path: pathKeyring + path, Action: authz.ActionManageCluster, Resource: onCluster,
-			Operates: true, Change: true, Body: true, Handle: a.onKeyring(do),
+			Operates: true, Change: true, Operation: operation, Targets: gossipKey, Body: true, Handle: a.onKeyring(do),
 		}
 	}
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathKeyring, Action: authz.ActionShowCluster, Resource: onCluster, Operates: true, Handle: a.listKeys},
-		change("/install", a.Cluster.InstallKey), change("/use", a.Cluster.UseKey), change("/remove", a.Cluster.RemoveKey),
+		change("/install", "InstallGossipKey", a.Cluster.InstallKey),
+		change("/use", "UseGossipKey", a.Cluster.UseKey),
+		change("/remove", "RemoveGossipKey", a.Cluster.RemoveKey),
 	}
 }
 

@@ -2,6 +2,7 @@ package management
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/ops/audit"
 )
 
 // NewKey is a key that was just created. Only this answer has the secret.
@@ -42,12 +44,19 @@ type Key struct {
 	ExpiresAt  *time.Time `json:"expires_at"`
 	RevokedAt  *time.Time `json:"revoked_at"`
 	LastUsedAt *time.Time `json:"last_used_at"`
+	// CreatedBy and CreatedByName are the id and the name of the principal that created the key, or
+	// that rotated the key before it. They are null if that is not recorded, or if the caller has a
+	// tenant and the creator has none.
+	CreatedBy     *string `json:"created_by"`
+	CreatedByName *string `json:"created_by_name"`
 }
 
 // KeyList is a page of keys.
 type KeyList struct {
-	Keys          []Key  `json:"keys"`
-	NextPageToken string `json:"next_page_token,omitempty"`
+	Keys []Key `json:"keys"`
+	// Warnings say why a list of one creator's keys may be incomplete.
+	Warnings      []string `json:"warnings,omitempty"`
+	NextPageToken string   `json:"next_page_token,omitempty"`
 }
 
 // CreateKey is a request for a new key.
@@ -76,8 +85,11 @@ func (a *api) keyRoutes() []serve.Route {
 	create.Path, create.Body, create.Handle = pathKeys, true, a.createKey
 	revoke.Path, revoke.Query, revoke.Handle = pathKey+"/revoke", []string{"force"}, a.revokeKey
 	rotate.Path, rotate.Body, rotate.Handle = pathKey+"/rotate", true, a.rotateKey
+	create.Operation, create.Targets = "CreateKey", createdKey
+	revoke.Operation, revoke.Targets = "RevokeKey", keyInPath
+	rotate.Operation, rotate.Targets = "RotateKey", keyInPath
 	return []serve.Route{
-		{Method: http.MethodGet, Path: pathKeys, Action: authz.ActionListKeys, Resource: onCluster, Query: pageQuery, Handle: a.listAPIKeys},
+		{Method: http.MethodGet, Path: pathKeys, Action: authz.ActionListKeys, Resource: onCluster, Query: append([]string{"created_by"}, pageQuery...), Handle: a.listAPIKeys},
 		create, revoke, rotate,
 	}
 }
@@ -105,6 +117,7 @@ func (a *api) createKey(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
+	c.Target().Object = *auditKey(&made.Key)
 	return newKeyReply(made)
 }
 
@@ -113,11 +126,23 @@ func (a *api) listAPIKeys(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	list, err := a.Keys.List(ctx, c.Read, c.Principal, p)
+	var list *identity.List
+	var untraced int
+	switch creator := c.Query.Get("created_by"); {
+	case creator != "":
+		list, untraced, err = a.Keys.CreatedBy(ctx, c.Read, c.Principal, creator, p)
+	case c.Query.Has("created_by"):
+		err = serve.BadRequest("Invalid query: created_by is empty; leave it out for all keys")
+	default:
+		list, err = a.Keys.List(ctx, c.Read, c.Principal, p)
+	}
 	if err != nil {
 		return nil, err
 	}
 	body := KeyList{Keys: make([]Key, 0, len(list.Keys)), NextPageToken: list.Next}
+	if untraced > 0 {
+		body.Warnings = []string{fmt.Sprintf("older versions recorded no creator for %d of the valid keys; check them in the list of all keys", untraced)}
+	}
 	for i := range list.Keys {
 		body.Keys = append(body.Keys, keyOf(&list.Keys[i]))
 	}
@@ -133,6 +158,7 @@ func (a *api) revokeKey(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
+	c.Target().Object = *auditKey(k)
 	return serve.JSON(k.Index, keyOf(k))
 }
 
@@ -160,7 +186,12 @@ func (a *api) rotateKey(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
+	*c.Target() = serve.Target{Object: *auditKey(made.Replaced), To: auditKey(&made.Key)}
 	return newKeyReply(made)
+}
+
+func auditKey(k *identity.Key) *audit.Resource {
+	return &audit.Resource{Kind: audit.KindKey, Name: k.Name, ID: k.ID}
 }
 
 // parseSeconds parses a duration, or returns nil if it is missing.
@@ -196,8 +227,12 @@ func newKeyReply(m *identity.Minted) (*serve.Reply, error) {
 }
 
 func keyOf(k *identity.Key) Key {
-	return Key{
+	out := Key{
 		ID: k.ID, Name: k.Name, Principal: k.Principal, Groups: append([]string{}, k.Groups...), Tenant: optionalText(k.Tenant), Status: string(k.Status),
 		CreatedAt: k.Created, ExpiresAt: optionalTime(k.Expires), RevokedAt: optionalTime(k.Revoked), LastUsedAt: optionalTime(k.LastUsed),
 	}
+	if c := k.Creator; c != nil {
+		out.CreatedBy, out.CreatedByName = &c.Principal, optionalText(c.Name)
+	}
+	return out
 }

@@ -1,8 +1,10 @@
 package management_test
 
 import (
+	"cmp"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -58,6 +60,41 @@ func TestKeysOverHTTP(t *testing.T) {
 	if code := with(there, next.Key, "GET", warehouses); code != 401 {
 		t.Errorf("the revoked key on another node: %d", code)
 	}
+}
+
+// A list by creator follows rotations of others' keys, names keys without a creator, and hides creators from tenants.
+func TestKeysByCreator(t *testing.T) {
+	t.Parallel()
+	s, h := newNode(t)
+	s.PutPolicies("", `permit (principal, action, resource);`)
+	post := func(by, path, body string) management.NewKey {
+		a := apitest.Ask{Method: "POST", Path: keys + path, Body: body, As: apitest.NoKey, Header: http.Header{"X-Api-Key": {by}}}
+		return apitest.Decode[management.NewKey](t, a.Want(t, h, 200))
+	}
+	list := func(by, query string) (names []string, warnings string) {
+		a := apitest.Ask{Method: "GET", Path: keys + query, As: apitest.NoKey, Header: http.Header{"X-Api-Key": {by}}}
+		page := apitest.Decode[management.KeyList](t, a.Want(t, h, 200))
+		for _, k := range page.Keys {
+			names = append(names, k.Name+" by "+*cmp.Or(k.CreatedByName, number("nobody")))
+		}
+		slices.Sort(names)
+		return names, strings.Join(page.Warnings, "")
+	}
+	admin := apitest.KeyOf("admin")
+	leaked := post(admin, "", `{"name":"leaked","groups":["admin"]}`)
+	victim := post(admin, "", `{"name":"victim","groups":["admin"],"tenant":"acme"}`)
+	post(victim.Key, "", `{"name":"earlier","groups":["reader"],"tenant":"acme"}`)
+	stolen := post(leaked.Key, "/"+victim.ID+"/rotate", `{}`)
+	post(stolen.Key, "", `{"name":"later","groups":["reader"],"tenant":"acme"}`)
+
+	got, warning := list(admin, "?created_by="+leaked.ID)
+	if !slices.Equal(got, []string{"later by victim", "victim by leaked"}) || !strings.Contains(warning, "no creator for 4 ") {
+		t.Errorf("got %q, %q", got, warning)
+	}
+	if got, _ := list(victim.Key, ""); !slices.Equal(got, []string{"earlier by victim", "later by victim", "victim by nobody", "victim by nobody"}) {
+		t.Errorf("the tenant sees %q", got)
+	}
+	apitest.Ask{Method: "GET", Path: keys + "?created_by=leaked", As: apitest.NoKey, Header: http.Header{"X-Api-Key": {victim.Key}}}.Want(t, h, 400)
 }
 
 func TestRefusedKeys(t *testing.T) {

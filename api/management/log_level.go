@@ -41,7 +41,7 @@ type LogLevelState struct {
 func (a *api) logLevelRoutes() []serve.Route {
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathLogLevel, Action: authz.ActionShowCluster, Resource: onCluster, Operates: true, Handle: a.applyLogLevel},
-		{Method: http.MethodPost, Path: pathLogLevel, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Change: true, Body: true, Handle: a.applyLogLevel},
+		{Method: http.MethodPost, Path: pathLogLevel, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Change: true, Operation: "SetLogLevel", Targets: loggingNodes, Body: true, Handle: a.applyLogLevel},
 	}
 }
 

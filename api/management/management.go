@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/warehouse"
+	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/ops/restore"
 )
 
@@ -76,10 +77,10 @@ func Routes(opts Options) ([]serve.Route, error) {
 	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), []serve.Route{
 		a.searchRoute(),
 		{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Handle: a.verifyTable, Store: true},
-		{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true},
+		{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},
 		{Method: http.MethodGet, Path: pathTable + "/folders", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.listFolders},
 		// Another table can claim a released folder and read its files, as after a drop.
-		{Method: http.MethodDelete, Path: pathTable + "/folders", Action: authz.ActionDropTable, Resource: onTable, Query: []string{"location"}, Handle: a.releaseFolder, Change: true},
+		{Method: http.MethodDelete, Path: pathTable + "/folders", Action: authz.ActionDropTable, Resource: onTable, Query: []string{"location"}, Handle: a.releaseFolder, Change: true, Operation: "ReleaseFolder"},
 		{Method: http.MethodGet, Path: pathTable + "/reports", Action: authz.ActionListReports, Resource: onTable, Handle: a.listReports},
 
 		a.trafficRoute(),
@@ -87,16 +88,16 @@ func Routes(opts Options) ([]serve.Route, error) {
 
 		{Method: http.MethodGet, Path: pathTasks, Action: authz.ActionListTasks, Resource: onCluster, Query: []string{"status", "page_token", "page_size"}, Handle: a.listTasks},
 		{Method: http.MethodGet, Path: pathTask, Action: authz.ActionListTasks, Resource: onCluster, Handle: a.showTask},
-		{Method: http.MethodPost, Path: pathCancelTask, Action: authz.ActionCancelTask, Resource: onCluster, Change: true, Handle: a.cancelTask},
+		{Method: http.MethodPost, Path: pathCancelTask, Action: authz.ActionCancelTask, Resource: onCluster, Change: true, Operation: "CancelTask", Targets: inPath(audit.KindTask, "task"), Handle: a.cancelTask},
 
 		{Method: http.MethodGet, Path: pathBackups, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Query: pageQuery, Handle: requireStore(opts.Backups != nil, a.listBackups), Store: true},
-		{Method: http.MethodPost, Path: pathBackups, Action: authz.ActionCreateBackup, Resource: onCluster, Operates: true, Change: true, Handle: requireStore(opts.Backups != nil, a.createBackup)},
+		{Method: http.MethodPost, Path: pathBackups, Action: authz.ActionCreateBackup, Resource: onCluster, Operates: true, Change: true, Operation: "CreateBackup", Targets: unnamed(audit.KindBackup), Handle: requireStore(opts.Backups != nil, a.createBackup)},
 		{Method: http.MethodGet, Path: pathBackup, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.showBackup), Store: true},
-		{Method: http.MethodPost, Path: pathBackup + "/verify", Action: authz.ActionVerifyBackup, Resource: onCluster, Operates: true, Change: true, Handle: requireStore(opts.Backups != nil, a.verifyBackup)},
+		{Method: http.MethodPost, Path: pathBackup + "/verify", Action: authz.ActionVerifyBackup, Resource: onCluster, Operates: true, Change: true, Operation: "VerifyBackup", Targets: inPath(audit.KindBackup, "backup"), Handle: requireStore(opts.Backups != nil, a.verifyBackup)},
 		{Method: http.MethodGet, Path: pathBackups + "/operations", Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.listBackupWork)},
 		{Method: http.MethodGet, Path: pathBackupWork, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.showBackupWork)},
 
-		{Method: http.MethodPost, Path: pathRestores, Action: authz.ActionRestoreBackup, Resource: onCluster, Operates: true, Change: true, Body: true, Handle: requireStore(opts.Restores != nil, a.startRestore)},
+		{Method: http.MethodPost, Path: pathRestores, Action: authz.ActionRestoreBackup, Resource: onCluster, Operates: true, Change: true, Operation: "RestoreBackup", Targets: restoredBackup, Body: true, Handle: requireStore(opts.Restores != nil, a.startRestore)},
 		{Method: http.MethodGet, Path: pathRestore, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Restores != nil, a.showRestore)},
 	})
 	for i, r := range routes {

@@ -118,6 +118,7 @@ func (a *api) policyRoutes() []serve.Route {
 	put, rollback := change, change
 	put.Method, put.Path, put.Handle = http.MethodPut, pathPolicies, a.putPolicies
 	rollback.Path, rollback.Handle = pathPolicies+"/rollback", a.rollbackPolicies
+	put.Operation, rollback.Operation = "PutPolicies", "RollbackPolicies"
 	routes := []serve.Route{get, put, sets, history, diff, validate, explain, try, rollback}
 	for i, r := range routes {
 		routes[i].Handle = func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

@@ -114,6 +114,8 @@ func (a *api) startRestore(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	if err != nil {
 		return nil, err
 	}
+	object := &c.Target().Object
+	object.Name, object.ID = cmp.Or(r.Snapshot, object.Name), r.ID
 	reply, err := serve.JSON(r.LogIndex, restoreOf(r))
 	if err == nil {
 		reply.Status = http.StatusAccepted

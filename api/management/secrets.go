@@ -8,6 +8,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/secret"
+	"github.com/floeberg/floeberg/ops/audit"
 )
 
 // Secrets manages the encryption of secrets in the replicated state.
@@ -68,7 +69,7 @@ type SecretRotation struct {
 func (a *api) secretRoutes() []serve.Route {
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathSecrets, Action: authz.ActionShowSecrets, Resource: onCluster, Operates: true, Handle: a.showSecrets},
-		{Method: http.MethodPost, Path: pathSecrets + "/rotate", Action: authz.ActionManageSecrets, Resource: onCluster, Operates: true, Change: true, Query: []string{"force"}, Handle: a.rotateSecrets},
+		{Method: http.MethodPost, Path: pathSecrets + "/rotate", Action: authz.ActionManageSecrets, Resource: onCluster, Operates: true, Change: true, Operation: "RotateSecrets", Targets: unnamed(audit.KindDataKey), Query: []string{"force"}, Handle: a.rotateSecrets},
 	}
 }
 
@@ -104,6 +105,7 @@ func (a *api) rotateSecrets(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if err != nil {
 		return nil, err
 	}
+	c.Target().Object.ID = r.DataKey
 	return serve.JSON(r.Index, SecretRotation{
 		DataKey: r.DataKey, ClusterKey: r.ClusterKey, Secrets: r.Secrets, Left: r.Left, Forgotten: append([]string{}, r.Forgotten...),
 	})

@@ -167,11 +167,11 @@ const generationQuery = "expected_generation"
 func (a *api) warehouseRoutes() []serve.Route {
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathWarehouses, Action: authz.ActionListWarehouses, Resource: onCluster, Query: pageQuery, Handle: a.listWarehouses},
-		{Method: http.MethodPost, Path: pathWarehouses, Action: authz.ActionCreateWarehouse, Resource: onCluster, Change: true, Body: true, Handle: a.createWarehouse},
+		{Method: http.MethodPost, Path: pathWarehouses, Action: authz.ActionCreateWarehouse, Resource: onCluster, Change: true, Operation: "CreateWarehouse", Targets: createdWarehouse, Body: true, Handle: a.createWarehouse},
 		{Method: http.MethodGet, Path: pathWarehouse, Action: authz.ActionShowWarehouse, Resource: onWarehouse, Handle: a.showWarehouse},
 		{Method: http.MethodGet, Path: pathWarehouse + "/status", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Handle: a.showWarehouseStatus},
-		{Method: http.MethodPatch, Path: pathWarehouse, Action: authz.ActionManageWarehouse, Resource: onWarehouse, Change: true, Body: true, Handle: a.updateWarehouse},
-		{Method: http.MethodDelete, Path: pathWarehouse, Action: authz.ActionManageWarehouse, Resource: onWarehouse, Change: true, Query: []string{generationQuery}, Handle: a.deleteWarehouse},
+		{Method: http.MethodPatch, Path: pathWarehouse, Action: authz.ActionManageWarehouse, Resource: onWarehouse, Change: true, Operation: "UpdateWarehouse", Body: true, Handle: a.updateWarehouse},
+		{Method: http.MethodDelete, Path: pathWarehouse, Action: authz.ActionManageWarehouse, Resource: onWarehouse, Change: true, Operation: "DeleteWarehouse", Query: []string{generationQuery}, Handle: a.deleteWarehouse},
 	}
 }
 

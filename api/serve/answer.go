@@ -89,6 +89,9 @@ func (s *server) answer(g *gin.Context, c *Call) (rep *Reply, err error) {
 			if err := s.readBody(c); err != nil {
 				return nil, err
 			}
+			if c.Route.Change && c.Route.Body {
+				c.findTargets()
+			}
 		}
 		rep, err = s.handle(g.Request.Context(), c)
 		if err == nil || !errors.Is(err, authn.ErrChanged) && ledger.KindOf(err) != ledger.KindRevoked {

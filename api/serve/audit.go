@@ -75,6 +75,10 @@ func TokenRecord(ctx context.Context, principal, grant string) audit.Record {
 // recordDenial writes a denial to the audit log and counts it, also if the client is
 // told that the resource does not exist.
 func (c *Call) recordDenial(action authz.Action, resource authz.Resource, ruling authz.Ruling) {
+	if c.Route.Change {
+		c.denied = true
+		c.readDeniedBody()
+	}
 	r := c.decisionRecord(action, resource, ruling)
 	r.Decision = audit.Deny
 	c.server.opts.Audit.Add(r)
@@ -120,7 +124,11 @@ func (c *Call) awaitRecords(ctx context.Context) error {
 // decisionRecord returns the audit record of a decision, without the decision itself.
 func (c *Call) decisionRecord(action authz.Action, resource authz.Resource, ruling authz.Ruling) audit.Record {
 	r := c.record(audit.Decision)
-	r.Action, r.Resource = string(action), auditResource(resource)
+	r.Action, r.Resource = string(action), new(c.AuditResource(resource))
+	if c.Route.Change {
+		target := c.targetFor(resource)
+		r.Operation, r.Object, r.To = c.Route.Operation, &target.Object, target.To
+	}
 	r.Policies, r.PolicyVersion, r.Restrictions = ruling.Policies, versions(ruling.Versions), ruling.Restrictions.Policies()
 	r.Context = c.circumstances(ruling.Time).Raw()
 	return r
@@ -134,18 +142,24 @@ func (c *Call) circumstances(moment time.Time) audit.Circumstances {
 		Time: moment.UTC(), Authentication: string(under.Principal.Proof), Access: string(under.Context.Access), ViewedAs: c.viewedAs,
 	}
 	for _, view := range under.Context.ReferencedBy {
-		out.ReferencedBy = append(out.ReferencedBy, *auditResource(view))
+		out.ReferencedBy = append(out.ReferencedBy, c.AuditResource(view))
 	}
 	return out
 }
 
-// recordOutcome writes the outcome of an allowed change to the audit log.
+// recordOutcome writes the outcome of an allowed change to the audit log, once for each object. A denial
+// names one object, so a denied change of several objects gets outcomes, too.
 func (c *Call) recordOutcome(rep *Reply, err error) {
-	if !c.allowed {
+	targets := c.targets
+	switch {
+	case c.allowed:
+	case c.denied && len(targets) > 1:
+		targets = targets[:min(len(targets), maxDeniedTargets)]
+	default:
 		return
 	}
 	r := c.record(audit.Outcome)
-	r.Action, r.Resource = string(c.Route.Action), auditResource(c.Route.Resource(c))
+	r.Operation, r.Action, r.Resource = c.Route.Operation, string(c.Route.Action), new(c.AuditResource(c.Route.Resource(c)))
 	switch {
 	case err != nil:
 		v := responseTo(err, r.RequestID)
@@ -153,7 +167,10 @@ func (c *Call) recordOutcome(rep *Reply, err error) {
 	case rep != nil:
 		r.Status, r.Index = rep.Status, rep.Index
 	}
-	c.server.opts.Audit.Add(r)
+	for i := range targets {
+		r.Object, r.To = &targets[i].Object, targets[i].To
+		c.server.opts.Audit.Add(r)
+	}
 }
 
 // record returns an audit record with the principal and the request's ID.
@@ -176,7 +193,7 @@ func (c *Call) Credentials(ctx context.Context, kind string, resource authz.Reso
 		}
 	}
 	r := c.record(audit.Credentials)
-	r.Action, r.Resource, r.Reason, r.Decision = string(c.Route.Action), auditResource(resource), kind, audit.Allow
+	r.Action, r.Resource, r.Reason, r.Decision = string(c.Route.Action), new(c.AuditResource(resource)), kind, audit.Allow
 	var err error
 	if r.Context, err = json.Marshal(details); err != nil {
 		return err
@@ -190,8 +207,4 @@ func source(ctx context.Context) string {
 		return address.String()
 	}
 	return ""
-}
-
-func auditResource(r authz.Resource) *audit.Resource {
-	return &audit.Resource{Kind: string(r.Kind), Warehouse: r.Warehouse, Namespace: r.Namespace, Name: r.Name}
 }

@@ -52,8 +52,10 @@ type Call struct {
 	authorizer   Authorizer
 	// viewedAs is the id of the principal for whom a read is answered; "" is the caller.
 	viewedAs string
-	// allowed is true for a change that was allowed and recorded in the audit log.
-	allowed bool
+	// allowed and denied are true if the audit log has such a decision about a change.
+	allowed, denied bool
+	// targets are the objects of a change; nil until they are needed.
+	targets []Target
 	// written waits until the audit log has the records of a change; nil if it has.
 	written func(context.Context) error
 }
@@ -70,6 +72,9 @@ type rights struct {
 
 // Param returns a parameter of the route's path.
 func (c *Call) Param(name string) string { return c.params.ByName(name) }
+
+// NodeID returns the id of the node that answers.
+func (c *Call) NodeID() string { return c.server.opts.NodeID }
 
 // Identifier returns the table or view that the path names.
 func (c *Call) Identifier() catalog.Identifier {

@@ -26,6 +26,8 @@ type Options struct {
 	ProvenAt func() time.Time
 	// Audit is the audit log; nil discards all records.
 	Audit Auditor
+	// DefaultWarehouse returns the warehouse that the audit log names for a request without one. Optional.
+	DefaultWarehouse func() string
 	// NodeID is sent in a header of each answer. Required.
 	NodeID string
 	Logger *slog.Logger

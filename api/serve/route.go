@@ -28,6 +28,12 @@ type Route struct {
 	// Change is true if the operation changes something: it accepts an Idempotency-Key
 	// and takes no consistency.
 	Change bool
+	// Operation is the verb of a change in the audit log, one of audit.Operations. New returns
+	// an error if a change has none.
+	Operation string
+	// Targets returns the objects of a change, if they are not its Resource. It is called before
+	// the body is read and again afterwards, also for a body that is invalid.
+	Targets func(*Call) []Target
 	// Store is true if a read waits for the object store. It then counts against the
 	// limit of changes, so that a slow store does not block other reads.
 	Store bool

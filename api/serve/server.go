@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/gin-gonic/gin"
@@ -14,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/ops/audit"
 )
 
 // NodeHeader names the node that answered.
@@ -84,6 +86,9 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 	for _, r := range routes {
 		if r.Action.Class() == authz.ClassNone || r.Resource == nil {
 			return nil, fmt.Errorf("serve: route %s %s has no action or resource, so no right could be checked", r.Method, r.Path)
+		}
+		if r.Change && !slices.Contains(audit.Operations(), r.Operation) {
+			return nil, fmt.Errorf("serve: route %s %s makes a change, but its operation %q is not in audit.Operations", r.Method, r.Path, r.Operation)
 		}
 		engine.Handle(r.Method, ginPath(r.Path), setRoute(r.Path), s.serve(r))
 		// Paths without a prefix belong to the default warehouse, except for those of a warehouse

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // KeyPrefix starts every generated key, so that scanners for leaked secrets find it.
@@ -58,5 +59,14 @@ func KeyID(key string) string {
 	h := sha256.New()
 	h.Write([]byte("floeberg key id\x00"))
 	h.Write(HashKey(key))
-	return "key-" + hex.EncodeToString(h.Sum(nil)[:8])
+	return keyIDPrefix + hex.EncodeToString(h.Sum(nil)[:keyIDBytes])
+}
+
+const keyIDPrefix, keyIDBytes = "key-", 8
+
+// IsKeyID reports whether text has the form of a key's id.
+func IsKeyID(text string) bool {
+	digits, ok := strings.CutPrefix(text, keyIDPrefix)
+	raw, err := hex.DecodeString(digits)
+	return ok && err == nil && len(raw) == keyIDBytes
 }

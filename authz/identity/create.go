@@ -41,13 +41,13 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 	_, err = k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
 		now := k.now(p.View)
 		rec := &state.APIKey{
-			Id: authn.KeyID(secret), Name: q.Name, Groups: groups, Tenant: q.Tenant, CreatedMs: now, ExpiresMs: endOf(now, q.Lifetime),
+			Id: authn.KeyID(secret), Name: q.Name, Groups: groups, Tenant: q.Tenant, CreatedMs: now, ExpiresMs: endOf(now, q.Lifetime), Creator: creatorRecord(by),
 		}
 		key, err := add(p, secret, rec)
 		if err != nil {
 			return err
 		}
-		p.OnApplied(func(res ledger.Result) { made.Key = key.describe(now, res.Index) })
+		p.OnApplied(func(res ledger.Result) { made.Key = key.describe(by, now, res.Index) })
 		return nil
 	})
 	if err != nil {

@@ -39,6 +39,8 @@ type Key struct {
 	Tenant    string
 	Status    Status
 	Created   time.Time
+	// Creator is nil if it is not recorded, or if the caller's tenant is not the creator's.
+	Creator *Creator
 	// Expires is zero if the key never expires.
 	Expires time.Time
 	// Revoked is zero if the key was not revoked.
@@ -88,10 +90,15 @@ func (k *Keys) List(ctx context.Context, read ledger.Read, by authz.Principal, p
 		return nil, err
 	}
 	defer v.Close()
-	list := &List{Keys: []Key{}, Index: v.Index}
+	return k.list(v, by, page, func(string) bool { return true })
+}
+
+// list returns a page of the keys whose ids are wanted.
+func (k *Keys) list(v *state.View, by authz.Principal, page ledger.Page, wanted func(id string) bool) (list *List, err error) {
+	list = &List{Keys: []Key{}, Index: v.Index}
 	list.Next, err = ledger.ScanPage(v, state.KeyIDs(), page, func(key []byte, _ state.Value) (func(), error) {
 		id, err := state.KeyID(key)
-		if err != nil {
+		if err != nil || !wanted(id) {
 			return nil, err
 		}
 		f, err := find(v, by, id)
@@ -101,7 +108,7 @@ func (k *Keys) List(ctx context.Context, read ledger.Read, by authz.Principal, p
 		if err != nil {
 			return nil, err
 		}
-		return func() { list.Keys = append(list.Keys, f.describe(k.now(v), v.Index)) }, nil
+		return func() { list.Keys = append(list.Keys, f.describe(by, k.now(v), v.Index)) }, nil
 	})
 	if err != nil {
 		return nil, err
@@ -109,9 +116,9 @@ func (k *Keys) List(ctx context.Context, read ledger.Read, by authz.Principal, p
 	return list, nil
 }
 
-// get returns a key from a linearizable read.
-func (k *Keys) get(ctx context.Context, by authz.Principal, id string) (*Key, error) {
-	v, err := k.ledger.View(ctx, ledger.Read{})
+// Get returns a key by its id.
+func (k *Keys) Get(ctx context.Context, read ledger.Read, by authz.Principal, id string) (*Key, error) {
+	v, err := k.ledger.View(ctx, read)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +127,7 @@ func (k *Keys) get(ctx context.Context, by authz.Principal, id string) (*Key, er
 	if err != nil {
 		return nil, err
 	}
-	key := f.describe(k.now(v), v.Index)
+	key := f.describe(by, k.now(v), v.Index)
 	return &key, nil
 }
 
@@ -212,11 +219,14 @@ func (s *stored) writes() ([]*command.Write, error) {
 	}, nil
 }
 
-func (s *stored) describe(nowMs, index uint64) Key {
+func (s *stored) describe(by authz.Principal, nowMs, index uint64) Key {
 	k := Key{
 		ID: s.Id, Name: s.Name, Principal: s.PrincipalID(), Groups: slices.Clone(s.Groups), Tenant: s.Tenant,
 		Status: Active, Created: state.Time(s.CreatedMs), Expires: state.Time(s.ExpiresMs), Revoked: state.Time(s.RevokedMs),
 		LastUsed: state.Time(s.use.GetUsedMs()), Index: index,
+	}
+	if c := visibleCreator(s.APIKey, by); c != nil {
+		k.Creator = &Creator{Principal: c.Principal, Name: c.Name}
 	}
 	switch {
 	case s.RevokedMs != 0:

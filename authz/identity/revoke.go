@@ -25,7 +25,7 @@ func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal,
 		}
 		p.Require(command.KeyUnchanged(state.APIKeyKey(key.hash), key.revision))
 		now := k.now(p.View)
-		p.OnApplied(func(res ledger.Result) { after = key.describe(now, res.Index) })
+		p.OnApplied(func(res ledger.Result) { after = key.describe(by, now, res.Index) })
 		if p.Nothing = !isValid(key.APIKey, now); p.Nothing {
 			return nil
 		}
@@ -41,7 +41,7 @@ func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal,
 		return nil, err
 	}
 	if res.Answer != nil { // a repeat
-		return k.get(ctx, by, id)
+		return k.Get(ctx, ledger.Read{}, by, id)
 	}
 	return &after, nil
 }

@@ -44,6 +44,7 @@ func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal,
 			return err
 		}
 		next := successor(old.APIKey, secret, now, q.Lifetime)
+		next.Creator = creatorRecord(by)
 		p.Require(command.KeyUnchanged(state.APIKeyKey(old.hash), old.revision))
 		if !q.Force {
 			if err := keepAdmin(p, now, old.APIKey, next); err != nil {
@@ -59,8 +60,8 @@ func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal,
 			return err
 		}
 		p.OnApplied(func(res ledger.Result) {
-			replaced := old.describe(now, res.Index)
-			made.Key, made.Replaced = key.describe(now, res.Index), &replaced
+			replaced := old.describe(by, now, res.Index)
+			made.Key, made.Replaced = key.describe(by, now, res.Index), &replaced
 		})
 		return nil
 	})

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,7 +18,10 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-const auditPath = "/management/v1/audit"
+const (
+	auditPath     = "/management/v1/audit"
+	auditPageSize = 1000
+)
 
 func auditCommand() *cobra.Command {
 	cmd, connect := remoteCommand("audit", "List audit records, and verify that none is missing or altered", "")
@@ -28,15 +33,19 @@ func auditListCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the audit records of all nodes, the newest first",
-		Args:  noArgs,
+		Long: `List the audit records of all nodes, the newest first. ACTION and RESOURCE show the verb
+and the object of a change. RIGHT shows what the policies decided, if that differs.`,
+		Example: `  floeberg audit list --principal etl --changes --since 7d
+  floeberg audit list --resource sales.orders --action DropTable`,
+		Args: noArgs,
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	plain := map[string]*string{}
 	for _, f := range []struct{ name, usage string }{
-		{"principal", "only requests of this principal, by its id"},
+		{"principal", "only requests of this principal, by the name in the list, its id, or the id of its key"},
 		{"tenant", "only requests of this tenant's principals"},
-		{"action", "only this action, such as DropTable"},
+		{"action", "only this action, such as DropTable, CreateKey or ManageKeys"},
 		{"except-action", "not this action, such as ReadAudit, which each read of the audit log records"},
 		{"decision", "only this decision: allow or deny"},
 		{"event", "only this kind of record: authentication, decision, outcome, credentials, begin, end or lost"},
@@ -45,11 +54,15 @@ func auditListCommand(connect connect) *cobra.Command {
 	} {
 		plain[strings.ReplaceAll(f.name, "-", "_")] = flags.String(f.name, "", f.usage)
 	}
-	resource := flags.String("resource", "", "only records about this namespace, table or view, and everything in it")
-	since := flags.String("since", "", "only records from this time on: 2026-01-31T12:00:00Z, or an age such as 1h")
-	until := flags.String("until", "", "only records before this time or age")
+	changes := flags.Bool("changes", false, "only changes, with their results; also those that were denied or failed")
+	resource := flags.String("resource", "", "only records about this namespace and everything in it, or this table, view, key or node")
+	since := momentFlag(flags, "since", "only records from this time on: "+momentForms)
+	until := momentFlag(flags, "until", "only records before this time, date or age")
 	limit := flags.Int("limit", 100, "maximum number of records; 0 is all")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
+		if err := refuseSecret(*plain["principal"], *resource); err != nil {
+			return err
+		}
 		query := url.Values{}
 		for name, value := range plain {
 			if *value != "" {
@@ -63,14 +76,13 @@ func auditListCommand(connect connect) *cobra.Command {
 			}
 			query.Set("resource", strings.Join(name, "\x1f"))
 		}
-		for name, value := range map[string]string{"since": *since, "until": *until} {
-			moment, err := timeFlag(name, value)
-			if err != nil {
-				return err
+		for name, moment := range map[string]*time.Time{"since": since, "until": until} {
+			if !moment.IsZero() {
+				query.Set(name, moment.Format(time.RFC3339Nano))
 			}
-			if moment != "" {
-				query.Set(name, moment)
-			}
+		}
+		if *changes {
+			query.Set("changes", "true")
 		}
 		if *limit < 0 {
 			return &usageError{fmt.Errorf("--limit: expected a number from 0 on, not %d", *limit)}
@@ -86,9 +98,9 @@ func auditListCommand(connect connect) *cobra.Command {
 func auditList(cmd *cobra.Command, r *remote, query url.Values, limit int) error {
 	list := []management.AuditRecord{}
 	missing := map[string]string{}
-	if limit > 0 {
-		query.Set("page_size", strconv.Itoa(min(limit, 1000)))
-	}
+	var warnings []string
+	more := false
+	query.Set("page_size", strconv.Itoa(min(cmp.Or(limit, auditPageSize), auditPageSize)))
 	next := func(page *management.AuditList) string { return page.NextPageToken }
 	for page, err := range client.Pages(cmd.Context(), r.Client, auditPath, query, next) {
 		if err != nil {
@@ -97,58 +109,49 @@ func auditList(cmd *cobra.Command, r *remote, query url.Values, limit int) error
 		for _, m := range page.Missing {
 			missing[m.Node] = m.Reason
 		}
-		list = append(list, page.Records...)
+		list, warnings = append(list, page.Records...), append(warnings, page.Warnings...)
 		if limit > 0 && len(list) >= limit {
-			list = list[:limit]
+			list, more = list[:limit], len(list) > limit || page.NextPageToken != ""
 			break
 		}
 	}
-	for node, reason := range missing {
-		fmt.Fprintf(r.err, "node %s did not answer, so its records are missing: %s\n", node, reason)
+	for _, node := range slices.Sorted(maps.Keys(missing)) {
+		fmt.Fprintf(r.err, "node %s did not answer, so its records are missing: %s\n", node, missing[node])
+	}
+	if len(list) == 0 {
+		fmt.Fprintln(r.err, strings.Join(append([]string{"no record matches"}, warnings...), "\nnote: "))
 	}
 	return r.print(list, func(w io.Writer) error {
-		return writeTable(w, []string{"TIME", "NODE", "EVENT", "PRINCIPAL", "SOURCE", "ACTION", "RESOURCE", "RESULT", "INDEX"}, rowsOf(list, auditRow))
+		err := writeTable(w, []string{"TIME", "NODE", "EVENT", "PRINCIPAL", "SOURCE", "ACTION", "RESOURCE", "RESULT", "INDEX", "RIGHT"}, rowsOf(list, auditRow))
+		if more {
+			fmt.Fprintf(r.err, "stopped after %d records; --limit 0 also lists older ones\n", limit)
+		}
+		return err
 	})
 }
 
 func auditRow(r *management.AuditRecord) []string {
-	index := "-"
+	index, right := "-", "-"
 	if r.Index > 0 {
 		index = strconv.FormatUint(r.Index, 10)
 	}
+	if r.HasOtherRight() {
+		right = r.Action + " on " + auditSubject(r.Resource)
+	}
+	subject := auditSubject(r.Subject())
+	if r.To != nil {
+		subject += " to " + auditSubject(r.To)
+	}
 	return []string{
-		r.Time.UTC().Format("2006-01-02T15:04:05.000Z"), r.Node, string(r.Event), orDash(cmp.Or(r.PrincipalName, r.Principal)), orDash(r.Source), orDash(r.Action),
-		orDash(auditSubject(r.Resource)), orDash(r.Result()), index,
+		r.Time.UTC().Format("2006-01-02T15:04:05.000Z"), r.Node, string(r.Event), orDash(cmp.Or(r.PrincipalName, r.Principal)), orDash(r.Source), orDash(r.Verb()),
+		orDash(subject), orDash(r.Result()), index, right,
 	}
 }
 
-// auditSubject formats the resource of a record.
+// auditSubject formats a resource or an object of a record.
 func auditSubject(r *audit.Resource) string {
 	if r == nil {
 		return ""
 	}
-	path := append(append(client.Name{}, r.Namespace...), r.Name)
-	if r.Name == "" {
-		path = path[:len(path)-1]
-	}
-	subject := strings.ToLower(r.Kind)
-	if len(path) > 0 {
-		return subject + " " + path.String()
-	}
-	return strings.TrimSpace(subject + " " + r.Warehouse)
-}
-
-// timeFlag parses a time or an age; it returns "" if the flag is not set.
-func timeFlag(name, text string) (string, error) {
-	if text == "" {
-		return "", nil
-	}
-	if back, err := time.ParseDuration(text); err == nil && back >= 0 {
-		return time.Now().Add(-back).UTC().Format(time.RFC3339Nano), nil
-	}
-	t, err := time.Parse(time.RFC3339, text)
-	if err != nil {
-		return "", &usageError{fmt.Errorf("--%s: expected a time such as 2026-01-31T12:00:00Z, or an age such as 1h, not %q", name, text)}
-	}
-	return t.UTC().Format(time.RFC3339Nano), nil
+	return r.Describe(client.Name(r.Path()).String())
 }

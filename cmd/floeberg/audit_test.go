@@ -31,7 +31,7 @@ func TestAuditCommands(t *testing.T) {
 	if got := list("--limit", "0"); len(got) < 4 {
 		t.Errorf("%d records", len(got))
 	}
-	if got := list("--resource", `"a.b"`); len(got) != 3 || got[0].Action != "UpdateNamespace" {
+	if got := list("--resource", `"a.b"`, "--changes"); len(got) != 2 || got[0].Operation != "UpdateNamespace" || got[1].Operation != "CreateNamespace" {
 		t.Errorf("%+v", got)
 	}
 	code, stdout, _ := n.command(t, "audit", "list", "--decision", "allow")
@@ -83,7 +83,9 @@ func TestAuditCommands(t *testing.T) {
 	}
 	for says, args := range map[string][]string{
 		"decision must be": {"audit", "list", "--decision", "maybe"},
-		"no such file":     {"audit", "verify", "--offline", filepath.Join(t.TempDir(), "none")},
+		`unknown action "DropTabel"; did you mean "DropTable"?`: {"audit", "list", "--action", "DropTabel"},
+		"node must be one of n1":                                {"audit", "list", "--node", "other"},
+		"no such file":                                          {"audit", "verify", "--offline", filepath.Join(t.TempDir(), "none")},
 	} {
 		if code, _, stderr := n.command(t, args...); code != exitFailed || !strings.Contains(stderr, says) {
 			t.Errorf("%v: exit code %d, %q", args, code, stderr)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
 const keysPath = "/management/v1/keys"
@@ -34,7 +36,7 @@ func keyCreateCommand(connect connect) *cobra.Command {
 	flags.SortFlags = false
 	groups := flags.StringSlice("group", nil, "groups that determine its rights, comma-separated")
 	tenant := flags.String("tenant", "", "tenant that the key belongs to (default none)")
-	expires := flags.Duration("expires", 0, "lifetime, such as 24h (default unlimited)")
+	expires := durationFlag(flags, "expires", 0, "lifetime, such as 90d (default unlimited)")
 	force := flags.Bool("force", false, "accept groups whose names look misspelled")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if len(*groups) == 0 {
@@ -67,10 +69,13 @@ of --overlap, so that clients can switch. Revoke a leaked key instead.`,
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	overlap := flags.Duration("overlap", 24*time.Hour, "how long the old key stays valid; 0s ends it immediately")
-	expires := flags.Duration("expires", 0, "lifetime of the new key (default that of the old one)")
+	overlap := durationFlag(flags, "overlap", 24*time.Hour, "how long the old key stays valid; 0s ends it immediately")
+	expires := durationFlag(flags, "expires", 0, "lifetime of the new key (default that of the old one)")
 	force := flags.Bool("force", false, "rotate even if this shortens the time for which an admin has a key")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
+		if err := refuseSecret(args[0]); err != nil {
+			return err
+		}
 		body := management.RotateKey{Force: *force}
 		var err error
 		if body.OverlapSeconds, err = secondsFlag(cmd, "overlap", *overlap, 0); err != nil {
@@ -90,7 +95,7 @@ func secondsFlag(cmd *cobra.Command, name string, d, least time.Duration) (*int6
 		return nil, nil
 	}
 	if d < least || d%time.Second != 0 {
-		return nil, &usageError{fmt.Errorf("--%s: expected whole seconds from %s on, such as 24h, not %s", name, least, d)}
+		return nil, &usageError{fmt.Errorf("--%s: expected whole seconds from %s on, such as 90d, not %s", name, least, timetext.FormatDuration(d))}
 	}
 	n := int64(d / time.Second)
 	return &n, nil
@@ -137,27 +142,60 @@ func oldKeyText(k *management.Key) string {
 	return "which is valid until " + timeOr(k.ExpiresAt, "never")
 }
 
+// refuseSecret refuses a key in place of its id, so that it does not get into addresses and logs.
+func refuseSecret(args ...string) error {
+	const keyLength = 46 // a name may begin like a key
+	if slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "fb_") && len(arg) >= keyLength }) {
+		return &usageError{errors.New("expected a key's id, such as key-0123456789abcdef, not the key itself")}
+	}
+	return nil
+}
+
 func keyListCommand(connect connect) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the keys, the oldest first; ended keys stay listed for 30 days",
 		Args:  noArgs,
-		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
-			list, err := getPages(cmd, r, keysPath, nil, func(p *management.KeyList) ([]management.Key, string) { return p.Keys, p.NextPageToken })
-			if err != nil {
-				return err
-			}
-			slices.SortStableFunc(list, func(a, b management.Key) int { return a.CreatedAt.Compare(b.CreatedAt) })
-			return r.print(list, func(w io.Writer) error { return writeKeys(w, list) })
-		}),
 	}
+	creator := cmd.Flags().String("created-by", "", "only keys that this key or principal created or rotated, and keys made with those; an id or a name")
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
+		if err := refuseSecret(*creator); err != nil {
+			return err
+		}
+		query := url.Values{}
+		if cmd.Flags().Changed("created-by") {
+			query.Set("created_by", *creator)
+		}
+		var warnings []string
+		list, err := getPages(cmd, r, keysPath, query, func(p *management.KeyList) ([]management.Key, string) {
+			warnings = p.Warnings
+			return p.Keys, p.NextPageToken
+		})
+		if err != nil {
+			return err
+		}
+		if query.Has("created_by") && slices.ContainsFunc(list, func(k management.Key) bool { return k.CreatedBy == nil }) {
+			return errors.New("--created-by: the node runs an older version, which ignores this filter; ask an upgraded node with --addr")
+		}
+		for _, warning := range warnings {
+			fmt.Fprintf(r.err, "warning: %s\n", warning)
+		}
+		slices.SortStableFunc(list, func(a, b management.Key) int { return a.CreatedAt.Compare(b.CreatedAt) })
+		return r.print(list, func(w io.Writer) error { return writeKeys(w, list) })
+	})
+	return cmd
 }
 
 func writeKeys(w io.Writer, list []management.Key) error {
-	return writeTable(w, []string{"ID", "NAME", "GROUPS", "TENANT", "STATUS", "CREATED", "EXPIRES", "LAST USED", "PRINCIPAL"}, rowsOf(list, func(k *management.Key) []string {
+	header := []string{"ID", "NAME", "GROUPS", "TENANT", "STATUS", "CREATED", "EXPIRES", "LAST USED", "PRINCIPAL", "CREATED BY"}
+	return writeTable(w, header, rowsOf(list, func(k *management.Key) []string {
+		creator := orDash(text(k.CreatedBy))
+		if k.CreatedByName != nil {
+			creator = *k.CreatedByName + " (" + creator + ")"
+		}
 		return []string{
 			k.ID, k.Name, strings.Join(k.Groups, ","), orDash(text(k.Tenant)), k.Status,
-			timeText(k.CreatedAt), timeOr(k.ExpiresAt, "never"), timeOr(k.LastUsedAt, "-"), k.Principal,
+			timeText(k.CreatedAt), timeOr(k.ExpiresAt, "never"), timeOr(k.LastUsedAt, "-"), k.Principal, creator,
 		}
 	}))
 }
@@ -171,8 +209,8 @@ func keyRevokeCommand(connect connect) *cobra.Command {
 	force := cmd.Flags().Bool("force", false, "revoke even if no admin has a key afterwards")
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
-		if strings.HasPrefix(args[0], "fb_") {
-			return &usageError{errors.New("expected a key's id, such as key-0123456789abcdef, not the key itself")}
+		if err := refuseSecret(args[0]); err != nil {
+			return err
 		}
 		if err := confirm(fmt.Sprintf("Revoke the key %s permanently?", args[0])); err != nil {
 			return err

@@ -984,7 +984,9 @@ type APIKey struct {
 	RotatedMs uint64 `protobuf:"varint,10,opt,name=rotated_ms,json=rotatedMs,proto3" json:"rotated_ms,omitempty"`
 	// The first key of a cluster. It can always read and change policies, whatever they
 	// say.
-	BreakGlass    bool `protobuf:"varint,11,opt,name=break_glass,json=breakGlass,proto3" json:"break_glass,omitempty"`
+	BreakGlass bool `protobuf:"varint,11,opt,name=break_glass,json=breakGlass,proto3" json:"break_glass,omitempty"`
+	// Missing for a key from the nodes' settings, and if an older program created the key.
+	Creator       *KeyCreator `protobuf:"bytes,12,opt,name=creator,proto3" json:"creator,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1096,6 +1098,83 @@ func (x *APIKey) GetBreakGlass() bool {
 	return false
 }
 
+func (x *APIKey) GetCreator() *KeyCreator {
+	if x != nil {
+		return x.Creator
+	}
+	return nil
+}
+
+// KeyCreator is the principal that created an API key, or that rotated the key before it.
+type KeyCreator struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Principal string                 `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Tenant    string                 `protobuf:"bytes,3,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	// The id of the API key that the principal used; empty if it used none.
+	KeyId         string `protobuf:"bytes,4,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyCreator) Reset() {
+	*x = KeyCreator{}
+	mi := &file_fsm_state_record_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyCreator) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyCreator) ProtoMessage() {}
+
+func (x *KeyCreator) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_record_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyCreator.ProtoReflect.Descriptor instead.
+func (*KeyCreator) Descriptor() ([]byte, []int) {
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *KeyCreator) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+func (x *KeyCreator) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *KeyCreator) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *KeyCreator) GetKeyId() string {
+	if x != nil {
+		return x.KeyId
+	}
+	return ""
+}
+
 // Answer is the stored answer to a request with an Idempotency-Key.
 type Answer struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1120,7 +1199,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_fsm_state_record_proto_msgTypes[12]
+	mi := &file_fsm_state_record_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1132,7 +1211,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[12]
+	mi := &file_fsm_state_record_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1145,7 +1224,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{12}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Answer) GetFingerprint() []byte {
@@ -1306,7 +1385,7 @@ type Done struct {
 
 func (x *Done) Reset() {
 	*x = Done{}
-	mi := &file_fsm_state_record_proto_msgTypes[13]
+	mi := &file_fsm_state_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1318,7 +1397,7 @@ func (x *Done) String() string {
 func (*Done) ProtoMessage() {}
 
 func (x *Done) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[13]
+	mi := &file_fsm_state_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1331,7 +1410,7 @@ func (x *Done) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Done.ProtoReflect.Descriptor instead.
 func (*Done) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{13}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{14}
 }
 
 // Failure is an error that depended on the state.
@@ -1346,7 +1425,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_fsm_state_record_proto_msgTypes[14]
+	mi := &file_fsm_state_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1358,7 +1437,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[14]
+	mi := &file_fsm_state_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1371,7 +1450,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{14}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Failure) GetKind() string {
@@ -1400,7 +1479,7 @@ type PropertiesChange struct {
 
 func (x *PropertiesChange) Reset() {
 	*x = PropertiesChange{}
-	mi := &file_fsm_state_record_proto_msgTypes[15]
+	mi := &file_fsm_state_record_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1412,7 +1491,7 @@ func (x *PropertiesChange) String() string {
 func (*PropertiesChange) ProtoMessage() {}
 
 func (x *PropertiesChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[15]
+	mi := &file_fsm_state_record_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1425,7 +1504,7 @@ func (x *PropertiesChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PropertiesChange.ProtoReflect.Descriptor instead.
 func (*PropertiesChange) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{15}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PropertiesChange) GetUpdated() []string {
@@ -1464,7 +1543,7 @@ type TableAnswer struct {
 
 func (x *TableAnswer) Reset() {
 	*x = TableAnswer{}
-	mi := &file_fsm_state_record_proto_msgTypes[16]
+	mi := &file_fsm_state_record_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1476,7 +1555,7 @@ func (x *TableAnswer) String() string {
 func (*TableAnswer) ProtoMessage() {}
 
 func (x *TableAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[16]
+	mi := &file_fsm_state_record_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1489,7 +1568,7 @@ func (x *TableAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableAnswer.ProtoReflect.Descriptor instead.
 func (*TableAnswer) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{16}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TableAnswer) GetId() []byte {
@@ -1532,7 +1611,7 @@ type ViewAnswer struct {
 
 func (x *ViewAnswer) Reset() {
 	*x = ViewAnswer{}
-	mi := &file_fsm_state_record_proto_msgTypes[17]
+	mi := &file_fsm_state_record_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1544,7 +1623,7 @@ func (x *ViewAnswer) String() string {
 func (*ViewAnswer) ProtoMessage() {}
 
 func (x *ViewAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[17]
+	mi := &file_fsm_state_record_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1557,7 +1636,7 @@ func (x *ViewAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewAnswer.ProtoReflect.Descriptor instead.
 func (*ViewAnswer) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{17}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ViewAnswer) GetId() []byte {
@@ -1592,7 +1671,7 @@ type WarehouseAnswer struct {
 
 func (x *WarehouseAnswer) Reset() {
 	*x = WarehouseAnswer{}
-	mi := &file_fsm_state_record_proto_msgTypes[18]
+	mi := &file_fsm_state_record_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1604,7 +1683,7 @@ func (x *WarehouseAnswer) String() string {
 func (*WarehouseAnswer) ProtoMessage() {}
 
 func (x *WarehouseAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[18]
+	mi := &file_fsm_state_record_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1617,7 +1696,7 @@ func (x *WarehouseAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarehouseAnswer.ProtoReflect.Descriptor instead.
 func (*WarehouseAnswer) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{18}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WarehouseAnswer) GetWarehouse() *Warehouse {
@@ -1672,7 +1751,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_fsm_state_record_proto_msgTypes[19]
+	mi := &file_fsm_state_record_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1684,7 +1763,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[19]
+	mi := &file_fsm_state_record_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1697,7 +1776,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{19}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Task) GetId() []byte {
@@ -1844,7 +1923,7 @@ type TaskLease struct {
 
 func (x *TaskLease) Reset() {
 	*x = TaskLease{}
-	mi := &file_fsm_state_record_proto_msgTypes[20]
+	mi := &file_fsm_state_record_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1856,7 +1935,7 @@ func (x *TaskLease) String() string {
 func (*TaskLease) ProtoMessage() {}
 
 func (x *TaskLease) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[20]
+	mi := &file_fsm_state_record_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1869,7 +1948,7 @@ func (x *TaskLease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskLease.ProtoReflect.Descriptor instead.
 func (*TaskLease) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{20}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TaskLease) GetNode() string {
@@ -1905,7 +1984,7 @@ type TaskProgress struct {
 
 func (x *TaskProgress) Reset() {
 	*x = TaskProgress{}
-	mi := &file_fsm_state_record_proto_msgTypes[21]
+	mi := &file_fsm_state_record_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1917,7 +1996,7 @@ func (x *TaskProgress) String() string {
 func (*TaskProgress) ProtoMessage() {}
 
 func (x *TaskProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[21]
+	mi := &file_fsm_state_record_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1930,7 +2009,7 @@ func (x *TaskProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskProgress.ProtoReflect.Descriptor instead.
 func (*TaskProgress) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{21}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TaskProgress) GetFilesDeleted() uint64 {
@@ -1962,7 +2041,7 @@ type Purge struct {
 
 func (x *Purge) Reset() {
 	*x = Purge{}
-	mi := &file_fsm_state_record_proto_msgTypes[22]
+	mi := &file_fsm_state_record_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1974,7 +2053,7 @@ func (x *Purge) String() string {
 func (*Purge) ProtoMessage() {}
 
 func (x *Purge) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[22]
+	mi := &file_fsm_state_record_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1987,7 +2066,7 @@ func (x *Purge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Purge.ProtoReflect.Descriptor instead.
 func (*Purge) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{22}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Purge) GetTableId() []byte {
@@ -2039,7 +2118,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsm_state_record_proto_msgTypes[23]
+	mi := &file_fsm_state_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2051,7 +2130,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[23]
+	mi := &file_fsm_state_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2064,7 +2143,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{23}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Event) GetKind() string {
@@ -2222,7 +2301,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x1c\n" +
 	"\tnamespace\x18\x03 \x03(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x16\n" +
-	"\x06common\x18\x05 \x01(\bR\x06common\"\xb5\x02\n" +
+	"\x06common\x18\x05 \x01(\bR\x06common\"\xee\x02\n" +
 	"\x06APIKey\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -2240,7 +2319,14 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"rotated_ms\x18\n" +
 	" \x01(\x04R\trotatedMs\x12\x1f\n" +
 	"\vbreak_glass\x18\v \x01(\bR\n" +
-	"breakGlass\"\x9e\x04\n" +
+	"breakGlass\x127\n" +
+	"\acreator\x18\f \x01(\v2\x1d.floeberg.state.v1.KeyCreatorR\acreator\"m\n" +
+	"\n" +
+	"KeyCreator\x12\x1c\n" +
+	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06tenant\x18\x03 \x01(\tR\x06tenant\x12\x15\n" +
+	"\x06key_id\x18\x04 \x01(\tR\x05keyId\"\x9e\x04\n" +
 	"\x06Answer\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\fR\vfingerprint\x126\n" +
 	"\afailure\x18\x02 \x01(\v2\x1a.floeberg.state.v1.FailureH\x00R\afailure\x12-\n" +
@@ -2342,7 +2428,7 @@ func file_fsm_state_record_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_state_record_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsm_state_record_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_fsm_state_record_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_fsm_state_record_proto_goTypes = []any{
 	(TaskStatus)(0),          // 0: floeberg.state.v1.TaskStatus
 	(*Cluster)(nil),          // 1: floeberg.state.v1.Cluster
@@ -2357,46 +2443,48 @@ var file_fsm_state_record_proto_goTypes = []any{
 	(*ViewEntry)(nil),        // 10: floeberg.state.v1.ViewEntry
 	(*LocationOwner)(nil),    // 11: floeberg.state.v1.LocationOwner
 	(*APIKey)(nil),           // 12: floeberg.state.v1.APIKey
-	(*Answer)(nil),           // 13: floeberg.state.v1.Answer
-	(*Done)(nil),             // 14: floeberg.state.v1.Done
-	(*Failure)(nil),          // 15: floeberg.state.v1.Failure
-	(*PropertiesChange)(nil), // 16: floeberg.state.v1.PropertiesChange
-	(*TableAnswer)(nil),      // 17: floeberg.state.v1.TableAnswer
-	(*ViewAnswer)(nil),       // 18: floeberg.state.v1.ViewAnswer
-	(*WarehouseAnswer)(nil),  // 19: floeberg.state.v1.WarehouseAnswer
-	(*Task)(nil),             // 20: floeberg.state.v1.Task
-	(*TaskLease)(nil),        // 21: floeberg.state.v1.TaskLease
-	(*TaskProgress)(nil),     // 22: floeberg.state.v1.TaskProgress
-	(*Purge)(nil),            // 23: floeberg.state.v1.Purge
-	(*Event)(nil),            // 24: floeberg.state.v1.Event
-	nil,                      // 25: floeberg.state.v1.WarehouseClients.DefaultsEntry
-	nil,                      // 26: floeberg.state.v1.WarehouseClients.OverridesEntry
-	nil,                      // 27: floeberg.state.v1.Namespace.PropertiesEntry
+	(*KeyCreator)(nil),       // 13: floeberg.state.v1.KeyCreator
+	(*Answer)(nil),           // 14: floeberg.state.v1.Answer
+	(*Done)(nil),             // 15: floeberg.state.v1.Done
+	(*Failure)(nil),          // 16: floeberg.state.v1.Failure
+	(*PropertiesChange)(nil), // 17: floeberg.state.v1.PropertiesChange
+	(*TableAnswer)(nil),      // 18: floeberg.state.v1.TableAnswer
+	(*ViewAnswer)(nil),       // 19: floeberg.state.v1.ViewAnswer
+	(*WarehouseAnswer)(nil),  // 20: floeberg.state.v1.WarehouseAnswer
+	(*Task)(nil),             // 21: floeberg.state.v1.Task
+	(*TaskLease)(nil),        // 22: floeberg.state.v1.TaskLease
+	(*TaskProgress)(nil),     // 23: floeberg.state.v1.TaskProgress
+	(*Purge)(nil),            // 24: floeberg.state.v1.Purge
+	(*Event)(nil),            // 25: floeberg.state.v1.Event
+	nil,                      // 26: floeberg.state.v1.WarehouseClients.DefaultsEntry
+	nil,                      // 27: floeberg.state.v1.WarehouseClients.OverridesEntry
+	nil,                      // 28: floeberg.state.v1.Namespace.PropertiesEntry
 }
 var file_fsm_state_record_proto_depIdxs = []int32{
 	5,  // 0: floeberg.state.v1.Warehouse.store:type_name -> floeberg.state.v1.WarehouseStore
 	4,  // 1: floeberg.state.v1.Warehouse.clients:type_name -> floeberg.state.v1.WarehouseClients
-	25, // 2: floeberg.state.v1.WarehouseClients.defaults:type_name -> floeberg.state.v1.WarehouseClients.DefaultsEntry
-	26, // 3: floeberg.state.v1.WarehouseClients.overrides:type_name -> floeberg.state.v1.WarehouseClients.OverridesEntry
-	27, // 4: floeberg.state.v1.Namespace.properties:type_name -> floeberg.state.v1.Namespace.PropertiesEntry
+	26, // 2: floeberg.state.v1.WarehouseClients.defaults:type_name -> floeberg.state.v1.WarehouseClients.DefaultsEntry
+	27, // 3: floeberg.state.v1.WarehouseClients.overrides:type_name -> floeberg.state.v1.WarehouseClients.OverridesEntry
+	28, // 4: floeberg.state.v1.Namespace.properties:type_name -> floeberg.state.v1.Namespace.PropertiesEntry
 	8,  // 5: floeberg.state.v1.Table.folders:type_name -> floeberg.state.v1.Folder
-	15, // 6: floeberg.state.v1.Answer.failure:type_name -> floeberg.state.v1.Failure
-	14, // 7: floeberg.state.v1.Answer.done:type_name -> floeberg.state.v1.Done
-	6,  // 8: floeberg.state.v1.Answer.namespace:type_name -> floeberg.state.v1.Namespace
-	16, // 9: floeberg.state.v1.Answer.properties:type_name -> floeberg.state.v1.PropertiesChange
-	17, // 10: floeberg.state.v1.Answer.table:type_name -> floeberg.state.v1.TableAnswer
-	18, // 11: floeberg.state.v1.Answer.view:type_name -> floeberg.state.v1.ViewAnswer
-	19, // 12: floeberg.state.v1.Answer.warehouse:type_name -> floeberg.state.v1.WarehouseAnswer
-	3,  // 13: floeberg.state.v1.WarehouseAnswer.warehouse:type_name -> floeberg.state.v1.Warehouse
-	23, // 14: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
-	0,  // 15: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
-	21, // 16: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
-	22, // 17: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
-	18, // [18:18] is the sub-list for method output_type
-	18, // [18:18] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	13, // 6: floeberg.state.v1.APIKey.creator:type_name -> floeberg.state.v1.KeyCreator
+	16, // 7: floeberg.state.v1.Answer.failure:type_name -> floeberg.state.v1.Failure
+	15, // 8: floeberg.state.v1.Answer.done:type_name -> floeberg.state.v1.Done
+	6,  // 9: floeberg.state.v1.Answer.namespace:type_name -> floeberg.state.v1.Namespace
+	17, // 10: floeberg.state.v1.Answer.properties:type_name -> floeberg.state.v1.PropertiesChange
+	18, // 11: floeberg.state.v1.Answer.table:type_name -> floeberg.state.v1.TableAnswer
+	19, // 12: floeberg.state.v1.Answer.view:type_name -> floeberg.state.v1.ViewAnswer
+	20, // 13: floeberg.state.v1.Answer.warehouse:type_name -> floeberg.state.v1.WarehouseAnswer
+	3,  // 14: floeberg.state.v1.WarehouseAnswer.warehouse:type_name -> floeberg.state.v1.Warehouse
+	24, // 15: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
+	0,  // 16: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
+	22, // 17: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
+	23, // 18: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_record_proto_init() }
@@ -2404,7 +2492,7 @@ func file_fsm_state_record_proto_init() {
 	if File_fsm_state_record_proto != nil {
 		return
 	}
-	file_fsm_state_record_proto_msgTypes[12].OneofWrappers = []any{
+	file_fsm_state_record_proto_msgTypes[13].OneofWrappers = []any{
 		(*Answer_Failure)(nil),
 		(*Answer_Done)(nil),
 		(*Answer_Namespace)(nil),
@@ -2414,7 +2502,7 @@ func file_fsm_state_record_proto_init() {
 		(*Answer_PolicyVersion)(nil),
 		(*Answer_Warehouse)(nil),
 	}
-	file_fsm_state_record_proto_msgTypes[19].OneofWrappers = []any{
+	file_fsm_state_record_proto_msgTypes[20].OneofWrappers = []any{
 		(*Task_Purge)(nil),
 	}
 	type x struct{}
@@ -2423,7 +2511,7 @@ func file_fsm_state_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_record_proto_rawDesc), len(file_fsm_state_record_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   27,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -111,6 +111,7 @@ func (a *App) serveAPI(context.Context) error {
 		Ledger:           a.ledger,
 		ProvenAt:         a.node.ProvenAt,
 		Audit:            a.audit,
+		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
 		Warnings:         a.warnings,
 		Metrics:          a.metrics.Handler(),
 		Console:          ui.New(a.consoleOptions()),

@@ -40,15 +40,11 @@ func appendRecord(out []byte, r *Record) []byte {
 	out = appendField(out, "tenant", r.Tenant)
 	out = appendList(out, "groups", r.Groups)
 	out = appendField(out, "source", r.Source)
+	out = appendField(out, "operation", r.Operation)
+	out = appendResource(out, "object", r.Object)
+	out = appendResource(out, "to", r.To)
 	out = appendField(out, "action", r.Action)
-	if r.Resource != nil {
-		out = append(out, `,"resource":{"kind":`...)
-		out = appendText(out, r.Resource.Kind)
-		out = appendField(out, "warehouse", r.Resource.Warehouse)
-		out = appendList(out, "namespace", r.Resource.Namespace)
-		out = appendField(out, "name", r.Resource.Name)
-		out = append(out, '}')
-	}
+	out = appendResource(out, "resource", r.Resource)
 	out = appendField(out, "decision", string(r.Decision))
 	out = appendField(out, "reason", r.Reason)
 	out = appendList(out, "policies", r.Policies)
@@ -61,6 +57,19 @@ func appendRecord(out []byte, r *Record) []byte {
 	out = appendField(out, "error", r.Error)
 	out = appendNumber(out, "index", r.Index)
 	out = appendNumber(out, "count", r.Count)
+	return append(out, '}')
+}
+
+func appendResource(out []byte, name string, r *Resource) []byte {
+	if r == nil {
+		return out
+	}
+	out = append(append(append(out, `,"`...), name...), `":{"kind":`...)
+	out = appendText(out, r.Kind)
+	out = appendField(out, "warehouse", r.Warehouse)
+	out = appendList(out, "namespace", r.Namespace)
+	out = appendField(out, "name", r.Name)
+	out = appendField(out, "id", r.ID)
 	return append(out, '}')
 }
 

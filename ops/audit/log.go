@@ -200,7 +200,7 @@ func (l *Log) stamp(r *Record) []byte {
 	}
 	l.last = now
 	r.Time, r.Node = now, l.opts.Node
-	raw := appendRecord(append(make([]byte, 0, 512), '{'), r)
+	raw := appendRecord(append(make([]byte, 0, 768), '{'), r)
 	l.recent.add(raw)
 	return raw[1:]
 }

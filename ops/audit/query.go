@@ -10,18 +10,25 @@ import (
 	"time"
 )
 
-// Query selects records. An empty field matches all.
+// Query selects records. An empty field matches all. Older programs ignore the fields that they don't know, so a new
+// field may only narrow the selection: Trail.Find applies it to their answers.
 type Query struct {
+	// Principal is an id. Older programs ask with it.
 	Principal string `json:"principal,omitempty"`
-	Tenant    string `json:"tenant,omitempty"`
-	Action    string `json:"action,omitempty"`
-	// ExceptAction leaves out the records of an action.
-	ExceptAction string  `json:"except_action,omitempty"`
-	Decision     Verdict `json:"decision,omitempty"`
-	Event        Event   `json:"event,omitempty"`
-	RequestID    string  `json:"request_id,omitempty"`
-	Node         string  `json:"node,omitempty"`
-	// Warehouse is the resource's. Resource are the levels of its name; resources below it match, too.
+	// Principals are ids or names, of which one must match.
+	Principals []string `json:"principals,omitempty"`
+	Tenant     string   `json:"tenant,omitempty"`
+	// Action is an action or an operation. ExceptAction leaves out the records of one.
+	Action       string `json:"action,omitempty"`
+	ExceptAction string `json:"except_action,omitempty"`
+	// Changes selects the outcomes of changes, and the denials of changes.
+	Changes   bool    `json:"changes,omitempty"`
+	Decision  Verdict `json:"decision,omitempty"`
+	Event     Event   `json:"event,omitempty"`
+	RequestID string  `json:"request_id,omitempty"`
+	Node      string  `json:"node,omitempty"`
+	// Warehouse and Resource select by a record's resource or objects. Resource has the levels of a name, and
+	// everything below it matches, too.
 	Warehouse string   `json:"warehouse,omitempty"`
 	Resource  []string `json:"resource,omitempty"`
 	// Since is the first moment, Until the one after the last.
@@ -32,32 +39,43 @@ type Query struct {
 // matches reports whether the query selects a record.
 func (q *Query) matches(r *Record) bool {
 	for _, f := range [...]struct{ want, is string }{
-		{q.Principal, r.Principal}, {q.Tenant, r.Tenant}, {q.Action, r.Action}, {string(q.Decision), string(r.Decision)},
+		{q.Principal, r.Principal}, {q.Tenant, r.Tenant}, {string(q.Decision), string(r.Decision)},
 		{string(q.Event), string(r.Event)}, {q.RequestID, r.RequestID}, {q.Node, r.Node},
 	} {
 		if f.want != "" && f.want != f.is {
 			return false
 		}
 	}
-	if q.ExceptAction != "" && q.ExceptAction == r.Action {
-		return false
-	}
-	if q.Warehouse != "" && (r.Resource == nil || r.Resource.Warehouse != q.Warehouse) {
-		return false
-	}
-	if len(q.Resource) > 0 && (r.Resource == nil || !isWithin(r.Resource, q.Resource)) {
+	switch {
+	case len(q.Principals) > 0 && !slices.Contains(q.Principals, r.Principal) && !slices.Contains(q.Principals, r.PrincipalName),
+		q.Action != "" && !r.hasAction(q.Action), q.ExceptAction != "" && r.hasAction(q.ExceptAction),
+		q.Changes && !r.isChange(), !q.matchesResource(r):
 		return false
 	}
 	return (q.Since.IsZero() || !r.Time.Before(q.Since)) && (q.Until.IsZero() || r.Time.Before(q.Until))
 }
 
-// isWithin reports whether a resource is at or below the given levels.
-func isWithin(r *Resource, levels []string) bool {
-	path := r.Namespace
-	if r.Name != "" {
-		path = append(slices.Clip(path), r.Name)
+func (q *Query) matchesResource(r *Record) bool {
+	if q.Warehouse == "" && len(q.Resource) == 0 {
+		return true
 	}
-	return len(path) >= len(levels) && slices.Equal(path[:len(levels)], levels)
+	for _, of := range [...]*Resource{r.Resource, r.Object, r.To} {
+		switch {
+		case of == nil, q.Warehouse != "" && of.Warehouse != q.Warehouse:
+		case of.isWithin(q.Resource):
+			return true
+		case of == r.Object && len(of.Path()) == 0 && slices.Equal(q.Resource, []string{of.Warehouse}):
+			return true // a change of the warehouse itself, or of its policies
+		}
+	}
+	return false
+}
+
+func (r *Record) hasAction(name string) bool { return name == r.Action || name == r.Operation }
+
+// isChange reports whether a record is the outcome or the denial of a change.
+func (r *Record) isChange() bool {
+	return r.Event == Outcome || r.Decision == Deny && r.Operation != ""
 }
 
 // Position is a place in the list of all nodes' records, the newest first. It is unique for each record.

@@ -1,7 +1,9 @@
 package audit
 
 import (
+	"cmp"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -42,16 +44,8 @@ const (
 	Deny  Verdict = "deny"
 )
 
-// Resource is the object of an action, with its names kept separate.
-type Resource struct {
-	Kind      string   `json:"kind"`
-	Warehouse string   `json:"warehouse,omitempty"`
-	Namespace []string `json:"namespace,omitempty"`
-	Name      string   `json:"name,omitempty"`
-}
-
-// Record describes one event. It contains no secrets: no keys, tokens, headers, bodies, parameters or properties of
-// requests.
+// Record describes one event. It contains no secrets: no keys, tokens, headers or properties, and of a request's body
+// only the names of objects.
 type Record struct {
 	// Time is set by the log. It increases with each record of a node, even if the clock goes back.
 	Time time.Time `json:"time"`
@@ -70,6 +64,13 @@ type Record struct {
 	// Source is the address that the request came from.
 	Source string `json:"source,omitempty"`
 
+	// Operation is the verb of a change, one of Operations, and Object is its object. To is the object after a rename,
+	// or the key that replaces a rotated one. Older programs wrote none of them.
+	Operation string    `json:"operation,omitempty"`
+	Object    *Resource `json:"object,omitempty"`
+	To        *Resource `json:"to,omitempty"`
+
+	// Action and Resource are the right that the request needs.
 	Action   string    `json:"action,omitempty"`
 	Resource *Resource `json:"resource,omitempty"`
 	Decision Verdict   `json:"decision,omitempty"`
@@ -90,6 +91,21 @@ type Record struct {
 	Index uint64 `json:"index,omitempty"`
 	// Count is the number of events that the record stands for, if there are several.
 	Count uint64 `json:"count,omitempty"`
+}
+
+// Verb returns the operation, or the action if the record has none.
+func (r *Record) Verb() string { return cmp.Or(r.Operation, r.Action) }
+
+// Subject returns the object, or the resource if the record has none. It may be nil.
+func (r *Record) Subject() *Resource { return cmp.Or(r.Object, r.Resource) }
+
+// HasOtherRight reports whether the record is a decision about a change, and the right that it decides is not the
+// same as the change's verb and object.
+func (r *Record) HasOtherRight() bool {
+	if r.Event != Decision || r.Object == nil || r.Resource == nil {
+		return false
+	}
+	return r.Action != r.Operation || !slices.Equal(r.Resource.Path(), r.Object.Path())
 }
 
 // Result describes the decision, the status and the reasons of a record to people.

@@ -99,8 +99,14 @@ func (t *Trail) Find(ctx context.Context, q Query, after Position, most int) (*P
 			page.Missing = append(page.Missing, MissingNode{a.Node, a.Err.Error()})
 			continue
 		}
-		page.Records = append(page.Records, a.Answer.Records...)
-		if stopped := a.Answer.Stopped; stopped != nil && (page.Next == nil || page.Next.after(*stopped)) {
+		records, stopped := a.Answer.Records, a.Answer.Stopped
+		if len(records) > most {
+			last := PositionOf(&records[len(records)-1])
+			stopped = &last
+		}
+		// An older program ignores parts of the query.
+		page.Records = append(page.Records, slices.DeleteFunc(records, func(r Record) bool { return !q.matches(&r) })...)
+		if stopped != nil && (page.Next == nil || page.Next.after(*stopped)) {
 			page.Next = stopped
 		}
 	}
@@ -118,6 +124,9 @@ func (t *Trail) Find(ctx context.Context, q Query, after Position, most int) (*P
 	}
 	return page, nil
 }
+
+// Nodes returns the ids of the nodes whose logs are searched.
+func (t *Trail) Nodes() []string { return t.Peers.Nodes() }
 
 // Decisions returns the last recorded decisions of all nodes, the newest first: denials and allowed changes. They
 // include principal, tenant, groups, action, resource and context, so that each decision can be repeated.

@@ -111,6 +111,7 @@ func (s *Site) Options(id string) serve.Options {
 	}
 	return serve.Options{
 		Authenticator: keys, Authorizer: s.Judge(), Ledger: s.Ledger(), NodeID: id, Logger: slog.New(slog.DiscardHandler),
+		DefaultWarehouse: func() string { return "default" },
 	}
 }
 

@@ -1,0 +1,152 @@
+package management
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/spelling"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+var auditQuery = []string{
+	"principal", "tenant", "action", "except_action", "changes", "decision", "event", "request_id", "node", "warehouse", "resource", "since", "until",
+	"page_token", "page_size",
+}
+
+// localRead needs no leader, like the audit log itself.
+var localRead = ledger.Read{Consistency: cluster.Stale}
+
+// AuditActions returns the values of the filter action in order: the operations, and the actions of policies.
+func AuditActions() []string {
+	out := audit.Operations()
+	for _, action := range cedar.Actions() {
+		out = append(out, string(action))
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
+// readAuditQuery parses the filter of a request. It refuses a filter that no record can match, because
+// an empty list would say that nothing has happened.
+func (a *api) readAuditQuery(ctx context.Context, c *serve.Call) (q audit.Query, err error) {
+	q = audit.Query{
+		Tenant: c.Query.Get("tenant"), Action: c.Query.Get("action"), ExceptAction: c.Query.Get("except_action"),
+		Decision: audit.Verdict(c.Query.Get("decision")), Event: audit.Event(c.Query.Get("event")),
+		RequestID: c.Query.Get("request_id"), Node: c.Query.Get("node"), Warehouse: c.Query.Get("warehouse"),
+		Resource: serve.SplitNamespace(c.Query.Get("resource")),
+	}
+	if q.Changes, err = boolParam(c, "changes"); err != nil {
+		return q, err
+	}
+	if q.Since, err = timeParam(c, "since"); err != nil {
+		return q, err
+	}
+	if q.Until, err = timeParam(c, "until"); err != nil {
+		return q, err
+	}
+	if err := cmp.Or(
+		checkChoice("action", q.Action, AuditActions()), checkChoice("except_action", q.ExceptAction, AuditActions()),
+		checkChoice("decision", q.Decision, []audit.Verdict{audit.Allow, audit.Deny}), checkChoice("event", q.Event, audit.Events()),
+		checkCombination(&q),
+	); err != nil {
+		return q, err
+	}
+	if a.Audit != nil && q.Node != "" {
+		if err := checkChoice("node", q.Node, a.Audit.Nodes()); err != nil {
+			return q, err
+		}
+	}
+	q.Principals, err = a.principalsOf(ctx, c, c.Query.Get("principal"))
+	return q, err
+}
+
+// checkChoice refuses a parameter that is neither empty nor one of the known values.
+func checkChoice[T ~string](param string, value T, known []T) error {
+	if value == "" || slices.Contains(known, value) {
+		return nil
+	}
+	names := make([]string, len(known))
+	for i, name := range known {
+		names[i] = string(name)
+	}
+	given := ledger.Brief(string(value))
+	if suggestion := spelling.Suggest(given, names); suggestion != "" {
+		return serve.BadRequest("Invalid query: unknown %s %q%s", param, given, suggestion)
+	}
+	return serve.BadRequest("Invalid query: %s must be one of %s, not %q", param, strings.Join(names, ", "), given)
+}
+
+// checkCombination refuses filters that exclude each other.
+func checkCombination(q *audit.Query) error {
+	var problem string
+	switch {
+	case !q.Until.IsZero() && !q.Since.Before(q.Until):
+		problem = "since must be earlier than until"
+	case q.Action != "" && q.Action == q.ExceptAction:
+		problem = "action and except_action are the same"
+	case q.Decision != "" && !slices.Contains([]audit.Event{"", audit.Authentication, audit.Decision, audit.Credentials}, q.Event):
+		problem = fmt.Sprintf("records of the event %s have no decision; leave out one of the two filters", q.Event)
+	case q.Changes && q.Decision == audit.Allow:
+		problem = "an allowed change is listed by its outcome, which has no decision; filter by the event outcome instead"
+	case q.Changes && !slices.Contains([]audit.Event{"", audit.Decision, audit.Outcome}, q.Event):
+		problem = fmt.Sprintf("records of the event %s are not changes; leave out one of the two filters", q.Event)
+	default:
+		return nil
+	}
+	return serve.BadRequest("Invalid query: %s", problem)
+}
+
+// principalsOf returns the ids and names under which the audit log has a principal. A key from a
+// rotation acts as the principal of the key that it has replaced.
+func (a *api) principalsOf(ctx context.Context, c *serve.Call, text string) ([]string, error) {
+	switch {
+	case text == "":
+		return nil, nil
+	case !authn.IsKeyID(text):
+		return []string{text}, nil
+	}
+	key, err := a.Keys.Get(ctx, localRead, c.Principal, text)
+	if ledger.KindOf(err) == ledger.KindNoSuchKey {
+		return []string{text}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return []string{key.Principal}, nil
+}
+
+// emptyReasons returns the possible mistakes in a filter that has found nothing. They can't be refused:
+// the audit log also names users of identity providers, and objects that were deleted.
+func (a *api) emptyReasons(ctx context.Context, c *serve.Call, q *audit.Query) (out []string) {
+	if given := c.Query.Get("principal"); given != "" && c.Sees(ctx, authz.ActionListKeys, onCluster(c)) {
+		if names, err := a.Keys.Names(ctx, localRead, c.Principal); err == nil && !slices.Contains(names, given) {
+			out = append(out, fmt.Sprintf("no API key has the name or id %q%s", ledger.Brief(given), spelling.Suggest(given, names)))
+		}
+	}
+	switch isOperation := slices.Contains(audit.Operations(), q.Action); {
+	case isOperation && authz.Action(q.Action).Class() == authz.ClassNone:
+		out = append(out, "records of older versions have only the action of the policies, such as ManageKeys for CreateKey")
+	case !isOperation && authz.Action(q.Action).Class() == authz.ClassRead:
+		out = append(out, "reads are only recorded if they are denied")
+	}
+	if len(q.Resource) > 0 {
+		out = append(out, "the resource must be spelled exactly; the name of a table begins with its namespace, not with its warehouse")
+	}
+	if q.Warehouse != "" || c.Query.Get("tenant") != "" || q.RequestID != "" {
+		out = append(out, "a warehouse, tenant or request id must be spelled exactly")
+	}
+	if q.Since.After(time.Now()) {
+		out = append(out, "since is in the future; times without a zone are in UTC")
+	}
+	return out
+}

@@ -1,0 +1,50 @@
+package rest
+
+import (
+	"github.com/floeberg/floeberg/api/rest/wire"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/catalog"
+)
+
+// The functions of this file are values of serve.Route.Targets.
+
+// entryResource is tableResource or viewResource.
+type entryResource func(*serve.Call, catalog.Identifier) authz.Resource
+
+func createdNamespace(c *serve.Call) []serve.Target {
+	req, err := wire.ParseCreateNamespace(c.Body)
+	if err != nil {
+		return nil
+	}
+	return []serve.Target{{Object: c.AuditResource(namespaceResource(c, req.Namespace))}}
+}
+
+func created(resource entryResource) func(*serve.Call) []serve.Target {
+	return func(c *serve.Call) []serve.Target {
+		return []serve.Target{{Object: c.AuditResource(resource(c, catalog.Identifier{Namespace: c.Namespace, Name: c.NameInBody()}))}}
+	}
+}
+
+func renamed(resource entryResource) func(*serve.Call) []serve.Target {
+	return func(c *serve.Call) []serve.Target {
+		from, to, err := parseRename(c.Body)
+		if err != nil {
+			return nil
+		}
+		after := c.AuditResource(resource(c, to))
+		return []serve.Target{{Object: c.AuditResource(resource(c, from)), To: &after}}
+	}
+}
+
+func committedTables(c *serve.Call) []serve.Target {
+	changes, err := wire.ParseTransaction(c.Body)
+	if err != nil {
+		return nil
+	}
+	out := make([]serve.Target, len(changes))
+	for i, change := range changes {
+		out[i].Object = c.AuditResource(tableResource(c, catalog.Identifier{Namespace: change.Namespace, Name: change.Name}))
+	}
+	return out
+}

@@ -1,0 +1,89 @@
+package serve
+
+import (
+	"io"
+	"slices"
+
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+// Target is an object of a change, as the audit log names it.
+type Target struct {
+	Object audit.Resource
+	// To is the object after a rename, or the key that replaces a rotated one. Otherwise it is nil.
+	To *audit.Resource
+}
+
+const (
+	// maxTargets is the number of tables that a transaction may have.
+	maxTargets = 1000
+	// maxDeniedTargets and maxDeniedBody limit the records and the memory for a principal without rights.
+	maxDeniedTargets = 16
+	maxDeniedBody    = 64 << 10
+)
+
+// Target returns the object of a change. The handler adds what only the result tells, such as the id
+// of a new key.
+func (c *Call) Target() *Target { return &c.allTargets()[0] }
+
+// allTargets returns the objects of a change; there is at least one.
+func (c *Call) allTargets() []Target {
+	if c.targets == nil {
+		c.findTargets()
+	}
+	return c.targets
+}
+
+// findTargets sets the objects of a change, from the parts of the request that have been read.
+func (c *Call) findTargets() {
+	var found []Target
+	if c.Route.Targets != nil {
+		found = c.Route.Targets(c)
+	}
+	if len(found) == 0 {
+		found = []Target{{Object: c.AuditResource(c.Route.Resource(c))}}
+	}
+	c.targets = found[:min(len(found), maxTargets)]
+}
+
+// readDeniedBody reads the small body of a denied change, because it may name the object.
+func (c *Call) readDeniedBody() {
+	r := c.Request
+	if !c.Route.Body || c.Route.Targets == nil || c.Body != nil || r.ContentLength <= 0 || r.ContentLength > maxDeniedBody || r.Header.Get("Expect") != "" {
+		return
+	}
+	body := make([]byte, r.ContentLength)
+	if _, err := io.ReadFull(r.Body, body); err == nil {
+		c.Body = body
+		c.findTargets()
+	}
+}
+
+// targetFor returns the object of a change for which a right on a resource is checked.
+func (c *Call) targetFor(r authz.Resource) *Target {
+	targets := c.allTargets()
+	i := slices.IndexFunc(targets, func(t Target) bool {
+		return (r.Name == "" || r.Name == t.Object.Name) && slices.Equal(r.Namespace, t.Object.Namespace)
+	})
+	return &targets[max(i, 0)]
+}
+
+// NameInBody returns the field "name" of the body, or "" if there is none.
+func (c *Call) NameInBody() string {
+	var body struct{ Name string }
+	if jsonbody.Decode(c.Body, &body) != nil {
+		return ""
+	}
+	return body.Name
+}
+
+// AuditResource returns a resource as the audit log names it: always with its warehouse, also if the
+// request has left out the default one.
+func (c *Call) AuditResource(r authz.Resource) audit.Resource {
+	if r.Warehouse == "" && r.Kind != authz.KindCluster && r.Kind != authz.KindPolicySet && c.server.opts.DefaultWarehouse != nil {
+		r.Warehouse = c.server.opts.DefaultWarehouse()
+	}
+	return audit.Resource{Kind: string(r.Kind), Warehouse: r.Warehouse, Namespace: r.Namespace, Name: r.Name}
+}

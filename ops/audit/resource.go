@@ -1,0 +1,57 @@
+package audit
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Resource is the resource of an action or the object of a change, with its names kept separate.
+type Resource struct {
+	// Kind is a kind of resource that policies know, such as Table, or one of the constants below.
+	Kind      string   `json:"kind"`
+	Warehouse string   `json:"warehouse,omitempty"`
+	Namespace []string `json:"namespace,omitempty"`
+	Name      string   `json:"name,omitempty"`
+	// ID identifies an object that has no unique name, such as an API key.
+	ID string `json:"id,omitempty"`
+}
+
+// The kinds of objects that policies don't know.
+const (
+	KindKey       = "Key"
+	KindNode      = "Node"
+	KindGossipKey = "GossipKey"
+	KindDataKey   = "DataKey"
+	KindBackup    = "Backup"
+	KindTask      = "Task"
+)
+
+// Path returns the levels of the namespace and the name.
+func (r *Resource) Path() []string {
+	if r.Name == "" {
+		return r.Namespace
+	}
+	return append(slices.Clip(r.Namespace), r.Name)
+}
+
+// Describe returns the kind and the names of the resource for people. Path is the written form of its Path.
+func (r *Resource) Describe(path string) string {
+	kind := cmp.Or(kindWords[r.Kind], strings.ToLower(r.Kind))
+	name := cmp.Or(path, r.Warehouse)
+	switch {
+	case r.Name == "" && path != "" && r.Kind != "Namespace": // the request's body was not read
+		name = "in " + path
+	case name != "" && r.ID != "":
+		name += " (" + r.ID + ")"
+	}
+	return strings.TrimSpace(kind + " " + cmp.Or(name, r.ID))
+}
+
+var kindWords = map[string]string{"PolicySet": "policies", KindGossipKey: "gossip key", KindDataKey: "data key"}
+
+// isWithin reports whether the resource is at or below the given levels, or has them as its id.
+func (r *Resource) isWithin(levels []string) bool {
+	path := r.Path()
+	return len(path) >= len(levels) && slices.Equal(path[:len(levels)], levels) || r.ID != "" && slices.Equal(levels, []string{r.ID})
+}
