@@ -18,7 +18,7 @@ import (
 const (
 	auditPath = "/ui/audit"
 	auditAPI  = "/management/v1/audit"
-	// recordsPerPage is how many records a page has at least, if that many requests find them. The nodes
+	// recordsPerPage is how many records a page has, if that many requests find them. The nodes
 	// search a part of their files for each request, so some find nothing.
 	recordsPerPage, searches = 50, 10
 	// followedAge is the age of the oldest record on a page that refreshes itself. It keeps the search short.
@@ -37,21 +37,35 @@ func (c *console) audit(r *request) (templ.Component, error) {
 	if err != nil {
 		return auditPage(r, &management.AuditList{}, err.Error()), nil
 	}
+	list, err := r.auditRecords(query)
+	if err != nil {
+		text, err := refused(err)
+		return auditPage(r, &management.AuditList{}, text), err
+	}
+	return auditPage(r, list, ""), nil
+}
+
+// auditRecords searches the audit log until it has found a page of records, or has used up its requests.
+func (r *request) auditRecords(query url.Values) (*management.AuditList, error) {
+	size, err := strconv.Atoi(query.Get("page_size"))
+	if err != nil {
+		return nil, err
+	}
 	list := &management.AuditList{}
 	for range searches {
 		page := &management.AuditList{}
 		if err := r.api.Get(r.Context(), auditAPI, query, page); err != nil {
-			text, err := refused(err)
-			return auditPage(r, list, text), err
+			return nil, err
 		}
-		page.Records = append(list.Records, page.Records...)
+		page.Records, page.Warnings = append(list.Records, page.Records...), append(list.Warnings, page.Warnings...)
 		list = page
-		if list.NextPageToken == "" || len(list.Records) >= recordsPerPage {
+		if list.NextPageToken == "" || len(list.Records) >= size {
 			break
 		}
 		query.Set("page_token", list.NextPageToken)
+		query.Set("page_size", strconv.Itoa(size-len(list.Records)))
 	}
-	return auditPage(r, list, ""), nil
+	return list, nil
 }
 
 // auditQuery returns the query of the API for the parameters of the page's address.
