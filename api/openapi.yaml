@@ -625,6 +625,35 @@ paths:
         "406": { $ref: "#/components/responses/notAcceptable" }
         "500": { $ref: "#/components/responses/failed" }
         "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/whoami:
+    get:
+      tags: [keys]
+      operationId: whoami
+      summary: Show the caller and its rights
+      description: Needs no right and no leader. The node answers from its own state, and records no denials in the audit log.
+      parameters:
+        - name: warehouse
+          in: query
+          description: The warehouse to list the rights on. Without it, the default one.
+          schema: { type: string }
+        - name: name
+          in: query
+          description: A namespace, table or view to list the rights on, with its levels separated by `%1F`.
+          schema: { type: string }
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: The caller.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Caller" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
   /management/v1/tasks:
     get:
       tags: [tasks]
@@ -2901,6 +2930,25 @@ components:
           description: |
             True if only names were searched, because the catalog is too large for the node's memory.
         next_page_token: { type: string, description: Token of the next page. Missing on the last page. }
+    Caller:
+      type: object
+      required: [id, name, groups, authentication, on_cluster, on_warehouse, on_levels]
+      additionalProperties: false
+      properties:
+        id: { type: string, description: The id by which policies name the caller. }
+        name: { type: string }
+        tenant: { type: string, description: Missing if the caller has none. }
+        groups: { type: array, items: { type: string } }
+        authentication: { type: string, enum: [none, key, token, oidc, certificate] }
+        warehouse: { type: string, description: Missing if it does not exist or the caller may not see it. }
+        on_cluster: { type: array, items: { type: string }, description: The allowed actions on the cluster and its policies. }
+        on_warehouse: { type: array, items: { type: string }, description: The allowed actions on the warehouse and its policies. }
+        on_levels:
+          type: array
+          description: |
+            For each level of `name`, the allowed actions on the namespace, table or view there. `LoadTable` is missing if policies
+            hide rows or columns of the table.
+          items: { type: array, items: { type: string } }
     ChangeLabels:
       type: object
       additionalProperties: false

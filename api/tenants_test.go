@@ -197,6 +197,7 @@ var perTenant = map[string]string{
 	"GET /v1/config":                "TestTenantsListTheirOwn",
 	"GET /management/v1/warehouses": "TestTenantsListTheirOwn",
 	"GET /management/v1/search":     "TestTenantsListTheirOwn",
+	"GET /management/v1/whoami":     "TestTenantsListTheirOwn",
 	"GET /management/v1/labels":     "TestTenantsManageTheirOwn",
 	"PATCH /management/v1/labels":   "TestTenantsManageTheirOwn",
 	"DELETE /management/v1/labels":  "TestTenantsManageTheirOwn",
@@ -503,6 +504,15 @@ func TestTenantsListTheirOwn(t *testing.T) {
 			got := s.ask(me, "GET", "/management/v1/search?q="+text, "").Want(t, s, 200).Body.String()
 			if strings.Contains(got, `{"kind":`) != hits || strings.Contains(got, otherThan(me)) {
 				t.Errorf("%s searches for %s: %s", me, text, got)
+			}
+		}
+		for _, pair := range pairs(me) {
+			var rights [2]string
+			for i, p := range pair {
+				rights[i] = s.ask(me, "GET", s.fill(p, me).Replace("/management/v1/whoami?warehouse=WH&name=NS%1Ft"), "").Want(t, s, 200).Body.String()
+			}
+			if rights[0] != rights[1] {
+				t.Errorf("%s has the rights %s in %v, but %s in %v", me, rights[0], pair[0], rights[1], pair[1])
 			}
 		}
 		s.ask(me, "GET", "/v1/config?warehouse=default", "").Want(t, s, 200)

@@ -45,6 +45,9 @@ type inProcess struct {
 	requestID string
 }
 
+// localReadKey marks the context of a request that this node answers from its own state.
+type localReadKey struct{}
+
 // RoundTrip implements http.RoundTripper.
 func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
@@ -56,6 +59,9 @@ func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 		if values := t.page.Header.Values(name); len(values) > 0 {
 			r.Header[name] = values
 		}
+	}
+	if r.Context().Value(localReadKey{}) != nil {
+		r.Header.Set(serve.ConsistencyHeader, "stale")
 	}
 	r.Header.Set("X-Request-Id", t.requestID)
 	if principal := viewedAs(t.page); principal != nil && strings.HasPrefix(t.page.URL.Path, catalogPath) {

@@ -15,6 +15,8 @@ type change struct {
 	// ask is the question, with the subject's id. Done is shown afterwards.
 	button, ask, done string
 	consequences      []string
+	// dangerous is true if the change destroys something or locks somebody out.
+	dangerous bool
 	// request returns the path and the body of the request to the API.
 	request func(id string) (path string, body any)
 	// show sends the request and returns the page with its result. It is nil if the browser returns to page.

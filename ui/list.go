@@ -1,6 +1,39 @@
 package ui
 
-import "maps"
+import (
+	"context"
+	"html"
+	"io"
+	"maps"
+	"regexp"
+	"strings"
+
+	"github.com/a-h/templ"
+)
+
+var rowOrCell = regexp.MustCompile(`<t[rhd]\b`)
+
+// withColumnNames adds the name of its column to each cell of its children. A phone shows it in
+// place of the table's head.
+func withColumnNames(columns []string) templ.Component {
+	return templ.ComponentFunc(func(ctx context.Context, w io.Writer) error {
+		var rows strings.Builder
+		if err := templ.GetChildren(ctx).Render(templ.ClearChildren(ctx), &rows); err != nil {
+			return err
+		}
+		column := 0
+		_, err := io.WriteString(w, rowOrCell.ReplaceAllStringFunc(rows.String(), func(tag string) string {
+			if column++; tag == "<tr" {
+				column = 0
+			}
+			if tag != "<td" || column > len(columns) {
+				return tag
+			}
+			return tag + ` data-column="` + html.EscapeString(strings.TrimPrefix(columns[column-1], "#")) + `"`
+		}))
+		return err
+	})
+}
 
 // with returns the address of this page with other parameters, given as names and values. Empty
 // parameters and the message about a change are left out.

@@ -164,13 +164,13 @@ func TestWarehousePages(t *testing.T) {
 	a.refusals = map[string]string{"PATCH /management/v1/warehouses/lake": "CommitFailedException", "POST /management/v1/warehouses": "WarehouseRefusedException"}
 	wantText(t, post(t, a, "/ui/warehouses/settings?name=lake", form), http.StatusOK, "refused &lt;b&gt;")
 
-	form = url.Values{"name": {"team"}, "root": {" s3://x "}, "access_key_id": {"AK"}, "secret_access_key": {"hidden"}}
+	form = url.Values{"name": {"team"}, "root": {" s3://x "}, "access_key_id": {"AK"}, "secret_access_key": {"s3cr3t"}}
 	refused := post(t, a, "/ui/warehouses/new", form)
 	wantText(t, refused, http.StatusOK, "refused &lt;b&gt;", `value="team"`, `value="AK"`)
-	if strings.Contains(refused.Body.String(), "hidden") {
+	if strings.Contains(refused.Body.String(), "s3cr3t") {
 		t.Error("the form shows the secret key again")
 	}
 	a.refusals, a.answers["POST /management/v1/warehouses"] = nil, `{}`
 	wantSeeOther(t, post(t, a, "/ui/warehouses/new", form), "/ui/warehouses/settings?name=team")
-	wantSent(t, a, "POST", `{"name":"team","root":"s3://x","credentials":{"access_key_id":"AK","secret_access_key":"hidden"}}`)
+	wantSent(t, a, "POST", `{"name":"team","root":"s3://x","credentials":{"access_key_id":"AK","secret_access_key":"s3cr3t"}}`)
 }

@@ -5,6 +5,7 @@ import (
 	"embed"
 	"encoding/hex"
 	"net/http"
+	"strings"
 	"sync"
 )
 
@@ -28,6 +29,17 @@ var fileVersions = sync.OnceValue(func() map[string]string {
 // staticLink returns an address of a file that changes with its content. Browsers keep the file, so
 // they need no further request before they paint a page.
 func staticLink(name string) string { return staticPath + name + "?v=" + fileVersions()[name] }
+
+// styleSheets returns the names of all style sheets, the common one first.
+var styleSheets = sync.OnceValue(func() []string {
+	names := []string{"style.css"}
+	for _, name := range sorted(fileVersions()) {
+		if strings.HasSuffix(name, ".css") && name != names[0] {
+			names = append(names, name)
+		}
+	}
+	return names
+})
 
 // static answers with one of the console's own files. They hold no data, so the page of another
 // node may request one to see whether this node answers.

@@ -42,7 +42,8 @@ func New(opts Options) func(api http.Handler) http.Handler {
 	return func(api http.Handler) http.Handler {
 		c := &console{opts, api}
 		mux := http.NewServeMux()
-		mux.HandleFunc("GET "+homePath+"{$}", c.page(c.cluster))
+		mux.HandleFunc("GET "+homePath+"{$}", c.page(c.home))
+		mux.HandleFunc("GET "+accountPath, c.page(c.account))
 		mux.HandleFunc("GET "+signInPath, c.showSignIn)
 		mux.HandleFunc("POST "+signInPath, c.signIn)
 		mux.HandleFunc("POST "+signOutPath, c.signOut)
@@ -108,6 +109,9 @@ type request struct {
 	header http.Header // of the answer
 	// signedIn is true if there is a key to forget.
 	signedIn bool
+	// rights and warehouses are answers of the API that the page has got so far.
+	rights     []*rights
+	warehouses []string
 }
 
 // redirect is an error that sends the browser to another page.
@@ -116,12 +120,6 @@ type redirect string
 func (r redirect) Error() string { return "see " + string(r) }
 
 var errNoPage = errors.New("There is no page at this address.") //nolint:staticcheck // shown as a sentence
-
-// pages are the pages in the navigation.
-var pages = []struct{ name, path string }{
-	{"Cluster", clusterPath}, {"Catalog", catalogPath}, {"Warehouses", warehousesPath}, {"Policies", policiesPath}, {"Keys", keysPath},
-	{"Audit", auditPath}, {"Backups", backupsPath}, {"Tasks", tasksPath}, {"Connect", connectPath},
-}
 
 // page returns the handler of a page for signed-in users.
 func (c *console) page(handle func(*request) (templ.Component, error)) http.HandlerFunc {
@@ -133,15 +131,17 @@ func (c *console) page(handle func(*request) (templ.Component, error)) http.Hand
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
 		page := &request{Request: r, console: c, header: w.Header(), signedIn: key != ""}
-		if tooLarge := (*http.MaxBytesError)(nil); errors.As(r.ParseForm(), &tooLarge) {
+		unparsed := r.ParseForm()
+		var err error
+		if page.api, err = c.client(w, r, key); err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+			return
+		}
+		if tooLarge := (*http.MaxBytesError)(nil); errors.As(unparsed, &tooLarge) {
 			c.render(w, r, http.StatusRequestEntityTooLarge, problem(page, errTooLarge))
 			return
 		}
-		var body templ.Component
-		var err error
-		if page.api, err = c.client(w, r, key); err == nil {
-			body, err = handle(page)
-		}
+		body, err := handle(page)
 		var to redirect
 		switch {
 		case err == nil:
@@ -213,7 +213,8 @@ func (p *pageWriter) send() {
 		p.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		p.w.WriteHeader(p.status)
 	}
-	_, _ = p.WriteTo(p.w) // the browser may be gone
+	_, _ = p.w.Write(showControls(p.Bytes())) // the browser may be gone
+	p.Reset()
 }
 
 // sendNow sends the page so far, so that the browser paints it while the rest is rendered.

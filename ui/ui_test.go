@@ -1,15 +1,21 @@
 package ui_test
 
 import (
+	"bytes"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/ui"
 )
 
@@ -25,7 +31,10 @@ type api struct {
 }
 
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	a.asked = append(a.asked, r)
+	// The frame of each page reads from the node's own state, as does the sign-in.
+	if r.Header.Get("Floeberg-Consistency") != "stale" || r.URL.Path == "/v1/config" {
+		a.asked = append(a.asked, r)
+	}
 	body, known := a.answers[r.Method+" "+r.URL.EscapedPath()]
 	switch {
 	case r.Header.Get("Authorization") != "Bearer "+a.key:
@@ -53,7 +62,18 @@ func newAPI() *api {
 	return &api{key: key, answers: map[string]string{
 		"GET /v1/config":             `{"overrides":{"prefix":"default"}}`,
 		"GET /management/v1/cluster": status,
+		whoami:                       caller(cedar.Actions()...),
 	}}
+}
+
+const whoami = "GET /management/v1/whoami"
+
+// caller returns the API's answer about a user who may do some actions everywhere.
+func caller(actions ...authz.Action) string {
+	body, _ := json.Marshal(management.Caller{
+		ID: "id-ann", Name: "ann", Warehouse: "default", OnCluster: actions, OnWarehouse: actions, OnLevels: [][]authz.Action{actions, actions, actions},
+	})
+	return string(body)
 }
 
 type visit struct {
@@ -100,8 +120,12 @@ func (v visit) send(t *testing.T, a *api, opts ui.Options) *httptest.ResponseRec
 	if w.Body.Len() > 100_000 {
 		t.Errorf("%s has %d bytes", v.path, w.Body.Len())
 	}
+	w.Body = bytes.NewBuffer(columnName.ReplaceAll(w.Body.Bytes(), nil))
 	return w
 }
+
+// columnName is in each cell of a list, for phones. Tests compare cells without it.
+var columnName = regexp.MustCompile(` data-column="[^"]*"`)
 
 var withKeys = ui.Options{SignIn: true}
 
@@ -201,6 +225,7 @@ func TestMissingRight(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
 	delete(a.answers, "GET /management/v1/cluster")
+	a.answers[whoami] = caller(authz.ActionGetConfig)
 	wantText(t, visit{path: "/ui/cluster", key: key}.of(t, a, withKeys), http.StatusForbidden,
 		"Your key has no right to this", "no right to &lt;b&gt;this&lt;/b&gt;", "Sign out")
 	wantSeeOther(t, visit{path: "/ui/", key: key}.of(t, a, withKeys), "/ui/catalog")
@@ -294,6 +319,7 @@ func TestConnectPage(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
 	a.answers["GET /v1/config"] = `{"overrides":{"prefix":"lake"}}`
+	a.answers[whoami] = strings.Replace(a.answers[whoami], "default", "lake", 1)
 	w := visit{path: "https://example.com/ui/connect", key: key}.of(t, a, withKeys)
 	wantText(t, w, http.StatusOK, "from pyiceberg.catalog", "spark.sql.catalog.floeberg.uri=https://example.com\n", "rest-catalog.warehouse=lake\n", "ATTACH &#39;lake&#39;",
 		"&#39;warehouse&#39; = &#39;lake&#39;", "DataLakeCatalog(&#39;https://example.com/v1&#39;)")

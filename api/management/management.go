@@ -23,6 +23,8 @@ import (
 
 // Catalog has the use cases of the catalog that operators need.
 type Catalog interface {
+	// Warehouse returns a warehouse, or the default one for "".
+	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
 	// LoadTable returns a table.
 	LoadTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
 	// VerifyTable compares a table's metadata with its metadata file.
@@ -75,7 +77,7 @@ func Routes(opts Options) ([]serve.Route, error) {
 	}
 	a := &api{opts}
 	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), []serve.Route{
-		a.searchRoute(),
+		a.searchRoute(), a.callerRoute(),
 		{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Handle: a.verifyTable, Store: true},
 		{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},
 		{Method: http.MethodGet, Path: pathTable + "/folders", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.listFolders},

@@ -200,3 +200,10 @@ func supportsRestrictions(h http.Header) bool {
 	}
 	return false
 }
+
+// Restricted reports whether policies hide rows or columns of a table from the principal. Unlike
+// Reading it records no denial in the audit log.
+func (c *Call) Restricted(ctx context.Context, table authz.Resource) bool {
+	set, _, err := c.restrictions(ctx, table)
+	return err != nil || len(set) > 0
+}

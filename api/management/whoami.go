@@ -1,0 +1,107 @@
+package management
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Caller is the principal of a request, with the actions that it may do.
+type Caller struct {
+	ID             string   `json:"id"`
+	Name           string   `json:"name"`
+	Tenant         string   `json:"tenant,omitempty"`
+	Groups         []string `json:"groups"`
+	Authentication string   `json:"authentication"`
+	// Warehouse is the one that the query names, or the default one. It is "" if the caller may not see it.
+	Warehouse string `json:"warehouse,omitempty"`
+	// OnCluster and OnWarehouse include the actions on their policies.
+	OnCluster   []authz.Action `json:"on_cluster"`
+	OnWarehouse []authz.Action `json:"on_warehouse"`
+	// OnLevels has an entry for each level of the query's name: the actions on the namespace, table or view there.
+	OnLevels [][]authz.Action `json:"on_levels"`
+}
+
+// maxLevels limits the decisions of one request. No name in a catalog is that deep.
+const maxLevels = 32
+
+// callerRoute needs no right and no leader, and leaves no denials in the audit log.
+func (a *api) callerRoute() serve.Route {
+	return serve.Route{
+		Method: http.MethodGet, Path: pathRoot + "/whoami", Action: authz.ActionGetConfig, Resource: onCluster, ByBody: true, Operates: true,
+		Query: []string{warehouseQuery, "name"}, Handle: a.showCaller,
+	}
+}
+
+// localState is the state that also decides about the rights.
+var localState = ledger.Read{Consistency: cluster.Stale}
+
+func (a *api) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	name := serve.SplitNamespace(c.Query.Get("name"))
+	if len(name) > maxLevels || slices.Contains(name, "") {
+		return nil, serve.BadRequest("Invalid query: name must have at most %d levels, and no empty one", maxLevels)
+	}
+	p := c.Principal
+	out := Caller{
+		ID: p.ID, Name: p.Name, Tenant: p.Tenant, Groups: append([]string{}, p.Groups...), Authentication: string(p.Proof),
+		OnCluster:   allowedActions(ctx, c, onCluster(c), authz.Resource{Kind: authz.KindPolicySet}),
+		OnWarehouse: []authz.Action{}, OnLevels: [][]authz.Action{},
+	}
+	// A warehouse that does not exist gives no rights, so that it looks like a hidden one.
+	wh, err := a.Catalog.Warehouse(ctx, localState, c.Query.Get(warehouseQuery))
+	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
+		return serve.JSON(0, out)
+	}
+	if err != nil {
+		return nil, err
+	}
+	warehouse, policies := warehouseNamed(wh.Name), authz.Resource{Kind: authz.KindPolicySet, Warehouse: wh.Name}
+	if !c.Sees(ctx, authz.ActionGetConfig, warehouse) && !c.Sees(ctx, authz.ActionShowWarehouse, warehouse) && !c.Sees(ctx, authz.ActionShowPolicies, policies) {
+		return serve.JSON(0, out)
+	}
+	out.Warehouse, out.OnWarehouse = wh.Name, allowedActions(ctx, c, warehouse, policies)
+	for i := range name {
+		out.OnLevels = append(out.OnLevels, a.actionsOnName(ctx, c, wh.Name, name[:i+1]))
+	}
+	return serve.JSON(0, out)
+}
+
+// actionsOnName returns the allowed actions on the namespace with a name, and on the table or view with that name.
+func (a *api) actionsOnName(ctx context.Context, c *serve.Call, warehouse string, name []string) []authz.Action {
+	actions := allowedActions(ctx, c, authz.Resource{Kind: authz.KindNamespace, Warehouse: warehouse, Namespace: name})
+	id := catalog.Identifier{Namespace: name[:len(name)-1], Name: name[len(name)-1]}
+	for _, one := range []struct {
+		kind authz.Kind
+		load authz.Action
+	}{{authz.KindTable, authz.ActionLoadTable}, {authz.KindView, authz.ActionLoadView}} {
+		entry := authz.Resource{Kind: one.kind, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name}
+		// Rights can depend on labels, so those on a hidden table would differ from those on a missing one.
+		if _, err := a.Catalog.Labels(ctx, localState, warehouse, id, one.kind == authz.KindView); err != nil || !c.Sees(ctx, one.load, entry) {
+			continue
+		}
+		actions = append(actions, allowedActions(ctx, c, entry)...)
+		if one.kind == authz.KindTable && c.Restricted(ctx, entry) {
+			actions = slices.DeleteFunc(actions, func(action authz.Action) bool { return action == authz.ActionLoadTable })
+		}
+	}
+	return actions
+}
+
+func allowedActions(ctx context.Context, c *serve.Call, resources ...authz.Resource) []authz.Action {
+	allowed := []authz.Action{}
+	for _, resource := range resources {
+		for _, action := range cedar.ActionsOn(resource.Kind) {
+			if c.Sees(ctx, action, resource) {
+				allowed = append(allowed, action)
+			}
+		}
+	}
+	return allowed
+}

@@ -1,0 +1,193 @@
+package ui
+
+import (
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+)
+
+// destination is a page in the navigation.
+type destination struct {
+	name, path string
+	// action is the right that the page needs: on the cluster, or for GetConfig on a warehouse.
+	action authz.Action
+}
+
+var destinations = []destination{
+	{"Cluster", clusterPath, authz.ActionShowCluster},
+	{"Catalog", catalogPath, authz.ActionGetConfig},
+	{"Connect", connectPath, authz.ActionGetConfig},
+	{"Warehouses", warehousesPath, authz.ActionListWarehouses},
+	{"Audit", auditPath, authz.ActionReadAudit},
+	{"Policies", policiesPath, authz.ActionShowPolicies},
+	{"Keys", keysPath, authz.ActionListKeys},
+	{"Backups", backupsPath, authz.ActionListBackups},
+	{"Tasks", tasksPath, authz.ActionListTasks},
+}
+
+// navigation returns the pages that the user may open.
+func (r *request) navigation() (pages []tab) {
+	for _, d := range destinations {
+		page := tab{name: d.name, link: d.path, current: strings.HasPrefix(r.URL.Path, d.path) || r.URL.Path == homePath && d.path == clusterPath}
+		allowed := r.may(d.action)
+		if d.action == authz.ActionGetConfig {
+			warehouse := r.openWarehouse()
+			if allowed = warehouse != ""; r.here().warehouse != "" || warehouse != r.rightsAt(r.here()).caller.Warehouse {
+				page.link = place{warehouse: warehouse}.link(d.path, nil)
+			}
+		}
+		if allowed {
+			pages = append(pages, page)
+		}
+	}
+	return pages
+}
+
+// home shows the cluster, or else leads to the first page that the user may open.
+func (c *console) home(r *request) (templ.Component, error) {
+	if r.may(authz.ActionShowCluster) {
+		return c.cluster(r)
+	}
+	if pages := r.navigation(); len(pages) > 0 {
+		return nil, redirect(pages[0].link)
+	}
+	return nil, redirect(accountPath)
+}
+
+// treeWidth limits the warehouses in the tree, and the namespaces of each level. Treesize limits all levels together.
+const treeWidth, treeSize = 25, 75
+
+// otherWarehouses returns the first warehouses that the user may list.
+func (r *request) otherWarehouses() []string {
+	if r.warehouses == nil {
+		r.warehouses = []string{}
+		list := &management.WarehouseList{}
+		if r.may(authz.ActionListWarehouses) && r.getLocal(warehousesAPI, url.Values{"page_size": {strconv.Itoa(treeWidth)}}, list) == nil {
+			for _, w := range list.Warehouses {
+				r.warehouses = append(r.warehouses, w.Name)
+			}
+		}
+	}
+	return r.warehouses
+}
+
+// openWarehouse returns the warehouse of the page, the default one, or the first that the user may
+// list. It returns "" if the user may use none of these.
+func (r *request) openWarehouse() string {
+	for _, at := range []place{{warehouse: r.here().warehouse}, {}} {
+		if r.mayAt(authz.ActionGetConfig, at) {
+			return r.rightsAt(at).caller.Warehouse
+		}
+	}
+	if others := r.otherWarehouses(); len(others) > 0 && r.mayAt(authz.ActionGetConfig, place{warehouse: others[0]}) {
+		return others[0]
+	}
+	return ""
+}
+
+// branch is an entry of the tree beside a page. Only the branches that lead to the page's place are open.
+type branch struct {
+	// icon is "warehouse", "namespace", "table" or "view". Link is "" if the user may not open the entry.
+	icon, name, link string
+	current          bool
+	children         []branch
+	// more is the address of the page with all children, if some are left out.
+	more string
+}
+
+// tree returns the warehouses, with the namespaces on the way to the page's place.
+func (r *request) tree() (roots []branch) {
+	at := place{warehouse: r.openWarehouse()}
+	if at.warehouse == "" {
+		return nil
+	}
+	if at.warehouse == r.rightsAt(r.here()).caller.Warehouse && strings.HasPrefix(r.URL.Path, catalogPath) {
+		at.name = r.here().name
+	}
+	return branches(r.otherWarehouses(), r.openBranch(at, 0, treeSize), func(name string) branch {
+		return branch{icon: "warehouse", name: name, link: place{warehouse: name}.link(catalogPath, nil)}
+	})
+}
+
+// branches returns closed branches for sorted names, and the open one among them or after them.
+func branches(names []string, open branch, closed func(name string) branch) (all []branch) {
+	for _, name := range names {
+		if name == open.name {
+			all, open.name = append(all, open), ""
+		} else {
+			all = append(all, closed(name))
+		}
+	}
+	if open.name != "" {
+		all = append(all, open)
+	}
+	return all
+}
+
+// openBranch returns the branch for the first levels of a place, with at most room namespaces below it.
+func (r *request) openBranch(to place, levels, room int) branch {
+	at := place{warehouse: to.warehouse, name: to.name[:levels]}
+	b := branch{icon: "namespace", name: titleOf(at), current: levels == len(to.name) && strings.HasPrefix(r.URL.Path, catalogPath) && r.URL.Path != searchPath}
+	if kind := r.kind(); b.current && levels > 1 && kind != client.KindNamespace {
+		b.icon = string(kind)
+		if r.mayAt(kinds[kind].load, at) {
+			b.link = at.link(kinds[kind].path, at.name)
+		}
+		return b
+	}
+	if levels == 0 {
+		b.icon = "warehouse"
+	}
+	if r.mayOpen(at) {
+		b.link = at.link(catalogPath, at.name)
+	}
+	names, more := r.children(at, min(room, treeWidth))
+	if more {
+		b.more = b.link
+	}
+	var open branch
+	if levels < len(to.name) {
+		open = r.openBranch(to, levels+1, room-len(names))
+	}
+	closed := func(name string) branch {
+		return branch{icon: "namespace", name: name, link: at.link(catalogPath, append(at.name[:levels:levels], name))}
+	}
+	if open.icon == "table" || open.icon == "view" { // a namespace can have the same name
+		b.children = append(branches(names, branch{}, closed), open)
+	} else {
+		b.children = branches(names, open, closed)
+	}
+	return b
+}
+
+// mayOpen reports whether the user may open the page of a warehouse or a namespace.
+func (r *request) mayOpen(at place) bool {
+	return r.mayAt(authz.ActionGetConfig, place{warehouse: at.warehouse}) && (len(at.name) == 0 || r.mayAt(authz.ActionLoadNamespace, at))
+}
+
+// children returns the first namespaces in a place, and whether there are more. It returns none
+// after an error: the page itself reports the errors that matter.
+func (r *request) children(at place, limit int) (names []string, more bool) {
+	if limit < 1 || !r.mayAt(authz.ActionListNamespaces, at) {
+		return nil, false
+	}
+	var page struct {
+		Namespaces [][]string
+		Next       string `json:"next-page-token"`
+	}
+	query := url.Values{"pageToken": {""}, "pageSize": {strconv.Itoa(limit)}, "parent": {strings.Join(at.name, serve.Separator)}}
+	if r.getLocal("/v1/"+client.Segment(at.warehouse)+"/namespaces", query, &page) != nil {
+		return nil, false
+	}
+	for _, name := range page.Namespaces {
+		names = append(names, name[len(name)-1])
+	}
+	return names, page.Next != ""
+}

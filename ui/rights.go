@@ -1,0 +1,84 @@
+package ui
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+)
+
+const accountPath = "/ui/account"
+
+// rights is the API's answer about the user's rights at a place and above it.
+type rights struct {
+	at     place
+	caller management.Caller
+	err    error
+}
+
+// here returns the place that the address of the page names.
+func (r *request) here() place {
+	query := r.URL.Query()
+	return place{warehouse: query.Get("warehouse"), name: query["in"]}
+}
+
+// rightsAt asks the API for the user's rights, unless an earlier answer for this page covers the place.
+func (r *request) rightsAt(at place) *rights {
+	for _, known := range r.rights {
+		if (at.warehouse == known.at.warehouse || at.warehouse != "" && at.warehouse == known.caller.Warehouse) && within(known.at.name, at.name) {
+			return known
+		}
+	}
+	asked := &rights{at: at}
+	query := url.Values{"warehouse": {at.warehouse}, "name": {strings.Join(at.name, serve.Separator)}}
+	asked.err = r.getLocal("/management/v1/whoami", query, &asked.caller)
+	r.rights = append(r.rights, asked)
+	return asked
+}
+
+// within reports whether a name is another one or lies below it.
+func within(name, above client.Name) bool {
+	return len(above) <= len(name) && slices.Equal(name[:len(above)], above)
+}
+
+// getLocal reads from this node's own state, so that the frame of a page needs no leader.
+func (r *request) getLocal(path string, query url.Values, into any) error {
+	ctx, cancel := context.WithTimeout(context.WithValue(r.Context(), localReadKey{}, true), readTimeout)
+	defer cancel()
+	return r.api.Get(ctx, path, query, into)
+}
+
+// may reports whether to offer the user an action on the cluster or its policies. If the rights are
+// unknown, it returns true: the API decides in any case.
+func (r *request) may(action authz.Action) bool {
+	known := r.rightsAt(r.here())
+	return known.err != nil || slices.Contains(known.caller.OnCluster, action)
+}
+
+// mayAt is may for an action on a warehouse or its policies, a namespace, a table or a view. Each
+// place that is not the page's own or above it costs a request to the API.
+func (r *request) mayAt(action authz.Action, at place) bool {
+	r.rightsAt(r.here())
+	known := r.rightsAt(at)
+	switch levels := known.caller.OnLevels; {
+	case known.err != nil:
+		return true
+	case len(at.name) == 0:
+		return slices.Contains(known.caller.OnWarehouse, action)
+	default:
+		return len(at.name) <= len(levels) && slices.Contains(levels[len(at.name)-1], action)
+	}
+}
+
+// account shows who the user is.
+func (c *console) account(r *request) (templ.Component, error) {
+	known := r.rightsAt(r.here())
+	return accountPage(r, &known.caller), known.err
+}

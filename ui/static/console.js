@@ -1,0 +1,31 @@
+// The key "/" or Ctrl-K leads to the search.
+document.addEventListener('keydown', (event) => {
+  const search = document.getElementById('q');
+  const modified = event.ctrlKey || event.metaKey;
+  const typing = event.target.closest('input, textarea, select');
+  if (!search || !(modified ? event.key === 'k' : event.key === '/' && !typing)) return;
+  event.preventDefault();
+  search.focus();
+  search.select();
+});
+
+// A button "Copy" copies the element before it.
+document.addEventListener('click', async (event) => {
+  const button = event.target.closest('.copy');
+  if (!button) return;
+  const text = button.previousElementSibling;
+  let copied = true;
+  try {
+    await navigator.clipboard.writeText(text.textContent);
+  } catch {
+    // Pages over plain HTTP have no navigator.clipboard.
+    getSelection().selectAllChildren(text);
+    copied = document.execCommand('copy');
+  }
+  const status = document.getElementById('copied');
+  status.textContent = button.textContent = copied ? 'Copied' : 'Press Ctrl-C';
+  setTimeout(() => {
+    button.textContent = 'Copy';
+    status.textContent = '';
+  }, 2000);
+});
