@@ -48,7 +48,7 @@ var recordedChanges = []struct {
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"decoy","Name":"s",` + oneColumn + `}`, 200, "CreateTable table a.s"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"bad"}`, 400, "CreateTable table a.bad"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{`, 400, "CreateTable table in a"},
-	{"POST /v1/{prefix}/namespaces/{namespace}/register", "", `{"name":"r","metadata-location":"s3://elsewhere/x"}`, 400, "RegisterTable table a.r"},
+	{"POST /v1/{prefix}/namespaces/{namespace}/register", "", `{"name":"r","metadata-location":"s3://elsewhere/x"}`, 403, "RegisterTable table a.r"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables/{table}", "", `{` + noUpdates + `}`, 200, "CommitTable table a.t"},
 	{"POST /v1/{prefix}/transactions/commit", "", `{"table-changes":[{"identifier":{"namespace":["a"],"name":"s"},` + noUpdates + `},
 		{"identifier":{"namespace":["a"],"name":"t"},` + noUpdates + `}]}`, 204, "CommitTable table a.s, CommitTable table a.t"},
@@ -62,7 +62,7 @@ var recordedChanges = []struct {
 	{"DELETE /v1/{prefix}/namespaces/{namespace}/tables/{table}", "", "", 204, "DropTable table a.t"},
 
 	{"POST /v1/{prefix}/namespaces/{namespace}/views", "", `{"name":"w",` + oneColumn + `,` + oneQuery + `}`, 200, "CreateView view a.w"},
-	{"POST /v1/{prefix}/namespaces/{namespace}/register-view", "", `{"name":"r","metadata-location":"s3://elsewhere/x"}`, 400, "RegisterView view a.r"},
+	{"POST /v1/{prefix}/namespaces/{namespace}/register-view", "", `{"name":"r","metadata-location":"s3://elsewhere/x"}`, 403, "RegisterView view a.r"},
 	{"POST /v1/{prefix}/views/rename", "", renaming("w", "v"), 204, "RenameView view a.w to view a.v"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/views/{view}", "", `{` + noUpdates + `}`, 200, "ReplaceView view a.v"},
 	{"DELETE /v1/{prefix}/namespaces/{namespace}/views/{view}", "", "", 204, "DropView view a.v"},
@@ -92,7 +92,7 @@ var recordedChanges = []struct {
 	{"POST /management/v1/secrets/rotate", "?force=x", "", 400, "RotateSecrets data key"},
 	{"POST /management/v1/backups", "", "", 202, "CreateBackup backup[ op@n1]"},
 	{"POST /management/v1/backups/{backup}/verify", "", "", 202, "VerifyBackup backup b1[ (op@n1)]"},
-	{"POST /management/v1/restores", "", `{"snapshot":"b1"}`, 409, "RestoreBackup backup b1"},
+	{"POST /management/v1/restores", "", `{"snapshot":"b1"}`, 406, "RestoreBackup backup b1"},
 	{"POST /management/v1/tasks/{task}/cancel", "", "", 404, "CancelTask task 7"},
 }
 
