@@ -790,7 +790,7 @@ paths:
           headers: *readHeaders
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/PolicyVersion" }
+              schema: { $ref: "#/components/schemas/PolicyChange" }
         "400": { $ref: "#/components/responses/invalid" }
         "401": { $ref: "#/components/responses/unauthorized" }
         "403": { $ref: "#/components/responses/forbidden" }
@@ -947,7 +947,7 @@ paths:
           headers: *readHeaders
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/PolicyVersion" }
+              schema: { $ref: "#/components/schemas/PolicyChange" }
         "400": { $ref: "#/components/responses/invalid" }
         "401": { $ref: "#/components/responses/unauthorized" }
         "403": { $ref: "#/components/responses/forbidden" }
@@ -3084,6 +3084,10 @@ components:
         comment: { type: string }
         rolled_back_to: { type: [integer, "null"], description: The earlier version that this one restored. }
         forced: { type: boolean, description: The change was forced. }
+    PolicyChange:
+      allOf:
+        - $ref: "#/components/schemas/PolicyVersion"
+        - $ref: "#/components/schemas/PolicyWarnings"
     PolicySets:
       type: object
       required: [sets]
@@ -3125,22 +3129,32 @@ components:
       properties:
         text: { type: string }
     PolicyVerdict:
+      allOf:
+        - $ref: "#/components/schemas/PolicyWarnings"
+        - type: object
+          required: [valid, policies, problems, more]
+          properties:
+            valid: { type: boolean }
+            policies: { type: integer, description: Number of policies. 0 if the text is invalid. }
+            problems: { type: array, items: { $ref: "#/components/schemas/PolicyProblem" } }
+            more: { type: integer, description: Number of further problems. }
+    PolicyWarnings:
       type: object
-      required: [valid, policies, problems, more]
+      required: [warnings, unchecked]
       properties:
-        valid: { type: boolean }
-        policies: { type: integer, description: Number of policies. 0 if the text is invalid. }
-        problems:
+        warnings:
           type: array
-          items:
-            type: object
-            required: [policy, line, column, message]
-            properties:
-              policy: { type: [string, "null"], description: Null if the problem concerns the whole text. }
-              line: { type: [integer, "null"] }
-              column: { type: [integer, "null"] }
-              message: { type: string }
-        more: { type: integer, description: Number of further problems. }
+          description: The ids of a valid text that match nothing that the caller may see, with what was probably meant. At most 100.
+          items: { $ref: "#/components/schemas/PolicyProblem" }
+        unchecked: { type: integer, description: "Number of ids that the caller may not look up, or that are too many." }
+    PolicyProblem:
+      type: object
+      required: [policy, line, column, message]
+      properties:
+        policy: { type: [string, "null"], description: Null if the problem concerns the whole text. }
+        line: { type: [integer, "null"] }
+        column: { type: [integer, "null"] }
+        message: { type: string }
     ExplainPolicies:
       type: object
       required: [principal, action, resource]

@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // PolicyVersion is a version of a policy set.
@@ -77,9 +78,23 @@ type PolicyVerdict struct {
 	Problems []PolicyProblem `json:"problems"`
 	// More is the number of further problems.
 	More int `json:"more"`
+	PolicyWarnings
 }
 
-// PolicyProblem is an error in a text.
+// PolicyChange is the version that a change has activated.
+type PolicyChange struct {
+	PolicyVersion
+	PolicyWarnings
+}
+
+// PolicyWarnings are about the ids of a valid text that match nothing.
+type PolicyWarnings struct {
+	Warnings []PolicyProblem `json:"warnings"`
+	// Unchecked is the number of ids that the caller may not look up, or that are too many.
+	Unchecked int `json:"unchecked"`
+}
+
+// PolicyProblem is an error or a warning in a text.
 type PolicyProblem struct {
 	// Policy is null if the problem concerns the whole text, Line and Column if they are unknown.
 	Policy  *string `json:"policy"`
@@ -148,7 +163,11 @@ func (a *api) getPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	return policyReply(a.Policies.Get(ctx, c.Read, scope, number))
+	v, err := a.Policies.Get(ctx, c.Read, scope, number)
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(v.Index, policyTextOf(v))
 }
 
 func (a *api) putPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -168,7 +187,9 @@ func (a *api) putPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	return policyReply(a.Policies.Put(ctx, c.Change(), policyAuthor(c), policy.Put{Scope: scope, Text: *body.Text, Terms: terms}))
+	return a.changePolicies(ctx, c, *body.Text, func() (*policy.Version, error) {
+		return a.Policies.Put(ctx, c.Change(), policyAuthor(c), policy.Put{Scope: scope, Text: *body.Text, Terms: terms})
+	})
 }
 
 func (a *api) rollbackPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -192,7 +213,31 @@ func (a *api) rollbackPolicies(ctx context.Context, c *serve.Call) (*serve.Reply
 	if err != nil {
 		return nil, err
 	}
-	return policyReply(a.Policies.Rollback(ctx, c.Change(), policyAuthor(c), scope, version, terms))
+	text := ""
+	if old, err := a.Policies.Get(ctx, ledger.Read{}, scope, &version); err == nil { // otherwise Rollback has the error
+		text = old.Text
+	}
+	return a.changePolicies(ctx, c, text, func() (*policy.Version, error) {
+		return a.Policies.Rollback(ctx, c.Change(), policyAuthor(c), scope, version, terms)
+	})
+}
+
+// changePolicies makes a change that activates a text, and answers with the warnings about it.
+func (a *api) changePolicies(ctx context.Context, c *serve.Call, text string, change func() (*policy.Version, error)) (*serve.Reply, error) {
+	// The ids are looked up first, because the new policies may hide their entities from the author.
+	verdict, err := a.Policies.Validate(ctx, ledger.Read{}, policyViewer(ctx, c), policyScope(c), text)
+	if err != nil {
+		return nil, err
+	}
+	v, err := change()
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(v.Index, PolicyChange{policyTextOf(v), policyWarningsOf(verdict.Warnings)})
+}
+
+func policyViewer(ctx context.Context, c *serve.Call) policy.Viewer {
+	return policy.Viewer{Principal: c.Principal, May: func(action authz.Action, r authz.Resource) bool { return c.May(ctx, action, r) }}
 }
 
 func (t PolicyTerms) terms(expected *jsonbody.Integer) (policy.Terms, error) {
@@ -222,12 +267,23 @@ func (a *api) validatePolicies(ctx context.Context, c *serve.Call) (*serve.Reply
 	if body.Text == nil {
 		return nil, jsonbody.Fault("text", "is missing")
 	}
-	verdict, err := a.Policies.Validate(ctx, c.Read, scope, *body.Text)
+	verdict, err := a.Policies.Validate(ctx, c.Read, policyViewer(ctx, c), scope, *body.Text)
 	if err != nil {
 		return nil, err
 	}
-	out := PolicyVerdict{Valid: len(verdict.Problems) == 0, Policies: verdict.Policies, Problems: []PolicyProblem{}, More: verdict.More}
-	for _, p := range verdict.Problems {
+	return serve.JSON(verdict.Index, PolicyVerdict{
+		Valid: len(verdict.Problems) == 0, Policies: verdict.Policies, Problems: policyProblemsOf(verdict.Problems), More: verdict.More,
+		PolicyWarnings: policyWarningsOf(verdict.Warnings),
+	})
+}
+
+func policyWarningsOf(w policy.Warnings) PolicyWarnings {
+	return PolicyWarnings{Warnings: policyProblemsOf(w.List), Unchecked: w.Unchecked}
+}
+
+func policyProblemsOf(problems []policy.Problem) []PolicyProblem {
+	out := []PolicyProblem{}
+	for _, p := range problems {
 		shown := PolicyProblem{Policy: optionalText(p.Policy), Message: p.Message}
 		if p.Line > 0 {
 			shown.Line = &p.Line
@@ -235,9 +291,9 @@ func (a *api) validatePolicies(ctx context.Context, c *serve.Call) (*serve.Reply
 		if p.Column > 0 {
 			shown.Column = &p.Column
 		}
-		out.Problems = append(out.Problems, shown)
+		out = append(out, shown)
 	}
-	return serve.JSON(verdict.Index, out)
+	return out
 }
 
 func (a *api) listPolicySets(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -285,13 +341,11 @@ func (a *api) diffPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	return serve.JSON(d.To.Index, PolicyDiff{From: d.From.Number, To: d.To.Number, Diff: d.Diff})
 }
 
-func policyReply(v *policy.Version, err error) (*serve.Reply, error) {
-	if err != nil {
-		return nil, err
-	}
+// policyTextOf returns a version with its text.
+func policyTextOf(v *policy.Version) PolicyVersion {
 	shown := policyVersionOf(v)
 	shown.Text = &v.Text
-	return serve.JSON(v.Index, shown)
+	return shown
 }
 
 func policyVersionsOf(all []*policy.Version) []PolicyVersion {

@@ -208,7 +208,7 @@ func (a *api) loadCredentials(ctx context.Context, c *serve.Call) (*serve.Reply,
 	case f.offer == nil || f.offer.Way != warehouse.DelegateCredentials:
 		return nil, none
 	case f.rights == authz.AccessNone:
-		return nil, authz.ErrDenied
+		return nil, authz.FilesDenied(table, authz.AccessRead)
 	}
 	given, err := a.access(ctx, c, table, t, f)
 	if err == nil && len(given.StorageCredentials) == 0 {

@@ -124,7 +124,7 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 	}
 	// The answer has paths, partition values and bounds, as the table's files do.
 	if granted, err := c.FileAccess(ctx, onTable(c)); err != nil || granted == authz.AccessNone {
-		return nil, nil, cmp.Or(err, authz.ErrDenied)
+		return nil, nil, cmp.Or[error](err, authz.FilesDenied(onTable(c), authz.AccessRead))
 	}
 	t, s, err := a.scan(ctx, c, q, reading)
 	if errors.Is(err, iceberg.ErrInvalid) && c.Read.Consistency != cluster.Linearizable {

@@ -139,7 +139,7 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 	}
 	granted, err := c.FileAccess(ctx, onTable(c))
 	if err == nil && granted != authz.AccessWrite && granted != needed {
-		err = authz.ErrDenied
+		err = authz.FilesDenied(onTable(c), needed)
 	}
 	if err != nil {
 		return nil, err

@@ -47,7 +47,7 @@ func (c *Call) Authorize(ctx context.Context, action authz.Action, resource auth
 	if !ruling.Allowed {
 		c.recordDenial(action, resource, ruling)
 		if ruling.Missing == nil {
-			return authz.ErrDenied
+			return &authz.Denial{Action: action, Resource: resource}
 		}
 		return notFound(*ruling.Missing)
 	}
@@ -65,7 +65,7 @@ func (c *Call) Authorize(ctx context.Context, action authz.Action, resource auth
 func (c *Call) AuthorizeNew(ctx context.Context, action authz.Action, resource authz.Resource) error {
 	err := c.Authorize(ctx, action, resource)
 	if isMissing(err) {
-		return authz.ErrDenied
+		return &authz.Denial{Action: action, Resource: resource}
 	}
 	return err
 }
@@ -85,6 +85,13 @@ func (c *Call) Filter(ctx context.Context, action authz.Action, in authz.Resourc
 func (c *Call) Sees(ctx context.Context, action authz.Action, resource authz.Resource) bool {
 	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
 	return err == nil && ruling.Allowed && c.addEvidence(ruling.Evidence) == nil
+}
+
+// May is like Sees for advice about many resources, such as warnings. The call is not repeated if
+// the right is withdrawn while it runs.
+func (c *Call) May(ctx context.Context, action authz.Action, resource authz.Resource) bool {
+	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
+	return err == nil && ruling.Allowed
 }
 
 // Filtered returns a filter that calls Sees for each entry, for short listings.

@@ -136,7 +136,7 @@ var otherErrors = []struct {
 	{authn.ErrUnauthenticated, errorResponse{status: http.StatusUnauthorized, errorType: "NotAuthorizedException", message: "Not authorized: the API key or token is wrong, expired or revoked; send a valid one as Authorization: Bearer <key> or X-API-Key"}},
 	{authn.ErrUnavailable, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "Credentials can't be verified now; try again", retryAfter: retryUnavailable}},
 	{authn.ErrChanged, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "Rights changed while the request was under way; nothing was changed, try again", retryAfter: retryBusy}},
-	{authz.ErrDenied, errorResponse{status: http.StatusForbidden, errorType: "ForbiddenException", message: "Forbidden: no right to do this"}},
+	{authz.ErrDenied, errorResponse{status: http.StatusForbidden, errorType: "ForbiddenException"}},
 	{errBadRequest, errorResponse{status: http.StatusBadRequest, errorType: "BadRequestException"}},
 	{iceberg.ErrInvalid, errorResponse{status: http.StatusBadRequest, errorType: "BadRequestException"}},
 	{iceberg.ErrUnsupported, errorResponse{status: http.StatusNotAcceptable, errorType: "UnsupportedOperationException"}},

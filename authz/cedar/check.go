@@ -12,6 +12,7 @@ import (
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/base/spelling"
 )
 
 // withoutConditions returns the policy without its conditions.
@@ -215,7 +216,7 @@ func suggestion[T ~string](written string, known []T) string {
 	best, fewest := "", len(written)/2+1
 	for _, k := range known {
 		short := func(s string) string { return strings.ToLower(s[strings.LastIndexByte(s, ':')+1:]) }
-		if d := distance(short(written), short(string(k))); d < fewest {
+		if d := spelling.Distance(short(written), short(string(k))); d < fewest {
 			best, fewest = string(k), d
 		}
 	}
@@ -227,28 +228,4 @@ func suggestion[T ~string](written string, known []T) string {
 		all[i] = string(k)
 	}
 	return "; the known ones are " + strings.Join(all, ", ")
-}
-
-// distance returns the edit distance of two words.
-func distance(a, b string) int {
-	if len(a) > 64 || len(b) > 64 {
-		return len(a) + len(b)
-	}
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		last := row[0]
-		row[0] = i
-		for j := 1; j <= len(b); j++ {
-			cost := last
-			if a[i-1] != b[j-1] {
-				cost++
-			}
-			last = row[j]
-			row[j] = min(cost, row[j]+1, row[j-1]+1)
-		}
-	}
-	return row[len(b)]
 }

@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"iter"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -88,14 +89,9 @@ func Compile(text, scope string) (*Set, error) {
 		return nil, err
 	}
 	var wrong PolicyErrors
-	text = normalize(text)
-	for i, p := range s.policies {
-		end := len(text)
-		if i+1 < len(s.policies) {
-			end = s.policies[i+1].syntaxTree().Position.Offset
-		}
+	for p, own := range s.texts(text) {
 		for _, e := range p.check(scope) {
-			e.locate(text[p.syntaxTree().Position.Offset:end])
+			e.locate(own)
 			wrong = append(wrong, e)
 		}
 	}
@@ -103,6 +99,22 @@ func Compile(text, scope string) (*Set, error) {
 		return nil, wrong
 	}
 	return s, nil
+}
+
+// texts returns each policy with its part of the set's text.
+func (s *Set) texts(text string) iter.Seq2[*policy, string] {
+	text = normalize(text)
+	return func(yield func(*policy, string) bool) {
+		for i, p := range s.policies {
+			end := len(text)
+			if i+1 < len(s.policies) {
+				end = s.policies[i+1].syntaxTree().Position.Offset
+			}
+			if !yield(p, text[p.syntaxTree().Position.Offset:end]) {
+				return
+			}
+		}
+	}
 }
 
 // Load compiles policies that Compile accepted before, perhaps in another version of the

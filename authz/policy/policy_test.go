@@ -157,12 +157,12 @@ func TestWhatIsInvalidIsNotPut(t *testing.T) {
 			t.Errorf("%q is at %+v", scope, v)
 		}
 	}
-	verdict, err := o.Validate(t.Context(), ledger.Read{}, "", readersToo)
+	verdict, err := o.Validate(t.Context(), ledger.Read{}, seesAll, "", readersToo)
 	if err != nil || verdict.Policies != 2 || len(verdict.Problems) != 0 {
 		t.Errorf("%+v, %v", verdict, err)
 	}
 	wrong := adminsMay + strings.Repeat("permit (principal, action, resource == Floeberg::Tabel::\"w/n/t\");\n", 150)
-	verdict, err = o.Validate(t.Context(), ledger.Read{}, "", wrong)
+	verdict, err = o.Validate(t.Context(), ledger.Read{}, seesAll, "", wrong)
 	if err != nil || len(verdict.Problems) != 100 || verdict.More != 50 || verdict.Policies != 0 {
 		t.Fatalf("%+v, %v", verdict, err)
 	}
@@ -348,7 +348,7 @@ func TestUnavailable(t *testing.T) {
 		"get":      func() error { _, err := p.Get(t.Context(), ledger.Read{}, "", nil); return err },
 		"history":  func() error { _, err := p.History(t.Context(), ledger.Read{}, "", ledger.Page{}); return err },
 		"sets":     func() error { _, err := p.Sets(t.Context(), ledger.Read{}, ledger.Page{}); return err },
-		"validate": func() error { _, err := p.Validate(t.Context(), ledger.Read{}, "", ""); return err },
+		"validate": func() error { _, err := p.Validate(t.Context(), ledger.Read{}, seesAll, "", ""); return err },
 	} {
 		if err := ask(); ledger.KindOf(err) != ledger.KindUnavailable {
 			t.Errorf("%s: %v", what, err)

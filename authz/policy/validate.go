@@ -14,6 +14,7 @@ type Verdict struct {
 	// Problems has the first problems, More counts the others.
 	Problems []Problem
 	More     int
+	Warnings Warnings
 	Index    uint64
 }
 
@@ -30,25 +31,30 @@ type Problem struct {
 	Message string
 }
 
+func problemOf(e *cedar.PolicyError) Problem {
+	return Problem{Policy: e.Policy, Line: e.Line, Column: e.Column, Message: e.Message}
+}
+
 // Validate validates a text as a scope's set.
-func (p *Policies) Validate(ctx context.Context, read ledger.Read, scope, text string) (*Verdict, error) {
+func (p *Policies) Validate(ctx context.Context, read ledger.Read, by Viewer, scope, text string) (*Verdict, error) {
 	v, _, err := p.open(ctx, read, scope)
 	if err != nil {
 		return nil, err
 	}
-	v.Close()
+	defer v.Close()
 	out := &Verdict{Index: v.Index}
 	set, err := p.accept(text, scope)
 	if err == nil {
 		out.Policies = set.Len()
-		return out, nil
+		out.Warnings, err = p.warnings(ctx, v, by, set, text)
+		return out, err
 	}
 	wrong, ok := cedar.IsInvalid(err)
 	if !ok {
 		return nil, err
 	}
 	for _, w := range wrong[:min(len(wrong), maxProblems)] {
-		out.Problems = append(out.Problems, Problem{Policy: w.Policy, Line: w.Line, Column: w.Column, Message: w.Message})
+		out.Problems = append(out.Problems, problemOf(w))
 	}
 	out.More = len(wrong) - len(out.Problems)
 	return out, nil

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/url"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
@@ -175,8 +176,8 @@ func policyPutCommand(open openPolicies) *cobra.Command {
 		Use:   "put FILE",
 		Short: "Replace the policies; - reads standard input",
 		Long: `Replace the policies; - reads standard input. The new ones apply on all nodes at once.
-Invalid policies are refused. Policies that would take away your right to change them
-require --force.
+Invalid policies are refused. Ids that match nothing get a warning. Policies that would take
+away your right to change them require --force.
 
 The command first tests the policies on recent requests, as "policy try" does. It asks for
 confirmation if they would deny some that are allowed now, or if FILE has no policy.`,
@@ -192,12 +193,12 @@ confirmation if they would deny some that are allowed now, or if FILE has no pol
 		if err := confirmPolicies(cmd, p, confirm, func() (string, error) { return policies, nil }); err != nil {
 			return err
 		}
-		var v management.PolicyVersion
+		var v management.PolicyChange
 		body := management.PutPolicies{Text: policies, PolicyTerms: terms()}
 		if err := p.Put(cmd.Context(), p.at(""), body, &v); err != nil {
 			return err
 		}
-		return printPolicyChange(p.remote, &v)
+		return printPolicyChange(p.remote, args[0], &v)
 	})
 	return cmd
 }
@@ -224,12 +225,12 @@ does.`,
 		if err != nil {
 			return err
 		}
-		var v management.PolicyVersion
+		var v management.PolicyChange
 		body := management.RollbackPolicies{Version: &version, PolicyTerms: terms()}
 		if err := p.Post(cmd.Context(), p.at("/rollback"), body, &v); err != nil {
 			return err
 		}
-		return printPolicyChange(p.remote, &v)
+		return printPolicyChange(p.remote, "version "+args[0], &v)
 	})
 	return cmd
 }
@@ -243,10 +244,11 @@ func versionArg(text string) (uint64, error) {
 }
 
 // printPolicyChange prints the new version without its text, which the caller knows.
-func printPolicyChange(r *remote, v *management.PolicyVersion) error {
+func printPolicyChange(r *remote, file string, v *management.PolicyChange) error {
 	v.Text = nil
+	fmt.Fprint(r.err, warningLines(file, &v.PolicyWarnings))
 	return r.print(v, func(w io.Writer) error {
-		_, err := fmt.Fprintln(w, policyTitle(v))
+		_, err := fmt.Fprintln(w, policyTitle(&v.PolicyVersion))
 		return err
 	})
 }
@@ -258,7 +260,10 @@ func policyValidateCommand(open openPolicies) *cobra.Command {
 	return &cobra.Command{
 		Use:   "validate FILE",
 		Short: "Check policies without changing anything; - reads standard input",
-		Args:  oneArg("a file of policies"),
+		Long: `Check policies without changing anything; - reads standard input. An id that matches no
+namespace, table, view, warehouse, user, group or tenant gets a warning, with the id that was
+probably meant. Warnings don't make the policies invalid.`,
+		Args: oneArg("a file of policies"),
 		RunE: connected(open, func(cmd *cobra.Command, p *policySet, args []string) error {
 			policies, err := readPolicies(cmd, args[0])
 			if err != nil {
@@ -279,31 +284,44 @@ func policyValidateCommand(open openPolicies) *cobra.Command {
 	}
 }
 
-// writeVerdict prints problems in the format of compilers, so that editors find the line.
 func writeVerdict(w io.Writer, file string, verdict *management.PolicyVerdict) error {
-	if verdict.Valid {
-		_, err := fmt.Fprintf(w, "%d policies, all valid\n", verdict.Policies)
-		return err
+	lines := problemLines(file, "", verdict.Problems) + warningLines(file, &verdict.PolicyWarnings)
+	switch {
+	case len(verdict.Warnings) > 0:
+		lines += fmt.Sprintf("%d policies, all valid, but with warnings\n", verdict.Policies)
+	case verdict.Valid:
+		lines += fmt.Sprintf("%d policies, all valid\n", verdict.Policies)
+	case verdict.More > 0:
+		lines += fmt.Sprintf("and %d more\n", verdict.More)
 	}
-	for _, p := range verdict.Problems {
-		place := file
+	_, err := io.WriteString(w, lines)
+	return err
+}
+
+func warningLines(file string, w *management.PolicyWarnings) string {
+	lines := problemLines(file, "warning: ", w.Warnings)
+	if w.Unchecked > 0 {
+		lines += fmt.Sprintf("ids not checked, because you may not look them up or they are too many: %d\n", w.Unchecked)
+	}
+	return lines
+}
+
+// problemLines has problems in the format of compilers, so that editors find the line.
+func problemLines(file, level string, problems []management.PolicyProblem) string {
+	var lines strings.Builder
+	for _, p := range problems {
+		place, policy := file, ""
 		for _, n := range []*int{p.Line, p.Column} {
 			if n != nil {
 				place += ":" + strconv.Itoa(*n)
 			}
 		}
 		if p.Policy != nil {
-			place += ": policy " + strconv.Quote(*p.Policy)
+			policy = "policy " + strconv.Quote(*p.Policy) + ": "
 		}
-		if _, err := fmt.Fprintf(w, "%s: %s\n", place, printable(p.Message)); err != nil {
-			return err
-		}
+		fmt.Fprintf(&lines, "%s: %s%s%s\n", place, level, policy, printable(p.Message))
 	}
-	if verdict.More == 0 {
-		return nil
-	}
-	_, err := fmt.Fprintf(w, "and %d more\n", verdict.More)
-	return err
+	return lines.String()
 }
 
 func policyHistoryCommand(open openPolicies) *cobra.Command {

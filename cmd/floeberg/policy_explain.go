@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -42,7 +41,7 @@ and the tenant of the API key with its id.
 	resource := flags.String("resource", "", "resource of the request")
 	source := flags.String("source-ip", "", "address of the client (default unknown)")
 	access := flags.String("access", "", "requested access to files: none, read or write")
-	at := flags.String("time", "", "time of the request, such as 2026-01-31T12:00:00Z (default now)")
+	at := momentFlag(flags, "time", "time of the request, if not now: "+momentForms)
 	cmd.RunE = connected(open, func(cmd *cobra.Command, p *policySet, _ []string) error {
 		err := requireFlags(cmd, "principal", "action", "resource")
 		if err != nil {
@@ -61,12 +60,8 @@ and the tenant of the API key with its id.
 		if q.Resource, err = policyResource(*resource, p.query.Get("warehouse")); err != nil {
 			return err
 		}
-		if *at != "" {
-			t, err := time.Parse(time.RFC3339, *at)
-			if err != nil {
-				return &usageError{fmt.Errorf("--time: expected a time such as 2026-01-31T12:00:00Z, not %q", *at)}
-			}
-			q.Context.Time = &t
+		if !at.IsZero() {
+			q.Context.Time = at
 		}
 		return postAndPrint(cmd, p.remote, p.at("/explain"), q, writeExplanation)
 	})

@@ -35,11 +35,17 @@ func TestPolicyCommands(t *testing.T) {
 	}
 	closed := readyMade + "\n@id(\"closed\")\nforbid (principal, action, resource in Floeberg::Namespace::\"default/closed\");\n"
 	policies := file("policies.cedar", closed)
+	n.post(t, "/v1/default/namespaces", `{"namespace":["closed"]}`)
+	slip := file("slip.cedar", strings.Replace(closed, "default/closed", "default/Closed", 1))
+	if stdout, _ := n.run(t, exitDone, "policy", "validate", slip); stdout != slip+`:29:40: warning: policy "closed": Floeberg::Namespace::"default/Closed" matches no namespace that you may see; `+
+		`did you mean Floeberg::Namespace::"default/closed"?`+"\n5 policies, all valid, but with warnings\n" {
+		t.Errorf("got %q", stdout)
+	}
 	if stdout, _ := n.run(t, exitDone, "policy", "validate", policies); stdout != "5 policies, all valid\n" {
 		t.Errorf("got %q", stdout)
 	}
-	if stdout, _ := n.run(t, exitDone, "policy", "put", policies, "--expect", "0", "--comment", "first"); !strings.HasPrefix(stdout, "version 1, created by key-") {
-		t.Errorf("got %q", stdout)
+	if stdout, stderr := n.run(t, exitDone, "policy", "put", policies, "--expect", "0", "--comment", "first"); !strings.HasPrefix(stdout, "version 1, created by key-") || stderr != "" {
+		t.Errorf("got %q and %q", stdout, stderr)
 	}
 	if _, stderr := n.run(t, exitFailed, "policy", "put", policies, "--expect", "0"); !strings.Contains(stderr, "are at version 1 and not 0") {
 		t.Errorf("got %q", stderr)
@@ -92,7 +98,11 @@ func TestPolicyCommands(t *testing.T) {
 	if v.Version != 1 || *v.Warehouse != "default" {
 		t.Errorf("got %+v", v)
 	}
-	if table, _ := n.run(t, exitDone, "policy", "list"); !strings.Contains(table, "(the cluster)  2") || !strings.Contains(table, "default        1") {
+	byName := file("name.cedar", `forbid (principal == Floeberg::User::"bootstrap", action, resource);`)
+	if _, stderr := n.run(t, exitDone, "policy", "put", byName, "--warehouse", "default", "--yes"); !strings.Contains(stderr, `did you mean Floeberg::User::"key-`) {
+		t.Errorf("got %q", stderr)
+	}
+	if table, _ := n.run(t, exitDone, "policy", "list"); !strings.Contains(table, "(the cluster)  2") || !strings.Contains(table, "default        2") {
 		t.Errorf("got\n%s", table)
 	}
 

@@ -147,7 +147,9 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	if err != nil {
 		return nil, err
 	}
-	policies, err := policy.New(a.ledger, policy.Options{ReadRestrictions: a.config.ReadRestrictions})
+	policies, err := policy.New(a.ledger, policy.Options{
+		ReadRestrictions: a.config.ReadRestrictions, Issuers: a.config.OIDC.Issuers, Certificates: a.config.ClientName != "",
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,90 @@
+package cedar
+
+import (
+	"iter"
+	"strings"
+
+	"github.com/cedar-policy/cedar-go/types"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// The types of principals and of what they belong to, in a Mention.
+const (
+	TypeUser   = string(typeUser)
+	TypeGroup  = string(typeGroup)
+	TypeTenant = string(typeTenant)
+)
+
+// Mention is an entity that a policy names by its id.
+type Mention struct {
+	Type, ID string
+	// Resource is the entity if it is a warehouse, something in one, or its policy set. Otherwise
+	// its kind is "".
+	Resource authz.Resource
+
+	policy *policy
+	text   string // of the policy
+}
+
+// Mentions returns the entities that the policies of a compiled text name, once for each policy.
+// It leaves out actions, the cluster and its policy set, which always exist.
+func (s *Set) Mentions(text string) iter.Seq[Mention] {
+	return func(yield func(Mention) bool) {
+		for p, own := range s.texts(text) {
+			seen := map[types.EntityUID]bool{}
+			for _, uid := range entitiesIn(p.syntaxTree()) {
+				m := Mention{Type: string(uid.Type), ID: string(uid.ID), Resource: resourceOf(uid), policy: p, text: own}
+				if seen[uid] || m.Resource.Kind == "" && uid.Type != typeUser && uid.Type != typeGroup && uid.Type != typeTenant {
+					continue
+				}
+				if seen[uid] = true; !yield(m) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// resourceOf reverses resourceUID for a valid id. It returns no kind for entities outside of
+// warehouses.
+func resourceOf(uid types.EntityUID) authz.Resource {
+	if _, ok := warehouseOf(uid); !ok {
+		return authz.Resource{}
+	}
+	names := strings.Split(string(uid.ID), "/")
+	for i := range names {
+		names[i], _ = unescapeName(names[i])
+	}
+	last := len(names) - 1
+	switch uid.Type {
+	case typePolicySet:
+		return authz.Resource{Kind: authz.KindPolicySet, Warehouse: names[last]}
+	case typeWarehouse:
+		return authz.Resource{Kind: authz.KindWarehouse, Warehouse: names[0]}
+	case typeNamespace:
+		return authz.Resource{Kind: authz.KindNamespace, Warehouse: names[0], Namespace: names[1:]}
+	case typeTable:
+		return authz.Resource{Kind: authz.KindTable, Warehouse: names[0], Namespace: names[1:last], Name: names[last]}
+	}
+	return authz.Resource{Kind: authz.KindView, Warehouse: names[0], Namespace: names[1:last], Name: names[last]}
+}
+
+// String returns the entity as policies write it.
+func (m Mention) String() string { return Entity(m.Type, m.ID) }
+
+// Problem returns a message with the place of the mention in the text.
+func (m Mention) Problem(message string) *PolicyError {
+	e := m.policy.problem(message)
+	e.wrong = m.String()
+	e.locate(m.text)
+	return e
+}
+
+// Entity returns an entity as policies write it.
+func Entity(entityType, id string) string {
+	return types.NewEntityUID(types.EntityType(entityType), types.String(id)).String()
+}
+
+// ResourceEntity returns the entity of a resource as policies write it.
+func ResourceEntity(r authz.Resource) string { return resourceUID(r).String() }

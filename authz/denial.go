@@ -1,0 +1,38 @@
+package authz
+
+import (
+	"errors"
+	"fmt"
+)
+
+// ErrDenied is returned when a principal lacks the right to perform an action.
+var ErrDenied = errors.New("authz: denied")
+
+// Denial is an ErrDenied that names the missing right. Clients get its text, so the resource must
+// be one that the principal may see, or that its request names.
+type Denial struct {
+	Action   Action
+	Resource Resource
+	// Access is the access to the table's files that was denied, or "".
+	Access Access
+}
+
+// Error implements error.
+func (d *Denial) Error() string {
+	text := fmt.Sprintf("Forbidden: missing the right %s on %s", d.Action, d.Resource)
+	if d.Access != "" {
+		text += fmt.Sprintf(", with context.access %q for its files", d.Access)
+	}
+	return text
+}
+
+// Unwrap makes the error match ErrDenied.
+func (d *Denial) Unwrap() error { return ErrDenied }
+
+// FilesDenied returns the denial of an access to the files of a table.
+func FilesDenied(table Resource, access Access) *Denial {
+	if access == AccessWrite {
+		return &Denial{ActionCommitTable, table, access}
+	}
+	return &Denial{ActionLoadTable, table, access}
+}

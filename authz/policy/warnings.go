@@ -1,0 +1,95 @@
+package policy
+
+import (
+	"context"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Limits of the work for the warnings of one text.
+const (
+	// maxIDs is the number of different ids that are looked up.
+	maxIDs = 20_000
+	// maxComparisons is the number of names that are read to find the intended ones.
+	maxComparisons = 300_000
+)
+
+// Viewer is the principal that gets warnings. They treat an entity that it may not see as missing,
+// so they reveal nothing.
+type Viewer struct {
+	Principal authz.Principal
+	// May reports whether the principal has a right.
+	May func(authz.Action, authz.Resource) bool
+}
+
+// Warnings are about the ids of a valid text that match nothing. Such a text is accepted, because
+// policies are often written before the things that they name exist.
+type Warnings struct {
+	// List has at most maxProblems entries, in the order of the policies.
+	List []Problem
+	// Unchecked is the number of ids that the viewer may not look up, or that are beyond the limits.
+	Unchecked int
+}
+
+// lookup looks up the ids of one text in one state.
+type lookup struct {
+	Viewer
+	view  *state.View
+	opts  Options
+	scope string
+	// comparisons is the rest of maxComparisons.
+	comparisons int
+	// keys is nil until an id needs it.
+	keys *keyIndex
+	// err is the first error of reading the state.
+	err error
+}
+
+// finding is the result of looking up an id.
+type finding struct {
+	// unchecked is true if the viewer may not know whether the id matches.
+	unchecked bool
+	// problem says what the id does not match; "" if it matches.
+	problem string
+	// meant has the entities that the author probably meant.
+	meant []string
+}
+
+func (p *Policies) warnings(ctx context.Context, v *state.View, by Viewer, set *cedar.Set, text string) (out Warnings, err error) {
+	l := &lookup{Viewer: by, view: v, opts: p.opts, scope: set.Scope(), comparisons: maxComparisons}
+	known := map[[2]string]finding{}
+	for m := range set.Mentions(text) {
+		id := [2]string{m.Type, m.ID}
+		f, ok := known[id]
+		switch {
+		case ctx.Err() != nil:
+			return out, ctx.Err()
+		case ok:
+		case len(known) == maxIDs || len(out.List) == maxProblems:
+			f.unchecked = true
+		case m.Resource.Kind != "":
+			f = l.resource(m.Resource)
+			known[id] = f
+		default:
+			f = l.principal(m.Type, m.ID)
+			known[id] = f
+		}
+		switch {
+		case l.err != nil:
+			return out, ledger.Unreadable(l.err)
+		case f.unchecked || f.problem != "" && len(out.List) == maxProblems:
+			out.Unchecked++
+		case f.problem != "":
+			message := m.String() + " " + f.problem
+			if len(f.meant) > 0 {
+				message += "; did you mean " + strings.Join(f.meant, " or ") + "?"
+			}
+			out.List = append(out.List, problemOf(m.Problem(message)))
+		}
+	}
+	return out, nil
+}

@@ -1,0 +1,140 @@
+package policy
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// maxMeant is the number of entities that a warning suggests: several keys can have one name.
+const maxMeant = 3
+
+// entity is a user, a group or a tenant.
+type entity struct{ typ, id string }
+
+// keyIndex has the users, groups and tenants that the viewer may know.
+type keyIndex struct {
+	// listed is true if the viewer may list keys.
+	listed bool
+	exists map[entity]bool
+	// byWord has the entities by the words that people know them by, such as a key's name.
+	byWord map[string][]entity
+	words  []string // sorted
+}
+
+func (x *keyIndex) add(e entity, words ...string) {
+	x.exists[e] = true
+	for _, word := range append(words, e.id) {
+		if known := x.byWord[word]; len(known) < maxMeant && !slices.Contains(known, e) {
+			x.byWord[word] = append(known, e)
+		}
+	}
+}
+
+func (l *lookup) readKeys() *keyIndex {
+	x := &keyIndex{listed: l.May(authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster}), exists: map[entity]bool{}, byWord: map[string][]entity{}}
+	x.exists[entity{cedar.TypeUser, authn.AnonymousID}] = true
+	for _, group := range []string{authz.GroupAdmin, authz.GroupWriter, authz.GroupReader, authz.GroupAuditor} {
+		x.add(entity{cedar.TypeGroup, group})
+	}
+	if x.listed {
+		for e, err := range state.All[state.APIKey](l.view, state.SpaceRange(state.SpaceAPIKey)) {
+			l.err = cmp.Or(l.err, err)
+			key := e.Record
+			if end := key.EndedMs(); err != nil || key.GetRevokedMs() != 0 || end != 0 && end <= l.view.TimeMs || !l.Principal.Knows(key.GetTenant()) {
+				continue
+			}
+			x.add(entity{cedar.TypeUser, key.PrincipalID()}, key.GetName(), key.GetId())
+			for _, group := range key.GetGroups() {
+				x.add(entity{cedar.TypeGroup, group})
+			}
+			if key.GetTenant() != "" {
+				x.add(entity{cedar.TypeTenant, key.GetTenant()})
+			}
+		}
+	}
+	x.words = slices.Sorted(maps.Keys(x.byWord))
+	return x
+}
+
+// principal looks up a user, a group or a tenant.
+func (l *lookup) principal(entityType, id string) finding {
+	if l.keys == nil {
+		l.keys = l.readKeys()
+	}
+	written := entity{entityType, id}
+	switch {
+	case l.keys.exists[written]:
+		return finding{}
+	case entityType == cedar.TypeUser:
+		return l.user(written)
+	}
+	f := finding{problem: "has no valid API key that you may see as a member", meant: l.alike(written)}
+	switch {
+	case len(f.meant) > 0:
+	case len(l.opts.Issuers) > 0 || l.opts.Certificates && entityType == cedar.TypeGroup:
+		return finding{} // the catalog does not know the members that have no API key
+	default:
+		f.unchecked = !l.keys.listed
+	}
+	return f
+}
+
+// user explains a user that is the principal of no visible key.
+func (l *lookup) user(written entity) finding {
+	source, rest, _ := strings.Cut(written.id, ":")
+	switch {
+	case source == "cert" && l.opts.Certificates:
+		return finding{}
+	case source == "cert":
+		return finding{problem: "matches nobody: this node has no --tls-client-name"}
+	case source == "oidc":
+		issuer, subject, _ := strings.Cut(rest, "#")
+		if subject != "" && slices.Contains(l.opts.Issuers, issuer) {
+			return finding{}
+		}
+		f := finding{problem: `matches nobody: write "oidc:ISSUER#SUBJECT", with an --oidc-issuer of this node`}
+		for _, known := range l.opts.Issuers {
+			if subject != "" && slipCost(issuer, known) <= maxCost {
+				f.meant = append(f.meant, cedar.Entity(cedar.TypeUser, "oidc:"+known+"#"+subject))
+			}
+		}
+		return f
+	case strings.HasPrefix(written.id, "key-") && !l.keys.listed:
+		return finding{unchecked: true}
+	}
+	f := finding{problem: "matches no principal of a valid API key that you may see", meant: l.alike(written)}
+	if !strings.HasPrefix(written.id, "key-") && len(f.meant) == 0 {
+		f.problem += `: write the principal's id, such as "key-…" or "oidc:ISSUER#SUBJECT", and not its name`
+	}
+	return f
+}
+
+// alike returns the entities that people know by a word like the written id.
+func (l *lookup) alike(written entity) (meant []string) {
+	best, lowest := written.id, maxCost+1
+	if l.keys.byWord[best] == nil {
+		for _, word := range l.keys.words {
+			if l.comparisons--; l.comparisons <= 0 {
+				break
+			}
+			if cost := slipCost(written.id, word); cost < lowest {
+				best, lowest = word, cost
+			}
+		}
+	}
+	found := l.keys.byWord[best]
+	sameType := slices.ContainsFunc(found, func(e entity) bool { return e.typ == written.typ })
+	for _, e := range found {
+		if e.typ == written.typ || !sameType {
+			meant = append(meant, cedar.Entity(e.typ, e.id))
+		}
+	}
+	return meant
+}

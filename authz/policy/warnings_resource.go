@@ -1,0 +1,237 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/spelling"
+)
+
+// Each slip between an id and an entity has a cost. The entity with the lowest sum is suggested.
+const (
+	costCase      = 1
+	costWarehouse = 1 // the id lacks the warehouse
+	costType      = 2
+	costEdit      = 3
+	maxCost       = 8
+)
+
+const (
+	// maxScanned is the number of names that one scan reads.
+	maxScanned = 2000
+	// maxWords is the number of names in the longest id that gets a suggestion.
+	maxWords = 32
+)
+
+// slipCost returns the cost of writing one name for another; above maxCost if they are not alike.
+func slipCost(written, name string) int {
+	allowed := min(len(written)/3, 2)
+	switch {
+	case written == name:
+		return 0
+	case strings.EqualFold(written, name):
+		return costCase
+	case max(len(written)-len(name), len(name)-len(written)) > allowed:
+		return maxCost + 1
+	}
+	if edits := spelling.Distance(strings.ToLower(written), strings.ToLower(name)); edits <= allowed {
+		return edits * costEdit
+	}
+	return maxCost + 1
+}
+
+// resource looks up a warehouse, its policy set, or something in it.
+func (l *lookup) resource(r authz.Resource) finding {
+	policySet := r.Kind == authz.KindPolicySet
+	if policySet {
+		r.Kind = authz.KindWarehouse
+	}
+	place, name := split(r)
+	if l.has(entries(place, r.Kind), name) && l.sees(r) {
+		return finding{}
+	}
+	f := finding{problem: "matches no " + strings.ToLower(string(r.Kind)) + " that you may see"}
+	meant := l.nearest(r)
+	if policySet && meant.Kind == authz.KindWarehouse {
+		meant.Kind = authz.KindPolicySet
+	}
+	switch {
+	case meant.Kind != "" && policySet == (meant.Kind == authz.KindPolicySet):
+		f.meant = []string{cedar.ResourceEntity(meant)}
+	// Labels can hide a table, so the right to load it would reveal whether it exists.
+	case r.Kind == authz.KindTable:
+		f.unchecked = !l.May(authz.ActionListTables, place)
+	case r.Kind == authz.KindView:
+		f.unchecked = !l.May(authz.ActionListViews, place)
+	default:
+		f.unchecked = !l.sees(r)
+	}
+	return f
+}
+
+// sees reports whether the viewer may know that a resource exists.
+func (l *lookup) sees(r authz.Resource) bool {
+	switch r.Kind {
+	case authz.KindNamespace:
+		return l.May(authz.ActionLoadNamespace, r)
+	case authz.KindTable:
+		return l.May(authz.ActionLoadTable, r)
+	case authz.KindView:
+		return l.May(authz.ActionLoadView, r)
+	}
+	return l.May(authz.ActionGetConfig, r) || l.May(authz.ActionShowWarehouse, r)
+}
+
+// split returns the place that directly contains a resource, and its name there.
+func split(r authz.Resource) (place authz.Resource, name string) {
+	place = authz.Resource{Kind: authz.KindNamespace, Warehouse: r.Warehouse, Namespace: r.Namespace}
+	switch r.Kind {
+	case authz.KindWarehouse:
+		return authz.Resource{}, r.Warehouse
+	case authz.KindNamespace:
+		last := len(r.Namespace) - 1
+		place.Namespace = r.Namespace[:last]
+		return place, r.Namespace[last]
+	}
+	return place, r.Name
+}
+
+// join reverses split.
+func join(place authz.Resource, kind authz.Kind, name string) authz.Resource {
+	switch place.Kind = kind; kind {
+	case authz.KindWarehouse:
+		place.Warehouse = name
+	case authz.KindNamespace:
+		place.Namespace = append(slices.Clip(place.Namespace), name)
+	default:
+		place.Name = name
+	}
+	return place
+}
+
+// entries returns the range of the resources of a kind directly in a place.
+func entries(place authz.Resource, kind authz.Kind) state.KeyRange {
+	switch kind {
+	case authz.KindNamespace:
+		return state.ChildNamespaces(place.Warehouse, place.Namespace)
+	case authz.KindTable:
+		return state.TablesOf(place.Warehouse, place.Namespace)
+	case authz.KindView:
+		return state.ViewsOf(place.Warehouse, place.Namespace)
+	}
+	return state.SpaceRange(state.SpaceWarehouse)
+}
+
+func (l *lookup) has(in state.KeyRange, name string) bool {
+	_, ok, err := l.view.Get(state.KeyIn(in, name))
+	l.err = cmp.Or(l.err, err)
+	return ok
+}
+
+// scan returns the first names of a range that begin with a prefix.
+func (l *lookup) scan(in state.KeyRange, prefix string) (names []string) {
+	err := l.view.Scan(state.KeysIn(in, state.NamesWith(prefix)), func(key []byte, _ state.Value) bool {
+		name, err := state.NameIn(in, key)
+		names, l.err = append(names, name), cmp.Or(l.err, err)
+		l.comparisons--
+		return len(names) < maxScanned && l.comparisons > 0
+	})
+	l.err = cmp.Or(l.err, err)
+	return names
+}
+
+// search looks for the resource that an id was meant to name.
+type search struct {
+	*lookup
+	// kind is the one that the id has.
+	kind authz.Kind
+	// typos is true if names may be misspelled. That needs scans.
+	typos bool
+	best  authz.Resource
+	cost  int
+}
+
+// nearest returns the visible resource that is most like a missing one. Its kind is "" if there
+// is none.
+func (l *lookup) nearest(r authz.Resource) authz.Resource {
+	// Dots and slashes are confused in both directions, so both separate words.
+	path := slices.Concat([]string{r.Warehouse}, r.Namespace)
+	if r.Name != "" {
+		path = append(path, r.Name)
+	}
+	words := strings.Split(strings.Join(path, "."), ".")
+	s := &search{lookup: l, kind: r.Kind, cost: maxCost + 1}
+	if len(words) > maxWords {
+		return s.best
+	}
+	var warehouses []string
+	if l.scope == "" { // a warehouse's own policies are refused if an id lacks the warehouse
+		warehouses = l.scan(entries(authz.Resource{}, authz.KindWarehouse), "")
+	}
+	for _, s.typos = range []bool{false, true} {
+		s.walk(authz.Resource{}, words, 0)
+		for _, name := range warehouses {
+			s.walk(authz.Resource{Kind: authz.KindWarehouse, Warehouse: name}, words, costWarehouse)
+		}
+		if s.best.Kind != "" {
+			break
+		}
+	}
+	return s.best
+}
+
+// walk tries each way to read words as a path below a place.
+func (s *search) walk(place authz.Resource, words []string, cost int) {
+	kinds := []authz.Kind{authz.KindNamespace}
+	if place.Kind == "" {
+		kinds[0] = authz.KindWarehouse
+	}
+	for n := 1; n <= len(words); n++ {
+		if n == len(words) && place.Kind == authz.KindNamespace {
+			kinds = append(kinds, authz.KindTable, authz.KindView)
+		}
+		written := strings.Join(words[:n], ".")
+		for _, kind := range kinds {
+			for _, name := range s.candidates(entries(place, kind), written) {
+				found, sum := join(place, kind, name), cost+slipCost(written, name)
+				if n == len(words) && kind != s.kind {
+					sum += costType
+				}
+				switch {
+				case sum >= s.cost, s.scope != "" && found.Warehouse != s.scope:
+				case n < len(words):
+					s.walk(found, words[n:], sum)
+				case s.sees(found):
+					s.best, s.cost = found, sum
+				}
+			}
+		}
+	}
+}
+
+// candidates returns names of a range that a written one may stand for. Of a large range it reads
+// only the names that begin alike.
+func (s *search) candidates(in state.KeyRange, written string) []string {
+	if s.comparisons--; s.comparisons <= 0 {
+		return nil
+	}
+	if !s.typos {
+		if s.has(in, written) {
+			return []string{written}
+		}
+		return nil
+	}
+	names := s.scan(in, "")
+	if len(names) == maxScanned {
+		lower := strings.ToLower(written)
+		for _, prefix := range []string{written, lower, lower[:max(len(lower)-2, 0)], written[:len(written)/2]} {
+			names = append(names, s.scan(in, prefix)...)
+		}
+		slices.Sort(names)
+	}
+	return slices.Compact(names)
+}
