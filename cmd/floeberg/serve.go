@@ -28,10 +28,11 @@ func serveCommand() *cobra.Command {
 		signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 		defer signal.Stop(signals)
 		return app.Run(cmd.Context(), app.Options{
-			Config:  cfg,
-			Version: programVersion(),
-			Log:     cmd.ErrOrStderr(),
-			Out:     cmd.OutOrStdout(),
+			Config:   cfg,
+			Version:  programVersion(),
+			Log:      cmd.ErrOrStderr(),
+			Out:      cmd.OutOrStdout(),
+			Terminal: isTerminal(cmd.OutOrStdout()),
 			// Reads the same sources again; a running node applies only some settings.
 			Reload: func() (*config.Config, error) { return load() },
 		}, signals)

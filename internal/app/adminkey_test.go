@@ -9,7 +9,9 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/internal/app"
 	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
 )
 
@@ -30,9 +32,9 @@ func TestGeneratedAdminKey(t *testing.T) {
 	path := filepath.Join(dir, "admin.key")
 	n := startReady(t, dir, nil)
 	await.True(t, "the key's file", func() bool { return exists(t, path) })
-	await.True(t, "the key to be shown", func() bool { return n.out.String() != "" })
+	await.True(t, "the file to be named", func() bool { return strings.Contains(n.out.String(), path) })
 	key := readKey(t, dir)
-	if strings.Count(n.out.String(), key) != 1 || strings.Contains(n.log.String(), key) {
+	if strings.Contains(n.out.String()+n.log.String(), key) {
 		t.Errorf("shown: %q", n.out)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
@@ -51,6 +53,27 @@ func TestGeneratedAdminKey(t *testing.T) {
 	again.must(t, 200, "GET", namespaces, "")
 	if again.out.String() != "" || exists(t, path) {
 		t.Errorf("minted again: %q", again.out)
+	}
+}
+
+// The nodes are not started, so nothing listens.
+func TestWarnsOfPlainHTTP(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		listen string
+		tls    bool
+		warns  bool
+	}{{"127.0.0.1:8181", false, false}, {"[::1]:8181", false, false}, {"0.0.0.0:8181", true, false}, {"0.0.0.0:8181", false, true}, {":8181", false, true}} {
+		cfg, log := settings(t, t.TempDir(), nil), &output.Buffer{}
+		if cfg.HTTP.Listen = c.listen; c.tls {
+			cfg.TLS.Cert = "node.pem"
+		}
+		if _, err := app.New(app.Options{Config: cfg, Log: log}); err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(log.String(), "plain HTTP") != c.warns {
+			t.Errorf("%+v: the log is %q", c, log)
+		}
 	}
 }
 
@@ -116,7 +139,7 @@ func TestThreeNodesGenerateOneKey(t *testing.T) {
 	}
 	key := readKey(t, have[0].dir)
 	for _, n := range nodes {
-		if shown := strings.Contains(n.out.String(), key); shown != (n == have[0]) {
+		if named := strings.Contains(n.out.String(), "admin.key"); named != (n == have[0]) {
 			t.Errorf("%s shows %q", n.dir, n.out)
 		}
 		n.key = key
@@ -178,7 +201,7 @@ func TestAdminKeyAfterACrash(t *testing.T) {
 	}
 	won := startReady(t, dir, nil)
 	await.True(t, "the key's file", func() bool { return exists(t, filepath.Join(dir, "admin.key")) })
-	await.True(t, "the key to be shown", func() bool { return strings.Contains(won.out.String(), key) })
+	await.True(t, "the file to be named", func() bool { return strings.Contains(won.out.String(), "admin.key") })
 	won.stop(t)
 
 	// The cluster accepted another key, but the node crashed before it knew.

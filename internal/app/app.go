@@ -38,8 +38,10 @@ type Options struct {
 	Version string
 	// Log receives the log. Default: discarded.
 	Log io.Writer
-	// Out receives what only the user may read, such as the first admin key. Default: discarded.
+	// Out receives messages for the user. Default: discarded.
 	Out io.Writer
+	// Terminal is true if Out is a terminal. Only then does it get the first admin key.
+	Terminal bool
 	// Reload reads the settings again, for SIGHUP. Optional.
 	Reload func() (*config.Config, error)
 }
@@ -113,6 +115,10 @@ func New(opts Options) (*App, error) {
 		return nil, err
 	}
 	a.logger = logger.With("node", opts.Config.NodeID)
+	if !a.config.TLS.IsSet() && !a.config.HTTP.Loopback() {
+		a.logger.Warn("serving plain HTTP outside of loopback: the network can read API keys and credentials for files; set --tls-cert and --tls-key",
+			"listen", a.config.HTTP.Listen)
+	}
 	return a, nil
 }
 

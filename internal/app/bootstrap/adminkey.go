@@ -3,6 +3,7 @@ package bootstrap
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"strings"
@@ -56,6 +57,17 @@ func (f keyFile) accept() error {
 		return fmt.Errorf("writing the admin key: %w", err)
 	}
 	return nil
+}
+
+// announce prints the admin key on a terminal. Other output often ends in a log that many people
+// can read, so it gets only the name of the file.
+func (f keyFile) announce(out io.Writer, terminal bool, key string) error {
+	text := fmt.Sprintf("The admin key of the new cluster is in %s\n", f.path)
+	if terminal {
+		text = fmt.Sprintf("Admin key of the new cluster, shown this once and kept in %s:\n%s\n", f.path, key)
+	}
+	_, err := io.WriteString(out, text)
+	return err
 }
 
 // discard removes the pending key.

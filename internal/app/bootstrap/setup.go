@@ -45,8 +45,9 @@ type Options struct {
 	// KeyFile gets the first admin key, if this node generates it.
 	KeyFile string
 	Logger  *slog.Logger
-	// Out receives the generated key, for the user.
-	Out io.Writer
+	// Out receives the generated key if Terminal is true, and otherwise the name of its file.
+	Out      io.Writer
+	Terminal bool
 }
 
 // Setup creates the default warehouse and the first admin key of a new cluster. All nodes
@@ -351,7 +352,7 @@ func (s *Setup) indexKeys(ctx context.Context) error {
 }
 
 // settlePendingKey finds out whether the key that this node generated, maybe before a restart,
-// became the admin key. It shows the key to the user if so.
+// became the admin key. It announces the key if so.
 func (s *Setup) settlePendingKey(ctx context.Context) error {
 	key, err := s.key.pending()
 	if err != nil || key == "" {
@@ -373,8 +374,7 @@ func (s *Setup) settlePendingKey(ctx context.Context) error {
 			return err
 		}
 		s.Logger.InfoContext(ctx, "generated the first admin key", "key", authn.KeyID(key), "file", s.key.path)
-		_, err := fmt.Fprintf(s.Out, "Admin key of the new cluster, shown this once and kept in %s:\n%s\n", s.key.path, key)
-		return err
+		return s.key.announce(s.Out, s.Terminal, key)
 	case !empty:
 		return s.key.discard()
 	}

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/output"
+)
+
+func TestAdminKeyIsPrintedOnlyOnATerminal(t *testing.T) {
+	t.Parallel()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, terminal := range []bool{true, false} {
+		dir, screen := t.TempDir(), &output.Buffer{}
+		cmd := exec.CommandContext(t.Context(), self, "serve", "--node-id", "n1", "--data-dir", dir,
+			"--http-listen", "127.0.0.1:0", "--cluster-listen", "127.0.0.1:0", "--gossip-listen", "127.0.0.1:0")
+		cmd.Env, cmd.Stdout = append(os.Environ(), asProgram+"=yes"), screen
+		if terminal {
+			person, program := openTerminal(t)
+			cmd.Stdout = program
+			go func() { _, _ = io.Copy(screen, person) }() // ends with an error when the terminal is closed
+		}
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = cmd.Wait() }) // the context has killed it
+		file := filepath.Join(dir, "admin.key")
+		await.True(t, "the name of the key's file", func() bool { return strings.Contains(screen.String(), file) })
+		key, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		shown := func() bool { return strings.Contains(screen.String(), strings.TrimSpace(string(key))) }
+		if terminal {
+			await.True(t, "the key", shown)
+		} else if shown() {
+			t.Errorf("the key is in the output: %s", screen)
+		}
+	}
+}
