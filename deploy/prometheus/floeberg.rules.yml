@@ -152,7 +152,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} can't decrypt the secrets of warehouses: requests for these fail."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#the-cluster-key-is-missing
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#the-secret-key-is-missing
       # 2 % of a month's error budget in an hour. The budget is 0.1 % of all requests.
       - alert: FloebergRequestsFail
         expr: |

@@ -251,7 +251,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, instance: n2}
             exp_annotations:
               summary: "n2 can't decrypt the secrets of warehouses: requests for these fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#the-cluster-key-is-missing
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#the-secret-key-is-missing
   - interval: 1m
     input_series:
       - {series: 'floeberg_request_duration_seconds_count{job="floeberg",instance="n1",route="/v1/config",status="200"}', values: '0+1000x120'}
