@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -71,9 +72,9 @@ func (r *request) auditRecords(query url.Values) (*management.AuditList, error) 
 // auditQuery returns the query of the API for the parameters of the page's address.
 func auditQuery(r *request) (url.Values, error) {
 	query := url.Values{"page_size": {strconv.Itoa(recordsPerPage)}, "page_token": {r.FormValue("page")}}
-	for _, name := range []string{"principal", "action", "decision", "event", "request_id", "node", "warehouse", "since", "until"} {
+	for _, name := range []string{"principal", "tenant", "action", "decision", "event", "request_id", "node", "warehouse", "since", "until"} {
 		value := strings.TrimSpace(r.FormValue(name))
-		if t, err := time.Parse("2006-01-02T15:04", value); err == nil { // as browsers send a time
+		if t, err := time.Parse("2006-01-02T15:04", value); err == nil { // older links have times without a zone
 			value = t.Format(time.RFC3339)
 		}
 		if value != "" {
@@ -90,6 +91,9 @@ func auditQuery(r *request) (url.Values, error) {
 	if !query.Has("action") && !query.Has("request_id") {
 		query.Set("except_action", string(authz.ActionReadAudit)) // or this page would fill the list
 	}
+	if r.FormValue("changes") != "" {
+		query.Set("changes", "true")
+	}
 	if r.FormValue("follow") != "" {
 		query.Set("since", time.Now().Add(-followedAge).UTC().Format(time.RFC3339))
 	}
@@ -100,20 +104,71 @@ func requestLink(id string) string {
 	return auditPath + "?" + url.Values{"request_id": {id}}.Encode()
 }
 
+func principalLink(id string) string {
+	return auditPath + "?" + url.Values{"principal": {id}}.Encode()
+}
+
+// hasRareFilter reports whether the address has one of the filters that the page otherwise folds away.
+func (r *request) hasRareFilter() bool {
+	return slices.ContainsFunc([]string{"until", "decision", "event", "warehouse", "tenant", "node"}, r.Form.Has)
+}
+
 // subjectOfRecord returns the name of a record's resource, and the address of its page or "".
 func subjectOfRecord(of *audit.Resource) (name, link string) {
 	if of == nil {
 		return none, ""
 	}
-	path := client.Name(of.Namespace)
-	if of.Name != "" {
-		path = append(slices.Clip(path), of.Name)
-	}
+	path := client.Name(of.Path())
 	page := resourcePages[strings.ToLower(of.Kind)]
-	if page == "" {
-		return strings.TrimSpace(of.Kind + " " + of.Warehouse), ""
+	if page == "" || page != catalogPath && of.Name == "" || of.Warehouse == "" && len(path) == 0 {
+		return describeSubject(of), ""
 	}
 	return orElse(path.String(), of.Warehouse), place{warehouse: of.Warehouse}.link(page, path)
+}
+
+// describeSubject returns the kind and the name of a record's resource or object.
+func describeSubject(of *audit.Resource) string {
+	if of == nil {
+		return none
+	}
+	return of.Describe(client.Name(of.Path()).String())
+}
+
+// mayOpenSubject reports whether the user may open the page of a warehouse, namespace, table or view.
+func (r *request) mayOpenSubject(of *audit.Resource) bool {
+	at := place{warehouse: of.Warehouse, name: of.Path()}
+	switch {
+	case !r.mayOpen(place{warehouse: at.warehouse}): // saves a request for each row
+		return false
+	case of.Kind == string(authz.KindTable):
+		return r.mayAt(authz.ActionLoadTable, at)
+	case of.Kind == string(authz.KindView):
+		return r.mayAt(authz.ActionLoadView, at)
+	}
+	return r.mayOpen(at)
+}
+
+// mayShowPolicy reports whether the user may read a policy, such as cluster/admin or warehouse/lake/readers.
+func (r *request) mayShowPolicy(id string) bool {
+	rest, ok := strings.CutPrefix(id, "warehouse/")
+	if !ok {
+		return r.may(authz.ActionShowPolicies)
+	}
+	warehouse, _, _ := strings.Cut(rest, "/")
+	return r.mayOnPolicies(authz.ActionShowPolicies, warehouse)
+}
+
+// removes reports whether a record belongs to a change that takes its object out of the catalog, and was not denied.
+func removes(a *management.AuditRecord) bool {
+	return a.Decision != audit.Deny && slices.Contains([]string{"DropTable", "UnregisterTable", "DropView", "DropNamespace", "DeleteWarehouse"}, a.Operation)
+}
+
+// toneOfStatus returns the tone of the badge for the outcome of a change.
+func toneOfStatus(status int) string {
+	if status < http.StatusBadRequest {
+		return "good"
+	}
+	return "warn"
 }
 
 // decidedBy returns the address of a policy, such as cluster/admin or warehouse/lake/readers, in the

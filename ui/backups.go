@@ -27,7 +27,7 @@ func (c *console) backups(r *request) (templ.Component, error) {
 	return backupsPage(r, list, work.Operations), err
 }
 
-// startBackup creates a snapshot, or verifies the one with the id in the form. The list then shows
+// startBackup creates a backup, or verifies the one with the id in the form. The list then shows
 // the progress.
 func (c *console) startBackup(r *request) (templ.Component, error) {
 	path := backupsAPI
@@ -40,7 +40,7 @@ func (c *console) startBackup(r *request) (templ.Component, error) {
 	return nil, redirect(backupsPath + "?follow=yes")
 }
 
-// latest describes the latest operation of a kind, for a verification that of a snapshot.
+// latest describes the latest operation of a kind, for a verification that of a backup.
 func latest(all []management.BackupOperation, kind backup.Kind, id string) string {
 	for _, op := range all {
 		switch {
@@ -61,10 +61,7 @@ func since(t time.Time) string {
 	return ageOf(&seconds)
 }
 
-// restoreCommands are the commands that restore a snapshot, or a later point.
-func restoreCommands(b *management.Backup) string {
-	command := "floeberg backup restore --cluster-id " + b.ClusterID
-	return "# The snapshot\n" + command + " " + b.ID + "\n" +
-		"# The catalog at a time of your choice\n" + command + " --to-time " + b.Time.UTC().Format(time.RFC3339) + "\n" +
-		"# Everything up to now\n" + command + " --to-index latest"
+// restoreCommand returns the command that restores the cluster of a backup to a target.
+func restoreCommand(b *management.Backup, target string) string {
+	return "floeberg backup restore --cluster-id " + b.ClusterID + " " + target
 }

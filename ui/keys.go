@@ -5,31 +5,63 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/a-h/templ"
+	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
 )
 
 const (
 	keysPath   = "/ui/keys"
 	newKeyPath = "/ui/keys/new"
 	keysAPI    = "/management/v1/keys"
+	// keyFormLifetime is how long the form for a key can be sent. It must be shorter than the time for
+	// which the API remembers an Idempotency-Key.
+	keyFormLifetime = 25 * time.Minute
 )
 
 func (c *console) keys(r *request) (templ.Component, error) {
 	list := &management.KeyList{}
-	err := r.api.Get(r.Context(), keysAPI, url.Values{"page_size": {"100"}, "page_token": {r.FormValue("page")}}, list)
+	query := url.Values{"page_size": {"40"}, "page_token": {r.FormValue("page")}}
+	if creator := r.FormValue("created_by"); creator != "" {
+		query.Set("created_by", creator)
+	}
+	err := r.api.Get(r.Context(), keysAPI, query, list)
 	return keysPage(r, list), err
 }
+
+// mayChangeKey reports whether the user may rotate and revoke a key. Only admins may do that to keys
+// with groups that they are not in.
+func (r *request) mayChangeKey(k *management.Key) bool {
+	own := r.rightsAt(r.here()).caller.Groups
+	foreign := slices.ContainsFunc(k.Groups, func(group string) bool { return !slices.Contains(own, group) })
+	return r.may(authz.ActionManageKeys) && (!foreign || slices.Contains(own, authz.GroupAdmin))
+}
+
+var keyTones = map[string]string{"active": "good", "rotated": "warn", "revoked": "bad"}
+
+// newFormID returns the Idempotency-Key of a form, which holds its time. A browser that reloads the
+// answer sends the same one again.
+func newFormID() string { return uuid.Must(uuid.NewV7()).String() }
 
 // newKey shows the form for a key, and after it the key.
 func (c *console) newKey(r *request) (templ.Component, error) {
 	if r.Method == http.MethodGet {
 		return newKeyForm(r, ""), nil
+	}
+	form, err := uuid.Parse(r.PostFormValue("form"))
+	if !r.PostForm.Has("form") { // from a node of an older version
+		form, err = uuid.NewV7()
+	}
+	if err != nil || time.Since(time.Unix(form.Time().UnixTime())) > keyFormLifetime {
+		return newKeyForm(r, "This form has expired. If you have sent it before, the key may be in the list already. Otherwise send it again."), nil
 	}
 	body := management.CreateKey{Name: r.PostFormValue("name"), Groups: r.groups(), Force: r.PostFormValue("force") != ""}
 	if tenant := r.PostFormValue("tenant"); tenant != "" {
@@ -40,7 +72,10 @@ func (c *console) newKey(r *request) (templ.Component, error) {
 		seconds := days * 24 * 60 * 60
 		body.ExpiresInSeconds = &seconds
 	}
-	page, err := r.makeKey(keysAPI, body)
+	page, err := r.makeKey(form, keysAPI, body)
+	if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Type == "AlreadyExistsException" {
+		return keyExistsPage(r, body.Name), nil
+	}
 	if err != nil {
 		text, err := refused(err)
 		return newKeyForm(r, text), err
@@ -64,9 +99,9 @@ func (r *request) groups() (names []string) {
 
 // makeKey requests a key and returns the page that shows it. Only this answer has the secret: it is
 // in no address, and browsers don't store the page.
-func (r *request) makeKey(path string, body any) (templ.Component, error) {
+func (r *request) makeKey(form uuid.UUID, path string, body any) (templ.Component, error) {
 	made := &management.NewKey{}
-	err := r.api.Post(r.Context(), path, body, made)
+	err := r.api.PostOnce(r.Context(), form, path, body, made)
 	if err != nil && statusOf(err) >= http.StatusInternalServerError {
 		err = errors.New(messageOf(err) + " A key may have been created that nobody has: look for it in the list, and revoke it.")
 	}
@@ -83,11 +118,14 @@ var rotateKey = &change{
 	request: func(id string) (string, any) {
 		return keysAPI + "/" + client.Segment(id) + "/rotate", management.RotateKey{}
 	},
-	show: (*request).makeKey,
+	// The API rotates a key only once, so a reload needs no Idempotency-Key of the form.
+	show: func(r *request, path string, body any) (templ.Component, error) {
+		return r.makeKey(uuid.New(), path, body)
+	},
 }
 
 var revokeKey = &change{
-	page: keysPath, name: "revoke", button: "Revoke", ask: "Revoke %s?", done: "The key was revoked.",
+	page: keysPath, name: "revoke", button: "Revoke", ask: "Revoke %s?", done: "The key was revoked.", dangerous: true,
 	consequences: []string{
 		"This is permanent. All nodes refuse the key from now on, so programs that use it fail.",
 		"Temporary credentials for files, which its programs already have, work until they end, at most an hour later.",

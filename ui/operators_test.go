@@ -2,6 +2,7 @@ package ui_test
 
 import (
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -9,6 +10,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
 )
 
 // get opens a page and checks that it escapes names.
@@ -41,20 +45,32 @@ func wantSent(t *testing.T, a *api, method, body string) {
 	t.Errorf("the API gets no %s", method)
 }
 
+func wantNoText(t *testing.T, w *httptest.ResponseRecorder, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if strings.Contains(w.Body.String(), text) {
+			t.Errorf("the page has %s", text)
+		}
+	}
+}
+
 func TestKeyPages(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
 	a.answers["GET /management/v1/keys"] = `{"keys":[
-		{"id":"key-1","name":"<b>etl","groups":["writer"],"status":"active"},
+		{"id":"key-1","name":"<b>etl","groups":["writer"],"status":"active","principal":"key-0","created_by":"key-9","created_by_name":"boss"},
 		{"id":"key-2","name":"old","groups":["admin"],"status":"rotated","expires_at":"2026-01-02T03:04:05Z"},
 		{"id":"key-3","name":"gone","groups":["admin"],"status":"revoked"}],"next_page_token":"n"}`
+	wantNoText(t, get(t, a, "/ui/keys"), "?id=key-1") // the user is not in the key's group
+	a.answers[whoami] = strings.Replace(a.answers[whoami], `"groups":null`, `"groups":["admin"]`, 1)
 	list := get(t, a, "/ui/keys")
 	wantText(t, list, http.StatusOK, `href="/ui/keys/rotate?id=key-1"`, `href="/ui/keys/revoke?id=key-1"`, `href="/ui/keys/revoke?id=key-2"`,
-		"2026-01-02 03:04:05 UTC", `href="/ui/keys?page=n"`)
-	for _, link := range []string{"rotate?id=key-2", "revoke?id=key-3"} {
-		if strings.Contains(list.Body.String(), link) {
-			t.Errorf("there is a link to %s", link)
-		}
+		"2026-01-02 03:04:05 UTC", `href="/ui/keys?page=n"`, `href="/ui/keys?created_by=key-9" title="key-9">boss<`, `href="/ui/audit?principal=key-0"`,
+		`class="button danger" id="revoke-key-1"`)
+	wantNoText(t, list, "rotate?id=key-2", "revoke?id=key-3")
+	get(t, a, "/ui/keys?created_by=key-9")
+	if got := a.asked[len(a.asked)-1].URL.Query().Get("created_by"); got != "key-9" {
+		t.Errorf("the API is asked for the keys of %q", got)
 	}
 	wantText(t, get(t, a, "/ui/keys/revoke?id=key-1"), http.StatusOK, "This is permanent")
 
@@ -80,23 +96,73 @@ func TestKeyPages(t *testing.T) {
 	wantText(t, post(t, a, "/ui/keys/revoke?id=key-1", nil), http.StatusOK, "refused &lt;b&gt;", "This is permanent")
 }
 
+// The API forgets an Idempotency-Key after some time, so an old form could create a second key.
+func TestOldFormCreatesNoKey(t *testing.T) {
+	t.Parallel()
+	a := newAPI()
+	for _, id := range []string{"01900000-0000-7000-8000-000000000000", "none"} {
+		w := post(t, a, "/ui/keys/new", url.Values{"name": {"etl"}, "form": {id}})
+		wantText(t, w, http.StatusOK, "This form has expired", `value="etl"`)
+	}
+	if len(a.asked) > 0 {
+		t.Errorf("the API gets %s", a.asked[0].URL)
+	}
+}
+
+func TestPagesOfferOnlyWhatIsAllowed(t *testing.T) {
+	t.Parallel()
+	a := newPolicyAPI()
+	maps.Copy(a.answers, map[string]string{
+		"GET /management/v1/keys": `{"keys":[{"id":"key-1","name":"etl","status":"active"}]}`,
+		"GET /management/v1/audit": `{"records":[{"event":"decision","decision":"deny","action":"DropTable","policies":["cluster/all","warehouse/default/p"],
+			"resource":{"kind":"Table","warehouse":"default","namespace":["a"],"name":"t"}}]}`,
+		"GET /management/v1/backups":            `{"backups":[{"id":"s1"}]}`,
+		"GET /management/v1/backups/operations": `{}`,
+		"GET /management/v1/tasks":              `{"tasks":[{"id":"t1","status":"waiting"}]}`,
+		"GET /management/v1/warehouses":         `{"warehouses":[{"name":"default"}]}`,
+		"GET " + policiesAPI + "/history":       `{}`,
+	})
+	for _, page := range []struct {
+		path   string
+		right  authz.Action
+		offers []string
+	}{
+		{"/ui/keys", authz.ActionListKeys, []string{"/ui/keys/new", "/ui/keys/rotate", "/ui/keys/revoke", "/ui/audit?principal"}},
+		{"/ui/audit", authz.ActionReadAudit, []string{"/ui/catalog/table", "/ui/policies/set"}},
+		{"/ui/backups", authz.ActionListBackups, []string{"Back up now", `name="verify"`}},
+		{"/ui/tasks", authz.ActionListTasks, []string{"/ui/tasks/cancel"}},
+		{"/ui/warehouses", authz.ActionListWarehouses, []string{"/ui/warehouses/new", "/ui/warehouses/settings", "/ui/catalog"}},
+		{"/ui/policies/set", authz.ActionShowPolicies, []string{`href="/ui/policies/edit`}},
+		{"/ui/view-as", authz.ActionShowPolicies, []string{"View as etl"}},
+	} {
+		a.answers[whoami] = caller(cedar.Actions()...)
+		wantText(t, get(t, a, page.path), http.StatusOK, page.offers...)
+		a.answers[whoami] = caller(page.right)
+		limited := get(t, a, page.path)
+		wantText(t, limited, http.StatusOK)
+		wantNoText(t, limited, page.offers...)
+	}
+}
+
 func TestAuditPage(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
 	a.answers["GET /management/v1/audit"] = `{"records":[
 		{"time":"2026-01-02T03:04:05Z","node":"n1","event":"decision","decision":"deny","principal":"key-1","principal_name":"<b>","action":"DropTable","request_id":"r&1",
 			"resource":{"kind":"Table","warehouse":"lake","namespace":["a.b"],"name":"t"},"policies":["warehouse/lake/no-drops","cluster/all"],"policy_version":"cluster@2 lake@7"},
-		{"time":"2026-01-02T03:04:05Z","node":"n1","event":"outcome","status":200,"index":12,"resource":{"kind":"Cluster"}}],
+		{"time":"2026-01-02T03:04:05Z","node":"n1","event":"outcome","status":200,"index":12,"action":"ManageKeys","resource":{"kind":"Cluster"},
+			"operation":"RotateKey","object":{"kind":"Key","name":"etl","id":"key-2"},"to":{"kind":"Key","name":"etl","id":"key-3"}}],
 		"missing":[{"node":"n3","reason":"no answer"}]}`
 	wantText(t, get(t, a, "/ui/audit"), http.StatusOK, `href="/ui/catalog/table?in=a.b&amp;in=t&amp;warehouse=lake"`, `href="/ui/audit?principal=key-1"`,
 		`href="/ui/policies/set?version=7&amp;warehouse=lake#:~:text=%40id%28%22no%2Ddrops%22%29"`, `href="/ui/policies/set?version=2#`,
-		`href="/ui/audit?request_id=r%261"`, "200 (log entry 12)", "Records of node n3 are missing")
+		`href="/ui/audit?request_id=r%261"`, "log entry 12", "Records of node n3 are missing",
+		`bad deny">deny<`, `good">200<`, "<td>RotateKey</td>", "key etl (key-2)", "key etl (key-3)")
 	if got := a.asked[0].URL.Query().Get("except_action"); got != "ReadAudit" {
 		t.Errorf("the page lists its own requests: except_action is %q", got)
 	}
 	wantSeeOther(t, get(t, a, "/ui/audit?principal=&action=DropTable&since="), "/ui/audit?action=DropTable")
-	get(t, a, `/ui/audit?action=ReadAudit&decision=deny&resource=a."b.c"&since=2026-01-02T03:04&page=p`)
-	want := "action=ReadAudit&decision=deny&page_size=50&page_token=p&resource=a%1Fb.c&since=2026-01-02T03%3A04%3A00Z"
+	get(t, a, `/ui/audit?action=ReadAudit&decision=deny&resource=a."b.c"&since=2026-01-02T03:04&until=2d&changes=yes&page=p`)
+	want := "action=ReadAudit&changes=true&decision=deny&page_size=50&page_token=p&resource=a%1Fb.c&since=2026-01-02T03%3A04%3A00Z&until=2d"
 	if got := a.asked[len(a.asked)-1].URL.RawQuery; got != want {
 		t.Errorf("the API is asked for %s, want %s", got, want)
 	}
@@ -107,9 +173,9 @@ func TestAuditPage(t *testing.T) {
 	}
 
 	// The nodes search only a part of their files for each page.
-	a.answers["GET /management/v1/audit"] = `{"records":[],"missing":[],"next_page_token":"older"}`
+	a.answers["GET /management/v1/audit"] = `{"records":[],"missing":[],"warnings":["no API key has the name"],"next_page_token":"older"}`
 	before := len(a.asked)
-	wantText(t, get(t, a, "/ui/audit"), http.StatusOK, "No records were found", `href="/ui/audit?page=older"`)
+	wantText(t, get(t, a, "/ui/audit"), http.StatusOK, "No records were found", "no API key has the name", `href="/ui/audit?page=older"`)
 	if len(a.asked)-before < 2 {
 		t.Error("the search ends with the first empty page")
 	}
@@ -128,7 +194,7 @@ func TestBackupPages(t *testing.T) {
 		{"id":"o0","kind":"create","status":"failed","node":"n1","error":"no <b>space"}]}`
 	w := get(t, a, "/ui/backups")
 	wantText(t, w, http.StatusOK, "2 MB", "running restoring 1 MB", "done ", "failed: no &lt;b&gt;space", "s0 can't be restored",
-		"floeberg backup restore --cluster-id c1 s2\n", "--to-time 2026-01-02T03:04:05Z\n")
+		"floeberg backup restore --cluster-id c1 s2<", "--to-time 2026-01-02T03:04:05Z<")
 	if strings.Contains(w.Body.String(), "an old failure") {
 		t.Error("a failure is shown after a success")
 	}
@@ -143,17 +209,18 @@ func TestBackupPages(t *testing.T) {
 func TestWarehousePages(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	const lake = `{"name":"lake","root":"s3://<b>","allowed_roots":["s3://more"],"generation":7,"read_only":true,"delegation":"none","own_credentials":true,"credentials":"AKIA"}`
+	const lake = `{"name":"lake","root":"s3://<b>","allowed_roots":["s3://more"],"generation":7,"read_only":true,"delegation":"none","own_credentials":true,"credentials":"AKIA",
+		"client_access":"none","client_access_note":"the store has no STS"}`
 	a.answers["GET /management/v1/warehouses"] = `{"warehouses":[` + lake + `]}`
 	a.answers["GET /management/v1/warehouses/lake"] = lake
 	wantText(t, get(t, a, "/ui/warehouses"), http.StatusOK, `href="/ui/catalog?warehouse=lake"`, `href="/ui/warehouses/settings?name=lake"`, "<td>yes</td>")
+	a.answers[whoami] = caller(authz.ActionShowWarehouse)
 	w := get(t, a, "/ui/warehouses/settings?name=lake")
-	wantText(t, w, http.StatusOK, "own credentials: AKIA")
-	if strings.Contains(w.Body.String(), "Save") {
-		t.Error("a user without the right to change the warehouse gets a form")
-	}
+	wantText(t, w, http.StatusOK, "own credentials: AKIA", "no credentials (the store has no STS)")
+	wantNoText(t, w, "Save", "/ui/policies", "/ui/catalog")
+	a.answers[whoami] = caller(cedar.Actions()...)
 	a.answers["GET /management/v1/warehouses/lake/status"] = `{"namespaces":3,"tables":100000,"views":0,"problems":{"n2":"access <b>denied"}}`
-	wantText(t, get(t, a, "/ui/warehouses/settings?name=lake"), http.StatusOK, "<dd>100000</dd>", "access &lt;b&gt;denied", "s3://more</textarea>",
+	wantText(t, get(t, a, "/ui/warehouses/settings?name=lake"), http.StatusOK, "<dd>100,000</dd>", "access &lt;b&gt;denied", "s3://more</textarea>",
 		`value="7"`, `name="read_only" value="yes" checked`, `<option selected>none`)
 	wantText(t, get(t, a, "/ui/warehouses/settings"), http.StatusNotFound)
 

@@ -9,6 +9,7 @@ import (
 	"github.com/a-h/templ"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
 )
 
 const (
@@ -39,6 +40,14 @@ func policyRefLink(p *management.PolicyRef) string {
 	return policyLink(policySetPath, valueOf(p.Warehouse)) + "#line-" + strconv.Itoa(p.Line)
 }
 
+// mayOnPolicies reports whether to offer an action on the policies of a warehouse; "" is the cluster.
+func (r *request) mayOnPolicies(action authz.Action, warehouse string) bool {
+	if warehouse == "" {
+		return r.may(action)
+	}
+	return r.mayAt(action, place{warehouse: warehouse})
+}
+
 func valueOf(text *string) string {
 	if text == nil {
 		return ""
@@ -63,7 +72,7 @@ func versionNotes(v *management.PolicyVersion) string {
 
 func (c *console) policies(r *request) (templ.Component, error) {
 	list := &management.PolicySets{}
-	err := r.api.Get(r.Context(), policiesAPI+"/sets", url.Values{"page_token": {r.FormValue("page")}}, list)
+	err := r.api.Get(r.Context(), policiesAPI+"/sets", url.Values{"page_size": {"50"}, "page_token": {r.FormValue("page")}}, list)
 	return policiesPage(r, list), err
 }
 
@@ -101,7 +110,7 @@ func (c *console) policyDiff(r *request) (templ.Component, error) {
 // sheet colors the lines of the class "diff", whose text is in the format of `diff -u`.
 func textLines(class, text string) templ.Component {
 	var b strings.Builder
-	fmt.Fprintf(&b, `<pre class="%s" tabindex="0">`, class)
+	fmt.Fprintf(&b, `<pre class="%s" tabindex="0" role="group" aria-label="Policies">`, class)
 	number := 0
 	for line := range strings.Lines(text) {
 		number++

@@ -10,6 +10,7 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
 )
 
 // draft is a text that may replace a set of policies.
@@ -35,8 +36,16 @@ func (c *console) editPolicies(r *request) (templ.Component, error) {
 		d.comment = "Version " + version + " again"
 		current, err = r.policyVersion(version)
 	}
+	if err != nil {
+		return nil, err
+	}
 	d.text = valueOf(current.Text)
-	return policyEditor(r, d), err
+	return policyEditor(r, d), r.validate(d)
+}
+
+// validate sets the verdict of a draft.
+func (r *request) validate(d *draft) error {
+	return r.api.Post(r.Context(), policyLink(policiesAPI+"/validate", d.warehouse), management.ValidatePolicies{Text: d.text}, &d.verdict)
 }
 
 // putPolicies takes the form of the editor, and then that of the review, which shows the effect of
@@ -51,11 +60,7 @@ func (c *console) putPolicies(r *request) (templ.Component, error) {
 		return nil, errNoPage
 	}
 	step := r.PostFormValue("step")
-	if step == "edit" {
-		return policyEditor(r, d), nil
-	}
-	err = r.api.Post(r.Context(), policyLink(policiesAPI+"/validate", d.warehouse), management.ValidatePolicies{Text: d.text}, &d.verdict)
-	if err != nil || !d.verdict.Valid {
+	if err := r.validate(d); err != nil || !d.verdict.Valid || step == "edit" {
 		return policyEditor(r, d), err
 	}
 	if step == "put" {
@@ -105,11 +110,20 @@ type effect struct {
 	changes  []accessChange
 }
 
+// takesAccess reports whether somebody would lose a right.
+func (e *effect) takesAccess() bool {
+	return slices.ContainsFunc(e.changes, func(a accessChange) bool { return a.change == "loses" })
+}
+
 // accessChange is a right that a principal would lose or gain.
 type accessChange struct{ who, change, action, resource, link, why string }
 
 func (r *request) effectOf(d *draft) (*effect, error) {
 	e := &effect{}
+	if !r.may(authz.ActionReadAudit) {
+		e.untested = "the test needs the right ReadAudit"
+		return e, nil
+	}
 	err := r.api.Post(r.Context(), policyLink(policiesAPI+"/try", d.warehouse), management.TryPolicies{Text: d.text}, &e.PolicyTrial)
 	if statusOf(err) == http.StatusForbidden {
 		e.untested = messageOf(err)
@@ -117,6 +131,9 @@ func (r *request) effectOf(d *draft) (*effect, error) {
 	}
 	for _, c := range e.Changed {
 		resource, link := subjectOfRecord(c.Resource)
+		if link != "" && !r.mayOpenSubject(c.Resource) {
+			link = ""
+		}
 		one := accessChange{orElse(c.PrincipalName, c.Principal), "loses", c.Action, resource, link, "until now permitted by " + policyNames(c.Now)}
 		switch {
 		case c.Allowed:

@@ -68,6 +68,16 @@ func TestPolicyErrorsAreAtTheirPlace(t *testing.T) {
 	}
 }
 
+func TestPolicyWarningsAreShown(t *testing.T) {
+	t.Parallel()
+	a := newPolicyAPI()
+	a.answers["POST "+policiesAPI+"/validate"] = `{"valid":true,"policies":1,"warnings":[{"line":1,"column":9,"message":"did you mean <i>?"}],"unchecked":2}`
+	const warning = "did you mean &lt;i&gt;?"
+	wantText(t, get(t, a, "/ui/policies/edit"), http.StatusOK, warning, "Line 1, column 9", "too many: 2")
+	wantText(t, postPolicies(t, a, "new", ""), http.StatusOK, warning, `class="danger" name="step" value="put">Apply`)
+	wantText(t, postPolicies(t, a, "new", "edit"), http.StatusOK, warning, "</textarea>")
+}
+
 func TestPolicyChangeIsReviewed(t *testing.T) {
 	t.Parallel()
 	a := newPolicyAPI()

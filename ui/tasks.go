@@ -15,13 +15,13 @@ const (
 )
 
 var cancelTask = &change{
-	page: tasksPath, name: "cancel", button: "Cancel task", ask: "Cancel the task %s?", done: "The task was cancelled.",
+	page: tasksPath, name: "cancel", button: "Cancel task", ask: "Cancel the task %s?", done: "The task was cancelled.", dangerous: true,
 	consequences: []string{"This is permanent and undoes nothing. A cancelled purge leaves the remaining files, and no later task deletes them."},
 	request:      func(id string) (string, any) { return tasksAPI + "/" + client.Segment(id) + "/cancel", nil },
 }
 
 func (c *console) tasks(r *request) (templ.Component, error) {
-	query := url.Values{"page_size": {"100"}, "page_token": {r.FormValue("page")}}
+	query := url.Values{"page_size": {"50"}, "page_token": {r.FormValue("page")}}
 	if status := r.FormValue("status"); status != "" {
 		query.Set("status", status)
 	}
@@ -29,6 +29,16 @@ func (c *console) tasks(r *request) (templ.Component, error) {
 	err := r.api.Get(r.Context(), tasksAPI, query, list)
 	return tasksPage(r, list), err
 }
+
+// statusTabs returns the links that select tasks by their status.
+func (r *request) statusTabs() (all []tab) {
+	for _, status := range []string{"", "waiting", "running", "done", "cancelled"} {
+		all = append(all, tab{name: orElse(status, "all"), link: r.with("status", status, "page", ""), current: r.FormValue("status") == status})
+	}
+	return all
+}
+
+var taskTones = map[string]string{"waiting": "warn", "running": "info", "done": "good"}
 
 // subjectOf returns the table that a task is about.
 func subjectOf(t *management.Task) string {

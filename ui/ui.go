@@ -69,7 +69,7 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		mux.HandleFunc("GET "+policyDiffPath, c.page(c.policyDiff))
 		mux.HandleFunc("GET "+policyEditPath, c.page(c.editPolicies))
 		mux.HandleFunc("POST "+policyEditPath, c.page(c.putPolicies))
-		mux.HandleFunc("GET "+viewAsPath, c.page(c.readers))
+		mux.HandleFunc("GET "+viewAsPath, c.page(c.principals))
 		mux.HandleFunc("POST "+viewAsPath, c.page(c.viewAs))
 		mux.HandleFunc("GET "+keysPath, c.page(c.keys))
 		mux.HandleFunc(newKeyPath, c.page(c.newKey))

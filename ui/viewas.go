@@ -3,6 +3,7 @@ package ui
 import (
 	"net/http"
 	"net/url"
+	"slices"
 
 	"github.com/a-h/templ"
 
@@ -26,43 +27,19 @@ func viewedAs(r *http.Request) url.Values {
 	return nil
 }
 
-// reader is a principal with an API key, and why it may read a table or not.
-type reader struct {
-	management.Key
-	management.PolicyExplanation
-}
-
-// readers lists the principals as which the user can see the catalog. Who may read a table is shown
-// with them if the address has the table.
-func (c *console) readers(r *request) (templ.Component, error) {
-	table := place{warehouse: r.FormValue("warehouse"), name: r.URL.Query()["in"]}
-	question := management.ExplainPolicies{Action: string(authz.ActionLoadTable), Resource: management.PolicyResource{Type: string(authz.KindTable), Warehouse: table.warehouse}}
-	if len(table.name) > 0 {
-		namespace, name := table.name.Split()
-		question.Resource.Name = name
-		for i := range namespace {
-			question.Resource.Namespace = append(question.Resource.Namespace, &namespace[i])
-		}
+// principals lists the keys as which the user can see the catalog.
+func (c *console) principals(r *request) (templ.Component, error) {
+	if table := r.here(); len(table.name) > 0 { // older links ask who may read a table
+		return nil, redirect(table.link(tablePath, table.name) + "&tab=access")
 	}
 	list := &management.KeyList{}
-	err := r.api.Get(r.Context(), keysAPI, url.Values{"page_size": {"25"}, "page_token": {r.FormValue("page")}}, list)
-	if err != nil {
-		return nil, err
-	}
-	var all []reader
-	for _, key := range list.Keys {
-		one := reader{Key: key}
-		if key.Status != "active" {
-			continue
+	if r.may(authz.ActionListKeys) {
+		if err := r.api.Get(r.Context(), keysAPI, url.Values{"page_size": {"50"}, "page_token": {r.FormValue("page")}}, list); err != nil {
+			return nil, err
 		}
-		if question.Principal.ID = key.Principal; len(table.name) > 0 {
-			if err := r.api.Post(r.Context(), policiesAPI+"/explain", question, &one.PolicyExplanation); err != nil {
-				return nil, err
-			}
-		}
-		all = append(all, one)
 	}
-	return readersPage(r, table, all, list.NextPageToken), nil
+	active := slices.DeleteFunc(list.Keys, func(k management.Key) bool { return k.Status != "active" })
+	return principalsPage(r, active, list.NextPageToken), nil
 }
 
 // viewAs begins or ends the view. The cookie gives no rights: the API also checks those of the

@@ -11,15 +11,11 @@ func TestViewAs(t *testing.T) {
 	a := newAPI()
 	a.answers["GET /management/v1/keys"] = `{"keys":[
 		{"id":"key-1","principal":"key-1","name":"<b>","groups":["x","y"],"status":"active"},{"id":"key-2","principal":"key-2","name":"gone","status":"revoked"}]}`
-	a.answers["POST /management/v1/policies/explain"] = `{"allowed":true,"policies":[{"warehouse":"w","policy":"p","line":7,"effect":"permit"}],"restrictions":[]}`
 	a.answers["GET /v1/default/namespaces"] = `{"namespaces":[]}`
-	readers := visit{path: "/ui/view-as?warehouse=w&in=a&in=t", key: key}.of(t, a, withKeys)
-	wantText(t, readers, http.StatusOK, "Who may read t?", "yes", `href="/ui/policies/set?warehouse=w#line-7"`, "View as &lt;b&gt;")
-	if n := len(a.asked); n != 2 {
-		t.Errorf("%d requests for one active key", n)
-	}
-	a.answers["POST /management/v1/policies/explain"] = `{"allowed":true,"policies":[],"restrictions":[{"policy":"p"}],"restriction_problem":"there is no column x"}`
-	wantText(t, visit{path: "/ui/view-as?warehouse=w&in=a&in=t", key: key}.of(t, a, withKeys), http.StatusOK, "no</td>", "there is no column x")
+	list := get(t, a, "/ui/view-as")
+	wantText(t, list, http.StatusOK, "View as &lt;b&gt;")
+	wantNoText(t, list, "View as gone")
+	wantSeeOther(t, get(t, a, "/ui/view-as?warehouse=w&in=a&in=t"), "/ui/catalog/table?in=a&in=t&warehouse=w&tab=access")
 
 	begin := visit{method: http.MethodPost, path: "/ui/view-as", key: key, form: url.Values{"id": {"key-1"}, "name": {"<b>"}, "groups": {"x, y"}}}.of(t, a, withKeys)
 	wantSeeOther(t, begin, "/ui/catalog")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
@@ -26,7 +27,7 @@ func warehouseLink(name string) string {
 
 func (c *console) warehouses(r *request) (templ.Component, error) {
 	list := &management.WarehouseList{}
-	err := r.api.Get(r.Context(), warehousesAPI, url.Values{"page_token": {r.FormValue("page")}}, list)
+	err := r.api.Get(r.Context(), warehousesAPI, url.Values{"page_size": {"50"}, "page_token": {r.FormValue("page")}}, list)
 	return warehousesPage(r, list), err
 }
 
@@ -50,10 +51,10 @@ func (c *console) warehouse(r *request) (templ.Component, error) {
 	if err := r.api.Get(r.Context(), path, nil, w); err != nil {
 		return nil, err
 	}
-	err := r.api.Get(r.Context(), path+"/status", nil, status)
-	if statusOf(err) == http.StatusForbidden { // the user may see the warehouse, but not change it
-		status, err = nil, nil
+	if !r.mayAt(authz.ActionManageWarehouse, place{warehouse: name}) {
+		return warehousePage(r, w, nil, refusal), nil
 	}
+	err := r.api.Get(r.Context(), path+"/status", nil, status)
 	return warehousePage(r, w, status, refusal), err
 }
 

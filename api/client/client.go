@@ -167,6 +167,11 @@ func (c *Client) Post(ctx context.Context, path string, body, into any) error {
 	return c.change(ctx, http.MethodPost, path, body, into)
 }
 
+// PostOnce is like Post with a given Idempotency-Key, for a change that another client may repeat.
+func (c *Client) PostOnce(ctx context.Context, key uuid.UUID, path string, body, into any) error {
+	return c.changeOnce(ctx, key, http.MethodPost, path, body, into)
+}
+
 // Put is like Post with the method PUT.
 func (c *Client) Put(ctx context.Context, path string, body, into any) error {
 	return c.change(ctx, http.MethodPut, path, body, into)
@@ -183,7 +188,11 @@ func (c *Client) Delete(ctx context.Context, path string) error {
 }
 
 func (c *Client) change(ctx context.Context, method, path string, body, into any) error {
-	r := &request{method: method, path: path, key: uuid.NewString()}
+	return c.changeOnce(ctx, uuid.New(), method, path, body, into)
+}
+
+func (c *Client) changeOnce(ctx context.Context, key uuid.UUID, method, path string, body, into any) error {
+	r := &request{method: method, path: path, key: key.String()}
 	if body != nil {
 		var err error
 		if r.body, err = json.Marshal(body); err != nil {

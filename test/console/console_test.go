@@ -72,7 +72,7 @@ func TestConsole(t *testing.T) {
 	b.look("connect")
 
 	b.follow("Tasks")
-	b.read("None")
+	b.read("No tasks")
 	b.look("tasks")
 
 	b.follow("Cluster")

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/page"
+
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/must"
@@ -34,7 +36,7 @@ func TestConsoleForOperators(t *testing.T) {
 	b.read("elsewhere")
 	b.fill("#root", "file://"+filepath.Join(dir, "team"))
 	b.follow("Create warehouse")
-	b.read("Nodes that can't use its store\n\nNone")
+	b.read("Clients get\nno credentials")
 	b.click("[name=read_only]")
 	b.follow("Save")
 	b.read("The warehouse was changed.")
@@ -52,25 +54,37 @@ func TestConsoleForOperators(t *testing.T) {
 	b.fill("#name", "etl")
 	b.fill("#groups", "reader")
 	b.follow("Create key")
-	secret := b.textOf("#secret")
+	secret := b.textOf("#secret pre")
 	b.look("key")
+	b.click("#secret .copy")
+	b.leave("reload", page.Reload())
+	b.read("No second key etl was created")
+	b.look("key-again")
 	reader := all.With(func(o *client.Options) { o.Token = secret })
 	must.Do(t, reader, http.StatusOK, client.Request{Method: http.MethodGet, Path: "/v1/config"})
-	b.follow("I have copied it")
-	b.read("Last used")
-	b.look("keys")
+	b.follow("Show the keys")
 	b.expect("ERR_CACHE_MISS")
 	b.back()
 	b.read("ERR_CACHE_MISS")
 	b.open(c.Nodes[0].URL + "/ui/keys")
-	b.followElement(`//tr[th="etl"]//a[.="Revoke"]`)
+	b.read("Last used")
+	if n := strings.Count(b.textOf("tbody"), "etl\n"); n != 1 {
+		t.Errorf("%d keys have the name etl", n)
+	}
+	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{
+		"name": strings.Repeat("nightly_", 8), "groups": []string{"reader", strings.Repeat("analysts", 6)}, "tenant": "north", "expires_in_seconds": 9000,
+	}})
+	must.Do(t, reader, http.StatusForbidden, client.Request{Method: http.MethodDelete, Path: all.TablePath("fleet", "ships")})
+	b.follow("Keys")
+	b.look("keys")
+	b.followElement(`//tr[th/bdi="etl"]//a[.="Revoke"]`)
 	b.read("This is permanent")
+	b.look("key-revoke")
 	b.follow("Revoke")
 	b.read("The key was revoked.")
 	must.Do(t, reader, http.StatusUnauthorized, client.Request{Method: http.MethodGet, Path: "/v1/config"})
 
 	b.follow("Backups")
-	b.read("Test restore")
 	b.follow("Back up now")
 	b.read("follow=yes")
 	b.read("kB\tno\t")
@@ -80,8 +94,15 @@ func TestConsoleForOperators(t *testing.T) {
 	b.read("follow=yes")
 
 	b.follow("Audit")
-	b.read("ManageKeys")
+	b.read("RevokeKey\tkey etl (key-")
 	b.look("audit")
+	b.fill("#principal", "etl")
+	b.fill("#since", "2d")
+	b.click("[name=changes]")
+	b.follow("Filter")
+	b.read("DropTable\ttable fleet.ships\tdeny")
+	b.look("audit-denied")
+	b.follow("Audit")
 	b.fill("#resource", "fleet")
 	b.follow("Filter")
 	b.read("/ui/audit?resource=fleet\n")
@@ -89,8 +110,11 @@ func TestConsoleForOperators(t *testing.T) {
 	b.click("[name=follow]")
 	b.follow("Filter")
 	b.read("follow=yes")
-	must.Do(t, all, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: all.TablePath("fleet", "ships")})
-	b.read("DropTable")
+	must.Do(t, all, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: all.TablePath("fleet", "ships") + "?purgeRequested=true"})
+	b.read("table fleet.ships\t204")
+	b.follow("Tasks")
+	b.read("fleet.ships")
+	b.look("task")
 
 	b.follow("Backups")
 	b.read("no\tdone ")

@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,6 +39,17 @@ func TestConsolePolicies(t *testing.T) {
 	if chosen != "Floeberg::Action" {
 		t.Errorf("the cursor is before %q", chosen)
 	}
+	b.fill("#text", adminsMay+`forbid (principal, action, resource in Floeberg::Table::"default/fleet.ships/x");`+"\n"+
+		`forbid (principal, action, resource == Floeberg::Namespace::"default/fleet.ships");`)
+	b.follow("Check and show the effect")
+	b.read(`did you mean Floeberg::Table::"default/fleet/ships"?`)
+	b.look("policy-review-warning")
+	b.follow("Back to the text")
+	b.read("Line 3, column")
+	if got := strings.Fields(b.textOf("#numbers")); !slices.Equal(got, []string{"1", "2", "3"}) {
+		t.Errorf("the lines have the numbers %q", got)
+	}
+	b.look("policy-warning")
 	b.fill("#text", "permit (principal in Floeberg::Group::\"admin\", action, resource)\nunless { resource in Floeberg::Namespace::\"default/fleet\" };\n")
 	b.follow("Check and show the effect")
 	b.read("Who loses or gains access")
@@ -62,10 +74,9 @@ func TestConsolePolicies(t *testing.T) {
 	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "harbour"))
 	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{"name": "pilot", "groups": []string{"pilots"}}})
 	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies", Body: client.Object{"text": adminsMay + pilotsMay}})
-	b.open(c.Nodes[0].URL + "/ui/catalog/table?in=fleet&in=ships")
-	b.follow("Who may read this table?")
-	b.read("no policy permits it")
-	b.look("readers")
+	b.follow("Policies")
+	b.follow("view the catalog as somebody else")
+	b.look("principals")
 	b.followElement(`[aria-label="View as pilot"]`)
 	b.read("You see the catalog as pilot would")
 	b.read("harbour")
