@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// The types of principals and of what they belong to, in a Mention.
+// The types of principals, groups and tenants in a Mention.
 const (
 	TypeUser   = string(typeUser)
 	TypeGroup  = string(typeGroup)

@@ -53,7 +53,7 @@ type lookup struct {
 type finding struct {
 	// unchecked is true if the viewer may not know whether the id matches.
 	unchecked bool
-	// problem says what the id does not match; "" if it matches.
+	// problem is the warning about the id; "" if the id matches.
 	problem string
 	// meant has the entities that the author probably meant.
 	meant []string
