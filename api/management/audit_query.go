@@ -146,7 +146,7 @@ func (a *api) emptyReasons(ctx context.Context, c *serve.Call, q *audit.Query) (
 		out = append(out, "a warehouse, tenant or request id must be spelled exactly")
 	}
 	if q.Since.After(time.Now()) {
-		out = append(out, "since is in the future; times without a zone are in UTC")
+		out = append(out, "since is in the future; a date without a time is in UTC")
 	}
 	return out
 }
