@@ -140,6 +140,8 @@ func TestManualUpgradeBesideARelease(t *testing.T) {
 	if refused.Status != http.StatusConflict || !strings.Contains(string(refused.Body), "n1 knows command versions up to 2: upgrade it; n2 knows") {
 		t.Errorf("finish beside two nodes of the release: %s", refused)
 	}
+	auditBesideARelease(t, c.At(0), c.At(2))
+	must(t, c.Verify(trial.Context(t)))
 	must(t, c.Nodes[2].Kill9())
 	// The reason of the next leader is not from before the kill.
 	run(t, c, "cluster", "transfer", "n2")
