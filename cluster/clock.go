@@ -159,7 +159,7 @@ func (c *clock) ahead() time.Duration {
 }
 
 const (
-	timeAhead    = "replicated time, which new tables get, is %s ahead because clocks were wrong: it runs slower until it is right"
+	timeAhead    = "replicated time, which new tables get, is %s ahead because clocks were wrong: it slows down until it matches them again"
 	clockDiffers = "the clock differs from most nodes by %s: check NTP or chrony on all nodes"
 )
 
