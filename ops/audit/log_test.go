@@ -25,6 +25,7 @@ func TestARecordKeepsAllThatItHas(t *testing.T) {
 	want := audit.Record{
 		Event: audit.Decision, RequestID: "r-1", Principal: "key-1", PrincipalName: "etl", PrincipalType: "service", Tenant: "acme", Groups: []string{"writer", "eu"},
 		Source: "2001:db8::1", Action: "CommitTable", Resource: &audit.Resource{Kind: "Table", Warehouse: "w", Namespace: []string{"a.b", "c"}, Name: "t"},
+		Operation: "RotateKey", Object: &audit.Resource{Kind: audit.KindKey, Name: "etl", ID: "key-1"}, To: &audit.Resource{Kind: audit.KindKey, ID: "key-2"},
 		Decision: audit.Allow, Reason: "why", Policies: []string{"p0", "p1"}, PolicyVersion: "7", Context: json.RawMessage(`{"time":12,"tags":["x",true,null]}`),
 		Status: 200, Error: "SomeException", Index: 99, Count: 3,
 	}

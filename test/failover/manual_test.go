@@ -109,6 +109,10 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	for _, again := range written {
 		again()
 	}
+	// The release has written the records without a verb of their own.
+	if listed := run(t, c, "audit", "list", "--principal", "bootstrap", "--action", "ManageKeys", "--changes"); !strings.Contains(listed, " ManageKeys ") || !strings.Contains(listed, " CreateKey ") {
+		t.Errorf("the changes of keys by both programs:\n%s", listed)
+	}
 	await.Success(t, "the finish in an audit log", func() error {
 		for _, n := range c.Nodes {
 			if log, _ := os.ReadFile(filepath.Join(n.Dir, "audit", "audit.jsonl")); strings.Contains(string(log), `"action":"ManageCluster"`) {
@@ -176,6 +180,7 @@ func useFeatures(t *testing.T, c *cluster.Cluster) (checkAll func()) {
 			return errors.Is(err, fs.ErrNotExist)
 		})
 		run(t, c, "backup", "verify", backup.ID)
+		run(t, c, "audit", "verify")
 	}
 }
 
