@@ -2,7 +2,6 @@ package ui
 
 import (
 	"fmt"
-	"net/http"
 	"regexp"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
 )
 
 const (
@@ -18,14 +18,9 @@ const (
 	clusterAPI  = "/management/v1/cluster"
 )
 
-// cluster is also the first page. Users without a right to see the cluster begin at the catalog.
 func (c *console) cluster(r *request) (templ.Component, error) {
 	status := &management.ClusterStatus{}
-	err := r.api.Get(r.Context(), clusterAPI, nil, status)
-	if statusOf(err) == http.StatusForbidden && r.URL.Path == homePath {
-		return nil, redirect(catalogPath)
-	}
-	if err != nil {
+	if err := r.api.Get(r.Context(), clusterAPI, nil, status); err != nil {
 		return nil, err
 	}
 	// The script asks whether the other nodes answer when this one does not.
@@ -73,6 +68,15 @@ var removeNode = &change{
 		"If its machine is lost, don't remove it. Start a new machine with the same node-id instead.",
 	},
 	request: func(id string) (string, any) { return clusterAPI + "/members/" + client.Segment(id) + "/remove", nil },
+}
+
+// memberColumns returns the heads of the list of nodes.
+func memberColumns(r *request) []string {
+	columns := []string{"Node", "Role", "Health", "#Lag", "#Disk free", "Version"}
+	if r.may(authz.ActionManageCluster) {
+		columns = append(columns, "Change")
+	}
+	return columns
 }
 
 // changesOf returns the changes that make sense for a node.

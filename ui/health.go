@@ -3,7 +3,6 @@ package ui
 import (
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 
 	"github.com/floeberg/floeberg/api/client"
@@ -22,7 +21,13 @@ type advice struct{ problem, sql string }
 
 // sparkCall returns the SQL that calls a procedure for a table.
 func sparkCall(at place, procedure, options string) string {
-	return fmt.Sprintf("CALL floeberg.system.%s(table => '%s'%s)", procedure, sparkName(at.name), options)
+	literal := strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(sparkName(at.name))
+	return fmt.Sprintf("CALL floeberg.system.%s(table => '%s'%s)", procedure, literal, options)
+}
+
+// sparkSnapshotQuery returns the SQL that reads a snapshot of a table.
+func sparkSnapshotQuery(at place, id int64) string {
+	return fmt.Sprintf("SELECT * FROM floeberg.%s VERSION AS OF %d", sparkName(at.name), id)
 }
 
 // fileAdvice returns the advice for a table by the summary of its current snapshot.
@@ -30,11 +35,8 @@ func fileAdvice(at place, t *client.Table) (out []advice) {
 	if t.CurrentSnapshot == nil {
 		return nil
 	}
-	total := func(key string) uint64 {
-		n, _ := strconv.ParseUint(t.CurrentSnapshot.Summary[key], 10, 64) // 0 if it is unknown
-		return n
-	}
-	files, size, deletes := total("total-data-files"), total("total-files-size"), total("total-delete-files")
+	s := client.SummaryOf(t.CurrentSnapshot.Summary)
+	files, size, deletes := s.TotalFiles.N, s.TotalSize.N, s.TotalDeleteFiles.N
 	if files >= manyFiles && size > 0 && size/files < smallFile {
 		average := size / files
 		out = append(out, advice{fmt.Sprintf("Many small files: %s, of %s on average. Queries open each of them.", grouped(files), bytesOf(&average)), sparkCall(at, "rewrite_data_files", "")})
@@ -56,7 +58,7 @@ func snapshotAdvice(at place, count int) []advice {
 
 var plainName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// sparkName returns a name as the inside of a string literal of Spark's SQL.
+// sparkName returns a name in Spark's SQL.
 func sparkName(name client.Name) string {
 	parts := make([]string, len(name))
 	for i, part := range name {
@@ -65,5 +67,5 @@ func sparkName(name client.Name) string {
 		}
 		parts[i] = part
 	}
-	return strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(strings.Join(parts, "."))
+	return strings.Join(parts, ".")
 }

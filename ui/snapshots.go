@@ -2,9 +2,9 @@ package ui
 
 import (
 	"fmt"
+	"math"
 	"slices"
-	"strconv"
-	"strings"
+	"time"
 
 	"github.com/floeberg/floeberg/api/client"
 )
@@ -13,8 +13,6 @@ const (
 	// graphRows limits the snapshots in the graph. The newest ones are always in it.
 	graphRows, graphNewest = 30, 8
 	rowHeight, laneWidth   = 26, 18
-	// maxPoints limits the points of a plot.
-	maxPoints = 120
 )
 
 // graph is a drawing of snapshots with a row for each, the newest at the top, and a lane for each
@@ -113,45 +111,67 @@ func graphOf(t *client.Table, all []client.HistoryEntry) *graph {
 	return g
 }
 
-// plot is the course of a number over the snapshots that led to the current one.
-type plot struct {
-	title, first, since, last string
-	points                    string // in an area of 300 by 60
-}
-
-// plotsOf returns the plots of the totals in the snapshots' summaries. There is no plot of a number
-// that fewer than two snapshots have.
+// plotsOf returns the plots of the totals in the summaries of the snapshots that led to the current one.
+// There is no plot of a number that fewer than two snapshots have.
 func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 	history := historyOf(t, all)
+	if len(history) < 2 {
+		return nil
+	}
+	slices.Reverse(history)
+	times := make([]time.Time, len(history))
+	for i, s := range history {
+		if times[i] = s.CreatedAt(); i > 0 && times[i].Before(times[i-1]) { // the clocks of writers differ
+			times[i] = times[i-1]
+		}
+	}
+	from, to := times[0], times[len(times)-1]
+	to = to.Add(max(to.Sub(from)/25, time.Second)) // room for the newest value
+	rows := "Rows"
+	if slices.ContainsFunc(history, func(s *client.HistoryEntry) bool { return hasDeletes(&s.Summary) }) {
+		rows = "Rows before delete files apply"
+	}
 	for _, p := range []struct {
 		title string
-		value func(*client.Summary) string
-		text  func(uint64) string
+		unit  unit
+		value func(*client.Summary) client.Count
 	}{
-		{"Rows", func(s *client.Summary) string { return s.TotalRecords }, grouped},
-		{"Files", func(s *client.Summary) string { return s.TotalFiles }, grouped},
-		{"Size", func(s *client.Summary) string { return s.TotalSize }, func(n uint64) string { return bytesOf(&n) }},
+		{rows, asCount, func(s *client.Summary) client.Count { return s.TotalRecords }},
+		{"Data files", asCount, func(s *client.Summary) client.Count { return s.TotalFiles }},
+		{"Size", asBytes, func(s *client.Summary) client.Count { return s.TotalSize }},
 	} {
-		var values []uint64
-		var at []*client.HistoryEntry
+		var points []point
+		known := 0
 		for i, s := range history {
-			n, err := strconv.ParseUint(p.value(&s.Summary), 10, 64)
-			if err == nil && i%(len(history)/maxPoints+1) == 0 {
-				values, at = append(values, n), append(at, s)
+			at := point{times[i], math.NaN()}
+			if count := p.value(&s.Summary); count.Known {
+				at.value = float64(count.N)
+				known++
 			}
+			points = append(points, at)
 		}
-		if len(values) < 2 {
-			continue
+		if known >= 2 {
+			out = append(out, plot{p.title, from, to, p.unit, []curve{{points: thinned(points)}}})
 		}
-		newest, oldest := at[0].CreatedAt(), at[len(at)-1].CreatedAt()
-		span, highest := max(newest.Sub(oldest).Seconds(), 0.001), max(slices.Max(values), 1)
-		var points strings.Builder
-		for i, n := range values {
-			fmt.Fprintf(&points, "%.1f,%.1f ", 300*at[i].CreatedAt().Sub(oldest).Seconds()/span, 58-56*float64(n)/float64(highest))
-		}
-		out = append(out, plot{title: p.title, first: p.text(values[len(values)-1]), since: oldest.Format("2006-01-02"), last: p.text(values[0]), points: points.String()})
 	}
 	return out
+}
+
+// indexOf returns the snapshots by their ids.
+func indexOf(all []client.HistoryEntry) map[int64]*client.HistoryEntry {
+	index := make(map[int64]*client.HistoryEntry, len(all))
+	for i := range all {
+		index[all[i].ID] = &all[i]
+	}
+	return index
+}
+
+// rowChangeOf returns how a snapshot changed the number of rows.
+func rowChangeOf(s *client.HistoryEntry, index map[int64]*client.HistoryEntry) string {
+	if parent := index[s.ParentID]; parent != nil {
+		return rowChange(&s.Summary, &parent.Summary)
+	}
+	return rowChange(&s.Summary, nil)
 }
 
 // historyOf returns the current snapshot and its ancestors.
@@ -159,11 +179,10 @@ func historyOf(t *client.Table, all []client.HistoryEntry) (out []*client.Histor
 	if t.CurrentSnapshot == nil {
 		return nil
 	}
-	next := t.CurrentSnapshot.ID
-	for i := range all { // a parent is older than its child
-		if s := &all[i]; s.ID == next {
-			out, next = append(out, s), s.ParentID
-		}
+	index := indexOf(all)
+	for s := index[t.CurrentSnapshot.ID]; s != nil; s = index[s.ParentID] {
+		out = append(out, s)
+		delete(index, s.ID) // the metadata of other programs can have circles
 	}
 	return out
 }

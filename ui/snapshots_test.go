@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/ui"
 )
@@ -57,18 +56,92 @@ func TestLongHistory(t *testing.T) {
 	}
 	a := newAPI()
 	a.answers["GET /v1/default/namespaces/a/tables/it%27s"] = tableAnswer(t, all, count, refs, fields...)
-	begin := time.Now()
-	w := visit{path: "/ui/catalog/table?in=a&in=it%27s", key: key}.of(t, a, withKeys)
-	t.Logf("%d bytes in %s", w.Body.Len(), time.Since(begin))
-	wantText(t, w, http.StatusOK, "Rows <strong>10,000,000</strong>", "Size <strong>10 GB</strong>", "Many small files: 10,000, of 1 MB on average",
-		"CALL floeberg.system.rewrite_data_files(table =&gt; &#39;a.`it\\&#39;s`&#39;)", "Many snapshots: 10,000", "expire_snapshots",
-		`<code>10000</code> <span class="label">current</span>`)
-	next := regexp.MustCompile(`href="([^"]*snapshots=25[^"]*)"`).FindStringSubmatch(w.Body.String())
-	if next == nil {
-		t.Fatal("there is no link to more snapshots")
+	const page = "/ui/catalog/table?in=a&in=it%27s"
+	wantWords(t, get(t, a, page), "Rows: 10,000,000 Size: 10 GB", "Many small files: 10,000, of 1 MB on average",
+		"CALL floeberg.system.rewrite_data_files(table => 'a.`it\\'s`')", "main | branch | 10000 |")
+	w := get(t, a, page+"&tab=snapshots")
+	wantWords(t, w, "Many snapshots: 10,000", "expire_snapshots", "10,000 snapshots", "10000 current")
+	wantText(t, w, http.StatusOK, "Size: last 10 GB, highest 10 GB.")
+	wantText(t, get(t, a, nextPage(w)), http.StatusOK, "<code>9975</code>")
+	wantText(t, get(t, a, page+"&snapshots=25"), http.StatusOK, "<code>9975</code>") // of an older release
+	wantWords(t, get(t, a, page+"&tab=snapshots&snapshot=10"), "Snapshot 10", "tag tag-with-a-long-name-10", "Parent: 9", "total-data-files: 10", "FROM floeberg.a.`it's` VERSION AS OF 10")
+	wantWords(t, get(t, a, page+"&tab=snapshots&snapshot=x"), "no such snapshot")
+	for _, odd := range []string{"&snapshots=10000", "&columns=-1", "&refs=x"} {
+		wantText(t, get(t, a, page+odd), http.StatusOK)
 	}
-	wantText(t, visit{path: strings.ReplaceAll(next[1], "&amp;", "&"), key: key}.of(t, a, withKeys), http.StatusOK, "<code>9975</code>")
-	wantText(t, visit{path: "/ui/catalog/table?in=a&in=it%27s&snapshots=10000&columns=-1&refs=x", key: key}.of(t, a, withKeys), http.StatusOK)
+}
+
+// summaryOf returns a summary from its names and values.
+func summaryOf(text string) object {
+	summary := object{}
+	for pair := range strings.FieldsSeq(text) {
+		name, value, _ := strings.Cut(pair, "=")
+		summary[name] = value
+	}
+	return summary
+}
+
+// Each count is right, or says that it is a limit. The parent has a million rows.
+func TestRowsOfSnapshots(t *testing.T) {
+	t.Parallel()
+	const (
+		clean     = " total-delete-files=0 total-position-deletes=0 total-equality-deletes=0"
+		positions = " total-delete-files=1 total-position-deletes=668000 total-equality-deletes=0"
+	)
+	for name, c := range map[string]struct{ parent, summary, want string }{
+		"append":         {clean, "operation=append added-records=10 total-records=1000010" + clean, "+10 | 1,000,010"},
+		"whole files":    {clean, "operation=delete deleted-records=668000 total-records=332000" + clean, "−668,000 | 332,000"},
+		"copy on write":  {clean, "operation=overwrite added-records=82000 deleted-records=750000 total-records=332000" + clean, "−668,000 | 332,000"},
+		"update":         {clean, "operation=overwrite added-records=500 deleted-records=500 total-records=1000000" + clean, "0 | 1,000,000"},
+		"no row matches": {positions, "operation=delete total-records=1000000" + positions, "0 | 332,000 to 1,000,000"},
+		"merge on read": {
+			clean, "operation=delete added-delete-files=1 added-position-deletes=668000 total-records=1000000" + positions,
+			"668,000 position deletes | 332,000 to 1,000,000",
+		},
+		"deletion vector is replaced": {
+			positions, "operation=delete added-delete-files=1 removed-delete-files=1 added-position-deletes=668010 removed-position-deletes=668000 " +
+				"total-records=1000000 total-delete-files=1 total-position-deletes=668010 total-equality-deletes=0",
+			"668,010 position deletes in place of 668,000 | 331,990 to 1,000,000",
+		},
+		"upsert": {
+			clean, "operation=overwrite added-records=5 added-delete-files=1 added-equality-deletes=5 total-records=1000005 total-delete-files=1 total-equality-deletes=5",
+			"5 written, 5 equality deletes | at most 1,000,005",
+		},
+		"file with deleted rows is removed": {
+			positions, "operation=delete deleted-records=700000 total-records=300000" + positions, "at most 700,000 in removed files | at most 300,000",
+		},
+		"compaction leaves delete files": {positions, "operation=replace added-records=332000 deleted-records=1000000 total-records=332000" + positions, "0 | at most 332,000"},
+		"only totals":                    {"", "operation=delete total-records=332000", "−668,000 | 332,000"},
+		"counts disagree":                {clean, "operation=overwrite added-records=7 total-records=7", "unknown | 7"},
+		"added is no number":             {clean, "operation=overwrite added-records=NaN deleted-records=40", "unknown | unknown"},
+		"negative deletes":               {clean, "operation=append added-records=1 total-records=1000001 total-delete-files=-1", "+1 | at most 1,000,001"},
+		"no counts":                      {clean, "operation=delete total-records=-5", "unknown | unknown"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newAPI()
+			a.answers[tableAPI] = tableAnswer(t, []object{snapshot(1, 0, summaryOf("total-records=1000000"+c.parent)), snapshot(2, 1, summaryOf(c.summary))}, 2, nil)
+			wantWords(t, get(t, a, tablePage+"&tab=snapshots"), "| "+c.want+" |")
+			_, rows, _ := strings.Cut(c.want, " | ")
+			wantWords(t, get(t, a, tablePage), "Rows: "+rows+" Size")
+		})
+	}
+}
+
+// The second writer's clock is behind, so its snapshot seems older than its parent.
+func TestClocksOfWritersDiffer(t *testing.T) {
+	t.Parallel()
+	var all []object
+	for i, rows := range []string{"900", "200", "30"} {
+		s := snapshot(i+1, i, object{"total-records": rows})
+		s["sequence-number"] = i + 1
+		all = append(all, s)
+	}
+	all[1]["timestamp-ms"] = 1_600_000_000_000
+	a := newAPI()
+	a.answers[tableAPI] = tableAnswer(t, all, 3, nil)
+	w := get(t, a, tablePage+"&tab=snapshots")
+	wantText(t, w, http.StatusOK, "Rows: last 30, highest 900.")
+	wantWords(t, w, "−170 | 30 | unknown | 2 |", "−700 | 200 | unknown | 1 |")
 }
 
 // tableWithHistory requests the page of a table. The API answers the load of all snapshots by a
@@ -78,7 +151,7 @@ func tableWithHistory(t *testing.T, history func(w http.ResponseWriter, page *ht
 	const table = "/v1/default/namespaces/a/tables/b"
 	a, page := newAPI(), httptest.NewRecorder()
 	a.answers["GET "+table] = tableAnswer(t, []object{snapshot(2, 1, object{"total-records": "1234"})}, 2, object{"main": ref("branch", 2)}, object{"id": 1, "name": "tonnage", "type": "long"})
-	r := httptest.NewRequest(http.MethodGet, "/ui/catalog/table?in=a&in=b", nil)
+	r := httptest.NewRequest(http.MethodGet, tablePage+"&tab=snapshots", nil)
 	r.AddCookie(&http.Cookie{Name: "floeberg_key", Value: key})
 	ui.New(ui.Options{SignIn: true, NodeID: "n1", Logger: slog.New(slog.DiscardHandler)})(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == table && r.URL.Query().Get("snapshots") != "refs" && r.Header.Get("Authorization") == "Bearer "+key {
@@ -96,10 +169,10 @@ func TestTableIsSentBeforeItsHistory(t *testing.T) {
 		if !page.Flushed {
 			t.Error("the page waits for the history")
 		}
-		wantText(t, page, http.StatusOK, "1,234", "tonnage", "branch <strong>main</strong>", "Properties", "Loading")
+		wantText(t, page, http.StatusOK, "Schema history", "Loading")
 		fmt.Fprint(w, tableAnswer(t, []object{snapshot(1, 0, object{"operation": "overwrite"}), snapshot(2, 1, nil)}, 2, nil))
 	})
-	wantText(t, page, http.StatusOK, "<td>overwrite</td>", `<code>2</code> <span class="label">current</span>`, "</html>")
+	wantText(t, page, http.StatusOK, ">overwrite</td>", ">current<", "</html>")
 }
 
 // The page shows the table whatever becomes of its history, and never a part of the history.
@@ -113,8 +186,8 @@ func TestHistoryAnswers(t *testing.T) {
 		answer func(http.ResponseWriter)
 		want   string
 	}{
-		"empty list": {text(`{"metadata":{"snapshots":[]}}`), `Loading …</p><p class="hint">None`},
-		"no list":    {text(`{"metadata":{"properties":{"snapshots":"1"}}}`), `Loading …</p><p class="hint">None`},
+		"empty list": {text(`{"metadata":{"snapshots":[]}}`), "no snapshot yet"},
+		"no list":    {text(`{"metadata":{"properties":{"snapshots":"1"}}}`), "no snapshot yet"},
 		"refused":    {func(w http.ResponseWriter) { refuse(w, http.StatusForbidden, "ForbiddenException", "no <b>") }, "can't be shown: no &lt;b&gt;"},
 		"cut off":    {text(begin), "Try again"},
 		"no JSON":    {text("<html>"), "Try again"},
@@ -122,8 +195,8 @@ func TestHistoryAnswers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			page := tableWithHistory(t, func(w http.ResponseWriter, _ *httptest.ResponseRecorder) { c.answer(w) })
-			wantText(t, page, http.StatusOK, "tonnage", c.want, "</html>")
-			if strings.Contains(page.Body.String(), `class="graph"`) {
+			wantText(t, page, http.StatusOK, "Schema history", c.want, "</html>")
+			if strings.Contains(page.Body.String(), "Change in rows") {
 				t.Error("the page shows snapshots")
 			}
 		})
@@ -167,11 +240,12 @@ func TestSnapshotGraph(t *testing.T) {
 	a := newAPI()
 	page := func(current int, refs object, snapshots ...object) string {
 		a.answers["GET /v1/default/namespaces/a/tables/b"] = tableAnswer(t, snapshots, current, refs)
-		w := visit{path: "/ui/catalog/table?in=a&in=b", key: key}.of(t, a, withKeys)
+		w := get(t, a, tablePage+"&tab=snapshots")
 		wantText(t, w, http.StatusOK, `class="graph"`)
 		return w.Body.String()
 	}
 	lines := func(page string) (out []string) {
+		_, page, _ = strings.Cut(page, `class="graph"`)
 		for _, found := range regexp.MustCompile(`<path d="([^"]*)"`).FindAllStringSubmatch(page, -1) {
 			out = append(out, found[1])
 		}
@@ -186,10 +260,11 @@ func TestSnapshotGraph(t *testing.T) {
 			t.Errorf("%s is missing", text)
 		}
 	}
-	if got := lines(page(2, nil, snapshot(1, 2, nil), snapshot(2, 1, nil))); len(got) != 1 {
+	twoBranches := object{"main": ref("branch", 2), "dev": ref("branch", 2)}
+	if got := lines(page(2, twoBranches, snapshot(1, 2, nil), snapshot(2, 1, nil))); len(got) != 1 {
 		t.Errorf("a circle has the lines %q", got)
 	}
-	if got := lines(page(2, nil, snapshot(2, 1, nil))); len(got) != 0 {
+	if got := lines(page(2, twoBranches, snapshot(2, 1, nil))); len(got) != 0 {
 		t.Errorf("an expired parent has the lines %q", got)
 	}
 }

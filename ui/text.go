@@ -31,15 +31,6 @@ func grouped(n uint64) string {
 	return text
 }
 
-// summaryCount returns a number in the summary of a snapshot.
-func summaryCount(value string) string {
-	n, err := strconv.ParseUint(value, 10, 64)
-	if err != nil {
-		return none
-	}
-	return grouped(n)
-}
-
 // shortened returns the beginning of a long name.
 func shortened(name string) string {
 	if runes := []rune(name); len(runes) > 24 {

@@ -289,8 +289,9 @@ func TestCatalogPages(t *testing.T) {
 		t.Errorf("the properties are asked with %v", parent)
 	}
 	table := get("/ui/catalog/table?in=a.b&in=x%26y")
-	wantText(t, table, http.StatusOK, "bucket(4, id), at", "not sorted", "branch <strong>main</strong>", "pii: no", "team", "s3://b/&lt;i&gt;")
-	if body := table.Body.String(); strings.Index(body, "delete") > strings.Index(body, "append") {
+	wantText(t, table, http.StatusOK, "bucket(4, id), at", "not sorted", "team", "s3://b/&lt;i&gt;")
+	wantText(t, get("/ui/catalog/table?in=a.b&in=x%26y&tab=columns"), http.StatusOK, "pii: no", "&lt;u&gt;")
+	if body := get("/ui/catalog/table?in=a.b&in=x%26y&tab=snapshots").Body.String(); strings.Index(body, ">delete<") > strings.Index(body, ">append<") {
 		t.Error("the newest snapshot is not the first one")
 	}
 	wantText(t, get("/ui/catalog/table?in=a.b"), http.StatusNotFound)

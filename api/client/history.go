@@ -16,32 +16,34 @@ import (
 type HistoryEntry struct {
 	ID          int64   `json:"snapshot-id"`
 	ParentID    int64   `json:"parent-snapshot-id"` // 0 if there is none
+	Sequence    int64   `json:"sequence-number"`    // 0 in format version 1
 	TimestampMs int64   `json:"timestamp-ms"`
 	Summary     Summary `json:"summary"`
+	// Details is nil except for the snapshot that History was asked for.
+	Details *SnapshotDetails `json:"-"`
 }
 
-// Summary has fields of a snapshot's summary. A field is empty if the engine did not write it.
-type Summary struct {
-	Operation    string `json:"operation"`
-	AddedRecords string `json:"added-records"`
-	TotalRecords string `json:"total-records"`
-	TotalFiles   string `json:"total-data-files"`
-	TotalSize    string `json:"total-files-size"`
+// SnapshotDetails has the fields of a snapshot that a HistoryEntry lacks.
+type SnapshotDetails struct {
+	SchemaID     *int              `json:"schema-id"`
+	ManifestList string            `json:"manifest-list"`
+	Summary      map[string]string `json:"summary"`
 }
 
 // CreatedAt returns the time of the snapshot.
 func (e *HistoryEntry) CreatedAt() time.Time { return timeOfMs(e.TimestampMs) }
 
 // History returns all snapshots of a table, the newest first. It decodes the answer while it
-// arrives, so the metadata document is never in memory.
-func (c *Client) History(ctx context.Context, name Name) ([]HistoryEntry, error) {
+// arrives, so the metadata document is never in memory. The snapshot with the id detailed gets its
+// Details; 0 selects none.
+func (c *Client) History(ctx context.Context, name Name, detailed int64) ([]HistoryEntry, error) {
 	path, err := c.entryPath(ctx, KindTable, name)
 	if err != nil {
 		return nil, err
 	}
 	var all []HistoryEntry
 	err = c.call(ctx, &request{method: http.MethodGet, path: path, stream: func(body io.Reader) (err error) {
-		if all, err = decodeHistory(json.NewDecoder(body)); err == nil {
+		if all, err = decodeHistory(json.NewDecoder(body), detailed); err == nil {
 			_, err = io.Copy(io.Discard, body) // otherwise the node logs a broken answer
 		}
 		return err
@@ -49,14 +51,17 @@ func (c *Client) History(ctx context.Context, name Name) ([]HistoryEntry, error)
 	if err != nil {
 		return nil, err
 	}
-	// Snapshots of the same millisecond are in the order in which they were added.
+	// The clocks of writers differ, so the time decides only between snapshots without a sequence number.
+	// Those of the same millisecond are in the order in which they were added.
 	slices.Reverse(all)
-	slices.SortStableFunc(all, func(a, b HistoryEntry) int { return cmp.Compare(b.TimestampMs, a.TimestampMs) })
+	slices.SortStableFunc(all, func(a, b HistoryEntry) int {
+		return cmp.Or(cmp.Compare(b.Sequence, a.Sequence), cmp.Compare(b.TimestampMs, a.TimestampMs))
+	})
 	return all, nil
 }
 
 // decodeHistory reads the answer to a load up to its last snapshot.
-func decodeHistory(d *json.Decoder) (all []HistoryEntry, err error) {
+func decodeHistory(d *json.Decoder, detailed int64) (all []HistoryEntry, err error) {
 	for _, name := range []string{"metadata", "snapshots"} {
 		if found, err := seekMember(d, name); !found {
 			return nil, err
@@ -67,11 +72,26 @@ func decodeHistory(d *json.Decoder) (all []HistoryEntry, err error) {
 	}
 	for d.More() {
 		all = append(all, HistoryEntry{})
-		if err := d.Decode(&all[len(all)-1]); err != nil {
+		if err := all[len(all)-1].decode(d, detailed); err != nil {
 			return nil, err
 		}
 	}
 	return all, expectDelim(d, ']')
+}
+
+// decode reads the next snapshot.
+func (e *HistoryEntry) decode(d *json.Decoder, detailed int64) error {
+	if detailed == 0 {
+		return d.Decode(e)
+	}
+	var raw json.RawMessage
+	if err := d.Decode(&raw); err != nil {
+		return err
+	}
+	if err := json.Unmarshal(raw, e); err != nil || e.ID != detailed {
+		return err
+	}
+	return json.Unmarshal(raw, &e.Details)
 }
 
 // seekMember reads an object up to the value of a member. It reports whether the member exists.

@@ -1,8 +1,10 @@
 package client
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -20,6 +22,8 @@ type Column struct {
 type schema struct {
 	ID     int     `json:"schema-id"`
 	Fields []field `json:"fields"`
+	// Identifiers are the ids of the fields that identify a row.
+	Identifiers []int `json:"identifier-field-ids"`
 }
 
 type field struct {
@@ -28,6 +32,8 @@ type field struct {
 	Type     fieldType `json:"type"`
 	Required bool      `json:"required"`
 	Doc      string    `json:"doc"`
+	// Default is the value for writers that leave the field out.
+	Default json.RawMessage `json:"write-default"`
 }
 
 // fieldType is the type of a field: primitive, or nested.
@@ -51,18 +57,26 @@ func (t *fieldType) UnmarshalJSON(raw []byte) error {
 		Key       *fieldType `json:"key"`
 		ValueID   int        `json:"value-id"`
 		Value     *fieldType `json:"value"`
+
+		ElementRequired bool `json:"element-required"`
+		ValueRequired   bool `json:"value-required"`
 	}
 	if err := json.Unmarshal(raw, &nested); err != nil {
 		return err
 	}
 	t.kind, t.fields = nested.Type, nested.Fields
 	for _, inner := range []struct {
-		name string
-		id   int
-		of   *fieldType
-	}{{"element", nested.ElementID, nested.Element}, {"key", nested.KeyID, nested.Key}, {"value", nested.ValueID, nested.Value}} {
+		name     string
+		id       int
+		of       *fieldType
+		required bool
+	}{
+		{"element", nested.ElementID, nested.Element, nested.ElementRequired},
+		{"key", nested.KeyID, nested.Key, true},
+		{"value", nested.ValueID, nested.Value, nested.ValueRequired},
+	} {
 		if inner.of != nil {
-			t.fields = append(t.fields, field{ID: inner.id, Name: inner.name, Type: *inner.of})
+			t.fields = append(t.fields, field{ID: inner.id, Name: inner.name, Type: *inner.of, Required: inner.required})
 		}
 	}
 	return nil
@@ -92,19 +106,82 @@ func (s *schema) columns() []Column {
 	return out
 }
 
+// Field is a column, or a field inside one: of a struct, or the element, key or value of a list or map.
+type Field struct {
+	// ParentID is 0 for a column.
+	ID, ParentID int
+	// Prefix has the names of the fields around this one, each followed by a dot.
+	Prefix, Name string
+	// Type is struct, list or map if other fields are inside this one.
+	Type                 string
+	Required, Identifier bool
+	Doc                  string
+	// Default is JSON, or "" if there is none.
+	Default string
+	Labels  map[string]string
+}
+
+// FullName returns the name as engines write it, such as shipping.street.
+func (f *Field) FullName() string { return f.Prefix + f.Name }
+
+// flat returns all fields, each followed by those inside it.
+func (s *schema) flat() (out []Field) {
+	var walk func(parent int, prefix string, fields []field)
+	walk = func(parent int, prefix string, fields []field) {
+		for i := range fields {
+			f := &fields[i]
+			out = append(out, Field{
+				ID: f.ID, ParentID: parent, Prefix: prefix, Name: f.Name, Type: cmp.Or(f.Type.kind, f.Type.word),
+				Required: f.Required, Identifier: slices.Contains(s.Identifiers, f.ID), Doc: f.Doc, Default: string(f.Default),
+			})
+			walk(f.ID, prefix+f.Name+".", f.Type.fields)
+		}
+	}
+	walk(0, "", s.Fields)
+	return out
+}
+
 // fieldNames returns the full names of all fields, also nested ones, by ID.
 func (s *schema) fieldNames() map[int]string {
 	out := map[int]string{}
-	var walk func(prefix string, fields []field)
-	walk = func(prefix string, fields []field) {
-		for i := range fields {
-			f := &fields[i]
-			out[f.ID] = prefix + f.Name
-			walk(prefix+f.Name+".", f.Type.fields)
-		}
+	fields := s.flat()
+	for i := range fields {
+		out[fields[i].ID] = fields[i].FullName()
 	}
-	walk("", s.Fields)
 	return out
+}
+
+// Schemas are all schemas that a table or view has kept.
+type Schemas struct {
+	all    []schema
+	labels LoadedLabels
+}
+
+// IDs returns the ids of the schemas, the oldest first.
+func (s *Schemas) IDs() []int {
+	ids := make([]int, len(s.all))
+	for i := range s.all {
+		ids[i] = s.all[i].ID
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// Fields returns the fields of a schema, each followed by those inside it. It returns nil if there is no such schema.
+func (s *Schemas) Fields(id int) []Field {
+	at := slices.IndexFunc(s.all, func(one schema) bool { return one.ID == id })
+	if at < 0 {
+		return nil
+	}
+	labels := map[int]map[string]string{}
+	for _, f := range s.labels.Fields {
+		labels[f.ID] = f.Labels
+	}
+	fields := s.all[at].flat()
+	for i := range fields {
+		fields[i].Labels = labels[fields[i].ID]
+	}
+	return fields
 }
 
 // sourceNames returns the names of the source fields of a partition or sort field. A field

@@ -30,6 +30,7 @@ type Table struct {
 	SnapshotCount    int               `json:"snapshot_count"`
 	Refs             []Ref             `json:"refs"`
 	Properties       map[string]string `json:"properties"`
+	Schemas          Schemas           `json:"-"`
 	Labels
 }
 
@@ -152,7 +153,7 @@ func (c *Client) loadTable(ctx context.Context, name Name, query url.Values) (*T
 	t := &Table{
 		Namespace: namespace, Name: last, UUID: m.UUID, Location: m.Location,
 		MetadataLocation: doc.MetadataLocation, FormatVersion: m.FormatVersion, UpdatedAt: timeOfMs(m.LastUpdatedMs),
-		SchemaID: m.SchemaID, Columns: current.columns(),
+		SchemaID: m.SchemaID, Columns: current.columns(), Schemas: Schemas{m.Schemas, doc.Labels},
 		PartitionSpecID: m.SpecID, PartitionSpec: make([]PartitionField, len(spec.Fields)),
 		SortOrderID: m.OrderID, SortOrder: make([]SortField, len(order.Fields)),
 		SnapshotCount: len(m.Snapshots), Refs: []Ref{}, Properties: properties(m.Properties),

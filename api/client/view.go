@@ -21,6 +21,7 @@ type View struct {
 	SchemaID         int               `json:"schema_id"`
 	Columns          []Column          `json:"columns"`
 	Properties       map[string]string `json:"properties"`
+	Schemas          Schemas           `json:"-"`
 	Labels
 }
 
@@ -30,6 +31,7 @@ type ViewVersion struct {
 	CreatedAt time.Time         `json:"created_at"`
 	SchemaID  int               `json:"schema_id"`
 	Summary   map[string]string `json:"summary"`
+	SQL       []SQL             `json:"-"`
 }
 
 // SQL is a view's definition in one dialect.
@@ -82,17 +84,22 @@ func (c *Client) View(ctx context.Context, name Name) (*View, error) {
 	v := &View{
 		Namespace: namespace, Name: last, UUID: m.UUID, Location: m.Location,
 		MetadataLocation: doc.MetadataLocation, FormatVersion: m.FormatVersion,
-		CurrentVersionID: m.VersionID, Versions: make([]ViewVersion, len(m.Versions)), SQL: []SQL{},
+		CurrentVersionID: m.VersionID, Versions: make([]ViewVersion, len(m.Versions)), SQL: current.sql(), Schemas: Schemas{m.Schemas, doc.Labels},
 		DefaultCatalog: current.Catalog, DefaultNamespace: append([]string{}, current.Namespace...),
 		SchemaID: current.SchemaID, Columns: shape.columns(), Properties: properties(m.Properties), Labels: doc.Labels.named(shape.fieldNames()),
 	}
 	for i, version := range m.Versions {
-		v.Versions[i] = ViewVersion{ID: version.ID, CreatedAt: timeOfMs(version.TimestampMs), SchemaID: version.SchemaID, Summary: properties(version.Summary)}
-	}
-	for _, rep := range current.Representations {
-		if rep.Type == "sql" {
-			v.SQL = append(v.SQL, SQL{Dialect: rep.Dialect, Text: rep.SQL})
-		}
+		v.Versions[i] = ViewVersion{ID: version.ID, CreatedAt: timeOfMs(version.TimestampMs), SchemaID: version.SchemaID, Summary: properties(version.Summary), SQL: version.sql()}
 	}
 	return v, nil
+}
+
+func (v *viewVersion) sql() []SQL {
+	out := []SQL{}
+	for _, rep := range v.Representations {
+		if rep.Type == "sql" {
+			out = append(out, SQL{Dialect: rep.Dialect, Text: rep.SQL})
+		}
+	}
+	return out
 }

@@ -55,6 +55,7 @@ func TestConsoleLongHistory(t *testing.T) {
 			b.follow("fleet")
 			b.read("Tables")
 			b.follow("log")
+			b.follow("Snapshots")
 			b.read(fmt.Sprintf("Many snapshots: %d,000", count/1000))
 			b.read(fmt.Sprintf("%d current", count))
 			b.await("the snapshots", `if (document.querySelector(".loading").checkVisibility()) throw shown()`, nil)
@@ -62,7 +63,12 @@ func TestConsoleLongHistory(t *testing.T) {
 			b.await("the link to older snapshots", `find('[aria-label="More snapshots"]').focus()`, nil)
 			b.leave("press Enter", chromedp.KeyEvent("\r"))
 			b.read("snapshots=25")
-			b.read(fmt.Sprintf("%d\t%d", count-49, count-50))
+			b.follow(fmt.Sprint(count - 49))
+			b.read(fmt.Sprintf("snap-%d.avro", count-49))
+			if count == 10_000 {
+				b.look("snapshot")
+				b.useTabs(c)
+			}
 			b.checkErrors()
 		})
 	}

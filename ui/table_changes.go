@@ -1,0 +1,57 @@
+package ui
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+// changesAt returns a page of the audit records about changes of this page's table or view.
+func (r *request) changesAt(at place) (*management.AuditList, error) {
+	list, err := r.auditRecords(url.Values{
+		"changes": {"true"}, "warehouse": {at.warehouse}, "resource": {strings.Join(at.name, serve.Separator)},
+		"page_size": {"25"}, "page_token": {r.FormValue("page")},
+	})
+	if err != nil {
+		return nil, err
+	}
+	// A namespace can have the same name, and the API also returns the records of its contents.
+	isThis := func(of *audit.Resource) bool {
+		return of != nil && of.Name != "" && slices.Equal(of.Path(), []string(at.name))
+	}
+	list.Records = slices.DeleteFunc(list.Records, func(a management.AuditRecord) bool { return !isThis(a.Subject()) && !isThis(a.To) })
+	return list, nil
+}
+
+// renaming returns the names of a rename, or "" for another change.
+func renaming(a *management.AuditRecord) string {
+	if a.Object == nil || a.To == nil {
+		return ""
+	}
+	return "from " + client.Name(a.Object.Path()).String() + " to " + client.Name(a.To.Path()).String()
+}
+
+// outcomeOf returns the result of a change in words, and the tone of its badge.
+func outcomeOf(a *management.AuditRecord) (tone, text string) {
+	switch {
+	case a.Decision == audit.Deny:
+		return "bad deny", "denied"
+	case a.Status >= 200 && a.Status < 300:
+		return "good allow", "done"
+	case a.Status == 409:
+		return "warn", "conflict"
+	case a.Status >= 400 && a.Status < 500:
+		return "warn", "refused"
+	}
+	return "warn", "outcome unknown"
+}
+
+// recordsLink returns the address of all audit records about a place.
+func recordsLink(at place) string {
+	return auditPath + "?" + url.Values{"warehouse": {at.warehouse}, "resource": {at.name.String()}}.Encode()
+}

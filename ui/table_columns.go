@@ -1,0 +1,54 @@
+package ui
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+)
+
+// shownSchema returns the id in the parameter "schema", or else that of the current schema. It
+// returns -1 if the parameter is no number.
+func shownSchema(r *request, current int) int {
+	id, err := strconv.Atoi(orElse(r.FormValue("schema"), strconv.Itoa(current)))
+	if err != nil {
+		return -1
+	}
+	return id
+}
+
+// matchingFields returns the fields with a text in their name, type, comment or labels.
+func matchingFields(fields []client.Field, text string) []client.Field {
+	text = strings.ToLower(strings.TrimSpace(text))
+	return slices.DeleteFunc(slices.Clone(fields), func(f client.Field) bool {
+		return !slices.ContainsFunc(fieldTexts(&f), func(own string) bool { return strings.Contains(strings.ToLower(own), text) })
+	})
+}
+
+func fieldTexts(f *client.Field) []string {
+	texts := []string{f.FullName(), f.Type, f.Doc, f.Default}
+	for name, value := range f.Labels {
+		texts = append(texts, labelText(name, value))
+	}
+	return texts
+}
+
+// fieldSize estimates the bytes of a field's row.
+func fieldSize(r *request, f *client.Field) int {
+	return 350 + len(r.URL.RawQuery) + 30*len(f.Labels) + 4*htmlSize(f.FullName()) + htmlSize(fieldTexts(f)...)
+}
+
+// fieldCount returns the numbers of columns and nested fields in words.
+func fieldCount(fields []client.Field) string {
+	nested := 0
+	for i := range fields {
+		if fields[i].Prefix != "" {
+			nested++
+		}
+	}
+	if nested == 0 {
+		return counted(len(fields), "column")
+	}
+	return counted(len(fields)-nested, "column") + " with " + counted(nested, "nested field")
+}

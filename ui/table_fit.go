@@ -1,0 +1,52 @@
+package ui
+
+import (
+	"fmt"
+
+	"github.com/a-h/templ"
+)
+
+const (
+	// roomForRows is how many bytes of a page a list may have. The rest is for the files and the tree.
+	roomForRows = 32_000
+	// longestText limits the characters of a name, comment or property.
+	longestText = 1000
+)
+
+// fitting is part for rows of different sizes: it returns as many as fit into room, and at least one.
+func fitting[T any](r *request, parameter string, rows []T, room int, size func(*T) int) (shown []T, next string) {
+	rest, _ := part(r, parameter, rows, len(rows))
+	count := 0
+	for ; count < len(rest); count++ {
+		if room -= size(&rest[count]); room < 0 {
+			break
+		}
+	}
+	return part(r, parameter, rows, max(count, 1))
+}
+
+// fittingValues is fitting for properties or a summary.
+func fittingValues(r *request, parameter string, all map[string]string, room int) (shown map[string]string, next string) {
+	names, next := fitting(r, parameter, sorted(all), room, func(name *string) int { return 50 + htmlSize(*name, all[*name]) })
+	shown = map[string]string{}
+	for _, name := range names {
+		shown[clipped(name)] = clipped(all[name])
+	}
+	return shown, next
+}
+
+// htmlSize returns the bytes of clipped texts in a page.
+func htmlSize(texts ...string) (size int) {
+	for _, text := range texts {
+		size += len(showControls([]byte(templ.EscapeString(clipped(text)))))
+	}
+	return size
+}
+
+// clipped returns a text, or the beginning of a long one.
+func clipped(text string) string {
+	if runes := []rune(text); len(runes) > longestText {
+		return fmt.Sprintf("%s… (%s more)", string(runes[:longestText]), counted(len(runes)-longestText, "character"))
+	}
+	return text
+}

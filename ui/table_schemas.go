@@ -1,0 +1,133 @@
+package ui
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/api/client"
+)
+
+// fieldChange is a difference of a field between two schemas.
+type fieldChange struct {
+	column, verb string
+	// before and after are empty if the verb says all.
+	before, after string
+}
+
+// schemaChanges returns the differences between two schemas. A field keeps its id for life, so a
+// column that is dropped and added again is not the same one.
+func schemaChanges(before, after []client.Field) (changes []fieldChange) {
+	was, is := fieldsByID(before), fieldsByID(after)
+	for i := range after {
+		f := &after[i]
+		old := was[f.ID]
+		if old == nil {
+			changes = append(changes, fieldChange{f.FullName(), "added", "", f.Type + ", " + nullability(f)})
+			continue
+		}
+		for _, c := range []fieldChange{
+			{verb: "renamed", before: old.Name, after: f.Name},
+			{verb: "type changed", before: old.Type, after: f.Type},
+			{verb: "nulls changed", before: nullability(old), after: nullability(f)},
+			{verb: "comment changed", before: old.Doc, after: f.Doc},
+			{verb: "default changed", before: old.Default, after: f.Default},
+			{verb: "identifier changed", before: yesNo(old.Identifier), after: yesNo(f.Identifier)},
+		} {
+			if c.column = f.FullName(); c.before != c.after {
+				changes = append(changes, c)
+			}
+		}
+	}
+	for i := range before {
+		if f := &before[i]; is[f.ID] == nil {
+			changes = append(changes, fieldChange{f.FullName(), "dropped", f.Type + ", " + nullability(f), ""})
+		}
+	}
+	oldOrder, newOrder := keptChildren(before, is), keptChildren(after, was)
+	if !slices.Equal(oldOrder[0], newOrder[0]) {
+		changes = append(changes, fieldChange{column: "all columns", verb: "order changed"})
+	}
+	for i := range after {
+		if f := &after[i]; f.ID != 0 && !slices.Equal(oldOrder[f.ID], newOrder[f.ID]) {
+			changes = append(changes, fieldChange{column: f.FullName(), verb: "order changed"})
+		}
+	}
+	return changes
+}
+
+func fieldsByID(fields []client.Field) map[int]*client.Field {
+	byID := make(map[int]*client.Field, len(fields))
+	for i := range fields {
+		byID[fields[i].ID] = &fields[i]
+	}
+	return byID
+}
+
+// keptChildren returns the ids of the fields that another schema has too, by the id of their parent.
+func keptChildren(fields []client.Field, other map[int]*client.Field) map[int][]int {
+	children := map[int][]int{}
+	for i := range fields {
+		if f := &fields[i]; other[f.ID] != nil {
+			children[f.ParentID] = append(children[f.ParentID], f.ID)
+		}
+	}
+	return children
+}
+
+func nullability(f *client.Field) string {
+	if f.Required {
+		return "required"
+	}
+	return "optional"
+}
+
+// schemaStep is a part of the changes from one schema to the next.
+type schemaStep struct {
+	id int
+	// before is the id of the schema before it, or -1 for the oldest.
+	before int
+	fields string
+	// changes are at most changesPerStep, unless the page is about this schema alone. Total counts all.
+	changes []fieldChange
+	total   int
+}
+
+const changesPerStep = 10
+
+// schemaSteps returns the history of a table's schemas, the newest first, and the address of its
+// next part or "". The parameter "schema" selects one schema with all its changes.
+func schemaSteps(r *request, schemas *client.Schemas) (steps []schemaStep, next string) {
+	ids := schemas.IDs()
+	slices.Reverse(ids)
+	size := func(c *fieldChange) int { return 200 + htmlSize(c.column, c.before, c.after) }
+	stepOf := func(id int) schemaStep {
+		fields := schemas.Fields(id)
+		step := schemaStep{id: id, before: -1, fields: fieldCount(fields)}
+		if older := slices.Index(ids, id) + 1; older < len(ids) {
+			step.before = ids[older]
+			step.changes = schemaChanges(schemas.Fields(step.before), fields)
+		}
+		step.total = len(step.changes)
+		return step
+	}
+	if id := shownSchema(r, -1); slices.Contains(ids, id) {
+		step := stepOf(id)
+		step.changes, next = fitting(r, "schemas", step.changes, roomForRows, size)
+		return []schemaStep{step}, next
+	}
+	_, next = fitting(r, "schemas", ids, roomForRows, func(id *int) int {
+		step, bytes := stepOf(*id), 800+2*len(r.URL.RawQuery)
+		step.changes = step.changes[:min(step.total, changesPerStep)]
+		for i := range step.changes {
+			if bytes += size(&step.changes[i]); bytes > roomForRows/2 {
+				step.changes = step.changes[:i+1]
+				break
+			}
+		}
+		steps = append(steps, step)
+		return bytes
+	})
+	if next != "" && len(steps) > 1 { // the last one did not fit
+		steps = steps[:len(steps)-1]
+	}
+	return steps, next
+}

@@ -1,0 +1,27 @@
+package ui
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+)
+
+// roomForSQL is how many bytes of a page the SQL of a view's version may have.
+const roomForSQL = roomForRows * 2 / 3
+
+// shownVersions returns a part of a view's versions, the newest first, and the address of the next part or "".
+func shownVersions(r *request, v *client.View) ([]client.ViewVersion, string) {
+	all := slices.SortedFunc(slices.Values(v.Versions), func(a, b client.ViewVersion) int { return cmp.Compare(b.ID, a.ID) })
+	return fitting(r, "versions", all, roomForRows, func(version *client.ViewVersion) int {
+		size := 500 + len(r.URL.RawQuery)
+		for _, sql := range version.SQL {
+			size += 300 + min(sqlSize(sql), roomForSQL/len(version.SQL))
+		}
+		return size
+	})
+}
+
+func sqlSize(sql client.SQL) int { return len(showControls([]byte(templ.EscapeString(sql.Text)))) }
