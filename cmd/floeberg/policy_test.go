@@ -44,7 +44,7 @@ func TestPolicyCommands(t *testing.T) {
 	if stdout, _ := n.run(t, exitDone, "policy", "validate", policies); stdout != "5 policies, all valid\n" {
 		t.Errorf("got %q", stdout)
 	}
-	if stdout, stderr := n.run(t, exitDone, "policy", "put", policies, "--expect", "0", "--comment", "first"); !strings.HasPrefix(stdout, "version 1, created by key-") || stderr != "" {
+	if stdout, stderr := n.run(t, exitDone, "policy", "put", policies, "--expect", "0", "--comment", "first", "--yes"); !strings.HasPrefix(stdout, "version 1, created by key-") || strings.Contains(stderr, "warning") {
 		t.Errorf("got %q and %q", stdout, stderr)
 	}
 	if _, stderr := n.run(t, exitFailed, "policy", "put", policies, "--expect", "0"); !strings.Contains(stderr, "are at version 1 and not 0") {

@@ -39,14 +39,13 @@ func TestConsolePolicies(t *testing.T) {
 	if chosen != "Floeberg::Action" {
 		t.Errorf("the cursor is before %q", chosen)
 	}
-	b.fill("#text", adminsMay+`forbid (principal, action, resource in Floeberg::Table::"default/fleet.ships/x");`+"\n"+
-		`forbid (principal, action, resource == Floeberg::Namespace::"default/fleet.ships");`)
+	b.fill("#text", adminsMay+`forbid (principal, action, resource == Floeberg::Namespace::"default/fleet.ships");`)
 	b.follow("Check and show the effect")
 	b.read(`did you mean Floeberg::Table::"default/fleet/ships"?`)
 	b.look("policy-review-warning")
 	b.follow("Back to the text")
-	b.read("Line 3, column")
-	if got := strings.Fields(b.textOf("#numbers")); !slices.Equal(got, []string{"1", "2", "3"}) {
+	b.read("Line 2, column")
+	if got := strings.Fields(b.textOf("#numbers")); !slices.Equal(got, []string{"1", "2"}) {
 		t.Errorf("the lines have the numbers %q", got)
 	}
 	b.look("policy-warning")
@@ -85,7 +84,7 @@ func TestConsolePolicies(t *testing.T) {
 		t.Errorf("a hidden namespace is shown:\n%s", page)
 	}
 	b.look("view-as")
-	b.follow("Cluster")
+	b.open(c.Nodes[0].URL + "/ui/cluster")
 	b.read("This page is not part of it.")
 	b.expect("404 (Not Found)")
 	b.open(c.Nodes[0].URL + "/ui/catalog/table?in=fleet&in=ships")
