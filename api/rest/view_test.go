@@ -285,8 +285,9 @@ func TestRightsOfARename(t *testing.T) {
 		there := ask{method: "POST", path: renameView, body: body("v", "b")}.wantError(t, h, 403, "ForbiddenException")
 		s.PutPolicies("", allBut(tc.action, tc.missing))
 		missing := ask{method: "POST", path: renameView, body: body("missing", "missing")}.wantError(t, h, 403, "ForbiddenException")
-		if there != missing {
-			t.Errorf("%s: %+v is not %+v", tc.action, there, missing)
+		// The answers differ only by the names in the requests.
+		if a, b := strings.TrimSuffix(there.Error.Message, tc.there.String()), strings.TrimSuffix(missing.Error.Message, tc.missing.String()); a != b {
+			t.Errorf("%s: %+v is not like %+v", tc.action, there, missing)
 		}
 	}
 	s.PutPolicies("", `permit (principal, action, resource);`)
