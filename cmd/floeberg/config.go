@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
@@ -34,12 +35,19 @@ func configExampleCommand() *cobra.Command {
 func configCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "Check settings as serve does, without starting a node",
+		Short: "List all problems of the settings, without starting a node",
 		Args:  noArgs,
 	}
 	load := settingFlags(cmd)
-	runLocally(cmd, func(_ *cobra.Command, p *printer, _ []string) error {
-		if _, err := load(); err != nil {
+	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
+		_, err := load()
+		if problems, ok := errors.AsType[config.Problems](err); ok && len(problems) > 1 {
+			for _, problem := range problems {
+				fmt.Fprintln(cmd.ErrOrStderr(), printable(problem.Error()))
+			}
+			return &usageError{fmt.Errorf("the settings have %d problems", len(problems))}
+		}
+		if err != nil {
 			return err
 		}
 		return p.print(map[string]bool{"valid": true}, func(w io.Writer) error {

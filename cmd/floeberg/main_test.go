@@ -55,7 +55,7 @@ func TestExitCodesAndOneLineErrors(t *testing.T) {
 		"flag without value":   {[]string{"serve", "--node-id"}, exitConfig, "--node-id"},
 		"argument too many":    {[]string{"serve", "now"}, exitConfig, "now"},
 		"bad value":            {[]string{"config", "check", "--log-level", "loud"}, exitUsage, "--log-level"},
-		"bad combination":      {[]string{"config", "check", "--tls-cert", "x"}, exitUsage, "tls-key"},
+		"bad combination":      {[]string{"config", "check", "--s3-access-key-id", "x"}, exitUsage, "s3-secret-access-key"},
 		"half a pair":          {[]string{"serve", "--oidc-audience", "x"}, exitConfig, "oidc-issuer"},
 		"no file":              {[]string{"serve", "--config", "/nonexistent"}, exitConfig, "--config"},
 		"no table of it":       {[]string{"openapi", "--output", "table"}, exitUsage, "--output"},

@@ -64,7 +64,7 @@ func (f *settingFlag) Type() string {
 	return "string"
 }
 
-// storeFlags adds the settings that are needed to open a snapshot store. The returned
+// storeFlags adds the settings that are needed to open a backup store. The returned
 // function loads them for the store at the URL in from, as a node would.
 func storeFlags(cmd *cobra.Command, from *string) func() (*config.Config, error) {
 	given := make(map[string]string)
@@ -72,9 +72,11 @@ func storeFlags(cmd *cobra.Command, from *string) func() (*config.Config, error)
 	return func() (*config.Config, error) {
 		given["snapshot-store"] = *from
 		cfg, err := config.Load(config.Sources{Flags: given, Environ: os.Environ()})
-		var problem *config.Problem
-		if errors.As(err, &problem) && problem.Source == "--snapshot-store" {
-			problem.Source = "--from"
+		problems, _ := errors.AsType[config.Problems](err)
+		for _, problem := range problems {
+			if problem.Source == "--snapshot-store" {
+				problem.Source = "--from"
+			}
 		}
 		return cfg, err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
@@ -41,14 +42,14 @@ func auditSettings() []Setting {
 		},
 		{
 			Name: "audit-tls-cert", Usage: "client certificate file for a syslog+tls collector that requires one", File: true,
-			parse: parseText(func(c *Config) *string { return &c.Audit.TLS.Cert }, notEmpty),
+			parse: parsePath(func(c *Config) *string { return &c.Audit.TLS.Cert }),
 		},
 		{
-			Name: "audit-tls-key", Usage: "key file of that certificate", File: true,
-			parse: parseText(func(c *Config) *string { return &c.Audit.TLS.Key }, notEmpty),
+			Name: "audit-tls-key", Usage: "key file of --audit-tls-cert", File: true,
+			parse: parsePath(func(c *Config) *string { return &c.Audit.TLS.Key }),
 		},
 		{
-			Name: "audit-on-failure", Default: string(audit.Refuse), Usage: "while the audit log can't be written: refuse changes, or make them and count the lost records", Shared: true,
+			Name: "audit-on-failure", Default: string(audit.Refuse), Usage: "what a node does while it can't write the audit log: refuse stops all changes; count allows them and counts the lost records", Shared: true,
 			parse: func(c *Config, value string) error {
 				return oneOf(&c.Audit.OnFailure, value, audit.Refuse, audit.Count)
 			},
@@ -82,7 +83,7 @@ func auditSinks(c *Config, value string) error {
 		return nil
 	}
 	for _, item := range items {
-		switch {
+		switch item = usertext.Path(item); {
 		case item == "none":
 			return errors.New("none can't be combined with other destinations")
 		case item == "stdout":

@@ -24,7 +24,7 @@ func clientSettings() []Setting {
 			},
 		},
 		{
-			Name: "tls-client-groups", Usage: "groups of these principals, such as spark=writer,trino=reader", List: true, Quoted: true, Shared: true,
+			Name: "tls-client-groups", Usage: "groups of the principals that --tls-client-name identifies, such as spark=writer,trino=reader", List: true, Quoted: true, Shared: true,
 			parse: parseGroups(func(c *Config) *map[string][]string { return &c.ClientGroups }, "spark=writer,trino=reader"),
 		},
 	}

@@ -17,7 +17,7 @@ import (
 type Config struct {
 	// NodeID is unique in the cluster and never changes.
 	NodeID string
-	// DataDir holds the Raft log, the state and the local snapshots.
+	// DataDir holds the Raft log, the state and the Raft snapshots.
 	DataDir string
 
 	// MemoryMB limits the memory of the node, in MB. 0 means no limit.
@@ -65,17 +65,17 @@ type Config struct {
 	PlanCacheMB int
 	// ReadRestrictions lets policies restrict which rows and columns are read.
 	ReadRestrictions bool
-	// SnapshotStore is the object store for snapshots; empty disables them.
+	// SnapshotStore is the location of the backup store; empty disables backups.
 	SnapshotStore string
-	// SnapshotKey is the file with the keys that encrypt snapshots, if any.
+	// SnapshotKey is the file with the backup key, if any.
 	SnapshotKey string
-	// SnapshotUploadInterval is how often the leader writes a snapshot there.
+	// SnapshotUploadInterval is how often the leader writes a backup.
 	SnapshotUploadInterval time.Duration
-	// SnapshotKeep and SnapshotMaxAge limit the number and age of snapshots; 0 disables
+	// SnapshotKeep and SnapshotMaxAge limit the number and age of backups; 0 disables
 	// the limit.
 	SnapshotKeep   int
 	SnapshotMaxAge time.Duration
-	// LogArchiveInterval is how often the log is archived beside the snapshots; 0 disables this.
+	// LogArchiveInterval is how often the log is archived beside the backups; 0 disables this.
 	LogArchiveInterval time.Duration
 
 	// Auth makes requests need a credential.
@@ -84,10 +84,10 @@ type Config struct {
 	InsecureNoAuth bool
 	// BootstrapKey is the first admin key of a new cluster; if empty, one is generated.
 	BootstrapKey string
-	// SecretKey is the URL of the cluster key, which encrypts the secrets in the state.
+	// SecretKey is the URL of the secret key, which encrypts the secrets in the state.
 	// A node without it can't read them.
 	SecretKey string
-	// SecretKeysPrevious is the URLs of earlier cluster keys.
+	// SecretKeysPrevious is the URLs of earlier secret keys.
 	SecretKeysPrevious []string
 	// OIDC is the accepted identity providers.
 	OIDC OIDC
@@ -114,7 +114,7 @@ type Config struct {
 	// candidate waits for votes; 0 means as long as the first.
 	RaftHeartbeatTimeout, RaftElectionTimeout time.Duration
 	// RaftSnapshotThreshold is the number of new log entries after which a node takes a
-	// local snapshot and truncates its log. It checks every RaftSnapshotInterval, and
+	// Raft snapshot and truncates its log. It checks every RaftSnapshotInterval, and
 	// keeps RaftTrailingLogs entries.
 	RaftSnapshotThreshold int
 	RaftSnapshotInterval  time.Duration

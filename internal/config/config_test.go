@@ -334,7 +334,7 @@ func TestWhatStopsAStart(t *testing.T) {
 		"dead before they died":         {flags("remove-dead-after", "-1s"), []string{"--remove-dead-after"}},
 		"number in words":               {config.Sources{Environ: []string{"FLOEBERG_BOOTSTRAP_EXPECT=three"}}, []string{"FLOEBERG_BOOTSTRAP_EXPECT", "three"}},
 		"unknown store":                 {flags("warehouse", "ftp://x/y"), []string{"--warehouse", "ftp"}},
-		"plain path":                    {flags("warehouse", "/srv/wh"), []string{"--warehouse", "file:///PATH"}},
+		"neither path nor URL":          {flags("warehouse", "lake/wh"), []string{"--warehouse", "file:///PATH"}},
 		"relative file":                 {flags("warehouse", "file://srv/wh"), []string{"--warehouse", "absolute"}},
 		"no bucket":                     {flags("warehouse", "s3:///wh"), []string{"--warehouse", "BUCKET"}},
 		"gs without bucket":             {flags("warehouse", "gs:///x"), []string{"--warehouse", "gs://BUCKET"}},

@@ -13,7 +13,8 @@ func WriteExample(w io.Writer) error {
 	sections := []string{""}
 	texts := map[string]string{
 		"": "# Settings of a floeberg node. Each can also be given as a flag (--http-listen) or in\n" +
-			"# the environment (FLOEBERG_HTTP_LISTEN). Flags override the environment, which overrides this file.\n",
+			"# the environment (FLOEBERG_HTTP_LISTEN). Flags override the environment, which overrides this file.\n" +
+			"# Settings without a section must stay above the first [section].\n",
 	}
 	for _, s := range Settings() {
 		section, name, found := strings.Cut(s.Key(), ".")

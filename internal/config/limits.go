@@ -58,17 +58,17 @@ const (
 func limitSettings() []Setting {
 	return []Setting{
 		{
-			Name: "http-trusted-proxies", Usage: "proxies that may state a client's address and the console's: addresses or CIDR blocks, comma-separated", List: true,
+			Name: "http-trusted-proxies", Usage: "addresses or CIDR blocks of proxies whose forwarding headers are trusted, comma-separated", List: true,
 			parse: parseBlocks(func(c *Config) *[]netip.Prefix { return &c.Limits.TrustedProxies }),
 		},
 		{
-			Name: "http-forwarded-header", Default: string(XForwardedFor), Usage: "header in which they state it: x-forwarded-for, or forwarded (RFC 7239)",
+			Name: "http-forwarded-header", Default: string(XForwardedFor), Usage: "header in which trusted proxies send the client's address: x-forwarded-for, or forwarded (RFC 7239)",
 			parse: func(c *Config, value string) error {
 				return oneOf(&c.Limits.ForwardedHeader, strings.ToLower(value), XForwardedFor, Forwarded)
 			},
 		},
 		{
-			Name: "public-url", Note: "that of the request", Usage: "address at which browsers reach the catalog through a proxy, such as https://tools.example/lake", Shared: true,
+			Name: "public-url", Note: "the address in the request", Usage: "address at which browsers reach the catalog through a proxy, such as https://tools.example/lake", Shared: true,
 			parse: publicURL,
 		},
 		{
@@ -76,7 +76,7 @@ func limitSettings() []Setting {
 			parse: parseList(func(c *Config) *[]string { return &c.Limits.CORSOrigins }, origin),
 		},
 		{
-			Name: "http-max-connections", Note: "16384, or 16 for each MB of --memory-mb if that is less", Usage: "maximum number of open client connections, also limited to three quarters of the open files that the process may have",
+			Name: "http-max-connections", Note: "16384, or 16 for each MB of --memory-mb if that is less", Usage: "maximum number of open client connections; a node also stays below three quarters of its limit of open files",
 			parse: parseCount(func(c *Config) *int { return &c.Limits.MaxConnections }, 1, maxConnections),
 		},
 		{

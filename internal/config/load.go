@@ -1,17 +1,12 @@
 package config
 
 import (
-	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
-
-	"github.com/pelletier/go-toml/v2"
 
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
@@ -21,21 +16,6 @@ const EnvPrefix = "FLOEBERG_"
 
 // FileFlag is the name of the flag for the settings file. FLOEBERG_CONFIG is the variable.
 const FileFlag = "config"
-
-// Problem is an invalid setting; it prevents the start.
-type Problem struct {
-	// Source is the flag, variable or key with the value, such as --http-listen.
-	Source string
-	// Reason describes the problem and the expected value.
-	Reason string
-}
-
-// Error returns one line.
-func (p *Problem) Error() string { return p.Source + ": " + p.Reason }
-
-func problem(source, format string, args ...any) error {
-	return &Problem{Source: source, Reason: fmt.Sprintf(format, args...)}
-}
 
 // Sources holds the inputs of Load, besides the file.
 type Sources struct {
@@ -54,56 +34,51 @@ type sourced struct {
 	value, source string
 }
 
-// Load reads and checks the settings. Flags override the environment, which overrides
-// the file, which overrides the defaults. Errors are of type *Problem.
-func Load(from Sources) (*Config, error) {
-	settings := Settings()
-	values := make(map[string]sourced, len(settings))
-	for _, s := range settings {
-		if s.Default != "" {
-			values[s.Name] = sourced{s.Default, s.Key()}
-		}
-	}
-	environ, err := readEnviron(settings, from.Environ)
-	if err != nil {
-		return nil, err
-	}
-	if path, source := filePath(from); path != "" {
-		if err := readFile(settings, path, source, values); err != nil {
-			return nil, err
-		}
-	}
-	maps.Copy(values, environ)
-	for _, s := range settings {
-		if v, ok := from.Flags[s.Name]; ok {
-			values[s.Name] = sourced{v, "--" + s.Name}
-		}
-	}
+// loader collects the values of all sources, and their problems.
+type loader struct {
+	settings []Setting
+	values   map[string]sourced
+	problems Problems
+	// lost has the names of the settings that the user meant to set, but whose values could not be read.
+	lost []string
+}
 
-	cfg := &Config{values: make(map[string]string, len(values))}
-	for _, s := range settings {
-		g, ok := values[s.Name]
-		cfg.values[s.Name] = g.value
-		// Without a default, an empty value unsets the setting, so that a flag can
-		// override the file.
-		if !ok || g.value == "" && s.Default == "" {
-			continue
-		}
-		if err := s.parse(cfg, g.value); err != nil {
-			if s.Secret {
-				return nil, problem(g.source, "%v", err)
-			}
-			return nil, problem(g.source, "%v, not %q", err, g.value)
+// refuse records a problem, and the settings whose values are lost because of it.
+func (l *loader) refuse(p *Problem, lost ...Setting) {
+	l.problems = append(l.problems, p)
+	for _, s := range lost {
+		l.lost = append(l.lost, s.Name)
+	}
+}
+
+// Load reads and checks the settings. Flags override the environment, which overrides
+// the file, which overrides the defaults. An error is of type Problems.
+func Load(from Sources) (*Config, error) {
+	l := &loader{settings: Settings(), values: make(map[string]sourced)}
+	for _, s := range l.settings {
+		if s.Default != "" {
+			l.values[s.Name] = sourced{s.Default, s.Key()}
 		}
 	}
-	if cfg.NodeID == "" {
+	path, source := filePath(from)
+	complete := path == "" || l.readFile(path, source)
+	l.readEnviron(from.Environ)
+	cfg := &Config{values: make(map[string]string, len(l.values))}
+	for _, s := range l.settings {
+		if v, ok := from.Flags[s.Name]; ok {
+			l.values[s.Name] = sourced{v, "--" + s.Name}
+		}
+		l.apply(cfg, s)
+	}
+	var err error
+	if cfg.NodeID == "" && !slices.Contains(l.lost, "node-id") {
 		if cfg.NodeID, err = from.hostName(); err != nil {
-			return nil, problem("node-id", "this machine has no usable host name (%v): set --node-id", err)
+			l.refuse(problem("node-id", "this machine has no usable host name (%v): set --node-id", err))
 		}
 	}
 	// Resolve it now, in case the working directory changes later.
 	if cfg.DataDir, err = filepath.Abs(cfg.DataDir); err != nil {
-		return nil, problem("data-dir", "can't be resolved to an absolute path: %v", err)
+		l.refuse(problem("data-dir", "can't be resolved to an absolute path: %v", err))
 	}
 	if cfg.Warehouse == "" {
 		cfg.Warehouse = defaultWarehouse(cfg.DataDir)
@@ -113,8 +88,75 @@ func Load(from Sources) (*Config, error) {
 	}
 	cfg.Tracing.readOpenTelemetry(from.Environ)
 	cfg.fitMemory(from.MemoryLimitMB)
-	return cfg, cfg.validate()
+	if complete {
+		l.problems = append(l.problems, slices.DeleteFunc(cfg.validate(), l.follows)...)
+	}
+	if len(l.problems) > 0 {
+		return nil, l.problems
+	}
+	return cfg, nil
 }
+
+// apply parses the value of a setting. An invalid value leaves the default, so that the other settings can be checked.
+func (l *loader) apply(cfg *Config, s Setting) {
+	given, ok := l.values[s.Name]
+	// Without a default, an empty value unsets the setting, so that a flag can override the file.
+	if !ok || given.value == "" && s.Default == "" {
+		return
+	}
+	err := pastedAround(s, given.value)
+	if err == nil {
+		err = s.parse(cfg, given.value)
+	}
+	if err == nil {
+		cfg.values[s.Name] = given.value
+		return
+	}
+	format := "%v, not %q"
+	if pasted := usertext.Lookalike(given.value); pasted != nil {
+		if format = "%v, in %q"; pasted.Error() != err.Error() {
+			err = fmt.Errorf("%w; the value %w", err, pasted)
+		}
+	}
+	if s.Secret {
+		l.refuse(problem(given.source, "%v", err), s)
+	} else {
+		l.refuse(problem(given.source, format, err, given.value), s)
+	}
+	if s.Default != "" {
+		_ = s.parse(cfg, s.Default) // defaults are valid
+	}
+}
+
+// pastedAround refuses a value that begins or ends with a character such as a curly quote. Many settings would take
+// the character as a part of a name.
+func pastedAround(s Setting, value string) error {
+	items := []string{value}
+	switch {
+	case s.Quoted: // other systems choose these names
+		return nil
+	case s.Name == "node-id": // a node that has such an id can't change it
+		return nil
+	case s.List:
+		items = splitList(value)
+	}
+	for _, item := range items {
+		if runes := []rune(item); len(runes) > 0 {
+			if err := usertext.Lookalike(string(runes[0]) + string(runes[len(runes)-1])); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// follows reports whether a problem may be only the result of a lost value.
+func (l *loader) follows(p *Problem) bool {
+	named := flagName.FindAllString("--"+p.Source+" "+p.Reason, -1)
+	return slices.ContainsFunc(l.lost, func(name string) bool { return slices.Contains(named, "--"+name) })
+}
+
+var flagName = regexp.MustCompile(`--[a-z0-9-]+`)
 
 func (from Sources) hostName() (string, error) {
 	ask := from.HostName
@@ -151,147 +193,58 @@ func filePath(from Sources) (path, source string) {
 var otherVariables = regexp.MustCompile(`^FLOEBERG_(CONFIG|ADDR|KEY|OUTPUT|SOURCE_TOKEN|SOURCE_CREDENTIAL|TOOLS(_.*)?|BIN(_.*)?|TEST(_.*)?|BENCH(_.*)?|` +
 	`(.*_)?SERVICE_(HOST|PORT)(_.*)?|PORT|(.*_)?PORT_[0-9]+_(TCP|UDP)(_.*)?|.+_PORT)$`)
 
-func readEnviron(settings []Setting, environ []string) (map[string]sourced, error) {
-	byEnv, standard := make(map[string]string, len(settings)), make(map[string]Setting)
-	for _, s := range settings {
-		byEnv[s.Env()] = s.Name
+func (l *loader) readEnviron(environ []string) {
+	byEnv, standard := make(map[string]Setting, len(l.settings)), make(map[string]Setting)
+	for _, s := range l.settings {
+		byEnv[s.Env()] = s
 		if s.OtherEnv != "" {
 			standard[s.OtherEnv] = s
 		}
 	}
-	out := make(map[string]sourced)
 	for _, pair := range environ {
 		name, value, _ := strings.Cut(pair, "=")
-		if !strings.HasPrefix(name, EnvPrefix) {
+		plain := strings.TrimSpace(usertext.Plain(name))
+		if !strings.HasPrefix(plain, EnvPrefix) {
 			// Other programs share these variables, so a value that is invalid here is ignored.
 			s, known := standard[name]
-			if known && value != "" && out[s.Name].source == "" && s.parse(&Config{}, value) == nil {
-				out[s.Name] = sourced{value, name}
+			if known && value != "" && l.values[s.Name].source != s.Env() && s.parse(&Config{}, value) == nil {
+				l.values[s.Name] = sourced{value, name}
 			}
 			continue
 		}
-		setting, known := byEnv[name]
-		switch {
-		case !known && otherVariables.MatchString(name):
+		s, known := byEnv[name]
+		switch pasted := usertext.Lookalike(name); {
+		case pasted != nil:
+			l.refuse(problem(plain, "the name of the variable %v", pasted), l.nearest(plain, Setting.Env)...)
+		case !known && otherVariables.MatchString(plain):
 		case !known:
-			return nil, problem(name, "unknown setting%s; unset the variable", nearest(name, settings, Setting.Env))
+			meant := l.nearest(name, Setting.Env)
+			l.refuse(problem(name, "unknown setting%s", advice(meant, Setting.Env, "unset the variable")), meant...)
 		case value == "":
 			// Compose and unit files pass unset variables as empty ones.
 		default:
-			out[setting] = sourced{value, name}
+			l.values[s.Name] = sourced{value, name}
 		}
-	}
-	return out, nil
-}
-
-func readFile(settings []Setting, path, source string, values map[string]sourced) error {
-	data, err := usertext.ReadFile(path)
-	if err != nil {
-		return problem(source, "can't read the file: %v", err)
-	}
-	var tree map[string]any
-	if err := toml.Unmarshal(data, &tree); err != nil {
-		var decode *toml.DecodeError
-		if errors.As(err, &decode) {
-			row, column := decode.Position()
-			return problem(path, "line %d, column %d: %v", row, column, decode)
-		}
-		return problem(path, "%v", err)
-	}
-	byName := make(map[string]Setting, len(settings))
-	for _, s := range settings {
-		byName[s.Name] = s
-	}
-	seen := make(map[string]string)
-	return eachKey("", tree, func(key string, value any) error {
-		s, known := byName[settingName(key)]
-		if !known {
-			return problem(path, "%s: unknown setting%s; remove the key", key, nearest(key, settings, Setting.Key))
-		}
-		if before, twice := seen[s.Name]; twice {
-			return problem(path, "%s: already set as %s; remove one", key, before)
-		}
-		seen[s.Name] = key
-		written, err := writeValue(s, value)
-		if err != nil {
-			return problem(path, "%s: %v", key, err)
-		}
-		values[s.Name] = sourced{written, path + ": " + key}
-		return nil
-	})
-}
-
-// settingName returns the setting for a key. Dots, dashes and underscores are
-// equivalent: s3.access-key-id, s3.access_key_id, s3-access-key-id.
-func settingName(key string) string {
-	return strings.NewReplacer(".", "-", "_", "-").Replace(key)
-}
-
-// eachKey calls fn for each leaf in key order, so that the first reported problem is
-// always the same.
-func eachKey(prefix string, tree map[string]any, fn func(key string, value any) error) error {
-	for _, name := range slices.Sorted(maps.Keys(tree)) {
-		key := name
-		if prefix != "" {
-			key = prefix + "." + name
-		}
-		if sub, ok := tree[name].(map[string]any); ok {
-			if err := eachKey(key, sub, fn); err != nil {
-				return err
-			}
-			continue
-		}
-		if err := fn(key, tree[name]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// writeValue converts a value of the file to the form that a flag has, so that one
-// parser handles all sources.
-func writeValue(setting Setting, value any) (string, error) {
-	switch v := value.(type) {
-	case string:
-		return v, nil
-	case bool:
-		return fmt.Sprint(v), nil
-	case int64, float64:
-		return fmt.Sprint(v), nil
-	case []any:
-		items := make([]string, len(v))
-		for i, item := range v {
-			s, ok := item.(string)
-			if !ok {
-				return "", errors.New("expected a list of strings")
-			}
-			if setting.Quoted {
-				s = quoteItem(s)
-			} else if strings.Contains(s, ",") {
-				return "", errors.New("expected no commas in the strings of the list")
-			}
-			items[i] = s
-		}
-		return strings.Join(items, ","), nil
-	case time.Time, toml.LocalDate, toml.LocalTime, toml.LocalDateTime:
-		return "", errors.New("expected a string")
-	default:
-		return "", errors.New("expected a string, a number, a boolean or a list of strings")
 	}
 }
 
-// nearest suggests a setting with a similar name.
-func nearest(name string, settings []Setting, spell func(Setting) string) string {
-	best, bestDistance := "", 4
-	for _, s := range settings {
+// nearest returns the setting with the most similar name, or none if no name is similar.
+func (l *loader) nearest(name string, spell func(Setting) string) (best []Setting) {
+	bestDistance := 4
+	for _, s := range l.settings {
 		if d := distance(name, spell(s)); d < bestDistance {
-			best, bestDistance = spell(s), d
+			best, bestDistance = []Setting{s}, d
 		}
 	}
-	if best == "" {
-		return ""
+	return best
+}
+
+// advice suggests the setting that was meant. If there is none, it gives the other advice.
+func advice(meant []Setting, spell func(Setting) string, other string) string {
+	if len(meant) == 0 {
+		return "; " + other
 	}
-	return " (did you mean " + best + "?)"
+	return "; did you mean " + spell(meant[0]) + "?"
 }
 
 // distance returns the Levenshtein distance of a and b.

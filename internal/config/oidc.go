@@ -42,14 +42,14 @@ func oidcSettings() []Setting {
 		},
 		{
 			Name: "oidc-ca", Note: "the system's", Usage: "CA file for the issuers' certificates", File: true,
-			parse: parseText(func(c *Config) *string { return &c.OIDC.CAFile }, notEmpty),
+			parse: parsePath(func(c *Config) *string { return &c.OIDC.CAFile }),
 		},
 		{
-			Name: "oidc-client-id", Usage: "client ID of the web console, which then offers to sign in at the first issuer; also an accepted audience", Shared: true,
+			Name: "oidc-client-id", Usage: "client ID with which the web console signs users in at the first issuer; also an accepted audience", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.OIDC.ClientID }, oneWord),
 		},
 		{
-			Name: "oidc-client-secret", Usage: "secret of that client, if the issuer requires one", Secret: true, Shared: true,
+			Name: "oidc-client-secret", Usage: "secret of --oidc-client-id, if the issuer requires one", Secret: true, Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.OIDC.ClientSecret }, notEmpty),
 		},
 		{
@@ -67,15 +67,15 @@ func oidcSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.OIDC.GroupsClaim }, oneWord),
 		},
 		{
-			Name: "oidc-groups-map", Usage: "maps the provider's groups or principals to groups of the catalog, such as lake-admins=admin,oidc:https://id.example#42=reader, with double quotes around names with commas; only this gives the groups admin, writer, reader and auditor", List: true, Quoted: true, Shared: true,
+			Name: "oidc-groups-map", Usage: "maps the provider's groups or principals to groups of the catalog, such as lake-admins=admin,oidc:https://id.example#42=reader. Put a name with commas in double quotes. A token gets the groups admin, writer, reader and auditor only through this map", List: true, Quoted: true, Shared: true,
 			parse: parseGroups(func(c *Config) *map[string][]string { return &c.OIDC.GroupsMap }, "lake-admins=admin,analysts=reader"),
 		},
 		{
-			Name: "oidc-type-claim", Usage: "claim with the type of principal, user or service (principal.type in policies); without the claim a principal is a user, and a Kubernetes service account a service", Shared: true,
+			Name: "oidc-type-claim", Usage: "claim with the type of principal, user or service (principal.type in policies); without the claim, only Kubernetes service accounts count as services", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.OIDC.TypeClaim }, oneWord),
 		},
 		{
-			Name: "oidc-type-map", Usage: "maps other values of that claim, such as app=service,person=user; tokens with an unknown value are refused", List: true, Shared: true,
+			Name: "oidc-type-map", Usage: "maps other values of --oidc-type-claim, such as app=service,person=user; tokens with an unknown value are refused", List: true, Shared: true,
 			parse: parseTypes(func(c *Config) *map[string]authz.PrincipalType { return &c.OIDC.TypeMap }),
 		},
 	}

@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // A check returns an error with the expected format if a value is invalid.
@@ -82,9 +85,9 @@ func parseCount(field func(*Config) *int, least, most int) func(*Config, string)
 
 func parseDuration(field func(*Config) *time.Duration, least, most time.Duration) func(*Config, string) error {
 	return func(c *Config, value string) error {
-		d, err := time.ParseDuration(value)
+		d, err := timetext.ParseDuration(value)
 		if err != nil || d < least || d > most {
-			return fmt.Errorf("expected a time from %s to %s, such as 5s", least, most)
+			return fmt.Errorf("expected a duration with a unit (as in 5s, 1h30m or 7d) from %s to %s", timetext.FormatDuration(least), timetext.FormatDuration(most))
 		}
 		*field(c) = d
 		return nil
@@ -136,7 +139,7 @@ func oneWord(value string) error {
 	}
 	for _, r := range value {
 		if r <= ' ' || r == 0x7F {
-			return errors.New("must not hold spaces or control characters")
+			return errors.New("must not contain spaces or control characters")
 		}
 	}
 	if len(value) > 255 {
@@ -171,7 +174,7 @@ func splitAddress(value string) (host string, port int, err error) {
 	if err != nil || port < 0 || port > 65535 {
 		return "", 0, errors.New("expected a port from 0 to 65535")
 	}
-	return host, port, nil
+	return host, port, usertext.Lookalike(host)
 }
 
 func listenAddress(value string) error {
@@ -189,37 +192,6 @@ func advertiseAddress(value string) error {
 	}
 	if port == 0 {
 		return errors.New("expected a port from 1 to 65535")
-	}
-	return nil
-}
-
-func storeURL(value string) error {
-	u, err := url.Parse(value)
-	if err != nil || u.Scheme == "" {
-		return errors.New("expected file:///PATH, s3://BUCKET/PATH, gs://BUCKET/PATH or abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/PATH")
-	}
-	switch scheme := strings.ToLower(u.Scheme); scheme {
-	case "file":
-		if u.Host != "" || !strings.HasPrefix(u.Path, "/") {
-			return errors.New("expected an absolute path, file:///PATH")
-		}
-	case "s3", "s3a", "s3n":
-		if u.Host == "" {
-			return errors.New("expected s3://BUCKET/PATH")
-		}
-	case "gs":
-		if u.Host == "" {
-			return errors.New("expected gs://BUCKET/PATH")
-		}
-	case "abfss", "abfs":
-		// Container and account have the form of a user at a host.
-		if u.User.Username() == "" || !strings.Contains(u.Host, ".dfs.") {
-			return errors.New("expected abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/PATH")
-		}
-	case "wasb", "wasbs":
-		return fmt.Errorf("%s:// is an older scheme: use abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/PATH", scheme)
-	default:
-		return fmt.Errorf("unknown scheme %s://: use file://, s3://, gs:// or abfss://", scheme)
 	}
 	return nil
 }
@@ -244,7 +216,7 @@ func httpURL(value string) error {
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return errors.New("expected a URL, http://… or https://…")
 	}
-	return nil
+	return usertext.Lookalike(value)
 }
 
 func gossipKey(c *Config, value string) error {

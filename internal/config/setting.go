@@ -7,7 +7,6 @@ import (
 
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/internal/secret"
 )
 
 // Setting is one setting of a node. It can be given as a flag, in the environment
@@ -89,7 +88,7 @@ func Groups() []Group {
 		{"Node and addresses", nodeSettings()},
 		{"Membership", membershipSettings()},
 		{"Warehouse and object stores", storeSettings()},
-		{"Snapshots and log", snapshotSettings()},
+		{"Backups and Raft", snapshotSettings()},
 		{"Authentication and secrets", authSettings()},
 		{"TLS and encryption between nodes", tlsSettings()},
 		{"Reads, tokens and logging", operationSettings()},
@@ -117,11 +116,11 @@ func nodeSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.NodeID }, oneWord),
 		},
 		{
-			Name: "data-dir", Default: "/var/lib/floeberg", Usage: "folder for the Raft log, the state and local snapshots",
-			parse: parseText(func(c *Config) *string { return &c.DataDir }, notEmpty),
+			Name: "data-dir", Default: "/var/lib/floeberg", Usage: "folder for the Raft log, the state and Raft snapshots",
+			parse: parsePath(func(c *Config) *string { return &c.DataDir }),
 		},
 		{
-			Name: "memory-mb", Note: "the limit of the container, if it has one", Usage: "memory in MB that the node may use: sizes its caches, limits requests, and limits the garbage collector unless GOMEMLIMIT is set",
+			Name: "memory-mb", Note: "the limit of the container, if it has one", Usage: "memory in MB that the node may use; it determines the sizes of caches, the limits of requests, and the default of GOMEMLIMIT",
 			parse: parseCount(func(c *Config) *int { return &c.MemoryMB }, 128, 1<<30),
 		},
 		{
@@ -154,7 +153,7 @@ func nodeSettings() []Setting {
 func membershipSettings() []Setting {
 	return []Setting{
 		{
-			Name: "join", Usage: "gossip addresses of cluster members, comma-separated; this node's own may be among them", List: true,
+			Name: "join", Usage: "gossip addresses of cluster members, comma-separated; the list may include this node", List: true,
 			parse: parseList(func(c *Config) *[]string { return &c.Join }, advertiseAddress),
 		},
 		{
@@ -162,7 +161,7 @@ func membershipSettings() []Setting {
 			parse: parseCount(func(c *Config) *int { return &c.BootstrapExpect }, 0, maxVoters),
 		},
 		{
-			Name: "nonvoter", Default: "false", Usage: "join as a read replica: without a vote until promoted", Switch: true,
+			Name: "nonvoter", Default: "false", Usage: "join as a read replica, which has no vote until it is promoted", Switch: true,
 			parse: parseBool(func(c *Config) *bool { return &c.Nonvoter }),
 		},
 		{
@@ -175,7 +174,7 @@ func membershipSettings() []Setting {
 		},
 		{
 			Name: "upgrade", Default: "automatic",
-			Usage: `when an upgrade becomes final: automatic, once all nodes run the new program, or manual, with "cluster upgrade finish"; one manual node is enough`,
+			Usage: `automatic makes an upgrade final once all nodes run the new program; manual, on any node, waits for "cluster upgrade finish"`,
 			parse: func(c *Config, value string) error {
 				c.ManualUpgrade = value == "manual"
 				return oneOf(new(string), value, "automatic", "manual")
@@ -187,27 +186,27 @@ func membershipSettings() []Setting {
 func snapshotSettings() []Setting {
 	return []Setting{
 		{
-			Name: "snapshot-store", Usage: "object-store URL for snapshots and the archived log", Shared: true,
-			parse: parseText(func(c *Config) *string { return &c.SnapshotStore }, storeURL),
+			Name: "snapshot-store", Usage: "the backup store: a folder or a URL in an object store, for backups and the archived log", Shared: true,
+			parse: parseURL(func(c *Config) *string { return &c.SnapshotStore }, location),
 		},
 		{
-			Name: "snapshot-key", Usage: "file with the age keys that encrypt snapshots (create it with backup keygen)", Shared: true, File: true,
-			parse: parseText(func(c *Config) *string { return &c.SnapshotKey }, notEmpty),
+			Name: "snapshot-key", Usage: "file with the backup key, which encrypts backups (create it with backup keygen)", Shared: true, File: true,
+			parse: parsePath(func(c *Config) *string { return &c.SnapshotKey }),
 		},
 		{
-			Name: "snapshot-upload-interval", Default: "1h", Usage: "how often the leader writes a snapshot to the snapshot store", Shared: true,
+			Name: "snapshot-upload-interval", Default: "1h", Usage: "how often the leader writes a backup", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.SnapshotUploadInterval }, time.Second, 30*24*time.Hour),
 		},
 		{
-			Name: "snapshot-keep", Default: "24", Usage: "number of snapshots to keep in the snapshot store; 0 keeps all", Shared: true,
+			Name: "snapshot-keep", Default: "24", Usage: "number of backups to keep; 0 keeps all", Shared: true,
 			parse: parseCount(func(c *Config) *int { return &c.SnapshotKeep }, 0, maxSnapshots),
 		},
 		{
-			Name: "snapshot-max-age", Default: "0s", Usage: "delete snapshots older than this, except the newest; 0s keeps all", Shared: true,
+			Name: "snapshot-max-age", Default: "0s", Usage: "delete backups older than this, except the newest; 0s keeps all", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.SnapshotMaxAge }, 0, 100*365*24*time.Hour),
 		},
 		{
-			Name: "log-archive-interval", Default: "5s", Usage: "how often the leader archives new log entries in the snapshot store; 0s never does", Shared: true,
+			Name: "log-archive-interval", Default: "5s", Usage: "how often the leader archives new log entries in the backup store; 0s never does", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.LogArchiveInterval }, 0, time.Hour),
 		},
 		{
@@ -220,19 +219,19 @@ func snapshotSettings() []Setting {
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.RaftElectionTimeout }, minRaftTimeout, maxRaftTimeout),
 		},
 		{
-			Name: "raft-snapshot-threshold", Default: "32768", Usage: "number of new log entries after which a node takes a local snapshot and truncates its log",
+			Name: "raft-snapshot-threshold", Default: "32768", Usage: "number of new log entries after which a node takes a Raft snapshot and truncates its log",
 			parse: parseCount(func(c *Config) *int { return &c.RaftSnapshotThreshold }, 1, maxEntries),
 		},
 		{
-			Name: "raft-snapshot-interval", Default: "2m", Usage: "how often a node checks whether that many entries are new",
+			Name: "raft-snapshot-interval", Default: "2m", Usage: "how often a node checks whether it has reached --raft-snapshot-threshold",
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.RaftSnapshotInterval }, time.Second, 24*time.Hour),
 		},
 		{
-			Name: "raft-trailing-logs", Default: "65536", Usage: "number of log entries that truncation keeps; a node that is further behind is sent a snapshot",
+			Name: "raft-trailing-logs", Default: "65536", Usage: "number of log entries that truncation keeps; a node that is further behind is sent a Raft snapshot",
 			parse: parseCount(func(c *Config) *int { return &c.RaftTrailingLogs }, 1, maxEntries),
 		},
 		{
-			Name: "raft-log-mb", Default: "1024", Usage: "size in MB that the Raft log stays below: near it, a node takes a local snapshot, and new entries replace the oldest ones",
+			Name: "raft-log-mb", Default: "1024", Usage: "maximum size of the Raft log in MB; near the limit, a node takes a Raft snapshot and overwrites the oldest entries",
 			parse: parseCount(func(c *Config) *int { return &c.RaftLogMB }, 64, 1<<20),
 		},
 	}
@@ -253,12 +252,12 @@ func authSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.BootstrapKey }, authn.CheckKey),
 		},
 		{
-			Name: "secret-key", Usage: "URL of the cluster key, which encrypts the secrets in the state: file:///PATH, env://NAME, hashivault://KEY, awskms://…, gcpkms://… or azurekeyvault://…", Secret: true,
-			parse: parseText(func(c *Config) *string { return &c.SecretKey }, secret.CheckURL),
+			Name: "secret-key", Usage: "the secret key, which encrypts stored secrets: a file, env://NAME, hashivault://KEY, awskms://…, gcpkms://… or azurekeyvault://…", Secret: true,
+			parse: parseURL(func(c *Config) *string { return &c.SecretKey }, secretKeyURL),
 		},
 		{
-			Name: "secret-key-previous", Usage: "URLs of earlier cluster keys, comma-separated; they only decrypt", Secret: true, List: true,
-			parse: parseList(func(c *Config) *[]string { return &c.SecretKeysPrevious }, secret.CheckURL),
+			Name: "secret-key-previous", Usage: "earlier secret keys, comma-separated; they only decrypt", Secret: true, List: true,
+			parse: parseURLs(func(c *Config) *[]string { return &c.SecretKeysPrevious }, secretKeyURL),
 		},
 	}
 }
@@ -267,30 +266,30 @@ func tlsSettings() []Setting {
 	return []Setting{
 		{
 			Name: "tls-cert", Usage: "certificate file of the HTTP listener", Shared: true, File: true,
-			parse: parseText(func(c *Config) *string { return &c.TLS.Cert }, notEmpty),
+			parse: parsePath(func(c *Config) *string { return &c.TLS.Cert }),
 		},
 		{
 			Name: "tls-key", Usage: "key file of the HTTP listener", File: true,
-			parse: parseText(func(c *Config) *string { return &c.TLS.Key }, notEmpty),
+			parse: parsePath(func(c *Config) *string { return &c.TLS.Key }),
 		},
 		{
 			Name: "tls-client-ca", Usage: "CA file; HTTP clients must present a certificate of one of these authorities", Shared: true, File: true,
-			parse: parseText(func(c *Config) *string { return &c.TLS.CA }, notEmpty),
+			parse: parsePath(func(c *Config) *string { return &c.TLS.CA }),
 		},
 		{
 			Name: "cluster-ca", Usage: "CA file for the nodes' certificates", File: true,
-			parse: parseText(func(c *Config) *string { return &c.ClusterTLS.CA }, notEmpty),
+			parse: parsePath(func(c *Config) *string { return &c.ClusterTLS.CA }),
 		},
 		{
-			Name: "cluster-cert", Usage: "certificate file of this node", File: true,
-			parse: parseText(func(c *Config) *string { return &c.ClusterTLS.Cert }, notEmpty),
+			Name: "cluster-cert", Usage: "certificate file of this node, for TLS between nodes", File: true,
+			parse: parsePath(func(c *Config) *string { return &c.ClusterTLS.Cert }),
 		},
 		{
-			Name: "cluster-key", Usage: "key file of this node", File: true,
-			parse: parseText(func(c *Config) *string { return &c.ClusterTLS.Key }, notEmpty),
+			Name: "cluster-key", Usage: "file with the node's TLS key, which belongs to --cluster-cert", File: true,
+			parse: parsePath(func(c *Config) *string { return &c.ClusterTLS.Key }),
 		},
 		{
-			Name: "gossip-key", Usage: "key that encrypts gossip on the first start, base64 of 16, 24 or 32 bytes; later starts use the keyring in the data folder", Secret: true,
+			Name: "gossip-key", Usage: "the gossip key, in base64 of 16, 24 or 32 bytes; only the first start reads it, later ones use the keyring in the data folder", Secret: true,
 			parse: gossipKey,
 		},
 		{
@@ -335,13 +334,13 @@ func operationSettings() []Setting {
 			parse: func(c *Config, value string) error { return oneOf(&c.LogFormat, value, LogText, LogJSON) },
 		},
 		{
-			Name: "slow-request", Default: "1s", Usage: "log requests that take longer, with what they waited for; 0s disables that",
+			Name: "slow-request", Default: "1s", Usage: "log each request that takes longer than this, with the cause of the wait; 0s logs none",
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.SlowRequest }, 0, time.Hour),
 		},
 	}
 }
 
-// StoreSettings returns the settings that a command needs to read a snapshot store
+// StoreSettings returns the settings that a command needs to read a backup store
 // without a node.
 func StoreSettings() []Setting {
 	var out []Setting
@@ -359,7 +358,7 @@ const (
 	maxVoters = 9
 	// maxEntries keeps the Raft log from filling the disk.
 	maxEntries = 100_000_000
-	// maxSnapshots keeps listings of the snapshot store short.
+	// maxSnapshots keeps listings of the backup store short.
 	maxSnapshots = 10_000
 	// Below minRaftTimeout a pause of the process causes an election. Above maxRaftTimeout an election
 	// can outlast the requests that wait for it.

@@ -1,14 +1,16 @@
 package config
 
+import "github.com/floeberg/floeberg/internal/base/usertext"
+
 // storeSettings are the settings of the default warehouse and of object stores.
 func storeSettings() []Setting {
 	return []Setting{
 		{
-			Name: "warehouse", Note: "file://<data-dir>/warehouse", Usage: "root of the default warehouse: file://, s3://, gs:// or abfss://",
-			parse: parseText(func(c *Config) *string { return &c.Warehouse }, storeURL),
+			Name: "warehouse", Note: "file://<data-dir>/warehouse", Usage: "root of the default warehouse: a folder, s3://, gs:// or abfss://",
+			parse: parseURL(func(c *Config) *string { return &c.Warehouse }, location),
 		},
 		{
-			Name: "warehouse-name", Default: "default", Usage: "name of the default warehouse; no effect once the cluster has one", Shared: true,
+			Name: "warehouse-name", Default: "default", Usage: "name of the default warehouse; only a new cluster reads it", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.WarehouseName }, CheckWarehouseName),
 		},
 		{
@@ -17,7 +19,7 @@ func storeSettings() []Setting {
 		},
 		{
 			Name: "s3-region", Note: "AWS chain", Usage: "region of the S3 store", Shared: true,
-			parse: parseText(func(c *Config) *string { return &c.S3.Region }, oneWord),
+			parse: parseText(func(c *Config) *string { return &c.S3.Region }, oneWord, usertext.Lookalike),
 		},
 		{
 			Name: "s3-access-key-id", Note: "AWS chain", Usage: "access key id for the S3 store",
@@ -43,15 +45,15 @@ func storeSettings() []Setting {
 		},
 		{
 			Name: "s3-kms-key-id", Note: "the key that AWS manages", Usage: "KMS key for --s3-encryption: its id, ARN or alias", Shared: true,
-			parse: parseText(func(c *Config) *string { return &c.S3.KMSKeyID }, oneWord),
+			parse: parseText(func(c *Config) *string { return &c.S3.KMSKeyID }, oneWord, usertext.Lookalike),
 		},
 		{
-			Name: "s3-sts-endpoint", Note: "AWS, or that of the S3 store", Usage: "URL of the Security Token Service that makes temporary credentials for clients", Shared: true,
+			Name: "s3-sts-endpoint", Note: "AWS's, or --s3-endpoint", Usage: "URL of the Security Token Service (STS) that makes temporary credentials for clients", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.STS.Endpoint }, httpURL),
 		},
 		{
-			Name: "s3-sts-role", Note: "none", Usage: "ARN of the role whose temporary credentials clients get, limited to their table", Shared: true,
-			parse: parseText(func(c *Config) *string { return &c.S3.STS.Role }, oneWord),
+			Name: "s3-sts-role", Note: "none", Usage: "ARN of the role for temporary credentials; a client gets them for one table at a time", Shared: true,
+			parse: parseText(func(c *Config) *string { return &c.S3.STS.Role }, oneWord, usertext.Lookalike),
 		},
 		{
 			Name: "s3-sts-external-id", Note: "none", Usage: "external id that the role's trust policy demands", Shared: true,
@@ -63,7 +65,7 @@ func storeSettings() []Setting {
 		},
 		{
 			Name: "gcs-credentials-file", Note: "Google's default credentials", Usage: "service account key or other credentials file for Google Cloud Storage", File: true,
-			parse: parseText(func(c *Config) *string { return &c.GCS.CredentialsFile }, notEmpty),
+			parse: parsePath(func(c *Config) *string { return &c.GCS.CredentialsFile }),
 		},
 		{
 			Name: "gcs-no-auth", Default: "false", Usage: "send no credentials to Google Cloud Storage: for emulators", Switch: true,
@@ -82,12 +84,12 @@ func storeSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.Azure.SASToken }, sasToken),
 		},
 		{
-			Name: "allow-locations", Usage: "storage prefixes outside of the default warehouse where its tables may also be placed, comma-separated", List: true,
-			parse: parseList(func(c *Config) *[]string { return &c.AllowLocations }, storeURL),
+			Name: "allow-locations", Usage: "further storage prefixes for tables of the default warehouse, comma-separated; only a new cluster reads it, later use warehouse update", List: true,
+			parse: parseURLs(func(c *Config) *[]string { return &c.AllowLocations }, location),
 		},
 		{
-			Name: "warehouse-locations", Note: "none", Usage: "storage prefixes where new warehouses may use the nodes' credentials, comma-separated", List: true, Shared: true,
-			parse: parseList(func(c *Config) *[]string { return &c.WarehouseLocations }, storeURL),
+			Name: "warehouse-locations", Note: "none", Usage: "storage prefixes where warehouse create and update may use the nodes' credentials or folders, comma-separated", List: true, Shared: true,
+			parse: parseURLs(func(c *Config) *[]string { return &c.WarehouseLocations }, location),
 		},
 		{
 			Name: "verify-metadata", Default: "off", Usage: "check on each load that the table's metadata file exists", Switch: true, Shared: true,

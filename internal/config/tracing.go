@@ -50,7 +50,7 @@ func tracingSettings() []Setting {
 		},
 		{
 			Name: "tracing-sampler", Default: "parentbased_traceidratio", OtherEnv: "OTEL_TRACES_SAMPLER",
-			Usage: "requests to trace: always_on, always_off or traceidratio; with parentbased_ in front, a client that sends the header traceparent decides for its requests",
+			Usage: "requests to trace: always_on, always_off or traceidratio; with the prefix parentbased_, a client's traceparent header overrides the sampler",
 			parse: func(c *Config, value string) error {
 				c.Tracing.Sampler = strings.ToLower(value)
 				if !slices.Contains([]string{"always_on", "always_off", "traceidratio"}, strings.TrimPrefix(c.Tracing.Sampler, "parentbased_")) {

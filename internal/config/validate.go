@@ -2,48 +2,43 @@ package config
 
 import (
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// validate refuses combinations of settings that are unsafe or have no effect.
-func (c *Config) validate() error {
-	for _, rule := range []func(*Config) error{
-		checkAdvertised, checkAuth, checkCombinations, checkClusterTLS, checkFiles,
-	} {
-		if err := rule(c); err != nil {
-			return err
-		}
-	}
-	return nil
+// validate refuses combinations of settings that are unsafe or have no effect. A problem must name each setting that
+// could mend it, as its source or as a flag: Load leaves it out if the value of one of them is lost.
+func (c *Config) validate() Problems {
+	return slices.Concat(checkAdvertised(c), checkAuth(c), checkCombinations(c), checkClusterTLS(c), checkFiles(c))
 }
 
 // checkAdvertised refuses addresses that other nodes can't use.
-func checkAdvertised(c *Config) error {
+func checkAdvertised(c *Config) (found Problems) {
 	for _, e := range []struct {
 		endpoint Endpoint
 		name     string
 	}{{c.HTTP, "http"}, {c.Cluster, "cluster"}, {c.Gossip, "gossip"}} {
 		if e.endpoint.unspecified() && e.endpoint.Advertise == "" {
-			return problem(e.name+"-advertise", "is required because --%s-listen %s listens on every address: set the address that other machines can reach", e.name, e.endpoint.Listen)
+			found = append(found, problem(e.name+"-advertise", "is required because --%s-listen %s listens on every address: set the address that other machines can reach", e.name, e.endpoint.Listen))
 		}
 	}
-	return nil
+	return found
 }
 
-func checkAuth(c *Config) error {
+func checkAuth(c *Config) (found Problems) {
 	if c.Auth || c.InsecureNoAuth {
 		return nil
 	}
 	if c.HTTP.Loopback() && c.Cluster.Loopback() && c.Gossip.Loopback() {
 		return nil
 	}
-	return problem("auth", "off gives everybody who reaches this machine full access: listen on loopback only, or add --insecure-no-auth")
+	return Problems{problem("auth", "off gives everybody who reaches this machine full access: listen on loopback only, or add --insecure-no-auth")}
 }
 
 // checkCombinations refuses settings that are unsafe or have no effect with others.
-func checkCombinations(c *Config) error {
+func checkCombinations(c *Config) (found Problems) {
 	for _, rule := range []struct {
 		broken       bool
 		name, reason string
@@ -77,32 +72,32 @@ func checkCombinations(c *Config) error {
 		{c.SecretKey == "" && len(c.SecretKeysPrevious) > 0, "secret-key", "is required with --secret-key-previous: set the current key"},
 	} {
 		if rule.broken {
-			return problem(rule.name, "%s", rule.reason)
+			found = append(found, problem(rule.name, "%s", rule.reason))
 		}
 	}
-	return nil
+	return found
 }
 
-func checkClusterTLS(c *Config) error {
+func checkClusterTLS(c *Config) (found Problems) {
 	t := c.ClusterTLS
 	some := t.CA != "" || t.Cert != "" || t.Key != ""
 	for _, part := range []struct{ value, name string }{
 		{t.CA, "cluster-ca"}, {t.Cert, "cluster-cert"}, {t.Key, "cluster-key"},
 	} {
 		if some && part.value == "" {
-			return problem(part.name, "is required: --cluster-ca, --cluster-cert and --cluster-key must be set together")
+			found = append(found, problem(part.name, "is required: --cluster-ca, --cluster-cert and --cluster-key must be set together"))
 		}
 	}
 	if c.InsecureCluster {
-		return nil
+		return found
 	}
 	if !c.Cluster.Loopback() && !some {
-		return problem("cluster-ca", "with --cluster-cert and --cluster-key is required because other machines can reach %s; or add --insecure-cluster", c.Cluster.Listen)
+		found = append(found, problem("cluster-ca", "with --cluster-cert and --cluster-key is required because other machines can reach %s; or add --insecure-cluster", c.Cluster.Listen))
 	}
 	if !c.Gossip.Loopback() && c.GossipKey == nil && !exists(c.KeyringFile()) {
-		return problem("gossip-key", "is required because other machines can reach %s; or add --insecure-cluster", c.Gossip.Listen)
+		found = append(found, problem("gossip-key", "is required because other machines can reach %s; or add --insecure-cluster", c.Gossip.Listen))
 	}
-	return nil
+	return found
 }
 
 func exists(path string) bool {
@@ -114,15 +109,23 @@ func exists(path string) bool {
 func plaintext(address string) bool { return strings.HasPrefix(strings.ToLower(address), "http://") }
 
 // checkFiles reports unreadable files now, because the error can still name the setting.
-func checkFiles(c *Config) error {
+func checkFiles(c *Config) (found Problems) {
 	for _, s := range Settings() {
 		path := c.values[s.Name]
 		if !s.File || path == "" {
 			continue
 		}
 		if _, err := usertext.ReadFile(path); err != nil {
-			return problem(s.Name, "can't read the file: %v", err)
+			found = append(found, unreadable(s.Name, path, err))
 		}
 	}
-	return nil
+	return found
+}
+
+// unreadable returns the problem of a file that can't be read.
+func unreadable(source, path string, err error) *Problem {
+	if pasted := usertext.Lookalike(path); pasted != nil {
+		return problem(source, "can't read the file: %v; the path %v", err, pasted)
+	}
+	return problem(source, "can't read the file: %v", err)
 }

@@ -1,0 +1,183 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/pelletier/go-toml/v2"
+
+	"github.com/floeberg/floeberg/internal/base/usertext"
+)
+
+// readFile reads the settings file. It reports whether the file could be parsed.
+func (l *loader) readFile(path, source string) bool {
+	data, err := usertext.ReadFile(path)
+	if err != nil {
+		l.refuse(unreadable(source, path, err))
+		return false
+	}
+	tree, ok := l.parseFile(path, string(data))
+	seen := make(map[string]string)
+	eachKey("", tree, func(key string, value any) {
+		i := slices.IndexFunc(l.settings, func(s Setting) bool { return s.Name == settingName(key) })
+		if i < 0 {
+			l.refuseKey(path, key)
+			return
+		}
+		s := l.settings[i]
+		if before, twice := seen[s.Name]; twice {
+			l.refuse(problem(path, "%s: already set as %s; remove one", key, before))
+			return
+		}
+		seen[s.Name] = key
+		written, err := writeValue(s, value)
+		if err != nil {
+			l.refuse(problem(path, "%s: %v", key, err), s)
+			return
+		}
+		l.values[s.Name] = sourced{written, path + ": " + key}
+	})
+	return ok
+}
+
+// maxRepairs limits how often a file is parsed again.
+const maxRepairs = 200
+
+// parseFile parses TOML. If a pasted character is all that is wrong with a line, parseFile reports that and continues
+// with the line as it was meant.
+func (l *loader) parseFile(path, text string) (tree map[string]any, ok bool) {
+	lines := strings.Split(text, "\n")
+	tree, row, err := parseTOML(lines)
+	for repairs := 0; err != nil && row > 0 && row <= len(lines) && repairs < maxRepairs; repairs++ {
+		pasted := usertext.Lookalike(lines[row-1])
+		if pasted == nil {
+			break
+		}
+		lines[row-1] = usertext.Plain(lines[row-1])
+		repaired, nextRow, next := parseTOML(lines)
+		if next != nil && nextRow == row {
+			err = fmt.Errorf("%w; the line %w", err, pasted)
+			break
+		}
+		l.refuse(problem(path, "line %d %v", row, pasted))
+		tree, row, err = repaired, nextRow, next
+	}
+	if err != nil {
+		l.refuse(problem(path, "%v", err))
+	}
+	return tree, err == nil
+}
+
+// parseTOML returns the keys of a file, or an error and its line, which is 0 if it is unknown.
+func parseTOML(lines []string) (tree map[string]any, row int, err error) {
+	if err = toml.Unmarshal([]byte(strings.Join(lines, "\n")), &tree); err == nil {
+		return tree, 0, nil
+	}
+	if decode, ok := errors.AsType[*toml.DecodeError](err); ok {
+		row, column := decode.Position()
+		return nil, row, fmt.Errorf("line %d, column %d: %w", row, column, decode)
+	}
+	return nil, 0, err
+}
+
+// refuseKey reports a key that is no setting, and says what was probably meant.
+func (l *loader) refuseKey(path, key string) {
+	if err := usertext.Lookalike(key); err != nil {
+		l.refuse(problem(path, "the key %q %v", key, err), l.nearest(usertext.Plain(key), Setting.Key)...)
+		return
+	}
+	meant := l.misplaced(key)
+	if len(meant) == 0 {
+		meant = l.nearest(key, Setting.Key)
+		l.refuse(problem(path, "%s: unknown setting%s", key, advice(meant, Setting.Key, "remove the key")), meant...)
+		return
+	}
+	meant = append(meant, l.abbreviated(key)...)
+	places := make([]string, len(meant))
+	for i, s := range meant {
+		places[i] = s.Name + " at the top of the file (above the first section)"
+		if section, name, found := strings.Cut(s.Key(), "."); found {
+			places[i] = fmt.Sprintf("%s below [%s]", name, section)
+		}
+	}
+	l.refuse(problem(path, "%s: is in the wrong place; write %s", key, orList(places)), meant...)
+}
+
+// misplaced returns the settings that a key would be in another section. The longest end of the key decides.
+func (l *loader) misplaced(key string) (meant []Setting) {
+	for found := true; found && len(meant) == 0; _, key, found = strings.Cut(key, ".") {
+		for _, s := range l.settings {
+			if _, name, _ := strings.Cut(s.Key(), "."); s.Name == settingName(key) || name != "" && name == settingName(key) {
+				meant = append(meant, s)
+			}
+		}
+	}
+	return meant
+}
+
+// abbreviated returns the settings in the section of a key whose names have all its words: s3.secret-key may be
+// s3.secret-access-key as well as a misplaced secret-key.
+func (l *loader) abbreviated(key string) (meant []Setting) {
+	section, name, _ := strings.Cut(key, ".")
+	for _, s := range l.settings {
+		full, ok := strings.CutPrefix(s.Key(), section+".")
+		lacks := func(word string) bool { return !slices.Contains(strings.Split(full, "-"), word) }
+		if ok && !slices.ContainsFunc(strings.Split(settingName(name), "-"), lacks) {
+			meant = append(meant, s)
+		}
+	}
+	return meant
+}
+
+// settingName returns the setting for a key. Dots, dashes and underscores are
+// equivalent: s3.access-key-id, s3.access_key_id, s3-access-key-id.
+func settingName(key string) string {
+	return strings.NewReplacer(".", "-", "_", "-").Replace(key)
+}
+
+// eachKey calls fn for each leaf in key order, so that problems are always listed in the same order.
+func eachKey(prefix string, tree map[string]any, fn func(key string, value any)) {
+	for _, name := range slices.Sorted(maps.Keys(tree)) {
+		if sub, ok := tree[name].(map[string]any); ok {
+			eachKey(prefix+name+".", sub, fn)
+		} else {
+			fn(prefix+name, tree[name])
+		}
+	}
+}
+
+// writeValue converts a value of the file to the form that a flag has, so that one
+// parser handles all sources.
+func writeValue(setting Setting, value any) (string, error) {
+	switch v := value.(type) {
+	case string:
+		return v, nil
+	case bool:
+		return fmt.Sprint(v), nil
+	case int64, float64:
+		return fmt.Sprint(v), nil
+	case []any:
+		items := make([]string, len(v))
+		for i, item := range v {
+			s, ok := item.(string)
+			if !ok {
+				return "", errors.New("expected a list of strings")
+			}
+			if setting.Quoted {
+				s = quoteItem(s)
+			} else if strings.Contains(s, ",") {
+				return "", errors.New("expected no commas in the strings of the list")
+			}
+			items[i] = s
+		}
+		return strings.Join(items, ","), nil
+	case time.Time, toml.LocalDate, toml.LocalTime, toml.LocalDateTime:
+		return "", errors.New("expected a string")
+	default:
+		return "", errors.New("expected a string, a number, a boolean or a list of strings")
+	}
+}
