@@ -9,17 +9,26 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/internal/app/dev"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // maxDevPort leaves ports for all nodes.
 const maxDevPort = 64900
 
 func devCommand() *cobra.Command {
-	opts := dev.Options{}
+	opts := dev.Options{Settings: make(map[string]string)}
 	cmd := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a cluster on this machine, to try floeberg",
-		Args:  noArgs,
+		Long: `Run a cluster on this machine, to try floeberg. It has the web console and a backup store,
+and allows more warehouses in any folder. Without --dir, Ctrl-C deletes its tables and backups.
+To try a restore, start a second cluster with another --port, and run backup restore --from there.
+
+The command also takes the flags of serve, except those for the nodes' names, addresses,
+folders, membership, TLS and first key. For example, this allows warehouses in a bucket:
+
+  floeberg dev --warehouse-locations s3://lake --s3-region eu-central-1`,
+		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if opts.Nodes < 1 || opts.Nodes > dev.MaxNodes {
 				return &usageError{fmt.Errorf("--nodes: expected a number from 1 to %d, not %d", dev.MaxNodes, opts.Nodes)}
@@ -31,6 +40,7 @@ func devCommand() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("finding this program's file: %w", err)
 			}
+			opts.Dir = usertext.Path(opts.Dir)
 			opts.PortChosen = cmd.Flags().Changed("port")
 			opts.Program, opts.Out, opts.Environ = program, cmd.OutOrStdout(), os.Environ()
 			// The second place is for a signal that arrives while the first one is handled.
@@ -41,7 +51,10 @@ func devCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().IntVar(&opts.Nodes, "nodes", 3, "number of nodes")
-	cmd.Flags().StringVar(&opts.Dir, "dir", "", "folder for all data, which is kept (default a temporary folder, which is removed)")
-	cmd.Flags().IntVar(&opts.Port, "port", 8180, "port of the address that all nodes serve; their own ports follow it")
+	cmd.Flags().StringVar(&opts.Dir, "dir", "", "folder that keeps all data for the next run (default a temporary folder)")
+	cmd.Flags().IntVar(&opts.Port, "port", 8180, "port of the catalog; the nodes' own ports follow it")
+	for _, s := range dev.Settings() {
+		addSetting(cmd.Flags(), s, opts.Settings).Hidden = true
+	}
 	return cmd
 }

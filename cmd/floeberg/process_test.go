@@ -215,6 +215,7 @@ func TestDevClusterSurvivesAKilledNode(t *testing.T) {
 	if code, answer := ask(nodes[0][1], "GET", "/v1/default/namespaces/a", ""); code != http.StatusOK {
 		t.Errorf("%d %s", code, answer)
 	}
+	tryDevCluster(t, shown)
 	if err := p.Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}

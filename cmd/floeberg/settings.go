@@ -27,15 +27,21 @@ func addSettings(cmd *cobra.Command, settings []config.Setting, given map[string
 	flags.SortFlags = false
 	flags.Var(&settingFlag{name: config.FileFlag, given: given}, config.FileFlag, "TOML file with settings")
 	for _, s := range settings {
-		f := flags.VarPF(&settingFlag{name: s.Name, given: given, isSwitch: s.Switch}, s.Name, "", s.Usage)
-		f.DefValue = s.Default
-		if s.Note != "" {
-			f.Usage += " (default " + s.Note + ")"
-		}
-		if s.Switch {
-			f.NoOptDefVal = "true"
-		}
+		addSetting(flags, s, given)
 	}
+}
+
+// addSetting adds the flag for a setting, which stores its value in given.
+func addSetting(flags *pflag.FlagSet, s config.Setting, given map[string]string) *pflag.Flag {
+	f := flags.VarPF(&settingFlag{name: s.Name, given: given, isSwitch: s.Switch}, s.Name, "", s.Usage)
+	f.DefValue = s.Default
+	if s.Note != "" {
+		f.Usage += " (default " + s.Note + ")"
+	}
+	if s.Switch {
+		f.NoOptDefVal = "true"
+	}
+	return f
 }
 
 // settingFlag stores a value unchecked: config checks the values of all sources.

@@ -1,9 +1,11 @@
 package dev
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 )
 
@@ -42,16 +44,44 @@ func (c *cluster) banner() error {
 	for _, n := range c.nodes {
 		fmt.Fprintf(&b, "  %s  %s   kill -9 %d   log: %s\n", n.id, n.url, n.process().pid, n.logFile)
 	}
-	fmt.Fprintf(&b, "\nAdmin key:  %s\n", c.folder.key)
-	fmt.Fprintf(&b, "Warehouse:  %s\n", c.folder.warehouse())
+	settings := c.folder.settings(c.opts.Settings)
+	fmt.Fprintf(&b, "\nConsole:    %s/ui/\n", url)
+	fmt.Fprintf(&b, "Admin key:  %s\n", c.folder.key)
+	fmt.Fprintf(&b, "Warehouse:  %s\n", settings["warehouse"])
+	fmt.Fprintf(&b, "Backups:    %s\n", cmp.Or(settings["snapshot-store"], "none"))
 	b.WriteString("\nTo test a failure, kill a node with its command above and keep using the others. The node\n")
 	fmt.Fprintf(&b, "restarts after a few seconds. In a Python environment with pyiceberg[pyarrow], run\n%s:\n\n", path)
 	b.WriteString(code)
-	b.WriteString("\nCtrl-C stops the nodes")
+	c.writeCommands(&b, settings)
 	if c.folder.temporary {
-		b.WriteString(" and removes the data")
+		fmt.Fprintf(&b, "\nCtrl-C stops the nodes and deletes the tables and backups in %s.\n", c.folder.dir)
+		fmt.Fprintf(&b, "To keep them, run %s dev --dir FOLDER instead.\n\n", shellWord(c.opts.Program))
+	} else {
+		b.WriteString("\nCtrl-C stops the nodes.\n\n")
 	}
-	b.WriteString(".\n\n")
 	_, err := fmt.Fprint(c.opts.Out, b.String())
 	return err
+}
+
+// writeCommands prints commands to try.
+func (c *cluster) writeCommands(b *strings.Builder, settings map[string]string) {
+	program := shellWord(c.opts.Program)
+	b.WriteString("\nMore to try in the other terminal:\n\n")
+	fmt.Fprintf(b, "  %s cluster status\n", program)
+	if _, chosen := c.opts.Settings["warehouse-locations"]; !chosen {
+		fmt.Fprintf(b, "  %s warehouse create second --root %s\n", program, shellWord(filepath.Join(c.folder.dir, "second")))
+	}
+	if settings["snapshot-store"] != "" {
+		fmt.Fprintf(b, "  %[1]s backup create\n  %[1]s backup verify\n", program)
+	}
+}
+
+var plainWord = regexp.MustCompile(`^[\w./:@+-]+$`)
+
+// shellWord quotes a text if a shell would change it.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

@@ -11,6 +11,8 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/config"
 )
 
 // MaxNodes is the largest number of nodes.
@@ -29,6 +31,8 @@ type Options struct {
 	// Environ is the environment of the nodes. Of floeberg's settings in it, only those of the log
 	// apply.
 	Environ []string
+	// Settings are the values that the user chose for some of [Settings], by name.
+	Settings map[string]string
 	// Port is the port of the proxy. Those of the nodes follow it. Default 8180, so that 8181 is
 	// the first node's.
 	Port int
@@ -61,6 +65,10 @@ func Run(ctx context.Context, opts Options, signals <-chan os.Signal) error {
 		return err
 	}
 	defer folder.close(opts.Out)
+	anyNode := func() (string, error) { return "node1", nil }
+	if _, err := config.Load(config.Sources{Flags: folder.settings(opts.Settings), HostName: anyNode}); err != nil {
+		return err
+	}
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -49,6 +49,7 @@ func TestMain(m *testing.M) {
 func playNode() {
 	arg := func(name string) string { return os.Args[slices.Index(os.Args, name)+1] }
 	at := arg("--http-listen")
+	fmt.Println(os.Args)
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGTERM)
 	server := &http.Server{Addr: at, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -168,7 +169,7 @@ func TestTemporaryCluster(t *testing.T) {
 	t.Parallel()
 	s := start(t, dev.Options{Port: port.Row(t, rowLength)})
 	dir := s.await(t, `Starting 3 nodes in (\S+)`)[1]
-	s.await(t, `Ctrl-C stops the nodes and removes the data`)
+	s.await(t, `Ctrl-C stops the nodes and deletes the tables`)
 	running := pids(t, s)
 	if len(running) != 3 {
 		t.Fatalf("three nodes should be shown:\n%s", s.String())
@@ -374,5 +375,19 @@ func TestFolderWithOtherFiles(t *testing.T) {
 	}
 	if files, err := os.ReadDir(dir); err != nil || len(files) != 1 {
 		t.Errorf("%v, %v", files, err)
+	}
+}
+
+func TestChosenSettings(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := start(t, dev.Options{Port: port.Row(t, rowLength), Nodes: 1, Dir: dir, Settings: map[string]string{"warehouse-locations": "s3://lake", "snapshot-store": ""}})
+	s.await(t, `Ctrl-C stops the nodes`)
+	s.stop(t)
+	if log, err := os.ReadFile(filepath.Join(dir, "node1.log")); err != nil || !bytes.Contains(log, []byte("--warehouse-locations=s3://lake")) || bytes.Contains(log, []byte("backups")) {
+		t.Errorf("the node got %s, %v", log, err)
+	}
+	if shown := s.String(); strings.Contains(shown, "warehouse create") || strings.Contains(shown, "backup create") {
+		t.Errorf("it offers commands that would fail:\n%s", shown)
 	}
 }

@@ -179,7 +179,7 @@ func (f *folder) readKey() error {
 func (f *folder) makeSecretKey() error {
 	text, _ := secret.NewKey()
 	if err := disk.WriteSecret(f.secretKey(), text); err != nil && !errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("writing the cluster key: %w", err)
+		return fmt.Errorf("writing the secret key: %w", err)
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func (f *folder) secretKey() string { return filepath.Join(f.dir, secretFile) }
 
 func (f *folder) warehouseDir() string { return filepath.Join(f.dir, "warehouse") }
 
-func (f *folder) warehouse() string { return "file://" + filepath.ToSlash(f.warehouseDir()) }
+func (f *folder) backupDir() string { return filepath.Join(f.dir, "backups") }
 
 // close removes a temporary folder.
 func (f *folder) close(out io.Writer) {

@@ -44,7 +44,7 @@ func newNode(opts Options, p *folder, i int) *node {
 	for j, other := range p.Nodes {
 		join[j] = other.Gossip
 	}
-	return &node{
+	n := &node{
 		id:      id,
 		key:     p.key,
 		address: at.HTTP,
@@ -60,11 +60,13 @@ func newNode(opts Options, p *folder, i int) *node {
 			"--gossip-listen", at.Gossip,
 			"--join", strings.Join(join, ","),
 			"--bootstrap-expect", fmt.Sprint(len(p.Nodes)),
-			"--warehouse", p.warehouse(),
-			"--secret-key", "file://" + filepath.ToSlash(p.secretKey()),
 		},
 		environ: nodeEnviron(opts.Environ, p.key),
 	}
+	for name, value := range p.settings(opts.Settings) {
+		n.args = append(n.args, "--"+name+"="+value)
+	}
+	return n
 }
 
 // nodeEnviron returns the environment without floeberg's settings, except those of the log. It adds

@@ -1,0 +1,34 @@
+package dev
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/config"
+)
+
+// Settings returns the settings of nodes that users may choose, so that they can follow an error that names one. The
+// others are those that differ between the nodes, or that the proxy and the printed commands rely on.
+func Settings() []config.Setting {
+	return slices.DeleteFunc(config.Settings(), func(s config.Setting) bool {
+		switch s.Name {
+		case "node-id", "data-dir", "join", "bootstrap-expect", "nonvoter", "warehouse-name", "auth", "bootstrap-key":
+			return true
+		}
+		section, _, _ := strings.Cut(s.Name, "-")
+		return slices.Contains([]string{"cluster", "tls", "insecure"}, section) || s.Name == "audit-log" ||
+			strings.HasSuffix(s.Name, "-listen") || strings.HasSuffix(s.Name, "-advertise")
+	})
+}
+
+// settings returns the settings that all nodes share: the user's, and the folder's for the rest.
+func (f *folder) settings(chosen map[string]string) map[string]string {
+	out := map[string]string{
+		"warehouse": f.warehouseDir(), "secret-key": f.secretKey(), "snapshot-store": f.backupDir(),
+		// The admin is the user who runs the nodes, so a warehouse in any folder gives the admin no new rights.
+		"warehouse-locations": "/",
+	}
+	maps.Copy(out, chosen)
+	return out
+}
