@@ -53,6 +53,11 @@ func TestRunbook(t *testing.T) {
 			o.paste(strings.Replace(b.text, "floeberg cluster status\n", "", 1))
 			o.awaitHealth()
 		default:
+			o.paste(b.text)
+		}
+	}
+	for _, b := range blocks(t, "docs/install.md", "## Write and read a row") {
+		if strings.HasPrefix(b.text, "floeberg ") { // TestFirstRow runs the client
 			printed = o.paste(b.text)
 		}
 	}
@@ -111,7 +116,7 @@ func blocks(t *testing.T, page, heading string) []block {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(text), "\n"+heading+"\n")
+	_, section, _ := strings.Cut("\n"+string(text), "\n"+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	var list []block
 	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$").FindAllStringSubmatch(section, -1) {
