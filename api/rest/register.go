@@ -6,6 +6,7 @@ import (
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
@@ -32,7 +33,7 @@ func (a *api) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 		return nil, err
 	}
 	t, err := a.Catalog.RegisterTable(ctx, c.Change(), c.Warehouse, catalog.RegisterTable{
-		Identifier: id, MetadataLocation: req.MetadataLocation, Overwrite: req.Overwrite, MayWrite: mayWrite(ctx, c),
+		Identifier: id, MetadataLocation: usertext.Location(req.MetadataLocation), Overwrite: req.Overwrite, MayWrite: mayWrite(ctx, c),
 	})
 	if err != nil {
 		return nil, err

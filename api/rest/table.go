@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
@@ -43,7 +44,7 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	}
 	t, err := a.Catalog.CreateTable(ctx, c.Change(), c.Warehouse, catalog.CreateTable{
 		Identifier: id,
-		Location:   req.Location, Schema: req.Schema, PartitionSpec: req.PartitionSpec,
+		Location:   usertext.Location(req.Location), Schema: req.Schema, PartitionSpec: req.PartitionSpec,
 		SortOrder: req.WriteOrder, Properties: req.Properties, Stage: req.StageCreate, MayWrite: mayWrite(ctx, c),
 	})
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
@@ -37,7 +38,7 @@ func (a *api) createView(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	}
 	v, err := a.Catalog.CreateView(ctx, c.Change(), c.Warehouse, catalog.CreateView{
 		Identifier: id,
-		Location:   req.Location, Schema: req.Schema, Version: req.Version, Properties: req.Properties,
+		Location:   usertext.Location(req.Location), Schema: req.Schema, Version: req.Version, Properties: req.Properties,
 	})
 	if err != nil {
 		return nil, err
@@ -55,7 +56,7 @@ func (a *api) registerView(ctx context.Context, c *serve.Call) (*serve.Reply, er
 		return nil, err
 	}
 	v, err := a.Catalog.RegisterView(ctx, c.Change(), c.Warehouse, catalog.RegisterView{
-		Identifier: id, MetadataLocation: req.MetadataLocation,
+		Identifier: id, MetadataLocation: usertext.Location(req.MetadataLocation),
 	})
 	if err != nil {
 		return nil, err

@@ -40,8 +40,9 @@ type importedInfo struct {
 func importCommand() *cobra.Command {
 	cmd, connect := remoteCommand("import URL", "Register the tables and views of another Iceberg REST catalog",
 		`URL is the address of the other catalog, such as https://polaris.example.com/api/catalog.
-The command only reads there. It copies no files: the warehouse must include the tables'
-locations (see warehouse update --allow-locations). Begin with --dry-run.
+The command only reads there, and copies no files. So the warehouse must include the tables'
+locations: add them to --warehouse-locations of the nodes, then to the warehouse with
+warehouse update --allow-locations. Begin with --dry-run.
 
 It replaces nothing that the warehouse already has, so repeat it if it was interrupted. The
 exit code is 1 if a table or view was skipped.`)
@@ -51,8 +52,8 @@ exit code is 1 if a table or view was skipped.`)
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.StringVar(&source.Warehouse, "source-warehouse", "", "warehouse or catalog to import (default the source's)")
-	flags.StringVar(&source.Token, "source-token", "", "bearer token, or file:///PATH of it (default $"+sourceTokenEnv+")")
-	flags.StringVar(&source.Credential, "source-credential", "", "ID:SECRET of an OAuth client, or file:///PATH of it (default $"+sourceCredentialEnv+")")
+	flags.StringVar(&source.Token, "source-token", "", "bearer token, or the /PATH of a file with it (default $"+sourceTokenEnv+")")
+	flags.StringVar(&source.Credential, "source-credential", "", "ID:SECRET of an OAuth client, or the /PATH of a file with it (default $"+sourceCredentialEnv+")")
 	flags.StringVar(&source.TokenURL, "source-oauth-uri", "", "token endpoint for the credential (default URL/v1/oauth/tokens)")
 	flags.StringVar(&source.Scope, "source-oauth-scope", "catalog", "scopes to request for the credential, separated by spaces")
 	flags.StringVar(&source.SigV4, "source-sigv4", "", "sign requests for a service of AWS, such as glue/eu-central-1, with this machine's AWS credentials")
@@ -118,7 +119,17 @@ func readSecrets(s *importer.Source) error {
 			s.Headers[n] = name + "=" + value
 		}
 	}
+	s.Token, s.Credential = secretFile(s.Token), secretFile(s.Credential)
 	return errors.Join(readSecret(&s.Token), readSecret(&s.Credential))
+}
+
+// secretFile returns a file:// URL for the path of a file that exists. Other texts stay, because a token may begin
+// with a slash.
+func secretFile(text string) string {
+	if info, err := os.Stat(text); err == nil && !info.IsDir() {
+		return usertext.LocalLocation(text)
+	}
+	return text
 }
 
 // readSecret replaces file:///PATH by the text of the file.
@@ -131,6 +142,9 @@ func readSecret(secret *string) error {
 		*secret = string(raw)
 	}
 	*secret = strings.TrimSpace(*secret)
+	if err := usertext.Lookalike(*secret); err != nil {
+		return fmt.Errorf("a token, credential or header %w", err)
+	}
 	return nil
 }
 

@@ -92,5 +92,8 @@ func parseKey(raw []byte) ([]byte, error) {
 			return key, nil
 		}
 	}
+	if err := usertext.Lookalike(text); err != nil {
+		return nil, fmt.Errorf("the key %w", err)
+	}
 	return nil, errors.New("expected 32 bytes in base64 or hex, as 'floeberg secret keygen' writes them")
 }

@@ -44,6 +44,9 @@ func parseKeys(data []byte) (*Keys, error) {
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
+		if err := usertext.Lookalike(line); err != nil {
+			return nil, fmt.Errorf("line %d %w", n, err)
+		}
 		if err := k.add(line); err != nil {
 			return nil, fmt.Errorf("line %d is not an age key: expected AGE-SECRET-KEY-1… or age1…", n)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/ops"
@@ -167,7 +168,7 @@ func ReadKeys(file string) (*backup.Keys, error) {
 // OpenExisting opens a snapshot store to read it. Unlike Start it does not create the folder of
 // a local store.
 func OpenExisting(url string, keys *backup.Keys, config storage.Config) (*restore.Place, error) {
-	root, err := storage.Canonical(url)
+	root, err := storage.Canonical(usertext.Location(url))
 	if err != nil {
 		return nil, err
 	}
