@@ -235,3 +235,23 @@ func TestRightsThatOnlyTheBodyTellsOf(t *testing.T) {
 		}
 	}
 }
+
+// An absolute path stands for its file:// location, with the same limits.
+func TestPathsAsLocations(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	h := s.node("n1")
+	createNamespace(t, h, "a")
+	location := s.write(t, "reg", "t")
+	w := ask{method: "POST", path: register, body: registerBody("t", strings.TrimPrefix(location, "file://"))}.want(t, h, 200)
+	if made := decode[loaded](t, w); made.MetadataLocation == nil || *made.MetadataLocation != location {
+		t.Errorf("%s", w.Body)
+	}
+	create := func(path string) ask {
+		return ask{method: "POST", path: "/v1/default/namespaces/a/tables", body: fmt.Sprintf(`{"name":"u","location":%q,"schema":%s}`, path, oneColumn)}
+	}
+	create(t.TempDir()).want(t, h, 403)
+	if w := create(strings.TrimPrefix(s.root, "file://")+"/default/u").want(t, h, 200); !strings.Contains(w.Body.String(), `"location":"`+s.root+`/default/u"`) {
+		t.Errorf("%s", w.Body)
+	}
+}

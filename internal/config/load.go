@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/floeberg/floeberg/internal/base/spelling"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
@@ -232,7 +233,7 @@ func (l *loader) readEnviron(environ []string) {
 func (l *loader) nearest(name string, spell func(Setting) string) (best []Setting) {
 	bestDistance := 4
 	for _, s := range l.settings {
-		if d := distance(name, spell(s)); d < bestDistance {
+		if d := spelling.Distance(name, spell(s)); d < bestDistance {
 			best, bestDistance = []Setting{s}, d
 		}
 	}
@@ -245,24 +246,4 @@ func advice(meant []Setting, spell func(Setting) string, other string) string {
 		return "; " + other
 	}
 	return "; did you mean " + spell(meant[0]) + "?"
-}
-
-// distance returns the Levenshtein distance of a and b.
-func distance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := diagonal
-			if a[i] != b[j] {
-				cost = 1 + min(diagonal, row[j], row[j+1])
-			}
-			diagonal, row[j+1] = row[j+1], cost
-		}
-	}
-	return row[len(b)]
 }

@@ -84,7 +84,7 @@ func parseTOML(lines []string) (tree map[string]any, row int, err error) {
 	return nil, 0, err
 }
 
-// refuseKey reports a key that is no setting, and says what was probably meant.
+// refuseKey reports a key that is no setting, and suggests the intended setting.
 func (l *loader) refuseKey(path, key string) {
 	if err := usertext.Lookalike(key); err != nil {
 		l.refuse(problem(path, "the key %q %v", key, err), l.nearest(usertext.Plain(key), Setting.Key)...)
