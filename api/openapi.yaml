@@ -324,6 +324,64 @@ paths:
         "422": { $ref: "#/components/responses/keyReused" }
         "500": { $ref: "#/components/responses/failed" }
         "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables:
+    parameters:
+      - $ref: "#/components/parameters/warehouse"
+      - $ref: "#/components/parameters/namespace"
+    get:
+      tags: [tables]
+      operationId: listTables
+      summary: List the tables of a namespace with their sizes, ages and labels
+      description: Those that the caller may load, sorted by name. A page has at most 100.
+      parameters:
+        - $ref: "#/components/parameters/pageToken"
+        - $ref: "#/components/parameters/pageSize"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: One page of tables.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/OverviewList" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "404": { $ref: "#/components/responses/notFound" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/warehouses/{warehouse}/namespaces/{namespace}/views:
+    parameters:
+      - $ref: "#/components/parameters/warehouse"
+      - $ref: "#/components/parameters/namespace"
+    get:
+      tags: [tables]
+      operationId: listViews
+      summary: List the views of a namespace with their ages and labels
+      description: Those that the caller may load, sorted by name. A page has at most 100.
+      parameters:
+        - $ref: "#/components/parameters/pageToken"
+        - $ref: "#/components/parameters/pageSize"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: One page of views.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/OverviewList" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "404": { $ref: "#/components/responses/notFound" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
   /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/reports:
     parameters:
       - $ref: "#/components/parameters/warehouse"
@@ -401,6 +459,7 @@ paths:
         Labels that are not named stay. Policies can depend on labels; the change applies on all nodes as soon as the request is
         answered. All nodes must run a release that supports labels.
       parameters:
+        - $ref: "#/components/parameters/expectedUuid"
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/requestId"
         - $ref: "#/components/parameters/acceptEncoding"
@@ -430,6 +489,7 @@ paths:
       operationId: removeLabels
       summary: Remove all labels of a table or view and of its columns
       parameters:
+        - $ref: "#/components/parameters/expectedUuid"
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/requestId"
         - $ref: "#/components/parameters/acceptEncoding"
@@ -2147,6 +2207,11 @@ components:
         key is ignored.
       schema: { type: string, pattern: '^([0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12})?$' }
       example: 0198f2e4-9f8e-7c3a-8e7b-5a3d2c1b0a99
+    expectedUuid:
+      name: Floeberg-Expected-Uuid
+      in: header
+      description: The UUID of the table or view. If it has another one, the answer is 404 and nothing is changed.
+      schema: { type: string }
     consistency:
       name: Floeberg-Consistency
       in: header
@@ -2914,6 +2979,7 @@ components:
                 description: The levels above the name.
                 items: { type: string }
               name: { type: string }
+              restricted: { type: boolean, description: True if policies hide rows or columns of the table from the caller. }
               matches:
                 type: array
                 description: The first five texts besides the name that have a word of the query.
@@ -2949,6 +3015,27 @@ components:
             For each level of `name`, the allowed actions on the namespace, table or view there. `LoadTable` is missing if policies
             hide rows or columns of the table.
           items: { type: array, items: { type: string } }
+    OverviewList:
+      type: object
+      required: [entries]
+      additionalProperties: false
+      properties:
+        entries:
+          type: array
+          items:
+            type: object
+            required: [name, labels, restricted, updated_at, counts]
+            additionalProperties: false
+            properties:
+              name: { type: string }
+              labels: { type: object, additionalProperties: { type: string } }
+              restricted: { type: boolean, description: True if policies hide rows or columns from the caller. The fields below are then null. }
+              updated_at: { type: [string, "null"], format: date-time, description: The last change of the metadata. }
+              counts:
+                type: [object, "null"]
+                description: The numbers `total-*` and `added-*` in the summary of a table's current snapshot. Null if it has none.
+                additionalProperties: { type: string }
+        next_page_token: { type: string, description: Token of the next page. Missing on the last page. }
     ChangeLabels:
       type: object
       additionalProperties: false

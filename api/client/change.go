@@ -34,6 +34,19 @@ func (c *Client) Unregister(ctx context.Context, name Name) (metadataLocation st
 	return last.MetadataLocation, err
 }
 
+// Rename renames a table or a view, or moves it to another namespace of its warehouse.
+func (c *Client) Rename(ctx context.Context, kind Kind, from, to Name) error {
+	cfg, err := c.configured(ctx)
+	if err != nil {
+		return err
+	}
+	identifier := func(n Name) map[string]any {
+		namespace, name := n.Split()
+		return map[string]any{"namespace": namespace, "name": name}
+	}
+	return c.Post(ctx, "/v1"+cfg.prefix+"/"+string(kind)+"s/rename", map[string]any{"source": identifier(from), "destination": identifier(to)}, nil)
+}
+
 // Drop removes a table, a view or an empty namespace. With purge, the server also deletes the
 // files of a table.
 func (c *Client) Drop(ctx context.Context, kind Kind, name Name, purge bool) error {

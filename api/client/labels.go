@@ -34,7 +34,7 @@ func (c *Client) Labels(ctx context.Context, kind Kind, name Name) (*Labels, err
 		}
 		return &v.Labels, nil
 	}
-	t, err := c.Table(ctx, name)
+	t, err := c.TableWithoutHistory(ctx, name)
 	if err != nil {
 		return nil, err
 	}

@@ -25,6 +25,8 @@ import (
 type Catalog interface {
 	// Warehouse returns a warehouse, or the default one for "".
 	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
+	// ListOverviews lists the tables, or the views, of a namespace.
+	ListOverviews(ctx context.Context, read ledger.Read, warehouse string, path catalog.Namespace, view bool, page ledger.Page) (*ledger.List[catalog.Overview], error)
 	// LoadTable returns a table.
 	LoadTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
 	// VerifyTable compares a table's metadata with its metadata file.
@@ -76,7 +78,7 @@ func Routes(opts Options) ([]serve.Route, error) {
 		return nil, errors.New("management: Catalog, Cluster, Keys, Policies, Warehouses, Tasks and Search are required")
 	}
 	a := &api{opts}
-	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), []serve.Route{
+	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(), []serve.Route{
 		a.searchRoute(), a.callerRoute(),
 		{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Handle: a.verifyTable, Store: true},
 		{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},
@@ -114,7 +116,8 @@ const (
 	pathRoot       = "/management/v1"
 	pathWarehouses = pathRoot + "/warehouses"
 	pathWarehouse  = pathWarehouses + "/{warehouse}"
-	pathTable      = pathWarehouse + "/namespaces/{namespace}/tables/{table}"
+	pathNamespace  = pathWarehouse + "/namespaces/{namespace}"
+	pathTable      = pathNamespace + "/tables/{table}"
 	pathLabels     = pathRoot + "/labels"
 	pathSearch     = pathRoot + "/search"
 	pathCluster    = pathRoot + "/cluster"

@@ -24,6 +24,8 @@ type SearchHit struct {
 	Namespace []string      `json:"namespace"`
 	Name      string        `json:"name"`
 	Matches   []SearchMatch `json:"matches"`
+	// Restricted is true if policies hide rows or columns of a table from the caller.
+	Restricted bool `json:"restricted,omitempty"`
 }
 
 // SearchMatch is a text besides the name that has a word of the query.
@@ -72,6 +74,7 @@ func (a *api) search(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	out := SearchResult{Hits: []SearchHit{}, OnlyNames: found.OnlyNames, NextPageToken: found.Next}
 	for _, h := range found.Hits {
 		hit := SearchHit{Kind: string(h.Kind), Warehouse: h.Warehouse, Namespace: h.Namespace, Name: h.Name, Matches: []SearchMatch{}}
+		hit.Restricted = h.Kind == search.Table && c.Restricted(ctx, authz.Resource{Kind: authz.KindTable, Warehouse: h.Warehouse, Namespace: h.Namespace, Name: h.Name})
 		for _, m := range h.Matches {
 			hit.Matches = append(hit.Matches, SearchMatch{In: string(m.Place), Column: m.Column, Text: m.Text})
 		}

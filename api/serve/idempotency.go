@@ -37,6 +37,10 @@ func idempotencyKey(h http.Header) (string, error) {
 	return strings.ToLower(key), nil
 }
 
+// ExpectedUUIDHeader makes a drop, a rename or a change of labels fail if the name now belongs to a
+// table or view with another UUID.
+const ExpectedUUIDHeader = "Floeberg-Expected-Uuid"
+
 // Change returns the principal, the Idempotency-Key and the evidence of a change, for the
 // catalog. It panics if no right was checked.
 func (c *Call) Change() ledger.Change {
@@ -44,7 +48,7 @@ func (c *Call) Change() ledger.Change {
 		panic("serve: " + c.Route.Path + " makes a change without having checked a right")
 	}
 	c.server.opts.Audit.Flush()
-	change := ledger.Change{Principal: c.Principal.ID, Key: c.idempotencyKey, Recorded: c.awaitRecords}
+	change := ledger.Change{Principal: c.Principal.ID, Key: c.idempotencyKey, ExpectedUUID: c.Request.Header.Get(ExpectedUUIDHeader), Recorded: c.awaitRecords}
 	if c.idempotencyKey != "" {
 		change.Fingerprint = c.fingerprint()
 	}

@@ -51,12 +51,7 @@ func tableRenameCommand(connect connect) *cobra.Command {
 				}
 				ids[i].Namespace, ids[i].Name = names[i].Split()
 			}
-			warehouse, err := r.Warehouse(cmd.Context())
-			if err != nil {
-				return err
-			}
-			body := map[string]entryInfo{"source": ids[0], "destination": ids[1]}
-			if err := r.Post(cmd.Context(), "/v1/"+client.Segment(warehouse)+"/tables/rename", body, nil); err != nil {
+			if err := r.Rename(cmd.Context(), client.KindTable, names[0], names[1]); err != nil {
 				return err
 			}
 			return r.print(ids[1], func(w io.Writer) error {

@@ -19,6 +19,8 @@ type record interface {
 	proto.Message
 	// GetId returns the identity, which survives renames.
 	GetId() []byte
+	// GetUuid returns the UUID in the metadata. An old table may have none.
+	GetUuid() string
 	// GetLocation returns the canonical location.
 	GetLocation() string
 	// GetMetadataLocation returns the location of the current metadata file.
@@ -126,6 +128,15 @@ func (k *kind[R]) find(v *state.View, wh *WarehouseInfo, id Identifier) (*entry[
 	}, nil
 }
 
+// findExpected is find for a change. It refuses an entry that has another UUID than the caller expects.
+func (k *kind[R]) findExpected(p *plan, ch ledger.Change, id Identifier) (*entry[R], error) {
+	e, err := k.find(p.View, p.wh, id)
+	if err == nil && ch.ExpectedUUID != "" && !strings.EqualFold(ch.ExpectedUUID, e.record.GetUuid()) {
+		return nil, ledger.Refuse(ledger.KindOf(k.missing(id)), "%s does not exist: %s has another UUID than the expected one; nothing was changed, load it again", k.holder, id)
+	}
+	return e, err
+}
+
 // exists returns the index of a state that has an entry, or a refusal. It decodes no record.
 func (k *kind[R]) exists(ctx context.Context, c *Catalog, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
 	if err := CheckIdentifier(id); err != nil {
@@ -197,7 +208,7 @@ func (k *kind[R]) rename(ctx context.Context, c *Catalog, ch ledger.Change, ware
 	target := k.keyOf(warehouse, to.Namespace, to.Name)
 	ch = ch.On(append(k.keyOf(warehouse, from.Namespace, from.Name), "rename"...), append(bytes.Clone(target), "rename"...))
 	res, err := c.transact(ctx, ch, warehouse, func(_ context.Context, p *plan) error {
-		e, err := k.find(p.View, p.wh, from)
+		e, err := k.findExpected(p, ch, from)
 		if err != nil {
 			return err
 		}

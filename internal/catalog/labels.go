@@ -89,7 +89,7 @@ func (k *kind[R]) changeLabels(ctx context.Context, c *Catalog, ch ledger.Change
 			return ledger.Refuse(ledger.KindUnavailable, "Labels need this release on all nodes: upgrade the others (floeberg cluster status names them), "+
 				"and with --upgrade manual run floeberg cluster upgrade finish; nothing was changed")
 		}
-		e, err := k.find(p.View, p.wh, id)
+		e, err := k.findExpected(p, ch, id)
 		if err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ func (c *Catalog) ListNamespaces(ctx context.Context, read ledger.Read, warehous
 			return nil, err
 		}
 	}
-	return list(ctx, c, read, warehouse, parent, page, state.ChildNamespaces, func(key []byte) (Namespace, error) {
+	return list(ctx, c, read, warehouse, parent, page, state.ChildNamespaces, func(_ *state.View, key []byte) (Namespace, error) {
 		_, path, err := state.NamespacePath(key)
 		return path, err
 	})
@@ -37,9 +37,12 @@ func (c *Catalog) ListViews(ctx context.Context, read ledger.Read, warehouse str
 	return list(ctx, c, read, warehouse, path, page, state.ViewsOf, identifiedBy(state.ViewName))
 }
 
+// entryName reads the key of a table or a view.
+type entryName func(key []byte) (warehouse string, namespace []string, name string, err error)
+
 // identifiedBy reads an entry's key.
-func identifiedBy(read func(key []byte) (warehouse string, namespace []string, name string, err error)) func(key []byte) (Identifier, error) {
-	return func(key []byte) (Identifier, error) {
+func identifiedBy(read entryName) func(*state.View, []byte) (Identifier, error) {
+	return func(_ *state.View, key []byte) (Identifier, error) {
 		_, namespace, name, err := read(key)
 		return Identifier{Namespace: namespace, Name: name}, err
 	}
@@ -48,7 +51,7 @@ func identifiedBy(read func(key []byte) (warehouse string, namespace []string, n
 // list lists the entries of a namespace, or of the warehouse if inside is empty.
 func list[T any](
 	ctx context.Context, c *Catalog, read ledger.Read, warehouse string, inside Namespace, page ledger.Page,
-	all func(warehouse string, path []string) state.KeyRange, entry func(key []byte) (T, error),
+	all func(warehouse string, path []string) state.KeyRange, entry func(v *state.View, key []byte) (T, error),
 ) (*ledger.List[T], error) {
 	v, wh, err := c.view(ctx, read, warehouse)
 	if err != nil {
@@ -60,7 +63,7 @@ func list[T any](
 			return nil, err
 		}
 	}
-	l, err := ledger.NewList(v, all(wh.Name, inside), page, entry)
+	l, err := ledger.NewList(v, all(wh.Name, inside), page, func(key []byte) (T, error) { return entry(v, key) })
 	if err != nil {
 		v.Close()
 		return nil, err

@@ -97,7 +97,7 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 // files stay, or a background job deletes them if purge is set.
 func (c *Catalog) DropTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, purge bool) (uint64, error) {
 	res, err := tables.change(ctx, c, ch, warehouse, id, "drop", func(_ context.Context, p *plan) error {
-		e, err := tables.find(p.View, p.wh, id)
+		e, err := tables.findExpected(p, ch, id)
 		if err != nil {
 			return err
 		}
@@ -121,7 +121,7 @@ func (c *Catalog) DropTable(ctx context.Context, ch ledger.Change, warehouse str
 // register the table.
 func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier) (*Table, error) {
 	last, err := c.changeTable(ctx, ch, warehouse, id, "drop", func(_ context.Context, p *plan) (*Table, error) {
-		e, err := tables.find(p.View, p.wh, id)
+		e, err := tables.findExpected(p, ch, id)
 		if err != nil {
 			return nil, err
 		}

@@ -47,7 +47,7 @@ func viewGeneration(wh *WarehouseInfo, e *viewEntry, index uint64) *View {
 // stay, so it can be registered again.
 func (c *Catalog) DropView(ctx context.Context, ch ledger.Change, warehouse string, id Identifier) (uint64, error) {
 	res, err := views.change(ctx, c, ch, warehouse, id, "drop", func(_ context.Context, p *plan) error {
-		e, err := views.find(p.View, p.wh, id)
+		e, err := views.findExpected(p, ch, id)
 		if err != nil {
 			return err
 		}

@@ -101,9 +101,6 @@ func (s *Schema) FindName(name string) (Field, bool) {
 // CurrentVersionID returns the id of the current version.
 func (v *View) CurrentVersionID() int { return v.currentVersionID }
 
-// CurrentTimestampMs returns the timestamp of the current version.
-func (v *View) CurrentTimestampMs() int64 { return v.version(v.currentVersionID).timestampMs }
-
 // CurrentSQL returns the SQL of the current version in a dialect.
 func (v *View) CurrentSQL(dialect string) (string, bool) {
 	for _, rep := range v.version(v.currentVersionID).sql {

@@ -20,6 +20,8 @@ type Change struct {
 	// Guards are the records that the caller's authorization depends on: the change
 	// applies only if each still has its revision.
 	Guards []Guard
+	// ExpectedUUID is the UUID that a table or view must have to be dropped, renamed or labelled. Optional.
+	ExpectedUUID string
 	// Fingerprint is the hash of method, path and body that the key is bound to.
 	Fingerprint []byte
 	// Recorded waits until the audit log has the records without which nothing may be
