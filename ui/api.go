@@ -33,6 +33,8 @@ func (c *console) client(w http.ResponseWriter, page *http.Request, key string) 
 	}
 	if page.Method == http.MethodGet {
 		opts.Timeout = readTimeout
+	} else if id := page.PostFormValue(uuidField); id != "" {
+		opts.Header = http.Header{serve.ExpectedUUIDHeader: {id}}
 	}
 	return client.New(opts)
 }

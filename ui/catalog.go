@@ -9,12 +9,14 @@ import (
 	"github.com/a-h/templ"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
 )
 
 const (
 	catalogPath = "/ui/catalog"
-	// pageSize is how many names a page lists of each kind.
-	pageSize = 100
+	// pageSize is how many namespaces, tables or views a page lists.
+	pageSize = 50
 )
 
 // place is a namespace of a warehouse, or a table or view in it. Its names are in the parameter
@@ -40,23 +42,6 @@ func (r *request) place(levels int) (place, error) {
 	return at, err
 }
 
-// listing is a page of the names of one kind.
-type listing struct {
-	title, path string
-	names       []client.Name
-	// next is the address of the next page, or "".
-	next string
-}
-
-func (r *request) list(at place, kind client.Kind, title, path string) (listing, error) {
-	names, token, err := r.api.Page(r.Context(), kind, at.name, r.FormValue(string(kind)), pageSize)
-	l := listing{title: title, path: path, names: names}
-	if token != "" {
-		l.next = at.link(catalogPath, at.name) + "&" + url.Values{string(kind): {token}}.Encode()
-	}
-	return l, err
-}
-
 // part returns the rows of a long list from the offset in a parameter of the page's address. Next is
 // the address of the following rows, or "".
 func part[T any](r *request, parameter string, rows []T, size int) (shown []T, next string) {
@@ -68,26 +53,106 @@ func part[T any](r *request, parameter string, rows []T, size int) (shown []T, n
 	return rows[:size], r.with(parameter, strconv.Itoa(max(from, 0)+size)) + "#" + parameter
 }
 
+// listing is a page of the namespaces, tables or views in a place.
+type listing struct {
+	kind    client.Kind
+	entries []management.Overview
+	// next is the token of the next page, or "".
+	next string
+}
+
+// list returns the page of a listing that the address selects.
+func (r *request) list(at place, kind client.Kind) (*listing, error) {
+	token := r.FormValue(string(kind))
+	if kind == client.KindNamespace {
+		names, next, err := r.api.Page(r.Context(), kind, at.name, token, pageSize)
+		l := &listing{kind: kind, next: next}
+		for _, name := range names {
+			l.entries = append(l.entries, management.Overview{Name: name[len(name)-1]})
+		}
+		return l, err
+	}
+	var page management.OverviewList
+	path := warehousesAPI + "/" + client.Segment(at.warehouse) + "/namespaces/" + client.NamespaceSegment(at.name) + "/" + string(kind) + "s"
+	err := r.api.Get(r.Context(), path, url.Values{"page_token": {token}, "page_size": {strconv.Itoa(pageSize)}}, &page)
+	return &listing{kind, page.Entries, page.NextPageToken}, err
+}
+
+// catalog shows a warehouse or a namespace, with a tab for each kind of its content.
 func (c *console) catalog(r *request) (templ.Component, error) {
+	if err := r.findWarehouse(); err != nil {
+		return nil, err
+	}
 	at, err := r.place(0)
 	if err != nil {
 		return nil, err
 	}
-	namespaces, err := r.list(at, client.KindNamespace, "Namespaces", catalogPath)
-	if err != nil || len(at.name) == 0 {
-		return catalogPage(r, at, nil, namespaces), err
+	contents := []client.Kind{client.KindNamespace}
+	var properties map[string]string
+	if len(at.name) > 0 {
+		contents = []client.Kind{client.KindTable, client.KindView, client.KindNamespace}
+		if properties, err = r.api.Namespace(r.Context(), at.name); err != nil {
+			return nil, err
+		}
 	}
-	tables, err := r.list(at, client.KindTable, "Tables", tablePath)
-	if err != nil {
-		return nil, err
+	var lists []*listing
+	for _, kind := range contents {
+		if !r.mayAt(kinds[kind].list, at) {
+			continue
+		}
+		l, err := r.list(at, kind)
+		if err != nil {
+			return nil, err
+		}
+		lists = append(lists, l)
 	}
-	views, err := r.list(at, client.KindView, "Views", viewPath)
-	if err != nil {
-		return nil, err
-	}
-	properties, err := r.api.Namespace(r.Context(), at.name)
-	return catalogPage(r, at, properties, tables, views, namespaces), err
+	return catalogPage(r, at, properties, lists, r.shownList(lists)), nil
 }
 
+// findWarehouse returns a redirect if the address names no warehouse and the user may not use the default one.
+func (r *request) findWarehouse() error {
+	if r.here().warehouse != "" || r.mayAt(authz.ActionGetConfig, place{}) || r.openWarehouse() == "" {
+		return nil
+	}
+	return redirect(r.with("warehouse", r.openWarehouse()))
+}
+
+// shownList returns the listing that the address selects, or else the first one with entries. It
+// returns nil for the properties.
+func (r *request) shownList(lists []*listing) *listing {
+	wanted := r.FormValue("tab")
+	for _, l := range lists {
+		if wanted == string(l.kind) || r.Form.Has(string(l.kind)) {
+			return l
+		}
+	}
+	if wanted == propertiesTab || len(lists) == 0 {
+		return nil
+	}
+	return lists[max(0, slices.IndexFunc(lists, func(l *listing) bool { return len(l.entries) > 0 }))]
+}
+
+const propertiesTab = "properties"
+
+func (r *request) namespaceTabs(at place, lists []*listing, shown *listing) (all []tab) {
+	link := at.link(catalogPath, at.name) + "&tab="
+	for _, l := range lists {
+		count := strconv.Itoa(len(l.entries))
+		if l.next != "" || r.FormValue(string(l.kind)) != "" {
+			count = strconv.Itoa(pageSize) + "+"
+		}
+		all = append(all, tab{kinds[l.kind].plural + " (" + count + ")", link + string(l.kind), l == shown})
+	}
+	return append(all, tab{"Properties", link + propertiesTab, shown == nil})
+}
+
+// child returns the place with a name in this one.
+func (p place) child(name string) place {
+	return place{p.warehouse, append(slices.Clip(p.name), name)}
+}
+
+// parent returns the namespace or warehouse that contains a place.
+func (p place) parent() place { return place{p.warehouse, p.name[:len(p.name)-1]} }
+
 // sorted returns the keys of properties or labels in their order.
-func sorted(values map[string]string) []string { return slices.Sorted(maps.Keys(values)) }
+func sorted[V any](values map[string]V) []string { return slices.Sorted(maps.Keys(values)) }

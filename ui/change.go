@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"github.com/a-h/templ"
 )
@@ -76,6 +77,9 @@ func (r *request) done() string {
 		if c.page == r.URL.Path && c.name == r.FormValue("done") {
 			return c.done
 		}
+	}
+	if strings.HasPrefix(r.URL.Path, catalogPath) {
+		return editsDone[r.FormValue("done")]
 	}
 	return ""
 }

@@ -14,6 +14,9 @@ const connectPath = "/ui/connect"
 type engine struct{ name, place, code string }
 
 func (c *console) connect(r *request) (templ.Component, error) {
+	if err := r.findWarehouse(); err != nil {
+		return nil, err
+	}
 	warehouse, err := r.api.Warehouse(r.Context())
 	if err != nil {
 		return nil, err

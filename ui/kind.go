@@ -7,14 +7,25 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// kinds has the page and the rights of namespaces, tables and views.
+// kinds has the page, the list and the rights of namespaces, tables and views. Namespaces can't be
+// renamed, and have properties in place of labels.
 var kinds = map[client.Kind]struct {
-	path                      string
-	load, label, rename, drop authz.Action
+	path, plural                    string
+	columns                         []string
+	list, load, label, rename, drop authz.Action
 }{
-	client.KindNamespace: {path: catalogPath, load: authz.ActionLoadNamespace, label: authz.ActionUpdateNamespace, drop: authz.ActionDropNamespace},
-	client.KindTable:     {tablePath, authz.ActionLoadTable, authz.ActionManageLabels, authz.ActionRenameTable, authz.ActionDropTable},
-	client.KindView:      {viewPath, authz.ActionLoadView, authz.ActionManageLabels, authz.ActionRenameView, authz.ActionDropView},
+	client.KindNamespace: {
+		path: catalogPath, plural: "Namespaces", columns: []string{"Namespace"},
+		list: authz.ActionListNamespaces, load: authz.ActionLoadNamespace, label: authz.ActionUpdateNamespace, drop: authz.ActionDropNamespace,
+	},
+	client.KindTable: {
+		path: tablePath, plural: "Tables", columns: []string{"Table", "#Rows", "#Size", "Changed", "Labels"},
+		list: authz.ActionListTables, load: authz.ActionLoadTable, label: authz.ActionManageLabels, rename: authz.ActionRenameTable, drop: authz.ActionDropTable,
+	},
+	client.KindView: {
+		path: viewPath, plural: "Views", columns: []string{"View", "Changed", "Labels"},
+		list: authz.ActionListViews, load: authz.ActionLoadView, label: authz.ActionManageLabels, rename: authz.ActionRenameView, drop: authz.ActionDropView,
+	},
 }
 
 // kind returns what a page of the catalog is about. The forms that change it are below its path.

@@ -55,6 +55,14 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		mux.HandleFunc("GET "+catalogPath, c.page(c.catalog))
 		mux.HandleFunc("GET "+tablePath, c.page(c.table))
 		mux.HandleFunc("GET "+viewPath, c.page(c.view))
+		mux.HandleFunc(catalogPath+"/new", c.page(c.newNamespace))
+		for _, kind := range kinds {
+			mux.HandleFunc(kind.path+"/labels", c.page(c.labels))
+			mux.HandleFunc(kind.path+"/drop", c.page(c.drop))
+			if kind.rename != "" {
+				mux.HandleFunc(kind.path+"/rename", c.page(c.rename))
+			}
+		}
 		mux.HandleFunc("GET "+warehousesPath, c.page(c.warehouses))
 		mux.HandleFunc(warehousePath, c.page(c.warehouse))
 		mux.HandleFunc(newWarehousePath, c.page(c.newWarehouse))

@@ -261,10 +261,11 @@ func TestMemberChanges(t *testing.T) {
 func TestCatalogPages(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /v1/default/namespaces"] = `{"namespaces":[["a.b","<i>"]],"next-page-token":"t&1"}`
+	a.answers["GET /v1/default/namespaces"] = `{"namespaces":[["<i>"]],"next-page-token":"t&1"}`
 	a.answers["GET /v1/default/namespaces/a.b"] = `{"properties":{"owner":"<b>"}}`
-	a.answers["GET /v1/default/namespaces/a.b/tables"] = `{"identifiers":[{"namespace":["a.b"],"name":"x&y"}]}`
-	a.answers["GET /v1/default/namespaces/a.b/views"] = `{"identifiers":[]}`
+	a.answers["GET /management/v1/warehouses/default/namespaces/a.b/tables"] = `{"entries":[
+		{"name":"x&y","labels":{"team":"<s>"},"counts":{"total-records":"1234","total-files-size":"5000"}},{"name":"salaries","restricted":true}]}`
+	a.answers["GET /management/v1/warehouses/default/namespaces/a.b/views"] = `{"entries":[]}`
 	a.answers["GET /v1/default/namespaces/a.b/tables/x&y"] = `{"metadata-location":"m","metadata":{"format-version":2,"location":"s3://b/<i>","current-schema-id":0,
 		"schemas":[{"schema-id":0,"fields":[{"id":1,"name":"id","type":"long","required":true},{"id":2,"name":"at","type":"date","doc":"<u>"}]}],
 		"partition-specs":[{"spec-id":0,"fields":[{"name":"p","transform":"bucket[4]","source-id":1},{"name":"d","transform":"identity","source-id":2}]}],
@@ -282,12 +283,14 @@ func TestCatalogPages(t *testing.T) {
 		}
 		return w
 	}
-	wantText(t, get("/ui/catalog"), http.StatusOK, `href="/ui/catalog?in=a.b&amp;in=%3Ci%3E&amp;warehouse=default"`,
-		`href="/ui/catalog?warehouse=default&amp;namespace=t%261"`)
-	wantText(t, get("/ui/catalog?in=a.b"), http.StatusOK, `href="/ui/catalog/table?in=a.b&amp;in=x%26y&amp;warehouse=default"`, "&lt;b&gt;")
-	if parent := a.asked[len(a.asked)-1].URL.Query(); parent.Has("parent") {
-		t.Errorf("the properties are asked with %v", parent)
+	wantText(t, get("/ui/catalog"), http.StatusOK, `href="/ui/catalog?in=%3Ci%3E&amp;warehouse=default"`,
+		`href="/ui/catalog?warehouse=default&amp;tab=namespace&amp;namespace=t%261"`)
+	list := get("/ui/catalog?in=a.b")
+	wantText(t, list, http.StatusOK, `href="/ui/catalog/table?in=a.b&amp;in=x%26y&amp;warehouse=default"`, "1,234", "5 kB", "team: &lt;s&gt;", "salaries")
+	if strings.Contains(list.Body.String(), "in=salaries") {
+		t.Error("a restricted table has a link")
 	}
+	wantText(t, get("/ui/catalog?in=a.b&tab=properties"), http.StatusOK, "&lt;b&gt;")
 	table := get("/ui/catalog/table?in=a.b&in=x%26y")
 	wantText(t, table, http.StatusOK, "bucket(4, id), at", "not sorted", "team", "s3://b/&lt;i&gt;")
 	wantText(t, get("/ui/catalog/table?in=a.b&in=x%26y&tab=columns"), http.StatusOK, "pii: no", "&lt;u&gt;")

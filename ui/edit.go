@@ -1,0 +1,165 @@
+package ui
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/authz"
+)
+
+// edit is a button for a form that changes a place. The form's path is the name, below the path of the place's page.
+type edit struct {
+	name, button string
+	action       authz.Action
+}
+
+// edits returns the forms that the user may use on the page's place.
+func (r *request) edits(at place) (allowed []edit) {
+	kind := kinds[r.kind()]
+	all := []edit{{"rename", "Rename", kind.rename}, {"labels", "Edit labels", kind.label}, {"drop", "Drop", kind.drop}}
+	if r.kind() == client.KindNamespace {
+		all[0], all[1].button = edit{"new", "New namespace", authz.ActionCreateNamespace}, "Edit properties"
+	}
+	if len(at.name) == 0 {
+		all = all[:1]
+	}
+	for _, e := range all {
+		if r.mayChange(e.action, at) {
+			allowed = append(allowed, e)
+		}
+	}
+	return allowed
+}
+
+// mayChange is mayAt for a change. The API refuses all changes in a view as somebody else.
+func (r *request) mayChange(action authz.Action, at place) bool {
+	return viewedAs(r.Request) == nil && r.mayAt(action, at)
+}
+
+func (r *request) editLink(at place, name string) string {
+	return at.link(kinds[r.kind()].path+"/"+name, at.name)
+}
+
+// pageLink returns the address of the page that a form belongs to.
+func (r *request) pageLink(at place) string { return at.link(kinds[r.kind()].path, at.name) }
+
+// editsDone are the messages after changes, by the parameter "done".
+var editsDone = map[string]string{
+	"new": "The namespace was created.", "rename": "The name was changed.",
+	"drop-namespace": "The namespace was dropped.", "drop-view": "The view was dropped.",
+	"drop-table": "The table was dropped. Its files stay.", "purge": "The table was dropped. A task deletes its files.",
+	"set": "The change was saved.", "remove": "The entry was removed.",
+}
+
+// subject is the place of a form, as it is now.
+type subject struct {
+	place
+	// uuid differs from that of an earlier table or view with the name. The form sends it back.
+	uuid string
+	// labels are the properties if the place is a namespace.
+	labels client.Labels
+	table  *client.Table // nil for other places
+	// refusal is why the API has refused the form, or "".
+	refusal string
+}
+
+// subject loads the place of a form. A namespace's name must have a number of levels at least.
+func (r *request) subject(levels int) (s *subject, err error) {
+	if s = new(subject); r.kind() != client.KindNamespace {
+		levels = 2
+	}
+	if s.place, err = r.place(levels); err != nil || levels == 0 {
+		return s, err
+	}
+	switch r.kind() {
+	case client.KindTable:
+		if s.table, err = r.api.TableWithoutHistory(r.Context(), s.name); err == nil {
+			s.uuid, s.labels = s.table.UUID, s.table.Labels
+		}
+	case client.KindView:
+		var view *client.View
+		if view, err = r.api.View(r.Context(), s.name); err == nil {
+			s.uuid, s.labels = view.UUID, view.Labels
+		}
+	default:
+		s.labels.Labels, err = r.api.Namespace(r.Context(), s.name)
+	}
+	return s, err
+}
+
+// uuidField is the field of a form that has the subject's UUID. The API gets it with each request of
+// the page, and so also refuses a table that is replaced after the check in editForm.
+const uuidField = "uuid"
+
+// editForm handles a form about a subject. For a POST it calls send, which returns the next page. If
+// the API refuses, the form is shown again with the reason.
+func (r *request) editForm(levels int, form func(*request, *subject) templ.Component, send func(*subject) (next string, err error)) (templ.Component, error) {
+	s, err := r.subject(levels)
+	switch {
+	case err != nil || r.Method != http.MethodPost:
+		return form(r, s), err
+	case r.PostFormValue(uuidField) != s.uuid:
+		return replacedPage(r, s), nil
+	}
+	next, err := send(s)
+	switch {
+	case err == nil:
+		return nil, redirect(next)
+	case statusOf(err) == http.StatusUnauthorized:
+		return nil, err
+	}
+	s.refusal = messageOf(err)
+	return form(r, s), nil
+}
+
+func (c *console) newNamespace(r *request) (templ.Component, error) {
+	return r.editForm(0, newNamespaceForm, func(s *subject) (string, error) {
+		made, properties := s.child(strings.TrimSpace(r.PostFormValue("name"))), map[string]string{}
+		if comment := strings.TrimSpace(r.PostFormValue("comment")); comment != "" {
+			properties["comment"] = comment
+		}
+		return r.pageLink(made) + "&done=new", r.api.PostCatalog(r.Context(), map[string]any{"namespace": made.name, "properties": properties}, nil)
+	})
+}
+
+func (c *console) rename(r *request) (templ.Component, error) {
+	return r.editForm(2, renameForm, func(s *subject) (string, error) {
+		namespace, err := client.ParseName(strings.TrimSpace(r.PostFormValue("namespace")))
+		if err != nil {
+			return "", fmt.Errorf("Invalid namespace: %w", err) //nolint:staticcheck // shown as a sentence
+		}
+		to := place{s.warehouse, namespace}.child(strings.TrimSpace(r.PostFormValue("name")))
+		return r.pageLink(to) + "&done=rename", r.api.Rename(r.Context(), r.kind(), s.name, to.name)
+	})
+}
+
+func (c *console) drop(r *request) (templ.Component, error) {
+	return r.editForm(1, dropForm, func(s *subject) (string, error) {
+		if r.kind() != client.KindNamespace && strings.TrimSpace(r.PostFormValue("confirm")) != typedName(s.place) {
+			return "", fmt.Errorf("Nothing was dropped. Type the name %s to confirm.", typedName(s.place)) //nolint:staticcheck // shown as a sentence
+		}
+		done, purge := "drop-"+string(r.kind()), s.table != nil && r.PostFormValue("purge") != ""
+		if purge {
+			done = "purge"
+		}
+		next := s.parent()
+		if !r.mayOpen(next) {
+			next.name = nil
+		}
+		return s.link(catalogPath, next.name) + "&done=" + done, r.api.Drop(r.Context(), r.kind(), s.name, purge)
+	})
+}
+
+// typedName returns the name of a place without the characters that a user can't type.
+func typedName(at place) string {
+	return strings.Join(strings.Fields(strings.Map(func(c rune) rune {
+		if isControl(c) {
+			return -1
+		}
+		return c
+	}, titleOf(at))), " ")
+}
