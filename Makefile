@@ -137,6 +137,7 @@ engines-tools: test-tools
 	@test/tools/haproxy.sh
 	@test/tools/prometheus.sh
 	@test/tools/chromium.sh
+	@test/tools/axe.sh
 	@test/tools/java25.sh
 	@test/tools/maven.sh test/conformance/rck/pom.xml
 	@test/tools/maven.sh test/conformance/spark/pom.xml

@@ -62,7 +62,7 @@ func TestConsole(t *testing.T) {
 	b.follow("Catalog")
 	b.fill("#q", "SHIP alert(1)")
 	b.follow("Search")
-	b.read("property comment=" + hostile)
+	b.read("comment: " + hostile)
 	b.look("search")
 	b.follow("ships")
 	b.read("bucket(16, id)")

@@ -2,19 +2,37 @@ package console_test
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
+
+	"github.com/floeberg/floeberg/test/process"
 )
 
-var screens = flag.String("screens", "", "folder for pictures of all pages")
+var (
+	screens = flag.String("screens", "", "folder for pictures of all pages")
+	// go test ./test/console -run TestConsoleWithManyTables -picture "$PWD/docs/console.png"
+	readmePicture = flag.String("picture", "", "file for the README's picture")
+)
 
-// nameless returns the elements that a screen reader can't name, and ids that are not unique.
-const nameless = `return [...document.querySelectorAll('a, button, input:not([type=hidden]), [id]')].filter((e) => e.id
-	? document.querySelectorAll('#' + CSS.escape(e.id)).length > 1
-	: !(e.textContent.trim() || e.ariaLabel || e.labels?.length)).map((e) => e.outerHTML)`
+// axeVersion is also in axe/package.json.
+const axeVersion = "4.10.3"
+
+// runAxe returns the faults that axe-core finds, and ids that are not unique.
+const runAxe = `const twice = [...document.querySelectorAll('[id]')].filter((e) => document.getElementById(e.id) !== e).map((e) => 'the id ' + e.id + ' is not unique');
+	return axe.run({preload: false, resultTypes: ['violations'], %s}).then(({violations}) =>
+		[...twice, ...violations.map((v) => v.id + ': ' + v.nodes[0].html + ' ' + v.nodes[0].failureSummary)])`
+
+// axeOptions select the rules for a screen and a theme. Only the colours depend on the theme, and only the layout on the screen.
+var axeOptions = map[string]string{
+	"desktop light": `iframes: false`, // all default rules
+	"desktop dark":  `runOnly: ['color-contrast', 'link-in-text-block']`,
+	"phone dark":    `runOnly: ['scrollable-region-focusable', 'button-name', 'link-name']`,
+}
 
 // measure returns the bytes of a page and its files without compression, and the milliseconds until
 // the node had begun to answer, the browser had painted, and the answer was complete.
@@ -35,10 +53,11 @@ const hidden = `return [...document.querySelectorAll('td :is(a.button, button)')
 func (b *browser) look(name string) {
 	b.t.Helper()
 	var faults []string
-	b.await("the elements without a name", nameless, &faults)
-	if len(faults) > 0 {
-		b.t.Errorf("%s has elements without a name, or an id twice: %q", name, faults)
+	axe, err := os.ReadFile(process.Tool(b.t, "axe.sh", "axe-"+axeVersion, "axe.min.js"))
+	if err != nil {
+		b.t.Fatal(err)
 	}
+	b.do("load axe", chromedp.Evaluate(string(axe)+";0", nil))
 	var page struct {
 		Bytes                       int
 		Answered, Painted, Complete float64
@@ -62,16 +81,26 @@ func (b *browser) look(name string) {
 		if len(faults) > 0 {
 			b.t.Errorf("%s hides buttons on a %s: %q", name, screen.name, faults)
 		}
-		for _, scheme := range []string{"light", "dark"} {
-			if *screens == "" {
-				continue
+		for _, scheme := range []string{"dark", "light"} {
+			b.do("change the theme", emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}))
+			if options := axeOptions[screen.name+" "+scheme]; options != "" {
+				b.await("the result of axe", fmt.Sprintf(runAxe, options), &faults)
+				if len(faults) > 0 {
+					b.t.Errorf("axe reports on %s (%s, %s):\n%s", name, screen.name, scheme, strings.Join(faults, "\n"))
+				}
 			}
-			var picture []byte
-			b.do("take a picture", emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}),
-				chromedp.FullScreenshot(&picture, 100))
-			if err := os.WriteFile(filepath.Join(*screens, name+"-"+screen.name+"-"+scheme+".png"), picture, 0o600); err != nil {
-				b.t.Fatal(err)
+			if *screens != "" {
+				b.savePicture(filepath.Join(*screens, name+"-"+screen.name+"-"+scheme+".png"))
 			}
 		}
+	}
+}
+
+func (b *browser) savePicture(file string) {
+	b.t.Helper()
+	var picture []byte
+	b.do("take a picture", chromedp.FullScreenshot(&picture, 100))
+	if err := os.WriteFile(file, picture, 0o600); err != nil {
+		b.t.Fatal(err)
 	}
 }
