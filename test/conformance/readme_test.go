@@ -108,7 +108,8 @@ func readmeSteps(t *testing.T) []paste {
 	return steps
 }
 
-// followReadme pastes the steps into a shell. The packages that they install are there already.
+// followReadme pastes the steps into a shell, or into another one while Python runs in the first. The packages that
+// they install are there already.
 func followReadme(t *testing.T, steps []paste, python, program string, dev *output.Buffer) {
 	t.Helper()
 	folder, home := t.TempDir(), t.TempDir()
@@ -154,14 +155,19 @@ HOME=$3 "$2/python" -c 'import duckdb; duckdb.sql("SET autoinstall_known_extensi
 			t.Errorf("following the README: %v\n%s", err, screen.String())
 		}
 	}()
+	exported, inPython := "", false
 	for i, s := range steps {
 		began := time.Now()
 		if s.language == "" {
 			s.text = regexp.MustCompile(regexp.QuoteMeta(s.text)+`\S+( FLOEBERG_KEY=\S+)?`).FindString(dev.String()) + "\n"
 		}
-		if strings.HasPrefix(s.text, "kill ") {
-			// In another terminal, since Python runs in this one.
-			if printed, err := exec.CommandContext(t.Context(), "bash", "-c", s.text).CombinedOutput(); err != nil {
+		if strings.HasPrefix(s.text, "export ") {
+			exported = s.text
+		}
+		if inPython && s.language != "python" {
+			terminal := exec.CommandContext(t.Context(), "bash", "-ec", exported+s.text)
+			terminal.Dir, terminal.Env = folder, append(os.Environ(), "TMPDIR="+home)
+			if printed, err := terminal.CombinedOutput(); err != nil {
 				t.Fatalf("%s: %v\n%s", s.text, err, printed)
 			}
 			continue
@@ -171,7 +177,7 @@ HOME=$3 "$2/python" -c 'import duckdb; duckdb.sql("SET autoinstall_known_extensi
 		case s.language == "python":
 			s.text += "print('step', " + fmt.Sprint(i) + ", 'is done')\n"
 		case strings.HasSuffix(s.text, "/python\n"):
-			done = ">>>"
+			done, inPython = ">>>", true
 		default:
 			s.text += "echo step " + fmt.Sprint(i) + " is done\n"
 		}
