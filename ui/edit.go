@@ -140,7 +140,7 @@ func (c *console) rename(r *request) (templ.Component, error) {
 func (c *console) drop(r *request) (templ.Component, error) {
 	return r.editForm(1, dropForm, func(s *subject) (string, error) {
 		if r.kind() != client.KindNamespace && strings.TrimSpace(r.PostFormValue("confirm")) != typedName(s.place) {
-			return "", fmt.Errorf("Nothing was dropped. Type the name %s to confirm.", typedName(s.place)) //nolint:staticcheck // shown as a sentence
+			return "", fmt.Errorf("Nothing was dropped. Type “%s” to confirm.", typedName(s.place)) //nolint:staticcheck // shown as a sentence
 		}
 		done, purge := "drop-"+string(r.kind()), s.table != nil && r.PostFormValue("purge") != ""
 		if purge {

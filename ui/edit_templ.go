@@ -377,7 +377,7 @@ func newNamespaceForm(r *request, s *subject) templ.Component {
 			}
 			ctx = templ.InitializeContext(ctx)
 			templ_7745c5c3_Err = consequenceList(
-				"The policies of "+titleOf(s.place)+" also apply to the new namespace.",
+				"The policies of “"+titleOf(s.place)+"” also apply to the new namespace.",
 				"A namespace can't be renamed later. It can be dropped while it is empty.",
 			).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
@@ -405,7 +405,7 @@ func newNamespaceForm(r *request, s *subject) templ.Component {
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = editLayout(r, s, "New namespace in "+titleOf(s.place)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var19), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = editLayout(r, s, "New namespace in “"+titleOf(s.place)+"”").Render(templ.WithChildren(ctx, templ_7745c5c3_Var19), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -473,7 +473,7 @@ func renameForm(r *request, s *subject) templ.Component {
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = editLayout(r, s, "Rename the "+kind+" "+titleOf(s.place)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var21), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = editLayout(r, s, "Rename the "+kind+" “"+titleOf(s.place)+"”").Render(templ.WithChildren(ctx, templ_7745c5c3_Var21), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -488,7 +488,7 @@ var dropConsequences = map[client.Kind][]string{
 	},
 	client.KindTable: {
 		"Queries, jobs and views that use the table fail from now on. Its labels are lost.",
-		"Its files stay, unless you delete them below. If they stay, the command floeberg table register brings the table back from its metadata file.",
+		"Its files stay, unless you delete them below. If they stay, the command “floeberg table register” brings the table back from its metadata file.",
 	},
 	client.KindView: {
 		"Queries and other views that use the view fail from now on. Its labels are lost.",
@@ -585,7 +585,7 @@ func dropForm(r *request, s *subject) templ.Component {
 				}
 			}
 			if r.kind() != client.KindNamespace {
-				templ_7745c5c3_Err = field("text", "confirm", "Type "+typedName(s.place)+" to confirm", "", "").Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = field("text", "confirm", "Type “"+typedName(s.place)+"” to confirm", "", "").Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -600,7 +600,7 @@ func dropForm(r *request, s *subject) templ.Component {
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = editLayout(r, s, "Drop the "+kind+" "+titleOf(s.place)+"?").Render(templ.WithChildren(ctx, templ_7745c5c3_Var24), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = editLayout(r, s, "Drop the "+kind+" “"+titleOf(s.place)+"”?").Render(templ.WithChildren(ctx, templ_7745c5c3_Var24), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -671,7 +671,7 @@ func labelsForm(r *request, s *subject) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			if r.kind() != client.KindNamespace {
-				templ_7745c5c3_Err = field("text", "column", "Column, if only for one", "", r.FormValue("column")).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = field("text", "column", "Column (optional)", "", r.FormValue("column")).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}

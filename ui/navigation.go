@@ -61,7 +61,7 @@ func (c *console) home(r *request) (templ.Component, error) {
 	return nil, redirect(accountPath)
 }
 
-// treeWidth limits the warehouses in the tree, and the namespaces of each level. Treesize limits all levels together.
+// treeWidth limits the warehouses in the tree, and the namespaces of each level. treeSize limits all levels together.
 const treeWidth, treeSize = 25, 75
 
 // otherWarehouses returns the first warehouses that the user may list.
@@ -160,7 +160,7 @@ func (r *request) openBranch(to place, levels, room int) branch {
 		return branch{icon: "namespace", name: name, link: at.link(catalogPath, append(at.name[:levels:levels], name))}
 	}
 	if open.icon == "table" || open.icon == "view" { // a namespace can have the same name
-		b.children = append(branches(names, branch{}, closed), open)
+		b.children = append([]branch{open}, branches(names, branch{}, closed)...)
 	} else {
 		b.children = branches(names, open, closed)
 	}
