@@ -167,6 +167,9 @@ func TestOperatorsRoutesAreDescribedWhole(t *testing.T) {
 		} else if !r.Operates {
 			headers = append(headers, serve.ConsistencyHeader)
 		}
+		if r.Change && r.Path == "/management/v1/labels" {
+			headers = append(headers, serve.ExpectedUUIDHeader)
+		}
 		if r.Body {
 			statuses = append(statuses, "408", "413", "415")
 		}

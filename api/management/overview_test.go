@@ -17,15 +17,15 @@ import (
 func TestOverviews(t *testing.T) {
 	t.Parallel()
 	s, h := newNode(t)
-	for _, name := range []string{"empty", "hidden", "t"} {
-		makeTable(t, h, name)
-	}
+	makeTable(t, h, "empty")
+	makeTable(t, h, "hidden")
+	metadata := makeTable(t, h, "t")
 	apitest.Ask{Method: "PATCH", Path: labelsOfT, Body: `{"labels":{"team":"sales"}}`}.Want(t, h, 204)
 	// The current snapshot is far from the newest one.
 	var updates []string
 	for id := 1; id <= 30; id++ {
-		updates = append(updates, fmt.Sprintf(`{"action":"add-snapshot","snapshot":{"snapshot-id":%[1]d,"sequence-number":%[1]d,"timestamp-ms":%d,
-			"manifest-list":"m.avro","summary":{"operation":"append","total-records":"%[1]d00","spark.app.id":"7"}}}`, id, time.Now().UnixMilli()))
+		updates = append(updates, fmt.Sprintf(`{"action":"add-snapshot","snapshot":{"snapshot-id":%[1]d,"sequence-number":%[1]d,"timestamp-ms":%[2]d,
+			"manifest-list":"%[3]s.avro","summary":{"operation":"append","total-records":"%[1]d00","spark.app.id":"7"}}}`, id, time.Now().UnixMilli(), metadata))
 	}
 	updates = append(updates, `{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":2}`)
 	apitest.Ask{Method: "POST", Path: clientTables + "/t", Body: `{"requirements":[],"updates":[` + strings.Join(updates, ",") + `]}`}.Want(t, h, 200)
