@@ -10,7 +10,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/authz"
 )
 
 const (
@@ -61,7 +60,7 @@ var promoteNode = &change{
 }
 
 var removeNode = &change{
-	page: clusterPath, name: "remove", button: "Remove", ask: "Remove %s from the cluster?", done: "The node was removed.",
+	page: clusterPath, name: "remove", button: "Remove", ask: "Remove %s from the cluster?", done: "The node was removed.", dangerous: true,
 	consequences: []string{
 		"This is permanent. The cluster has one copy of its data less, and the removed node answers no more requests.",
 		"To bring the node back, move its data aside (all but audit/), and start it with --join.",
@@ -71,9 +70,9 @@ var removeNode = &change{
 }
 
 // memberColumns returns the heads of the list of nodes.
-func memberColumns(r *request) []string {
+func memberColumns(changeable bool) []string {
 	columns := []string{"Node", "Role", "Health", "#Lag", "#Disk free", "Version"}
-	if r.may(authz.ActionManageCluster) {
+	if changeable {
 		columns = append(columns, "Change")
 	}
 	return columns

@@ -58,7 +58,7 @@ func trafficTotals(t *management.Traffic) string {
 		sum.ServerErrors += i.ServerErrors
 	}
 	return counted(sum.Requests, "request") + " to the Iceberg API since " + t.Intervals[0].Start.UTC().Format("15:04 UTC") + ", with " +
-		counted(sum.ClientErrors, "client error") + " (4xx) and " + counted(sum.ServerErrors, "server error") + " (5xx)."
+		counted(sum.ClientErrors, "client error") + " (4xx) and " + counted(sum.ServerErrors, "server error") + " (5xx). The console's own requests count too."
 }
 
 // trafficGaps returns a sentence for each reason why the plots lack requests.

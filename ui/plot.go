@@ -62,7 +62,7 @@ type unit struct {
 }
 
 var (
-	asCount        = unit{[]string{"", "k", "M", "G", "T", "P"}, 1}
+	asCount        = unit{[]string{"", "k", "M", " bn", " tn"}, 1}
 	asRate         = unit{asCount.suffixes, .05}
 	asBytes        = unit{[]string{" B", " kB", " MB", " GB", " TB", " PB"}, 1}
 	asMilliseconds = unit{[]string{" ms", " s"}, .1}
@@ -126,9 +126,9 @@ func (p *plot) valueAxis() (ticks []tick, top float64) {
 
 // timeSteps are the round steps of a time axis.
 var timeSteps = []time.Duration{
-	time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, 15 * time.Second, 30 * time.Second,
-	time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 20 * time.Minute, 30 * time.Minute,
-	time.Hour, 2 * time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, day,
+	time.Second, 2 * time.Second, 3 * time.Second, 5 * time.Second, 10 * time.Second, 15 * time.Second, 20 * time.Second, 30 * time.Second,
+	time.Minute, 2 * time.Minute, 3 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute, 20 * time.Minute, 30 * time.Minute,
+	time.Hour, 2 * time.Hour, 3 * time.Hour, 4 * time.Hour, 6 * time.Hour, 8 * time.Hour, 12 * time.Hour, day,
 }
 
 // timeAxis returns ticks at round times.
@@ -140,11 +140,14 @@ func (p *plot) timeAxis() (ticks []tick) {
 			step = min(step, round)
 		}
 	}
-	layout := time.DateOnly
-	if step < time.Minute {
+	layout := "Jan 2006"
+	switch {
+	case step < time.Minute:
 		layout = time.TimeOnly
-	} else if step < day {
+	case step < day:
 		layout = "15:04"
+	case step < 100*day:
+		layout = "Jan 2"
 	}
 	for at := p.from.Add(step - 1).Truncate(step); !at.After(p.to) && len(ticks) <= maxSteps; at = at.Add(step) {
 		ticks = append(ticks, tick{percent(p.share(at)), at.UTC().Format(layout)})

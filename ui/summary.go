@@ -21,7 +21,7 @@ func sizeText(c client.Count) string {
 	if !c.Known {
 		return unknown
 	}
-	return bytesOf(&c.N)
+	return asBytes.text(float64(c.N))
 }
 
 // addsDeletes reports whether a snapshot added delete files.

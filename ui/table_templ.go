@@ -430,7 +430,7 @@ func refList(r *request, at place, all []client.Ref) templ.Component {
 		}
 		ctx = templ.InitializeContext(ctx)
 		ctx = templ.ClearChildren(ctx)
-		refs, next := fitting(r, "refs", all, roomForRows/3, func(ref *client.Ref) int { return 200 + len(r.URL.RawQuery) + htmlSize(ref.Name) })
+		refs, next := fitting(r, "refs", all, roomForRows/10, func(ref *client.Ref) int { return 200 + len(r.URL.RawQuery) + htmlSize(ref.Name) })
 		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 25, "<h2 id=\"refs\">Branches and tags</h2>")
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err

@@ -58,6 +58,8 @@ func TestNestedColumns(t *testing.T) {
 		{"id":2,"name":"shipping.street","type":"int","required":true},
 		{"id":3,"name":"items","type":{"type":"list","element-id":6,"element-required":true,"element":{"type":"struct","fields":[{"id":7,"name":"price","type":"double"}]}}},
 		{"id":4,"name":"notes","type":{"type":"map","key-id":8,"key":"string","value-id":9,"value":"string"}}`)
+	wantText(t, get(t, a, tablePage+"&tab=columns"), http.StatusOK, `/labels?in=a&amp;in=b&amp;warehouse=default&amp;column=items.element.price"`)
+	a.answers[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable) // gets no links to add labels
 	wantWords(t, get(t, a, tablePage+"&tab=columns"), "4 columns with 5 nested fields",
 		"shipping.street | string | With number | pii: yes | 5 |", "shipping.street | int required | | | 2 |", "items.element | struct required |",
 		"items.element.price | double | | unit: <EUR> |", "notes.key | string required |", "notes.value | string | | free: text |")
@@ -79,7 +81,7 @@ func TestSchemaHistory(t *testing.T) {
 	wantWords(t, get(t, a, tablePage+"&tab=schemas"), "Schema 2 current 3 columns with 1 nested field. 1 change since schema 1.", "all columns | order changed |",
 		"6 changes since schema 0", "id | type changed | int | long |", "id | nulls changed | required | optional |", "note | added | | date, optional |",
 		"note | dropped | string, optional | |", "shipping | renamed | to | shipping |", "shipping.city | comment changed | | Town |", "It is the oldest schema")
-	wantWords(t, get(t, a, tablePage+"&tab=columns&schema=0"), "These are the columns of schema 0", "to.city | string |")
+	wantWords(t, get(t, a, tablePage+"&tab=columns&schema=0"), "These are the columns of schema 0", "to.city | string | | | 4 |")
 }
 
 // The button More leads through all rows, and visit.send checks the size of each page.

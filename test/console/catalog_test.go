@@ -117,7 +117,7 @@ func (b *browser) findAndChangeTable(all *client.Client) {
 	b.read("returns\n\t0\t–\t")
 	b.read("\tteam: ")
 	b.textOf(`//tr[contains(th, "returns")]//time`)
-	b.read("orders\n\t48,211,904\t6 GB")
+	b.read("orders\n\t48,211,904\t5.79 GB")
 	b.follow("returns")
 	b.follow("Drop")
 	b.read("not even a backup")
