@@ -66,7 +66,7 @@ func pages[T any](ctx context.Context, c *Client, path string, query url.Values,
 				return
 			}
 			if given[token] {
-				yield(nil, fmt.Errorf("GET %s: the listing does not go on: page token %s leads to itself", path, token))
+				yield(nil, fmt.Errorf("GET %s: the listing never ends: the server returned the page token %s twice", path, token))
 				return
 			}
 			given[token] = true

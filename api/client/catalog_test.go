@@ -86,7 +86,7 @@ func TestListings(t *testing.T) {
 	for _, err := range c.Entries(t.Context(), client.KindTable, []string{"loop"}) {
 		failed = err
 	}
-	if failed == nil || !strings.Contains(failed.Error(), "leads to itself") {
+	if failed == nil || !strings.Contains(failed.Error(), "never ends") {
 		t.Errorf("a listing that never ends: %v", failed)
 	}
 	if got, err := c.Warehouse(t.Context()); err != nil || got != "ws/1" {

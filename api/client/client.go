@@ -7,6 +7,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +17,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -317,7 +320,8 @@ func mayRepeat(r *request, err error) bool {
 		return true
 	}
 	var op *net.OpError
-	return errors.As(err, &op) && op.Op == "dial"
+	var untrusted *tls.CertificateVerificationError
+	return errors.As(err, &op) && op.Op == "dial" || errors.As(err, &untrusted) || errors.Is(err, http.ErrSchemeMismatch)
 }
 
 // sendOnce sends a request to one node. The error is an *Error if the node answered.
@@ -403,10 +407,16 @@ func noAnswer(base string, r *request, err error) error {
 		err = wrapped.Err // the URL is known from the address
 	}
 	switch {
+	case errors.As(err, &x509.UnknownAuthorityError{}), errors.As(err, &x509.SystemRootsError{}):
+		err = fmt.Errorf("%w: %s", err, authorityAdvice())
+	case errors.As(err, &x509.HostnameError{}):
+		err = fmt.Errorf("%w: use a name that the certificate has, or issue the certificate for this name too", err)
+	case errors.Is(err, http.ErrSchemeMismatch):
+		err = fmt.Errorf("%w: begin the address with http://", err)
 	case errors.Is(err, context.DeadlineExceeded):
 		err = fmt.Errorf("no answer in time: %w", err)
 	case errors.Is(err, context.Canceled):
-		err = fmt.Errorf("given up: %w", err)
+		err = fmt.Errorf("cancelled: %w", err)
 	case errors.Is(err, io.EOF):
 		// The cluster and gossip ports close such connections.
 		err = fmt.Errorf("the connection was closed without an answer: is that the node's address for HTTP? (%w)", err)
@@ -415,4 +425,17 @@ func noAnswer(base string, r *request, err error) error {
 		return fmt.Errorf("%s: %w; the change may have been made or not: check before you repeat it", base, err)
 	}
 	return fmt.Errorf("%s: %w", base, err)
+}
+
+// authorityAdvice says how to trust the authority that signed a server's certificate.
+func authorityAdvice() string {
+	const variable = "SSL_CERT_FILE"
+	file := os.Getenv(variable)
+	if file == "" {
+		return "set " + variable + " to the certificate of the authority, such as the ca.crt from \"floeberg cert ca\""
+	}
+	if _, err := os.ReadFile(file); err != nil { // crypto/x509 ignores this error
+		return fmt.Sprintf("set %s to a file that can be read (%v)", variable, err)
+	}
+	return fmt.Sprintf("%s=%s does not contain the authority of this server; set it to that authority's certificate", variable, file)
 }

@@ -44,6 +44,8 @@ func (e *Error) Error() string {
 		text = fmt.Sprintf("%s (%d %s from %s)", text, e.Status, e.Type, e.Address)
 	case e.Type == typeNoEndpoint:
 		text = fmt.Sprintf("%s does not know this request: --addr takes a node's address without a path, and the node may be of another version than this command", e.Address)
+	case e.Type == "" && e.Status == http.StatusBadRequest && strings.Contains(text, "HTTP request to an HTTPS server"):
+		text = e.Address + " requires TLS: begin the address with https://"
 	case e.Type == "":
 		text = fmt.Sprintf("%s does not answer like a catalog: %d %s", e.Address, e.Status, text)
 	}
@@ -64,6 +66,12 @@ func (e *Error) retryable(r *request) bool {
 func IsNotFound(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Status == http.StatusNotFound && e.Type != ""
+}
+
+// IsForbidden reports whether a server answered that the caller lacks a right.
+func IsForbidden(err error) bool {
+	var e *Error
+	return errors.As(err, &e) && e.Status == http.StatusForbidden && e.Type != ""
 }
 
 // IsUnsupported reports whether a listing was refused because its subject or the feature is

@@ -39,7 +39,7 @@ func cutLevel(text string) (level, rest string, err error) {
 			end = len(text)
 		}
 		if strings.Contains(text[:end], `"`) {
-			return "", "", errors.New(`a quote that does not stand around a whole level (write a."b.c", and "" for a quote inside quotes)`)
+			return "", "", errors.New(`a quote that does not enclose a whole level (write a."b.c", and "" for a quote inside quotes)`)
 		}
 		return text[:end], text[end:], nil
 	}
@@ -53,7 +53,7 @@ func cutLevel(text string) (level, rest string, err error) {
 		}
 		rest = text[i+1:]
 		if rest != "" && rest[0] != '.' {
-			return "", "", errors.New("something between a closing quote and the next dot")
+			return "", "", errors.New("text between a closing quote and the next dot")
 		}
 		return strings.ReplaceAll(text[1:i], `""`, `"`), rest, nil
 	}
