@@ -114,7 +114,7 @@ func TestWrongKey(t *testing.T) {
 	is(t, "to seal", err, ErrWrongKey)
 	_, err = wrong.Rotate(t.Context(), false)
 	is(t, "to rotate", err, ErrRefused)
-	if hint := wrong.Hint(); !strings.Contains(hint, "another one than the cluster's") || strings.Contains(hint, "local:") {
+	if hint := wrong.Hint(); !strings.Contains(hint, "differs from the cluster's") || strings.Contains(hint, "local:") {
 		t.Errorf("hint %q", hint)
 	}
 	if after, _ := log.Machine().Checksum(); after != before {
