@@ -142,7 +142,7 @@ func readSecret(secret *string) error {
 		*secret = string(raw)
 	}
 	*secret = strings.TrimSpace(*secret)
-	if err := usertext.Lookalike(*secret); err != nil {
+	if err := usertext.LookalikeAtEnds(*secret); err != nil {
 		return fmt.Errorf("a token, credential or header %w", err)
 	}
 	return nil

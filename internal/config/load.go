@@ -142,10 +142,8 @@ func pastedAround(s Setting, value string) error {
 		items = splitList(value)
 	}
 	for _, item := range items {
-		if runes := []rune(item); len(runes) > 0 {
-			if err := usertext.Lookalike(string(runes[0]) + string(runes[len(runes)-1])); err != nil {
-				return err
-			}
+		if err := usertext.LookalikeAtEnds(item); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -191,7 +189,7 @@ func filePath(from Sources) (path, source string) {
 // otherVariables matches variables that have the prefix and are not settings: those of
 // client commands and test tools, and those that Kubernetes adds for a service named
 // floeberg. Any other unknown variable is a misspelling, so it stops the start.
-var otherVariables = regexp.MustCompile(`^FLOEBERG_(CONFIG|ADDR|KEY|OUTPUT|SOURCE_TOKEN|SOURCE_CREDENTIAL|TOOLS(_.*)?|BIN(_.*)?|TEST(_.*)?|BENCH(_.*)?|` +
+var otherVariables = regexp.MustCompile(`^FLOEBERG_(CONFIG|ADDR|KEY|CREDENTIAL|OUTPUT|SOURCE_TOKEN|SOURCE_CREDENTIAL|TOOLS(_.*)?|BIN(_.*)?|TEST(_.*)?|BENCH(_.*)?|` +
 	`(.*_)?SERVICE_(HOST|PORT)(_.*)?|PORT|(.*_)?PORT_[0-9]+_(TCP|UDP)(_.*)?|.+_PORT)$`)
 
 func (l *loader) readEnviron(environ []string) {

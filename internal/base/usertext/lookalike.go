@@ -3,6 +3,7 @@ package usertext
 import (
 	"fmt"
 	"strings"
+	"unicode/utf8"
 )
 
 // lookalikes are characters that word processors, chats and web pages put in place of ASCII.
@@ -26,6 +27,14 @@ func Lookalike(text string) error {
 		}
 	}
 	return nil
+}
+
+// LookalikeAtEnds is Lookalike for the first and the last character. It suits names and passwords, which may have such
+// characters inside.
+func LookalikeAtEnds(text string) error {
+	first, _ := utf8.DecodeRuneInString(text)
+	last, _ := utf8.DecodeLastRuneInString(text)
+	return Lookalike(string([]rune{first, last}))
 }
 
 // Plain returns a text with ASCII in place of the characters that Lookalike finds.

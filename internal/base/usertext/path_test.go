@@ -59,4 +59,9 @@ func TestLookalike(t *testing.T) {
 	if err := usertext.Lookalike("Tromsø \"氷\" \xff"); err != nil {
 		t.Error(err)
 	}
+	for text, found := range map[string]bool{"": false, "Ann’s": false, "“a": true, "a\u00a0": true} {
+		if err := usertext.LookalikeAtEnds(text); (err != nil) != found {
+			t.Errorf("at the ends of %q: %v", text, err)
+		}
+	}
 }
