@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
@@ -29,10 +30,11 @@ The exit code is 1 if the audit log was changed.`,
 	}
 	offline := cmd.Flags().Bool("offline", false, "verify the files without calling the cluster")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		for _, file := range files {
+		for i, file := range files {
 			if file == "" {
 				return emptyArg(cmd)
 			}
+			files[i] = usertext.Path(file)
 		}
 		if len(files) == 0 {
 			if *offline {

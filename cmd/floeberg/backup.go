@@ -18,49 +18,49 @@ const (
 	backupWorkPath = backupsPath + "/operations"
 )
 
-// backupHelp explains the two sources of snapshots.
-const backupHelp = `These commands use the snapshot store of a running cluster (--snapshot-store of "serve").
+// backupHelp explains the two sources of backups.
+const backupHelp = `These commands use the backup store of a running cluster (--snapshot-store of "serve").
 With --from they read a store directly, also when no cluster is left:
 
-  floeberg backup list --from s3://lake/snapshots --s3-region eu-central-1`
+  floeberg backup list --from s3://lake/backups --s3-region eu-central-1`
 
 func backupCommand() *cobra.Command {
-	cmd, connect := remoteCommand("backup", "Create, list, verify and restore snapshots in object storage", backupHelp)
+	cmd, connect := remoteCommand("backup", "Create, list, verify and restore backups of the catalog", backupHelp)
 	cmd.AddCommand(
-		backupCreateCommand(connect), backupListCommand(connect), backupShowCommand(connect), backupVerifyCommand(connect), backupRestoreCommand(connect), backupKeygenCommand(connect),
+		backupCreateCommand(connect), backupListCommand(connect), backupShowCommand(connect), backupVerifyCommand(connect), backupRestoreCommand(connect), backupKeygenCommand(),
 	)
 	return cmd
 }
 
-// snapshotReader reads the snapshots of one cluster, listed by a node or read from the store.
-type snapshotReader interface {
+// backupReader reads the backups of one cluster, listed by a node or read from the store.
+type backupReader interface {
 	List(ctx context.Context) (*management.BackupList, error)
 	Show(ctx context.Context, id string) (*management.Backup, error)
-	// Verify restores a snapshot into a temporary state and reports its progress.
+	// Verify restores a backup into a temporary state and reports its progress.
 	Verify(ctx context.Context, id string, progress func(phase string, done, total int64)) (*management.BackupOperation, error)
 	Close()
 }
 
-// snapshotStore is an open store, and the output of the command.
-type snapshotStore struct {
-	snapshotReader
+// backupStore is an open store, and the output of the command.
+type backupStore struct {
+	backupReader
 	*printer
 }
 
-// snapshotsFlags adds --from and the settings of the store. The returned function opens
+// backupStoreFlags adds --from and the settings of the store. The returned function opens
 // that store, or without --from the one of the running cluster.
-func snapshotsFlags(cmd *cobra.Command, connect connect) func(cmd *cobra.Command) (*snapshotStore, error) {
-	from := cmd.Flags().String("from", "", "read this store directly, such as s3://BUCKET/PATH or file:///PATH, and call no cluster")
-	id := cmd.Flags().String("cluster-id", "", "with --from, use only the snapshots of this cluster; "+
-		"required for the newest snapshot if the store has several clusters")
+func backupStoreFlags(cmd *cobra.Command, connect connect) func(cmd *cobra.Command) (*backupStore, error) {
+	from := cmd.Flags().String("from", "", "read this store directly, such as s3://BUCKET/PATH or /FOLDER, and call no cluster")
+	id := cmd.Flags().String("cluster-id", "", "with --from, use only the backups of this cluster; "+
+		"required for the newest backup if the store has several clusters")
 	load := storeFlags(cmd, from)
-	return func(cmd *cobra.Command) (*snapshotStore, error) {
+	return func(cmd *cobra.Command) (*backupStore, error) {
 		r, err := connect(cmd)
 		if err != nil {
 			return nil, err
 		}
 		if *from == "" {
-			return &snapshotStore{&remoteSnapshots{r}, r.printer}, nil
+			return &backupStore{&remoteBackups{r}, r.printer}, nil
 		}
 		r.Close() // no node is called
 		cfg, err := load()
@@ -71,7 +71,7 @@ func snapshotsFlags(cmd *cobra.Command, connect connect) func(cmd *cobra.Command
 		if err != nil {
 			return nil, err
 		}
-		return &snapshotStore{s, r.printer}, nil
+		return &backupStore{s, r.printer}, nil
 	}
 }
 

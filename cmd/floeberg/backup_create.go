@@ -9,9 +9,9 @@ import (
 func backupCreateCommand(connect connect) *cobra.Command {
 	return &cobra.Command{
 		Use:   "create",
-		Short: "Create a snapshot of the current state, and wait until it is stored",
-		Long: `Create a snapshot of the current state, and wait until it is in the snapshot store, read
-back and compared. The leader writes it, and continues if this command is interrupted.`,
+		Short: "Create a backup of the current state, and wait until it is stored",
+		Long: `Create a backup of the current state. The leader writes it to the backup store, reads it back
+and checks it. The command waits for that; if it is interrupted, the leader continues.`,
 		Args: noArgs,
 		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 			bar := newProgress(r.err)

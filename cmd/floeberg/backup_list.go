@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// listedBackup is a snapshot in --output json.
+// listedBackup is a backup in --output json.
 type listedBackup struct {
 	*management.Backup
 	// ID is set even if the manifest can't be read.
@@ -21,10 +21,10 @@ type listedBackup struct {
 func backupListCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List the snapshots, the newest first",
+		Short: "List the backups, the newest first",
 		Args:  noArgs,
 	}
-	cmd.RunE = connected(snapshotsFlags(cmd, connect), func(cmd *cobra.Command, s *snapshotStore, _ []string) error {
+	cmd.RunE = connected(backupStoreFlags(cmd, connect), func(cmd *cobra.Command, s *backupStore, _ []string) error {
 		found, err := s.List(cmd.Context())
 		if err != nil {
 			return err

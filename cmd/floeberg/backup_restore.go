@@ -15,6 +15,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
@@ -30,29 +31,30 @@ const (
 func backupRestoreCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore [ID|newest]",
-		Short: "Restore a snapshot or a point in time into this empty cluster",
-		Long: `Restore a snapshot into this cluster, by default the newest one, or the state at any point
-that the archived log covers: --to-time, --to-index, or "--to-index latest" for everything
-that is archived. The cluster must be empty: without namespaces, tables, views and jobs. It
-keeps its identity and its API keys, and gets the restored keys as well.
+		Short: "Restore a backup or a point in time into this empty cluster",
+		Long: `Restore a backup into this cluster, by default the newest one. --to-time and --to-index
+restore any point that the archived log covers; "--to-index latest" restores its end. The
+cluster must be empty: without namespaces, tables, views and tasks. It keeps its identity and
+its API keys, and gets the restored keys as well.
 
-To restore a lost cluster, name it with --cluster-id. The nodes read the store, so a folder
-must exist on all of them, and decrypt snapshots with the keys in --snapshot-key. The result
-lists tables whose metadata file is missing in the warehouse. The restore continues if this
-command is interrupted.`,
+To restore a lost cluster, name it with --cluster-id. The nodes read the backup store
+themselves, so a folder must exist on all of them. They decrypt the backup with their
+backup key (--snapshot-key). The result lists the tables whose metadata file is missing in
+the warehouse. The restore continues if this command is interrupted.`,
 		Example: `  floeberg backup restore --from s3://vault/floeberg --cluster-id 8b1c… --to-time 2026-05-04T11:59:00Z`,
 		Args:    atMostOneArg,
 	}
 	body := management.RestoreRequest{}
-	cmd.Flags().StringVar(&body.From, "from", "", "the snapshot store, such as s3://BUCKET/PATH (default the cluster's own)")
-	cmd.Flags().StringVar(&body.ClusterID, "cluster-id", "", "the cluster whose snapshots to use (default this one, or one from which it was recovered)")
-	toTime := cmd.Flags().String("to-time", "", "restore the state at this time, such as 2026-05-04T11:59:00Z")
+	cmd.Flags().StringVar(&body.From, "from", "", "the backup store, such as s3://BUCKET/PATH (default the cluster's own)")
+	cmd.Flags().StringVar(&body.ClusterID, "cluster-id", "", "the cluster whose backups to use (default this one, or one from which it was recovered)")
+	toTime := momentFlag(cmd.Flags(), "to-time", "restore the state at this time: "+momentForms)
 	toIndex := cmd.Flags().String("to-index", "", "restore the state after this log entry, or latest for everything that is archived")
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if len(args) == 1 && args[0] != backup.NewestID {
 			body.Snapshot = args[0]
 		}
+		body.From = usertext.LocalLocation(body.From)
 		if err := restorePoint(&body, *toTime, *toIndex); err != nil {
 			return &usageError{err}
 		}
@@ -87,17 +89,13 @@ func (r *remote) printChoices(cmd *cobra.Command, args []string, err error) {
 	}
 }
 
-// restorePoint parses --to-time and --to-index.
-func restorePoint(body *management.RestoreRequest, toTime, toIndex string) error {
+// restorePoint sets the point to restore from --to-time or --to-index.
+func restorePoint(body *management.RestoreRequest, toTime time.Time, toIndex string) error {
 	switch {
-	case toTime != "" && toIndex != "":
+	case !toTime.IsZero() && toIndex != "":
 		return errors.New("--to-time and --to-index exclude each other: use one")
-	case toTime != "":
-		at, err := time.Parse(time.RFC3339, toTime)
-		if err != nil {
-			return fmt.Errorf("--to-time: expected a time such as 2026-05-04T11:59:00Z, not %q", toTime)
-		}
-		body.ToTime = &at
+	case !toTime.IsZero():
+		body.ToTime = &toTime
 	case toIndex == latest:
 		body.ToEnd = true
 	case toIndex != "":
@@ -112,9 +110,9 @@ func restorePoint(body *management.RestoreRequest, toTime, toIndex string) error
 
 // restoreText describes the requested restore.
 func restoreText(body *management.RestoreRequest) string {
-	text := "the newest snapshot"
+	text := "the newest backup"
 	if body.Snapshot != "" {
-		text = "snapshot " + body.Snapshot
+		text = "backup " + body.Snapshot
 	}
 	switch {
 	case body.ToTime != nil:
@@ -193,7 +191,7 @@ func reportRestore(bar *progress, r *management.Restore) {
 	case r.BytesDone >= r.BytesTotal && r.BytesTotal > 0:
 		bar.bytes("copying into the log", int64(r.BytesWritten), 0)
 	default:
-		bar.bytes("reading the snapshot", int64(r.BytesDone), int64(r.BytesTotal))
+		bar.bytes("reading the backup", int64(r.BytesDone), int64(r.BytesTotal))
 	}
 }
 
@@ -228,7 +226,7 @@ func writeRestore(w io.Writer, r *management.Restore) error {
 		}
 		rows = append(rows, []string{kind, f.Warehouse, strings.Join(f.Namespace, "."), f.Name, f.MetadataLocation})
 	}
-	if _, err := fmt.Fprintln(w, "\nTheir metadata files are missing:"); err != nil {
+	if _, err := fmt.Fprintln(w, "\nThe metadata files of these tables and views are missing:"); err != nil {
 		return err
 	}
 	return writeTable(w, []string{"KIND", "WAREHOUSE", "NAMESPACE", "NAME", "FILE"}, rows)

@@ -9,10 +9,10 @@ import (
 func backupShowCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show ID",
-		Short: `Show the manifest of a snapshot; the id may be "newest"`,
-		Args:  oneArg("a snapshot's id, or newest"),
+		Short: `Show the manifest of a backup; the id may be "newest"`,
+		Args:  oneArg("a backup's id, or newest"),
 	}
-	cmd.RunE = connected(snapshotsFlags(cmd, connect), func(cmd *cobra.Command, s *snapshotStore, args []string) error {
+	cmd.RunE = connected(backupStoreFlags(cmd, connect), func(cmd *cobra.Command, s *backupStore, args []string) error {
 		m, err := s.Show(cmd.Context(), args[0])
 		if err != nil {
 			return err

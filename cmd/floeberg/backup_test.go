@@ -73,7 +73,7 @@ func TestBackupCommands(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"backup", "show"}, exitUsage, "expected a snapshot's id"},
+		{[]string{"backup", "show"}, exitUsage, "expected a backup's id"},
 		{[]string{"backup", "show", "nothing"}, exitFailed, `no "nothing"`},
 		{[]string{"backup", "verify", "a", "b"}, exitUsage, "unexpected argument"},
 		{[]string{"backup", "list", "--from", "file://" + dir + "/nowhere"}, exitFailed, "no such file"},

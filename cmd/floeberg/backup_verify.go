@@ -13,13 +13,14 @@ import (
 func backupVerifyCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify [ID]",
-		Short: "Verify a snapshot by restoring it into a temporary state",
-		Long: `Verify a snapshot, by default the newest one: restore it into a temporary state and compare
-its checksum with the cluster's. The called node does this, or with --from this machine. It
-needs as much disk space as the state. The exit code is 1 if the snapshot can't be restored.`,
+		Short: "Verify a backup by restoring it into a temporary state",
+		Long: `Verify a backup, by default the newest one: restore it into a temporary state and compare
+its checksum with the cluster's. The called node does the work; with --from, this machine
+does. The work needs as much disk space as the state. The exit code is 1 if the backup
+can't be restored.`,
 		Args: atMostOneArg,
 	}
-	cmd.RunE = connected(snapshotsFlags(cmd, connect), func(cmd *cobra.Command, s *snapshotStore, args []string) error {
+	cmd.RunE = connected(backupStoreFlags(cmd, connect), func(cmd *cobra.Command, s *backupStore, args []string) error {
 		id := backup.NewestID
 		if len(args) == 1 {
 			id = args[0]

@@ -18,7 +18,7 @@ const (
 	pollTimeout = time.Minute
 )
 
-// backupWork starts an operation on the snapshot store and waits for its end. It survives
+// backupWork starts an operation on the backup store and waits for its end. It survives
 // broken connections, and returns the operation's own error.
 func (r *remote) backupWork(ctx context.Context, path string, progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
 	var op management.BackupOperation
@@ -39,9 +39,9 @@ func (r *remote) backupWork(ctx context.Context, path string, progress func(phas
 		case err == nil:
 			op, heard = next, time.Now()
 		case client.IsNotFound(err):
-			return nil, fmt.Errorf("%w; list the snapshots with \"floeberg backup list\"", err)
+			return nil, fmt.Errorf("%w; list the backups with \"floeberg backup list\"", err)
 		case time.Since(heard) > pollTimeout:
-			return nil, fmt.Errorf("node %s no longer answers about its operation; list the snapshots with \"floeberg backup list\": %w", op.Node, err)
+			return nil, fmt.Errorf("node %s no longer answers about its operation; list the backups with \"floeberg backup list\": %w", op.Node, err)
 		}
 	}
 	if op.Error != nil {
@@ -50,11 +50,11 @@ func (r *remote) backupWork(ctx context.Context, path string, progress func(phas
 	return &op, nil
 }
 
-// remoteSnapshots is the snapshots in a running cluster's store.
-type remoteSnapshots struct{ *remote }
+// remoteBackups reads the backups in a running cluster's store.
+type remoteBackups struct{ *remote }
 
-// List implements snapshots.
-func (r *remoteSnapshots) List(ctx context.Context) (*management.BackupList, error) {
+// List implements backupReader.
+func (r *remoteBackups) List(ctx context.Context) (*management.BackupList, error) {
 	var all management.BackupList
 	next := func(page *management.BackupList) string { return page.NextPageToken }
 	for page, err := range client.Pages(ctx, r.Client, backupsPath, nil, next) {
@@ -67,8 +67,8 @@ func (r *remoteSnapshots) List(ctx context.Context) (*management.BackupList, err
 	return &all, nil
 }
 
-// Show implements snapshots.
-func (r *remoteSnapshots) Show(ctx context.Context, id string) (*management.Backup, error) {
+// Show implements backupReader.
+func (r *remoteBackups) Show(ctx context.Context, id string) (*management.Backup, error) {
 	var m management.Backup
 	if err := r.Get(ctx, backupsPath+"/"+client.Segment(id), nil, &m); err != nil {
 		return nil, err
@@ -76,7 +76,7 @@ func (r *remoteSnapshots) Show(ctx context.Context, id string) (*management.Back
 	return &m, nil
 }
 
-// Verify implements snapshots.
-func (r *remoteSnapshots) Verify(ctx context.Context, id string, progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
+// Verify implements backupReader.
+func (r *remoteBackups) Verify(ctx context.Context, id string, progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
 	return r.backupWork(ctx, backupsPath+"/"+client.Segment(id)+"/verify", progress)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/bench"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // credentialEnv is the default of --credential.
@@ -45,12 +46,12 @@ removes them at the end, also after Ctrl-C. The exit code is 1 if a request fail
 	flags.SortFlags = false
 	flags.StringSliceVar(&opts.Operations, "operations", nil, "operations to measure, comma-separated (default all: "+strings.Join(bench.Operations(), ", ")+")")
 	flags.IntSliceVar(&opts.Connections, "connections", nil, "numbers of connections, comma-separated (default 1,10,50,100,200; for append-shared 1,8,64)")
-	flags.DurationVar(&opts.Duration, "duration", 3*time.Second, "time of each measurement")
-	flags.Float64Var(&opts.Rate, "rate", 0, "begin so many requests per second, however slow the answers are (default: each connection waits for its answer)")
-	flags.IntSliceVar(&opts.PIDs, "pid", nil, "processes of the server on this machine, to measure what they use (default: its /metrics, if it has them)")
+	duration := durationFlag(flags, "duration", 3*time.Second, "length of each measurement")
+	flags.Float64Var(&opts.Rate, "rate", 0, "requests to start per second, even if earlier ones have no answer yet (default: each connection waits for its answer)")
+	flags.IntSliceVar(&opts.PIDs, "pid", nil, "ids of the server's processes on this machine, to measure their processor time and memory (default: read the server's /metrics)")
 	slo := flags.Bool("slo", false, "exit with 1 only if an objective is missed: reads P99 < 50 ms, writes P99 < 200 ms, errors < 0.1 %, never 5 s without a success")
 	compare := flags.Bool("compare", false, "measure nothing; compare two files of --output json")
-	credential := flags.String("credential", "", "ID:SECRET of an OAuth client instead of a key, or file:///PATH of it (default $"+credentialEnv+")")
+	credential := flags.String("credential", "", "ID:SECRET of an OAuth client instead of a key, or the /PATH of a file with it (default $"+credentialEnv+")")
 	tokenURL := flags.String("oauth-uri", "", "token endpoint for the credential (default ADDR/v1/oauth/tokens)")
 	scope := flags.String("oauth-scope", "catalog", "scopes to request for the credential, separated by spaces")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -63,6 +64,7 @@ removes them at the end, also after Ctrl-C. The exit code is 1 if a request fail
 		if *compare {
 			return r.compareBench(args)
 		}
+		opts.Duration, opts.Timeout = *duration, timeoutOf(cmd)
 		if opts.Duration <= 0 || opts.Rate < 0 || slices.ContainsFunc(opts.Connections, func(n int) bool { return n < 1 }) {
 			return &usageError{errors.New("--duration, --rate and --connections: expected positive values")}
 		}
@@ -71,10 +73,7 @@ removes them at the end, also after Ctrl-C. The exit code is 1 if a request fail
 				return &usageError{fmt.Errorf("--operations: expected some of %s, not %q", strings.Join(known, ", "), name)}
 			}
 		}
-		if opts.Timeout, err = cmd.Flags().GetDuration("timeout"); err != nil {
-			return err
-		}
-		if secret := cmp.Or(*credential, os.Getenv(credentialEnv)); secret != "" {
+		if secret := secretFile(cmp.Or(*credential, os.Getenv(credentialEnv))); secret != "" {
 			if err = readSecret(&secret); err == nil {
 				err = r.UseOAuth(cmd.Context(), secret, *tokenURL, *scope)
 			}
@@ -108,7 +107,7 @@ removes them at the end, also after Ctrl-C. The exit code is 1 if a request fail
 func (r *remote) compareBench(files []string) error {
 	var reports [2]bench.Report
 	for i, file := range files {
-		raw, err := os.ReadFile(file)
+		raw, err := usertext.ReadFile(file)
 		if err == nil {
 			err = json.Unmarshal(raw, &reports[i])
 		}

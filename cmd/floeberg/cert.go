@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/certs"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 func certCommand() *cobra.Command {
@@ -22,8 +23,9 @@ need no running node.
   floeberg cert ca --out ca
   floeberg cert node --ca ca --id node1 --host node1.example.com,10.0.0.1 --out node1
 
-Keep ca.key off the nodes: whoever has it can add nodes to the cluster. Each node needs
-ca/ca.crt (--cluster-ca) and its own node.crt (--cluster-cert) and node.key (--cluster-key).`,
+Keep ca.key off the nodes: anyone who has it can add nodes to the cluster. Each node needs
+ca/ca.crt (--cluster-ca), its certificate node.crt (--cluster-cert) and its TLS key node.key
+(--cluster-key).`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -81,7 +83,7 @@ func certAuthorityCommand() *cobra.Command {
 		if opts.Days < 1 {
 			return &usageError{fmt.Errorf("--days: expected 1 to %d, not %d", certs.MaxDays, opts.Days)}
 		}
-		opts.Now = time.Now()
+		opts.Dir, opts.Now = usertext.Path(opts.Dir), time.Now()
 		made, err := certs.MakeAuthority(opts)
 		if err != nil {
 			return certError(err)
@@ -114,8 +116,8 @@ when they change.`,
 		if cmd.Flags().Changed("days") && opts.Days < 1 {
 			return &usageError{fmt.Errorf("--days: expected 1 to %d, not %d", certs.MaxDays, opts.Days)}
 		}
-		opts.Hosts, opts.Now = strings.Split(*hosts, ","), time.Now()
-		signer, err := certs.OpenAuthority(*authority, opts.Now)
+		opts.Dir, opts.Hosts, opts.Now = usertext.Path(opts.Dir), strings.Split(*hosts, ","), time.Now()
+		signer, err := certs.OpenAuthority(usertext.Path(*authority), opts.Now)
 		if err != nil {
 			return err
 		}
@@ -135,7 +137,7 @@ func certShowCommand() *cobra.Command {
 		Args:  oneArg("a file"),
 	}
 	runLocally(cmd, func(_ *cobra.Command, p *printer, args []string) error {
-		found, err := certs.Describe(args[0], time.Now())
+		found, err := certs.Describe(usertext.Path(args[0]), time.Now())
 		if err != nil {
 			return err
 		}

@@ -128,7 +128,7 @@ func clusterLeaveCommand(connect connect) *cobra.Command {
 		Short: "Remove the called node from its cluster permanently",
 		Long: `Remove the called node from its cluster permanently. A leader hands over leadership first.
 The process keeps running but serves nothing: stop it. To rejoin, move the node's data
-aside (all but audit/), and start it with --join.`,
+aside, except audit/, and start the node with --join.`,
 		Args: noArgs,
 	}
 	confirm := yesFlag(cmd)
@@ -191,14 +191,14 @@ func writeMembers(w io.Writer, members []management.Member) error {
 }
 
 func writeClusterStatus(w io.Writer, s *management.ClusterStatus) error {
-	snapshot := "-"
+	age := "-"
 	if s.SnapshotAgeSeconds != nil {
-		snapshot = time.Duration(*s.SnapshotAgeSeconds * float64(time.Second)).Round(time.Second).String()
+		age = time.Duration(*s.SnapshotAgeSeconds * float64(time.Second)).Round(time.Second).String()
 	}
 	err := writeFields(w, []field{
 		{"cluster", orDash(text(s.ClusterID))}, {"leader", orDash(text(s.Leader))}, {"term", strconv.FormatUint(s.Term, 10)},
 		{"commit index", strconv.FormatUint(s.CommitIndex, 10)}, {"failure tolerance", strconv.Itoa(s.FailureTolerance)},
-		{"snapshot age", snapshot},
+		{"backup age", age},
 	})
 	if err != nil {
 		return err

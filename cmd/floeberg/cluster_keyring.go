@@ -19,10 +19,10 @@ const keyringPath = clusterPath + "/keyring"
 func clusterKeyringCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "keyring",
-		Short: "Show and change the keys that encrypt gossip",
-		Long: `Show and change the keys that encrypt gossip. Commands show the ids of keys, which are
-short hashes, never the keys. Changing the key takes three steps. All nodes must complete
-a step before the next one:
+		Short: "Show and change the gossip keys",
+		Long: `Show and change the gossip keys, which encrypt the messages about membership. The commands
+show only the ids of keys, which are short hashes. Changing the key takes three steps, and
+all nodes must complete a step before the next one:
 
   (umask 077; floeberg cluster keyring generate > new.key)
   floeberg cluster keyring install - < new.key
@@ -46,7 +46,7 @@ Each node stores the keys in its data folder; --gossip-key is only for its first
 func keyringListCommand(connect connect) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
-		Short: "List the ids of the keys of all nodes",
+		Short: "List the ids of each node's gossip keys",
 		Args:  noArgs,
 		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 			var state management.KeyringState
@@ -101,7 +101,7 @@ const gossipKeyBytes = 32
 func keyringGenerateCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "generate",
-		Short: "Print a new key; no node is called",
+		Short: "Print a new gossip key; no node is called",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			key := make([]byte, gossipKeyBytes)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/datadir"
 	"github.com/floeberg/floeberg/ops/recovery"
 )
@@ -48,7 +49,8 @@ on the data folder of a stopped node, and keeps a copy of the old data.
   floeberg cluster recover --data-dir /var/lib/floeberg [--peers peers.json]
 
 Recover the node with the most entries, and let the others join it with empty data
-folders. Without --peers it is the only member at first. The file is a JSON list:
+folders. Without --peers, that node is the only member at first. The file of --peers is a
+JSON list:
 
   [{"id":"node3","address":"10.0.0.3:8182","non_voter":false}]`,
 		Args: noArgs,
@@ -63,6 +65,9 @@ folders. Without --peers it is the only member at first. The file is a JSON list
 	confirm := yesFlag(cmd)
 	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
 		logger := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+		for i, dir := range *dirs {
+			(*dirs)[i] = usertext.Path(dir)
+		}
 		switch {
 		case len(*dirs) == 0:
 			return &usageError{fmt.Errorf("--data-dir is required (see %s --help)", cmd.CommandPath())}
@@ -101,7 +106,7 @@ func surveyFolders(p *printer, dirs []string, logger *slog.Logger) error {
 	rows := rowsOf(all, func(folder **recovery.FolderInfo) []string {
 		r, mark := *folder, ""
 		if r == best && len(all) > 1 {
-			mark = "has the most"
+			mark = "has the most entries"
 		}
 		return []string{
 			r.DataDir, r.NodeID, strconv.FormatUint(r.LastTerm, 10), strconv.FormatUint(r.LastIndex, 10), timeOr(r.LastChange, "unknown"),
@@ -109,7 +114,7 @@ func surveyFolders(p *printer, dirs []string, logger *slog.Logger) error {
 		}
 	})
 	return p.print(surveyInfo{Best: best.DataDir, Folders: all}, func(w io.Writer) error {
-		return writeTable(w, []string{"FOLDER", "NODE", "LAST TERM", "LAST ENTRY", "LAST CHANGE", "SNAPSHOT", "APPLIED", "MEMBERS", "CLUSTER", ""}, rows)
+		return writeTable(w, []string{"FOLDER", "NODE", "LAST TERM", "LAST ENTRY", "LAST CHANGE", "RAFT SNAPSHOT", "APPLIED", "MEMBERS", "CLUSTER", ""}, rows)
 	})
 }
 
@@ -145,7 +150,7 @@ func recoverCluster(ctx context.Context, p *printer, opts recovery.Options, forc
 			{"members", peerNames(r.Peers)},
 			{"kept in", kept},
 			{"next", "start " + was.NodeID + " as before"},
-			{"way back", fmt.Sprintf("stop it, move aside raft and state in %s, which have all changes since the recovery, and move those of %s there", was.DataDir, kept)},
+			{"to undo", fmt.Sprintf("stop the node, move the folders raft and state out of %s, and put those from %s in their place; this drops all changes since the recovery", was.DataDir, kept)},
 		})
 	})
 }
@@ -175,7 +180,7 @@ func explain(w io.Writer, r *recovery.Recovery) error {
 		}
 	}
 	if len(empty) > 0 {
-		fmt.Fprintf(w, "Never start %s with old data again. Move that data aside (all but audit/), and keep it if --survey shows an entry after %d or a higher last term there.\n", strings.Join(empty, ", "), was.LastIndex)
+		fmt.Fprintf(w, "Never start %s with old data again. Move that data aside, except audit/. Keep it if --survey shows that it has an entry after %d or a higher last term.\n", strings.Join(empty, ", "), was.LastIndex)
 	}
 	return nil
 }

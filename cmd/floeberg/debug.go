@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 const supportPath = "/management/v1/support"
@@ -48,7 +49,7 @@ principals. missing.txt lists what could not be collected.`,
 		if err := r.Get(cmd.Context(), supportPath, nil, &bundle); err != nil {
 			return err
 		}
-		info := bundleInfo{File: *file, Missing: []bundleMissing{}}
+		info := bundleInfo{File: usertext.Path(*file), Missing: []bundleMissing{}}
 		if info.File == "" {
 			info.File = "floeberg-debug-" + bundle.GatheredAt.UTC().Format("20060102T150405Z") + ".tar.gz"
 		}

@@ -22,7 +22,8 @@ func devCommand() *cobra.Command {
 		Short: "Run a cluster on this machine, to try floeberg",
 		Long: `Run a cluster on this machine, to try floeberg. It has the web console and a backup store,
 and allows more warehouses in any folder. Without --dir, Ctrl-C deletes its tables and backups.
-To try a restore, start a second cluster with another --port, and run backup restore --from there.
+To try a restore, start a second cluster with another --port and with --secret-key FOLDER/secret.key,
+where FOLDER is that of the first. Then run backup restore --from FOLDER/backups in the second.
 
 The command also takes the flags of serve, except those for the nodes' names, addresses,
 folders, membership, TLS and first key. For example, this allows warehouses in a bucket:

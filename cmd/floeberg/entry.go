@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"iter"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,28 +20,81 @@ type entryInfo struct {
 }
 
 func entryListCommand(connect connect, kind client.Kind) *cobra.Command {
-	return &cobra.Command{
-		Use:   "list NAMESPACE",
-		Short: fmt.Sprintf("List the %ss of a namespace", kind),
-		Args:  oneArg("a namespace"),
-		RunE: connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
-			namespace, err := nameArg(args[0])
-			if err != nil {
+	cmd := &cobra.Command{
+		Use:   "list [NAMESPACE]",
+		Short: fmt.Sprintf("List the %ss of a namespace, or of the whole warehouse", kind),
+		Args:  atMostOneArg,
+	}
+	recursive := cmd.Flags().BoolP("recursive", "r", false, "include the namespaces within NAMESPACE, at any depth")
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) (err error) {
+		var namespace client.Name
+		if len(args) > 0 {
+			if namespace, err = nameArg(args[0]); err != nil {
 				return err
 			}
-			list := []entryInfo{}
-			rows := [][]string{}
-			for name, err := range r.Entries(cmd.Context(), kind, namespace) {
-				if err != nil {
-					return err
-				}
-				namespace, last := name.Split()
-				list = append(list, entryInfo{Namespace: namespace, Name: last})
-				rows = append(rows, []string{name.String()})
-			}
-			return r.print(list, func(w io.Writer) error { return writeTable(w, []string{strings.ToUpper(string(kind))}, rows) })
-		}),
+		}
+		var names []client.Name
+		if len(args) > 0 && !*recursive {
+			names, err = allNames(r.Entries(cmd.Context(), kind, namespace))
+		} else {
+			names, err = r.entriesBelow(cmd.Context(), kind, namespace)
+		}
+		if err != nil {
+			return err
+		}
+		list := make([]entryInfo, len(names))
+		for i, name := range names {
+			list[i].Namespace, list[i].Name = name.Split()
+		}
+		rows := rowsOf(names, func(name *client.Name) []string { return []string{name.String()} })
+		return r.print(list, func(w io.Writer) error { return writeTable(w, []string{strings.ToUpper(string(kind))}, rows) })
+	})
+	return cmd
+}
+
+// allNames returns all names of a listing.
+func allNames(listing iter.Seq2[client.Name, error]) ([]client.Name, error) {
+	var names []client.Name
+	for name, err := range listing {
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
 	}
+	return names, nil
+}
+
+// entriesBelow returns the tables or views in a namespace and in all below it. If top is nil, it
+// lists the whole warehouse. It skips a listing that the caller has no right to, and prints a warning.
+func (r *remote) entriesBelow(ctx context.Context, kind client.Kind, top client.Name) ([]client.Name, error) {
+	var all []client.Name
+	var refused []string
+	for todo := []client.Name{top}; len(todo) > 0; {
+		namespace := todo[0]
+		children, err := allNames(r.Namespaces(ctx, namespace))
+		if len(namespace) == 0 && err != nil {
+			return nil, err
+		}
+		var entries []client.Name
+		var entriesErr error
+		if len(namespace) > 0 {
+			entries, entriesErr = allNames(r.Entries(ctx, kind, namespace))
+		}
+		for _, err := range []error{err, entriesErr} {
+			switch {
+			case client.IsForbidden(err):
+				refused = append(refused, namespace.String())
+			case client.IsNotFound(err) && len(namespace) > len(top): // dropped since it was listed
+			case err != nil:
+				return nil, err
+			}
+		}
+		all, todo = append(all, entries...), slices.Insert(todo[1:], 0, children...)
+	}
+	if refused = slices.Compact(refused); len(refused) > 0 {
+		fmt.Fprintf(r.err, "the list may be incomplete: you may not list everything in %s\n", printable(strings.Join(refused, ", ")))
+	}
+	return all, nil
 }
 
 func entryShowCommand[T any](

@@ -49,9 +49,9 @@ Each setting has one name in three forms:
 | key in the TOML file that ` + "`--config`" + ` or ` + "`FLOEBERG_CONFIG`" + ` names | ` + "`http.listen = \"10.0.0.1:8181\"`" + ` |
 
 Flags override the environment, which overrides the file. Lists are comma-separated in flags and variables, and TOML lists of strings
-in the file. Times are written like ` + "`90s` or `1h30m`" + `. An unknown name or an invalid value stops the start with one line.
+in the file. Durations are written like ` + "`90s`, `1h30m` or `7d`" + `, files and folders as paths or file URLs. An unknown name or an invalid value stops the start.
 
-` + "`floeberg config example` prints a file with all defaults, and `floeberg config check`" + ` checks settings without starting a node. A
+` + "`floeberg config example` prints a file with all defaults, and `floeberg config check`" + ` lists all problems without starting a node. A
 complete file is in [install.md](install.md#3-write-the-settings).
 
 Give all nodes the same values of these settings. ` + "`floeberg cluster status`" + ` and the nodes' logs name those that differ, except keys and
@@ -65,7 +65,7 @@ passwords:
 | ` + "`--gossip-key`, `--cluster-ca`" + ` | the nodes can't talk to each other |
 | ` + "`--auth`, `--tls-client-ca`" + `, section ` + "`oidc`" + ` | a client is accepted by one node and refused by another |
 | ` + "`--read-restrictions`" + ` | a node does not send the restrictions of policies to clients |
-| ` + "`--snapshot-store`, `--snapshot-key`" + ` and the other settings of snapshots | they change with the leader |
+| ` + "`--snapshot-store`, `--snapshot-key`" + ` and the other settings of backups | they change with the leader |
 
 `
 
@@ -106,7 +106,10 @@ const commandsIntro = `# Commands
 | 2 | invalid command line or settings |
 | 78 | invalid command line or settings of ` + "`serve`" + `: restarting the node does not help |
 
-Errors are one line. With ` + "`--output json`" + ` a command prints one JSON value on standard output and nothing else.
+Errors are one line. With ` + "`-o json`" + ` a command prints one JSON value on standard output and nothing else.
+
+A duration is written like ` + "`90d`, `1d12h` or `30s`" + `. A time is written with its zone (` + "`2026-01-31T12:00Z`" + `), as a date (` + "`2026-01-31`" + `,
+which means 00:00 UTC), or as an age (` + "`2d`" + `).
 
 Most commands call a running node over HTTP. They share these flags:
 

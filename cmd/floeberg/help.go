@@ -14,12 +14,16 @@ import (
 func completionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish",
-		Short: "Print the script that completes commands and flags in a shell",
-		Long: `Print the script that completes commands and flags in a shell. To load it in each new one:
+		Short: "Print the script that completes commands, flags and names in a shell",
+		Long: `Print the script that completes commands, flags and names in a shell. To load it in each new shell:
 
   echo 'source <(floeberg completion bash)' >> ~/.bashrc
   echo 'source <(floeberg completion zsh)' >> ~/.zshrc     # after compinit
-  floeberg completion fish > ~/.config/fish/completions/floeberg.fish`,
+  floeberg completion fish > ~/.config/fish/completions/floeberg.fish
+
+Bash needs the package bash-completion. Names of tables, nodes and keys come from the cluster
+in $FLOEBERG_ADDR or --addr, if a node answers within a second. A name that needs quotes is not
+completed.`,
 		Args:      oneArg("a shell"),
 		ValidArgs: []string{"bash", "zsh", "fish"},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -51,7 +55,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
 		switch f := invalid.GetFlag(); f.Value.(type) {
-		case *durationValue, *momentValue: // their errors already quote the value
+		case *durationValue, *lifetimeValue, *momentValue: // their errors already quote the value
 			return &usageError{fmt.Errorf("--%s: %w", f.Name, invalid.Unwrap())}
 		}
 	}

@@ -36,7 +36,7 @@ func keyCreateCommand(connect connect) *cobra.Command {
 	flags.SortFlags = false
 	groups := flags.StringSlice("group", nil, "groups that determine its rights, comma-separated")
 	tenant := flags.String("tenant", "", "tenant that the key belongs to (default none)")
-	expires := durationFlag(flags, "expires", 0, "lifetime, such as 90d (default unlimited)")
+	expires := expiresFlag(flags, "lifetime such as 90d, or the date or time at which the key ends (default never)")
 	force := flags.Bool("force", false, "accept groups whose names look misspelled")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if len(*groups) == 0 {
@@ -70,7 +70,7 @@ of --overlap, so that clients can switch. Revoke a leaked key instead.`,
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	overlap := durationFlag(flags, "overlap", 24*time.Hour, "how long the old key stays valid; 0s ends it immediately")
-	expires := durationFlag(flags, "expires", 0, "lifetime of the new key (default that of the old one)")
+	expires := expiresFlag(flags, "lifetime of the new key, or the date or time at which it ends (default the old key's lifetime)")
 	force := flags.Bool("force", false, "rotate even if this shortens the time for which an admin has a key")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if err := refuseSecret(args[0]); err != nil {

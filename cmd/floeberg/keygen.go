@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/ops/backup"
 )
@@ -21,19 +22,15 @@ type keygen struct {
 	create  func() (key, id string, err error)
 }
 
-func keygenCommand(connect connect, k keygen) *cobra.Command {
+func keygenCommand(k keygen) *cobra.Command {
 	cmd := &cobra.Command{Use: "keygen --out FILE", Short: k.short, Long: k.long, Args: noArgs}
 	hideFlags(cmd, "addr", "key", "timeout", "warehouse")
 	out := cmd.Flags().String("out", "", "file to create, with mode 0600; an existing file is not overwritten")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+	runLocally(cmd, func(_ *cobra.Command, p *printer, _ []string) error {
 		if *out == "" {
 			return &usageError{errors.New("--out is required: the file for the key")}
 		}
-		r, err := connect(cmd) // no node is called; this reads --output
-		if err != nil {
-			return err
-		}
-		defer r.Close()
+		*out = usertext.Path(*out)
 		key, id, err := k.create()
 		if err != nil {
 			return err
@@ -43,30 +40,30 @@ func keygenCommand(connect connect, k keygen) *cobra.Command {
 		} else if err != nil {
 			return err
 		}
-		return r.print(map[string]string{"file": *out, k.idField: id}, func(w io.Writer) error {
+		return p.print(map[string]string{"file": *out, k.idField: id}, func(w io.Writer) error {
 			return writeFields(w, []field{{"file", *out}, {k.idField, id}})
 		})
-	}
+	})
 	return cmd
 }
 
-func backupKeygenCommand(connect connect) *cobra.Command {
-	return keygenCommand(connect, keygen{
-		short: "Create a key that encrypts snapshots, for --snapshot-key",
-		long: `Create a key that encrypts snapshots, in the format of age-keygen. The nodes need the file
-to read back the snapshots that they write, and a restore needs it too: keep a copy apart
-from the snapshots. A node that should write but not read snapshots gets a file with only
-the recipient, the line that begins with age1.`,
+func backupKeygenCommand() *cobra.Command {
+	return keygenCommand(keygen{
+		short: "Create a backup key, for --snapshot-key",
+		long: `Create a backup key, which encrypts backups, in the format of age-keygen. The nodes need the
+file to check the backups that they write. A restore needs it too, so keep a copy apart from
+the backups. To let a node write backups but not read them, give it a file with only the
+public key (the recipient), which begins with age1.`,
 		idField: "recipient", create: backup.NewKey,
 	})
 }
 
-func secretKeygenCommand(connect connect) *cobra.Command {
-	return keygenCommand(connect, keygen{
-		short: "Create a cluster key, for --secret-key",
-		long: `Create a cluster key, 32 random bytes in base64. All nodes need the same key, and so does
-the restore of a backup: keep a copy apart from the nodes and the backups. Without the key
-the secrets are lost.`,
+func secretKeygenCommand() *cobra.Command {
+	return keygenCommand(keygen{
+		short: "Create a secret key, for --secret-key",
+		long: `Create a secret key, 32 random bytes in base64. All nodes need the same key, and so does
+the restore of a backup: keep a copy apart from the nodes and the backups. Without the key,
+the stored secrets can't be decrypted.`,
 		idField: "name", create: func() (key, name string, err error) {
 			key, name = secret.NewKey()
 			return key, name, nil

@@ -13,8 +13,8 @@ const logLevelPath = clusterPath + "/log-level"
 
 func logLevelCommand() *cobra.Command {
 	cmd, connect := remoteCommand("log-level [LEVEL]", "Show or change the log level of running nodes",
-		`LEVEL is debug, info, warn or error. It lasts until a node restarts or gets SIGHUP, which
-apply --log-level again. Without LEVEL the command shows the level of each node.`)
+		`LEVEL is debug, info, warn or error. A node returns to its --log-level when it restarts or
+gets SIGHUP. Without LEVEL, the command shows the level of each node.`)
 	cmd.Args = atMostOneArg
 	nodes := cmd.Flags().StringArray("node", nil, "id of a node to change; repeat the flag for more (default all nodes)")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
@@ -24,7 +24,7 @@ apply --log-level again. Without LEVEL the command shows the level of each node.
 		case len(args) == 1:
 			err = r.Post(cmd.Context(), logLevelPath, management.LogLevelChange{Level: args[0], Nodes: *nodes}, &state)
 		case len(*nodes) > 0:
-			err = &usageError{errors.New("--node: name a level for these nodes too")}
+			err = &usageError{errors.New("--node needs a level: add debug, info, warn or error")}
 		default:
 			err = r.Get(cmd.Context(), logLevelPath, nil, &state)
 		}

@@ -17,7 +17,7 @@ func TestLogLevelCommand(t *testing.T) {
 		{"log-level --output json", `"level": "debug"`, "", exitDone},
 		{"log-level loud", "", "expected debug, info, warn or error", exitFailed},
 		{"log-level warn --node n2", "", "n2 is not a member of this cluster", exitFailed},
-		{"log-level --node n1", "", "name a level", exitUsage},
+		{"log-level --node n1", "", "needs a level", exitUsage},
 		{"log-level warn", "NODE  LEVEL  ERROR\nn1    warn   -\n", "", exitDone},
 	} {
 		code, stdout, stderr := n.command(t, strings.Fields(tc.args)...)

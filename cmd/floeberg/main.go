@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/config"
 )
 
@@ -39,7 +40,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		return exitDone
 	}
-	fmt.Fprintln(stderr, "floeberg: "+strings.ReplaceAll(err.Error(), "\n", "; "))
+	fmt.Fprintln(stderr, "floeberg: "+strings.ReplaceAll(withLookalike(err.Error(), args), "\n", "; "))
 	var usage *usageError
 	var problem *config.Problem
 	switch {
@@ -51,10 +52,33 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return exitUsage
 }
 
+// withLookalike adds a likely cause to an error: a pasted character that only looks like ASCII.
+func withLookalike(message string, args []string) string {
+	for i, arg := range args {
+		if err := usertext.Lookalike(arg); err != nil && !strings.Contains(message, err.Error()) {
+			return fmt.Sprintf("%s; argument %d %v", message, i+1, err) // the argument may be a secret
+		}
+	}
+	return message
+}
+
+const rootHelp = `floeberg is a highly available Apache Iceberg REST catalog.
+
+To try it, start a temporary cluster on this machine. It prints its addresses and a key:
+
+  floeberg dev
+
+To work with a running cluster, set the address of a node and an API key:
+
+  export ` + addrEnv + `=` + defaultAddr + ` ` + keyEnv + `=fb_…
+  floeberg cluster status
+  floeberg table list`
+
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:               "floeberg",
 		Short:             "A highly available Apache Iceberg REST catalog",
+		Long:              rootHelp,
 		Version:           programVersion(),
 		SilenceErrors:     true,
 		SilenceUsage:      true,
@@ -63,13 +87,23 @@ func rootCommand() *cobra.Command {
 		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetFlagErrorFunc(flagError)
-	root.AddCommand(
-		serveCommand(), devCommand(), clusterCommand(), configCommand(), namespaceCommand(), tableCommand(), viewCommand(), importCommand(),
-		warehouseCommand(), keyCommand(), policyCommand(), taskCommand(), auditCommand(), backupCommand(), secretCommand(), certCommand(), benchCommand(), debugCommand(),
-		logLevelCommand(),
-		openapiCommand(), completionCommand(), versionCommand(),
-	)
+	addGroup(root, "Run nodes", devCommand(), serveCommand(), configCommand(), certCommand())
+	addGroup(root, "Work with the catalog", searchCommand(), namespaceCommand(), tableCommand(), viewCommand(), warehouseCommand(), importCommand())
+	addGroup(root, "Control access", keyCommand(), policyCommand(), auditCommand(), secretCommand())
+	addGroup(root, "Operate a cluster", clusterCommand(), backupCommand(), taskCommand(), logLevelCommand(), debugCommand(), benchCommand())
+	root.SetHelpCommandGroupID(addGroup(root, "Other commands", openapiCommand(), completionCommand(), versionCommand()))
+	addCompletions(root)
 	return root
+}
+
+// addGroup adds commands that the help lists below a title, and returns the id of the group.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) string {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+	}
+	root.AddCommand(commands...)
+	return title
 }
 
 // usageError is an invalid command line.

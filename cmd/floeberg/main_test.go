@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/floeberg/floeberg/internal/config"
 )
@@ -151,6 +153,38 @@ func TestHelpIsNoError(t *testing.T) {
 	}
 }
 
+func TestHelpHasGroupsAndAFirstStep(t *testing.T) {
+	t.Parallel()
+	_, help, _ := command(t, "--help")
+	intro, groups, _ := strings.Cut(help, "Usage:")
+	if !strings.Contains(intro, "\n  floeberg dev\n") || !strings.Contains(groups, "\nControl access:\n  audit ") {
+		t.Errorf("the help lacks a first step or a group:\n%s", help)
+	}
+	if strings.Contains(groups, "Additional Commands") {
+		t.Errorf("a command is in no group:\n%s", groups)
+	}
+}
+
+// eachFlag calls visit for the flags that a command defines, and for those of all commands below it.
+func eachFlag(cmd *cobra.Command, visit func(*cobra.Command, *pflag.Flag)) {
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { visit(cmd, f) })
+	for _, sub := range cmd.Commands() {
+		eachFlag(sub, visit)
+	}
+}
+
+func TestOutputHasAShorthand(t *testing.T) {
+	t.Parallel()
+	eachFlag(rootCommand(), func(cmd *cobra.Command, f *pflag.Flag) {
+		if (f.Name == "output") != (f.Shorthand == "o") {
+			t.Errorf("%s: --%s has the shorthand %q", cmd.CommandPath(), f.Name, f.Shorthand)
+		}
+	})
+	if code, stdout, _ := command(t, "version", "-o", "json"); code != exitDone || !json.Valid([]byte(stdout)) {
+		t.Errorf("exit code %d, %q", code, stdout)
+	}
+}
+
 func TestOpenAPI(t *testing.T) {
 	t.Parallel()
 	code, text, stderr := command(t, "openapi")
@@ -208,20 +242,5 @@ func TestSharedFlags(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "key")
 	if code, _, stderr := command(t, "secret", "keygen", "--out", file, "--addr", "x", "--key", "y", "--timeout", "3s", "--warehouse", "w"); code != exitDone {
 		t.Errorf("exit code %d: %s", code, stderr)
-	}
-}
-
-func TestCompletion(t *testing.T) {
-	t.Parallel()
-	for _, shell := range []string{"bash", "zsh", "fish"} {
-		// The script calls the program for what can follow.
-		if code, script, stderr := command(t, "completion", shell); code != exitDone || !strings.Contains(script, "__complete") {
-			t.Errorf("%s: exit code %d, %s", shell, code, stderr)
-		}
-	}
-	for typed, want := range map[string]string{"cluster st": "status\t", "serve --http-l": "--http-listen\t", "completion z": "zsh\n"} {
-		if _, choices, _ := command(t, append([]string{"__complete"}, strings.Fields(typed)...)...); !strings.HasPrefix(choices, want) {
-			t.Errorf("%s: %q", typed, choices)
-		}
 	}
 }

@@ -15,7 +15,8 @@ func openapiCommand() *cobra.Command {
 		Short: "Print the OpenAPI description of all endpoints outside the Iceberg protocol",
 		Args:  noArgs,
 	}
-	format := cmd.Flags().String("output", outputYAML, "yaml or json")
+	format := cmd.Flags().StringP("output", "o", outputYAML, "yaml or json")
+	completeFlag(cmd, "output", fixed(outputYAML, outputJSON))
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch *format {
 		case outputYAML:

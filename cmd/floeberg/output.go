@@ -10,6 +10,7 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -21,6 +22,9 @@ const (
 	outputJSON  = "json"
 	outputYAML  = "yaml"
 )
+
+// formatsAnnotation is the key below which --output has its formats, for completion.
+const formatsAnnotation = "formats"
 
 // printer writes the results of a command.
 type printer struct {
@@ -36,13 +40,14 @@ func (p *printer) print(value any, asText func(io.Writer) error) error {
 	return asText(p.out)
 }
 
-// outputFlag adds --output for table, JSON and more formats. The returned function checks its
+// outputFlag adds --output and -o for table, JSON and more formats. The returned function checks its
 // value.
 func outputFlag(flags *pflag.FlagSet, more ...string) func(cmd *cobra.Command) (*printer, error) {
 	formats := append([]string{outputTable, outputJSON}, more...)
 	last := len(formats) - 1
 	expected := strings.Join(formats[:last], ", ") + " or " + formats[last]
-	format := flags.String("output", outputTable, expected)
+	format := flags.StringP("output", "o", outputTable, expected)
+	flags.Lookup("output").Annotations = map[string][]string{formatsAnnotation: formats}
 	return func(cmd *cobra.Command) (*printer, error) {
 		if !slices.Contains(formats, *format) {
 			return nil, &usageError{fmt.Errorf("--output: expected %s, not %q", expected, *format)}
@@ -131,10 +136,11 @@ func writeSection(w io.Writer, header []string, rows [][]string) error {
 	return writeTable(w, header, rows)
 }
 
-// printable replaces control characters, which could break the layout or control the terminal.
+// printable replaces control characters, which could break the layout, reverse the text or control
+// the terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
-		if r < ' ' || r >= 0x7F && r < 0xA0 {
+		if unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
 			return ' '
 		}
 		return r

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // The defaults of --addr and --key.
@@ -52,7 +55,7 @@ func connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run
 }
 
 // ofWarehouse has the groups that use --warehouse. The others accept it, but don't show it.
-var ofWarehouse = []string{"namespace", "table", "view", "import", "policy", "audit", "bench"}
+var ofWarehouse = []string{"namespace", "table", "view", "search", "import", "policy", "audit", "bench"}
 
 // remoteCommand returns a group of commands that call a node. They print tables, JSON and the
 // other formats.
@@ -66,39 +69,63 @@ func remoteCommand(use, short, long string, formats ...string) (*cobra.Command, 
 	}
 	flags := cmd.PersistentFlags()
 	flags.SortFlags = false
-	addr := flags.String("addr", "", "nodes to call, comma-separated; if one fails, the next is tried (default $"+addrEnv+", else "+defaultAddr+")")
-	key := flags.String("key", "", "API key (default $"+keyEnv+")")
-	warehouse := flags.String("warehouse", "", "name of the warehouse (default the server's)")
+	flags.String("addr", "", "nodes to call, comma-separated; if one fails, the next is tried (default $"+addrEnv+", else "+defaultAddr+")")
+	flags.String("key", "", "API key (default $"+keyEnv+")")
+	flags.String("warehouse", "", "name of the warehouse (default the cluster's default warehouse)")
 	flags.Lookup("warehouse").Hidden = !slices.Contains(ofWarehouse, cmd.Name())
-	timeout := durationFlag(flags, "timeout", 45*time.Second, "time limit for a request, with all its attempts")
+	durationFlag(flags, "timeout", 45*time.Second, "time limit for a request, with all its attempts")
 	output := outputFlag(flags, formats...)
 	return cmd, func(cmd *cobra.Command) (*remote, error) {
 		out, err := output(cmd)
 		if err != nil {
 			return nil, err
 		}
-		if *timeout <= 0 {
-			return nil, &usageError{fmt.Errorf("--timeout: expected a duration such as 45s, not %s", *timeout)}
-		}
-		source, addresses := "--addr", *addr
-		if addresses == "" {
-			source, addresses = addrEnv, os.Getenv(addrEnv)
-		}
-		if addresses == "" {
-			addresses = defaultAddr
-		}
-		secret := *key
-		if secret == "" {
-			secret = os.Getenv(keyEnv)
-		}
-		c, err := client.New(client.Options{
-			Addresses: strings.Split(addresses, ","), Key: strings.TrimSpace(secret), Warehouse: *warehouse, Timeout: *timeout,
-		})
+		c, err := newClient(cmd)
 		if err != nil {
-			return nil, &usageError{fmt.Errorf("%s: %w", source, err)}
+			return nil, err
 		}
 		return &remote{c, out}, nil
 	}
+}
+
+// newClient returns a client for the connection flags of a command below a remoteCommand.
+func newClient(cmd *cobra.Command) (*client.Client, error) {
+	timeout := timeoutOf(cmd)
+	if timeout <= 0 {
+		return nil, &usageError{fmt.Errorf("--timeout: expected a duration such as 45s, not %s", timeout)}
+	}
+	addrSource, addresses := flagOrEnv(cmd, "addr", addrEnv)
+	if err := usertext.Lookalike(strings.TrimSpace(addresses)); err != nil {
+		return nil, &usageError{fmt.Errorf("%s %w", addrSource, err)}
+	}
+	keySource, key := flagOrEnv(cmd, "key", keyEnv)
+	if err := usertext.Lookalike(strings.TrimSpace(key)); err != nil {
+		return nil, &usageError{fmt.Errorf("%s %w", keySource, err)}
+	}
+	c, err := client.New(client.Options{
+		Addresses: strings.Split(cmp.Or(addresses, defaultAddr), ","), Key: strings.TrimSpace(key),
+		Warehouse: cmd.Flag("warehouse").Value.String(), Timeout: timeout,
+	})
+	if err != nil {
+		return nil, &usageError{fmt.Errorf("%s: %w", addrSource, err)}
+	}
+	return c, nil
+}
+
+// flagOrEnv returns the value of a flag, or of a variable if the flag is empty, and the name of that source.
+func flagOrEnv(cmd *cobra.Command, flag, variable string) (source, value string) {
+	if value := cmd.Flag(flag).Value.String(); value != "" {
+		return "--" + flag, value
+	}
+	return variable, os.Getenv(variable)
+}
+
+// timeoutOf returns the value of --timeout, or 0 if the command only accepts the flag.
+func timeoutOf(cmd *cobra.Command) time.Duration {
+	if timeout, ok := cmd.Flag("timeout").Value.(*durationValue); ok {
+		return time.Duration(*timeout)
+	}
+	return 0
 }
 
 // defaultTimeout sets --timeout, unless the user did. Call it before connecting.
@@ -140,12 +167,16 @@ func postAndPrint[T any](cmd *cobra.Command, r *remote, path string, body any, a
 // getPages requests all pages of a listing. The function items returns the items of a page
 // and the token of the next one.
 func getPages[P, T any](cmd *cobra.Command, r *remote, path string, query url.Values, items func(*P) ([]T, string)) ([]T, error) {
+	return allItems(cmd.Context(), r.Client, path, query, items)
+}
+
+func allItems[P, T any](ctx context.Context, c *client.Client, path string, query url.Values, items func(*P) ([]T, string)) ([]T, error) {
 	all := []T{}
 	next := func(page *P) string {
 		_, token := items(page)
 		return token
 	}
-	for page, err := range client.Pages(cmd.Context(), r.Client, path, query, next) {
+	for page, err := range client.Pages(ctx, c, path, query, next) {
 		if err != nil {
 			return nil, err
 		}

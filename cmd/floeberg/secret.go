@@ -14,16 +14,16 @@ import (
 const secretsPath = "/management/v1/secrets"
 
 func secretCommand() *cobra.Command {
-	cmd, connect := remoteCommand("secret", "Create, show and rotate the keys that encrypt secrets in the state",
-		`The cluster encrypts the secrets in its state with data keys, which are also part of the
-state. The cluster key encrypts the data keys. It is not part of the state: each node gets
-it by --secret-key. Commands show the names of keys, never the keys.
+	cmd, connect := remoteCommand("secret", "Create, show and rotate the keys that encrypt stored secrets",
+		`The cluster encrypts stored secrets, such as the credentials of warehouses, with data keys. It
+stores the data keys too, encrypted with the secret key. The secret key is not stored: each
+node gets it by --secret-key. Commands show the names of keys, never the keys.
 
   floeberg secret keygen --out /etc/floeberg/secret.key
   floeberg serve … --secret-key file:///etc/floeberg/secret.key
   floeberg secret status
   floeberg secret rotate`)
-	cmd.AddCommand(secretStatusCommand(connect), secretRotateCommand(connect), secretKeygenCommand(connect))
+	cmd.AddCommand(secretStatusCommand(connect), secretRotateCommand(connect), secretKeygenCommand())
 	return cmd
 }
 
@@ -39,10 +39,10 @@ func secretStatusCommand(connect connect) *cobra.Command {
 }
 
 func writeSecretStatus(w io.Writer, s *management.SecretStatus) error {
-	err := writeTable(w, []string{"DATA KEY", "USE", "SECRETS", "CLUSTER KEY", "CREATED"}, rowsOf(s.DataKeys, func(k *management.DataKey) []string {
+	err := writeTable(w, []string{"DATA KEY", "USE", "SECRETS", "SECRET KEY", "CREATED"}, rowsOf(s.DataKeys, func(k *management.DataKey) []string {
 		use := "old"
 		if k.Seals {
-			use = "seals"
+			use = "current"
 		}
 		return []string{k.ID, use, strconv.Itoa(k.Secrets), k.ClusterKey, timeText(k.CreatedAt)}
 	}))
@@ -50,7 +50,7 @@ func writeSecretStatus(w io.Writer, s *management.SecretStatus) error {
 		return err
 	}
 	fmt.Fprintln(w)
-	return writeTable(w, []string{"NODE", "CLUSTER KEY", "PREVIOUS", "OPEN", "PROBLEM"}, rowsOf(s.Nodes, func(n *management.NodeSecretKeys) []string {
+	return writeTable(w, []string{"NODE", "SECRET KEY", "PREVIOUS", "DECRYPTS", "PROBLEM"}, rowsOf(s.Nodes, func(n *management.NodeSecretKeys) []string {
 		return []string{
 			n.Node, orDash(text(n.ClusterKey)), orDash(strings.Join(n.Previous, " ")),
 			fmt.Sprintf("%d of %d", n.Open, n.Open+n.Closed), orDash(text(n.Problem)),
@@ -62,12 +62,13 @@ func secretRotateCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Encrypt all secrets again with a new data key",
-		Long: `Encrypt all secrets again with a new data key, which is encrypted by the cluster key of
-the called node, and delete the data keys that are no longer used. To change the cluster
-key, set the new one as --secret-key and the old one as --secret-key-previous on every
-node, rotate, and remove the old one.
+		Long: `Encrypt all secrets again with a new data key, and delete the data keys that are no longer
+used. The secret key of the called node encrypts the new data key.
 
-The command is refused if a node does not have the cluster key or does not answer, or if
+To change the secret key, give every node the new one as --secret-key and the old one as
+--secret-key-previous. Then rotate, and remove the old one.
+
+The command is refused if a node does not have the secret key or does not answer, or if
 some secrets can't be decrypted. An interrupted rotation continues by itself.`,
 		Args: noArgs,
 	}
@@ -79,8 +80,8 @@ some secrets can't be decrypted. An interrupted rotation continues by itself.`,
 		}
 		return postAndPrint(cmd, r, path, nil, func(w io.Writer, out *management.SecretRotation) error {
 			return writeFields(w, []field{
-				{"data key", out.DataKey}, {"cluster key", out.ClusterKey}, {"secrets", strconv.Itoa(out.Secrets)},
-				{"left", strconv.Itoa(out.Left)}, {"forgotten", orDash(strings.Join(out.Forgotten, " "))},
+				{"data key", out.DataKey}, {"secret key", out.ClusterKey}, {"secrets", strconv.Itoa(out.Secrets)},
+				{"not decrypted", strconv.Itoa(out.Left)}, {"deleted data keys", orDash(strings.Join(out.Forgotten, " "))},
 			})
 		})
 	})

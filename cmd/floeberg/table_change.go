@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // registerTimeout allows the node to read a large metadata file.
@@ -24,7 +25,7 @@ func tableRegisterCommand(connect connect) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := r.Register(cmd.Context(), client.KindTable, name, args[1], *overwrite); err != nil {
+		if err := r.Register(cmd.Context(), client.KindTable, name, usertext.LocalLocation(args[1]), *overwrite); err != nil {
 			return err
 		}
 		table, err := r.Table(cmd.Context(), name)

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 func tableFoldersCommand(connect connect) *cobra.Command {
@@ -15,11 +16,11 @@ func tableFoldersCommand(connect connect) *cobra.Command {
 		Use:   "folders NAMESPACE.TABLE",
 		Short: "List the folders in which a table has files, or release an earlier one",
 		Long: `List the folders in which a table has files: its location, the paths in its properties,
-and those that it had before. Release an earlier folder when the table needs no file in it
-any more. The files stay, and any other table may then take the folder and read them.`,
+and its earlier locations and paths. Release an earlier folder when the table no longer needs
+any file in it. The files stay, and another table may then use the folder and read them.`,
 		Args: oneArg("a table"),
 	}
-	release := cmd.Flags().String("release", "", "an earlier folder that the table gives up")
+	release := cmd.Flags().String("release", "", "release this earlier folder")
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		name, err := entryArg(args[0])
@@ -32,10 +33,10 @@ any more. The files stay, and any other table may then take the folder and read 
 		}
 		path += "/folders"
 		if cmd.Flags().Changed("release") {
-			if err := confirm(fmt.Sprintf("Release %s? The catalog then gives the clients of %s no access to the files there.", *release, name)); err != nil {
+			if err := confirm(fmt.Sprintf("Release %s? Clients of %s then lose access to the files in it.", *release, name)); err != nil {
 				return err
 			}
-			if err := r.Delete(cmd.Context(), path+"?"+url.Values{"location": {*release}}.Encode()); err != nil {
+			if err := r.Delete(cmd.Context(), path+"?"+url.Values{"location": {usertext.LocalLocation(*release)}}.Encode()); err != nil {
 				return err
 			}
 		}

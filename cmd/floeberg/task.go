@@ -15,7 +15,7 @@ import (
 const tasksPath = "/management/v1/tasks"
 
 func taskCommand() *cobra.Command {
-	cmd, connect := remoteCommand("task", "List, show and cancel background jobs", "")
+	cmd, connect := remoteCommand("task", "List, show and cancel tasks, the background work of the catalog", "")
 	cmd.AddCommand(taskListCommand(connect), taskShowCommand(connect), taskCancelCommand(connect))
 	return cmd
 }
@@ -23,10 +23,11 @@ func taskCommand() *cobra.Command {
 func taskListCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List background jobs, the oldest first; ended jobs stay listed for seven days",
+		Short: "List tasks, the oldest first; ended tasks stay listed for seven days",
 		Args:  noArgs,
 	}
-	status := cmd.Flags().String("status", "", "only jobs with this status: waiting, running, done or cancelled")
+	status := cmd.Flags().String("status", "", "only tasks with this status: waiting, running, done or cancelled")
+	completeFlag(cmd, "status", fixed("waiting", "running", "done", "cancelled"))
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 		query := url.Values{}
 		switch *status {
@@ -49,8 +50,8 @@ func taskListCommand(connect connect) *cobra.Command {
 func taskShowCommand(connect connect) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show ID",
-		Short: "Show a background job",
-		Args:  oneArg("a job's id"),
+		Short: "Show a task",
+		Args:  oneArg("a task's id"),
 		RunE: connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 			return getAndPrint(cmd, r, tasksPath+"/"+client.Segment(args[0]), writeTask)
 		}),
@@ -60,14 +61,14 @@ func taskShowCommand(connect connect) *cobra.Command {
 func taskCancelCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cancel ID",
-		Short: "Cancel a background job",
-		Long: `Cancel a background job. This undoes nothing: a cancelled purge leaves the remaining files,
-and no later job deletes them.`,
-		Args: oneArg("a job's id"),
+		Short: "Cancel a task",
+		Long: `Cancel a task. This undoes nothing: a cancelled purge leaves the remaining files,
+and no later task deletes them.`,
+		Args: oneArg("a task's id"),
 	}
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
-		if err := confirm(fmt.Sprintf("Cancel the job %s permanently?", args[0])); err != nil {
+		if err := confirm(fmt.Sprintf("Cancel the task %s permanently?", args[0])); err != nil {
 			return err
 		}
 		return postAndPrint(cmd, r, tasksPath+"/"+client.Segment(args[0])+"/cancel", nil, writeTask)
@@ -75,7 +76,7 @@ and no later job deletes them.`,
 	return cmd
 }
 
-// taskSubject returns the name of the job's table.
+// taskSubject returns the name of the task's table.
 func taskSubject(t *management.Task) string {
 	return client.Name(append(append([]string{}, t.Namespace...), t.Name)).String()
 }

@@ -267,6 +267,7 @@ func TestOutputAsJSON(t *testing.T) {
 	for _, args := range [][]string{
 		{"namespace", "list"}, {"namespace", "list", "--recursive"}, {"namespace", "list", "empty"}, {"namespace", "show", "sales"},
 		{"table", "list", `sales."eu.north"`}, {"table", "list", "empty"}, {"table", "show", `sales."eu.north".orders`},
+		{"table", "list"}, {"search", "order"}, {"search", "nothing"},
 		{"view", "list", "sales"}, {"view", "show", "sales.latest"}, {"warehouse", "list"}, {"warehouse", "show", "default"},
 	} {
 		code, stdout, stderr := n.command(t, append(args, "--output", "json")...)
@@ -367,7 +368,7 @@ func TestRemoteFailuresAreOneLine(t *testing.T) {
 		"no key":              {[]string{"namespace", "list", "--addr", n.url}, exitFailed, []string{"no key is given", "--key", keyEnv}},
 		"no floeberg":         {[]string{"namespace", "list", "--addr", n.url + "/ui", "--key", testKey}, exitFailed, []string{n.url + "/ui does not know", "--addr"}},
 		"an empty node":       {[]string{"cluster", "remove", "", "--yes"}, exitUsage, []string{"empty", "--help"}},
-		"an empty snapshot":   {[]string{"backup", "show", ""}, exitUsage, []string{"empty", "--help"}},
+		"an empty backup":     {[]string{"backup", "show", ""}, exitUsage, []string{"empty", "--help"}},
 		"an empty successor":  {[]string{"cluster", "transfer", ""}, exitUsage, []string{"empty", "--help"}},
 		"join no address":     {[]string{"cluster", "join", "10.0.0.1:8183,node"}, exitUsage, []string{`"node"`, "10.0.0.1:8183"}},
 		"unknown warehouse":   {[]string{"namespace", "list", "--addr", n.url, "--key", testKey, "--warehouse", "nowhere"}, exitFailed, []string{"nowhere"}},
@@ -387,6 +388,11 @@ func TestRemoteFailuresAreOneLine(t *testing.T) {
 		"verify too much":     {[]string{"table", "verify", "a.t", "--all"}, exitUsage, []string{"exactly one of"}},
 		"rebuild unasked":     {[]string{"table", "rebuild", "a.t"}, exitUsage, []string{"--yes"}},
 		"rebuild nothing":     {[]string{"table", "rebuild", "a.t", "--yes", "--addr", n.url, "--key", testKey}, exitFailed, []string{"a.t"}},
+		"search nothing":      {[]string{"search"}, exitUsage, []string{"a text to search for"}},
+		"search too few":      {[]string{"search", "x", "--limit", "-1"}, exitUsage, []string{"--limit"}},
+		"search nowhere":      {[]string{"search", "x", "--addr", n.url, "--key", testKey, "--warehouse", "nowhere"}, exitFailed, []string{"nowhere"}},
+		"a pasted key":        {[]string{"table", "list", "--addr", n.url, "--key", "“" + testKey + "”"}, exitUsage, []string{"--key has a curly quote"}},
+		"a pasted space":      {[]string{"table\u00a0list"}, exitUsage, []string{"argument 1 has a no-break space"}},
 		"an unknown command":  {[]string{"table", "melt"}, exitUsage, []string{"melt"}},
 	} {
 		t.Run(name, func(t *testing.T) {

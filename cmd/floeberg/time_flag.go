@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -35,6 +36,34 @@ func (v *durationValue) Set(text string) error {
 
 // Type implements pflag.Value.
 func (*durationValue) Type() string { return "duration" }
+
+// expiresFlag adds --expires, which takes a lifetime or the time at which it ends.
+func expiresFlag(flags *pflag.FlagSet, usage string) *time.Duration {
+	v := &lifetimeValue{}
+	flags.VarPF(v, "expires", "", usage).DefValue = ""
+	return (*time.Duration)(&v.durationValue)
+}
+
+type lifetimeValue struct{ durationValue }
+
+// Set implements pflag.Value.
+func (v *lifetimeValue) Set(text string) error {
+	if v.durationValue.Set(text) == nil {
+		return nil
+	}
+	now := time.Now().Truncate(time.Second)
+	end, err := timetext.ParseMoment(text, now)
+	switch {
+	case err != nil:
+		return fmt.Errorf("expected a duration such as 90d, a date such as 2030-01-31, or a time such as 2030-01-31T12:00Z, not %q", text)
+	case !end.After(now):
+		return fmt.Errorf("expected a time in the future, not %q", text)
+	case end.After(now.AddDate(100, 0, 0)):
+		return fmt.Errorf("expected a time within 100 years, not %q", text)
+	}
+	v.durationValue = durationValue(end.Sub(now).Truncate(time.Second))
+	return nil
+}
 
 // momentFlag adds a flag for a time, a date or an age. The time is zero if the flag is missing or
 // empty, else in UTC.

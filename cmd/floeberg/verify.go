@@ -42,9 +42,9 @@ func tableVerifyCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify [NAMESPACE.TABLE]",
 		Short: "Compare tables with their metadata files",
-		Long: `Compare the catalog's metadata of one table, of all tables of a namespace or of the whole
-warehouse with the metadata files. The exit code is 1 if a table differs or its file
-can't be read. "table rebuild" replaces the catalog's metadata by the file's.`,
+		Long: `Compare the metadata in the catalog with the metadata files: for one table, a namespace or the
+whole warehouse. The exit code is 1 if a table differs or its file can't be read. To repair a
+table that differs, use "table rebuild".`,
 		Args: atMostOneArg,
 	}
 	in := cmd.Flags().String("namespace", "", "verify all tables of this namespace")
@@ -72,7 +72,7 @@ can't be read. "table rebuild" replaces the catalog's metadata by the file's.`,
 			if err != nil {
 				return err
 			}
-			names, err := tablesOf(cmd.Context(), r, namespace)
+			names, err := allNames(r.Entries(cmd.Context(), client.KindTable, namespace))
 			if err != nil {
 				return err
 			}
@@ -168,22 +168,11 @@ func allTables(ctx context.Context, r *remote) ([]client.Name, error) {
 		if err != nil {
 			return nil, err
 		}
-		tables, err := tablesOf(ctx, r, namespace)
+		tables, err := allNames(r.Entries(ctx, client.KindTable, namespace))
 		if err != nil && !client.IsNotFound(err) {
 			return nil, err
 		}
 		names = append(names, tables...)
-	}
-	return names, nil
-}
-
-func tablesOf(ctx context.Context, r *remote, namespace client.Name) ([]client.Name, error) {
-	var names []client.Name
-	for name, err := range r.Entries(ctx, client.KindTable, namespace) {
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, name)
 	}
 	return names, nil
 }
@@ -218,9 +207,9 @@ func newVerification(name client.Name) *verification {
 func tableRebuildCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rebuild NAMESPACE.TABLE",
-		Short: "Replace the catalog's metadata of a table by that of its metadata file",
-		Long: `Replace the catalog's metadata of a table by that of its metadata file, and show the
-previous differences.`,
+		Short: "Reload a table's metadata from its metadata file",
+		Long: `Reload a table's metadata from its metadata file, and show how the two differed. This
+replaces the metadata in the catalog.`,
 		Args: oneArg("a table"),
 	}
 	confirm := yesFlag(cmd)

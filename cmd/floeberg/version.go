@@ -72,7 +72,7 @@ func versionCommand() *cobra.Command {
 				{"command versions", fmt.Sprintf("%d to %d", info.OldestCommand, info.NewestCommand)},
 				{"data folder format", strconv.Itoa(info.Folder)},
 				{"state format", strconv.Itoa(info.State)},
-				{"snapshot format", strconv.Itoa(info.Snapshot)},
+				{"backup format", strconv.Itoa(info.Snapshot)},
 			})
 		})
 	})

@@ -1,0 +1,167 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+)
+
+const (
+	// completionTimeout is how long the shell waits for the nodes after Tab.
+	completionTimeout = time.Second
+	// nextNodeAfter is how long completion waits for a node before it also asks the next one.
+	nextNodeAfter = 200 * time.Millisecond
+)
+
+// choice is a word that the shell may offer.
+type choice struct {
+	word, description string
+	// partial is true if the user may want to continue the word, so no space follows it.
+	partial bool
+}
+
+// source returns the choices for the word that the user is typing. It may return others too.
+type source func(cmd *cobra.Command, typed string) []choice
+
+// argumentSources returns the sources of a command's arguments, by position.
+func argumentSources(path string) []source {
+	tables, views, namespaces := names(client.KindTable), names(client.KindView), names(client.KindNamespace)
+	switch path {
+	case "namespace list", "namespace show", "namespace create", "namespace drop", "table list", "view list":
+		return []source{namespaces}
+	case "table show", "table register", "table label", "table drop", "table verify", "table rebuild", "table reports", "table folders":
+		return []source{tables}
+	case "table rename":
+		return []source{tables, namespaces}
+	case "view show", "view label", "view drop":
+		return []source{views}
+	case "warehouse show", "warehouse update", "warehouse delete":
+		return []source{warehouses}
+	case "cluster remove", "cluster promote", "cluster demote", "cluster transfer":
+		return []source{nodes}
+	case "key rotate", "key revoke":
+		return []source{keyIDs}
+	case "backup show", "backup verify", "backup restore":
+		return []source{backupIDs}
+	case "task show", "task cancel":
+		return []source{taskIDs}
+	case "log-level":
+		return []source{fixed("debug", "info", "warn", "error")}
+	}
+	return nil
+}
+
+// flagSources has the sources of flags that mean the same in all commands that call a node.
+func flagSources() map[string]source {
+	return map[string]source{
+		"warehouse": warehouses, "namespace": names(client.KindNamespace), "node": nodes, "principal": principals,
+		"created-by": principals, "action": actions, "except-action": actions, "resource": resources,
+		"decision": fixed("allow", "deny"), "group": fixed("admin", "writer", "reader", "auditor"),
+		"delegation": fixed("vended-credentials", "remote-signing", "none"),
+	}
+}
+
+// addCompletions sets the completion of the arguments and flags of a command, and of all below it.
+func addCompletions(cmd *cobra.Command) {
+	for _, sub := range cmd.Commands() {
+		addCompletions(sub)
+	}
+	if cmd.ValidArgs == nil && !strings.Contains(cmd.Use, "FILE") { // shells complete files by default
+		cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+			if sources := argumentSources(strings.TrimPrefix(cmd.CommandPath(), "floeberg ")); len(args) < len(sources) {
+				return sources[len(args)].complete(cmd, args, typed)
+			}
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+	}
+	if f := cmd.Flag("output"); f != nil {
+		completeFlag(cmd, f.Name, fixed(f.Annotations[formatsAnnotation]...))
+	}
+	if cmd.Flag("addr") != nil {
+		for name, s := range flagSources() {
+			if f := cmd.Flag(name); f != nil && !f.Hidden {
+				completeFlag(cmd, name, s)
+			}
+		}
+	}
+}
+
+// completeFlag sets the completion of a flag, unless it already has one.
+func completeFlag(cmd *cobra.Command, name string, s source) {
+	if _, has := cmd.GetFlagCompletionFunc(name); !has {
+		cobra.CheckErr(cmd.RegisterFlagCompletionFunc(name, s.complete)) // fails only if the flag does not exist
+	}
+}
+
+// complete is a cobra.CompletionFunc.
+func (s source) complete(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+	var offered []string
+	directive := cobra.ShellCompDirectiveNoFileComp
+	for _, c := range s(cmd, typed) {
+		if !strings.HasPrefix(c.word, typed) || !isPlainWord(c.word) {
+			continue
+		}
+		if c.partial {
+			directive |= cobra.ShellCompDirectiveNoSpace
+		}
+		if c.description != "" {
+			c.word = cobra.CompletionWithDesc(c.word, printable(c.description))
+		}
+		offered = append(offered, c.word)
+	}
+	slices.Sort(offered)
+	return slices.Compact(offered), directive
+}
+
+// isPlainWord reports whether a word needs no quotes in a shell. Other users choose the names, and
+// bash inserts the common beginning of several choices unquoted and evaluates it at the next Tab.
+func isPlainWord(word string) bool {
+	return !strings.HasPrefix(word, "-") && !strings.ContainsFunc(word, func(r rune) bool {
+		return !unicode.In(r, unicode.Letter, unicode.Mark, unicode.Number) && !strings.ContainsRune("_-.:@+", r)
+	})
+}
+
+// askNodes returns the choices of the first node that answers in time, or none. Errors are not
+// shown: the command itself reports them.
+func askNodes(cmd *cobra.Command, ask func(context.Context, *client.Client) ([]choice, error)) []choice {
+	all, err := newClient(cmd)
+	if err != nil {
+		return nil
+	}
+	defer all.Close()
+	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
+	defer cancel()
+	var asking sync.WaitGroup
+	var first sync.Once
+	var answer []choice
+	each := all.Each()
+	for _, address := range all.Addresses() {
+		ended := make(chan struct{})
+		asking.Go(func() {
+			defer close(ended)
+			defer each[address].Close()
+			choices, err := ask(ctx, each[address])
+			// The other nodes would refuse a wrong key or name too.
+			if refusal := (*client.Error)(nil); err == nil || errors.As(err, &refusal) && refusal.Status < http.StatusTooManyRequests {
+				first.Do(func() { answer = choices })
+				cancel()
+			}
+		})
+		select {
+		case <-ended:
+		case <-ctx.Done():
+		case <-time.After(nextNodeAfter):
+		}
+	}
+	asking.Wait()
+	return answer
+}
