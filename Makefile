@@ -43,7 +43,7 @@ help: ## List the targets
 	@sed -nE 's/^([a-z-]+):.*## (.*)/\1\t\2/p' $(MAKEFILE_LIST) | expand -t 16
 
 .PHONY: run
-run: build ## Start three nodes on this machine to try things out; Ctrl-C stops them
+run: build ## Start three nodes on this machine to try things out; Ctrl-C deletes their tables
 	$(BIN) dev
 
 .PHONY: build
