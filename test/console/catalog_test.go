@@ -74,6 +74,8 @@ func TestConsoleWithManyTables(t *testing.T) {
 	b.follow("Sign out")
 	b.signIn(auditor)
 	b.wantFrame("otto\nauditor", "Audit\nKeys")
+	b.click("[name=changes]")
+	b.follow("Filter")
 	b.read("DropNamespace")
 	b.crawl("auditor")
 	b.followElement(".user")
