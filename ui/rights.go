@@ -14,7 +14,10 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-const accountPath = "/ui/account"
+const (
+	accountPath = "/ui/account"
+	whoamiAPI   = "/management/v1/whoami"
+)
 
 // rights is the API's answer about the user's rights at a place and above it.
 type rights struct {
@@ -38,7 +41,7 @@ func (r *request) rightsAt(at place) *rights {
 	}
 	asked := &rights{at: at}
 	query := url.Values{"warehouse": {at.warehouse}, "name": {strings.Join(at.name, serve.Separator)}}
-	asked.err = r.getLocal("/management/v1/whoami", query, &asked.caller)
+	asked.err = r.getLocal(whoamiAPI, query, &asked.caller)
 	r.rights = append(r.rights, asked)
 	return asked
 }

@@ -2,13 +2,11 @@ package ui
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
 
-	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/serve"
 )
 
@@ -128,11 +126,7 @@ func (c *console) check(w http.ResponseWriter, r *http.Request, key string) (sta
 	if err == nil {
 		ctx, cancel := context.WithTimeout(r.Context(), readTimeout)
 		defer cancel()
-		_, err = api.Warehouse(ctx)
-	}
-	var refusal *client.Error
-	if errors.As(err, &refusal) && (refusal.Status == http.StatusForbidden || refusal.Status == http.StatusNotFound) {
-		err = nil
+		err = api.Get(ctx, whoamiAPI, nil, nil)
 	}
 	return statusOf(err), err
 }

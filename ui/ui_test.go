@@ -31,8 +31,8 @@ type api struct {
 }
 
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	// The frame of each page reads from the node's own state, as does the sign-in.
-	if r.Header.Get("Floeberg-Consistency") != "stale" || r.URL.Path == "/v1/config" {
+	// The frame of each page reads from the node's own state, as does the sign-in, which has no query.
+	if r.Header.Get("Floeberg-Consistency") != "stale" || r.URL.RawQuery == "" {
 		a.asked = append(a.asked, r)
 	}
 	body, known := a.answers[r.Method+" "+r.URL.EscapedPath()]
