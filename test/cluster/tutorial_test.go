@@ -24,15 +24,21 @@ type block struct{ script, prints string }
 
 var fenced = regexp.MustCompile("(?ms)^```(sh|text)\n(.*?)^```$")
 
-// tutorial returns the blocks of docs/policy-tutorial.md.
-func tutorial(t *testing.T) []block {
+// manualPage returns the text of a page in docs.
+func manualPage(t *testing.T, name string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/policy-tutorial.md")
+	page, err := os.ReadFile(filepath.Join("../../docs", name))
 	if err != nil {
 		t.Fatal(err)
 	}
+	return string(page)
+}
+
+// blocksOf returns the blocks of a page.
+func blocksOf(t *testing.T, page string) []block {
+	t.Helper()
 	var blocks []block
-	for _, m := range fenced.FindAllStringSubmatch(string(page), -1) {
+	for _, m := range fenced.FindAllStringSubmatch(page, -1) {
 		switch {
 		case m[1] == "sh":
 			blocks = append(blocks, block{script: m[2]})
@@ -45,26 +51,32 @@ func tutorial(t *testing.T) []block {
 	return blocks
 }
 
-// TestTutorial runs the commands of docs/policy-tutorial.md in one shell and compares their output
-// with the page.
+// TestTutorial follows docs/policy-tutorial.md.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
+	blocks := blocksOf(t, manualPage(t, "policy-tutorial.md"))
+	for i, printed := range follow(t, start(t, cluster.Options{}).Nodes[0].URL, blocks) {
+		wantOutput(t, blocks[i], printed)
+	}
+}
+
+// follow runs the blocks of a page in one shell, and returns the output of each.
+func follow(t *testing.T, address string, blocks []block) []string {
+	t.Helper()
 	for _, tool := range []string{"jq", "curl"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Fatalf("the commands of the page use %s; install it: %v", tool, err)
 		}
 	}
-	c := start(t, cluster.Options{})
 	program, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := tutorial(t)
-	if len(blocks) < 8 || !strings.Contains(blocks[0].script, "FLOEBERG_KEY=…") {
+	if len(blocks) < 5 || !strings.Contains(blocks[0].script, "FLOEBERG_KEY=…") {
 		t.Fatalf("%d blocks; the first must set the address and the key:\n%s", len(blocks), blocks[0].script)
 	}
 	// The first block has the reader's own address and key.
-	script := fmt.Sprintf("set -eu\nexport FLOEBERG_ADDR=%s FLOEBERG_KEY=%s\n", c.Nodes[0].URL, cluster.Key)
+	script := fmt.Sprintf("set -eu\nexport FLOEBERG_ADDR=%s FLOEBERG_KEY=%s\n", address, cluster.Key)
 	const mark = "=== end of a block ==="
 	for _, b := range blocks[1:] {
 		script += b.script + "echo '" + mark + "'\n"
@@ -85,13 +97,17 @@ func TestTutorial(t *testing.T) {
 		t.Fatal(err)
 	}
 	printed := strings.Split(string(out), mark+"\n")
-	for i, b := range blocks[1:] {
-		if i >= len(printed)-1 {
-			t.Fatalf("%v:\n%s\noutput:\n%s", err, b.script, printed[len(printed)-1])
-		}
-		if diff := cmp.Diff(trimmed(b.prints), trimmed(printed[i])); diff != "" {
-			t.Errorf("the output differs (-page +run):\n%s\n%s", b.script, diff)
-		}
+	if len(printed) < len(blocks) {
+		t.Fatalf("%v:\n%s\noutput:\n%s", err, blocks[len(printed)].script, printed[len(printed)-1])
+	}
+	return append([]string{""}, printed[:len(blocks)-1]...)
+}
+
+// wantOutput compares the output of a block with the page.
+func wantOutput(t *testing.T, b block, printed string) {
+	t.Helper()
+	if diff := cmp.Diff(trimmed(b.prints), trimmed(printed)); diff != "" {
+		t.Errorf("the output differs (-page +run):\n%s\n%s", b.script, diff)
 	}
 }
 

@@ -34,12 +34,13 @@ type Proxy struct {
 	printed output.Buffer
 }
 
-// Start runs HAProxy in front of three nodes, given as host:port, until the test ends.
-func Start(t testing.TB, nodes [3]string) *Proxy {
+// Start runs HAProxy in front of three nodes, given as host:port, until the test ends. It adds
+// lines to the frontend of the configuration.
+func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
 	t.Helper()
 	program := program(t)
 	listen := port.Address(t)
-	config, err := configuration(listen, nodes)
+	config, err := configuration(listen, nodes, frontend)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +125,7 @@ func (p *Proxy) log(lines int) string {
 }
 
 // configuration returns the configuration from deploy/haproxy with these addresses.
-func configuration(listen string, nodes [3]string) (string, error) {
+func configuration(listen string, nodes [3]string, frontend []string) (string, error) {
 	root, err := cluster.ModuleRoot()
 	if err != nil {
 		return "", err
@@ -135,7 +136,7 @@ func configuration(listen string, nodes [3]string) (string, error) {
 	}
 	config := string(raw)
 	for _, r := range [][2]string{
-		{"bind *:8181\n", "bind " + listen + "\n"},
+		{"bind *:8181\n", "bind " + listen + "\n" + strings.Join(frontend, "\n") + "\n"},
 		{"server node1 10.0.0.1:8181\n", "server node1 " + nodes[0] + "\n"},
 		{"server node2 10.0.0.2:8181\n", "server node2 " + nodes[1] + "\n"},
 		{"server node3 10.0.0.3:8181\n", "server node3 " + nodes[2] + "\n"},
