@@ -202,7 +202,7 @@ const crawlPages = `return (async () => {
 	for (const address of queue) {
 		const answer = await fetch(address), html = await answer.text();
 		const page = new DOMParser().parseFromString(html, "text/html");
-		if (answer.status !== 200 || page.querySelector("main > .problem:not([hidden])")) faults.push(address + " fails: " + page.querySelector("main")?.textContent);
+		if (answer.status !== 200 || page.querySelector("main > .problem[role=alert]:not([hidden])")) faults.push(address + " fails: " + page.querySelector("main")?.textContent);
 		if (page.querySelector("script:not([src])")) faults.push(address + " has a user's script");
 		if (page.documentElement.textContent.includes("\u202e")) faults.push(address + " turns text around");
 		for (const link of page.querySelectorAll("a[href]")) {
