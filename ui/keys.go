@@ -60,7 +60,7 @@ func (c *console) newKey(r *request) (templ.Component, error) {
 	if !r.PostForm.Has("form") { // from a node of an older version
 		form, err = uuid.NewV7()
 	}
-	if err != nil || time.Since(time.Unix(form.Time().UnixTime())) > keyFormLifetime {
+	if usable := err == nil && time.Since(time.Unix(form.Time().UnixTime())) <= keyFormLifetime; !usable {
 		return newKeyForm(r, "This form has expired. If you have sent it before, the key may be in the list already. Otherwise send it again."), nil
 	}
 	body := management.CreateKey{Name: r.PostFormValue("name"), Groups: r.groups(), Force: r.PostFormValue("force") != ""}
