@@ -174,6 +174,9 @@ func toneOfStatus(status int) string {
 // decidedBy returns the address of a policy, such as cluster/admin or warehouse/lake/readers, in the
 // version that decided. The browser scrolls to its name.
 func decidedBy(a *management.AuditRecord, id string) string {
+	if !strings.Contains(id, "/") { // break-glass is in no set of policies
+		return policiesPath
+	}
 	scope, name, _ := strings.Cut(strings.TrimPrefix(id, "warehouse/"), "/")
 	version := ""
 	for part := range strings.FieldsSeq(a.PolicyVersion) {
