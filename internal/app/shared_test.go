@@ -20,12 +20,22 @@ func TestSettingsThatDiffer(t *testing.T) {
 		nodes[i].stop(t)
 		nodes[i] = startReady(t, nodes[i].dir, set)
 	}
-	status := func(i int) string { return nodes[i].must(t, 200, "GET", "/management/v1/cluster", "") }
+	// get waits for a good answer, because a busy machine can cause an election.
+	get := func(i int, path string) (answer string) {
+		t.Helper()
+		await.True(t, path+" to answer", func() bool {
+			var code int
+			code, answer = nodes[i].try(t, "GET", path, "")
+			return code == 200
+		})
+		return answer
+	}
+	status := func(i int) string { return get(i, "/management/v1/cluster") }
 	awaitAll := func(differ bool) {
 		t.Helper()
 		for i := range nodes {
 			await.True(t, fmt.Sprintf("%s to find differences: %v", nodes[i].dir, differ), func() bool {
-				return strings.Contains(nodes[i].must(t, 200, "GET", "/ready", ""), "settings differ") == differ && strings.Contains(status(i), " differs ") == differ
+				return strings.Contains(get(i, "/ready"), "settings differ") == differ && strings.Contains(status(i), " differs ") == differ
 			})
 		}
 	}
