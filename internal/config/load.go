@@ -229,7 +229,7 @@ func (l *loader) readEnviron(environ []string) {
 
 // nearest returns the setting with the most similar name, or none if no name is similar.
 func (l *loader) nearest(name string, spell func(Setting) string) (best []Setting) {
-	bestDistance := 4
+	bestDistance := min(len(strings.TrimPrefix(name, EnvPrefix))/3, 3) + 1 // three edits turn a short word into any other
 	for _, s := range l.settings {
 		if d := spelling.Distance(name, spell(s)); d < bestDistance {
 			best, bestDistance = []Setting{s}, d

@@ -84,10 +84,25 @@ func parseTOML(lines []string) (tree map[string]any, row int, err error) {
 	return nil, 0, err
 }
 
+const atTheTop = "at the top of the file (above the first section)"
+
 // refuseKey reports a key that is no setting, and suggests the intended setting.
 func (l *loader) refuseKey(path, key string) {
 	if err := usertext.Lookalike(key); err != nil {
 		l.refuse(problem(path, "the key %q %v", key, err), l.nearest(usertext.Plain(key), Setting.Key)...)
+		return
+	}
+	if sections[key] {
+		l.refuse(problem(path, "%s: is a section; write [%[1]s], with single brackets, and its settings below it", key))
+		return
+	}
+	if first, rest, _ := strings.Cut(settingName(key), "-"); first == "backup" || first == "backups" {
+		meant := slices.DeleteFunc(slices.Clone(l.settings), func(s Setting) bool { return s.Name != "snapshot-"+rest })
+		name := "the settings of backups begin with snapshot-; write them"
+		if len(meant) > 0 {
+			name = "write " + meant[0].Name
+		}
+		l.refuse(problem(path, "%s: unknown setting; %s %s", key, name, atTheTop), meant...)
 		return
 	}
 	meant := l.misplaced(key)
@@ -99,7 +114,7 @@ func (l *loader) refuseKey(path, key string) {
 	meant = append(meant, l.abbreviated(key)...)
 	places := make([]string, len(meant))
 	for i, s := range meant {
-		places[i] = s.Name + " at the top of the file (above the first section)"
+		places[i] = s.Name + " " + atTheTop
 		if section, name, found := strings.Cut(s.Key(), "."); found {
 			places[i] = fmt.Sprintf("%s below [%s]", name, section)
 		}

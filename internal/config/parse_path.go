@@ -74,7 +74,7 @@ func storeURL(value string) error {
 	// In a location, a percent sign stands for itself.
 	u, err := url.Parse(strings.ReplaceAll(value, "%", "%25"))
 	if err != nil || u.Scheme == "" {
-		return errors.New("expected an absolute path, file:///PATH, s3://BUCKET/PATH, gs://BUCKET/PATH or abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/PATH")
+		return errors.New("expected an absolute path, ./PATH, file:///PATH, s3://BUCKET/PATH, gs://BUCKET/PATH or abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/PATH")
 	}
 	switch scheme := strings.ToLower(u.Scheme); scheme {
 	case "file":

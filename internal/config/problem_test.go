@@ -46,10 +46,19 @@ func TestSettingInTheWrongSection(t *testing.T) {
 		"[nothing]\nhttp.listen = ':1'":    "write listen below [http]",
 		"listen = ':1'":                    "write listen below [http], listen below [cluster] or listen below [gossip]",
 		"[http]\nlistn = ':1'":             "unknown setting; did you mean http.listen?",
+		"foo = 1":                          "foo: unknown setting; remove the key",
+		"jion = 'a:1'":                     "did you mean join?",
+		"[[http]]\nlisten = ':1'":          "http: is a section; write [http], with single brackets",
+		"s3 = 'lake'":                      "s3: is a section; write [s3]",
+		"[backup]\nstore = '/b'":           "backup.store: unknown setting; write snapshot-store at the top of the file",
+		"[backups]\nkey = 'hush'":          "write snapshot-key at the top of the file",
+		"backup_max_age = '1d'":            "write snapshot-max-age at the top of the file",
+		"[backup]\nevery = '1h'":           "the settings of backups begin with snapshot-",
 		"[http]\ncolour-of-the-walls = ''": "unknown setting; remove the key",
 	} {
 		wantProblems(t, settingsFile(t, text), want)
 	}
+	wantProblems(t, config.Sources{Environ: []string{"FLOEBERG_FOO=1"}}, "unknown setting; unset the variable")
 }
 
 func TestAllProblemsAtOnce(t *testing.T) {
@@ -135,6 +144,7 @@ func TestPathsAndFileURLs(t *testing.T) {
 		t.Error(diff)
 	}
 	wantProblems(t, config.Sources{Flags: map[string]string{"secret-key": "/hush/in+base64="}}, "no such file")
+	wantProblems(t, config.Sources{Flags: map[string]string{"snapshot-store": "d1/backups"}}, "./PATH")
 	wantProblems(t, config.Sources{Flags: map[string]string{"data-dir": "file://var/lib"}}, "three slashes")
 	wantProblems(t, config.Sources{Flags: map[string]string{"warehouse": "s3://lake//w"}}, "doubled slash")
 }
