@@ -229,6 +229,9 @@ func (a *api) changePolicies(ctx context.Context, c *serve.Call, text string, ch
 	if err != nil {
 		return nil, err
 	}
+	if verdict.Refusal != nil {
+		return nil, verdict.Refusal
+	}
 	v, err := change()
 	if err != nil {
 		return nil, err

@@ -52,6 +52,7 @@ func (p *policy) check(scope string) PolicyErrors {
 	for _, uid := range entitiesIn(tree) {
 		if err := p.checkEntity(uid, scope); err != nil {
 			failAt(uid.String(), "%v", err)
+			out[len(out)-1].Written = writtenResource(uid)
 		}
 	}
 	for _, t := range typesIn(tree) {

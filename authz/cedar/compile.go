@@ -15,6 +15,7 @@ import (
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
 	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // DefaultText is the policies of a cluster whose operators have set none.
@@ -126,6 +127,9 @@ func Load(text, scope string) (*Set, error) {
 	}
 	var list cedargo.PolicyList
 	if err := list.UnmarshalCedar([]byte(text)); err != nil {
+		if pasted := findLookalike(text); pasted != nil {
+			return nil, PolicyErrors{pasted}
+		}
 		return nil, syntaxError(err)
 	}
 	s := &Set{scope: scope, policies: make([]*policy, len(list))}
@@ -288,6 +292,35 @@ func skipLength(text string) int {
 		}
 	}
 	return -1
+}
+
+// findLookalike returns an error about the first character that only looks like ASCII, or nil if
+// there is none. Comments and strings may have such characters.
+func findLookalike(text string) *PolicyError {
+	inStrings := false
+	for i := 0; i < len(text); {
+		switch skip := skipLength(text[i:]); {
+		case inStrings && text[i] == '\n':
+			return nil
+		case inStrings:
+		case skip < 0: // a curly quote may end any string of this line
+			i, inStrings = strings.LastIndexByte(text[:i], '\n')+1, true
+			continue
+		case skip > 0:
+			i += skip
+			continue
+		}
+		_, size := utf8.DecodeRuneInString(text[i:])
+		if size > 1 {
+			if err := usertext.Lookalike(text[i : i+size]); err != nil {
+				e := &PolicyError{Line: 1, Column: 1, Message: "syntax error: the text " + err.Error()}
+				e.advance(text[:i])
+				return e
+			}
+		}
+		i += size
+	}
+	return nil
 }
 
 // syntaxError turns an error of the library's parser into a PolicyErrors with the line.

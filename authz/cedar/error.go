@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/floeberg/floeberg/authz"
 )
 
 // ErrInvalid is returned when a text is not a valid set of policies. The error is a
@@ -20,6 +22,9 @@ type PolicyError struct {
 	Line, Column int
 	// Message describes the error and how to fix it.
 	Message string
+	// Written has the names in a refused id of a namespace, table or view, to look for the intended
+	// one. Its kind is "" for other errors.
+	Written authz.Resource
 	// wrong is the part of the policy that causes the error, or "".
 	wrong string
 }
@@ -30,6 +35,11 @@ func (e *PolicyError) locate(policy string) {
 	if e.wrong == "" || !found {
 		return // it may be written in another way, such as with spaces
 	}
+	e.advance(before)
+}
+
+// advance moves the place past a text.
+func (e *PolicyError) advance(before string) {
 	if lines := strings.Count(before, "\n"); lines > 0 {
 		e.Line, e.Column = e.Line+lines, 1
 	}

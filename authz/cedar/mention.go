@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cedar-policy/cedar-go/types"
+	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
 	"github.com/floeberg/floeberg/authz"
 )
@@ -22,6 +23,9 @@ type Mention struct {
 	// Resource is the entity if it is a warehouse, something in one, or its policy set. Otherwise
 	// its kind is "".
 	Resource authz.Resource
+	// NeverEqual is true if a condition compares the principal with the entity by == or !=, though
+	// the entity is no user.
+	NeverEqual bool
 
 	policy *policy
 	text   string // of the policy
@@ -32,12 +36,13 @@ type Mention struct {
 func (s *Set) Mentions(text string) iter.Seq[Mention] {
 	return func(yield func(Mention) bool) {
 		for p, own := range s.texts(text) {
-			seen := map[types.EntityUID]bool{}
+			seen, compared := map[types.EntityUID]bool{}, comparedWithPrincipal(p.syntaxTree())
 			for _, uid := range entitiesIn(p.syntaxTree()) {
 				m := Mention{Type: string(uid.Type), ID: string(uid.ID), Resource: resourceOf(uid), policy: p, text: own}
 				if seen[uid] || m.Resource.Kind == "" && uid.Type != typeUser && uid.Type != typeGroup && uid.Type != typeTenant {
 					continue
 				}
+				m.NeverEqual = compared[uid] && uid.Type != typeUser
 				if seen[uid] = true; !yield(m) {
 					return
 				}
@@ -68,6 +73,37 @@ func resourceOf(uid types.EntityUID) authz.Resource {
 		return authz.Resource{Kind: authz.KindTable, Warehouse: names[0], Namespace: names[1:last], Name: names[last]}
 	}
 	return authz.Resource{Kind: authz.KindView, Warehouse: names[0], Namespace: names[1:last], Name: names[last]}
+}
+
+// writtenResource returns the kind and the names of a refused id. It returns no kind unless the
+// id is that of a namespace, a table or a view.
+func writtenResource(uid types.EntityUID) authz.Resource {
+	kinds := map[types.EntityType]authz.Kind{typeNamespace: authz.KindNamespace, typeTable: authz.KindTable, typeView: authz.KindView}
+	names := strings.Split(string(uid.ID), "/")
+	return authz.Resource{Kind: kinds[uid.Type], Warehouse: names[0], Namespace: names[1:]}
+}
+
+// comparedWithPrincipal returns the entities that a policy's conditions compare with the principal
+// by == or !=.
+func comparedWithPrincipal(tree *ast.Policy) map[types.EntityUID]bool {
+	out := map[types.EntityUID]bool{}
+	inspect(tree, func(n ast.IsNode) {
+		var sides ast.BinaryNode
+		switch n := n.(type) {
+		case ast.NodeTypeEquals:
+			sides = n.BinaryNode
+		case ast.NodeTypeNotEquals:
+			sides = n.BinaryNode
+		}
+		for _, pair := range [][2]ast.IsNode{{sides.Left, sides.Right}, {sides.Right, sides.Left}} {
+			variable, _ := pair[0].(ast.NodeTypeVariable)
+			value, _ := pair[1].(ast.NodeValue)
+			if uid, ok := value.Value.(types.EntityUID); ok && variable.Name == "principal" {
+				out[uid] = true
+			}
+		}
+	})
+	return out
 }
 
 // String returns the entity as policies write it.

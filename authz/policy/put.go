@@ -91,9 +91,13 @@ func (t *Terms) check() error {
 func (p *Policies) compile(text, scope string) (*cedar.Set, error) {
 	set, err := p.accept(text, scope)
 	if err != nil {
-		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid policies: %v", err)
+		return nil, refusal(err)
 	}
 	return set, nil
+}
+
+func refusal(invalid error) error {
+	return ledger.Refuse(ledger.KindInvalid, "Invalid policies: %v", invalid)
 }
 
 // accept compiles a text. It returns cedar.ErrInvalid if the text is not allowed.

@@ -14,6 +14,8 @@ type Verdict struct {
 	// Problems has the first problems, More counts the others.
 	Problems []Problem
 	More     int
+	// Refusal is the error for a change to this text, with the suggestions; nil if the text is valid.
+	Refusal  error
 	Warnings Warnings
 	Index    uint64
 }
@@ -53,9 +55,18 @@ func (p *Policies) Validate(ctx context.Context, read ledger.Read, by Viewer, sc
 	if !ok {
 		return nil, err
 	}
+	l := p.newLookup(v, by, scope)
 	for _, w := range wrong[:min(len(wrong), maxProblems)] {
+		if w.Written.Kind != "" {
+			if meant := l.nearest(w.Written); meant.Kind != "" {
+				w.Message += "; did you mean " + cedar.ResourceEntity(meant) + "?"
+			}
+		}
 		out.Problems = append(out.Problems, problemOf(w))
 	}
-	out.More = len(wrong) - len(out.Problems)
+	if l.err != nil {
+		return nil, ledger.Unreadable(l.err)
+	}
+	out.More, out.Refusal = len(wrong)-len(out.Problems), refusal(wrong)
 	return out, nil
 }

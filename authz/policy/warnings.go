@@ -59,8 +59,12 @@ type finding struct {
 	meant []string
 }
 
+func (p *Policies) newLookup(v *state.View, by Viewer, scope string) *lookup {
+	return &lookup{Viewer: by, view: v, opts: p.opts, scope: scope, comparisons: maxComparisons}
+}
+
 func (p *Policies) warnings(ctx context.Context, v *state.View, by Viewer, set *cedar.Set, text string) (out Warnings, err error) {
-	l := &lookup{Viewer: by, view: v, opts: p.opts, scope: set.Scope(), comparisons: maxComparisons}
+	l := p.newLookup(v, by, set.Scope())
 	known := map[[2]string]finding{}
 	for m := range set.Mentions(text) {
 		id := [2]string{m.Type, m.ID}
@@ -68,6 +72,8 @@ func (p *Policies) warnings(ctx context.Context, v *state.View, by Viewer, set *
 		switch {
 		case ctx.Err() != nil:
 			return out, ctx.Err()
+		case m.NeverEqual:
+			f = finding{problem: `never equals the principal, which is a user: write "principal in" to match members`}
 		case ok:
 		case len(known) == maxIDs || len(out.List) == maxProblems:
 			f.unchecked = true

@@ -168,8 +168,8 @@ func (l *lookup) nearest(r authz.Resource) authz.Resource {
 	if len(words) > maxWords {
 		return s.best
 	}
-	var warehouses []string
-	if l.scope == "" { // a warehouse's own policies are refused if an id lacks the warehouse
+	warehouses := []string{l.scope}
+	if l.scope == "" {
 		warehouses = l.scan(entries(authz.Resource{}, authz.KindWarehouse), "")
 	}
 	for _, s.typos = range []bool{false, true} {

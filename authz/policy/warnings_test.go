@@ -117,6 +117,38 @@ func TestWarnings(t *testing.T) {
 		checkWarning(t, open, seesAll, entity, want)
 	}
 
+	// An id that is refused gets a suggestion too, but only of what the viewer may see.
+	blind := policy.Viewer{May: func(authz.Action, authz.Resource) bool { return false }}
+	for _, c := range []struct {
+		by                  policy.Viewer
+		scope, entity, want string
+	}{
+		{seesAll, "", `Namespace::"raw.kafka"`, meant(kafka)},
+		{seesAll, "", `Table::"default/raw.kafka.events"`, meant(events)},
+		{seesAll, "", `Table::"raw.kafka.events"`, meant(events)},
+		{seesAll, "default", `Namespace::"raw.kafka"`, meant(kafka)},
+		{seesAll, "default", `Namespace::"raw/kafka"`, meant(kafka)},
+		{seesAll, "", `Namespace::"future"`, "for each further level"},
+		{blind, "", `Namespace::"raw.kafka"`, "for each further level"},
+	} {
+		verdict, err := o.Validate(t.Context(), ledger.Read{}, c.by, c.scope, forbid(c.entity))
+		if err != nil || len(verdict.Problems) != 1 || !strings.HasSuffix(verdict.Problems[0].Message, c.want) {
+			t.Errorf("%s in %q: got %+v, %v, want %q", c.entity, c.scope, verdict, err, c.want)
+		}
+	}
+
+	for condition, want := range map[string]int{
+		`principal == Floeberg::Group::"sales"`: 1, `Floeberg::Group::"sales" != principal`: 1, `principal == Floeberg::Tenant::"acme"`: 1,
+		`principal in Floeberg::Group::"sales"`: 0, `principal == Floeberg::User::"key-1"`: 0,
+		`principal has tenant && principal.tenant == Floeberg::Tenant::"acme"`: 0,
+	} {
+		verdict, err := o.Validate(t.Context(), ledger.Read{}, seesAll, "", "forbid (principal, action, resource) when { "+condition+" };")
+		if err != nil || len(verdict.Problems) > 0 || len(verdict.Warnings.List) != want ||
+			want > 0 && !strings.Contains(verdict.Warnings.List[0].Message, `write "principal in"`) {
+			t.Errorf("%s: got %+v, %v", condition, verdict, err)
+		}
+	}
+
 	// Each policy gets its own warning, also for an id in a condition.
 	text := forbid(`User::"etl"`) + "@id(\"second\")\r\npermit (principal, action, resource)\r\n  unless { principal in [Floeberg::User::\"etl\"] };"
 	verdict, err := o.Validate(t.Context(), ledger.Read{}, seesAll, "default", text)
