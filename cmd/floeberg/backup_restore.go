@@ -55,6 +55,9 @@ the warehouse. The restore continues if this command is interrupted.`,
 			body.Snapshot = args[0]
 		}
 		body.From = usertext.LocalLocation(body.From)
+		if body.From != "" && !strings.Contains(body.From, ":") {
+			return &usageError{fmt.Errorf("--from: write ./%s for a folder, or a location such as s3://BUCKET/PATH", body.From)}
+		}
 		if err := restorePoint(&body, *toTime, *toIndex); err != nil {
 			return &usageError{err}
 		}

@@ -22,11 +22,15 @@ func devCommand() *cobra.Command {
 		Short: "Run a cluster on this machine, to try floeberg",
 		Long: `Run a cluster on this machine, to try floeberg. It has the web console and a backup store,
 and allows more warehouses in any folder. Without --dir, Ctrl-C deletes its tables and backups.
-To try a restore, start a second cluster with another --port and with --secret-key FOLDER/secret.key,
-where FOLDER is that of the first. Then run backup restore --from FOLDER/backups in the second.
+To try a restore, run "backup create". Then start a second cluster, paste the export line
+that it prints, and restore. FOLDER is the absolute path of the first cluster's folder:
 
-The command also takes the flags of serve, except those for the nodes' names, addresses,
-folders, membership, TLS and first key. For example, this allows warehouses in a bucket:
+  floeberg dev --port 8280 --secret-key FOLDER/secret.key
+  floeberg backup restore --from FOLDER/backups --cluster-id "$(ls FOLDER/backups)"
+
+The command also takes the flags of serve, except --config, --node-id, --data-dir, --join,
+--bootstrap-*, --nonvoter, --warehouse-name, --auth, --audit-log, --cluster-*, --tls-*,
+--insecure-*, --*-listen and --*-advertise. For example, this allows warehouses in a bucket:
 
   floeberg dev --warehouse-locations s3://lake --s3-region eu-central-1`,
 		Args: noArgs,

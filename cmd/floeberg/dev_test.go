@@ -2,9 +2,13 @@ package main
 
 import (
 	"net/http"
+	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/floeberg/floeberg/internal/config"
 )
 
 // tryDevCluster opens the console and runs the commands that dev has printed.
@@ -43,6 +47,29 @@ func TestDevChecksSettings(t *testing.T) {
 	t.Parallel()
 	code, _, stderr := command(t, "dev", "--dir", t.TempDir(), "--snapshot-keep", "all")
 	if code != exitUsage || !strings.HasPrefix(stderr, "floeberg: --snapshot-keep: expected a number") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
+
+func TestDevNamesTheFlagsThatItLacks(t *testing.T) {
+	t.Parallel()
+	dev := devCommand()
+	named := regexp.MustCompile(`--[a-z*-]+`).FindAllString(regexp.MustCompile(`(?s)except.*?\.`).FindString(dev.Long), -1)
+	for _, s := range config.Settings() {
+		excepted := slices.ContainsFunc(named, func(pattern string) bool {
+			ok, _ := path.Match(pattern, "--"+s.Name)
+			return ok
+		})
+		if has := dev.Flag(s.Name) != nil; has == excepted {
+			t.Errorf("--%s: dev has it: %v, its help excepts it: %v", s.Name, has, excepted)
+		}
+	}
+}
+
+func TestRestoreFromARelativePath(t *testing.T) {
+	t.Parallel()
+	code, _, stderr := serveInProcess(t).command(t, "backup", "restore", "--from", "d1/backups", "--yes")
+	if code != exitUsage || !strings.Contains(stderr, "write ./d1/backups") {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
 }
