@@ -63,6 +63,19 @@ func TestEverydayWork(t *testing.T) {
 		}
 	})
 
+	t.Run("names of warehouses", func(t *testing.T) {
+		rule := regexp.MustCompile(`a warehouse \| up to (\d+) ASCII letters, digits and .(.*?)., with a letter or digit first`).FindStringSubmatch(page)
+		if rule == nil {
+			t.Fatal("the page has no rule for the names of warehouses")
+		}
+		for name, want := range map[string]string{"a*b": "digits and " + rule[2] + " only", "_a": "digit first", strings.Repeat("x", 300): "1 to " + rule[1] + " "} {
+			create := client.Request{Method: http.MethodPost, Path: "/management/v1/warehouses", Body: map[string]string{"name": name, "root": "s3://lake/w"}}
+			if got := must.Do(t, c, http.StatusBadRequest, create).String(); !strings.Contains(got, want) {
+				t.Errorf("the page says %q: %s", want, got)
+			}
+		}
+	})
+
 	t.Run("console", func(t *testing.T) {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address+"/ui/", http.NoBody)
 		if err != nil {
