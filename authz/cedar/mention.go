@@ -75,8 +75,8 @@ func resourceOf(uid types.EntityUID) authz.Resource {
 	return authz.Resource{Kind: authz.KindView, Warehouse: names[0], Namespace: names[1:last], Name: names[last]}
 }
 
-// writtenResource returns the kind and the names of a refused id. It returns no kind unless the
-// id is that of a namespace, a table or a view.
+// writtenResource returns the kind and the names of a refused id. Only namespaces, tables and
+// views get a kind.
 func writtenResource(uid types.EntityUID) authz.Resource {
 	kinds := map[types.EntityType]authz.Kind{typeNamespace: authz.KindNamespace, typeTable: authz.KindTable, typeView: authz.KindView}
 	names := strings.Split(string(uid.ID), "/")
