@@ -3,7 +3,10 @@ package client
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/url"
+	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -14,15 +17,13 @@ type Labels struct {
 	ColumnLabels map[string]map[string]string `json:"column_labels"`
 	// fieldNames has the full names of all columns and nested fields by id.
 	fieldNames map[int]string
+	fields     []FieldLabels
 }
 
 // LoadedLabels are the labels in the answer to a load.
 type LoadedLabels struct {
 	Object map[string]string `json:"object-labels"`
-	Fields []struct {
-		ID     int               `json:"field-id"`
-		Labels map[string]string `json:"labels"`
-	} `json:"fields"`
+	Fields []FieldLabels     `json:"fields"`
 }
 
 // Labels returns the labels of a table or view.
@@ -53,20 +54,52 @@ func (c *Client) ChangeLabels(ctx context.Context, kind Kind, name Name, change 
 	return c.Patch(ctx, "/management/v1/labels?"+query.Encode(), change, nil)
 }
 
-// FieldID returns the id of a column by its full name.
+// FieldLabels are the labels of a column, or of a field inside one.
+type FieldLabels struct {
+	ID     int               `json:"field-id"`
+	Labels map[string]string `json:"labels"`
+}
+
+// Fields returns the labels of each column that has some, by field id. Two columns can have the same full name.
+func (l *Labels) Fields() []FieldLabels { return l.fields }
+
+// ColumnName returns the full name of a column. A dropped one is named by its id, such as #2.
+func (l *Labels) ColumnName(id int) string { return sourceNames(l.fieldNames, id, nil) }
+
+// FieldID returns the id of a column by its ColumnName, or by an id such as #2. It knows a dropped
+// column as long as that has labels.
 func (l *Labels) FieldID(column string) (int32, error) {
-	for id, name := range l.fieldNames {
-		if name == column {
-			return int32(id), nil
+	var dropped, found []int
+	for _, f := range l.fields {
+		if _, exists := l.fieldNames[f.ID]; !exists {
+			dropped = append(dropped, f.ID)
 		}
+	}
+	byID := -1
+	for _, id := range append(slices.Sorted(maps.Keys(l.fieldNames)), dropped...) {
+		if l.ColumnName(id) == column {
+			found = append(found, id)
+		} else if "#"+strconv.Itoa(id) == column {
+			byID = id
+		}
+	}
+	switch {
+	case len(found) == 1:
+		return int32(found[0]), nil
+	case len(found) > 1:
+		return 0, fmt.Errorf("several columns have the name %s; name one by its id: %s", column, sourceNames(nil, 0, found))
+	case byID >= 0:
+		return int32(byID), nil
+	case len(dropped) > 0:
+		return 0, fmt.Errorf("there is no column %s; dropped columns with labels are named by id: %s", column, sourceNames(nil, 0, dropped))
 	}
 	return 0, fmt.Errorf("there is no column %s", column)
 }
 
 func (l *LoadedLabels) named(names map[int]string) Labels {
-	out := Labels{Labels: properties(l.Object), ColumnLabels: map[string]map[string]string{}, fieldNames: names}
+	out := Labels{Labels: properties(l.Object), ColumnLabels: map[string]map[string]string{}, fieldNames: names, fields: l.Fields}
 	for _, f := range l.Fields {
-		out.ColumnLabels[sourceNames(names, f.ID, nil)] = f.Labels
+		out.ColumnLabels[out.ColumnName(f.ID)] = f.Labels
 	}
 	return out
 }

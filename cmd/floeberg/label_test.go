@@ -49,4 +49,23 @@ func TestLabelsAtATerminal(t *testing.T) {
 	if diff := cmp.Diff(map[string]map[string]string{"user.ssn": {"pii": ""}}, shown.ColumnLabels); diff != "" {
 		t.Error(diff)
 	}
+
+	n.run(t, exitDone, "table", "label", "sales.orders", "owner=hr", "--column", "user.ssn")
+	n.post(t, "/v1/default/namespaces/sales/tables/orders", `{"requirements":[],"updates":[
+		{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"email","type":"string","required":false}]}},{"action":"set-current-schema","schema-id":-1}]}`)
+	for _, step := range []struct {
+		code       int
+		args, says string
+	}{
+		{exitFailed, "pii- --column user.ssn", "dropped columns with labels are named by id: #3"},
+		{exitFailed, "new=1 --column #3", "no column with field id 3"},
+		{exitDone, "pii- --column #3", "owner  hr     #3"},
+		{exitDone, "owner- --column #3", "gold"},
+		{exitFailed, "owner- --column #3", "no column #3"},
+	} {
+		stdout, stderr := n.run(t, step.code, strings.Fields("table label sales.orders "+step.args)...)
+		if !strings.Contains(stdout+stderr, step.says) {
+			t.Errorf("%s: it does not say %q: %s%s", step.args, step.says, stdout, stderr)
+		}
+	}
 }

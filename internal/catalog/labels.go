@@ -140,7 +140,7 @@ func (ch LabelsChange) apply(old *state.Labels, schema *iceberg.Schema) (*state.
 			return nil, err
 		case len(labels) == 0:
 			delete(out.Fields, id)
-		case !known:
+		case !known && setsLabel(changed):
 			return nil, ledger.Refuse(ledger.KindInvalid, "Invalid labels: there is no column with field id %d", id)
 		default:
 			out.Fields[id] = &state.FieldLabels{Labels: labels}
@@ -150,6 +150,16 @@ func (ch LabelsChange) apply(old *state.Labels, schema *iceberg.Schema) (*state.
 		return nil, ledger.Refuse(ledger.KindTooLarge, "The labels are too large: %d bytes in all, at most %d are possible", size, maxLabelsBytes)
 	}
 	return out, nil
+}
+
+// setsLabel reports whether a change does more than remove labels.
+func setsLabel(change map[string]*string) bool {
+	for _, value := range change {
+		if value != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // merge changes the labels of one object.
