@@ -82,7 +82,7 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 		}
 		question := fmt.Sprintf("Drop the %s %s", kind, name)
 		if purge {
-			question += " and delete its files permanently"
+			question += " and delete its files permanently (data files stay if gc.enabled is false)"
 		}
 		if err := confirm(question + "?"); err != nil {
 			return err
