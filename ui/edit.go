@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -35,9 +36,15 @@ func (r *request) edits(at place) (allowed []edit) {
 	return allowed
 }
 
-// mayChange is mayAt for a change. The API refuses all changes in a view as somebody else.
+// mayUse is mayAt, but knows that a rename also needs the right to create in the namespace.
+func (r *request) mayUse(action authz.Action, at place) bool {
+	kind := kinds[r.kind()]
+	return r.mayAt(action, at) && (action != kind.rename || r.mayAt(kind.create, at.parent()))
+}
+
+// mayChange is mayUse for a change. The API refuses all changes in a view as somebody else.
 func (r *request) mayChange(action authz.Action, at place) bool {
-	return viewedAs(r.Request) == nil && r.mayAt(action, at)
+	return viewedAs(r.Request) == nil && r.mayUse(action, at)
 }
 
 func (r *request) editLink(at place, name string) string {
@@ -52,7 +59,11 @@ var editsDone = map[string]string{
 	"new": "The namespace was created.", "rename": "The name was changed.",
 	"drop-namespace": "The namespace was dropped.", "drop-view": "The view was dropped.",
 	"drop-table": "The table was dropped. Its files stay.", "purge": "The table was dropped. A task deletes its files.",
-	"set": "The change was saved.", "remove": "The entry was removed.",
+	"purge-metadata": "The table was dropped. A task deletes its metadata files. Its data files stay, because of its property gc.enabled.",
+	"set":            "The change was saved.", "remove": "The entry was removed.",
+	"hidden-table":     "The change was saved. You can no longer open the table.",
+	"hidden-view":      "The change was saved. You can no longer open the view.",
+	"hidden-namespace": "The change was saved. You can no longer open the namespace.",
 }
 
 // subject is the place of a form, as it is now.
@@ -61,8 +72,9 @@ type subject struct {
 	// uuid differs from that of an earlier table or view with the name. The form sends it back.
 	uuid string
 	// labels are the properties if the place is a namespace.
-	labels client.Labels
-	table  *client.Table // nil for other places
+	labels   client.Labels
+	schemaID int
+	table    *client.Table // nil for other places
 	// refusal is why the API has refused the form, or "".
 	refusal string
 }
@@ -78,12 +90,12 @@ func (r *request) subject(levels int) (s *subject, err error) {
 	switch r.kind() {
 	case client.KindTable:
 		if s.table, err = r.api.TableWithoutHistory(r.Context(), s.name); err == nil {
-			s.uuid, s.labels = s.table.UUID, s.table.Labels
+			s.uuid, s.labels, s.schemaID = s.table.UUID, s.table.Labels, s.table.SchemaID
 		}
 	case client.KindView:
 		var view *client.View
 		if view, err = r.api.View(r.Context(), s.name); err == nil {
-			s.uuid, s.labels = view.UUID, view.Labels
+			s.uuid, s.labels, s.schemaID = view.UUID, view.Labels, view.SchemaID
 		}
 	default:
 		s.labels.Labels, err = r.api.Namespace(r.Context(), s.name)
@@ -143,15 +155,30 @@ func (c *console) drop(r *request) (templ.Component, error) {
 			return "", fmt.Errorf("Nothing was dropped. Type “%s” to confirm.", typedName(s.place)) //nolint:staticcheck // shown as a sentence
 		}
 		done, purge := "drop-"+string(r.kind()), s.table != nil && r.PostFormValue("purge") != ""
-		if purge {
+		switch {
+		case purge && purgeKeepsData(s.table) != (r.PostFormValue("keeps_data") != ""):
+			return "", errors.New("Nothing was dropped. The property gc.enabled has changed since you opened the form. Check which files would be deleted.") //nolint:staticcheck // shown as a sentence
+		case purge && purgeKeepsData(s.table):
+			done = "purge-metadata"
+		case purge:
 			done = "purge"
 		}
-		next := s.parent()
-		if !r.mayOpen(next) {
-			next.name = nil
-		}
-		return s.link(catalogPath, next.name) + "&done=" + done, r.api.Drop(r.Context(), r.kind(), s.name, purge)
+		return r.linkAbove(s.place) + "&done=" + done, r.api.Drop(r.Context(), r.kind(), s.name, purge)
 	})
+}
+
+// purgeKeepsData reports whether a purge of a table deletes only its metadata files.
+func purgeKeepsData(t *client.Table) bool {
+	gc, given := t.Properties["gc.enabled"]
+	return given && !strings.EqualFold(gc, "true")
+}
+
+// linkAbove returns the address of a place's namespace, or of its warehouse if the user may not open the namespace.
+func (r *request) linkAbove(at place) string {
+	if !r.mayOpen(at.parent()) {
+		return at.link(catalogPath, nil)
+	}
+	return at.link(catalogPath, at.parent().name)
 }
 
 // typedName returns the name of a place without the characters that a user can't type.

@@ -13,6 +13,8 @@ var kinds = map[client.Kind]struct {
 	path, plural                    string
 	columns                         []string
 	list, load, label, rename, drop authz.Action
+	// create is the right on the namespace that a rename needs too.
+	create authz.Action
 }{
 	client.KindNamespace: {
 		path: catalogPath, plural: "Namespaces", columns: []string{"Namespace"},
@@ -21,10 +23,12 @@ var kinds = map[client.Kind]struct {
 	client.KindTable: {
 		path: tablePath, plural: "Tables", columns: []string{"Table", "#Rows", "#Size", "Changed", "Labels"},
 		list: authz.ActionListTables, load: authz.ActionLoadTable, label: authz.ActionManageLabels, rename: authz.ActionRenameTable, drop: authz.ActionDropTable,
+		create: authz.ActionCreateTable,
 	},
 	client.KindView: {
 		path: viewPath, plural: "Views", columns: []string{"View", "Changed", "Labels"},
 		list: authz.ActionListViews, load: authz.ActionLoadView, label: authz.ActionManageLabels, rename: authz.ActionRenameView, drop: authz.ActionDropView,
+		create: authz.ActionCreateView,
 	},
 }
 

@@ -1,6 +1,10 @@
 package ui
 
 import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -9,8 +13,9 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// labelRow is a label of a table, a view or one of its columns, or a property of a namespace.
-type labelRow struct{ column, name, value string }
+// labelRow is a label of a table, a view or one of its columns, or a property of a namespace. Field
+// is the id of the column, or "".
+type labelRow struct{ field, column, name, value string }
 
 // labels lists the labels of a place, and sets or removes one.
 func (c *console) labels(r *request) (templ.Component, error) {
@@ -20,37 +25,60 @@ func (c *console) labels(r *request) (templ.Component, error) {
 			text := strings.TrimSpace(r.PostFormValue("value"))
 			done, name, value = "set", strings.TrimSpace(name), &text
 		}
-		return r.editLink(s.place, "labels") + "&done=" + done, r.changeLabel(s, r.PostFormValue("column"), name, value)
+		if err := r.changeLabel(s, name, value); err != nil {
+			return "", err
+		}
+		// Policies can depend on the label. Unlike whoami, a load is sure to see the change.
+		if _, err := r.subject(1); statusOf(err) == http.StatusForbidden || statusOf(err) == http.StatusNotFound {
+			return r.linkAbove(s.place) + "&done=hidden-" + string(r.kind()), nil
+		}
+		return r.editLink(s.place, "labels") + "&done=" + done, nil
 	})
 }
 
 func (s *subject) labelRows() (rows []labelRow) {
-	add := func(column string, values map[string]string) {
+	add := func(field, column string, values map[string]string) {
 		for _, name := range sorted(values) {
-			rows = append(rows, labelRow{column, name, values[name]})
+			rows = append(rows, labelRow{field, column, name, values[name]})
 		}
 	}
-	add("", s.labels.Labels)
-	for _, column := range sorted(s.labels.ColumnLabels) {
-		add(column, s.labels.ColumnLabels[column])
+	add("", "", s.labels.Labels)
+	for _, f := range s.labels.Fields() {
+		add(strconv.Itoa(f.ID), s.labels.ColumnName(f.ID), f.Labels)
 	}
 	return rows
 }
 
 // changeLabel sets a label, or removes it if the value is nil.
-func (r *request) changeLabel(s *subject, column, name string, value *string) error {
+func (r *request) changeLabel(s *subject, name string, value *string) error {
 	change := map[string]*string{name: value}
 	switch {
 	case r.kind() == client.KindNamespace && value == nil:
 		return r.api.PostCatalog(r.Context(), map[string]any{"removals": []string{name}}, s.name, "properties")
 	case r.kind() == client.KindNamespace:
 		return r.api.PostCatalog(r.Context(), map[string]any{"updates": change}, s.name, "properties")
-	case column == "":
+	case r.PostFormValue("field") == "" && r.PostFormValue("column") == "":
 		return r.api.ChangeLabels(r.Context(), r.kind(), s.name, management.ChangeLabels{Labels: change})
 	}
-	id, err := s.labels.FieldID(column)
+	id, err := r.postedField(s)
 	if err != nil {
 		return err
 	}
 	return r.api.ChangeLabels(r.Context(), r.kind(), s.name, management.ChangeLabels{Fields: []management.ChangeFieldLabels{{FieldID: id, Labels: change}}})
+}
+
+// postedField returns the id of the form's column. A name can pass to another column, so the form
+// sends the id of a column that it showed, and a typed name is valid only for the schema that it showed.
+func (r *request) postedField(s *subject) (int32, error) {
+	if field := r.PostFormValue("field"); field != "" {
+		id, err := strconv.ParseInt(field, 10, 32)
+		if err != nil {
+			return 0, fmt.Errorf("there is no column with field id %s", field)
+		}
+		return int32(id), nil
+	}
+	if r.PostFormValue("schema") != strconv.Itoa(s.schemaID) {
+		return 0, errors.New("Nothing was changed. The columns have changed since you opened the form. Check the column's name, and set the label again.") //nolint:staticcheck // shown as a sentence
+	}
+	return s.labels.FieldID(r.PostFormValue("column"))
 }

@@ -103,6 +103,11 @@ func TestRowsOfSnapshots(t *testing.T) {
 				"total-records=1000000 total-delete-files=1 total-position-deletes=668010 total-equality-deletes=0",
 			"668,010 position deletes in place of 668,000 | 331,990 to 1,000,000",
 		},
+		"DuckDB repeats earlier deletes": {
+			positions, "operation=delete added-delete-files=1 removed-delete-files=0 added-position-deletes=668010 " +
+				"total-records=1000000 total-delete-files=2 total-position-deletes=1336010 total-equality-deletes=0",
+			"at most 668,010 new position deletes | at most 1,000,000",
+		},
 		"upsert": {
 			clean, "operation=overwrite added-records=5 added-delete-files=1 added-equality-deletes=5 total-records=1000005 total-delete-files=1 total-equality-deletes=5",
 			"5 written, 5 equality deletes | at most 1,000,005",

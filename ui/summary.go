@@ -92,6 +92,9 @@ func uncertainChange(s *client.Summary, hadDeletes bool) string {
 		// Spark merges the deletes of a data file into a new delete file.
 		if earlier := s.RemovedPositionDeletes.N; earlier > 0 {
 			text += " in place of " + grouped(earlier)
+		} else if hadDeletes || s.TotalPositionDeletes.N > n {
+			// DuckDB merges deletion vectors too, but counts the earlier deletes again, also in the total.
+			text = "at most " + counted(n, "new position delete")
 		}
 		parts = append(parts, text)
 	}

@@ -59,7 +59,15 @@ func (r *request) accessOfKeys(at place) (all []keyAccess, next string, err erro
 		for _, u := range usesOf(r.kind()) {
 			var decision management.PolicyExplanation
 			question := management.ExplainPolicies{Principal: management.PolicyPrincipal{ID: one.Principal}, Action: string(u.action), Resource: resource}
-			if err := r.api.Post(r.Context(), explain, question, &decision); err != nil {
+			err := r.api.Post(r.Context(), explain, question, &decision)
+			if kind := kinds[r.kind()]; err == nil && decision.Allowed && u.action == kind.rename {
+				var create management.PolicyExplanation
+				question.Action, question.Resource.Type, question.Resource.Name = string(kind.create), string(authz.KindNamespace), ""
+				if err = r.api.Post(r.Context(), explain, question, &create); !create.Allowed {
+					decision = create
+				}
+			}
+			if err != nil {
 				return nil, "", err
 			}
 			one.decisions = append(one.decisions, decision)

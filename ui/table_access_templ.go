@@ -47,7 +47,7 @@ func accessPanel(r *request, at place) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			for _, u := range usesOf(r.kind()) {
-				if r.mayAt(u.action, at) {
+				if r.mayUse(u.action, at) {
 					templ_7745c5c3_Err = allowOrDeny(true, "may "+strings.ToLower(u.name)).Render(ctx, templ_7745c5c3_Buffer)
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -25,7 +26,18 @@ func (r *request) changesAt(at place) (*management.AuditList, error) {
 		return of != nil && of.Name != "" && slices.Equal(of.Path(), []string(at.name))
 	}
 	list.Records = slices.DeleteFunc(list.Records, func(a management.AuditRecord) bool { return !isThis(a.Subject()) && !isThis(a.To) })
+	all := slices.Clone(list.Records)
+	list.Records = slices.DeleteFunc(list.Records, func(a management.AuditRecord) bool { return repeatsDenial(&a, all) })
 	return list, nil
+}
+
+// repeatsDenial reports whether a record is the outcome of a request whose denial is among the records.
+// Clients can choose the id of a request, so the principal and the operation must match too.
+func repeatsDenial(a *management.AuditRecord, records []management.AuditRecord) bool {
+	refused := a.Decision != audit.Deny && (a.Status == http.StatusForbidden || a.Status == http.StatusNotFound)
+	return refused && a.RequestID != "" && slices.ContainsFunc(records, func(d management.AuditRecord) bool {
+		return d.Decision == audit.Deny && d.RequestID == a.RequestID && d.Principal == a.Principal && d.Verb() == a.Verb()
+	})
 }
 
 // renaming returns the names of a rename, or "" for another change.

@@ -82,7 +82,8 @@ func nullability(f *client.Field) string {
 
 // schemaStep is a part of the changes from one schema to the next.
 type schemaStep struct {
-	id int
+	// key selects the step in an address. It is the id of the schema, or wentBack.
+	key, id int
 	// before is the id of the schema before it, or -1 for the oldest.
 	before int
 	fields string
@@ -93,16 +94,27 @@ type schemaStep struct {
 
 const changesPerStep = 10
 
+// wentBack is the key of the step from the newest schema to the current one, if that is older.
+// Engines use an earlier schema again if a change leads to the same columns.
+const wentBack = -2
+
 // schemaSteps returns the history of a table's schemas, the newest first, and the address of its
 // next part or "". The parameter "schema" selects one schema with all its changes.
-func schemaSteps(r *request, schemas *client.Schemas) (steps []schemaStep, next string) {
+func schemaSteps(r *request, schemas *client.Schemas, current int) (steps []schemaStep, next string) {
 	ids := schemas.IDs()
+	if len(ids) > 0 && ids[len(ids)-1] != current {
+		ids = append(ids, wentBack)
+	}
 	slices.Reverse(ids)
 	size := func(c *fieldChange) int { return 200 + htmlSize(c.column, c.before, c.after) }
-	stepOf := func(id int) schemaStep {
+	stepOf := func(key int) schemaStep {
+		id := key
+		if key == wentBack {
+			id = current
+		}
 		fields := schemas.Fields(id)
-		step := schemaStep{id: id, before: -1, fields: fieldCount(fields)}
-		if older := slices.Index(ids, id) + 1; older < len(ids) {
+		step := schemaStep{key: key, id: id, before: -1, fields: fieldCount(fields)}
+		if older := slices.Index(ids, key) + 1; older < len(ids) {
 			step.before = ids[older]
 			step.changes = schemaChanges(schemas.Fields(step.before), fields)
 		}

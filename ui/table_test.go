@@ -58,7 +58,7 @@ func TestNestedColumns(t *testing.T) {
 		{"id":2,"name":"shipping.street","type":"int","required":true},
 		{"id":3,"name":"items","type":{"type":"list","element-id":6,"element-required":true,"element":{"type":"struct","fields":[{"id":7,"name":"price","type":"double"}]}}},
 		{"id":4,"name":"notes","type":{"type":"map","key-id":8,"key":"string","value-id":9,"value":"string"}}`)
-	wantText(t, get(t, a, tablePage+"&tab=columns"), http.StatusOK, `/labels?in=a&amp;in=b&amp;warehouse=default&amp;column=items.element.price"`)
+	wantText(t, get(t, a, tablePage+"&tab=columns"), http.StatusOK, `/labels?in=a&amp;in=b&amp;warehouse=default&amp;field=7"`)
 	a.answers[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable) // gets no links to add labels
 	wantWords(t, get(t, a, tablePage+"&tab=columns"), "4 columns with 5 nested fields",
 		"shipping.street | string | With number | pii: yes | 5 |", "shipping.street | int required | | | 2 |", "items.element | struct required |",
@@ -82,6 +82,10 @@ func TestSchemaHistory(t *testing.T) {
 		"6 changes since schema 0", "id | type changed | int | long |", "id | nulls changed | required | optional |", "note | added | | date, optional |",
 		"note | dropped | string, optional | |", "shipping | renamed | to | shipping |", "shipping.city | comment changed | | Town |", "It is the oldest schema")
 	wantWords(t, get(t, a, tablePage+"&tab=columns&schema=0"), "These are the columns of schema 0", "to.city | string | | | 4 |")
+	wantNoText(t, get(t, a, tablePage+"&tab=schemas"), "Back to schema")
+
+	a.answers[tableAPI] = strings.Replace(a.answers[tableAPI], `"current-schema-id":2`, `"current-schema-id":0`, 1)
+	wantWords(t, get(t, a, tablePage+"&tab=schemas"), "Back to schema 0 current", "from the newest schema, 2.", "to | renamed | shipping | to |", "Schema 2 3 columns")
 }
 
 // The button More leads through all rows, and visit.send checks the size of each page.
@@ -126,13 +130,18 @@ func TestAccessAndChanges(t *testing.T) {
 	a.answers["POST /management/v1/policies/explain"] = `{"allowed":false,"policies":[{"policy":"freeze","effect":"forbid","line":3}]}`
 	const b = `{"kind":"Table","warehouse":"default","namespace":["a"],"name":"b"}`
 	a.answers["GET /management/v1/audit"] = `{"missing":[{"node":"n2","reason":"down"}],"records":[
-		{"event":"decision","decision":"deny","operation":"DropTable","principal_name":"eve","object":` + b + `},
+		{"event":"outcome","status":403,"operation":"DropTable","principal":"k2","request_id":"r1","error":"Twice","object":` + b + `},
+		{"event":"decision","decision":"deny","operation":"DropTable","principal":"k2","principal_name":"eve","request_id":"r1","object":` + b + `},
+		{"event":"outcome","status":204,"operation":"DropTable","principal":"k2","request_id":"r1","object":` + b + `},
+		{"event":"outcome","status":404,"operation":"DropTable","principal":"k3","request_id":"r1","object":` + b + `},
 		{"event":"outcome","status":409,"action":"CommitTable","principal":"k1","resource":` + b + `},
 		{"event":"outcome","status":200,"operation":"CreateTable","object":{"kind":"Table","namespace":["a","b"],"name":"inner"}},
 		{"event":"outcome","status":204,"operation":"RenameTable","object":{"kind":"Table","namespace":["a"],"name":"old"},"to":` + b + `}]}`
 	wantWords(t, get(t, a, tablePage+"&tab=access"), "Key | Read | Write | Label | Rename | Drop | etl writer | no", "freeze")
 	changes := get(t, a, tablePage+"&tab=changes")
 	wantWords(t, changes, "Records of node n2 are missing", "eve | denied |", "CommitTable |", "k1 | conflict |", "RenameTable from a.old to a.b |")
+	wantWords(t, changes, "k2 | done |", "k3 | refused |") // clients choose the ids of their requests
+	wantNoText(t, changes, "Twice")
 	if strings.Contains(changes.Body.String(), "CreateTable") {
 		t.Error("a change in a namespace of the same name is shown")
 	}
