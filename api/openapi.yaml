@@ -1734,7 +1734,7 @@ paths:
       parameters:
         - name: principal
           in: query
-          description: Only records of this principal, by its name, its id, or the id of one of its keys.
+          description: "Only records of this principal, by its name or id. The id of a key from a rotation selects the records of that key, and those of its principal that name no key. A text in the form of an id selects no name."
           schema: { type: string }
         - name: tenant
           in: query
@@ -2446,6 +2446,7 @@ components:
             properties:
               node: { type: string }
               reason: { type: string }
+        default_warehouse: { type: string, description: "The name of the default warehouse, if a record of the page is about it." }
         warnings: { type: array, items: { type: string }, description: "Possible mistakes in the filter, if the first page has no records." }
         next_page_token: { type: string, description: Token of the next page. Missing on the last page. }
     AuditResource:
@@ -2472,8 +2473,10 @@ components:
         principal_type: { type: string, enum: [user, service] }
         tenant: { type: string }
         groups: { type: array, items: { type: string } }
+        key_id: { type: string, description: "The API key that was used, itself or through a token. Records of older versions have none." }
         source: { type: string, description: The client's address. }
         operation: { type: string, description: "The verb of a change, such as CreateKey. Records of older versions have none." }
+        mode: { type: string, enum: [purge, overwrite, staged], description: "The form of a DropTable, RegisterTable or CreateTable, unless it is the plain one." }
         object: { $ref: "#/components/schemas/AuditResource", description: The object of a change. A transaction has an outcome for each table. }
         to: { $ref: "#/components/schemas/AuditResource", description: "The object after a rename, or the key that replaces a rotated one." }
         action: { type: string, description: The action that the policies decide. }

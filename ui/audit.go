@@ -59,6 +59,7 @@ func (r *request) auditRecords(query url.Values) (*management.AuditList, error) 
 			return nil, err
 		}
 		page.Records, page.Warnings = append(list.Records, page.Records...), append(list.Warnings, page.Warnings...)
+		page.DefaultWarehouse = orElse(page.DefaultWarehouse, list.DefaultWarehouse)
 		list = page
 		if list.NextPageToken == "" || len(list.Records) >= size {
 			break

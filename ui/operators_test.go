@@ -151,12 +151,16 @@ func TestAuditPage(t *testing.T) {
 		{"time":"2026-01-02T03:04:05Z","node":"n1","event":"decision","decision":"deny","principal":"key-1","principal_name":"<b>","action":"DropTable","request_id":"r&1",
 			"resource":{"kind":"Table","warehouse":"lake","namespace":["a.b"],"name":"t"},"policies":["warehouse/lake/no-drops","cluster/all"],"policy_version":"cluster@2 lake@7"},
 		{"time":"2026-01-02T03:04:05Z","node":"n1","event":"outcome","status":200,"index":12,"action":"ManageKeys","resource":{"kind":"Cluster"},
-			"operation":"RotateKey","object":{"kind":"Key","name":"etl","id":"key-2"},"to":{"kind":"Key","name":"etl","id":"key-3"}}],
+			"operation":"RotateKey","object":{"kind":"Key","name":"etl","id":"key-2"},"to":{"kind":"Key","name":"etl","id":"key-3"}},
+		{"event":"outcome","status":204,"principal":"key-4","key_id":"key-5","operation":"DropTable","mode":"purge",
+			"object":{"kind":"Table","warehouse":"main","namespace":["a"],"name":"t"}}],"default_warehouse":"main",
 		"missing":[{"node":"n3","reason":"no answer"}]}`
 	wantText(t, get(t, a, "/ui/audit"), http.StatusOK, `href="/ui/catalog/table?in=a.b&amp;in=t&amp;warehouse=lake"`, `href="/ui/audit?principal=key-1"`,
 		`href="/ui/policies/set?version=7&amp;warehouse=lake#:~:text=%40id%28%22no%2Ddrops%22%29"`, `href="/ui/policies/set?version=2#`,
 		`href="/ui/audit?request_id=r%261"`, "log entry 12", "Records of node n3 are missing",
-		`bad deny">deny<`, `good">200<`, "<td>RotateKey</td>", "key etl (key-2)", "key etl (key-3)")
+		`bad deny">deny<`, `good">200<`, "<td>RotateKey</td>", "key etl (key-2)", "key etl (key-3)",
+		"<td>DropTable (purge)</td>", "with key-5", "in warehouse lake")
+	wantNoText(t, get(t, a, "/ui/audit"), "in warehouse main")
 	if got := a.asked[0].URL.Query().Get("except_action"); got != "ReadAudit" {
 		t.Errorf("the page lists its own requests: except_action is %q", got)
 	}

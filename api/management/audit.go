@@ -31,6 +31,8 @@ type AuditList struct {
 	Records []AuditRecord `json:"records"`
 	// Missing are nodes that did not answer.
 	Missing []audit.MissingNode `json:"missing"`
+	// DefaultWarehouse is the name of the default warehouse, if a record of the page is about it.
+	DefaultWarehouse string `json:"default_warehouse,omitempty"`
 	// Warnings are possible mistakes in the filter, if the first page has no records.
 	Warnings      []string `json:"warnings,omitempty"`
 	NextPageToken string   `json:"next_page_token,omitempty"`
@@ -86,6 +88,7 @@ func (a *api) listAudit(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		return nil, err
 	}
 	out.Records, out.Missing = found.Records, found.Missing
+	out.DefaultWarehouse = defaultWarehouseIn(c, out.Records)
 	if len(out.Records) == 0 && p.Token == "" {
 		out.Warnings = a.emptyReasons(ctx, c, &q)
 	}
@@ -93,6 +96,18 @@ func (a *api) listAudit(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		out.NextPageToken = found.Next.String()
 	}
 	return serve.JSON(0, out)
+}
+
+// defaultWarehouseIn returns the name of the default warehouse if the records have it anyway, and otherwise "": the
+// caller may have no right to see that warehouse.
+func defaultWarehouseIn(c *serve.Call, records []AuditRecord) string {
+	name := c.AuditResource(authz.Resource{Kind: authz.KindWarehouse}).Warehouse
+	for i := range records {
+		if of := records[i].Subject(); of != nil && of.Warehouse == name {
+			return name
+		}
+	}
+	return ""
 }
 
 // AuditHeads has the known length of each node's log.

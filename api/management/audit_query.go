@@ -40,7 +40,7 @@ func AuditActions() []string {
 // an empty list would say that nothing has happened.
 func (a *api) readAuditQuery(ctx context.Context, c *serve.Call) (q audit.Query, err error) {
 	q = audit.Query{
-		Tenant: c.Query.Get("tenant"), Action: c.Query.Get("action"), ExceptAction: c.Query.Get("except_action"),
+		Caller: c.Query.Get("principal"), Tenant: c.Query.Get("tenant"), Action: c.Query.Get("action"), ExceptAction: c.Query.Get("except_action"),
 		Decision: audit.Verdict(c.Query.Get("decision")), Event: audit.Event(c.Query.Get("event")),
 		RequestID: c.Query.Get("request_id"), Node: c.Query.Get("node"), Warehouse: c.Query.Get("warehouse"),
 		Resource: serve.SplitNamespace(c.Query.Get("resource")),
@@ -66,7 +66,7 @@ func (a *api) readAuditQuery(ctx context.Context, c *serve.Call) (q audit.Query,
 			return q, err
 		}
 	}
-	q.Principals, err = a.principalsOf(ctx, c, c.Query.Get("principal"))
+	q.KeyOwner, err = a.keyOwner(ctx, c, q.Caller)
 	return q, err
 }
 
@@ -106,29 +106,26 @@ func checkCombination(q *audit.Query) error {
 	return serve.BadRequest("Invalid query: %s", problem)
 }
 
-// principalsOf returns the ids and names under which the audit log has a principal. A key from a
-// rotation acts as the principal of the key that it has replaced.
-func (a *api) principalsOf(ctx context.Context, c *serve.Call, text string) ([]string, error) {
-	switch {
-	case text == "":
-		return nil, nil
-	case !authn.IsKeyID(text):
-		return []string{text}, nil
+// keyOwner returns the principal of the key with an id, or "" if there is no such key. Older programs recorded only
+// the principal, which a rotation keeps.
+func (a *api) keyOwner(ctx context.Context, c *serve.Call, id string) (string, error) {
+	if !authn.IsKeyID(id) {
+		return "", nil
 	}
-	key, err := a.Keys.Get(ctx, localRead, c.Principal, text)
+	key, err := a.Keys.Get(ctx, localRead, c.Principal, id)
 	if ledger.KindOf(err) == ledger.KindNoSuchKey {
-		return []string{text}, nil
+		return "", nil
 	}
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	return []string{key.Principal}, nil
+	return key.Principal, nil
 }
 
 // emptyReasons returns the possible mistakes in a filter that has found nothing. They can't be refused:
 // the audit log also names users of identity providers, and objects that were deleted.
 func (a *api) emptyReasons(ctx context.Context, c *serve.Call, q *audit.Query) (out []string) {
-	if given := c.Query.Get("principal"); given != "" && c.Sees(ctx, authz.ActionListKeys, onCluster(c)) {
+	if given := q.Caller; given != "" && c.Sees(ctx, authz.ActionListKeys, onCluster(c)) {
 		if names, err := a.Keys.Names(ctx, localRead, c.Principal); err == nil && !slices.Contains(names, given) {
 			out = append(out, fmt.Sprintf("no API key has the name or id %q%s", ledger.Brief(given), spelling.Suggest(given, names)))
 		}

@@ -202,6 +202,36 @@ func TestFilterAudit(t *testing.T) {
 	}
 }
 
+// Records of older programs have no key and no operation. A key's id and the filter for changes find them too.
+func TestFilterOlderRecords(t *testing.T) {
+	t.Parallel()
+	l := logs{"n1": openLog(t, "n1")}
+	_, h := auditNode(t, l)
+	next := apitest.Decode[management.NewKey](t, apitest.Ask{Method: "POST", Path: keys + "/id-writer/rotate", Body: "{}"}.Want(t, h, 200))
+	for _, r := range []audit.Record{
+		{RequestID: "old drop", Principal: "id-writer", Action: "DropTable"},
+		{RequestID: "old load", Principal: "id-writer", Action: "LoadTable"},
+		{RequestID: "first key", Principal: "id-writer", KeyID: "id-writer", Action: "DropTable", Operation: "DropTable"},
+		{RequestID: "bundle", Principal: "id-writer", KeyID: next.ID, Action: "ManageCluster"},
+		{RequestID: "user", Principal: "oidc:https://idp#ann", PrincipalName: "ann", Action: "LoadTable"},
+		{RequestID: "namesake", Principal: "id-other", PrincipalName: "oidc:https://idp#ann", Action: "LoadTable"},
+	} {
+		r.Event, r.Decision = audit.Decision, audit.Deny
+		l["n1"].Add(r)
+	}
+	for _, tc := range []struct{ principal, changes, want string }{
+		{next.ID, "false", "bundle, old load, old drop"}, {"id-writer", "true", "first key, old drop"}, {"oidc:https://idp#ann", "false", "user"},
+	} {
+		var got []string
+		for _, r := range all(t, h, url.Values{"principal": {tc.principal}, "changes": {tc.changes}}) {
+			got = append(got, r.RequestID)
+		}
+		if strings.Join(got, ", ") != tc.want {
+			t.Errorf("%+v: got %q", tc, got)
+		}
+	}
+}
+
 // A mistake in a filter never looks like a log in which nothing has happened.
 func TestMistakesInAuditFilters(t *testing.T) {
 	t.Parallel()
@@ -232,7 +262,7 @@ func TestMistakesInAuditFilters(t *testing.T) {
 type releasedLogs struct{ logs }
 
 func (l releasedLogs) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
-	return l.logs.Ask(ctx, node, []byte(strings.NewReplacer(`"principals"`, `"x"`, `"changes"`, `"y"`).Replace(string(question))))
+	return l.logs.Ask(ctx, node, []byte(strings.NewReplacer(`"caller"`, `"x"`, `"changes"`, `"y"`).Replace(string(question))))
 }
 
 // The new filters also select among the records of nodes that don't know them, on pages of any size.
@@ -250,7 +280,7 @@ func TestFiltersOnOlderNodes(t *testing.T) {
 	for _, size := range []int{1, 4, 100} {
 		var got []string
 		for after := (&audit.Position{}); after != nil; {
-			page, err := (&audit.Trail{Peers: releasedLogs{l}}).Find(t.Context(), audit.Query{Principals: []string{"p1"}, Changes: true}, *after, size)
+			page, err := (&audit.Trail{Peers: releasedLogs{l}}).Find(t.Context(), audit.Query{Caller: "p1", Changes: true}, *after, size)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -49,6 +49,8 @@ var recordedChanges = []struct {
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"bad"}`, 400, "CreateTable table a.bad"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{`, 400, "CreateTable table in a"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/register", "", `{"name":"r","metadata-location":"s3://elsewhere/x"}`, 403, "RegisterTable table a.r"},
+	{"POST /v1/{prefix}/namespaces/{namespace}/register", "", `{"name":"r","metadata-location":"s3://elsewhere/x","overwrite":true}`, 403, "RegisterTable (overwrite) table a.r"},
+	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"later","stage-create":true,"overwrite":1,` + oneColumn + `}`, 200, "CreateTable (staged) table a.later"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables/{table}", "", `{` + noUpdates + `}`, 200, "CommitTable table a.t"},
 	{"POST /v1/{prefix}/transactions/commit", "", `{"table-changes":[{"identifier":{"namespace":["a"],"name":"s"},` + noUpdates + `},
 		{"identifier":{"namespace":["a"],"name":"t"},` + noUpdates + `}]}`, 204, "CommitTable table a.s, CommitTable table a.t"},
@@ -60,6 +62,7 @@ var recordedChanges = []struct {
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables/{table}/unregister", "", "", 200, "UnregisterTable table a.t"},
 	{"POST /v1/{prefix}/tables/rename", "", renaming("u", "t"), 204, "RenameTable table a.u to table a.t"},
 	{"DELETE /v1/{prefix}/namespaces/{namespace}/tables/{table}", "", "", 204, "DropTable table a.t"},
+	{"DELETE /v1/{prefix}/namespaces/{namespace}/tables/{table}", "?purgeRequested=True", "", 404, "DropTable (purge) table a.t"},
 
 	{"POST /v1/{prefix}/namespaces/{namespace}/views", "", `{"name":"w",` + oneColumn + `,` + oneQuery + `}`, 200, "CreateView view a.w"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/register-view", "", `{"name":"r","metadata-location":"s3://elsewhere/x"}`, 403, "RegisterView view a.r"},
@@ -140,7 +143,7 @@ func changesOf(t *testing.T, log *audit.Log, requestID string) string {
 		}
 	}
 	for _, r := range slices.Backward(find(t, log, audit.Query{RequestID: requestID, Changes: true}, audit.Position{}, 100)) {
-		text := r.Operation + " " + r.Object.Describe(strings.Join(r.Object.Path(), "."))
+		text := r.Verb() + " " + r.Object.Describe(strings.Join(r.Object.Path(), "."))
 		if r.To != nil {
 			text += " to " + r.To.Describe(strings.Join(r.To.Path(), "."))
 		}

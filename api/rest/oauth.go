@@ -114,9 +114,9 @@ func (o OpenOptions) tokens(g *gin.Context) {
 		o.writeOAuthError(g, err)
 		return
 	}
-	middleware.SetPrincipal(g, t.Principal)
+	middleware.SetPrincipal(g, t.Principal.ID)
 	if o.Audit != nil {
-		o.Audit.Add(serve.TokenRecord(g.Request.Context(), t.Principal, grantName(exchanged)))
+		o.Audit.Add(serve.TokenRecord(g.Request.Context(), &t.Principal, grantName(exchanged)))
 	}
 	body := wire.OAuthToken{AccessToken: t.Text, TokenType: "bearer", ExpiresIn: int64(t.Lifetime.Seconds())}
 	if exchanged {

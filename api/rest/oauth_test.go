@@ -215,7 +215,8 @@ func TestTokensThatAreGivenAreOnRecord(t *testing.T) {
 	}
 	record := func(w *httptest.ResponseRecorder, grant string) audit.Record {
 		return audit.Record{
-			Event: audit.Credentials, Decision: audit.Allow, RequestID: w.Header().Get("X-Request-Id"), Source: "192.0.2.1", Principal: "id-reader", Reason: grant,
+			Event: audit.Credentials, Decision: audit.Allow, RequestID: w.Header().Get("X-Request-Id"), Source: "192.0.2.1", Reason: grant,
+			Principal: "id-reader", PrincipalName: "reader", PrincipalType: "service", Groups: []string{"reader"}, KeyID: "id-reader",
 		}
 	}
 	if diff := cmp.Diff([]audit.Record{record(first, "client_credentials"), record(second, "token_exchange")}, d.given); diff != "" {
@@ -455,6 +456,10 @@ func TestRefusedTokensAreOnRecord(t *testing.T) {
 		var want []audit.Record
 		if tc.want != "" {
 			want = []audit.Record{{RequestID: w.Header().Get("X-Request-Id"), Source: "192.0.2.1", Reason: tc.want}}
+		}
+		if tc.adjust != nil && tc.want != "foreign_token" { // the client has sent the reader's valid key
+			r := &want[0]
+			r.Principal, r.PrincipalName, r.PrincipalType, r.Groups, r.KeyID = "id-reader", "reader", "service", []string{"reader"}, "id-reader"
 		}
 		if diff := cmp.Diff(want, d.noted); diff != "" || w.Header().Get("X-Request-Id") == "" {
 			t.Errorf("%d %s: wanted (-) and on record (+):\n%s", w.Code, w.Body, diff)

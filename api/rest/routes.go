@@ -38,11 +38,11 @@ func (a *api) routes() []serve.Route {
 		{Method: http.MethodPost, Path: pathNamespace + "/properties", Action: authz.ActionUpdateNamespace, Resource: onNamespace, Handle: a.updateProperties, Change: true, Operation: "UpdateNamespace", Body: true},
 
 		{Method: http.MethodGet, Path: pathTables, Action: authz.ActionListTables, Resource: onNamespace, Query: []string{"pageToken", "pageSize"}, Handle: a.listTables},
-		{Method: http.MethodPost, Path: pathTables, Action: authz.ActionCreateTable, Resource: onNamespace, Handle: a.createTable, Change: true, Operation: "CreateTable", Targets: created(tableResource), Body: true},
+		{Method: http.MethodPost, Path: pathTables, Action: authz.ActionCreateTable, Resource: onNamespace, Handle: a.createTable, Change: true, Operation: "CreateTable", Targets: createdTable, Body: true},
 		{Method: http.MethodGet, Path: pathTable, Action: authz.ActionLoadTable, Resource: onTable, Query: []string{"snapshots", "referenced-by"}, Handle: a.loadTable},
 		{Method: http.MethodHead, Path: pathTable, Action: authz.ActionLoadTable, Resource: onTable, Handle: a.tableExists},
 		{Method: http.MethodPost, Path: pathTable, Action: authz.ActionCommitTable, Resource: onTable, Handle: a.commitTable, Change: true, Operation: "CommitTable", Body: true},
-		{Method: http.MethodDelete, Path: pathTable, Action: authz.ActionDropTable, Resource: onTable, Query: []string{"purgeRequested"}, Handle: a.dropTable, Change: true, Operation: "DropTable"},
+		{Method: http.MethodDelete, Path: pathTable, Action: authz.ActionDropTable, Resource: onTable, Query: []string{"purgeRequested"}, Handle: a.dropTable, Change: true, Operation: "DropTable", Targets: droppedTable},
 		{Method: http.MethodGet, Path: pathTable + "/credentials", Action: authz.ActionLoadTable, Resource: onTable, Query: []string{"referenced-by"}, Handle: a.loadCredentials, Store: true},
 		{Method: http.MethodPost, Path: pathTable + "/sign", Action: authz.ActionLoadTable, Resource: onTable, Query: []string{stagedLocation, stagedFolders}, Handle: a.signRequest, Body: true, ByBody: true},
 		{Method: http.MethodPost, Path: pathTable + "/unregister", Action: authz.ActionUnregisterTable, Resource: onTable, Handle: a.unregisterTable, Change: true, Operation: "UnregisterTable"},
@@ -51,7 +51,7 @@ func (a *api) routes() []serve.Route {
 		{Method: http.MethodGet, Path: pathTable + "/plan/{plan-id}", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.fetchPlan, Store: true},
 		{Method: http.MethodDelete, Path: pathTable + "/plan/{plan-id}", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.cancelPlan},
 		{Method: http.MethodPost, Path: pathTable + "/tasks", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.fetchTasks, Store: true, Body: true},
-		{Method: http.MethodPost, Path: pathNamespace + "/register", Action: authz.ActionRegisterTable, Resource: onNamespace, Handle: a.registerTable, Change: true, Operation: "RegisterTable", Targets: created(tableResource), Body: true, Timeout: registerTimeout},
+		{Method: http.MethodPost, Path: pathNamespace + "/register", Action: authz.ActionRegisterTable, Resource: onNamespace, Handle: a.registerTable, Change: true, Operation: "RegisterTable", Targets: registeredTable, Body: true, Timeout: registerTimeout},
 		{Method: http.MethodPost, Path: pathWarehouse + "/tables/rename", Action: authz.ActionRenameTable, Resource: onWarehouse, Handle: a.renameTable, Change: true, Operation: "RenameTable", Targets: renamed(tableResource), Body: true, ByBody: true},
 		{Method: http.MethodPost, Path: pathWarehouse + "/transactions/commit", Action: authz.ActionCommitTable, Resource: onWarehouse, Handle: a.commitTransaction, Change: true, Operation: "CommitTable", Targets: committedTables, Body: true, ByBody: true},
 

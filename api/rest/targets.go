@@ -1,10 +1,12 @@
 package rest
 
 import (
+	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/ops/audit"
 )
 
 // The functions of this file are values of serve.Route.Targets.
@@ -24,6 +26,33 @@ func created(resource entryResource) func(*serve.Call) []serve.Target {
 	return func(c *serve.Call) []serve.Target {
 		return []serve.Target{{Object: c.AuditResource(resource(c, catalog.Identifier{Namespace: c.Namespace, Name: c.NameInBody()}))}}
 	}
+}
+
+func createdTable(c *serve.Call) []serve.Target {
+	var body struct {
+		Stage bool `json:"stage-create"`
+	}
+	out := created(tableResource)(c)
+	if jsonbody.Decode(c.Body, &body) == nil && body.Stage {
+		out[0].Mode = audit.Staged
+	}
+	return out
+}
+
+func registeredTable(c *serve.Call) []serve.Target {
+	out := created(tableResource)(c)
+	if req, err := wire.ParseRegisterTable(c.Body); err == nil && req.Overwrite {
+		out[0].Mode = audit.Overwrite
+	}
+	return out
+}
+
+func droppedTable(c *serve.Call) []serve.Target {
+	out := []serve.Target{{Object: c.AuditResource(onTable(c))}}
+	if purge, err := purgeRequested(c); err == nil && purge {
+		out[0].Mode = audit.Purge
+	}
+	return out
 }
 
 func renamed(resource entryResource) func(*serve.Call) []serve.Target {

@@ -59,17 +59,23 @@ func (s *server) recordAuthFailure(g *gin.Context, err error) {
 }
 
 // FailureRecord returns the audit record of a failed authentication. It has the reason,
-// and nothing of the credentials.
+// and the id and the principal of a known key, but nothing of the credentials.
 func FailureRecord(ctx context.Context, err error) audit.Record {
-	return audit.Record{RequestID: cluster.RequestID(ctx), Source: source(ctx), Reason: authn.Reason(err)}
+	var owner authz.Principal
+	if known := (*authn.KeyError)(nil); errors.As(err, &known) {
+		owner = known.Owner
+	}
+	r := recordOf(ctx, &owner)
+	r.Reason = authn.Reason(err)
+	return r
 }
 
 // TokenRecord returns the audit record of a token that was issued to a principal. The
 // token has no more rights than the principal; grant is the OAuth grant type.
-func TokenRecord(ctx context.Context, principal, grant string) audit.Record {
-	return audit.Record{
-		Event: audit.Credentials, Decision: audit.Allow, RequestID: cluster.RequestID(ctx), Source: source(ctx), Principal: principal, Reason: grant,
-	}
+func TokenRecord(ctx context.Context, p *authz.Principal, grant string) audit.Record {
+	r := recordOf(ctx, p)
+	r.Event, r.Decision, r.Reason = audit.Credentials, audit.Allow, grant
+	return r
 }
 
 // recordDenial writes a denial to the audit log and counts it, also if the client is
@@ -127,7 +133,7 @@ func (c *Call) decisionRecord(action authz.Action, resource authz.Resource, ruli
 	r.Action, r.Resource = string(action), new(c.AuditResource(resource))
 	if c.Route.Change {
 		target := c.targetFor(resource)
-		r.Operation, r.Object, r.To = c.Route.Operation, &target.Object, target.To
+		r.Operation, r.Mode, r.Object, r.To = c.Route.Operation, target.Mode, &target.Object, target.To
 	}
 	r.Policies, r.PolicyVersion, r.Restrictions = ruling.Policies, versions(ruling.Versions), ruling.Restrictions.Policies()
 	r.Context = c.circumstances(ruling.Time).Raw()
@@ -168,17 +174,23 @@ func (c *Call) recordOutcome(rep *Reply, err error) {
 		r.Status, r.Index = rep.Status, rep.Index
 	}
 	for i := range targets {
-		r.Object, r.To = &targets[i].Object, targets[i].To
+		r.Mode, r.Object, r.To = targets[i].Mode, &targets[i].Object, targets[i].To
 		c.server.opts.Audit.Add(r)
 	}
 }
 
-// record returns an audit record with the principal and the request's ID.
+// record returns an audit record of the call.
 func (c *Call) record(event audit.Event) audit.Record {
-	p, ctx := &c.Principal, c.Request.Context()
+	r := recordOf(c.Request.Context(), &c.Principal)
+	r.Event = event
+	return r
+}
+
+// recordOf returns an audit record with the principal and the request's ID.
+func recordOf(ctx context.Context, p *authz.Principal) audit.Record {
 	return audit.Record{
-		Event: event, RequestID: cluster.RequestID(ctx), Source: source(ctx),
-		Principal: p.ID, PrincipalName: p.Name, PrincipalType: string(p.Type), Tenant: p.Tenant, Groups: p.Groups,
+		RequestID: cluster.RequestID(ctx), Source: source(ctx),
+		Principal: p.ID, PrincipalName: p.Name, PrincipalType: string(p.Type), Tenant: p.Tenant, Groups: p.Groups, KeyID: p.KeyID,
 	}
 }
 

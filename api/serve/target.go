@@ -14,6 +14,8 @@ type Target struct {
 	Object audit.Resource
 	// To is the object after a rename, or the key that replaces a rotated one. Otherwise it is nil.
 	To *audit.Resource
+	// Mode is empty for the plain form of the change.
+	Mode audit.Mode
 }
 
 const (

@@ -252,19 +252,16 @@ func (k *Keys) proveKey(v *state.View, hash []byte) (Proof, error) {
 		return Proof{}, unavailable(err)
 	case !ok:
 		return Proof{}, ErrUnknownKey
-	case rec.RevokedMs != 0:
-		return Proof{}, ErrRevokedKey
-	case rec.ExpiresMs != 0 && max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
-		return Proof{}, ErrExpiredKey
 	}
-	return Proof{
-		Principal: authz.Principal{
-			ID: rec.PrincipalID(), Name: rec.Name, Tenant: rec.Tenant, Groups: rec.Groups, KeyID: rec.Id,
-			Proof: authz.ProofKey, Type: authz.TypeService, BreakGlass: rec.BreakGlass,
-			Evidence: []authz.Evidence{authz.Seen(v, state.APIKeyKey(hash), revision)},
-		},
-		EndsMs: rec.ExpiresMs, validMs: cmp.Or(rec.ExpiresMs, math.MaxUint64),
-	}, nil
+	p := authz.Principal{ID: rec.PrincipalID(), Name: rec.Name, Tenant: rec.Tenant, Groups: rec.Groups, KeyID: rec.Id, Type: authz.TypeService}
+	switch {
+	case rec.RevokedMs != 0:
+		return Proof{}, &KeyError{Owner: p, Err: ErrRevokedKey}
+	case rec.ExpiresMs != 0 && max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
+		return Proof{}, &KeyError{Owner: p, Err: ErrExpiredKey}
+	}
+	p.Proof, p.BreakGlass, p.Evidence = authz.ProofKey, rec.BreakGlass, []authz.Evidence{authz.Seen(v, state.APIKeyKey(hash), revision)}
+	return Proof{Principal: p, EndsMs: rec.ExpiresMs, validMs: cmp.Or(rec.ExpiresMs, math.MaxUint64)}, nil
 }
 
 // Recheck returns ErrChanged if a principal's evidence has changed in the newest state that

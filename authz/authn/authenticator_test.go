@@ -221,7 +221,7 @@ func TestCachedProofs(t *testing.T) {
 			}
 			got, err := cached.Authenticate(r.Context(), authn.Credentials{Key: key})
 			want, wantErr := uncached.Authenticate(r.Context(), authn.Credentials{Key: key})
-			if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(authz.Evidence{}, "Rights")); diff != "" || !errors.Is(err, wantErr) {
+			if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(authz.Evidence{}, "Rights")); diff != "" || (err == nil) != (wantErr == nil) || authn.Reason(err) != authn.Reason(wantErr) {
 				r.Fatalf("%v, want %v (-without cache +with)\n%s", err, wantErr, diff)
 			}
 		}

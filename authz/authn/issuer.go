@@ -11,6 +11,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
@@ -55,8 +56,8 @@ type Token struct {
 	Text string
 	// Lifetime is how long it is valid from now on.
 	Lifetime time.Duration
-	// Principal is the id of the principal that it was issued for.
-	Principal string
+	// Principal is the principal that it was issued for.
+	Principal authz.Principal
 }
 
 // NewIssuer returns an issuer without a key.
@@ -87,7 +88,7 @@ func (i *Issuer) Issue(ctx context.Context, p Proof) (*Token, error) {
 	expires := int64(ends / 1000)
 	lifetime := time.Duration(expires*1000-int64(now)) * time.Millisecond
 	if lifetime <= 0 {
-		return nil, ErrExpiredKey
+		return nil, &KeyError{Owner: p.Principal, Err: ErrExpiredKey}
 	}
 	key, err := i.currentKey(ctx, now)
 	if err != nil {
@@ -106,7 +107,7 @@ func (i *Issuer) Issue(ctx context.Context, p Proof) (*Token, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Token{Text: text, Lifetime: lifetime, Principal: p.ID}, nil
+	return &Token{Text: text, Lifetime: lifetime, Principal: p.Principal}, nil
 }
 
 // currentKey returns the signing key, after making sure that the state contains its public key.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/spelling"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -42,7 +43,7 @@ func (k *Keys) CreatedBy(ctx context.Context, read ledger.Read, by authz.Princip
 	for _, rec := range all {
 		if c := visibleCreator(rec, by); c != nil {
 			madeWith[c.KeyId] = append(madeWith[c.KeyId], rec.Id)
-			if creator == c.Principal || creator == c.Name || creator == c.KeyId {
+			if creator == c.Principal || creator == c.KeyId || creator == c.Name && !authn.IsKeyID(creator) {
 				pending = append(pending, rec.Id)
 			}
 		} else if rec.Creator == nil && !rec.Bootstrap && isValid(rec, k.now(v)) {

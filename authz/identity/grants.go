@@ -88,7 +88,7 @@ func (g *Grants) ForToken(ctx context.Context, subject authn.Credentials, c *Cli
 		return nil, err
 	}
 	if owner != own.ID {
-		return nil, refusedAs(ErrInvalidGrant, authn.ErrOthersToken)
+		return nil, refusedAs(ErrInvalidGrant, &authn.KeyError{Owner: own.Principal, Err: authn.ErrOthersToken})
 	}
 	return g.issue(ctx, own, ErrInvalidClient)
 }
@@ -104,7 +104,7 @@ func (g *Grants) client(ctx context.Context, c ClientCredentials) (authn.Proof, 
 		return authn.Proof{}, refusedAs(ErrInvalidClient, err)
 	}
 	if c.ID != "" && subtle.ConstantTimeCompare([]byte(c.ID), []byte(p.KeyID)) != 1 {
-		return authn.Proof{}, refusedAs(ErrInvalidClient, authn.ErrUnknownKey)
+		return authn.Proof{}, refusedAs(ErrInvalidClient, &authn.KeyError{Owner: p.Principal, Err: authn.ErrUnknownKey})
 	}
 	return p, nil
 }

@@ -34,7 +34,8 @@ func auditListCommand(connect connect) *cobra.Command {
 		Use:   "list",
 		Short: "List the audit records of all nodes, the newest first",
 		Long: `List the audit records of all nodes, the newest first. ACTION and RESOURCE show the verb
-and the object of a change. RIGHT shows what the policies decided, if that differs.`,
+and the object of a change, and KEY the API key that was used. In a record of the event
+decision, RIGHT shows the right that the policies checked, if it is not the verb on the object.`,
 		Example: `  floeberg audit list --principal etl --changes --since 7d
   floeberg audit list --resource sales.orders --action DropTable`,
 		Args: noArgs,
@@ -43,7 +44,7 @@ and the object of a change. RIGHT shows what the policies decided, if that diffe
 	flags.SortFlags = false
 	plain := map[string]*string{}
 	for _, f := range []struct{ name, usage string }{
-		{"principal", "only requests of this principal, by the name in the list, its id, or the id of its key"},
+		{"principal", "only requests of this principal, by its name or id; or of this key from a rotation, by its id"},
 		{"tenant", "only requests of this tenant's principals"},
 		{"action", "only this action, such as DropTable, CreateKey or ManageKeys"},
 		{"except-action", "not this action, such as ReadAudit, which each read of the audit log records"},
@@ -99,7 +100,7 @@ func auditList(cmd *cobra.Command, r *remote, query url.Values, limit int) error
 	list := []management.AuditRecord{}
 	missing := map[string]string{}
 	var warnings []string
-	more := false
+	more, defaultWarehouse := false, ""
 	query.Set("page_size", strconv.Itoa(min(cmp.Or(limit, auditPageSize), auditPageSize)))
 	next := func(page *management.AuditList) string { return page.NextPageToken }
 	for page, err := range client.Pages(cmd.Context(), r.Client, auditPath, query, next) {
@@ -110,6 +111,7 @@ func auditList(cmd *cobra.Command, r *remote, query url.Values, limit int) error
 			missing[m.Node] = m.Reason
 		}
 		list, warnings = append(list, page.Records...), append(warnings, page.Warnings...)
+		defaultWarehouse = cmp.Or(defaultWarehouse, page.DefaultWarehouse)
 		if limit > 0 && len(list) >= limit {
 			list, more = list[:limit], len(list) > limit || page.NextPageToken != ""
 			break
@@ -119,10 +121,15 @@ func auditList(cmd *cobra.Command, r *remote, query url.Values, limit int) error
 		fmt.Fprintf(r.err, "node %s did not answer, so its records are missing: %s\n", node, missing[node])
 	}
 	if len(list) == 0 {
-		fmt.Fprintln(r.err, strings.Join(append([]string{"no record matches"}, warnings...), "\nnote: "))
+		result := "no record matches"
+		if len(missing) > 0 {
+			result = "the search is incomplete: the nodes that answered have no such record; repeat it when all nodes answer"
+		}
+		fmt.Fprintln(r.err, strings.Join(append([]string{result}, warnings...), "\nnote: "))
 	}
 	return r.print(list, func(w io.Writer) error {
-		err := writeTable(w, []string{"TIME", "NODE", "EVENT", "PRINCIPAL", "SOURCE", "ACTION", "RESOURCE", "RESULT", "INDEX", "RIGHT"}, rowsOf(list, auditRow))
+		rows := rowsOf(list, func(r *management.AuditRecord) []string { return auditRow(r, defaultWarehouse) })
+		err := writeTable(w, []string{"TIME", "NODE", "EVENT", "PRINCIPAL", "SOURCE", "ACTION", "RESOURCE", "RESULT", "INDEX", "KEY", "RIGHT"}, rows)
 		if more {
 			fmt.Fprintf(r.err, "stopped after %d records; --limit 0 also lists older ones\n", limit)
 		}
@@ -130,7 +137,7 @@ func auditList(cmd *cobra.Command, r *remote, query url.Values, limit int) error
 	})
 }
 
-func auditRow(r *management.AuditRecord) []string {
+func auditRow(r *management.AuditRecord, defaultWarehouse string) []string {
 	index, right := "-", "-"
 	if r.Index > 0 {
 		index = strconv.FormatUint(r.Index, 10)
@@ -142,9 +149,12 @@ func auditRow(r *management.AuditRecord) []string {
 	if r.To != nil {
 		subject += " to " + auditSubject(r.To)
 	}
+	if warehouse := r.OtherWarehouse(defaultWarehouse); warehouse != "" {
+		subject += " in warehouse " + warehouse
+	}
 	return []string{
-		r.Time.UTC().Format("2006-01-02T15:04:05.000Z"), r.Node, string(r.Event), orDash(cmp.Or(r.PrincipalName, r.Principal)), orDash(r.Source), orDash(r.Verb()),
-		orDash(subject), orDash(r.Result()), index, right,
+		r.Time.UTC().Format("2006-01-02T15:04:05.000Z"), r.Node, string(r.Event), orDash(r.Caller()), orDash(r.Source), orDash(r.Verb()),
+		orDash(subject), orDash(r.Result()), index, orDash(r.KeyID), right,
 	}
 }
 

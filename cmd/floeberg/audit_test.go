@@ -2,14 +2,47 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/ops/audit"
 )
+
+// The text names what a change did besides its verb, and each warehouse except the default one.
+func TestAuditListText(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.post(t, "/v1/namespaces", `{"namespace":["sales"]}`)
+	request(t, testKey, http.MethodDelete, n.url+"/v1/namespaces/sales/tables/gone?purgeRequested=True", "")
+	request(t, testKey, http.MethodDelete, n.url+"/v1/second/namespaces/sales/tables/kept", "")
+	stdout, _ := n.run(t, exitDone, "audit", "list", "--changes")
+	for _, want := range []string{`namespace sales +200`, `DropTable \(purge\) +table sales.gone +404`, `DropTable +table sales.kept in warehouse second +404`} {
+		if !regexp.MustCompile(want).MatchString(stdout) {
+			t.Errorf("no line matches %s:\n%s", want, stdout)
+		}
+	}
+}
+
+// An empty list proves nothing while a node does not answer.
+func TestAuditListWithoutANode(t *testing.T) {
+	t.Parallel()
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, `{"records":[],"missing":[{"node":"n3","reason":"connection refused"}]}`)
+	}))
+	defer node.Close()
+	code, _, stderr := command(t, "audit", "list", "--addr", node.URL, "--key", testKey)
+	if code != exitDone || strings.Contains(stderr, "no record matches") || !strings.Contains(stderr, "node n3 did not answer") || !strings.Contains(stderr, "incomplete") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
 
 func TestAuditCommands(t *testing.T) {
 	t.Parallel()

@@ -25,7 +25,8 @@ type failures struct {
 	seen    map[failureKind]*repeated
 }
 
-type failureKind struct{ source, reason string }
+// failureKind has the id of a known key, so that a combined record counts only the attempts with the key that it names.
+type failureKind struct{ source, reason, keyID string }
 
 // repeated counts failures of one kind. The last one represents all that were not written.
 type repeated struct {
@@ -42,7 +43,7 @@ func (f *failures) isSeparate(r Record, now time.Time) bool {
 	if f.until.IsZero() {
 		f.until = now.Add(failureWindow)
 	}
-	kind := failureKind{network(r.Source), r.Reason}
+	kind := failureKind{network(r.Source), r.Reason, r.KeyID}
 	seen := f.seen[kind]
 	if seen == nil && len(f.seen) >= maxSources {
 		kind.source = "" // all others

@@ -298,3 +298,34 @@ func BenchmarkEnsure(b *testing.B) {
 		}
 	}
 }
+
+// A combined record counts only the failures of the key that it names.
+func TestFailuresAreCombinedByKey(t *testing.T) {
+	t.Parallel()
+	log, err := audit.Open(audit.Options{Node: "n1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := map[string]uint64{"key-1": 30, "key-2": 15}
+	for key, n := range want {
+		for range n {
+			log.AddFailure(audit.Record{Source: "10.0.0.1", Reason: "revoked", KeyID: key})
+		}
+	}
+	if err := log.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for key, n := range want {
+		found, err := log.Find(t.Context(), audit.Query{Caller: key}, audit.Position{}, 100)
+		if err != nil {
+			t.Fatal(err)
+		}
+		counted := uint64(0)
+		for _, r := range found.Records {
+			counted += max(r.Count, 1)
+		}
+		if counted != n {
+			t.Errorf("%s: %d failures, want %d", key, counted, n)
+		}
+	}
+}

@@ -2,6 +2,27 @@ package audit
 
 import "strings"
 
+// Mode distinguishes a change from the plain form of its operation.
+type Mode string
+
+// The modes.
+const (
+	// Purge is a DropTable that also deletes the table's files.
+	Purge Mode = "purge"
+	// Overwrite is a RegisterTable that replaces a table of that name, if there is one.
+	Overwrite Mode = "overwrite"
+	// Staged is a CreateTable that only prepares the table: a later CommitTable creates it.
+	Staged Mode = "staged"
+)
+
+// changeActions are the actions of the changes in records of older programs, which have no operation.
+var changeActions = strings.Fields(`
+	CreateNamespace UpdateNamespace DropNamespace
+	CreateTable RegisterTable CommitTable RenameTable DropTable UnregisterTable RebuildTable
+	CreateView RegisterView ReplaceView RenameView DropView
+	ManageLabels CreateWarehouse ManageWarehouse ManageKeys ManagePolicies ManageCluster ManageSecrets
+	CreateBackup VerifyBackup RestoreBackup CancelTask`)
+
 // Operations returns the verbs of changes. Each route that changes something has one of them. Stored records
 // contain the names, so a name is never changed or removed.
 func Operations() []string {

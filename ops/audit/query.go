@@ -15,9 +15,11 @@ import (
 type Query struct {
 	// Principal is an id. Older programs ask with it.
 	Principal string `json:"principal,omitempty"`
-	// Principals are ids or names, of which one must match.
-	Principals []string `json:"principals,omitempty"`
-	Tenant     string   `json:"tenant,omitempty"`
+	// Caller is the id or the name of a principal, or the id of an API key. KeyOwner is the principal of that key,
+	// which selects among the records that name no key.
+	Caller   string `json:"caller,omitempty"`
+	KeyOwner string `json:"key_owner,omitempty"`
+	Tenant   string `json:"tenant,omitempty"`
 	// Action is an action or an operation. ExceptAction leaves out the records of one.
 	Action       string `json:"action,omitempty"`
 	ExceptAction string `json:"except_action,omitempty"`
@@ -47,7 +49,7 @@ func (q *Query) matches(r *Record) bool {
 		}
 	}
 	switch {
-	case len(q.Principals) > 0 && !slices.Contains(q.Principals, r.Principal) && !slices.Contains(q.Principals, r.PrincipalName),
+	case !q.matchesCaller(r),
 		q.Action != "" && !r.hasAction(q.Action), q.ExceptAction != "" && r.hasAction(q.ExceptAction),
 		q.Changes && !r.isChange(), !q.matchesResource(r):
 		return false
@@ -73,9 +75,10 @@ func (q *Query) matchesResource(r *Record) bool {
 
 func (r *Record) hasAction(name string) bool { return name == r.Action || name == r.Operation }
 
-// isChange reports whether a record is the outcome or the denial of a change.
+// isChange reports whether a record is the outcome or the denial of a change. A record without an operation
+// and a key may be from an older program, so its action decides, although a few reads need the same actions.
 func (r *Record) isChange() bool {
-	return r.Event == Outcome || r.Decision == Deny && r.Operation != ""
+	return r.Event == Outcome || r.Decision == Deny && (r.Operation != "" || r.KeyID == "" && slices.Contains(changeActions, r.Action))
 }
 
 // Position is a place in the list of all nodes' records, the newest first. It is unique for each record.

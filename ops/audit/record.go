@@ -61,12 +61,15 @@ type Record struct {
 	PrincipalType string   `json:"principal_type,omitempty"`
 	Tenant        string   `json:"tenant,omitempty"`
 	Groups        []string `json:"groups,omitempty"`
+	// KeyID is the API key that the caller used, itself or through a token. Older programs did not write it.
+	KeyID string `json:"key_id,omitempty"`
 	// Source is the address that the request came from.
 	Source string `json:"source,omitempty"`
 
 	// Operation is the verb of a change, one of Operations, and Object is its object. To is the object after a rename,
 	// or the key that replaces a rotated one. Older programs wrote none of them.
 	Operation string    `json:"operation,omitempty"`
+	Mode      Mode      `json:"mode,omitempty"`
 	Object    *Resource `json:"object,omitempty"`
 	To        *Resource `json:"to,omitempty"`
 
@@ -93,11 +96,25 @@ type Record struct {
 	Count uint64 `json:"count,omitempty"`
 }
 
-// Verb returns the operation, or the action if the record has none.
-func (r *Record) Verb() string { return cmp.Or(r.Operation, r.Action) }
+// Verb returns the operation with its mode for people, or the action if the record has no operation.
+func (r *Record) Verb() string {
+	if r.Mode != "" {
+		return r.Operation + " (" + string(r.Mode) + ")"
+	}
+	return cmp.Or(r.Operation, r.Action)
+}
 
 // Subject returns the object, or the resource if the record has none. It may be nil.
 func (r *Record) Subject() *Resource { return cmp.Or(r.Object, r.Resource) }
+
+// OtherWarehouse returns the warehouse of the subject, or "" if it is the default one or is itself the subject.
+func (r *Record) OtherWarehouse(defaultWarehouse string) string {
+	of := r.Subject()
+	if of == nil || len(of.Path()) == 0 || of.Warehouse == defaultWarehouse {
+		return ""
+	}
+	return of.Warehouse
+}
 
 // HasOtherRight reports whether the record is a decision about a change, and the right that it decides is not the
 // same as the change's verb and object.

@@ -52,6 +52,9 @@ var kindWords = map[string]string{"PolicySet": "policies", KindGossipKey: "gossi
 
 // isWithin reports whether the resource is at or below the given levels, or has them as its id.
 func (r *Resource) isWithin(levels []string) bool {
+	if r.Kind == KindKey && len(levels) == 1 {
+		return levels[0] == r.ID || isName(levels[0], r.Name)
+	}
 	path := r.Path()
 	return len(path) >= len(levels) && slices.Equal(path[:len(levels)], levels) || r.ID != "" && slices.Equal(levels, []string{r.ID})
 }

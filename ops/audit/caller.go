@@ -1,0 +1,31 @@
+package audit
+
+import (
+	"cmp"
+	"regexp"
+	"strconv"
+)
+
+// idForm matches the ids of API keys, of users of identity providers, and of client certificates. Users choose
+// names freely, so a name of this form must never be taken for the id.
+var idForm = regexp.MustCompile(`^(key-[0-9a-f]{16}$|oidc:.+#|cert:[a-z]+:)`)
+
+// isName reports whether a filter's text selects by a name.
+func isName(text, name string) bool { return text == name && !idForm.MatchString(name) }
+
+// Caller returns the name of the principal for people, or its id if it has none. A name that looks like an id is
+// quoted and followed by the real id.
+func (r *Record) Caller() string {
+	if r.PrincipalName != r.Principal && idForm.MatchString(r.PrincipalName) {
+		return strconv.Quote(r.PrincipalName) + " (" + r.Principal + ")"
+	}
+	return cmp.Or(r.PrincipalName, r.Principal)
+}
+
+// matchesCaller reports whether a record is about the query's Caller.
+func (q *Query) matchesCaller(r *Record) bool {
+	if q.Caller == "" || q.Caller == r.Principal || q.Caller == r.KeyID || isName(q.Caller, r.PrincipalName) {
+		return true
+	}
+	return r.KeyID == "" && q.KeyOwner != "" && q.KeyOwner == r.Principal
+}
