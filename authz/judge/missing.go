@@ -1,10 +1,13 @@
 package judge
 
-import "github.com/floeberg/floeberg/authz"
+import (
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+)
 
-// notFoundResource returns the resource to report as "not found" when a request is denied: the warehouse
-// if the principal may not know it, else the resource itself, or nil if the principal may see
-// it. It depends only on rights and never on what exists, so a denial reveals nothing.
+// notFoundResource returns the resource to report as "not found" when a request is denied, or nil
+// for a 403. It is the warehouse if the principal may not know that, else the hidden resource.
+// A hidden resource gets the same answer as it would if it did not exist.
 func notFoundResource(r authz.Request, allowed func(authz.Request) bool) *authz.Resource {
 	may := func(a authz.Action, on authz.Resource) bool {
 		asked := r
@@ -31,6 +34,15 @@ func notFoundResource(r authz.Request, allowed func(authz.Request) bool) *authz.
 	}
 	if may(see, r.Resource) {
 		return nil
+	}
+	if r.Resource.Labels != nil {
+		// A missing table or view has no labels. If the action would be denied on that one
+		// with 403, a 404 would reveal that this one exists.
+		missing := r.Resource
+		missing.Labels = &state.Labels{}
+		if may(see, missing) && !may(r.Action, missing) {
+			return nil
+		}
 	}
 	return &r.Resource
 }
