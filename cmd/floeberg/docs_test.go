@@ -31,7 +31,11 @@ func TestDocsNameFlagsThatAreThere(t *testing.T) {
 	var learn func(cmd *cobra.Command)
 	learn = func(cmd *cobra.Command) {
 		for _, flags := range []*pflag.FlagSet{cmd.Flags(), cmd.PersistentFlags()} {
-			flags.VisitAll(func(f *pflag.Flag) { known[f.Name] = true })
+			flags.VisitAll(func(f *pflag.Flag) {
+				// "--tls-*" stands for all flags that begin with "tls-".
+				section, _, _ := strings.Cut(f.Name, "-")
+				known[f.Name], known[section+"-*"] = true, true
+			})
 		}
 		for _, sub := range cmd.Commands() {
 			learn(sub)
@@ -42,7 +46,7 @@ func TestDocsNameFlagsThatAreThere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	flag := regexp.MustCompile(`(^|[^-\w])--([a-z][a-z0-9-]*[a-z0-9])`)
+	flag := regexp.MustCompile(`(^|[^-\w])--([a-z][a-z0-9-]*[a-z0-9](-\*)?)`)
 	named := 0
 	for _, page := range append(pages, "../../README.md") {
 		text, err := os.ReadFile(page)
