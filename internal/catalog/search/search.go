@@ -169,8 +169,10 @@ func (x *Index) current(ctx context.Context, read ledger.Read) (content, error) 
 		return content{}, ctx.Err()
 	}
 	x.forget.Reset(keptFor)
-	const brief, share = 50 * time.Millisecond, 20
-	if x.content.index == v.Index || x.took > brief && time.Since(x.at) < share*x.took {
+	// A busy machine slows the update of a small catalog too, so the time alone does not show the size.
+	const large, brief, share = 5000, 50 * time.Millisecond, 20
+	costly := len(x.content.entries) > large && x.took > brief
+	if x.content.index == v.Index || costly && time.Since(x.at) < share*x.took {
 		return x.content, nil
 	}
 	began := time.Now()
