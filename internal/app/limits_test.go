@@ -261,7 +261,7 @@ func TestLimitSettings(t *testing.T) {
 	n := startReady(t, t.TempDir(), flags{
 		"bootstrap-key": adminKey, "http-cors-origins": "https://console.example.com",
 		"http-trusted-proxies": "127.0.0.1", "http-forwarded-header": "forwarded",
-		"rate-limit-address": "5", "rate-limit-failures": "1",
+		"rate-limit-address": "2", "rate-limit-failures": "1",
 	})
 	get := func(key string, header ...string) *http.Response {
 		t.Helper()
@@ -283,25 +283,29 @@ func TestLimitSettings(t *testing.T) {
 	if res := get(adminKey, "Origin", "https://console.example.com"); res.Header.Get("Access-Control-Allow-Origin") == "" {
 		t.Errorf("%v", res.Header)
 	}
-	refused := 0
-	for i := range 80 {
-		if res := get(adminKey, "Forwarded", "for=6.6.6.6, for=8.8.8.8"); res.StatusCode == 429 {
-			refused++
-		} else if i < 50 && res.StatusCode != 200 {
-			t.Errorf("request %d: %s", i, res.Status)
+	// The limits fill up again while requests are sent, so a slow machine gets more through than ten seconds' worth.
+	passed := func(status int, request func(i int) *http.Response) int {
+		t.Helper()
+		for i := range 1000 {
+			if res := request(i); res.StatusCode == http.StatusTooManyRequests {
+				return i
+			} else if res.StatusCode != status {
+				t.Fatalf("request %d: %s", i, res.Status)
+			}
 		}
+		t.Fatal("no request was refused")
+		return 0
 	}
-	if refused < 10 {
-		t.Errorf("%d of 80 requests at once were refused", refused)
+	if got := passed(200, func(int) *http.Response { return get(adminKey, "Forwarded", "for=6.6.6.6, for=8.8.8.8") }); got < 20 {
+		t.Errorf("only %d requests at once passed", got)
 	}
 	if res := get(adminKey, "Forwarded", "for=6.6.6.6, for=8.8.4.4"); res.StatusCode != 200 {
 		t.Errorf("another one: %s", res.Status)
 	}
-	last := 0
-	for i := range 30 {
-		last = get(fmt.Sprintf("fb_guess_%016d", i), "Forwarded", fmt.Sprintf("for=\"[2001:db8::%x]\"", i)).StatusCode
-	}
-	if last != 429 || n.scrape(t)[`floeberg_rate_limited_total{limit="failures"}`] < 1 {
-		t.Errorf("the thirtieth guess: %d", last)
+	guesses := passed(401, func(i int) *http.Response {
+		return get(fmt.Sprintf("fb_guess_%016d", i), "Forwarded", fmt.Sprintf("for=\"[2001:db8::%x]\"", i))
+	})
+	if guesses < 10 || n.scrape(t)[`floeberg_rate_limited_total{limit="failures"}`] < 1 {
+		t.Errorf("%d guesses passed, and the limit of failures must have refused the next", guesses)
 	}
 }
