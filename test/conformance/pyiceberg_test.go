@@ -40,9 +40,7 @@ func TestPyIceberg(t *testing.T) {
 			"FLOEBERG_TEST_S3_REGION=" + server.Region,
 			"FLOEBERG_TEST_S3_ACCESS_KEY=" + server.AccessKey,
 			"FLOEBERG_TEST_S3_SECRET_KEY=" + server.SecretKey,
-			// If a body has a trailing checksum, the server misreads the next request on the
-			// connection.
-			"AWS_REQUEST_CHECKSUM_CALCULATION=when_required",
+			s3server.PyArrowSetting,
 		}}.run(t, c, "test_data.py", "test_purge.py") // the others don't depend on the store
 	})
 }

@@ -20,6 +20,10 @@ import (
 // Version is the version of VersityGW that test/tools/s3server.sh installs.
 const Version = "v1.8.0"
 
+// PyArrowSetting belongs in the environment of each client that writes with PyArrow. Without it, PyArrow sends chunks with a
+// trailing checksum. If the last, empty chunk arrives late, the server takes it for the next request and answers 400.
+const PyArrowSetting = "AWS_REQUEST_CHECKSUM_CALCULATION=when_required"
+
 // Server is a running S3 server.
 type Server struct {
 	*process.Service
