@@ -61,6 +61,10 @@ func Open(opts Options) (*Log, error) {
 		l.writers = append(l.writers, w)
 		chains = append(chains, &c)
 	}
+	unfinished, err := unfinishedChanges(l.recent.all())
+	if err != nil {
+		return nil, err
+	}
 	for i, w := range l.writers {
 		go w.run(chains[i])
 	}
@@ -71,6 +75,9 @@ func Open(opts Options) (*Log, error) {
 		begin.Context, _ = json.Marshal(beginContext{l.last}) // never fails
 	}
 	l.Add(begin)
+	for _, outcome := range unfinished {
+		l.Add(outcome)
+	}
 	go l.writeFailures()
 	return l, nil
 }

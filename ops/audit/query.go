@@ -1,10 +1,12 @@
 package audit
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -55,6 +57,21 @@ func (q *Query) matches(r *Record) bool {
 		return false
 	}
 	return (q.Since.IsZero() || !r.Time.Before(q.Since)) && (q.Until.IsZero() || r.Time.Before(q.Until))
+}
+
+// unescaped matches texts that JSON has as they are.
+var unescaped = regexp.MustCompile(`^[\w-]+$`)
+
+// requiredText returns a text that is in the JSON of each record that matches, or nil if it knows none.
+func (q *Query) requiredText() []byte {
+	text := q.RequestID
+	if len(q.Resource) > 1 { // a single level may be another spelling of a key's name
+		text = q.Resource[len(q.Resource)-1]
+	}
+	if !unescaped.MatchString(text) {
+		return nil
+	}
+	return []byte(text)
 }
 
 func (q *Query) matchesResource(r *Record) bool {
@@ -157,6 +174,10 @@ func (l *Log) Find(ctx context.Context, q Query, after Position, most int) (*Fou
 	var oldest time.Time // in memory
 	if first := (Record{}); len(recent) > 0 && json.Unmarshal(recent[0], &first) == nil && !after.Time.IsZero() && first.Time.After(after.Time) {
 		oldest, recent = first.Time, nil // all of these were already listed
+	}
+	if text := q.requiredText(); text != nil && len(recent) > 1 {
+		// Parsing is most of the work. The oldest record stays, because the search of the files begins at its time.
+		recent = recent[:1+len(slices.DeleteFunc(recent[1:], func(line []byte) bool { return !bytes.Contains(line, text) }))]
 	}
 	err := newestFirst(recent, func(r *Record) bool {
 		oldest = r.Time
