@@ -207,7 +207,7 @@ func (a *api) showWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, e
 // warehouseReply returns one warehouse, with what its clients get.
 func (a *api) warehouseReply(ctx context.Context, wh *warehouse.Info, manages bool) (*serve.Reply, error) {
 	out := warehouseOf(wh, manages)
-	out.ClientAccess, out.ClientAccessNote = a.Warehouses.ClientAccess(ctx, wh.Name)
+	out.ClientAccess, out.ClientAccessNote = a.Warehouses.ClientAccess(ctx, wh)
 	return serve.JSON(wh.Index, out)
 }
 

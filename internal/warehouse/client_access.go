@@ -40,13 +40,17 @@ const (
 
 // ClientAccess returns what this node gives to the clients of a warehouse that ask for no particular way, and a note
 // with the cause and the mend if there are any. It makes no request to the store.
-func (w *Warehouses) ClientAccess(ctx context.Context, name string) (access ClientAccess, note string) {
-	store, err := w.opts.Stores.Of(ctx, name)
+func (w *Warehouses) ClientAccess(ctx context.Context, wh *Info) (access ClientAccess, note string) {
+	// A follower acknowledges a change of the warehouse before it has applied it.
+	if err := w.ledger.WaitApplied(ctx, wh.Index); err != nil {
+		return AccessNone, "this node is behind the log and can't tell; ask another one"
+	}
+	store, err := w.opts.Stores.Of(ctx, wh.Name)
 	if err != nil {
 		return AccessNone, "this node can't open the store; floeberg cluster status names the cause"
 	}
 	access, note = store.clientAccess()
-	if _, failed := w.opts.Stores.checkFailed.Load(name); failed && access != AccessNone {
+	if _, failed := w.opts.Stores.checkFailed.Load(wh.Name); failed && access != AccessNone {
 		note = "but the store or its STS failed the last check; floeberg cluster status names the cause"
 	}
 	return access, note

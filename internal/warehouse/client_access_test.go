@@ -30,7 +30,7 @@ func TestClientAccess(t *testing.T) {
 			q.STS.Endpoint = s3.URL
 		}
 		y.create(q)
-		if got, note := y.ClientAccess(t.Context(), name); got != tc.want || !strings.Contains(note, tc.note) || (note == "") != (tc.note == "") {
+		if got, note := y.ClientAccess(t.Context(), &warehouse.Info{Name: name}); got != tc.want || !strings.Contains(note, tc.note) || (note == "") != (tc.note == "") {
 			t.Errorf("%s: %s, %q; want %s, %q", name, got, note, tc.want, tc.note)
 		}
 	}
