@@ -2447,7 +2447,7 @@ components:
               node: { type: string }
               reason: { type: string }
         default_warehouse: { type: string, description: "The name of the default warehouse, if a record of the page is about it." }
-        warnings: { type: array, items: { type: string }, description: "Possible mistakes in the filter, if the first page has no records." }
+        warnings: { type: array, items: { type: string }, description: "On the first page: former nodes, which are not searched, and possible mistakes in the filter if the page has no records." }
         next_page_token: { type: string, description: Token of the next page. Missing on the last page. }
     AuditResource:
       type: object
@@ -3105,6 +3105,7 @@ components:
             The principal that created the key, or that rotated the key before it. Null for the first key, for keys of older
             versions, and if the caller has a tenant and the creator has none.
         created_by_name: { type: [string, "null"], description: The name of that principal. }
+        created_with: { type: string, description: "The API key that this principal used, if any." }
     NewKey:
       type: object
       required: [id, name, key, groups, tenant, expires_at]

@@ -23,6 +23,7 @@ import (
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/search"
+	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/test/apitest"
 )
@@ -78,7 +79,7 @@ func (r recorded) Ask(ctx context.Context, _ string, question []byte) ([]byte, e
 // onRecord is what one node has on record, and no replicated state.
 type onRecord struct{ *audit.Trail }
 
-func (onRecord) Heads(context.Context) ([]audit.Head, error) { return []audit.Head{}, nil }
+func (onRecord) Heads(context.Context, ledger.Read) ([]audit.Head, error) { return []audit.Head{}, nil }
 
 func (r onRecord) VerifyAll(ctx context.Context) ([]audit.NodeVerification, error) {
 	return r.Trail.VerifyAll(ctx, nil)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
@@ -18,7 +19,7 @@ type Audit interface {
 	// Nodes returns the ids of the nodes whose logs are searched.
 	Nodes() []string
 	// Heads returns up to which record the log of each node is known to be complete.
-	Heads(ctx context.Context) ([]audit.Head, error)
+	Heads(ctx context.Context, read ledger.Read) ([]audit.Head, error)
 	// VerifyAll makes every node check its own files against the heads.
 	VerifyAll(ctx context.Context) ([]audit.NodeVerification, error)
 }
@@ -33,7 +34,7 @@ type AuditList struct {
 	Missing []audit.MissingNode `json:"missing"`
 	// DefaultWarehouse is the name of the default warehouse, if a record of the page is about it.
 	DefaultWarehouse string `json:"default_warehouse,omitempty"`
-	// Warnings are possible mistakes in the filter, if the first page has no records.
+	// Warnings of the first page name former nodes, and possible mistakes in the filter if the page has no records.
 	Warnings      []string `json:"warnings,omitempty"`
 	NextPageToken string   `json:"next_page_token,omitempty"`
 }
@@ -89,8 +90,11 @@ func (a *api) listAudit(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	}
 	out.Records, out.Missing = found.Records, found.Missing
 	out.DefaultWarehouse = defaultWarehouseIn(c, out.Records)
-	if len(out.Records) == 0 && p.Token == "" {
-		out.Warnings = a.emptyReasons(ctx, c, &q)
+	if p.Token == "" {
+		out.Warnings = a.formerNodes(ctx, &q)
+		if len(out.Records) == 0 {
+			out.Warnings = append(out.Warnings, a.emptyReasons(ctx, c, &q)...)
+		}
 	}
 	if found.Next != nil {
 		out.NextPageToken = found.Next.String()
@@ -120,7 +124,7 @@ func (a *api) listAuditHeads(ctx context.Context, _ *serve.Call) (*serve.Reply, 
 	if a.Audit == nil {
 		return serve.JSON(0, out)
 	}
-	heads, err := a.Audit.Heads(ctx)
+	heads, err := a.Audit.Heads(ctx, ledger.Read{})
 	if err != nil {
 		return nil, err
 	}

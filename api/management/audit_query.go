@@ -122,6 +122,25 @@ func (a *api) keyOwner(ctx context.Context, c *serve.Call, id string) (string, e
 	return key.Principal, nil
 }
 
+// lastMarkAge is how much newer than the position that the cluster remembers a node's last records usually are.
+const lastMarkAge = 2 * time.Minute
+
+// formerNodes returns a warning for each node that has left the cluster with records that the filter may select.
+func (a *api) formerNodes(ctx context.Context, q *audit.Query) (out []string) {
+	heads, err := a.Audit.Heads(ctx, localRead)
+	if err != nil || q.Node != "" {
+		return nil // the search also works on a node that can't read its state
+	}
+	searched := a.Audit.Nodes()
+	for _, head := range heads {
+		recent := slices.ContainsFunc(head.Runs, func(r audit.RunHead) bool { return r.Time.Add(lastMarkAge).After(q.Since) })
+		if recent && !slices.Contains(searched, head.Node) {
+			out = append(out, fmt.Sprintf("node %s has left the cluster and was not searched; its records are in its audit files", head.Node))
+		}
+	}
+	return slices.Compact(out)
+}
+
 // emptyReasons returns the possible mistakes in a filter that has found nothing. They can't be refused:
 // the audit log also names users of identity providers, and objects that were deleted.
 func (a *api) emptyReasons(ctx context.Context, c *serve.Call, q *audit.Query) (out []string) {

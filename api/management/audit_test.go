@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/test/apitest"
 )
@@ -40,7 +41,9 @@ func (l logs) Ask(ctx context.Context, node string, question []byte) ([]byte, er
 // auditedCluster is what the nodes have on record, and no replicated state.
 type auditedCluster struct{ *audit.Trail }
 
-func (auditedCluster) Heads(context.Context) ([]audit.Head, error) { return []audit.Head{}, nil }
+func (auditedCluster) Heads(context.Context, ledger.Read) ([]audit.Head, error) {
+	return []audit.Head{}, nil
+}
 
 func (c auditedCluster) VerifyAll(ctx context.Context) ([]audit.NodeVerification, error) {
 	return c.Trail.VerifyAll(ctx, nil)

@@ -49,6 +49,8 @@ type Key struct {
 	// tenant and the creator has none.
 	CreatedBy     *string `json:"created_by"`
 	CreatedByName *string `json:"created_by_name"`
+	// CreatedWith is the API key that the creator used, if any.
+	CreatedWith string `json:"created_with,omitempty"`
 }
 
 // KeyList is a page of keys.
@@ -232,7 +234,7 @@ func keyOf(k *identity.Key) Key {
 		CreatedAt: k.Created, ExpiresAt: optionalTime(k.Expires), RevokedAt: optionalTime(k.Revoked), LastUsedAt: optionalTime(k.LastUsed),
 	}
 	if c := k.Creator; c != nil {
-		out.CreatedBy, out.CreatedByName = &c.Principal, optionalText(c.Name)
+		out.CreatedBy, out.CreatedByName, out.CreatedWith = &c.Principal, optionalText(c.Name), c.KeyID
 	}
 	return out
 }

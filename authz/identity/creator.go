@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Creator is the principal that created a key, or that rotated the key before it.
-type Creator struct{ Principal, Name string }
+// Creator is the principal that created a key, or that rotated the key before it. KeyID is the API key that it used, if any.
+type Creator struct{ Principal, Name, KeyID string }
 
 func creatorRecord(by authz.Principal) *state.KeyCreator {
 	return &state.KeyCreator{Principal: by.ID, Name: by.Name, Tenant: by.Tenant, KeyId: by.KeyID}

@@ -167,7 +167,7 @@ func find(v *state.View, by authz.Principal, id string) (*stored, error) {
 }
 
 func noSuchKey(id string) error {
-	return ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist: %s", ledger.Brief(id))
+	return ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist: %s; floeberg key list shows the ids", ledger.Brief(id))
 }
 
 // checkRights refuses to create, rotate or revoke a key that has more rights than the
@@ -226,7 +226,7 @@ func (s *stored) describe(by authz.Principal, nowMs, index uint64) Key {
 		LastUsed: state.Time(s.use.GetUsedMs()), Index: index,
 	}
 	if c := visibleCreator(s.APIKey, by); c != nil {
-		k.Creator = &Creator{Principal: c.Principal, Name: c.Name}
+		k.Creator = &Creator{Principal: c.Principal, Name: c.Name, KeyID: c.KeyId}
 	}
 	switch {
 	case s.RevokedMs != 0:

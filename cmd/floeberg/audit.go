@@ -125,7 +125,10 @@ func auditList(cmd *cobra.Command, r *remote, query url.Values, limit int) error
 		if len(missing) > 0 {
 			result = "the search is incomplete: the nodes that answered have no such record; repeat it when all nodes answer"
 		}
-		fmt.Fprintln(r.err, strings.Join(append([]string{result}, warnings...), "\nnote: "))
+		fmt.Fprintln(r.err, result)
+	}
+	for _, warning := range warnings {
+		fmt.Fprintln(r.err, "note:", warning)
 	}
 	return r.print(list, func(w io.Writer) error {
 		rows := rowsOf(list, func(r *management.AuditRecord) []string { return auditRow(r, defaultWarehouse) })

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -189,7 +190,7 @@ func keyListCommand(connect connect) *cobra.Command {
 func writeKeys(w io.Writer, list []management.Key) error {
 	header := []string{"ID", "NAME", "GROUPS", "TENANT", "STATUS", "CREATED", "EXPIRES", "LAST USED", "PRINCIPAL", "CREATED BY"}
 	return writeTable(w, header, rowsOf(list, func(k *management.Key) []string {
-		creator := orDash(text(k.CreatedBy))
+		creator := orDash(cmp.Or(k.CreatedWith, text(k.CreatedBy)))
 		if k.CreatedByName != nil {
 			creator = *k.CreatedByName + " (" + creator + ")"
 		}

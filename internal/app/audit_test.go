@@ -60,6 +60,15 @@ func TestAuditOfACluster(t *testing.T) {
 			t.Errorf("%s: %+v", n.Node, n.Verification)
 		}
 	}
+
+	// A removed node takes its records with it.
+	removed := read[management.AuditHeads](t, nodes[0], "/management/v1/audit/heads").Heads[2].Node
+	nodes[0].must(t, 200, "POST", "/management/v1/cluster/members/"+removed+"/remove", "")
+	nodes[2].stop(t)
+	await.True(t, "a warning about the removed node", func() bool {
+		warnings := read[management.AuditList](t, nodes[0], "/management/v1/audit?changes=true").Warnings
+		return len(warnings) == 1 && strings.Contains(warnings[0], "node "+removed+" has left")
+	})
 }
 
 // After a clean stop the cluster knows the end of the log, and detects records that are changed,

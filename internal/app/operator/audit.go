@@ -24,11 +24,13 @@ func NewAudit(node *cluster.Node, l *ledger.Ledger) *Audit {
 }
 
 // Heads implements management.Audit.
-func (a *Audit) Heads(ctx context.Context) ([]audit.Head, error) { return heads.Read(ctx, a.ledger) }
+func (a *Audit) Heads(ctx context.Context, read ledger.Read) ([]audit.Head, error) {
+	return heads.Read(ctx, a.ledger, read)
+}
 
 // VerifyAll implements management.Audit.
 func (a *Audit) VerifyAll(ctx context.Context) ([]audit.NodeVerification, error) {
-	heads, err := a.Heads(ctx)
+	heads, err := a.Heads(ctx, ledger.Read{})
 	if err != nil {
 		return nil, err
 	}

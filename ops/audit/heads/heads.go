@@ -153,8 +153,8 @@ func setMark(rec *state.AuditHeads, m audit.Mark, nowMs uint64) {
 }
 
 // Read returns the stored positions of all nodes' audit logs.
-func Read(ctx context.Context, l *ledger.Ledger) ([]audit.Head, error) {
-	v, err := l.View(ctx, ledger.Read{})
+func Read(ctx context.Context, l *ledger.Ledger, read ledger.Read) ([]audit.Head, error) {
+	v, err := l.View(ctx, read)
 	if err != nil {
 		return nil, err
 	}

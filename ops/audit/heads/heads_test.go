@@ -32,7 +32,7 @@ func TestPublish(t *testing.T) {
 	if err := publisher.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	got, err := heads.Read(t.Context(), l)
+	got, err := heads.Read(t.Context(), l, ledger.Read{})
 	if err != nil || len(got) != 1 || got[0].Node != "n1" || got[0].Sink != "out" || len(got[0].Runs) != 1 {
 		t.Fatalf("got %+v, %v", got, err)
 	}
@@ -77,7 +77,7 @@ func TestNewLog(t *testing.T) {
 			}
 			verify := func() *audit.Verification {
 				t.Helper()
-				known, err := heads.Read(t.Context(), l)
+				known, err := heads.Read(t.Context(), l, ledger.Read{})
 				if err != nil {
 					t.Fatal(err)
 				}
