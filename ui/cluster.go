@@ -63,6 +63,7 @@ var removeNode = &change{
 	page: clusterPath, name: "remove", button: "Remove", ask: "Remove %s from the cluster?", done: "The node was removed.", dangerous: true,
 	consequences: []string{
 		"This is permanent. The cluster has one copy of its data less, and the removed node answers no more requests.",
+		"Its audit records can no longer be searched. Keep its folder audit/.",
 		"To bring the node back, move its data aside (all but audit/), and start it with --join.",
 		"If its machine is lost, don't remove it. Start a new machine with the same node-id instead.",
 	},

@@ -45,6 +45,9 @@ func (r *request) mayChangeKey(k *management.Key) bool {
 	return r.may(authz.ActionManageKeys) && (!foreign || slices.Contains(own, authz.GroupAdmin))
 }
 
+// works reports whether the nodes accept a key. A rotated one works until its overlap ends.
+func works(k *management.Key) bool { return k.Status == "active" || k.Status == "rotated" }
+
 var keyTones = map[string]string{"active": "good", "rotated": "warn", "revoked": "bad"}
 
 // newFormID returns the Idempotency-Key of a form, which holds its time. A browser that reloads the
@@ -112,7 +115,7 @@ var rotateKey = &change{
 	page: keysPath, name: "rotate", button: "Rotate", ask: "Replace %s by a new key?",
 	consequences: []string{
 		"The new key is shown once. It has the same name, groups and principal, so policies continue to apply.",
-		"The old key stays valid for a day. Programs that still use it then fail.",
+		"The old key stays valid for a day at most. Programs that still use it then fail.",
 		"If somebody else may know the old key, revoke it instead.",
 	},
 	request: func(id string) (string, any) {

@@ -65,7 +65,7 @@ func TestKeyPages(t *testing.T) {
 	a.answers[whoami] = strings.Replace(a.answers[whoami], `"groups":null`, `"groups":["admin"]`, 1)
 	list := get(t, a, "/ui/keys")
 	wantText(t, list, http.StatusOK, `href="/ui/keys/rotate?id=key-1"`, `href="/ui/keys/revoke?id=key-1"`, `href="/ui/keys/revoke?id=key-2"`,
-		"2026-01-02 03:04:05 UTC", `href="/ui/keys?page=n"`, `href="/ui/keys?created_by=key-9" title="key-9">boss<`, `href="/ui/audit?principal=key-0"`,
+		"2026-01-02 03:04:05 UTC", `href="/ui/keys?page=n"`, `href="/ui/keys?created_by=key-9" title="key-9">boss<`, `href="/ui/audit?principal=key-1"`,
 		`class="button danger" id="revoke-key-1"`)
 	wantNoText(t, list, "rotate?id=key-2", "revoke?id=key-3")
 	get(t, a, "/ui/keys?created_by=key-9")

@@ -1376,7 +1376,7 @@ func policyReview(r *request, d *draft, e *effect, changes string) templ.Compone
 					return templ_7745c5c3_Err
 				}
 			}
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 104, " <p class=\"hint\">Allowed reads are not in the audit log, so this list lacks those who lose only the right to read.</p><h2>Changed text</h2>")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 104, " <p class=\"hint\">This list comes from the last changes and denials in the audit log. It lacks those who only read, or who have changed nothing lately.</p><h2>Changed text</h2>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

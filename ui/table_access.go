@@ -36,7 +36,7 @@ func (r *request) mayListAccess(at place) bool {
 	return r.may(authz.ActionListKeys) && r.mayAt(authz.ActionShowPolicies, place{warehouse: at.warehouse})
 }
 
-// accessOfKeys returns the rights of a page of the active keys, and the token of the next page.
+// accessOfKeys returns the rights of a page of the keys that work, and the token of the next page.
 func (r *request) accessOfKeys(at place) (all []keyAccess, next string, err error) {
 	list := &management.KeyList{}
 	if err := r.api.Get(r.Context(), keysAPI, url.Values{"page_size": {keysPerAccessPage}, "page_token": {r.FormValue("page")}}, list); err != nil {
@@ -52,7 +52,7 @@ func (r *request) accessOfKeys(at place) (all []keyAccess, next string, err erro
 	}
 	explain := policiesAPI + "/explain?" + url.Values{"warehouse": {at.warehouse}}.Encode()
 	for i := range list.Keys {
-		if list.Keys[i].Status != "active" {
+		if !works(&list.Keys[i]) {
 			continue
 		}
 		one := keyAccess{Key: list.Keys[i]}

@@ -126,7 +126,8 @@ func TestLongListsAreComplete(t *testing.T) {
 func TestAccessAndChanges(t *testing.T) {
 	t.Parallel()
 	a := tableWithSchemas("", "")
-	a.answers["GET /management/v1/keys"] = `{"keys":[{"name":"etl","principal":"k1","groups":["writer"],"status":"active"},{"name":"gone","status":"revoked"}]}`
+	a.answers["GET /management/v1/keys"] = `{"keys":[{"name":"etl","principal":"k1","groups":["writer"],"status":"active"},{"name":"gone","status":"revoked"},
+		{"name":"old","principal":"k2","status":"rotated"}]}`
 	a.answers["POST /management/v1/policies/explain"] = `{"allowed":false,"policies":[{"policy":"freeze","effect":"forbid","line":3}]}`
 	const b = `{"kind":"Table","warehouse":"default","namespace":["a"],"name":"b"}`
 	a.answers["GET /management/v1/audit"] = `{"missing":[{"node":"n2","reason":"down"}],"records":[
@@ -137,7 +138,7 @@ func TestAccessAndChanges(t *testing.T) {
 		{"event":"outcome","status":409,"action":"CommitTable","principal":"k1","resource":` + b + `},
 		{"event":"outcome","status":200,"operation":"CreateTable","object":{"kind":"Table","namespace":["a","b"],"name":"inner"}},
 		{"event":"outcome","status":204,"operation":"RenameTable","object":{"kind":"Table","namespace":["a"],"name":"old"},"to":` + b + `}]}`
-	wantWords(t, get(t, a, tablePage+"&tab=access"), "Key | Read | Write | Label | Rename | Drop | etl writer | no", "freeze")
+	wantWords(t, get(t, a, tablePage+"&tab=access"), "Key | Read | Write | Label | Rename | Drop | etl writer | no", "freeze", "old rotated | no")
 	changes := get(t, a, tablePage+"&tab=changes")
 	wantWords(t, changes, "Records of node n2 are missing", "eve | denied |", "CommitTable |", "k1 | conflict |", "RenameTable from a.old to a.b |")
 	wantWords(t, changes, "k2 | done |", "k3 | refused |") // clients choose the ids of their requests

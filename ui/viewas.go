@@ -38,8 +38,8 @@ func (c *console) principals(r *request) (templ.Component, error) {
 			return nil, err
 		}
 	}
-	active := slices.DeleteFunc(list.Keys, func(k management.Key) bool { return k.Status != "active" })
-	return principalsPage(r, active, list.NextPageToken), nil
+	working := slices.DeleteFunc(list.Keys, func(k management.Key) bool { return !works(&k) })
+	return principalsPage(r, working, list.NextPageToken), nil
 }
 
 // viewAs begins or ends the view. The cookie gives no rights: the API also checks those of the
