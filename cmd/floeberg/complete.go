@@ -65,6 +65,7 @@ func flagSources() map[string]source {
 	return map[string]source{
 		"warehouse": warehouses, "namespace": names(client.KindNamespace), "node": nodes, "principal": principals,
 		"created-by": principals, "action": actions, "except-action": actions, "resource": resources,
+		"event": fixed("authentication", "decision", "outcome", "credentials", "begin", "end", "lost"), "column": fixed(),
 		"decision": fixed("allow", "deny"), "group": fixed("admin", "writer", "reader", "auditor"),
 		"delegation": fixed("vended-credentials", "remote-signing", "none"),
 	}

@@ -132,7 +132,7 @@ func keyIDs(cmd *cobra.Command, _ string) []choice {
 func principals(cmd *cobra.Command, _ string) []choice {
 	return listed(cmd, keysPath, func(page *management.KeyList) (choices []choice, _ string) {
 		for _, k := range page.Keys {
-			choices = append(choices, choice{word: k.Principal, description: k.Name})
+			choices = append(choices, choice{word: k.Principal, description: k.Name}, choice{word: k.Name})
 		}
 		return choices, page.NextPageToken
 	})

@@ -48,7 +48,7 @@ func Canonical(location string) (string, error) {
 	}
 	scheme, rest, ok := strings.Cut(location, ":")
 	if !ok || !isScheme(scheme) {
-		return "", invalid(location, "it has no scheme such as "+supported)
+		return "", invalid(location, "it has no scheme such as "+supported+"; a path must be absolute")
 	}
 	switch strings.ToLower(scheme) {
 	case schemeFile:

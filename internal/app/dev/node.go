@@ -175,7 +175,9 @@ func (n *node) ready(ctx context.Context) (ok bool, reason string) {
 	switch status, name, reason := n.ask(ctx, "/v1/config"); {
 	case status == http.StatusOK && name == n.id:
 		return true, ""
-	case status == http.StatusUnauthorized || status == http.StatusOK:
+	case status == http.StatusUnauthorized:
+		return false, "the admin key of this folder was revoked, or another program answers at " + n.url + "; use another --dir or --port"
+	case status == http.StatusOK:
 		return false, "another program answers at " + n.url
 	default:
 		return false, reason
