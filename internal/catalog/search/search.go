@@ -95,8 +95,6 @@ type Index struct {
 
 	turn    chan struct{} // has one slot: who fills it may use the fields below
 	content content
-	took    time.Duration // to bring it up to date
-	at      time.Time
 	forget  *time.Timer
 }
 
@@ -105,7 +103,7 @@ func New(l *ledger.Ledger, bytes int64) *Index {
 	x := &Index{ledger: l, bytes: bytes, turn: make(chan struct{}, 1)}
 	x.forget = time.AfterFunc(keptFor, func() {
 		x.turn <- struct{}{}
-		x.content, x.took = content{}, 0
+		x.content = content{}
 		<-x.turn
 	})
 	return x
@@ -154,8 +152,8 @@ func (x *Index) Find(ctx context.Context, read ledger.Read, q Query, visible fun
 	return out, nil
 }
 
-// current returns the content of the index, and brings it up to date before. A large catalog that changes all the
-// time gets a result that is some seconds old, so that searches don't keep a processor busy.
+// current updates the index and returns its content, which has all changes from before the call. Only one
+// update runs at a time.
 func (x *Index) current(ctx context.Context, read ledger.Read) (content, error) {
 	v, err := x.ledger.View(ctx, read)
 	if err != nil {
@@ -169,21 +167,11 @@ func (x *Index) current(ctx context.Context, read ledger.Read) (content, error) 
 		return content{}, ctx.Err()
 	}
 	x.forget.Reset(keptFor)
-	// A busy machine slows the update of a small catalog too, so the time alone does not show the size.
-	const large, brief, share = 5000, 50 * time.Millisecond, 20
-	costly := len(x.content.entries) > large && x.took > brief
-	if x.content.index == v.Index || costly && time.Since(x.at) < share*x.took {
+	if x.content.index >= v.Index { // a later search may have had its turn first
 		return x.content, nil
 	}
-	began := time.Now()
-	next, err := x.content.update(ctx, v, x.bytes)
-	x.content = next // after an error too: the next search goes on
-	if err != nil {
-		x.took = 0
-		return content{}, err
-	}
-	x.took, x.at = time.Since(began), time.Now()
-	return next, nil
+	x.content, err = x.content.update(ctx, v, x.bytes) // after an error too: the next search goes on
+	return x.content, err
 }
 
 // place is the position of a hit in a result: by rank, then by key.
