@@ -20,19 +20,22 @@ const (
 	maxAnswer = 32 << 20
 	// readTimeout limits a page that changes nothing: the browser asks again.
 	readTimeout = 10 * time.Second
+	// slowReadTimeout limits a read whose time grows with the data. The page shows "Loading" meanwhile.
+	slowReadTimeout = 5 * time.Minute
 )
 
 var errTooLarge = errors.New("this is too large for the console: use the floeberg command")
 
-// client returns a client of this node's API that acts for the user of a page.
-func (c *console) client(w http.ResponseWriter, page *http.Request, key string) (*client.Client, error) {
+// client returns a client of this node's API that acts for the user of a page. The timeout applies
+// if the page changes nothing.
+func (c *console) client(w http.ResponseWriter, page *http.Request, key string, timeout time.Duration) (*client.Client, error) {
 	opts := client.Options{
 		Addresses: []string{"http://node"}, Key: key, Warehouse: page.FormValue("warehouse"),
 		Transport: inProcess{api: c.api, page: page, requestID: w.Header().Get("X-Request-Id")},
 		MaxAnswer: maxAnswer,
 	}
 	if page.Method == http.MethodGet {
-		opts.Timeout = readTimeout
+		opts.Timeout = timeout
 	} else if id := page.PostFormValue(uuidField); id != "" {
 		opts.Header = http.Header{serve.ExpectedUUIDHeader: {id}}
 	}

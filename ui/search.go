@@ -14,14 +14,18 @@ const searchPath = "/ui/catalog/search"
 
 // search shows the hits for the words in the parameter "q". The form is in the header of each page.
 func (c *console) search(r *request) (templ.Component, error) {
+	// The status is sent before the search begins, so an expired key or a missing leader must fail here.
+	err := r.api.Get(r.Context(), whoamiAPI, nil, nil)
+	return searchPage(r, strings.TrimSpace(r.FormValue("q"))), err
+}
+
+// searchHits returns the page of hits that the address selects. The first search on a node is slow,
+// because it builds the index.
+func (r *request) searchHits(text string) (*management.SearchResult, error) {
 	found := &management.SearchResult{}
-	text := strings.TrimSpace(r.FormValue("q"))
-	if text == "" {
-		return searchPage(r, text, found), nil
-	}
 	query := url.Values{"q": {text}, "page_token": {r.FormValue("page")}, "page_size": {strconv.Itoa(pageSize)}}
-	err := r.api.Get(r.Context(), "/management/v1/search", query, found)
-	return searchPage(r, text, found), err
+	err := r.slowAPI.Get(r.Context(), "/management/v1/search", query, found)
+	return found, err
 }
 
 // resourcePages has the paths of the pages about kinds of resources.

@@ -122,7 +122,7 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request) {
 func (c *console) check(w http.ResponseWriter, r *http.Request, key string) (status int, err error) {
 	// Operators must get in when the cluster has no leader.
 	r.Header.Set(serve.ConsistencyHeader, "stale")
-	api, err := c.client(w, r, key)
+	api, err := c.client(w, r, key, readTimeout)
 	if err == nil {
 		ctx, cancel := context.WithTimeout(r.Context(), readTimeout)
 		defer cancel()

@@ -364,7 +364,7 @@ func snapshotsPanel(r *request, at place, t *client.Table) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		if all, err := r.api.History(ctx, at.name, wanted); err != nil {
+		if all, err := r.slowAPI.History(ctx, at.name, wanted); err != nil {
 			templ_7745c5c3_Err = failed(r, "snapshots", err).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err

@@ -113,8 +113,10 @@ type request struct {
 	*http.Request
 	console *console
 	// api is this node's API with the user's key.
-	api    *client.Client
-	header http.Header // of the answer
+	api *client.Client
+	// slowAPI is api with slowReadTimeout. Use it only after @loading.
+	slowAPI *client.Client
+	header  http.Header // of the answer
 	// signedIn is true if there is a key to forget.
 	signedIn bool
 	// rights and warehouses are answers of the API that the page has got so far.
@@ -141,7 +143,10 @@ func (c *console) page(handle func(*request) (templ.Component, error)) http.Hand
 		page := &request{Request: r, console: c, header: w.Header(), signedIn: key != ""}
 		unparsed := r.ParseForm()
 		var err error
-		if page.api, err = c.client(w, r, key); err != nil {
+		if page.api, err = c.client(w, r, key, readTimeout); err == nil {
+			page.slowAPI, err = c.client(w, r, key, slowReadTimeout)
+		}
+		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
 		}
