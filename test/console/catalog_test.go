@@ -52,6 +52,7 @@ func TestConsoleWithManyTables(t *testing.T) {
 	b.follow("Create namespace")
 	b.read(hostile + `invoice\u202Egpj.exe`)
 	addLargeCatalog(t, all)
+	filled := time.Now().UTC().Format(time.RFC3339Nano)
 	reader, auditor := newKey(t, all, "rita", "reader"), newKey(t, all, "otto", "auditor")
 
 	b.open(home)
@@ -82,11 +83,18 @@ func TestConsoleWithManyTables(t *testing.T) {
 	b.read("ReadAudit")
 	b.look("account")
 
-	var denials management.AuditList
-	if err := must.Do(t, all, http.StatusOK, client.Get("/management/v1/audit?decision=deny")).Decode(&denials); err != nil || len(denials.Records) > 0 {
-		t.Errorf("the audit log has the denials %+v (error: %v)", denials.Records, err)
-	}
+	wantNoDenials(t, all, filled)
 	b.checkErrors()
+}
+
+// wantNoDenials checks that the audit log has no denial since a time.
+func wantNoDenials(t *testing.T, all *client.Client, since string) {
+	t.Helper()
+	var found management.AuditList
+	err := must.Do(t, all, http.StatusOK, client.Get("/management/v1/audit?decision=deny&since="+since)).Decode(&found)
+	if err != nil || len(found.Records) > 0 || len(found.Missing) > 0 || found.NextPageToken != "" {
+		t.Errorf("the search for denials returns %+v (error: %v), want a complete result without records", found, err)
+	}
 }
 
 // findAndChangeTable searches by the keyboard, then labels, renames and drops the table.
@@ -195,40 +203,48 @@ func (b *browser) wantFrame(user, pages string) {
 	}
 }
 
-// crawlPages follows the links from the current page. Of the addresses that differ only in names and
-// numbers it requests the first three. It returns the number of these forms, and the faults.
-const crawlPages = `return (async () => {
-	const queue = [location.href], known = new Set(queue), forms = new Map(), faults = [];
-	for (const address of queue) {
-		const answer = await fetch(address), html = await answer.text();
-		const page = new DOMParser().parseFromString(html, "text/html");
-		if (answer.status !== 200 || page.querySelector("main > .problem[role=alert]:not([hidden])")) faults.push(address + " fails: " + page.querySelector("main")?.textContent);
-		if (page.querySelector("script:not([src])")) faults.push(address + " has a user's script");
-		if (page.documentElement.textContent.includes("\u202e")) faults.push(address + " turns text around");
-		for (const link of page.querySelectorAll("a[href]")) {
-			const to = new URL(link.getAttribute("href"), address);
-			to.hash = "";
-			if (to.origin !== location.origin || known.has(to.href)) continue;
-			known.add(to.href);
-			const form = [to.pathname, to.searchParams.get("tab"), ...[...to.searchParams.keys()].sort()].join(" ");
-			forms.set(form, [...forms.get(form) ?? [], to.href]);
-			if (forms.get(form).length <= 3) queue.push(to.href);
-		}
-	}
-	return {forms: forms.size, faults};
-})()`
+// fetchPage requests an address, and returns the faults of its page and its links to this node. Links
+// have the same form if they differ only in names and numbers.
+const fetchPage = `return (async (address) => {
+	const answer = await fetch(address), faults = [];
+	const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+	if (answer.status !== 200 || page.querySelector("main > .problem[role=alert]:not([hidden])")) faults.push("fails: " + page.querySelector("main")?.textContent);
+	if (page.querySelector("script:not([src])")) faults.push("has a user's script");
+	if (page.documentElement.textContent.includes("\u202e")) faults.push("turns text around");
+	const links = [...page.querySelectorAll("a[href]")].map((a) => new URL(a.getAttribute("href"), address)).filter((to) => to.origin === location.origin);
+	return {faults, links: links.map((to) => ({
+		address: to.origin + to.pathname + to.search,
+		form: [to.pathname, to.searchParams.get("tab"), ...[...to.searchParams.keys()].sort()].join(" "),
+	}))};
+})(%q)`
 
-// crawl checks that each link that the user can reach leads to a page that works.
+// crawl checks that the links that the user can reach lead to pages that work. It follows the first
+// three links of each form.
 func (b *browser) crawl(user string) {
 	b.t.Helper()
-	var found struct {
-		Forms  int
-		Faults []string
+	var first string
+	b.await("the address of the page", `return location.href`, &first)
+	queue, known, forms := []string{first}, map[string]bool{first: true}, map[string]int{}
+	for ; len(queue) > 0; queue = queue[1:] {
+		var page struct {
+			Faults []string
+			Links  []struct{ Address, Form string }
+		}
+		b.await(queue[0], fmt.Sprintf(fetchPage, queue[0]), &page)
+		for _, fault := range page.Faults {
+			b.t.Errorf("for %s, %s %s", user, queue[0], fault)
+		}
+		for _, link := range page.Links {
+			if !known[link.Address] && forms[link.Form] < 3 {
+				known[link.Address] = true
+				forms[link.Form]++
+				queue = append(queue, link.Address)
+			}
+		}
 	}
-	b.await("the crawl", crawlPages, &found)
-	b.t.Logf("%s reaches %d forms of pages", user, found.Forms)
-	if len(found.Faults) > 0 || found.Forms < 4 {
-		b.t.Errorf("%s reaches %d forms of pages, with the faults:\n%s", user, found.Forms, strings.Join(found.Faults, "\n"))
+	b.t.Logf("%s reaches %d forms of pages", user, len(forms))
+	if len(forms) < 4 {
+		b.t.Errorf("%s reaches too few forms of pages: %v", user, forms)
 	}
 }
 

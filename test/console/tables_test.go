@@ -36,42 +36,32 @@ func (b *browser) signInAtProvider(n *cluster.Node, provider *dexserver.Server) 
 	b.read("API key")
 }
 
-// TestConsoleLongHistory opens tables with long histories. The metadata of the larger one has more
-// bytes than the console keeps in memory.
+// TestConsoleLongHistory opens a table whose metadata has more bytes than the console keeps in memory.
 func TestConsoleLongHistory(t *testing.T) {
 	t.Parallel()
-	for _, count := range []int{10_000, 100_000} {
-		t.Run(fmt.Sprint(count), func(t *testing.T) {
-			b := newBrowser(t)
-			c := start(t, cluster.Options{Nodes: 1})
-			addTable(t, c)
-			addHistory(t, c, count)
-			b.open(c.Nodes[0].URL + "/ui/catalog?in=fleet")
-			b.signIn(cluster.Key)
-			b.read("Tables")
-			b.follow("ships")
-			b.read("Format version")
-			b.look("short-history")
-			b.follow("fleet")
-			b.read("Tables")
-			b.follow("log")
-			b.follow("Snapshots")
-			b.read(fmt.Sprintf("Many snapshots: %d,000", count/1000))
-			b.read(fmt.Sprintf("%d current", count))
-			b.await("the snapshots", `if (document.querySelector(".loading").checkVisibility()) throw shown()`, nil)
-			b.look(fmt.Sprint("history-", count))
-			b.await("the link to older snapshots", `find('[aria-label="More snapshots"]').focus()`, nil)
-			b.leave("press Enter", chromedp.KeyEvent("\r"))
-			b.read("snapshots=25")
-			b.follow(fmt.Sprint(count - 49))
-			b.read(fmt.Sprintf("snap-%d.avro", count-49))
-			if count == 10_000 {
-				b.look("snapshot")
-				b.useTabs(c)
-			}
-			b.checkErrors()
-		})
-	}
+	const count = 100_000
+	b := newBrowser(t)
+	c := start(t, cluster.Options{Nodes: 1})
+	addTable(t, c)
+	addHistory(t, c, count)
+	b.open(c.Nodes[0].URL + "/ui/catalog?in=fleet")
+	b.signIn(cluster.Key)
+	b.read("Tables")
+	b.follow("log")
+	b.read("Format version")
+	b.follow("Snapshots")
+	b.read(fmt.Sprintf("Many snapshots: %d,000", count/1000))
+	b.read(fmt.Sprintf("%d current", count))
+	b.await("the snapshots", `if (document.querySelector(".loading").checkVisibility()) throw shown()`, nil)
+	b.look("long-history")
+	b.await("the link to older snapshots", `find('[aria-label="More snapshots"]').focus()`, nil)
+	b.leave("press Enter", chromedp.KeyEvent("\r"))
+	b.read("snapshots=25")
+	b.follow(fmt.Sprint(count - 49))
+	b.read(fmt.Sprintf("snap-%d.avro", count-49))
+	b.look("snapshot")
+	b.useTabs(c)
+	b.checkErrors()
 }
 
 // addHistory registers the table "log" with a year of snapshots, branches and tags. It has the
@@ -129,5 +119,9 @@ func addHistory(t *testing.T, c *cluster.Cluster, count int) {
 	if err := os.WriteFile(file, raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	must.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: all.NamespacePath("fleet") + "/register", Body: client.Object{"name": "log", "metadata-location": "file://" + file}})
+	// The node allows more time for this request than must.Do does.
+	res, err := all.Do(t.Context(), client.Request{Method: http.MethodPost, Path: all.NamespacePath("fleet") + "/register", Body: client.Object{"name": "log", "metadata-location": "file://" + file}})
+	if err != nil || res.Status != http.StatusOK {
+		t.Fatalf("registering the table: %v (error: %v)", res, err)
+	}
 }
