@@ -26,8 +26,7 @@ func TestConsole(t *testing.T) {
 	}})
 	addTable(t, c)
 	addHistory(t, c, 10_000)
-	leader := c.MustLeader(t)
-	first, other := c.Nodes[leader], c.Nodes[c.Follower(t)]
+	first := c.Nodes[0]
 
 	b.signInAtProvider(first, provider)
 	b.open(first.URL)
@@ -74,6 +73,11 @@ func TestConsole(t *testing.T) {
 	b.read("No tasks")
 	b.look("tasks")
 
+	// A busy machine causes elections, so the follower is chosen as late as possible.
+	other := c.Nodes[1]
+	if c.MustLeader(t) == 1 {
+		other = c.Nodes[2]
+	}
 	b.follow("Cluster")
 	b.followElement("#transfer-" + other.ID)
 	b.read("Make " + other.ID + " the leader?")
