@@ -41,7 +41,7 @@ func unfinishedChanges(records [][]byte) (outcomes []Record, err error) {
 	return outcomes, err
 }
 
-// changeOf returns what the decisions and the outcome of a change have in common. Clients can choose the id of a request,
+// changeOf returns a key that is equal for the decisions and the outcome of a change. Clients can choose the id of a request,
 // so the object's path is a part of it.
 func changeOf(r *Record, path []string) string {
 	return fmt.Sprintf("%q %q %q %q", r.RequestID, r.Principal, r.Operation, path)
