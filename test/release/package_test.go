@@ -95,7 +95,7 @@ func TestPackages(t *testing.T) {
 			if calls := s.calls(); calls != "daemon-reload; try-restart floeberg.service" {
 				t.Errorf("the installation called systemctl: %s", calls)
 			}
-			if version := s.run("floeberg", "version"); !strings.Contains(version, "devel") {
+			if version := s.run("floeberg", "version"); !strings.Contains(version, cluster.LastRelease.Commit) {
 				t.Errorf("the old package has the program %s", version)
 			}
 			s.checkRights()
@@ -106,7 +106,7 @@ func TestPackages(t *testing.T) {
 			if calls := s.calls(); !strings.Contains(calls, "try-restart floeberg.service") || strings.Contains(calls, "disable") {
 				t.Errorf("the upgrade called systemctl: %s", calls)
 			}
-			if version := s.run("floeberg", "version"); strings.Contains(version, "devel") {
+			if version := s.run("floeberg", "version"); strings.Contains(version, cluster.LastRelease.Commit) {
 				t.Errorf("the upgrade left the program %s", version)
 			}
 			if !strings.Contains(s.run("cat", settings, environment), "127.0.0.1:1\"\nFLOEBERG_NODE_ID=installed") {
