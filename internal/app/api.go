@@ -38,6 +38,9 @@ const answerLifetime = 30 * time.Minute
 // versions up to 2 call oldAppendService.
 const appendService, oldAppendService = "append/2", "append"
 
+// turnService is the name of the service by which the leader hands out turns at busy tables.
+const turnService = "turn"
+
 // serveAPI gives the HTTP listener its routes.
 func (a *App) serveAPI(context.Context) error {
 	cat, err := catalog.New(catalog.Options{

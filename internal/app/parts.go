@@ -109,7 +109,13 @@ func (a *App) joinCluster(ctx context.Context) error {
 		return fmt.Errorf("joining the cluster: %w", err)
 	}
 	a.node = node
-	a.ledger = ledger.New(node, ledger.Options{AnswerLifetime: answerLifetime, MaxChangeBytes: a.config.MaxChangeBytes(), Conflict: a.metrics.CommitConflict})
+	a.ledger = ledger.New(node, ledger.Options{
+		AnswerLifetime: answerLifetime, MaxChangeBytes: a.config.MaxChangeBytes(), Conflict: a.metrics.CommitConflict, Leads: node.Leads,
+		AskForTurn: func(ctx context.Context, question []byte) ([]byte, error) {
+			return node.AskLeader(ctx, turnService, question)
+		},
+	})
+	node.HandleService(turnService, a.ledger.AnswerTurn)
 	a.cleanup.add("leaving the cluster", func(ctx context.Context) error {
 		// No error of the stop: leadership is already handed over, all acknowledged changes are
 		// on disk, and the other nodes notice that this one is gone.

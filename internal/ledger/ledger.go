@@ -41,6 +41,10 @@ type Options struct {
 	MaxChangeBytes int
 	// Conflict is called each time another change invalidates a proposal. Optional.
 	Conflict func()
+	// AskForTurn sends a question to AnswerTurn on the leader, and Leads reports whether this node is the leader.
+	// Without them, the changes of a busy entity take turns only on this node.
+	AskForTurn func(ctx context.Context, question []byte) (answer []byte, err error)
+	Leads      func() bool
 }
 
 // Ledger reads and changes the replicated state. It is safe for concurrent use.
@@ -50,6 +54,8 @@ type Ledger struct {
 
 	queues  *Queues // by entity
 	answers *Queues // by Idempotency-Key
+	turns   *turns
+	desk    *turnDesk
 
 	// proposed is the newest log entry of this node's own changes. Changes start from
 	// a state that contains it, so that a client of one node causes no conflict with
@@ -70,7 +76,12 @@ func New(log Log, opts Options) *Ledger {
 	if opts.MaxWaiters == 0 {
 		opts.MaxWaiters = 256
 	}
-	return &Ledger{log: log, opts: opts, queues: NewQueues(opts.MaxWaiters), answers: NewQueues(opts.MaxWaiters)}
+	l := &Ledger{
+		log: log, opts: opts, queues: NewQueues(opts.MaxWaiters), answers: NewQueues(opts.MaxWaiters),
+		desk: &turnDesk{queues: NewQueues(opts.MaxWaiters)},
+	}
+	l.turns = &turns{send: l.sendTurn, busy: make(map[string]*busyEntity)}
+	return l
 }
 
 // Read says how current a read must be. The zero value is linearizable.

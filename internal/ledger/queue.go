@@ -75,6 +75,13 @@ func (q *Queues) EnterAll(ctx context.Context, names [][]byte) (leave func(), er
 	return leave, nil
 }
 
+// hasWaiters reports to the caller that has the name's turn whether others wait for it.
+func (q *Queues) hasWaiters(name string) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.byName[name].users > 1
+}
+
 func (q *Queues) done(name string, own *queue) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -86,9 +86,19 @@ const maxAttempts = 50
 // the plan or refuses with an *Error. It may be called several times: after a conflict,
 // and if it refused on a state that was not proven current. DESIGN.md has the details.
 func (l *Ledger) Transact(ctx context.Context, ch Change, attempt func(context.Context, *Plan) error) (Result, error) {
+	res, contended, err := l.transactInQueue(ctx, ch, attempt)
+	if err == nil && contended {
+		// The winner has the new state first. Without this pause it would win again before the losers have read it.
+		backoff.Sleep(ctx, firstGrace)
+	}
+	return res, err
+}
+
+// transactInQueue waits for the other changes of the entities. contended is true if more changes of a busy entity wait on this node.
+func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(context.Context, *Plan) error) (res Result, contended bool, err error) {
 	leave, err := l.queues.EnterAll(ctx, ch.names)
 	if err != nil {
-		return Result{}, err
+		return Result{}, false, err
 	}
 	defer leave()
 	if ch.Key != "" {
@@ -96,12 +106,46 @@ func (l *Ledger) Transact(ctx context.Context, ch Change, attempt func(context.C
 		// precondition on the answer's key stops it.
 		leave, err := l.answers.Enter(ctx, string(state.AnswerKey(ch.Principal, ch.Key)))
 		if err != nil {
-			return Result{}, err
+			return Result{}, false, err
 		}
 		defer leave()
 	}
+	if len(ch.names) != 1 {
+		res, err = l.attemptUntilDecided(ctx, ch, attempt, func(bool) bool { return false })
+		return res, false, err
+	}
+	name := ch.names[0]
+	var turn *busyEntity
+	res, err = l.attemptUntilDecided(ctx, ch, attempt, func(afterConflict bool) bool {
+		if afterConflict {
+			l.turns.noteConflict(name)
+		}
+		if turn != nil {
+			return false
+		}
+		turn = l.turns.take(ctx, name)
+		return turn != nil
+	})
+	lost := KindOf(err) == KindCommitFailed
+	if lost {
+		l.turns.noteConflict(name)
+	}
+	if turn != nil {
+		l.turns.end(ctx, turn, lost)
+	}
+	return res, turn != nil && l.queues.hasWaiters(string(name)), err
+}
+
+// attemptUntilDecided repeats attempts. It calls takeTurn before each, which reports whether a turn has begun.
+func (l *Ledger) attemptUntilDecided(
+	ctx context.Context, ch Change, attempt func(context.Context, *Plan) error, takeTurn func(afterConflict bool) bool,
+) (Result, error) {
 	read, proven := local, false // proven: the state is newer than the request
+	afterConflict := false
 	for tries := range maxAttempts {
+		if takeTurn(afterConflict) {
+			read, proven = Read{}, true // the last turn's change may not have reached this node yet
+		}
 		v, err := l.latestOwn(ctx, read)
 		if err != nil {
 			return Result{}, err
@@ -121,7 +165,7 @@ func (l *Ledger) Transact(ctx context.Context, ch Change, attempt func(context.C
 				backoff.Sleep(ctx, time.Duration(1+rand.IntN(2*tries))*time.Millisecond)
 			}
 		}
-		proven = true
+		proven, afterConflict = true, next == conflict
 	}
 	return Result{}, Refuse(KindCommitFailed, "Commit failed: other changes of the same entity came first %d times; refresh and try again", maxAttempts)
 }

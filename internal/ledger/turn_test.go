@@ -1,0 +1,153 @@
+package ledger_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/test/ledgertest"
+)
+
+// busyTable is an entity whose changes write a file, and are refused unless their client has read the last one.
+type busyTable struct {
+	t     *testing.T
+	nodes []*ledger.Ledger // the first one leads
+	files atomic.Int64
+}
+
+var busyKey = state.KeysChangedKey()
+
+// newBusyTable makes nodes in virtual time. The followers' questions pass through link.
+func newBusyTable(t *testing.T, nodes int, link func(question []byte) error) *busyTable {
+	t.Helper()
+	log := ledgertest.NewLog(t)
+	b := &busyTable{t: t, nodes: []*ledger.Ledger{ledger.New(log, ledger.Options{})}}
+	for range nodes - 1 {
+		b.nodes = append(b.nodes, ledger.New(log, ledger.Options{
+			Leads: func() bool { return false },
+			AskForTurn: func(ctx context.Context, question []byte) ([]byte, error) {
+				time.Sleep(time.Millisecond)
+				if err := link(question); err != nil {
+					return nil, err
+				}
+				return b.nodes[0].AnswerTurn(ctx, question)
+			},
+		}))
+	}
+	return b
+}
+
+func (b *busyTable) revision() uint64 {
+	v, err := b.nodes[0].Local()
+	if err != nil {
+		b.t.Error(err)
+		return 0
+	}
+	defer v.Close()
+	value, _, _ := v.Get(busyKey)
+	return value.Revision
+}
+
+func (b *busyTable) commit(node int, read uint64) (revision uint64, won bool) {
+	res, err := b.nodes[node].Transact(b.t.Context(), ledger.Change{}.On(busyKey), func(_ context.Context, p *ledger.Plan) error {
+		if revision, err := p.RequireUnchanged(busyKey); err != nil || revision != read {
+			return ledger.RefuseBecause(ledger.KindCommitFailed, err, "too late")
+		}
+		b.files.Add(1)
+		time.Sleep(20 * time.Millisecond)
+		p.Write(command.PutValue(busyKey, nil))
+		return nil
+	})
+	if err != nil && ledger.KindOf(err) != ledger.KindCommitFailed {
+		b.t.Error(err)
+	}
+	return res.Revision, err == nil
+}
+
+// write runs twelve writers for twenty seconds, and returns the commits of each in rising order. A writer needs some
+// time to prepare a commit. Before that, a loser reads the table, which takes longer on each further node.
+func (b *busyTable) write(prepare time.Duration) (commits []int, sum int) {
+	commits, end := make([]int, 12), time.Now().Add(20*time.Second)
+	var writers sync.WaitGroup
+	for i := range commits {
+		writers.Go(func() {
+			node, jitter := i%len(b.nodes), rand.New(rand.NewPCG(1, uint64(i)))
+			for read, won := uint64(0), true; time.Now().Before(end); {
+				if !won {
+					time.Sleep(time.Duration(1+node) * time.Millisecond)
+					read = b.revision()
+				}
+				time.Sleep(prepare + time.Duration(jitter.Int64N(int64(time.Millisecond))))
+				if read, won = b.commit(node, read); won {
+					commits[i]++
+				}
+			}
+		})
+	}
+	writers.Wait()
+	time.Sleep(2 * time.Second) // for the last turns to end
+	for _, n := range commits {
+		sum += n
+	}
+	slices.Sort(commits)
+	return commits, sum
+}
+
+// Losers write no files, and each writer gets commits through, also if it is slower than others.
+func TestBusyEntity(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		nodes   int
+		prepare time.Duration
+		least   int
+	}{
+		"one node":     {1, time.Millisecond, 720},
+		"three nodes":  {3, time.Millisecond, 640},
+		"slow writers": {3, 25 * time.Millisecond, 240},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				b := newBusyTable(t, tc.nodes, func([]byte) error { return nil })
+				commits, sum := b.write(tc.prepare)
+				if files := int(b.files.Load()); sum < tc.least || commits[0] == 0 || files > sum+sum/10 {
+					t.Errorf("commits by writer: %v, %d in all, with %d files", commits, sum, files)
+				}
+			})
+		})
+	}
+}
+
+// Changes go on if the leader knows no turns, and if the followers never give theirs back.
+func TestBrokenTurns(t *testing.T) {
+	t.Parallel()
+	for name, lost := range map[string]func(question []byte) bool{
+		"older leader":   func([]byte) bool { return true },
+		"not given back": func(question []byte) bool { return !bytes.Contains(question, []byte(`"name"`)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				b := newBusyTable(t, 3, func(question []byte) error {
+					if lost(question) {
+						return errors.New("no answer")
+					}
+					return nil
+				})
+				if commits, sum := b.write(time.Millisecond); sum < 15 {
+					t.Errorf("commits by writer: %v", commits)
+				}
+			})
+		})
+	}
+}
