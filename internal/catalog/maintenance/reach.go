@@ -67,8 +67,9 @@ type Reach struct {
 func (r Reach) Walk(ctx context.Context, metadataLocation string, t *iceberg.Table, visit func(File) error) error {
 	w := &walk{
 		reach: r, metadata: metadataLocation, visit: visit,
-		manifestsSeen: make(map[digest]bool), seen: make(map[digest]struct{}),
+		manifestsSeen: make(map[digest]bool), seen: make(map[digest]struct{}), announced: make(map[digest]bool),
 	}
+	w.lists, w.manifests = &readAhead{store: r.Store, arrived: w.expectManifests}, &readAhead{store: r.Store}
 	if err := w.snapshots(ctx, t); err != nil {
 		return err
 	}
@@ -86,6 +87,9 @@ type walk struct {
 	reach    Reach
 	metadata string
 	visit    func(File) error
+
+	lists, manifests *readAhead
+	announced        map[digest]bool // the manifests that were expected
 
 	// manifestsSeen has the processed manifests, with true for readable ones.
 	manifestsSeen map[digest]bool
@@ -121,6 +125,11 @@ func (w *walk) outside(location string, height int) error {
 // snapshots visits the files of all snapshots.
 func (w *walk) snapshots(ctx context.Context, t *iceberg.Table) error {
 	for s, err := range t.AllSnapshots() {
+		if location, own := w.reach.inside(s.ManifestList); err == nil && own && s.KeyID == "" {
+			w.lists.expected = append(w.lists.expected, location)
+		}
+	}
+	for s, err := range t.AllSnapshots() {
 		if err != nil {
 			return fmt.Errorf("metadata file %s: %w", w.metadata, err)
 		}
@@ -139,6 +148,21 @@ func (w *walk) snapshots(ctx context.Context, t *iceberg.Table) error {
 	return nil
 }
 
+// expectManifests has the new manifests of a manifest list read ahead.
+func (w *walk) expectManifests(list []byte) {
+	for f, err := range manifest.ReadList(bytes.NewReader(list)) {
+		if err != nil || w.reach.SkipData {
+			return
+		}
+		location, own := w.reach.inside(f.Path)
+		id := digestOf(location)
+		if _, seen := w.manifestsSeen[id]; own && !f.Encrypted && !seen && !w.announced[id] {
+			w.announced[id] = true
+			w.manifests.expected = append(w.manifests.expected, location)
+		}
+	}
+}
+
 // list visits a manifest list after its manifests.
 func (w *walk) list(ctx context.Context, s iceberg.Snapshot) error {
 	location, own := w.reach.inside(s.ManifestList)
@@ -146,7 +170,7 @@ func (w *walk) list(ctx context.Context, s iceberg.Snapshot) error {
 		return w.outside(s.ManifestList, heightList)
 	}
 	list := File{Location: location, Height: heightList}
-	body, err := read(ctx, w.reach.Store, location, s.KeyID != "")
+	body, err := read(ctx, w.lists, location, s.KeyID != "")
 	if err != nil {
 		return w.skip(list, err)
 	}
@@ -177,8 +201,9 @@ func (w *walk) manifest(ctx context.Context, f manifest.File) (readable bool, er
 	if readable, seen := w.manifestsSeen[id]; seen {
 		return readable, nil
 	}
+	delete(w.announced, id)
 	if !w.reach.SkipData {
-		body, unread := read(ctx, w.reach.Store, location, f.Encrypted)
+		body, unread := read(ctx, w.manifests, location, f.Encrypted)
 		if unread == nil {
 			if unread, err = w.entries(location, body); err != nil {
 				return false, err
