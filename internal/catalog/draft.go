@@ -23,39 +23,47 @@ type draft struct {
 	table   *iceberg.Table
 	changes iceberg.Changes
 	before  int // version of the last metadata file; -1 is none
+
+	dropped []string // old metadata files to delete; set by check
+	doc     [][]byte // set by write
 }
 
-// nextRecord returns the record of a table's next generation, for store to complete.
+// nextRecord returns the record of a table's next generation, for write to complete.
 func nextRecord(e *tableEntry, t *iceberg.Table) *state.Table {
 	rec := proto.CloneOf(e.record)
 	rec.Uuid = t.UUID()
 	return rec
 }
 
-// store writes a draft's metadata file, plans it as the table's next generation and
-// returns its document.
-func (p *plan) store(ctx context.Context, d *draft) ([][]byte, error) {
+// check refuses a draft that must not be written.
+func (p *plan) check(d *draft) (err error) {
 	if err := checkFormatVersion(p.wh, d); err != nil {
-		return nil, err
+		return err
 	}
 	if err := p.checkMetadataFolder(d); err != nil {
-		return nil, err
+		return err
 	}
-	dropped, err := p.superseded(d)
-	if err != nil {
-		return nil, err
-	}
+	d.dropped, err = p.superseded(d)
+	return err
+}
+
+// write writes a draft's metadata file. It does not change the plan, so several drafts can be written at once.
+func (p *plan) write(ctx context.Context, d *draft) error {
 	location, doc, err := p.files.writeTable(ctx, p.wh, d.table, d.before)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		d.record.MetadataLocation, d.doc = location, doc
 	}
-	p.OnAbandoned(func() { p.files.janitor.delete(p.wh.Name, location) })
-	d.record.MetadataLocation = location
+	return err
+}
+
+// add plans a written draft as the table's next generation.
+func (p *plan) add(d *draft) error {
+	p.OnAbandoned(func() { p.files.janitor.delete(p.wh.Name, d.record.MetadataLocation) })
 	writeParts(p.Plan, d.record.Id, d.table, d.changes)
-	if len(dropped) > 0 {
-		p.OnApplied(func(ledger.Result) { p.files.janitor.delete(p.wh.Name, dropped...) })
+	if len(d.dropped) > 0 {
+		p.OnApplied(func(ledger.Result) { p.files.janitor.delete(p.wh.Name, d.dropped...) })
 	}
-	return doc, p.putTable(d, doc)
+	return p.putTable(d, d.doc)
 }
 
 // checkFormatVersion refuses a new or upgraded table whose format version the warehouse does not allow.
@@ -98,14 +106,19 @@ func (p *plan) superseded(d *draft) ([]string, error) {
 	}), err
 }
 
-// storeOne is store for a change of one table. The returned generation is complete once
-// the plan is applied.
+// storeOne writes a draft's metadata file and plans it as the table's next generation. The returned
+// generation is complete once the plan is applied.
 func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
-	doc, err := p.store(ctx, d)
-	if err != nil {
+	if err := p.check(d); err != nil {
 		return nil, err
 	}
-	return p.result(d, doc), nil
+	if err := p.write(ctx, d); err != nil {
+		return nil, err
+	}
+	if err := p.add(d); err != nil {
+		return nil, err
+	}
+	return p.result(d, d.doc), nil
 }
 
 // putTable adds the record and the event of a table's new generation.

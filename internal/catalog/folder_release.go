@@ -55,6 +55,6 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 	if err := p.indexFolders(id, d.record.Id, d.record.Folders...); err != nil {
 		return err
 	}
-	_, err = p.store(ctx, d)
+	_, err = p.storeOne(ctx, d)
 	return err
 }

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -54,10 +57,16 @@ type files struct {
 	janitor  *janitor
 	// large serializes the reading of large metadata files, to bound memory.
 	large *ledger.Queues
+	// helpers bounds the goroutines of sideBySide.
+	helpers *semaphore.Weighted
+	logger  *slog.Logger
 }
 
 func newFiles(opts *Options) *files {
-	f := &files{stores: opts.Stores, newUUID: opts.NewUUID, maxBytes: opts.MaxMetadataBytes, large: ledger.NewQueues(maxLargeDocuments)}
+	f := &files{
+		stores: opts.Stores, newUUID: opts.NewUUID, maxBytes: opts.MaxMetadataBytes, large: ledger.NewQueues(maxLargeDocuments),
+		helpers: semaphore.NewWeighted(maxHelpers), logger: opts.Logger,
+	}
 	f.janitor = &janitor{deleteFile: f.deleteNow, logger: opts.Logger, kept: opts.Observer.OrphanKept}
 	f.janitor.start()
 	return f

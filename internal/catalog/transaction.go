@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -45,14 +46,26 @@ func (c *Catalog) CommitTransaction(ctx context.Context, ch ledger.Change, wareh
 			return err
 		}
 		p.Nothing = len(drafts) == 0
-		for _, d := range drafts {
-			if _, err := p.store(ctx, d); err != nil {
-				return inTable(d.id, err)
-			}
-		}
-		return nil
+		return p.storeAll(ctx, drafts)
 	})
 	return res.Index, err
+}
+
+// storeAll is storeOne for the tables of a transaction. It writes their files side by side.
+func (p *plan) storeAll(ctx context.Context, drafts []*draft) error {
+	for _, d := range drafts {
+		if err := p.check(d); err != nil {
+			return inTable(d.id, err)
+		}
+	}
+	err := p.files.sideBySide(len(drafts), func(i int) error { return inTable(drafts[i].id, p.write(ctx, drafts[i])) })
+	// Also after an error: the plan must know each file that it has to delete.
+	for _, d := range drafts {
+		if d.doc != nil {
+			err = cmp.Or(err, p.add(d))
+		}
+	}
+	return err
 }
 
 // draftAll evaluates the whole transaction before any file is written.

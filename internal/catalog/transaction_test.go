@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/await"
 )
 
 // tables makes a namespace with tables.
@@ -384,4 +385,33 @@ func TestTransactionsInOppositeOrders(t *testing.T) {
 		}
 	}
 	s.wantFiles(t, len(names)+landed, nodes...)
+}
+
+// If one file of a transaction can't be written, all others are deleted, also those that were written after it.
+func TestTransactionDeletesItsFiles(t *testing.T) {
+	t.Parallel()
+	s, w := newSite(t), &weather{}
+	c := s.node(under(w))
+	mustNamespace(t, c, "a")
+	var reqs []CommitTable
+	for i := range 2 * maxHelpers {
+		mustTable(t, c, "a", fmt.Sprint("t", i))
+		reqs = append(reqs, setProperty(t, ident("a", fmt.Sprint("t", i)), "k", "v"))
+	}
+	before, last := s.files(), make(chan struct{})
+	w.put = func(ctx context.Context, location string, body ...[]byte) error {
+		switch {
+		case strings.Contains(location, "/t1-"):
+			<-last
+			return storage.ErrDenied
+		case strings.Contains(location, fmt.Sprintf("/t%d-", len(reqs)-1)):
+			close(last)
+		}
+		return w.Store.Put(ctx, location, body...)
+	}
+	_, err := c.CommitTransaction(t.Context(), ledger.Change{}, "", reqs)
+	if wantKind(t, err, ledger.KindUnavailable); !strings.HasPrefix(ledger.MessageOf(err), "a.t1: ") {
+		t.Errorf("the refusal names another table: %v", err)
+	}
+	await.True(t, "the files to be deleted", func() bool { return slices.Equal(s.files(), before) })
 }

@@ -2,15 +2,20 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/maphash"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // maxAddedManifests limits the manifests that ReadFiles reads. Writers begin a new one after tens of thousands of files.
 const maxAddedManifests = 64
+
+// addedAtOnce is how many of them are read at the same time.
+const addedAtOnce = 4
 
 // fileSet has the sorted hashes of the paths of data files. Two files with the same hash only cause a needless conflict.
 type fileSet []uint64
@@ -34,23 +39,30 @@ func (s fileSet) overlaps(other fileSet) bool {
 }
 
 // ReadFiles reads which data files the snapshot added, so that List.Append adds none of them twice. The function read
-// returns the content of a manifest.
+// returns the content of a manifest, and is called by several goroutines.
 func (a *Appended) ReadFiles(read func(path string) ([]byte, error)) error {
 	adding := slices.DeleteFunc(slices.Clone(a.own), func(e listEntry) bool { return e.numbers[listAddedFiles] == 0 })
 	if len(adding) > maxAddedManifests {
 		return fmt.Errorf("%w: the snapshot added more than %d manifests", ErrUnsupported, maxAddedManifests)
 	}
-	for _, e := range adding {
-		body, err := read(string(e.path))
-		if err != nil {
+	for some := range slices.Chunk(adding, addedAtOnce) {
+		bodies, errs := make([][]byte, len(some)), make([]error, len(some))
+		var reading sync.WaitGroup
+		for i, e := range some {
+			reading.Go(func() { bodies[i], errs[i] = read(string(e.path)) })
+		}
+		reading.Wait()
+		if err := cmp.Or(errs...); err != nil {
 			return err
 		}
-		for path, err := range readObjects(bytes.NewReader(body), readAddedPath) {
-			if err != nil {
-				return fmt.Errorf("manifest %s: %w", e.path, err)
-			}
-			if path != "" {
-				a.files = append(a.files, hashPath(path))
+		for i, body := range bodies {
+			for path, err := range readObjects(bytes.NewReader(body), readAddedPath) {
+				if err != nil {
+					return fmt.Errorf("manifest %s: %w", some[i].path, err)
+				}
+				if path != "" {
+					a.files = append(a.files, hashPath(path))
+				}
 			}
 		}
 	}
