@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -137,14 +138,24 @@ func verifyMany(cmd *cobra.Command, r *remote, names []client.Name) error {
 	return nil
 }
 
+// verifiedAtOnce is how many tables are compared at the same time.
+const verifiedAtOnce = 16
+
 // verifyAll skips tables that were dropped after their names were listed.
 func (r *remote) verifyAll(ctx context.Context, names []client.Name) ([]*verification, error) {
 	bar := newProgress(r.err)
 	defer bar.end()
 	bar.items("tables compared", 0, len(names))
 	found := make([]*verification, 0, len(names))
+	var together []*verification
 	for i, name := range names {
-		v, err := r.verify(ctx, name)
+		if i%verifiedAtOnce == 0 {
+			together = r.verifyTogether(ctx, names[i:min(i+verifiedAtOnce, len(names))])
+		}
+		v, err := together[i%verifiedAtOnce], error(nil)
+		if v == nil {
+			v, err = r.verify(ctx, name)
+		}
 		var refusal *client.Error
 		switch {
 		case client.IsNotFound(err):
@@ -160,6 +171,17 @@ func (r *remote) verifyAll(ctx context.Context, names []client.Name) ([]*verific
 		bar.items("tables compared", i+1, len(names))
 	}
 	return found, nil
+}
+
+// verifyTogether returns nil for each table whose comparison has failed. The node may have the memory for it alone.
+func (r *remote) verifyTogether(ctx context.Context, names []client.Name) []*verification {
+	found := make([]*verification, len(names))
+	var verifying sync.WaitGroup
+	for i, name := range names {
+		verifying.Go(func() { found[i], _ = r.verify(ctx, name) })
+	}
+	verifying.Wait()
+	return found
 }
 
 func allTables(ctx context.Context, r *remote) ([]client.Name, error) {
