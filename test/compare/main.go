@@ -29,6 +29,7 @@ func main() {
 	connections := flag.String("connections", "1,10,100", "numbers of connections")
 	operations := flag.String("operations", "", "operations to measure, as for floeberg bench (default all)")
 	page := flag.String("page", "", "write the medians as tables into this page, between its marks (default: print each result for benchstat)")
+	minio := flag.String("minio", "", "keep the warehouses in this program, a MinIO, behind a delay (default: in local folders)")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -47,12 +48,15 @@ func main() {
 		all := &results{connections: opts.Connections}
 		for round := range *rounds {
 			fmt.Fprintf(os.Stderr, "run %d of %d\n", round+1, *rounds)
-			if err := measure(ctx, opts, *released, *rustberg, all); err != nil {
+			if err := measure(ctx, opts, *released, *rustberg, *minio, all); err != nil {
 				return err
 			}
 		}
 		if *page != "" {
-			return replaceSection(*page, all.markdown())
+			if *minio != "" {
+				return replaceSection(*page, "store", all.storeMarkdown())
+			}
+			return replaceSection(*page, "compare", all.markdown())
 		}
 		all.writeBenchmarks(os.Stdout)
 		return nil
@@ -64,8 +68,15 @@ func main() {
 }
 
 // measure starts all servers, measures them in turn and ends them.
-func measure(ctx context.Context, opts bench.Options, released bool, rustberg string, all *results) error {
-	servers, stop, err := startAll(ctx, released, rustberg)
+func measure(ctx context.Context, opts bench.Options, released bool, rustberg, minio string, all *results) (err error) {
+	var store *distantStore
+	if minio != "" {
+		if store, err = startStore(ctx, minio); err != nil {
+			return fmt.Errorf("starting MinIO: %w", err)
+		}
+		defer store.stop()
+	}
+	servers, stop, err := startAll(ctx, released, rustberg, store)
 	defer stop()
 	if err != nil {
 		return err
@@ -73,6 +84,15 @@ func measure(ctx context.Context, opts bench.Options, released bool, rustberg st
 	all.servers = nil
 	for _, s := range servers {
 		all.servers = append(all.servers, s.name())
+	}
+	waits := make(map[*server]*storeWaits)
+	for _, s := range servers {
+		if store == nil {
+			break
+		}
+		if waits[s], err = measureWaits(ctx, s, store, opts.Duration); err != nil {
+			return fmt.Errorf("%s: %w", s.name(), err)
+		}
 	}
 	turn := semaphore.NewWeighted(1) // it serves those who wait in their order
 	var g errgroup.Group
@@ -103,7 +123,7 @@ func measure(ctx context.Context, opts bench.Options, released bool, rustberg st
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			all.runs = append(all.runs, run{s, report, memory})
+			all.runs = append(all.runs, run{s, report, memory, waits[s]})
 			return nil
 		})
 	}

@@ -16,7 +16,8 @@ import (
 type run struct {
 	*server
 	*bench.Report
-	memory int // in bytes, after the run
+	memory int         // in bytes, after the run
+	waits  *storeWaits // nil with a local folder
 }
 
 // results has the results of all runs.
@@ -138,35 +139,50 @@ func (r *results) relative(server string, write bool) string {
 	return fmt.Sprintf("%.2f to %.2f", slices.Min(ratios), slices.Max(ratios))
 }
 
-// markdown returns all tables, with a column for each server.
-func (r *results) markdown() string {
-	var b strings.Builder
-	row := func(name string, cell func(server string) string) {
-		b.WriteString("| " + name)
-		for _, s := range r.servers {
-			b.WriteString(" | " + cell(s))
+// sheet writes Markdown tables with a column for each server.
+type sheet struct {
+	strings.Builder
+	servers []string
+}
+
+func (s *sheet) row(name string, cell func(server string) string) {
+	s.WriteString("| " + name)
+	for _, server := range s.servers {
+		s.WriteString(" | " + cell(server))
+	}
+	s.WriteString(" |\n")
+}
+
+func (s *sheet) begin(title string) {
+	if s.Len() > 0 {
+		s.WriteString("\n")
+	}
+	s.WriteString(title + ":\n\n")
+	s.row("", func(server string) string { return server })
+	s.row("---", func(string) string { return "---" })
+}
+
+// write writes a table with a figure for each number of connections.
+func (r *results) write(s *sheet, t table) {
+	s.begin(t.title + ", with " + strings.Trim(strings.ReplaceAll(fmt.Sprint(r.connections), " ", " / "), "[]") + " connections")
+	var done []string
+	for _, res := range r.runs[0].Results {
+		if name := t.row(res.Operation); name != "" && !slices.Contains(done, name) {
+			done = append(done, name)
+			s.row(name, func(server string) string { return r.cell(server, res.Operation, t) })
 		}
-		b.WriteString(" |\n")
 	}
-	begin := func(title string) {
-		b.WriteString(title + ":\n\n")
-		row("", func(server string) string { return server })
-		row("---", func(string) string { return "---" })
-	}
+}
+
+// markdown returns the tables for warehouses in local folders.
+func (r *results) markdown() string {
+	b := &sheet{servers: r.servers}
+	row, begin := b.row, b.begin
 	begin("Processor time as a multiple of " + r.servers[0] + "'s, from the best case to the worst")
 	row("reads", func(server string) string { return r.relative(server, false) })
 	row("changes", func(server string) string { return r.relative(server, true) })
-	b.WriteString("\n")
 	for _, t := range tables {
-		begin(t.title + ", with " + strings.Trim(strings.ReplaceAll(fmt.Sprint(r.connections), " ", " / "), "[]") + " connections")
-		var done []string
-		for _, res := range r.runs[0].Results {
-			if name := t.row(res.Operation); name != "" && !slices.Contains(done, name) {
-				done = append(done, name)
-				row(name, func(server string) string { return r.cell(server, res.Operation, t) })
-			}
-		}
-		b.WriteString("\n")
+		r.write(b, t)
 	}
 	begin("The processes themselves")
 	row("start until the first answer, in ms", func(server string) string {
@@ -178,10 +194,9 @@ func (r *results) markdown() string {
 	return b.String()
 }
 
-const sectionBegin, sectionEnd = "<!-- compare: begin -->\n", "<!-- compare: end -->\n"
-
-// replaceSection replaces what a page has between two marks.
-func replaceSection(page, section string) error {
+// replaceSection replaces what a page has between the two marks with a name.
+func replaceSection(page, name, section string) error {
+	sectionBegin, sectionEnd := "<!-- "+name+": begin -->\n", "<!-- "+name+": end -->\n"
 	old, err := os.ReadFile(page)
 	if err != nil {
 		return err

@@ -64,9 +64,9 @@ func (s *server) memory() (sum int, err error) {
 	return sum, nil
 }
 
-// startAll starts all servers, each with a warehouse in a local folder. The caller must call stop in
-// any case.
-func startAll(ctx context.Context, released bool, rustberg string) (all []*server, stop func(), err error) {
+// startAll starts all servers, each with a warehouse in the store, or in a local folder if that is nil. The caller must
+// call stop in any case.
+func startAll(ctx context.Context, released bool, rustberg string, store *distantStore) (all []*server, stop func(), err error) {
 	var stops []func() error
 	stop = func() {
 		for _, end := range stops {
@@ -76,7 +76,7 @@ func startAll(ctx context.Context, released bool, rustberg string) (all []*serve
 		}
 	}
 	if rustberg != "" {
-		s, end, err := startRustberg(ctx, rustberg)
+		s, end, err := startRustberg(ctx, rustberg, store)
 		stops = append(stops, end)
 		if err != nil {
 			return nil, stop, fmt.Errorf("starting %s: %w", rustberg, err)
@@ -94,7 +94,12 @@ func startAll(ctx context.Context, released bool, rustberg string) (all []*serve
 	for _, nodes := range []int{1, 3} {
 		for _, program := range programs {
 			began := time.Now()
-			c, err := cluster.Launch(cluster.Options{Nodes: nodes, Program: paths[program]})
+			opts := cluster.Options{Nodes: nodes, Program: paths[program]}
+			if store != nil {
+				opts.Warehouse = newWarehouse()
+				opts.S3 = &cluster.S3{Endpoint: store.endpoint, Region: storeRegion, AccessKey: storeKey, SecretKey: storeSecret}
+			}
+			c, err := cluster.Launch(opts)
 			if err != nil {
 				return nil, stop, err
 			}
@@ -122,7 +127,8 @@ roles = ["admin"]
 key_env = "RUSTBERG_KEY"
 [storage]
 catalog_url = "file://%[2]s/catalog"
-warehouse_location = "file://%[2]s/warehouse"
+warehouse_location = "%[3]s"
+%[4]s
 [rate_limit]
 enabled = false
 [audit]
@@ -130,7 +136,14 @@ sink = "file"
 path = "%[2]s/audit.jsonl"
 `
 
-func startRustberg(ctx context.Context, program string) (_ *server, stop func() error, err error) {
+const rustbergStore = `[storage.properties]
+"s3.endpoint" = %q
+"s3.path-style-access" = "true"
+"s3.region" = %q
+"s3.access-key-id" = %q
+"s3.secret-access-key" = %q`
+
+func startRustberg(ctx context.Context, program string, store *distantStore) (_ *server, stop func() error, err error) {
 	stop = func() error { return nil }
 	number, err := port.Take()
 	if err != nil {
@@ -147,7 +160,11 @@ func startRustberg(ctx context.Context, program string) (_ *server, stop func() 
 			return nil, stop, err
 		}
 	}
-	if err := os.WriteFile(settings, fmt.Appendf(nil, rustbergSettings, number, dir), 0o600); err != nil {
+	warehouse, properties := "file://"+dir+"/warehouse", ""
+	if store != nil {
+		warehouse, properties = newWarehouse(), fmt.Sprintf(rustbergStore, store.endpoint, storeRegion, storeKey, storeSecret)
+	}
+	if err := os.WriteFile(settings, fmt.Appendf(nil, rustbergSettings, number, dir, warehouse, properties), 0o600); err != nil {
 		return nil, stop, err
 	}
 	log, err := os.Create(filepath.Join(dir, "log"))
@@ -158,7 +175,7 @@ func startRustberg(ctx context.Context, program string) (_ *server, stop func() 
 	const key = "rb_0123456789abcdef0123456789abcdef0123456789abcdef"
 	cmd := exec.Command(program, "--config", settings, "--insecure-http", "--log-level", "warn")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
-	cmd.Env = append(os.Environ(), "RUSTBERG_KEY="+key)
+	cmd.Env = append(os.Environ(), "RUSTBERG_KEY="+key, "AWS_EC2_METADATA_DISABLED=true")
 	began := time.Now()
 	if err := cmd.Start(); err != nil {
 		return nil, stop, err
