@@ -182,9 +182,13 @@ limits: test-tools build
 	$(PROCESS_TEST) -tags faults,engines -run '^$$' -bench '^BenchmarkLimit' -benchtime 1x \
 		$$(git grep -l '^func BenchmarkLimit' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 
+# append-shared is left out: floeberg bench can't write manifests into a store, and test/compare measures a busy table itself.
+ON_STORE := -connections 1,10,50,100,200 -operations namespace-create,table-list,table-load,commit-properties,append,transaction,mixed,table-create
+
 .PHONY: rival
 rival: build ## Measure beside rustberg and write the tables into docs/benchmarks.md
-	@rustberg=$$(test/tools/rustberg.sh); \
+	@rustberg=$$(test/tools/rustberg.sh); minio=$$(test/tools/minio.sh); \
+	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/compare -rustberg "$$rustberg" -page docs/benchmarks.md -minio "$$minio" $(ON_STORE) $(COMPARE); \
 	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/compare -rustberg "$$rustberg" -page docs/benchmarks.md $(COMPARE)
 
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
