@@ -20,20 +20,19 @@ func unfinishedChanges(records [][]byte) (outcomes []Record, err error) {
 			last = r.Time
 		}
 		path := catalogPath(r)
-		switch change := changeOf(r, path); {
+		switch {
 		case r.Event == Begin, r.Event == End, last.Sub(r.Time) > longestChange:
 			return false
-		case r.Event == Outcome:
-			// A right may be decided before the body is read, which has the last levels of the name.
-			for levels := range len(path) + 1 {
-				finished[changeOf(r, path[:levels])] = true
-			}
-		case r.Event == Decision && r.Decision == Allow && r.Operation != "" && !finished[change]:
-			finished[change] = true // a change can need several rights
+		case r.Event == Decision && r.Decision == Allow && r.Operation != "" && !finished[changeOf(r, path)]:
 			r.Event, r.Decision, r.Policies, r.PolicyVersion, r.Restrictions, r.Context = Outcome, "", nil, "", nil, nil
-			r.Status, r.Error = http.StatusInternalServerError, "CommitStateUnknownException"
-			r.Reason = "node_killed"
+			r.Status, r.Error, r.Reason = http.StatusInternalServerError, "CommitStateUnknownException", "node_killed"
 			outcomes = append(outcomes, *r)
+		case r.Event != Outcome:
+			return true
+		}
+		// A change can need several rights. One may be decided before the body is read, which has the last levels of the name.
+		for levels := range len(path) + 1 {
+			finished[changeOf(r, path[:levels])] = true
 		}
 		return true
 	})

@@ -23,7 +23,7 @@ func TestChangesOfAKilledProcess(t *testing.T) {
 		return r
 	}
 	for _, r := range []audit.Record{
-		drop(audit.Decision, "open"), drop(audit.Decision, "open"), drop(audit.Decision, "done"), drop(audit.Outcome, "done"),
+		drop(audit.Decision, "done"), drop(audit.Outcome, "done"), drop(audit.Decision, ""), drop(audit.Decision, "open"), drop(audit.Decision, "open"),
 		{Event: audit.Decision, Decision: audit.Allow, Action: "ReadAudit"},
 	} {
 		if err := log.AddBefore(t.Context(), r); err != nil {
