@@ -18,7 +18,7 @@ const (
 	closeTimeout = 2 * time.Second
 	// maxOrphans bounds the queue of files to delete. More files stay: they cost space,
 	// while waiting for a slow store would cost clients time.
-	maxOrphans = 1024
+	maxOrphans = 4096
 	// deletionsAtOnce keeps up with a distant store if commits delete old metadata files.
 	deletionsAtOnce = 8
 )

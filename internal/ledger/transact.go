@@ -1,8 +1,10 @@
 package ledger
 
 import (
+	"bytes"
 	"context"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
@@ -110,40 +112,23 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 		}
 		defer leave()
 	}
-	if len(ch.names) != 1 {
-		res, err = l.attemptUntilDecided(ctx, ch, attempt, func(bool) bool { return false })
-		return res, false, err
-	}
-	name := ch.names[0]
-	var turn *busyEntity
-	res, err = l.attemptUntilDecided(ctx, ch, attempt, func(afterConflict bool) bool {
-		if afterConflict {
-			l.turns.noteConflict(name)
-		}
-		if turn != nil {
-			return false
-		}
-		turn = l.turns.take(ctx, name)
-		return turn != nil
-	})
+	held := &heldTurns{turns: l.turns, names: ch.names}
+	res, err = l.attemptUntilDecided(ctx, ch, held, attempt)
 	lost := KindOf(err) == KindCommitFailed
-	if lost {
-		l.turns.noteConflict(name)
+	if lost && len(ch.names) == 1 {
+		l.turns.noteConflict(ch.names[0])
 	}
-	if turn != nil {
-		l.turns.end(ctx, turn, lost)
-	}
-	return res, turn != nil && l.queues.hasWaiters(string(name)), err
+	contended = slices.ContainsFunc(held.entities, func(e *busyEntity) bool { return l.queues.hasWaiters(string(e.name)) })
+	held.end(ctx, lost)
+	return res, contended, err
 }
 
-// attemptUntilDecided repeats attempts. It calls takeTurn before each, which reports whether a turn has begun.
-func (l *Ledger) attemptUntilDecided(
-	ctx context.Context, ch Change, attempt func(context.Context, *Plan) error, takeTurn func(afterConflict bool) bool,
-) (Result, error) {
+// attemptUntilDecided repeats attempts, with the turns of busy entities.
+func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldTurns, attempt func(context.Context, *Plan) error) (Result, error) {
 	read, proven := local, false // proven: the state is newer than the request
-	afterConflict := false
+	last := conflict
 	for tries := range maxAttempts {
-		if takeTurn(afterConflict) {
+		if last == conflict && held.take(ctx) {
 			read, proven = Read{}, true // the last turn's change may not have reached this node yet
 		}
 		v, err := l.latestOwn(ctx, read)
@@ -165,7 +150,7 @@ func (l *Ledger) attemptUntilDecided(
 				backoff.Sleep(ctx, time.Duration(1+rand.IntN(2*tries))*time.Millisecond)
 			}
 		}
-		proven, afterConflict = true, next == conflict
+		proven, last = true, next
 	}
 	return Result{}, Refuse(KindCommitFailed, "Commit failed: other changes of the same entity came first %d times; refresh and try again", maxAttempts)
 }
@@ -301,6 +286,12 @@ func (l *Ledger) propose(ctx context.Context, ch Change, p *Plan) (Result, next,
 		p.abandon()
 		if l.opts.Conflict != nil && res.Outcome == command.Rejected {
 			l.opts.Conflict()
+		}
+		if res.Outcome == command.Rejected && res.Failed < len(tx.Preconditions) {
+			key := tx.Preconditions[res.Failed].GetAtRevision().GetKey()
+			if slices.ContainsFunc(ch.names, func(name []byte) bool { return bytes.Equal(name, key) }) {
+				l.turns.noteConflict(key)
+			}
 		}
 		return Result{}, conflict, nil
 	}

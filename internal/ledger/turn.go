@@ -1,9 +1,10 @@
 package ledger
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
-	"encoding/json"
+	"slices"
 	"sync"
 	"time"
 )
@@ -11,10 +12,12 @@ import (
 const (
 	// busyFor is how long after a conflict the changes of an entity take turns.
 	busyFor = 10 * time.Second
-	// turnLease ends a turn that its node does not give back, and turnPatience the wait for one.
-	turnLease, turnPatience = time.Second, 5 * time.Second
+	// A lease ends a turn that its node does not give back. It doubles each time that a change loses in spite of its turn.
+	firstLease, longestLease = time.Second, 4 * time.Second
+	// turnPatience ends the wait for a change's turns.
+	turnPatience = 5 * time.Second
 	// firstGrace is the time for refused clients to come back. It doubles with each turn that a node could not use.
-	firstGrace, longestGrace = 10 * time.Millisecond, 160 * time.Millisecond
+	firstGrace, longestGrace = 10 * time.Millisecond, 640 * time.Millisecond
 )
 
 // turns lets the nodes change a busy entity one after the other, so that a loser is refused before it writes files. A turn
@@ -30,9 +33,10 @@ type turns struct {
 // busyEntity is an entity that has had a conflict. Only the change that is first in the entity's queue on this node uses
 // the fields after forget.
 type busyEntity struct {
+	name   []byte
 	forget *time.Timer
 
-	turn  turnRequest
+	turn  string // its id
 	grace time.Duration
 	// keepUntil is set by the first refusal in a turn. kept gives the turn back then, unless a change has taken it over.
 	keepUntil time.Time
@@ -47,26 +51,55 @@ func (t *turns) noteConflict(name []byte) {
 		e.forget.Reset(busyFor)
 		return
 	}
-	t.busy[string(name)] = &busyEntity{grace: firstGrace, forget: time.AfterFunc(busyFor, func() {
+	t.busy[string(name)] = &busyEntity{name: name, grace: firstGrace, forget: time.AfterFunc(busyFor, func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		delete(t.busy, string(name))
 	})}
 }
 
-// take waits for this node's turn at a busy entity, which the caller must end. It returns nil if the entity is not busy.
-func (t *turns) take(ctx context.Context, name []byte) *busyEntity {
-	t.mu.Lock()
-	e := t.busy[string(name)]
-	t.mu.Unlock()
-	if e == nil || e.kept != nil && e.kept.Stop() {
-		return e
+// heldTurns are the turns of one change.
+type heldTurns struct {
+	turns    *turns
+	names    [][]byte
+	entities []*busyEntity // whose turns the change has
+	lease    time.Duration
+}
+
+// take waits for the turns of the busy entities, and reports whether there are any. It gives back those of the last attempt
+// first, and asks in the order of the names, so that two changes can't wait for each other.
+func (h *heldTurns) take(ctx context.Context) bool {
+	h.end(ctx, false)
+	h.turns.mu.Lock()
+	for _, name := range h.names {
+		if e := h.turns.busy[string(name)]; e != nil && !slices.Contains(h.entities, e) {
+			h.entities = append(h.entities, e)
+		}
 	}
-	e.turn, e.keepUntil = turnRequest{Name: name, ID: rand.Text()}, time.Time{}
+	h.turns.mu.Unlock()
+	if len(h.entities) == 0 {
+		return false
+	}
+	slices.SortFunc(h.entities, func(a, b *busyEntity) int { return bytes.Compare(a.name, b.name) })
+	h.lease = min(max(2*h.lease, firstLease), longestLease)
 	ctx, cancel := context.WithTimeout(ctx, turnPatience)
 	defer cancel()
-	_ = t.send(ctx, e.turn) // The leader may be gone or run an older program. The change goes on without a turn then.
-	return e
+	for _, e := range h.entities {
+		if e.kept != nil && e.kept.Stop() {
+			continue
+		}
+		e.turn, e.keepUntil = rand.Text(), time.Time{}
+		// The leader may be gone or run an older program. The change goes on without a turn then.
+		_ = h.turns.send(ctx, turnRequest{Name: e.name, ID: e.turn, LeaseMs: h.lease.Milliseconds()})
+	}
+	return true
+}
+
+func (h *heldTurns) end(ctx context.Context, conflict bool) {
+	for _, e := range h.entities {
+		h.turns.end(ctx, e, conflict)
+	}
+	h.entities = nil
 }
 
 // end gives a turn back. After a conflict, the node keeps it a little for its next change: otherwise the clients of the
@@ -78,9 +111,9 @@ func (t *turns) end(ctx context.Context, e *busyEntity, conflict bool) {
 	case e.keepUntil.IsZero():
 		e.grace, e.keepUntil = min(2*e.grace, longestGrace), time.Now().Add(e.grace)
 	}
-	back := turnRequest{ID: e.turn.ID}
+	back := turnRequest{ID: e.turn}
 	giveBack := func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), turnLease)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), firstLease)
 		defer cancel()
 		_ = t.send(ctx, back) // The lease ends the turn otherwise.
 	}
@@ -90,60 +123,4 @@ func (t *turns) end(ctx context.Context, e *busyEntity, conflict bool) {
 	}
 	e.kept = nil
 	go giveBack()
-}
-
-// turnRequest asks for the turn at the entity Name. Without a name, it gives the turn ID back.
-type turnRequest struct {
-	Name []byte `json:"name,omitempty"`
-	ID   string `json:"id"`
-}
-
-// turnDesk hands out turns in the order of the requests. All nodes use the leader's.
-type turnDesk struct {
-	queues *Queues
-	held   sync.Map // the function that ends a turn, by its id
-}
-
-func (d *turnDesk) serve(ctx context.Context, r turnRequest) error {
-	if r.Name == nil {
-		d.end(r.ID)
-		return nil
-	}
-	leave, err := d.queues.Enter(ctx, string(r.Name))
-	if err != nil {
-		return err
-	}
-	d.held.Store(r.ID, leave)
-	time.AfterFunc(turnLease, func() { d.end(r.ID) })
-	return nil
-}
-
-func (d *turnDesk) end(id string) {
-	if leave, ok := d.held.LoadAndDelete(id); ok {
-		leave.(func())() //nolint:forcetypeassert // serve stores nothing else
-	}
-}
-
-// sendTurn takes a request to the leader's desk.
-func (l *Ledger) sendTurn(ctx context.Context, r turnRequest) error {
-	if l.opts.AskForTurn == nil || l.opts.Leads() {
-		return l.desk.serve(ctx, r)
-	}
-	question, err := json.Marshal(r)
-	if err == nil {
-		_, err = l.opts.AskForTurn(ctx, question)
-	}
-	return err
-}
-
-// AnswerTurn answers another node's Options.AskForTurn.
-func (l *Ledger) AnswerTurn(ctx context.Context, question []byte) ([]byte, error) {
-	var r turnRequest
-	if err := json.Unmarshal(question, &r); err != nil {
-		return nil, err
-	}
-	if r.Name != nil {
-		l.turns.noteConflict(r.Name) // so that this node's own changes queue too
-	}
-	return nil, l.desk.serve(ctx, r)
 }

@@ -151,3 +151,35 @@ func TestBrokenTurns(t *testing.T) {
 		})
 	}
 }
+
+// A change that needs longer than the first lease gets through beside quick ones, although only one of its entities is busy.
+func TestSlowTransactionBesideQuickChanges(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := newBusyTable(t, 3, func([]byte) error { return nil })
+		b.commit(0, 0)
+		var quick sync.WaitGroup
+		var done atomic.Bool
+		for node := range 2 {
+			quick.Go(func() {
+				for !done.Load() {
+					b.commit(node, b.revision())
+					time.Sleep(time.Millisecond)
+				}
+			})
+		}
+		attempts := 0
+		_, err := b.nodes[2].Transact(t.Context(), ledger.Change{}.On(state.WarehousesChangedKey(), busyKey), func(_ context.Context, p *ledger.Plan) error {
+			attempts++
+			_, err := p.RequireUnchanged(busyKey)
+			time.Sleep(1500 * time.Millisecond)
+			p.Write(command.PutValue(busyKey, nil))
+			return err
+		})
+		if done.Store(true); err != nil || attempts > 3 {
+			t.Errorf("after %d attempts: %v", attempts, err)
+		}
+		quick.Wait()
+		time.Sleep(5 * time.Second) // for the last turns to end
+	})
+}

@@ -1,0 +1,65 @@
+package ledger
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+)
+
+// turnRequest asks for the turn at the entity Name. Without a name, it gives the turn ID back.
+type turnRequest struct {
+	Name    []byte `json:"name,omitempty"`
+	ID      string `json:"id"`
+	LeaseMs int64  `json:"lease_ms,omitempty"`
+}
+
+// turnDesk hands out turns in the order of the requests. All nodes use the leader's.
+type turnDesk struct {
+	queues *Queues
+	held   sync.Map // the function that ends a turn, by its id
+}
+
+func (d *turnDesk) serve(ctx context.Context, r turnRequest) error {
+	if r.Name == nil {
+		d.end(r.ID)
+		return nil
+	}
+	leave, err := d.queues.Enter(ctx, string(r.Name))
+	if err != nil {
+		return err
+	}
+	d.held.Store(r.ID, leave)
+	time.AfterFunc(time.Duration(r.LeaseMs)*time.Millisecond, func() { d.end(r.ID) })
+	return nil
+}
+
+func (d *turnDesk) end(id string) {
+	if leave, ok := d.held.LoadAndDelete(id); ok {
+		leave.(func())() //nolint:forcetypeassert // serve stores nothing else
+	}
+}
+
+// sendTurn takes a request to the leader's desk.
+func (l *Ledger) sendTurn(ctx context.Context, r turnRequest) error {
+	if l.opts.AskForTurn == nil || l.opts.Leads() {
+		return l.desk.serve(ctx, r)
+	}
+	question, err := json.Marshal(r)
+	if err == nil {
+		_, err = l.opts.AskForTurn(ctx, question)
+	}
+	return err
+}
+
+// AnswerTurn answers another node's Options.AskForTurn.
+func (l *Ledger) AnswerTurn(ctx context.Context, question []byte) ([]byte, error) {
+	var r turnRequest
+	if err := json.Unmarshal(question, &r); err != nil {
+		return nil, err
+	}
+	if r.Name != nil {
+		l.turns.noteConflict(r.Name) // so that this node's own changes queue too
+	}
+	return nil, l.desk.serve(ctx, r)
+}
