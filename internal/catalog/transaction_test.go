@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -213,10 +214,10 @@ func TestStoreFailsWithinATransaction(t *testing.T) {
 		transaction = append(transaction, setProperty(t, ident("ns", fmt.Sprint("t", i)), "k", "v"))
 	}
 	for failing := range 3 {
-		written := 0
+		var written atomic.Int64
 		w := &weather{}
 		w.put = func(ctx context.Context, location string, body ...[]byte) error {
-			if written++; written > failing {
+			if written.Add(1) > int64(failing) {
 				return storage.ErrDenied
 			}
 			return w.Store.Put(ctx, location, body...)
