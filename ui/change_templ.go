@@ -126,7 +126,7 @@ func confirmPage(r *request, c *change, refusal string) templ.Component {
 	})
 }
 
-// consequenceList says what a change will do, before its button.
+// consequenceList lists the consequences of a change, above its button.
 func consequenceList(texts ...string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

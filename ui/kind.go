@@ -32,7 +32,7 @@ var kinds = map[client.Kind]struct {
 	},
 }
 
-// kind returns what a page of the catalog is about. The forms that change it are below its path.
+// kind returns the kind of object on a page of the catalog. The forms that change it are below its path.
 func (r *request) kind() client.Kind {
 	switch {
 	case strings.HasPrefix(r.URL.Path, tablePath):

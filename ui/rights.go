@@ -80,7 +80,7 @@ func (r *request) mayAt(action authz.Action, at place) bool {
 	}
 }
 
-// account shows who the user is.
+// account shows the user's identity.
 func (c *console) account(r *request) (templ.Component, error) {
 	known := r.rightsAt(r.here())
 	return accountPage(r, &known.caller), known.err

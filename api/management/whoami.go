@@ -29,7 +29,7 @@ type Caller struct {
 	OnLevels [][]authz.Action `json:"on_levels"`
 }
 
-// maxLevels limits the decisions of one request. No name in a catalog is that deep.
+// maxLevels limits the decisions of one request. Names in a catalog have fewer levels.
 const maxLevels = 32
 
 // callerRoute needs no right and no leader, and leaves no denials in the audit log.

@@ -26,7 +26,7 @@ const (
 	maxDeniedBody    = 64 << 10
 )
 
-// Target returns the object of a change. The handler adds what only the result tells, such as the id
+// Target returns the object of a change. The handler adds the details from the result, such as the id
 // of a new key.
 func (c *Call) Target() *Target { return &c.allTargets()[0] }
 

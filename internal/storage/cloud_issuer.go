@@ -114,7 +114,7 @@ const (
 	IssuingFails
 )
 
-// IssuingOf returns what is known of an Issuer. One that the settings demand, such as an STS, counts as working: its
+// IssuingOf returns the known state of an Issuer. One that the settings demand, such as an STS, counts as working: its
 // failures are errors.
 func IssuingOf(i Issuer) Issuing {
 	switch c, ok := i.(*cloudIssuer); {

@@ -27,7 +27,7 @@ func (s *Store) Choose(asked ...Delegation) Delegation {
 	return DelegateNothing
 }
 
-// ClientAccess is what a client with only an address and a key gets for the files of a table.
+// ClientAccess is the access to a table's files for a client with only an address and a key.
 type ClientAccess string
 
 // The kinds of access.
@@ -38,7 +38,7 @@ const (
 	AccessNone      ClientAccess = "none"
 )
 
-// ClientAccess returns what this node gives to the clients of a warehouse that ask for no particular way, and a note
+// ClientAccess returns the access that this node gives to a warehouse's clients by default, and a note
 // with the cause and the mend if there are any. It makes no request to the store.
 func (w *Warehouses) ClientAccess(ctx context.Context, wh *Info) (access ClientAccess, note string) {
 	// A follower acknowledges a change of the warehouse before it has applied it.
