@@ -117,10 +117,7 @@ func writeVerification(w io.Writer, v *verification) error {
 }
 
 func verifyMany(cmd *cobra.Command, r *remote, names []client.Name) error {
-	found, err := r.verifyAll(cmd.Context(), names)
-	if err != nil {
-		return err
-	}
+	found, stopped := r.verifyAll(cmd.Context(), names)
 	rows := make([][]string, len(found))
 	wrong := 0
 	for i, v := range found {
@@ -132,22 +129,30 @@ func verifyMany(cmd *cobra.Command, r *remote, names []client.Name) error {
 	if err := r.print(found, func(w io.Writer) error { return writeTable(w, []string{"TABLE", "RESULT"}, rows) }); err != nil {
 		return err
 	}
+	if stopped != nil {
+		return stopped
+	}
 	if wrong > 0 {
 		return fmt.Errorf("%d of %d tables differ from their metadata files or can't be compared with them", wrong, len(found))
 	}
 	return nil
 }
 
-// verifiedAtOnce is how many tables are compared at the same time.
-const verifiedAtOnce = 16
+const (
+	// verifiedAtOnce is how many tables are compared at the same time.
+	verifiedAtOnce = 16
+	// maxFailuresInARow ends a comparison whose store or node is down: each failure takes the time of all retries.
+	maxFailuresInARow = 3
+)
 
-// verifyAll skips tables that were dropped after their names were listed.
+// verifyAll skips tables that were dropped after their names were listed. If it stops early, it returns the results so far.
 func (r *remote) verifyAll(ctx context.Context, names []client.Name) ([]*verification, error) {
 	bar := newProgress(r.err)
 	defer bar.end()
 	bar.items("tables compared", 0, len(names))
 	found := make([]*verification, 0, len(names))
 	var together []*verification
+	failures := 0
 	for i, name := range names {
 		if i%verifiedAtOnce == 0 {
 			together = r.verifyTogether(ctx, names[i:min(i+verifiedAtOnce, len(names))])
@@ -157,16 +162,20 @@ func (r *remote) verifyAll(ctx context.Context, names []client.Name) ([]*verific
 			v, err = r.verify(ctx, name)
 		}
 		var refusal *client.Error
+		refused := errors.As(err, &refusal)
+		if failures++; err == nil || refused && refusal.Status < http.StatusInternalServerError {
+			failures = 0
+		}
 		switch {
+		case err == nil:
+			found = append(found, v)
 		case client.IsNotFound(err):
-		case errors.As(err, &refusal) && refusal.Status == http.StatusRequestEntityTooLarge:
+		case refused && refusal.Status != http.StatusUnauthorized && failures < maxFailuresInARow:
 			v = newVerification(name)
 			v.Problem = &refusal.Message
 			found = append(found, v)
-		case err != nil:
-			return nil, fmt.Errorf("%s: %w", name, err)
 		default:
-			found = append(found, v)
+			return found, fmt.Errorf("%d of %d tables were not compared: %s: %w", len(names)-i, len(names), name, err)
 		}
 		bar.items("tables compared", i+1, len(names))
 	}

@@ -1,6 +1,11 @@
 package main
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
 	"testing"
 )
@@ -14,6 +19,45 @@ func TestVerifyGoesOnAfterAFileThatIsTooLargeForTheMemory(t *testing.T) {
 	for _, want := range []string{"The table was not checked", "--memory-mb", "matches"} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("no %q in %s", want, stdout)
+		}
+	}
+}
+
+func TestVerifyKeepsItsResultsAfterAFailure(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.spoil(t)
+	for i := range 4 {
+		n.post(t, "/v1/default/namespaces/wrecks/tables", fmt.Sprintf(`{"name":"sunk%d","schema":{"type":"struct","fields":[]}}`, i))
+	}
+	node, err := url.Parse(n.url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tc := range []struct {
+		failing string
+		status  int
+		want    []string
+	}{
+		{"/lost/", http.StatusForbidden, []string{"differs in 1 place", "not this one", "sunk3", "2 of 7 tables differ"}},
+		{"/lost/", http.StatusInternalServerError, []string{"differs in 1 place", "not this one", "sunk3", "2 of 7 tables differ"}},
+		{"/sunk", http.StatusInternalServerError, []string{"differs in 1 place", "sunk1", "2 of 7 tables were not compared"}},
+	} {
+		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.Contains(r.URL.Path, tc.failing) {
+				httputil.NewSingleHostReverseProxy(node).ServeHTTP(w, r)
+				return
+			}
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(tc.status)
+			fmt.Fprintf(w, `{"error":{"message":"not this one","type":"Failure","code":%d}}`, tc.status)
+		}))
+		code, stdout, stderr := command(t, "table", "verify", "--all", "--addr", proxy.URL, "--key", testKey)
+		proxy.Close()
+		for _, want := range tc.want {
+			if code != exitFailed || !strings.Contains(stdout+stderr, want) {
+				t.Errorf("%d for %s: exit code %d, or no %q in %s%s", tc.status, tc.failing, code, want, stdout, stderr)
+			}
 		}
 	}
 }
