@@ -54,7 +54,7 @@ func main() {
 		}
 		if *page != "" {
 			if *minio != "" {
-				return replaceSection(*page, "store", all.storeMarkdown())
+				return all.writeStorePage(*page)
 			}
 			return replaceSection(*page, "compare", all.markdown())
 		}

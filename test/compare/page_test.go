@@ -1,6 +1,8 @@
 package main
 
 import (
+	"encoding/xml"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -31,5 +33,32 @@ func TestProcessorTime(t *testing.T) {
 		if got := strings.Count(page, row); got != 1 {
 			t.Errorf("%q appears %d times, want once:\n%s", row, got, page)
 		}
+	}
+}
+
+// TestPlot checks that the plot is XML, and that its bars share one scale.
+func TestPlot(t *testing.T) {
+	t.Parallel()
+	measured := func(s *server, p50, p99 float64) run {
+		return run{server: s, Report: &bench.Report{Results: []bench.Result{
+			{Operation: "append", Connections: 1, P50Ms: p50, P99Ms: p99}, {Operation: "append", Connections: 10, P50Ms: 500, P99Ms: 900},
+		}}}
+	}
+	all := results{servers: []string{"rustberg", "3 nodes"}, connections: []int{1, 10}, runs: []run{
+		measured(&server{program: rustbergProgram}, 50, 100), measured(&server{program: thisProgram, nodes: 3}, 20, 40),
+	}}
+	var plot struct {
+		Bars []struct {
+			Widths []struct {
+				Pixels float64 `xml:"width,attr"`
+			} `xml:"rect"`
+			Text string `xml:"text"`
+		} `xml:"g"`
+	}
+	if err := xml.Unmarshal([]byte(all.plot()), &plot); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := fmt.Sprint(plot.Bars), "[{[{245} {490}] 50.0 / 100.0 ms} {[{98} {196}] 20.0 / 40.0 ms}]"; got != want {
+		t.Errorf("the bars are %s, want %s", got, want)
 	}
 }

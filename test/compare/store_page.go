@@ -1,11 +1,23 @@
 package main
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/bench"
 )
+
+// writeStorePage writes the section for the distant store into a page, and its plot beside the page.
+func (r *results) writeStorePage(page string) error {
+	plot := strings.TrimSuffix(page, filepath.Ext(page)) + ".svg"
+	if err := os.WriteFile(plot, []byte(r.plot()), 0o644); err != nil {
+		return err
+	}
+	return replaceSection(page, "store", fmt.Sprintf("![%s](%s)\n\n%s", plotTitle, filepath.Base(plot), r.storeMarkdown()))
+}
 
 // storeMarkdown returns the tables for warehouses in the distant store.
 func (r *results) storeMarkdown() string {
