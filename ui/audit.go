@@ -27,7 +27,7 @@ const (
 )
 
 // events are the kinds of records that the page can be limited to.
-var events = []string{"authentication", "decision", "outcome", "credentials", "begin", "end", "lost"}
+var events = audit.EventNames()
 
 // audit shows the records that the parameters of the page's address select.
 func (c *console) audit(r *request) (templ.Component, error) {

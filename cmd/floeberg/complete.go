@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/ops/audit"
 )
 
 const (
@@ -65,7 +66,7 @@ func flagSources() map[string]source {
 	return map[string]source{
 		"warehouse": warehouses, "namespace": names(client.KindNamespace), "node": nodes, "principal": principals,
 		"created-by": principals, "action": actions, "except-action": actions, "resource": resources,
-		"event": fixed("authentication", "decision", "outcome", "credentials", "begin", "end", "lost"), "column": fixed(),
+		"event": fixed(audit.EventNames()...), "column": fixed(),
 		"decision": fixed("allow", "deny"), "group": fixed("admin", "writer", "reader", "auditor"),
 		"delegation": fixed("vended-credentials", "remote-signing", "none"),
 	}

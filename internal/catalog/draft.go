@@ -63,7 +63,7 @@ func (p *plan) add(d *draft) error {
 	if len(d.dropped) > 0 {
 		p.OnApplied(func(ledger.Result) { p.files.janitor.delete(p.wh.Name, d.dropped...) })
 	}
-	return p.putTable(d, d.doc)
+	return p.putTable(d)
 }
 
 // checkFormatVersion refuses a new or upgraded table whose format version the warehouse does not allow.
@@ -118,25 +118,25 @@ func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 	if err := p.add(d); err != nil {
 		return nil, err
 	}
-	return p.result(d, d.doc), nil
+	return p.result(d), nil
 }
 
 // putTable adds the record and the event of a table's new generation.
-func (p *plan) putTable(d *draft, doc [][]byte) error {
+func (p *plan) putTable(d *draft) error {
 	rec := d.record
 	p.Event(eventOf(d.event, p.wh, d.id, rec))
-	p.OnApplied(func(res ledger.Result) { p.cache.putTable(rec.Id, res.Revision, d.table, size(doc)) })
+	p.OnApplied(func(res ledger.Result) { p.cache.putTable(rec.Id, res.Revision, d.table, size(d.doc)) })
 	return p.Put(state.TableKey(p.wh.Name, d.id.Namespace, d.id.Name), rec)
 }
 
 // result makes a draft the answer of the request.
-func (p *plan) result(d *draft, doc [][]byte) *Table {
+func (p *plan) result(d *draft) *Table {
 	p.Answer = tableAnswer(d.record)
 	t := (&tableEntry{record: d.record}).generation(p.wh, 0)
-	t.Metadata = doc
+	t.Metadata = d.doc
 	p.OnApplied(func(res ledger.Result) {
 		t.Revision, t.Index = res.Revision, res.Index
-		p.cache.putDocument(t.ID, t.Revision, false, doc)
+		p.cache.putDocument(t.ID, t.Revision, false, d.doc)
 	})
 	return t
 }

@@ -187,7 +187,7 @@ func (r *registration) read(ctx context.Context, p *plan) error {
 
 // store plans the entry, and uploads the parts of a large table first.
 func (r *registration) store(ctx context.Context, p *plan, rec *state.Table, parts []iceberg.Part, old *tableEntry) (*Table, error) {
-	d, id := &draft{id: r.req.Identifier, event: "table.register", table: r.table, record: rec}, rec.Id
+	d, id := &draft{id: r.req.Identifier, event: "table.register", table: r.table, record: rec, doc: r.doc}, rec.Id
 	if partsSize(parts) > maxPartsAtOnce {
 		if r.upload.id == nil {
 			if err := r.upload.run(ctx, parts, id); err != nil {
@@ -198,10 +198,10 @@ func (r *registration) store(ctx context.Context, p *plan, rec *state.Table, par
 		parts = nil
 	}
 	writeParts(p.Plan, id, r.table, iceberg.Changes{Put: parts})
-	if err := p.putTable(d, r.doc); err != nil {
+	if err := p.putTable(d); err != nil {
 		return nil, err
 	}
-	made := p.result(d, r.doc)
+	made := p.result(d)
 	if old != nil {
 		made.Labels = labelsOf(old.labels, old.labelsRevision)
 	}

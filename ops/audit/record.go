@@ -35,6 +35,14 @@ func Events() []Event {
 	return []Event{Authentication, Decision, Outcome, Credentials, Begin, End, Lost}
 }
 
+// EventNames returns the names of all Events.
+func EventNames() (names []string) {
+	for _, e := range Events() {
+		names = append(names, string(e))
+	}
+	return names
+}
+
 // Verdict is the result of a decision.
 type Verdict string
 
