@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
@@ -20,6 +21,15 @@ func BenchmarkCanonical(b *testing.B) {
 	}
 }
 
+// processorTime returns the nanoseconds that this process has used, without those of the store.
+func processorTime(b *testing.B) int64 {
+	var usage syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
+		b.Fatal(err)
+	}
+	return usage.Utime.Nano() + usage.Stime.Nano()
+}
+
 func BenchmarkPutGet(b *testing.B) {
 	body := bytes.Repeat([]byte("metadata"), 500)
 	run := func(b *testing.B, root string, cfg storage.Config) {
@@ -32,6 +42,8 @@ func BenchmarkPutGet(b *testing.B) {
 		written := 0
 		b.Run("put", func(b *testing.B) {
 			b.ReportAllocs()
+			began := processorTime(b)
+			defer func() { b.ReportMetric(float64(processorTime(b)-began)/float64(b.N), "cpu-ns/op") }()
 			for b.Loop() {
 				written++
 				if err := store.Put(ctx, fmt.Sprintf("%s/t/%d", root, written), body); err != nil {

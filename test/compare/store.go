@@ -18,6 +18,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/prometheus/procfs"
 
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/port"
@@ -38,6 +39,7 @@ type distantStore struct {
 	near, far *minio.Client
 	// metadataFiles counts the metadata files that were sent through the proxy.
 	metadataFiles atomic.Int64
+	pid           int
 	stop          func()
 }
 
@@ -59,7 +61,7 @@ func startStore(ctx context.Context, program string) (_ *distantStore, err error
 	if err := process.Start(cmd); err != nil {
 		return nil, err
 	}
-	s := &distantStore{}
+	s := &distantStore{pid: cmd.Process.Pid}
 	proxy := httptest.NewServer(s.delayed(address))
 	s.endpoint, s.stop = proxy.URL, func() {
 		proxy.Close()
@@ -98,6 +100,16 @@ func (s *distantStore) delayed(address string) http.Handler {
 		time.Sleep(storeDelay)
 		proxy.ServeHTTP(w, r)
 	})
+}
+
+// processorSeconds returns the processor time that MinIO has used.
+func (s *distantStore) processorSeconds() (float64, error) {
+	process, err := procfs.NewProc(s.pid)
+	if err != nil {
+		return 0, err
+	}
+	stat, err := process.Stat()
+	return stat.CPUTime(), err
 }
 
 func keyOf(location string) string { return strings.TrimPrefix(location, "s3://"+storeBucket+"/") }

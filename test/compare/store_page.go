@@ -55,6 +55,7 @@ func (r *results) storeMarkdown() string {
 	}
 	b.begin("Median time in milliseconds")
 	row("bare PUT through the same delay", "%.1f", func(w *storeWaits) float64 { return w.putMs })
+	row("40 bare PUTs side by side", "%.1f", func(w *storeWaits) float64 { return w.manyPutsMs })
 	row("transaction of 1 table", "%.1f", func(w *storeWaits) float64 { return w.oneTableMs })
 	row("transaction of 40 tables", "%.1f", func(w *storeWaits) float64 { return w.manyTablesMs })
 	b.begin("16 writers that append to one table without a pause")
@@ -63,5 +64,6 @@ func (r *results) storeMarkdown() string {
 	row("appends of the least successful writer", "%.0f", func(w *storeWaits) float64 { return w.plain.least })
 	row("appends of the most successful writer", "%.0f", func(w *storeWaits) float64 { return w.plain.most })
 	row("appends per second with `Floeberg-Rebase-Appends`, which rustberg lacks", "%.1f", func(w *storeWaits) float64 { return w.rebased.perSecond })
+	row("MinIO's processor time for each of these, in milliseconds", "%.1f", func(w *storeWaits) float64 { return w.rebased.storeMs })
 	return b.String()
 }

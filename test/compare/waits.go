@@ -27,8 +27,8 @@ const (
 
 // storeWaits has the measurements in which the round trips to the store decide.
 type storeWaits struct {
-	putMs, oneTableMs, manyTablesMs float64 // medians
-	plain, rebased                  busyTable
+	putMs, manyPutsMs, oneTableMs, manyTablesMs float64 // medians
+	plain, rebased                              busyTable
 }
 
 // busyTable is the result of many writers that append to one table.
@@ -36,6 +36,8 @@ type busyTable struct {
 	perSecond float64
 	// filesPerAppend counts metadata files.
 	filesPerAppend float64
+	// storeMs is the store's processor time for each append, also for the requests of the writers.
+	storeMs float64
 	// least and most are the numbers of appends of one writer.
 	least, most float64
 }
@@ -71,7 +73,10 @@ func measureWaits(ctx context.Context, s *server, store *distantStore, duration 
 		}
 	}
 	w := &storeWaits{}
-	if w.putMs, err = medianMs(func() error { return put(ctx, store.far, newWarehouse(), make([]byte, 2000)) }); err != nil {
+	if w.putMs, err = medianMs(func() error { return barePuts(ctx, store, 1) }); err != nil {
+		return nil, err
+	}
+	if w.manyPutsMs, err = medianMs(func() error { return barePuts(ctx, store, manyTables) }); err != nil {
 		return nil, err
 	}
 	if w.oneTableMs, err = medianMs(func() error { return c.transaction(ctx, tables[:1]) }); err != nil {
@@ -85,6 +90,15 @@ func measureWaits(ctx context.Context, s *server, store *distantStore, duration 
 	}
 	w.rebased, err = c.busy(ctx, tables[manyTables+1], s.program != rustbergProgram, busyTimes*duration)
 	return w, err
+}
+
+// barePuts writes files of the size of a new table's metadata, side by side.
+func barePuts(ctx context.Context, store *distantStore, files int) error {
+	var g errgroup.Group
+	for range files {
+		g.Go(func() error { return put(ctx, store.far, newWarehouse(), make([]byte, 2000)) })
+	}
+	return g.Wait()
 }
 
 func medianMs(do func() error) (float64, error) {
@@ -125,6 +139,10 @@ func (c *session) transaction(ctx context.Context, tables []string) error {
 func (c *session) busy(ctx context.Context, name string, rebase bool, duration time.Duration) (busyTable, error) {
 	path := c.prefix + "/namespaces/" + waitsNamespace + "/tables/" + name
 	appended := make([][]int64, writers)
+	storeBefore, err := c.store.processorSeconds()
+	if err != nil {
+		return busyTable{}, err
+	}
 	files, began := c.store.metadataFiles.Load(), time.Now()
 	lists := &lists{store: c.store}
 	var g errgroup.Group
@@ -157,6 +175,10 @@ func (c *session) busy(ctx context.Context, name string, rebase bool, duration t
 		return busyTable{}, err
 	}
 	took, all := time.Since(began), slices.Sorted(slices.Values(slices.Concat(appended...)))
+	storeAfter, err := c.store.processorSeconds()
+	if err != nil {
+		return busyTable{}, err
+	}
 	t, err := c.tableOf(ctx, 0, client.Get(path))
 	if err != nil {
 		return busyTable{}, err
@@ -171,7 +193,8 @@ func (c *session) busy(ctx context.Context, name string, rebase bool, duration t
 	slices.SortFunc(appended, func(a, b []int64) int { return len(a) - len(b) })
 	return busyTable{
 		perSecond: float64(len(all)) / took.Seconds(), filesPerAppend: float64(c.store.metadataFiles.Load()-files) / float64(len(all)),
-		least: float64(len(appended[0])), most: float64(len(appended[writers-1])),
+		storeMs: 1000 * (storeAfter - storeBefore) / float64(len(all)),
+		least:   float64(len(appended[0])), most: float64(len(appended[writers-1])),
 	}, nil
 }
 
