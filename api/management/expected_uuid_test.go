@@ -13,6 +13,7 @@ import (
 func TestExpectedUUID(t *testing.T) {
 	t.Parallel()
 	_, h := newNode(t)
+	makeTable(t, h, "other") // and the namespace, which the view needs too
 	for kind, entry := range map[string]struct {
 		list, name, labels string
 		create             func()
