@@ -29,6 +29,9 @@ type batch struct {
 	// alone is set while the entry may replace the store.
 	alone bool
 
+	// entry collects the journal entry of the current transaction.
+	entry state.JournalEntry
+
 	hash    hasher
 	key     []byte
 	value   []byte
@@ -71,7 +74,9 @@ func (b *batch) applyEntry(index, term uint64, entry *command.Entry) ([]command.
 		switch kind := c.GetKind().(type) {
 		case *command.Command_OpenTerm:
 		case *command.Command_RaiseVersion:
-			b.pos.version = max(b.pos.version, kind.RaiseVersion.GetVersion())
+			if err := b.raiseVersion(kind.RaiseVersion.GetVersion()); err != nil {
+				return nil, err
+			}
 		case *command.Command_Transaction:
 			var err error
 			if result, err = b.transaction(kind.Transaction); err != nil {
@@ -93,9 +98,20 @@ func (b *batch) applyEntry(index, term uint64, entry *command.Entry) ([]command.
 	return results, nil
 }
 
+func (b *batch) raiseVersion(version uint32) error {
+	kept := b.pos.keepsHistory()
+	if b.pos.version = max(b.pos.version, version); kept || !b.pos.keepsHistory() {
+		return nil
+	}
+	return b.beginHistory(0)
+}
+
 // writeBookkeeping writes the machine's own replicated rows. It runs for each entry and not for each batch, so that
 // the state after an entry and its checksum don't depend on the other entries in the batch.
 func (b *batch) writeBookkeeping() error {
+	if err := b.writePast(); err != nil {
+		return err
+	}
 	if b.pos.version != b.before.version {
 		b.value = appendVersion(b.value[:0], b.pos.version)
 		if err := b.set(versionKey, b.value); err != nil {

@@ -12,8 +12,10 @@ import (
 // The numbers below are part of the replicated format: nodes with different numbers end up with different bytes. A
 // change needs a new log command that switches all nodes at one index.
 const (
-	// keepEvents is how many events are kept.
+	// keepEvents is how many events are kept before command.HistoryVersion.
 	keepEvents = 4096
+	// forgetRows is the number of rows after which a transaction stops deleting history.
+	forgetRows = 1024
 	// sweepPerCommand limits how many expired keys one command removes, so that many keys that expire together can't
 	// stall the log. It is well above the number of keys that one transaction can add, so sweeping keeps up.
 	sweepPerCommand = 32
@@ -190,6 +192,32 @@ func parseVersion(raw []byte) (uint32, error) {
 		return 0, fmt.Errorf("%w: command version of an unknown layout", ErrCorrupt)
 	}
 	return binary.BigEndian.Uint32(raw[1:]), nil
+}
+
+// pastKey is the row of SpaceSystem with the state.History, from command.HistoryVersion on.
+//
+//	layout 1 | oldest 8 | oldest_ms 8 | oldest_id 8 | bytes 8 | continued 8
+var pastKey = []byte{byte(state.SpaceSystem), 0x03}
+
+const (
+	pastLayout = 1
+	pastBytes  = 1 + 5*8
+)
+
+func appendPast(dst []byte, h state.History) []byte {
+	dst = append(dst, pastLayout)
+	for _, n := range []uint64{h.Oldest, h.OldestMs, h.OldestID, h.Bytes, h.Continued} {
+		dst = binary.BigEndian.AppendUint64(dst, n)
+	}
+	return dst
+}
+
+func parsePast(raw []byte) (state.History, error) {
+	if len(raw) != pastBytes || raw[0] != pastLayout {
+		return state.History{}, fmt.Errorf("%w: extent of the history of an unknown layout", ErrCorrupt)
+	}
+	number := func(i int) uint64 { return binary.BigEndian.Uint64(raw[1+8*i:]) }
+	return state.History{Oldest: number(0), OldestMs: number(1), OldestID: number(2), Bytes: number(3), Continued: number(4)}, nil
 }
 
 // position is the position of the state in the log. It is one row of SpaceMeta, written in the same batch as the

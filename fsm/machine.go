@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // Machine is the replicated state of one node. Like raft does, use one goroutine to apply entries, take snapshots and
@@ -54,6 +55,8 @@ type moment struct {
 	counters
 	// version is the command version in use.
 	version uint32
+	// past describes the history, from command.HistoryVersion on.
+	past state.History
 	// rights rises on this node with each change of a record that rights depend on; 0 is unknown.
 	rights uint64
 	at     time.Time
@@ -111,6 +114,13 @@ func readMoment(r pebble.Reader) (moment, error) {
 	}
 	err = readRow(r, countersKey, func(raw []byte) (err error) {
 		out.counters, err = parseCounters(raw)
+		return err
+	})
+	if err != nil {
+		return out, err
+	}
+	err = readRow(r, pastKey, func(raw []byte) (err error) {
+		out.past, err = parsePast(raw)
 		return err
 	})
 	if err != nil {

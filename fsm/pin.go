@@ -112,5 +112,6 @@ func (m *Machine) stopSharing() {
 func (h *pinnedState) view() *state.View {
 	v := state.NewView(h, h.pos.index, h.pos.timeMs, h.unpin)
 	v.CommandVersion, v.Rights = h.pos.version, h.pos.rights
+	v.Revision, v.History = h.pos.revision, h.pos.past
 	return v
 }

@@ -46,14 +46,15 @@ func (m *Machine) SkipRevisions(id []byte, committed uint64) (err error) {
 	b := newBatch(s, m.pos.Load(), m.nextExpiry)
 	defer func() { err = errors.Join(err, b.close()) }()
 	b.moved = true
-	if err := b.skipRevisions(s.db, committed, revisionsToSkip(id)); err != nil {
+	if err := b.skipRevisions(s.db, committed, id); err != nil {
 		return fmt.Errorf("fsm: skip revisions: %w", err)
 	}
 	return m.commit(s, b)
 }
 
-// skipRevisions adds skip to all revisions after one.
-func (b *batch) skipRevisions(stored pebble.Reader, after, skip uint64) error {
+// skipRevisions advances all revisions after one.
+func (b *batch) skipRevisions(stored pebble.Reader, after uint64, id []byte) error {
+	skip := revisionsToSkip(id)
 	for row, err := range scan(stored, []byte{command.FirstOpenSpace}, nil) {
 		if err != nil {
 			return err
@@ -68,6 +69,11 @@ func (b *batch) skipRevisions(stored pebble.Reader, after, skip uint64) error {
 		v.revision += skip
 		b.value = appendValue(b.value[:0], v)
 		if err := b.set(row.key, b.value); err != nil {
+			return err
+		}
+	}
+	if b.pos.keepsHistory() {
+		if err := b.moveHistory(stored, min(after, b.pos.revision), skip, id); err != nil {
 			return err
 		}
 	}

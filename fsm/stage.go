@@ -47,7 +47,7 @@ func (b *batch) restore(t *command.Transaction) (ok bool, err error) {
 	b.pos.events = pos.events
 	// The expiry index of the new store has not been read yet.
 	b.nextExpiry = 0
-	err = b.keepIdentities(rows)
+	err = errors.Join(b.continueHistory(pos, t.GetId()), b.keepIdentities(rows))
 	if e := rows.Close(); e != nil {
 		err = errors.Join(err, fmt.Errorf("close batch: %w", e))
 	}

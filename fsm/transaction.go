@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // transaction applies one transaction as a whole or not at all, and remembers the outcome.
@@ -106,10 +107,14 @@ func (b *batch) applyWrites(t *command.Transaction) error {
 	if len(t.GetWrites()) > 0 || t.GetRestore() != nil {
 		b.pos.revision++
 	}
+	b.entry = state.JournalEntry{Replaced: b.entry.Replaced[:0]}
 	for i, w := range t.GetWrites() {
 		if err := b.write(w); err != nil {
 			return fmt.Errorf("write %d: %w", i, err)
 		}
+	}
+	if b.pos.keepsHistory() {
+		return b.record(t)
 	}
 	for i, e := range t.GetEvents() {
 		if err := b.appendEvent(e); err != nil {
@@ -134,9 +139,8 @@ func (b *batch) write(w *command.Write) error {
 
 func (b *batch) putValue(p *command.Put) error {
 	var wasExpiring uint64
-	err := b.subtractFromChecksum(p.GetKey(), func(raw []byte) error {
-		v, err := parseValue(raw)
-		wasExpiring = v.expiresMs
+	err := b.subtractFromChecksum(p.GetKey(), func(raw []byte) (err error) {
+		wasExpiring, err = b.retire(p.GetKey(), raw)
 		return err
 	})
 	if err != nil {
@@ -164,9 +168,8 @@ func (b *batch) putValue(p *command.Put) error {
 
 func (b *batch) deleteKey(key []byte) error {
 	var wasExpiring uint64
-	err := b.remove(key, func(raw []byte) error {
-		v, err := parseValue(raw)
-		wasExpiring = v.expiresMs
+	err := b.remove(key, func(raw []byte) (err error) {
+		wasExpiring, err = b.retire(key, raw)
 		return err
 	})
 	if err != nil {

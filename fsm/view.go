@@ -11,7 +11,7 @@ import (
 
 var _ state.Reader = (*pinnedState)(nil)
 
-// readable returns an error for the machine's own rows, which are not stored as values. Events are.
+// readable returns an error for the machine's own rows, which are not stored as values. Events and history are.
 func readable(key []byte) error {
 	if len(key) == 0 || key[0] < byte(state.SpaceEvent) {
 		return fmt.Errorf("%w: %x", ErrReservedKey, key)

@@ -287,7 +287,10 @@ type Transaction struct {
 	Events        []*Event        `protobuf:"bytes,5,rep,name=events,proto3" json:"events,omitempty"`
 	// If set, the state is first replaced by another one; then writes and events are
 	// applied. Such a transaction must be the only command of its entry.
-	Restore       *Restore `protobuf:"bytes,6,opt,name=restore,proto3" json:"restore,omitempty"`
+	Restore *Restore `protobuf:"bytes,6,opt,name=restore,proto3" json:"restore,omitempty"`
+	// Deletes the oldest history, up to this revision. One transaction deletes a limited
+	// amount, so the proposer repeats it. From command version 4 on.
+	ForgetThrough uint64 `protobuf:"varint,7,opt,name=forget_through,json=forgetThrough,proto3" json:"forget_through,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -362,6 +365,13 @@ func (x *Transaction) GetRestore() *Restore {
 		return x.Restore
 	}
 	return nil
+}
+
+func (x *Transaction) GetForgetThrough() uint64 {
+	if x != nil {
+		return x.ForgetThrough
+	}
+	return 0
 }
 
 // Restore replaces the state by that of a snapshot stream, which earlier transactions
@@ -798,8 +808,7 @@ func (x *Put) GetExpiresMs() uint64 {
 	return 0
 }
 
-// Event is a record for subscribers. The state machine stores the last ones in order
-// without decoding them.
+// Event describes a change. The state machine stores it in the journal without decoding it.
 type Event struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Payload       []byte                 `protobuf:"bytes,1,opt,name=payload,proto3" json:"payload,omitempty"`
@@ -860,7 +869,7 @@ const file_fsm_command_command_proto_rawDesc = "" +
 	"\bOpenTerm\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\"(\n" +
 	"\fRaiseVersion\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\"\xa7\x02\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\"\xce\x02\n" +
 	"\vTransaction\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1f\n" +
 	"\vdeadline_ms\x18\x02 \x01(\x04R\n" +
@@ -868,7 +877,8 @@ const file_fsm_command_command_proto_rawDesc = "" +
 	"\rpreconditions\x18\x03 \x03(\v2!.floeberg.command.v1.PreconditionR\rpreconditions\x122\n" +
 	"\x06writes\x18\x04 \x03(\v2\x1a.floeberg.command.v1.WriteR\x06writes\x122\n" +
 	"\x06events\x18\x05 \x03(\v2\x1a.floeberg.command.v1.EventR\x06events\x126\n" +
-	"\arestore\x18\x06 \x01(\v2\x1c.floeberg.command.v1.RestoreR\arestore\"=\n" +
+	"\arestore\x18\x06 \x01(\v2\x1c.floeberg.command.v1.RestoreR\arestore\x12%\n" +
+	"\x0eforget_through\x18\a \x01(\x04R\rforgetThrough\"=\n" +
 	"\aRestore\x122\n" +
 	"\x06stream\x18\x01 \x01(\v2\x1a.floeberg.command.v1.RangeR\x06stream\"\xd2\x01\n" +
 	"\fPrecondition\x12\x18\n" +

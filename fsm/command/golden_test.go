@@ -147,6 +147,9 @@ func writeMissing(t *testing.T) {
 			Restore: command.RestoreFrom([]byte("\x21"), []byte("\x22")),
 		}}}}},
 		"v1/raise": raise(command.FirstVersion),
+		"v4/forget": {Commands: []*command.Command{{TimeMs: 1_700_000_000_004, Kind: &command.Command_Transaction{Transaction: &command.Transaction{
+			Id: []byte("0123456789abcdef"), DeadlineMs: 1_700_000_030_000, ForgetThrough: 7,
+		}}}}},
 	}
 	for name, entry := range entries {
 		path := filepath.Join("testdata", name)

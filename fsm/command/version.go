@@ -32,9 +32,11 @@ const (
 	TaskIndexVersion = FoldersVersion
 	// RandomSkipVersion is the version from which on a restore skips a random number of revisions.
 	RandomSkipVersion = FoldersVersion
+	// HistoryVersion is the version from which on the state keeps its history, and what was dropped.
+	HistoryVersion uint32 = 4
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
-	NewestVersion = FoldersVersion + versionsAhead
+	NewestVersion = HistoryVersion + versionsAhead
 
 	// maxVersion is the largest version that fits in the first byte of an entry.
 	maxVersion uint32 = 255

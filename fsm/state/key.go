@@ -21,8 +21,12 @@ const (
 	SpaceExpiry Space = 0x03
 	// SpaceIdentity has the outcomes of recent transactions.
 	SpaceIdentity Space = 0x04
-	// SpaceEvent has the last events, in order.
+	// SpaceEvent has the last events, in order, until the journal begins.
 	SpaceEvent Space = 0x05
+	// SpaceOldValue has the values that were replaced or deleted, by key and by the revision that did it.
+	SpaceOldValue Space = 0x06
+	// SpaceJournal has an entry for each revision with events or old values.
+	SpaceJournal Space = 0x07
 
 	// SpaceCluster has the identity of the cluster.
 	SpaceCluster Space = 0x10
@@ -77,6 +81,18 @@ const (
 	SpaceSharedFolder Space = 0x3E
 	// SpaceTaskDue has the unfinished tasks by kind, due time and id.
 	SpaceTaskDue Space = 0x3F
+	// SpaceHistory has the limits of history, and a mark for the creation of each warehouse.
+	SpaceHistory Space = 0x40
+	// SpaceDropped has dropped namespaces, tables and views by warehouse, kind, path and id.
+	SpaceDropped Space = 0x41
+	// SpaceDroppedDue has the keys of SpaceDropped in the order in which their records end.
+	SpaceDroppedDue Space = 0x42
+	// SpaceWhereabouts has the last names of tables and views that have had several, or have ended, by id.
+	SpaceWhereabouts Space = 0x43
+	// SpaceWaitingPurge has the locations of dropped tables whose purge has not begun, like SpacePurge.
+	SpaceWaitingPurge Space = 0x44
+	// SpaceEnded has the ids of the tables and views that have ended while history still has them, by time.
+	SpaceEnded Space = 0x45
 )
 
 // DecidesRights reports whether the rights of principals depend on the record under a key.
@@ -366,6 +382,9 @@ func PartOf(key []byte) (list uint8, ordinal uint64, err error) {
 	tail := key[len(key)-9:]
 	return tail[0], binary.BigEndian.Uint64(tail[1:]), nil
 }
+
+// PartOwner returns the id of the table in a key that PartOf accepts.
+func PartOwner(key []byte) []byte { return key[1 : len(key)-9] }
 
 // APIKeyKey returns the key of the API key whose secret has this hash.
 func APIKeyKey(hash []byte) []byte {

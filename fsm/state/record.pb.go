@@ -219,8 +219,11 @@ type Warehouse struct {
 	ReadOnly bool `protobuf:"varint,9,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	// The highest format version that tables may get; 0 is any.
 	MaxFormatVersion uint32 `protobuf:"varint,10,opt,name=max_format_version,json=maxFormatVersion,proto3" json:"max_format_version,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// How long a drop with purge can be undone; 0 deletes the files at once. From command
+	// version 4 on.
+	PurgeDelayMs  uint64 `protobuf:"varint,11,opt,name=purge_delay_ms,json=purgeDelayMs,proto3" json:"purge_delay_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Warehouse) Reset() {
@@ -319,6 +322,13 @@ func (x *Warehouse) GetReadOnly() bool {
 func (x *Warehouse) GetMaxFormatVersion() uint32 {
 	if x != nil {
 		return x.MaxFormatVersion
+	}
+	return 0
+}
+
+func (x *Warehouse) GetPurgeDelayMs() uint64 {
+	if x != nil {
+		return x.PurgeDelayMs
 	}
 	return 0
 }
@@ -2097,7 +2107,7 @@ func (x *Purge) GetFolders() []string {
 	return nil
 }
 
-// Event describes a change for subscribers and the audit log.
+// Event describes a change in the journal.
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The kind of change, for example "table.commit".
@@ -2112,6 +2122,15 @@ type Event struct {
 	// The namespace and name before a rename.
 	FromNamespace []string `protobuf:"bytes,8,rep,name=from_namespace,json=fromNamespace,proto3" json:"from_namespace,omitempty"`
 	FromName      string   `protobuf:"bytes,9,opt,name=from_name,json=fromName,proto3" json:"from_name,omitempty"`
+	// The principal's name, if it has one beside its id.
+	PrincipalName string `protobuf:"bytes,10,opt,name=principal_name,json=principalName,proto3" json:"principal_name,omitempty"`
+	// A drop was asked to delete the table's files.
+	Purge bool `protobuf:"varint,11,opt,name=purge,proto3" json:"purge,omitempty"`
+	// The snapshot and the branch of an append that shares its revision with others.
+	SnapshotId int64  `protobuf:"varint,12,opt,name=snapshot_id,json=snapshotId,proto3" json:"snapshot_id,omitempty"`
+	Branch     string `protobuf:"bytes,13,opt,name=branch,proto3" json:"branch,omitempty"`
+	// The last of those appends.
+	Last          bool `protobuf:"varint,14,opt,name=last,proto3" json:"last,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2209,6 +2228,41 @@ func (x *Event) GetFromName() string {
 	return ""
 }
 
+func (x *Event) GetPrincipalName() string {
+	if x != nil {
+		return x.PrincipalName
+	}
+	return ""
+}
+
+func (x *Event) GetPurge() bool {
+	if x != nil {
+		return x.Purge
+	}
+	return false
+}
+
+func (x *Event) GetSnapshotId() int64 {
+	if x != nil {
+		return x.SnapshotId
+	}
+	return 0
+}
+
+func (x *Event) GetBranch() string {
+	if x != nil {
+		return x.Branch
+	}
+	return ""
+}
+
+func (x *Event) GetLast() bool {
+	if x != nil {
+		return x.Last
+	}
+	return false
+}
+
 var File_fsm_state_record_proto protoreflect.FileDescriptor
 
 const file_fsm_state_record_proto_rawDesc = "" +
@@ -2222,7 +2276,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x06Member\x12\x12\n" +
 	"\x04held\x18\x01 \x01(\bR\x04held\x12\x1d\n" +
 	"\n" +
-	"removed_ms\x18\x02 \x01(\x04R\tremovedMs\"\xe9\x02\n" +
+	"removed_ms\x18\x02 \x01(\x04R\tremovedMs\"\x8f\x03\n" +
 	"\tWarehouse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\tR\x04root\x12#\n" +
@@ -2236,7 +2290,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\aclients\x18\b \x01(\v2#.floeberg.state.v1.WarehouseClientsR\aclients\x12\x1b\n" +
 	"\tread_only\x18\t \x01(\bR\breadOnly\x12,\n" +
 	"\x12max_format_version\x18\n" +
-	" \x01(\rR\x10maxFormatVersion\"\xa4\x03\n" +
+	" \x01(\rR\x10maxFormatVersion\x12$\n" +
+	"\x0epurge_delay_ms\x18\v \x01(\x04R\fpurgeDelayMs\"\xa4\x03\n" +
 	"\x10WarehouseClients\x12\x1e\n" +
 	"\n" +
 	"delegation\x18\x01 \x01(\tR\n" +
@@ -2396,7 +2451,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
 	"\blocation\x18\x03 \x01(\tR\blocation\x12\x18\n" +
-	"\afolders\x18\x04 \x03(\tR\afolders\"\x8a\x02\n" +
+	"\afolders\x18\x04 \x03(\tR\afolders\"\x94\x03\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1c\n" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x1c\n" +
@@ -2406,7 +2461,14 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x11metadata_location\x18\x06 \x01(\tR\x10metadataLocation\x12\x1c\n" +
 	"\tprincipal\x18\a \x01(\tR\tprincipal\x12%\n" +
 	"\x0efrom_namespace\x18\b \x03(\tR\rfromNamespace\x12\x1b\n" +
-	"\tfrom_name\x18\t \x01(\tR\bfromName*\x8c\x01\n" +
+	"\tfrom_name\x18\t \x01(\tR\bfromName\x12%\n" +
+	"\x0eprincipal_name\x18\n" +
+	" \x01(\tR\rprincipalName\x12\x14\n" +
+	"\x05purge\x18\v \x01(\bR\x05purge\x12\x1f\n" +
+	"\vsnapshot_id\x18\f \x01(\x03R\n" +
+	"snapshotId\x12\x16\n" +
+	"\x06branch\x18\r \x01(\tR\x06branch\x12\x12\n" +
+	"\x04last\x18\x0e \x01(\bR\x04last*\x8c\x01\n" +
 	"\n" +
 	"TaskStatus\x12\x1b\n" +
 	"\x17TASK_STATUS_UNSPECIFIED\x10\x00\x12\x17\n" +

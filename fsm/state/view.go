@@ -42,7 +42,12 @@ type View struct {
 	// Rights is a number of this node: all its states with the same number have the same records for which
 	// DecidesRights is true. 0 is unknown.
 	Rights uint64
+	// Revision is the last revision that the view shows.
+	Revision uint64
+	// History describes what is known of earlier states, from command.HistoryVersion on.
+	History History
 
+	present *View // of a view of the past
 	release func()
 }
 

@@ -1,0 +1,193 @@
+package fsm
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"math"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// keepsHistory reports whether the machine keeps old values and a journal.
+func (m *moment) keepsHistory() bool { return m.version >= command.HistoryVersion }
+
+// beginHistory makes the current state the oldest one that can be read. The journal replaces the last events.
+func (b *batch) beginHistory(id uint64) error {
+	b.pos.past = state.History{Oldest: b.pos.revision, OldestMs: b.pos.timeMs, OldestID: id}
+	events := state.SpaceRange(state.SpaceEvent)
+	return b.deleteRange(&command.Range{Start: events.Start, End: events.End})
+}
+
+// writePast is writeBookkeeping for the extent of the history.
+func (b *batch) writePast() error {
+	if !b.pos.keepsHistory() || b.before.keepsHistory() && b.pos.past == b.before.past {
+		return nil
+	}
+	if b.before.keepsHistory() {
+		b.value = appendPast(b.value[:0], b.before.past)
+		b.pos.sum.remove(b.hash.row(pastKey, b.value))
+	}
+	b.before.past = b.pos.past
+	b.value = appendPast(b.value[:0], b.pos.past)
+	return b.insert(pastKey, b.value)
+}
+
+// retire is called with a stored value that the current transaction replaces or deletes. It keeps the value if history
+// needs it, and returns its expiry.
+func (b *batch) retire(key, raw []byte) (expiresMs uint64, err error) {
+	v, err := parseValue(raw)
+	if err != nil || !b.pos.keepsHistory() || !state.HasHistory(key) || v.revision == b.pos.revision {
+		return v.expiresMs, err
+	}
+	b.key = state.AppendOldValueKey(b.key[:0], key, b.pos.revision)
+	b.entry.Replaced = append(b.entry.Replaced, key)
+	b.entry.OldBytes += uint64(len(b.key) + len(raw))
+	return v.expiresMs, b.insert(b.key, raw)
+}
+
+// record writes the journal entry of a transaction whose writes were made, and deletes the history that it names. A
+// transaction without writes has no revision, and so no entry.
+func (b *batch) record(t *command.Transaction) error {
+	if len(t.GetWrites()) > 0 && len(t.GetEvents())+len(b.entry.Replaced) > 0 {
+		for _, e := range t.GetEvents() {
+			b.entry.Events = append(b.entry.Events, e.GetPayload())
+		}
+		b.entry.Revision, b.entry.TimeMs, b.entry.ID = b.pos.revision, b.pos.timeMs, entryID(t.GetId())
+		if err := b.insertEntry(&b.entry); err != nil {
+			return err
+		}
+	}
+	return b.forget(t.GetForgetThrough())
+}
+
+// entryID returns the part of a random identity that a journal entry has.
+func entryID(id []byte) uint64 {
+	var first [8]byte
+	copy(first[:], id)
+	return binary.BigEndian.Uint64(first[:])
+}
+
+func (b *batch) insertEntry(e *state.JournalEntry) error {
+	b.value = e.Append(appendValue(b.value[:0], storedValue{revision: e.Revision}))
+	b.pos.past.Bytes += e.Bytes()
+	return b.insert(state.JournalKey(e.Revision), b.value)
+}
+
+// eachEntry calls fn for the journal entries after a revision until it returns false. fn may keep them.
+func eachEntry(r pebble.Reader, after uint64, fn func(*state.JournalEntry) (bool, error)) error {
+	for row, err := range scan(r, state.JournalKey(after+1), state.JournalKey(math.MaxUint64)) {
+		if err != nil {
+			return err
+		}
+		v, err := parseValue(bytes.Clone(row.value))
+		if err != nil {
+			return err
+		}
+		e, err := state.ParseJournalEntry(state.Value{Data: v.data, Revision: v.revision})
+		if err != nil {
+			return fmt.Errorf("%w: %w", ErrCorrupt, err)
+		}
+		if more, err := fn(e); err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+// forget deletes the oldest journal entries up to a revision, with their old values. It deletes whole entries, so each
+// later state stays readable.
+func (b *batch) forget(through uint64) error {
+	if through <= b.pos.past.Oldest {
+		return nil
+	}
+	var due []*state.JournalEntry
+	rows := 0
+	err := eachEntry(b.rows, b.pos.past.Oldest, func(e *state.JournalEntry) (bool, error) {
+		if e.Revision > through {
+			return false, nil
+		}
+		due, rows = append(due, e), rows+1+len(e.Replaced)
+		return rows < forgetRows, nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, e := range due {
+		if err := b.removeEntry(e, nil); err != nil {
+			return err
+		}
+		b.pos.past.Oldest, b.pos.past.OldestMs, b.pos.past.OldestID = e.Revision, e.TimeMs, e.ID
+	}
+	return nil
+}
+
+// removeEntry deletes a journal entry with its old values. If seen is not nil, it is called with each of those.
+func (b *batch) removeEntry(e *state.JournalEntry, seen func(key, raw []byte) error) error {
+	for _, key := range e.Replaced {
+		err := b.remove(state.AppendOldValueKey(nil, key, e.Revision), func(raw []byte) error {
+			if seen == nil {
+				return nil
+			}
+			return seen(key, raw)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	b.pos.past.Bytes -= e.Bytes()
+	return b.remove(state.JournalKey(e.Revision), nil)
+}
+
+// continueHistory takes over the history of a restored state, after the revision was advanced. The revisions in
+// between are marked as lost.
+func (b *batch) continueHistory(restored moment, id []byte) (err error) {
+	switch b.pos.past = restored.past; {
+	case !b.pos.keepsHistory():
+		return nil
+	case restored.keepsHistory():
+		err = b.insertEntry(&state.JournalEntry{Revision: b.pos.revision, TimeMs: b.pos.timeMs, ID: entryID(id), LostFrom: restored.revision + 1})
+	default:
+		err = b.beginHistory(entryID(id))
+	}
+	b.pos.past.Continued = b.pos.revision
+	return err
+}
+
+// moveHistory adds skip to the revisions after one, before the machine's revision is advanced. The revisions in between
+// are marked as lost.
+func (b *batch) moveHistory(stored pebble.Reader, after, skip uint64, id []byte) error {
+	b.pos.past.Continued = b.pos.revision + skip
+	gap := &state.JournalEntry{Revision: after + skip, TimeMs: b.pos.timeMs, ID: entryID(id), LostFrom: after + 1}
+	err := eachEntry(stored, after, func(e *state.JournalEntry) (bool, error) {
+		gap.TimeMs = min(gap.TimeMs, e.TimeMs) // times never go back in the journal
+		err := b.removeEntry(e, func(key, raw []byte) error {
+			v, err := parseValue(raw)
+			if err != nil {
+				return err
+			}
+			if v.revision > after {
+				v.revision += skip
+			}
+			return b.insert(state.AppendOldValueKey(nil, key, e.Revision+skip), appendValue(nil, v))
+		})
+		if err != nil {
+			return false, err
+		}
+		if e.Revision += skip; e.LostFrom != 0 {
+			e.LostFrom += skip
+		}
+		return true, b.insertEntry(e)
+	})
+	if err != nil {
+		return err
+	}
+	if b.pos.past.Oldest > after {
+		b.pos.past.Oldest += skip
+		return nil
+	}
+	return b.insertEntry(gap)
+}

@@ -1,0 +1,93 @@
+package state
+
+import (
+	"bytes"
+	"encoding/binary"
+)
+
+// HistorySettingsKey returns the key of the HistorySettings.
+func HistorySettingsKey() []byte { return []byte{byte(SpaceHistory)} }
+
+// HistorySettings returns the settings and their revision, which is 0 if there are none.
+func (v *View) HistorySettings() (*HistorySettings, uint64, error) {
+	rec := &HistorySettings{}
+	revision, _, err := load(v, HistorySettingsKey(), rec)
+	return rec, revision, err
+}
+
+// WarehouseCreatedKey returns a key whose revision is that of a warehouse's creation. Earlier history under the name is of
+// another warehouse. The default warehouse, and those of older programs, have no such key.
+func WarehouseCreatedKey(name string) []byte { return appendName(HistorySettingsKey(), name) }
+
+// WhereaboutsKey returns the key of the Whereabouts of a table or view.
+func WhereaboutsKey(id []byte) []byte { return append([]byte{byte(SpaceWhereabouts)}, id...) }
+
+// Whereabouts returns the last name of a table or view. ok is false if it exists and never had another one.
+func (v *View) Whereabouts(id []byte) (*Whereabouts, bool, error) {
+	rec := &Whereabouts{}
+	_, ok, err := load(v, WhereaboutsKey(id), rec)
+	return rec, ok, err
+}
+
+// EndedKey returns the key that schedules the deletion of the Whereabouts of a table or view that has ended.
+func EndedKey(timeMs uint64, id []byte) []byte {
+	return append(binary.BigEndian.AppendUint64([]byte{byte(SpaceEnded)}, timeMs), id...)
+}
+
+// EndedID returns the id in an EndedKey.
+func EndedID(key []byte) []byte { return key[min(1+8, len(key)):] }
+
+func droppedBelow(warehouse string, kind Space, path []string) []byte {
+	key := append(appendName([]byte{byte(SpaceDropped)}, warehouse), byte(kind))
+	for _, name := range path {
+		key = appendName(key, name)
+	}
+	return key
+}
+
+// droppedAt ends in two bytes with which no name begins.
+func droppedAt(warehouse string, kind Space, path []string) []byte {
+	return append(droppedBelow(warehouse, kind, path), escape, escape)
+}
+
+// DroppedKey returns the key of a Dropped. Kind is SpaceNamespace, SpaceTable or SpaceView.
+func DroppedKey(warehouse string, kind Space, path []string, id []byte) []byte {
+	return append(droppedAt(warehouse, kind, path), id...)
+}
+
+// DroppedAt returns the range of the dropped objects of one kind and one name.
+func DroppedAt(warehouse string, kind Space, path []string) KeyRange {
+	return prefixRange(droppedAt(warehouse, kind, path))
+}
+
+// DroppedBelow returns the range of the dropped objects of one kind whose paths begin with a path.
+func DroppedBelow(warehouse string, kind Space, path []string) KeyRange {
+	return prefixRange(droppedBelow(warehouse, kind, path))
+}
+
+// Dropped returns the record under a DroppedKey, and its revision.
+func (v *View) Dropped(key []byte) (*Dropped, uint64, bool, error) {
+	rec := &Dropped{}
+	revision, ok, err := load(v, key, rec)
+	return rec, revision, ok, err
+}
+
+// DroppedDueKey returns the key of a Dropped in the index of the times at which they end.
+func DroppedDueKey(untilMs uint64, droppedKey []byte) []byte {
+	return append(binary.BigEndian.AppendUint64([]byte{byte(SpaceDroppedDue)}, untilMs), droppedKey...)
+}
+
+// DroppedKeyIn returns the DroppedKey in a DroppedDueKey.
+func DroppedKeyIn(dueKey []byte) []byte { return bytes.Clone(dueKey[min(1+8, len(dueKey)):]) }
+
+// WaitingPurgeKey returns the key that marks a folder of a dropped table as one to be purged later.
+func WaitingPurgeKey(location string, tableID []byte) []byte {
+	return waiting(PurgeKey(location, tableID))
+}
+
+// WaitingPurges returns the range of the waiting purges for one of PurgesAt or PurgesBelow.
+func WaitingPurges(purges KeyRange) KeyRange {
+	return KeyRange{Start: waiting(purges.Start), End: waiting(purges.End)}
+}
+
+func waiting(purgeKey []byte) []byte { return append([]byte{byte(SpaceWaitingPurge)}, purgeKey[1:]...) }

@@ -1,0 +1,153 @@
+package state
+
+import (
+	"encoding/binary"
+	"errors"
+	"math"
+)
+
+// History describes the earlier states that can still be read.
+type History struct {
+	// Oldest is the first revision that can be read, and OldestMs the time from which on the state was that one. OldestID is
+	// the id of its journal entry, which is deleted.
+	Oldest, OldestMs, OldestID uint64
+	// Bytes is the size of the journal and the old values, before compression.
+	Bytes uint64
+	// Continued is the revision after the last restore or recovery, or 0.
+	Continued uint64
+}
+
+// JournalEntry describes one revision. The state machine writes it, so its encoding is a part of the replicated format:
+//
+//	layout 1 | time_ms 8 | id 8 | lost_from 8 | old_bytes 8 | events | replaced keys
+//
+// A list is its length and its elements, each with its length. Lengths have four bytes.
+type JournalEntry struct {
+	Revision, TimeMs uint64
+	// ID is a part of the transaction's identity. It tells the entry from those of other histories.
+	ID uint64
+	// LostFrom is not 0 for a restore or a recovery: the revisions from this one up to the entry are not of this history.
+	LostFrom uint64
+	// Events are encoded records of the type Event.
+	Events [][]byte
+	// Replaced are the keys that got an old value, and OldBytes is the size of those.
+	Replaced [][]byte
+	OldBytes uint64
+}
+
+const (
+	journalLayout = 1
+	journalFixed  = 1 + 4*8
+	// journalRow is the size of a row's key and of the header of its value.
+	journalRow = 9 + 10
+)
+
+// JournalKey returns the key of a revision's entry.
+func JournalKey(revision uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte{byte(SpaceJournal)}, revision)
+}
+
+// Bytes returns the size of the entry with its old values.
+func (e *JournalEntry) Bytes() uint64 {
+	size := journalRow + journalFixed
+	for _, list := range [][][]byte{e.Events, e.Replaced} {
+		size += 4 * (1 + len(list))
+		for _, element := range list {
+			size += len(element)
+		}
+	}
+	return uint64(size) + e.OldBytes
+}
+
+// Append appends the encoded entry.
+func (e *JournalEntry) Append(dst []byte) []byte {
+	dst = append(dst, journalLayout)
+	for _, n := range []uint64{e.TimeMs, e.ID, e.LostFrom, e.OldBytes} {
+		dst = binary.BigEndian.AppendUint64(dst, n)
+	}
+	for _, list := range [][][]byte{e.Events, e.Replaced} {
+		dst = binary.BigEndian.AppendUint32(dst, uint32(len(list)))
+		for _, element := range list {
+			dst = append(binary.BigEndian.AppendUint32(dst, uint32(len(element))), element...)
+		}
+	}
+	return dst
+}
+
+var errJournalEntry = errors.New("state: journal entry of an unknown layout")
+
+// ParseJournalEntry parses an entry. Its lists point into the value.
+func ParseJournalEntry(v Value) (*JournalEntry, error) {
+	if len(v.Data) < journalFixed || v.Data[0] != journalLayout {
+		return nil, errJournalEntry
+	}
+	number := func(i int) uint64 { return binary.BigEndian.Uint64(v.Data[1+8*i:]) }
+	e := &JournalEntry{Revision: v.Revision, TimeMs: number(0), ID: number(1), LostFrom: number(2), OldBytes: number(3)}
+	rest := v.Data[journalFixed:]
+	length := func() (int, bool) {
+		if len(rest) < 4 {
+			return 0, false
+		}
+		n := int(binary.BigEndian.Uint32(rest))
+		rest = rest[4:]
+		return n, n <= len(rest)
+	}
+	for _, list := range []*[][]byte{&e.Events, &e.Replaced} {
+		count, ok := length()
+		if !ok {
+			return nil, errJournalEntry
+		}
+		for range count {
+			n, ok := length()
+			if !ok {
+				return nil, errJournalEntry
+			}
+			*list, rest = append(*list, rest[:n:n]), rest[n:]
+		}
+	}
+	return e, nil
+}
+
+// Journal calls fn for the entries after a revision, in order, until it returns false. The lists of an entry are valid only
+// during the call.
+func (v *View) Journal(after uint64, fn func(*JournalEntry) bool) error {
+	if after >= v.Present().Revision {
+		return nil
+	}
+	var failed error
+	// The start at Oldest saves the way over deleted rows.
+	entries := KeyRange{Start: JournalKey(max(after, v.History.Oldest) + 1), End: JournalKey(math.MaxUint64)}
+	err := v.Scan(entries, func(_ []byte, value Value) bool {
+		var e *JournalEntry
+		e, failed = ParseJournalEntry(value)
+		return failed == nil && fn(e)
+	})
+	return errors.Join(err, failed)
+}
+
+// EntryAfter returns the first journal entry after a revision without its lists, or nil if there is none.
+func (v *View) EntryAfter(revision uint64) (first *JournalEntry, err error) {
+	err = v.Journal(revision, func(e *JournalEntry) bool {
+		e.Events, e.Replaced, first = nil, nil, e
+		return false
+	})
+	return first, err
+}
+
+// RevisionAt returns the revision that was the newest at a time, which must not be before History.OldestMs. Later
+// revisions that changed nothing with a history don't count.
+func (v *View) RevisionAt(timeMs uint64) (uint64, error) {
+	low, high := v.History.Oldest, v.Present().Revision
+	for low < high {
+		middle := low + (high-low)/2
+		switch e, err := v.EntryAfter(middle); {
+		case err != nil:
+			return 0, err
+		case e == nil || e.TimeMs > timeMs:
+			high = middle
+		default:
+			low = e.Revision
+		}
+	}
+	return low, nil
+}

@@ -1,0 +1,136 @@
+package state
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"iter"
+	"math"
+)
+
+// HasHistory reports whether the state machine keeps the old values of a key. This is a part of the replicated format.
+// Records with secrets or rights have none.
+func HasHistory(key []byte) bool {
+	switch Space(key[0]) {
+	case SpaceNamespace, SpaceTable, SpaceView, SpaceHead, SpacePart, SpaceLabels:
+		return true
+	}
+	return false
+}
+
+// AppendOldValueKey appends the key of the value that a revision replaced under a key.
+func AppendOldValueKey(dst, key []byte, replacedBy uint64) []byte {
+	return binary.BigEndian.AppendUint64(appendName(append(dst, byte(SpaceOldValue)), string(key)), replacedBy)
+}
+
+// At returns the view as it was at a revision, which must not be before History.Oldest. Keys without a history have their
+// present values. The result lives as long as v, and closing it closes v.
+func (v *View) At(revision uint64) *View {
+	present := v.Present()
+	then := *present
+	then.Reader, then.Revision, then.Rights = past{present.Reader, revision}, revision, 0
+	then.present, then.release = present, present.Close
+	return &then
+}
+
+// Present returns the view of which v is an earlier state, or v itself.
+func (v *View) Present() *View {
+	if v.present != nil {
+		return v.present
+	}
+	return v
+}
+
+// IsPast reports whether the view is from At.
+func (v *View) IsPast() bool { return v.present != nil }
+
+// past reads the state at a revision. A key has its present value if that is old enough, otherwise the old value that was
+// written up to the revision and replaced after it.
+type past struct {
+	present  Reader
+	revision uint64
+}
+
+// Get implements Reader.
+func (p past) Get(key []byte) (Value, bool, error) {
+	v, ok, err := p.present.Get(key)
+	if err != nil || !HasHistory(key) || ok && v.Revision <= p.revision {
+		return v, ok, err
+	}
+	v, ok = Value{}, false
+	later := KeyRange{Start: AppendOldValueKey(nil, key, p.revision+1), End: AppendOldValueKey(nil, key, math.MaxUint64)}
+	err = p.present.Scan(later, func(_ []byte, old Value) bool {
+		if ok = old.Revision <= p.revision; ok {
+			v = Value{Data: bytes.Clone(old.Data), Revision: old.Revision}
+		}
+		return false
+	})
+	return v, ok, err
+}
+
+// Scan implements Reader, for a range in one keyspace.
+func (p past) Scan(r KeyRange, fn func(key []byte, v Value) bool) error {
+	if !HasHistory(r.Start) {
+		return p.present.Scan(r, fn)
+	}
+	var failed error
+	next, stop := iter.Pull2(func(yield func([]byte, Value) bool) { failed = p.scanOld(r, yield) })
+	defer stop()
+	oldKey, old, hasOld := next()
+	more := true
+	// passOld passes on the old values before a key; nil is the end.
+	passOld := func(before []byte) {
+		for ; more && hasOld && (before == nil || bytes.Compare(oldKey, before) < 0); oldKey, old, hasOld = next() {
+			more = fn(oldKey, old)
+		}
+	}
+	err := p.present.Scan(r, func(key []byte, v Value) bool {
+		if v.Revision <= p.revision {
+			passOld(key)
+			more = more && failed == nil && fn(key, v)
+		}
+		return more
+	})
+	if err == nil {
+		passOld(nil)
+	}
+	return errors.Join(err, failed)
+}
+
+// seekAfter is the number of old values of one key after which a new search is faster than reading on.
+const seekAfter = 16
+
+// scanOld calls fn for the old values that the keys of a range had at the revision.
+func (p past) scanOld(r KeyRange, fn func(key []byte, v Value) bool) error {
+	bound := func(key []byte) []byte { return appendEscaped([]byte{byte(SpaceOldValue)}, string(key)) }
+	var failed error
+	for from := bound(r.Start); from != nil && failed == nil; {
+		rows := KeyRange{Start: from, End: bound(r.End)}
+		from = nil
+		last, repeats := "", 0
+		err := p.present.Scan(rows, func(row []byte, v Value) bool {
+			key, rest, err := cutName(row[1:])
+			if err != nil || len(rest) != 8 {
+				failed = ErrBadKey
+				return false
+			}
+			replacedLater := binary.BigEndian.Uint64(rest) > p.revision
+			if repeats++; key != last {
+				last, repeats = key, 0
+			}
+			switch {
+			case replacedLater && v.Revision <= p.revision:
+				return fn([]byte(key), v)
+			case repeats < seekAfter:
+				return true
+			case replacedLater:
+				from = AppendOldValueKey(nil, []byte(key), math.MaxUint64)
+			default:
+				from = AppendOldValueKey(nil, []byte(key), p.revision+1)
+			}
+			return false
+		})
+		failed = errors.Join(failed, err)
+	}
+	return failed
+}
