@@ -39,7 +39,7 @@ func TestDocsListWhatIsServed(t *testing.T) {
 	}
 	braces := regexp.MustCompile(`:([a-z-]+)`)
 	refused := regexp.MustCompile(`/functions`)
-	withoutPrefix := regexp.MustCompile(`^/v1/(namespaces|tables|views|transactions)\b`)
+	withoutPrefix := regexp.MustCompile(`^/v1/(namespaces|tables|views|transactions|events)\b`)
 	var served []string
 	for _, r := range node(t).Routes() {
 		path := braces.ReplaceAllString(r.Path, "{$1}")

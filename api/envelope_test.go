@@ -33,6 +33,7 @@ func brittle(t *testing.T) *httptest.Server {
 		o.Ready = func() error { return errors.New("no leader") }
 		o.Open = append(o.Open, serve.OpenRoute{Method: http.MethodGet, Path: "/panic", Handle: func(*gin.Context) { panic("at the disco") }})
 	})
+	s.Log.RaiseVersion(t)
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
 	return server
@@ -105,6 +106,7 @@ func TestTrapErrorsOfAnotherForm(t *testing.T) {
 		"of the protocol":        {apitest.Ask{Method: "GET", Path: "/v1/default/namespaces/beta/functions"}, 406},
 		"no form of it":          {apitest.Ask{Method: "GET", Path: "/v1/config", Header: http.Header{"Accept-Encoding": {"identity;q=0, br"}}}, 406},
 		"taken":                  {apitest.Ask{Method: "POST", Path: "/v1/default/namespaces", Body: `{"namespace":["beta"]}`}, 409},
+		"before history":         {apitest.Ask{Method: "GET", Path: "/v1/config?warehouse=default@2001-01-01"}, 410},
 		"too large":              {apitest.Ask{Method: "POST", Path: "/v1/default/namespaces", Body: `{"namespace":["` + strings.Repeat("x", 4096) + `"]}`}, 413},
 		"compressed by a friend": {apitest.Ask{Method: "POST", Path: "/v1/default/namespaces", Body: `{}`, Header: http.Header{"Content-Encoding": {"br"}}}, 415},
 		"both":                   {apitest.Ask{Method: "POST", Path: "/v1/default/namespaces/beta/properties", Body: `{"updates":{"a":"b"},"removals":["a"]}`}, 422},

@@ -16,6 +16,8 @@ tags:
     description: Storage locations of tables.
   - name: tables
     description: Operations on tables that are not part of the Iceberg protocol.
+  - name: history
+    description: Dropped objects, earlier changes, and their undo.
   - name: keys
     description: API keys and their principals.
   - name: tasks
@@ -408,6 +410,276 @@ paths:
         "403": { $ref: "#/components/responses/forbidden" }
         "404": { $ref: "#/components/responses/notFound" }
         "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/warehouses/{warehouse}/dropped:
+    parameters:
+      - $ref: "#/components/parameters/warehouse"
+    get:
+      tags: [history]
+      operationId: listDropped
+      summary: List the dropped objects that can come back
+      description: Those that the caller may see, sorted by name.
+      parameters:
+        - { name: kind, in: query, description: Default table., schema: { type: string, enum: [namespace, table, view] } }
+        - { name: path, in: query, description: "Only at and below this name. Its levels are separated by `%1F`.", schema: { type: string } }
+        - $ref: "#/components/parameters/pageToken"
+        - $ref: "#/components/parameters/pageSize"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: One page.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/DroppedList" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "404": { $ref: "#/components/responses/notFound" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/warehouses/{warehouse}/undrop:
+    parameters:
+      - $ref: "#/components/parameters/warehouse"
+    post:
+      tags: [history]
+      operationId: undrop
+      summary: Bring a dropped namespace, table or view back
+      description: The answer is 422 if files of a table are missing, or its folder has a newer metadata file.
+      parameters:
+        - $ref: "#/components/parameters/idempotencyKey"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/Undrop" }
+      responses:
+        "204":
+          description: It is back.
+          headers: *readHeaders
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "404": { $ref: "#/components/responses/notFound" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "408": { $ref: "#/components/responses/bodySlow" }
+        "409": { $ref: "#/components/responses/conflict" }
+        "413": { $ref: "#/components/responses/bodyTooLarge" }
+        "415": { $ref: "#/components/responses/bodyEncoded" }
+        "422": { $ref: "#/components/responses/keyReused" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/warehouses/{warehouse}/purge:
+    parameters:
+      - $ref: "#/components/parameters/warehouse"
+    post:
+      tags: [history]
+      operationId: purgeNow
+      summary: Drop a table and delete its files without the delay
+      description: Without an id, this is the table with the name or, if there is none, the newest dropped one.
+      parameters:
+        - $ref: "#/components/parameters/idempotencyKey"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/PurgeNow" }
+      responses:
+        "204":
+          description: A task deletes the files.
+          headers: *readHeaders
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "404": { $ref: "#/components/responses/notFound" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "408": { $ref: "#/components/responses/bodySlow" }
+        "409": { $ref: "#/components/responses/conflict" }
+        "413": { $ref: "#/components/responses/bodyTooLarge" }
+        "415": { $ref: "#/components/responses/bodyEncoded" }
+        "422": { $ref: "#/components/responses/keyReused" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/warehouses/{warehouse}/undo:
+    parameters:
+      - $ref: "#/components/parameters/warehouse"
+    get:
+      tags: [history]
+      operationId: previewUndo
+      summary: Show what an undo would do
+      parameters:
+        - { name: path, in: query, required: true, description: "A table, a view or a namespace. Its levels are separated by `%1F`.", schema: { type: string, minLength: 1 } }
+        - { name: to, in: query, required: true, description: "An age, a time with its zone, or a revision such as r1234.", schema: { type: string } }
+        - { name: by, in: query, description: Only objects that this principal alone has changed., schema: { type: string } }
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: The preview.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/UndoPreview" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "404": { $ref: "#/components/responses/notFound" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "410": { $ref: "#/components/responses/gone" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+    post:
+      tags: [history]
+      operationId: undo
+      summary: Bring a table, a view, or a namespace with all below it back to a moment
+      description: It makes one transaction. Repeat it while steps are left.
+      parameters:
+        - $ref: "#/components/parameters/idempotencyKey"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/UndoRequest" }
+      responses:
+        "200":
+          description: The transaction was made.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/UndoResult" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "404": { $ref: "#/components/responses/notFound" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "408": { $ref: "#/components/responses/bodySlow" }
+        "409": { $ref: "#/components/responses/conflict" }
+        "410": { $ref: "#/components/responses/gone" }
+        "413": { $ref: "#/components/responses/bodyTooLarge" }
+        "415": { $ref: "#/components/responses/bodyEncoded" }
+        "422": { $ref: "#/components/responses/keyReused" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/history:
+    parameters:
+      - $ref: "#/components/parameters/warehouse"
+      - $ref: "#/components/parameters/namespace"
+      - $ref: "#/components/parameters/table"
+    get:
+      tags: [history]
+      operationId: tableHistory
+      summary: List the changes of a table
+      description: The newest first. If no table has the name, this is the newest dropped one.
+      parameters:
+        - $ref: "#/components/parameters/pageToken"
+        - $ref: "#/components/parameters/pageSize"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: One page.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ChangeList" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "404": { $ref: "#/components/responses/notFound" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/history:
+    get:
+      tags: [history]
+      operationId: showHistory
+      summary: Show the extent and the limits of history
+      parameters:
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: The history.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/History" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+    patch:
+      tags: [history]
+      operationId: setHistory
+      summary: Change the limits of history, or release the purges that are on hold
+      parameters:
+        - $ref: "#/components/parameters/idempotencyKey"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/SetHistory" }
+      responses:
+        "204":
+          description: The settings were changed.
+          headers: *readHeaders
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "408": { $ref: "#/components/responses/bodySlow" }
+        "409": { $ref: "#/components/responses/conflict" }
+        "413": { $ref: "#/components/responses/bodyTooLarge" }
+        "415": { $ref: "#/components/responses/bodyEncoded" }
+        "422": { $ref: "#/components/responses/keyReused" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/history/forget:
+    post:
+      tags: [history]
+      operationId: forgetHistory
+      summary: Erase the history and the dropped objects
+      description: Tables that wait for their purge stay. No file is deleted.
+      parameters:
+        - $ref: "#/components/parameters/idempotencyKey"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/ForgetHistory" }
+      responses:
+        "204":
+          description: It was erased.
+          headers: *readHeaders
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "408": { $ref: "#/components/responses/bodySlow" }
+        "409": { $ref: "#/components/responses/conflict" }
+        "410": { $ref: "#/components/responses/gone" }
+        "413": { $ref: "#/components/responses/bodyTooLarge" }
+        "415": { $ref: "#/components/responses/bodyEncoded" }
+        "422": { $ref: "#/components/responses/keyReused" }
         "500": { $ref: "#/components/responses/failed" }
         "503": { $ref: "#/components/responses/unavailable" }
   /management/v1/labels:
@@ -2275,6 +2547,9 @@ components:
     conflict:
       description: Another change was made first, or the change conflicts with the current state.
       content: *error
+    gone:
+      description: The moment has left the history, or is not of this cluster.
+      content: *error
     damagedBackup:
       description: The backup can't be used. The message has the reason.
       content: *error
@@ -2348,9 +2623,133 @@ components:
           type: array
           description: Problems that are no reason to send requests to another node.
           items: { type: string }
+    DroppedList:
+      type: object
+      required: [dropped]
+      additionalProperties: false
+      properties:
+        dropped: { type: array, items: { $ref: "#/components/schemas/Dropped" } }
+        next_page_token: { type: string }
+    Dropped:
+      type: object
+      required: [kind, path, id, uuid, location, labels, dropped_at, by, until, purge]
+      additionalProperties: false
+      properties:
+        kind: { type: string, enum: [namespace, table, view] }
+        path: { type: array, items: { type: string } }
+        id: { type: string, description: "Tells it from others of its name." }
+        uuid: { type: [string, "null"], description: "The one in its metadata. Null for a namespace." }
+        location: { type: string }
+        labels: { type: object, additionalProperties: { type: string } }
+        dropped_at: { type: string, format: date-time }
+        by: { $ref: "#/components/schemas/Author" }
+        until: { type: string, format: date-time, description: "It can come back until then." }
+        purge: { type: string, enum: [none, waiting, held], description: "Whether its files are deleted then." }
+    Author:
+      type: object
+      required: [id, name]
+      additionalProperties: false
+      properties:
+        id: { type: string }
+        name: { type: string }
+    Undrop:
+      type: object
+      required: [kind, path]
+      properties:
+        kind: { type: string, enum: [namespace, table, view] }
+        path: { type: array, items: { type: string }, minItems: 1 }
+        id: { type: string, description: "Its id or UUID. Default the newest one." }
+        as: { type: array, items: { type: string }, description: "Its new name." }
+        force: { type: boolean, description: "Skips the checks of a table's files." }
+    PurgeNow:
+      type: object
+      required: [path]
+      properties:
+        path: { type: array, items: { type: string }, minItems: 2 }
+        id: { type: string, description: "The id or UUID of a dropped table." }
+    UndoRequest:
+      type: object
+      required: [path, to, unchanged_since]
+      properties:
+        path: { type: array, items: { type: string }, minItems: 1 }
+        to: { type: string, description: "An age, a time with its zone, or a revision such as r1234." }
+        by: { type: string }
+        unchanged_since: { type: integer, minimum: 1, description: "The revision of the preview. The undo fails if one of its objects has changed since." }
+        partial: { type: boolean, description: "Leaves out the steps that have a problem." }
+    UndoPreview:
+      type: object
+      required: [to, revision, steps, changes, more_changes]
+      additionalProperties: false
+      properties:
+        to: { type: integer, minimum: 0, description: "The revision of the moment." }
+        revision: { type: integer, minimum: 0, description: "The revision that the preview shows." }
+        steps: { type: array, items: { $ref: "#/components/schemas/UndoStep" } }
+        changes: { type: array, items: { $ref: "#/components/schemas/Change" }, description: "Those of the objects since the moment, the oldest first." }
+        more_changes: { type: boolean, description: "Later changes are left out." }
+    UndoStep:
+      type: object
+      required: [kind, then, today, actions, problem, skipped, warnings]
+      additionalProperties: false
+      properties:
+        kind: { type: string, enum: [namespace, table, view] }
+        then: { type: [array, "null"], items: { type: string }, description: "Its name at the moment." }
+        today: { type: [array, "null"], items: { type: string }, description: "Its name now." }
+        actions: { type: array, items: { type: string, enum: [drop, undrop, rename, revert] } }
+        problem: { type: [string, "null"], description: "Why the step is impossible." }
+        skipped: { type: [string, "null"], description: "Why the step is left out." }
+        warnings: { type: array, items: { type: string }, description: "Consequences that users may not expect." }
+    UndoResult:
+      type: object
+      required: [revision, done, left]
+      additionalProperties: false
+      properties:
+        revision: { type: integer, minimum: 0, description: "That of the transaction. 0 if none was made." }
+        done: { type: integer, minimum: 0 }
+        left: { type: integer, minimum: 0, description: "Steps that need the same request again." }
+    ChangeList:
+      type: object
+      required: [changes]
+      additionalProperties: false
+      properties:
+        changes: { type: array, items: { $ref: "#/components/schemas/Change" } }
+        next_page_token: { type: string }
+    Change:
+      type: object
+      required: [revision, time, by, kind, path, operation, summary]
+      additionalProperties: false
+      properties:
+        revision: { type: integer, minimum: 0 }
+        time: { type: string, format: date-time }
+        by: { $ref: "#/components/schemas/Author" }
+        kind: { type: string, enum: [namespace, table, view] }
+        path: { type: array, items: { type: string } }
+        operation: { type: string, description: "Such as create, commit, rename, label, drop, undrop or undo." }
+        summary: { type: string, description: "For people." }
+    History:
+      type: object
+      required: [oldest_revision, oldest_at, newest_revision, bytes, max_bytes, max_age_seconds, purges_on_hold]
+      additionalProperties: false
+      properties:
+        oldest_revision: { type: integer, minimum: 0 }
+        oldest_at: { type: string, format: date-time }
+        newest_revision: { type: integer, minimum: 0 }
+        bytes: { type: integer, minimum: 0 }
+        max_bytes: { type: integer, minimum: 0 }
+        max_age_seconds: { type: integer, minimum: 0 }
+        purges_on_hold: { type: boolean, description: "True after a restore or a recovery, until they are released." }
+    SetHistory:
+      type: object
+      properties:
+        max_age_seconds: { type: [integer, "null"], minimum: 1 }
+        max_bytes: { type: [integer, "null"], minimum: 1048576 }
+        release_purges: { type: boolean }
+    ForgetHistory:
+      type: object
+      properties:
+        before: { type: string, description: "A moment. Default all." }
     ClusterStatus:
       type: object
-      required: [cluster_id, leader, term, commit_index, failure_tolerance, snapshot_age_seconds, warnings, members, leaders]
+      required: [cluster_id, leader, term, commit_index, failure_tolerance, snapshot_age_seconds, warnings, members, leaders, history]
       additionalProperties: false
       properties:
         cluster_id: { type: [string, "null"], description: Null until the first election. }
@@ -2366,6 +2765,9 @@ components:
         members:
           type: array
           items: { $ref: "#/components/schemas/Member" }
+        history:
+          description: As the answering node knows it. Null until all members keep history.
+          oneOf: [{ $ref: "#/components/schemas/History" }, { type: "null" }]
         leaders:
           type: array
           description: The last leaders that the answering node has known since its start, the latest first.
@@ -2758,7 +3160,7 @@ components:
           additionalProperties: { type: string }
     Warehouse:
       type: object
-      required: [name, root, allowed_roots, generation, from_settings, endpoint, region, path_style, host_style, sts_endpoint, sts_role, sts_external_id, delegation, share_credentials, client_defaults, client_overrides, server_planning, read_only, max_format_version, own_credentials, credentials, created_at, changed_at]
+      required: [name, root, allowed_roots, generation, from_settings, endpoint, region, path_style, host_style, sts_endpoint, sts_role, sts_external_id, delegation, share_credentials, client_defaults, client_overrides, server_planning, read_only, max_format_version, purge_delay_seconds, own_credentials, credentials, created_at, changed_at]
       additionalProperties: false
       properties:
         name: { type: string }
@@ -2788,6 +3190,7 @@ components:
         server_planning: { type: boolean, description: Clients are told to let the nodes plan their scans. }
         read_only: { type: boolean, description: "Changes of namespaces, tables and views are refused." }
         max_format_version: { type: integer, description: The highest format version that tables may get. 0 is any. }
+        purge_delay_seconds: { type: integer, description: How long a drop with purge can be undone. }
         own_credentials: { type: boolean, description: "The warehouse has credentials of its own, which are never shown. Otherwise nodes use theirs." }
         credentials:
           type: [string, "null"]
@@ -2863,6 +3266,7 @@ components:
         server_planning: { type: [boolean, "null"] }
         read_only: { type: [boolean, "null"] }
         max_format_version: { type: [integer, "null"], minimum: 0 }
+        purge_delay_seconds: { type: [integer, "null"], minimum: 0 }
         credentials: { $ref: "#/components/schemas/WarehouseCredentials" }
         node_credentials: { type: boolean, description: Delete the warehouse's own credentials and endpoint. Nodes use theirs. }
     Warehouses:

@@ -133,7 +133,7 @@ func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 	out := &tenants{Site: s, routes: append(protocol, managed...)}
 	opts := s.Options("n1")
 	opts.ReadRestrictions = true
-	opts.Audit = log
+	opts.Audit, opts.Moments = log, c
 	opts.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "up 1") })
 	opts.Open = append(rest.Open(rest.OpenOptions{}), described...)
 	for _, a := range adjust {
@@ -175,6 +175,9 @@ const (
 // speak of a place that the path does not.
 var bodies = map[string][]string{
 	"PATCH /management/v1/warehouses/{warehouse}":                     {`{"allowed_roots":[]}`, `{"node_credentials":true}`},
+	"POST /management/v1/warehouses/{warehouse}/undrop":               {`{"kind":"table","path":["NS","t"]}`, `{"kind":"namespace","path":["NS"]}`},
+	"POST /management/v1/warehouses/{warehouse}/purge":                {`{"path":["NS","t"]}`},
+	"POST /management/v1/warehouses/{warehouse}/undo":                 {`{"path":["ME"],"to":"1m","unchanged_since":1}`},
 	"POST /v1/{prefix}/namespaces":                                    {`{"namespace":["NS","new"]}`, `{"namespace":["NS"]}`, `{"namespace":["NS","in"]}`},
 	"POST /v1/{prefix}/namespaces/{namespace}/properties":             {`{"updates":{"owner":"ME"}}`, `{"removals":["location"]}`, `{"updates":{"_tenant_id":"ME"}}`},
 	"POST /v1/{prefix}/namespaces/{namespace}/tables":                 {tableBody, strings.Replace(tableBody, `"t"`, `"new"`, 1), strings.Replace(tableBody, `{"name"`, `{"stage-create":true,"name"`, 1)},
@@ -469,7 +472,7 @@ func TestTenantsManageTheirOwn(t *testing.T) {
 func TestTenantsListTheirOwn(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
-	const rest = `,"generation":0,"from_settings":true,"endpoint":null,"region":null,"path_style":false,"host_style":false,"sts_endpoint":null,"sts_role":null,"sts_external_id":null,"delegation":"vended-credentials","share_credentials":false,"client_defaults":{},"client_overrides":{},"server_planning":false,"read_only":false,"max_format_version":0,"own_credentials":false,"credentials":null,"created_at":null,"changed_at":null}`
+	const rest = `,"generation":0,"from_settings":true,"endpoint":null,"region":null,"path_style":false,"host_style":false,"sts_endpoint":null,"sts_role":null,"sts_external_id":null,"delegation":"vended-credentials","share_credentials":false,"client_defaults":{},"client_overrides":{},"server_planning":false,"read_only":false,"max_format_version":0,"purge_delay_seconds":0,"own_credentials":false,"credentials":null,"created_at":null,"changed_at":null}`
 	generation := regexp.MustCompile(`"generation":\d+`)
 	shared := `{"name":"default","root":"` + s.Root + `/default","allowed_roots":[]` + rest
 	for _, me := range []string{"acme", "beta"} {

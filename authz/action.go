@@ -27,6 +27,7 @@ const (
 	ActionVerifyTable     Action = "VerifyTable"
 	ActionRebuildTable    Action = "RebuildTable"
 	ActionManageLabels    Action = "ManageLabels"
+	ActionLoadDropped     Action = "LoadDropped"
 	ActionListViews       Action = "ListViews"
 	ActionLoadView        Action = "LoadView"
 	ActionCreateView      Action = "CreateView"
@@ -83,7 +84,7 @@ func (a Action) Class() Class {
 		ActionRenameTable, ActionCreateView, ActionReplaceView, ActionDropView, ActionRegisterView,
 		ActionRenameView:
 		return ClassWrite
-	case ActionListKeys, ActionManageKeys, ActionShowCluster, ActionManageCluster, ActionCreateWarehouse, ActionManageWarehouse, ActionRebuildTable, ActionListReports, ActionManageLabels,
+	case ActionListKeys, ActionManageKeys, ActionShowCluster, ActionManageCluster, ActionCreateWarehouse, ActionManageWarehouse, ActionRebuildTable, ActionListReports, ActionManageLabels, ActionLoadDropped,
 		ActionListTasks, ActionCancelTask, ActionListBackups, ActionCreateBackup, ActionVerifyBackup, ActionRestoreBackup,
 		ActionShowPolicies, ActionManagePolicies, ActionShowSecrets, ActionManageSecrets:
 		return ClassManage

@@ -28,7 +28,8 @@ type Resource struct {
 	Warehouse string
 	Namespace []string
 	Name      string
-	// Labels are those of a table or view. They are nil if no policy uses them.
+	// Labels are those of a table or view. A caller sets them for one of the past. Otherwise the judge reads them, if a
+	// policy uses labels.
 	Labels *state.Labels
 }
 

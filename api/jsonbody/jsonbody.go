@@ -53,6 +53,9 @@ func Decode(body []byte, into any) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &wrongType):
+		if embedded, field, ok := strings.Cut(wrongType.Field, "."); ok && embedded != strings.ToLower(embedded) { // the name of a Go type
+			wrongType.Field = field
+		}
 		if number, is := strings.CutPrefix(wrongType.Value, "number "); is {
 			return Fault(wrongType.Field, "must be an integer of at most 64 bits, not %s", excerpt(number))
 		}

@@ -9,6 +9,8 @@ import (
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
@@ -61,6 +63,8 @@ type ClusterStatus struct {
 	Members            []Member `json:"members"`
 	// Leaders are the last ones that the answering node has known since its start, the latest first.
 	Leaders []Leadership `json:"leaders"`
+	// History is as the answering node knows it; null until all members keep history.
+	History *History `json:"history"`
 }
 
 // Leadership is the time from which on a node knew a leader.
@@ -161,7 +165,16 @@ func (a *api) recheckRights(change serve.Handler) serve.Handler {
 }
 
 func (a *api) clusterStatus(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
-	return jsonReply(a.Cluster.Status(ctx))
+	status, err := a.Cluster.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if history, err := a.Catalog.HistoryStatus(ctx, ledger.Read{Consistency: cluster.Local}); err == nil { // the status matters most if the state is unreadable
+		if status.History = historyOf(history); history.PurgesOnHold {
+			status.Warnings = append(status.Warnings, "purges of dropped tables are on hold since a restore or recovery: if this cluster is not a copy, run floeberg history set --release-purges")
+		}
+	}
+	return serve.JSON(0, status)
 }
 
 func (a *api) listMembers(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {

@@ -23,6 +23,7 @@ import (
 
 // Catalog has the use cases of the catalog that operators need.
 type Catalog interface {
+	Histories
 	// Warehouse returns a warehouse, or the default one for "".
 	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
 	// ListOverviews lists the tables, or the views, of a namespace.
@@ -78,32 +79,33 @@ func Routes(opts Options) ([]serve.Route, error) {
 		return nil, errors.New("management: Catalog, Cluster, Keys, Policies, Warehouses, Tasks and Search are required")
 	}
 	a := &api{opts}
-	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(), []serve.Route{
-		a.searchRoute(), a.callerRoute(),
-		{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Handle: a.verifyTable, Store: true},
-		{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},
-		{Method: http.MethodGet, Path: pathTable + "/folders", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.listFolders},
-		// Another table can claim a released folder and read its files, as after a drop.
-		{Method: http.MethodDelete, Path: pathTable + "/folders", Action: authz.ActionDropTable, Resource: onTable, Query: []string{"location"}, Handle: a.releaseFolder, Change: true, Operation: "ReleaseFolder"},
-		{Method: http.MethodGet, Path: pathTable + "/reports", Action: authz.ActionListReports, Resource: onTable, Handle: a.listReports},
+	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
+		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), []serve.Route{
+			a.searchRoute(), a.callerRoute(),
+			{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Handle: a.verifyTable, Store: true},
+			{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},
+			{Method: http.MethodGet, Path: pathTable + "/folders", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.listFolders},
+			// Another table can claim a released folder and read its files, as after a drop.
+			{Method: http.MethodDelete, Path: pathTable + "/folders", Action: authz.ActionDropTable, Resource: onTable, Query: []string{"location"}, Handle: a.releaseFolder, Change: true, Operation: "ReleaseFolder"},
+			{Method: http.MethodGet, Path: pathTable + "/reports", Action: authz.ActionListReports, Resource: onTable, Handle: a.listReports},
 
-		a.trafficRoute(),
-		{Method: http.MethodGet, Path: pathSupport, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Sensitive: true, Handle: a.gatherSupport},
+			a.trafficRoute(),
+			{Method: http.MethodGet, Path: pathSupport, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Sensitive: true, Handle: a.gatherSupport},
 
-		{Method: http.MethodGet, Path: pathTasks, Action: authz.ActionListTasks, Resource: onCluster, Query: []string{"status", "page_token", "page_size"}, Handle: a.listTasks},
-		{Method: http.MethodGet, Path: pathTask, Action: authz.ActionListTasks, Resource: onCluster, Handle: a.showTask},
-		{Method: http.MethodPost, Path: pathCancelTask, Action: authz.ActionCancelTask, Resource: onCluster, Change: true, Operation: "CancelTask", Targets: inPath(audit.KindTask, "task"), Handle: a.cancelTask},
+			{Method: http.MethodGet, Path: pathTasks, Action: authz.ActionListTasks, Resource: onCluster, Query: []string{"status", "page_token", "page_size"}, Handle: a.listTasks},
+			{Method: http.MethodGet, Path: pathTask, Action: authz.ActionListTasks, Resource: onCluster, Handle: a.showTask},
+			{Method: http.MethodPost, Path: pathCancelTask, Action: authz.ActionCancelTask, Resource: onCluster, Change: true, Operation: "CancelTask", Targets: inPath(audit.KindTask, "task"), Handle: a.cancelTask},
 
-		{Method: http.MethodGet, Path: pathBackups, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Query: pageQuery, Handle: requireStore(opts.Backups != nil, a.listBackups), Store: true},
-		{Method: http.MethodPost, Path: pathBackups, Action: authz.ActionCreateBackup, Resource: onCluster, Operates: true, Change: true, Operation: "CreateBackup", Targets: unnamed(audit.KindBackup), Handle: requireStore(opts.Backups != nil, a.createBackup)},
-		{Method: http.MethodGet, Path: pathBackup, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.showBackup), Store: true},
-		{Method: http.MethodPost, Path: pathBackup + "/verify", Action: authz.ActionVerifyBackup, Resource: onCluster, Operates: true, Change: true, Operation: "VerifyBackup", Targets: inPath(audit.KindBackup, "backup"), Handle: requireStore(opts.Backups != nil, a.verifyBackup)},
-		{Method: http.MethodGet, Path: pathBackups + "/operations", Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.listBackupWork)},
-		{Method: http.MethodGet, Path: pathBackupWork, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.showBackupWork)},
+			{Method: http.MethodGet, Path: pathBackups, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Query: pageQuery, Handle: requireStore(opts.Backups != nil, a.listBackups), Store: true},
+			{Method: http.MethodPost, Path: pathBackups, Action: authz.ActionCreateBackup, Resource: onCluster, Operates: true, Change: true, Operation: "CreateBackup", Targets: unnamed(audit.KindBackup), Handle: requireStore(opts.Backups != nil, a.createBackup)},
+			{Method: http.MethodGet, Path: pathBackup, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.showBackup), Store: true},
+			{Method: http.MethodPost, Path: pathBackup + "/verify", Action: authz.ActionVerifyBackup, Resource: onCluster, Operates: true, Change: true, Operation: "VerifyBackup", Targets: inPath(audit.KindBackup, "backup"), Handle: requireStore(opts.Backups != nil, a.verifyBackup)},
+			{Method: http.MethodGet, Path: pathBackups + "/operations", Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.listBackupWork)},
+			{Method: http.MethodGet, Path: pathBackupWork, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.showBackupWork)},
 
-		{Method: http.MethodPost, Path: pathRestores, Action: authz.ActionRestoreBackup, Resource: onCluster, Operates: true, Change: true, Operation: "RestoreBackup", Targets: restoredBackup, Body: true, Handle: requireStore(opts.Restores != nil, a.startRestore)},
-		{Method: http.MethodGet, Path: pathRestore, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Restores != nil, a.showRestore)},
-	})
+			{Method: http.MethodPost, Path: pathRestores, Action: authz.ActionRestoreBackup, Resource: onCluster, Operates: true, Change: true, Operation: "RestoreBackup", Targets: restoredBackup, Body: true, Handle: requireStore(opts.Restores != nil, a.startRestore)},
+			{Method: http.MethodGet, Path: pathRestore, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Restores != nil, a.showRestore)},
+		})
 	for i, r := range routes {
 		if r.Operates && r.Change { // set here so that no route can lack it
 			routes[i].Handle = a.recheckRights(r.Handle)

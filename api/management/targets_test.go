@@ -63,6 +63,8 @@ var recordedChanges = []struct {
 	{"POST /v1/{prefix}/tables/rename", "", renaming("u", "t"), 204, "RenameTable table a.u to table a.t"},
 	{"DELETE /v1/{prefix}/namespaces/{namespace}/tables/{table}", "", "", 204, "DropTable table a.t"},
 	{"DELETE /v1/{prefix}/namespaces/{namespace}/tables/{table}", "?purgeRequested=True", "", 404, "DropTable (purge) table a.t"},
+	{"POST /management/v1/warehouses/{warehouse}/undrop", "", `{"kind":"table","path":["a","t"],"as":["a","b"]}`, 204, "Undrop table a.t to table a.b"},
+	{"POST /management/v1/warehouses/{warehouse}/purge", "", `{"path":["a","b"]}`, 204, "DropTable (purge) table a.b"},
 
 	{"POST /v1/{prefix}/namespaces/{namespace}/views", "", `{"name":"w",` + oneColumn + `,` + oneQuery + `}`, 200, "CreateView view a.w"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/register-view", "", `{"name":"r","metadata-location":"s3://elsewhere/x"}`, 403, "RegisterView view a.r"},
@@ -70,6 +72,10 @@ var recordedChanges = []struct {
 	{"POST /v1/{prefix}/namespaces/{namespace}/views/{view}", "", `{` + noUpdates + `}`, 200, "ReplaceView view a.v"},
 	{"DELETE /v1/{prefix}/namespaces/{namespace}/views/{view}", "", "", 204, "DropView view a.v"},
 	{"DELETE /v1/{prefix}/namespaces/{namespace}", "", "", 204, "DropNamespace namespace a"},
+
+	{"POST /management/v1/warehouses/{warehouse}/undo", "", `{"path":["a"],"to":"0s","unchanged_since":1}`, 200, "Undo namespace a"},
+	{"PATCH /management/v1/history", "", `{"max_age_seconds":9}`, 204, "SetHistory cluster"},
+	{"POST /management/v1/history/forget", "", `{}`, 204, "ForgetHistory cluster"},
 
 	{"POST /management/v1/warehouses", "", `{"name":"lake"}`, 400, "CreateWarehouse warehouse lake"},
 	{"PATCH /management/v1/warehouses/{warehouse}", "", `{`, 400, "UpdateWarehouse warehouse default"},
@@ -165,7 +171,7 @@ func TestChangesRecordVerbAndObject(t *testing.T) {
 		method, path, _ := strings.Cut(fill.Replace(tc.route), " ")
 		for _, as := range []string{"reader", "admin"} {
 			status, want := tc.status, strings.NewReplacer("[", "", "]", "").Replace(tc.want)
-			if as == "reader" {
+			if as == "reader" && !strings.HasSuffix(path, "/undo") { // Only the steps of an undo need rights.
 				status, want = http.StatusForbidden, regexp.MustCompile(`\[.*?\]`).ReplaceAllString(tc.want, "")
 			}
 			w := apitest.Ask{Method: method, Path: path + tc.query, Body: tc.body, As: as}.Of(h)

@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/test/apitest"
@@ -32,6 +33,10 @@ type spy struct {
 	status tasks.Status
 	page   ledger.Page
 	change ledger.Change
+}
+
+func (*spy) HistoryStatus(context.Context, ledger.Read) (*catalog.HistoryStatus, error) {
+	return &catalog.HistoryStatus{Oldest: 4, Newest: 8, OldestAt: time.Unix(0, 0).UTC(), Bytes: 1, MaxBytes: 2, MaxAge: time.Minute}, nil
 }
 
 func (s *spy) List(_ context.Context, _ ledger.Read, status tasks.Status, page ledger.Page) (*tasks.List, error) {

@@ -53,6 +53,8 @@ type Warehouse struct {
 	ReadOnly bool `json:"read_only"`
 	// MaxFormatVersion is the highest format version that tables may get; 0 is any.
 	MaxFormatVersion uint32 `json:"max_format_version"`
+	// PurgeDelaySeconds is how long a drop with purge can be undone.
+	PurgeDelaySeconds int64 `json:"purge_delay_seconds"`
 	// OwnCredentials is true if the warehouse has credentials of its own, which are
 	// never shown.
 	OwnCredentials bool `json:"own_credentials"`
@@ -153,13 +155,14 @@ type UpdateWarehouse struct {
 	STSRole       *string `json:"sts_role,omitempty"`
 	STSExternalID *string `json:"sts_external_id,omitempty"`
 
-	Delegation       *warehouse.Delegation `json:"delegation,omitempty"`
-	ShareCredentials *bool                 `json:"share_credentials,omitempty"`
-	ClientDefaults   *map[string]string    `json:"client_defaults,omitempty"`
-	ClientOverrides  *map[string]string    `json:"client_overrides,omitempty"`
-	ServerPlanning   *bool                 `json:"server_planning,omitempty"`
-	ReadOnly         *bool                 `json:"read_only,omitempty"`
-	MaxFormatVersion *uint32               `json:"max_format_version,omitempty"`
+	Delegation        *warehouse.Delegation `json:"delegation,omitempty"`
+	ShareCredentials  *bool                 `json:"share_credentials,omitempty"`
+	ClientDefaults    *map[string]string    `json:"client_defaults,omitempty"`
+	ClientOverrides   *map[string]string    `json:"client_overrides,omitempty"`
+	ServerPlanning    *bool                 `json:"server_planning,omitempty"`
+	ReadOnly          *bool                 `json:"read_only,omitempty"`
+	MaxFormatVersion  *uint32               `json:"max_format_version,omitempty"`
+	PurgeDelaySeconds *jsonbody.Integer     `json:"purge_delay_seconds,omitempty"`
 }
 
 const generationQuery = "expected_generation"
@@ -267,6 +270,10 @@ func (a *api) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
+	delay, err := parseSeconds("purge_delay_seconds", body.PurgeDelaySeconds, 0)
+	if err != nil {
+		return nil, err
+	}
 	changed, err := a.Warehouses.Update(ctx, c.Change(), warehouse.Update{
 		Name: c.Param("warehouse"), Expect: body.ExpectedGeneration, AllowedRoots: body.AllowedRoots,
 		Endpoint: body.Endpoint, Region: body.Region, PathStyle: body.PathStyle,
@@ -274,7 +281,7 @@ func (a *api) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 		STSEndpoint: body.STSEndpoint, STSRole: body.STSRole, STSExternalID: body.STSExternalID,
 		Delegation: body.Delegation, ShareCredentials: body.ShareCredentials,
 		Defaults: body.ClientDefaults, Overrides: body.ClientOverrides, ServerPlanning: body.ServerPlanning,
-		ReadOnly: body.ReadOnly, MaxFormatVersion: body.MaxFormatVersion,
+		ReadOnly: body.ReadOnly, MaxFormatVersion: body.MaxFormatVersion, PurgeDelay: delay,
 	})
 	if err != nil {
 		return nil, err
@@ -315,7 +322,8 @@ func warehouseOf(wh *warehouse.Info, manages bool) Warehouse {
 		Delegation: cmp.Or(wh.Clients.Delegation, warehouse.DelegateCredentials), ShareCredentials: wh.Clients.ShareCredentials,
 		ClientDefaults: map[string]string{}, ClientOverrides: map[string]string{},
 		ServerPlanning: wh.Clients.ServerPlanning, ReadOnly: wh.ReadOnly, MaxFormatVersion: wh.MaxFormatVersion,
-		OwnCredentials: wh.Credentials != "", CreatedAt: optionalTime(wh.Created), ChangedAt: optionalTime(wh.Changed),
+		PurgeDelaySeconds: int64(wh.PurgeDelay / time.Second),
+		OwnCredentials:    wh.Credentials != "", CreatedAt: optionalTime(wh.Created), ChangedAt: optionalTime(wh.Changed),
 	}
 	maps.Copy(out.ClientDefaults, wh.Clients.Defaults)
 	maps.Copy(out.ClientOverrides, wh.Clients.Overrides)

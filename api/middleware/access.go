@@ -2,6 +2,7 @@ package middleware
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -33,6 +34,9 @@ func Access(logger *slog.Logger, events Events, slow time.Duration, tracer *trac
 	}
 }
 
+// Waited takes a wait that the client has asked for out of the request's time in the metrics.
+func Waited(ctx context.Context, d time.Duration) { requestOf(ctx).waited += d }
+
 func accessed(c *gin.Context, logger *slog.Logger, events Events, slow *slowLog, elapsed time.Duration) {
 	ctx := c.Request.Context()
 	r := requestOf(ctx)
@@ -40,7 +44,7 @@ func accessed(c *gin.Context, logger *slog.Logger, events Events, slow *slowLog,
 	if events.RequestDone != nil {
 		events.RequestDone(Done{
 			Method: method, Route: route, Status: status,
-			ErrorType: r.errorType, Elapsed: elapsed,
+			ErrorType: r.errorType, Elapsed: elapsed - r.waited,
 		})
 	}
 	slow.add(ctx, r, route, method, status, elapsed)

@@ -4,6 +4,7 @@ package middleware
 import (
 	"context"
 	"net/netip"
+	"time"
 
 	"github.com/gin-gonic/gin"
 	"github.com/google/uuid"
@@ -22,6 +23,7 @@ type request struct {
 	client                      netip.Addr
 	route, errorType, principal string
 	mayBeSlow                   bool
+	waited                      time.Duration
 	slot                        slot
 }
 

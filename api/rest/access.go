@@ -81,6 +81,9 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	if err != nil {
 		return nil, err
 	}
+	if all[0].Shared {
+		return out, nil // The table had this location at an earlier moment, and another one has it now.
+	}
 	// A credential is for one kind of store.
 	scheme, _, _ := strings.Cut(t.Location, ":")
 	folders := slices.DeleteFunc(all.Own(), func(f catalog.Folder) bool { return !strings.HasPrefix(f.Location, scheme+":") })
@@ -107,7 +110,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	maps.Copy(out.Config, issued.Settings)
 	if !issued.Expires.IsZero() && t.Revision != 0 {
 		scheme, _, _ := strings.Cut(f.offer.Store.Root, ":")
-		out.Config[refreshSettings[scheme]] = tablePath(t.Warehouse, table) + "/credentials"
+		out.Config[refreshSettings[scheme]] = tablePath(t, table) + "/credentials"
 	}
 	for _, prefix := range credentialPrefixes(c.Request, all[0].Spelling, issued.Locations) {
 		out.StorageCredentials = append(out.StorageCredentials, wire.StorageCredential{Prefix: prefix, Config: issued.Settings})
@@ -182,10 +185,10 @@ func settings(r *http.Request, t *catalog.Table, f fileAccess) map[string]string
 }
 
 // tablePath returns the path of a table, relative to the catalog's address.
-func tablePath(warehouse string, table authz.Resource) string {
+func tablePath(t *catalog.Table, table authz.Resource) string {
 	// The server reads a plus sign as a space, as old Java clients write it.
 	escape := func(name string) string { return strings.ReplaceAll(url.PathEscape(name), "+", "%2B") }
-	return "v1/" + escape(warehouse) + "/namespaces/" + escape(strings.Join(table.Namespace, serve.Separator)) + "/tables/" + escape(table.Name)
+	return "v1/" + escape(prefixOf(t.Warehouse, t.Moment)) + "/namespaces/" + escape(strings.Join(table.Namespace, serve.Separator)) + "/tables/" + escape(table.Name)
 }
 
 // loadCredentials returns new credentials for the files of a table.
@@ -222,13 +225,4 @@ func (a *api) loadCredentials(ctx context.Context, c *serve.Call) (*serve.Reply,
 		rep.Secret = true
 	}
 	return rep, err
-}
-
-// mayWrite returns the check whether the caller may commit to another table.
-func mayWrite(ctx context.Context, c *serve.Call) catalog.MayWrite {
-	return func(warehouse string, id catalog.Identifier) bool {
-		table := tableResource(c, id)
-		table.Warehouse = warehouse
-		return c.Sees(ctx, authz.ActionCommitTable, table)
-	}
 }

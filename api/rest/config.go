@@ -7,11 +7,12 @@ import (
 
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/catalog"
 )
 
 // getConfig returns how a client must address a warehouse.
 func (a *api) getConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	wh, err := a.Catalog.Warehouse(ctx, c.Read, c.Query.Get("warehouse"))
+	wh, err := a.Catalog.Warehouse(ctx, c.Read, c.Warehouse)
 	if err != nil {
 		return nil, err
 	}
@@ -23,7 +24,7 @@ func (a *api) getConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		}
 	}
 	// Clients put the prefix into paths unchanged.
-	overrides["prefix"] = url.PathEscape(wh.Name)
+	overrides["prefix"] = url.PathEscape(prefixOf(wh.Name, c.Read.Revision))
 	// All released clients use this separator, whether it is advertised or not.
 	overrides["namespace-separator"] = url.QueryEscape(serve.Separator)
 	return serve.JSON(wh.Index, wire.Config{
@@ -31,4 +32,12 @@ func (a *api) getConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		Endpoints:              a.endpoints,
 		IdempotencyKeyLifetime: wire.Duration(a.IdempotencyLifetime),
 	})
+}
+
+// prefixOf returns the name of a warehouse at a revision; 0 is the present.
+func prefixOf(warehouse string, revision uint64) string {
+	if revision == 0 {
+		return warehouse
+	}
+	return warehouse + "@" + string(catalog.AtRevision(revision))
 }

@@ -62,14 +62,14 @@ func TestEndpointsAreTheRoutes(t *testing.T) {
 	names := strings.NewReplacer("{prefix}", "default", "{namespace}", "a", "{table}", "t", "{", "", "}", "")
 	served = slices.DeleteFunc(served, func(endpoint string) bool {
 		method, path, _ := strings.Cut(endpoint, " ")
-		return ask{method: method, path: names.Replace(path)}.of(h).Code == http.StatusNotAcceptable
+		return ask{method: method, path: names.Replace(path)}.of(h).Code == http.StatusNotAcceptable && !strings.HasSuffix(path, "/events") // it waits for an upgrade
 	})
 	slices.Sort(told)
 	slices.Sort(served)
 	if diff := cmp.Diff(served, told); diff != "" {
 		t.Error(diff)
 	}
-	if len(slices.Compact(told)) != 32 {
+	if len(slices.Compact(told)) != 33 {
 		t.Errorf("%d endpoints", len(told))
 	}
 }

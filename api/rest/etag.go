@@ -57,6 +57,9 @@ func tag(c *serve.Call, t *catalog.Table, what string) string {
 	if t.Labels.Revision != 0 {
 		addNumber(t.Labels.Revision)
 	}
+	if t.Moment != 0 {
+		addText(string(catalog.AtRevision(t.Moment)))
+	}
 	sum := sha256.Sum256(all)
 	return `"` + hex.EncodeToString(sum[:16]) + `"`
 }

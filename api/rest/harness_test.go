@@ -89,6 +89,7 @@ func (s *site) node(id string, adjust ...func(*nodeOptions)) http.Handler {
 	for _, a := range adjust {
 		a(&opts)
 	}
+	opts.Moments, _ = opts.Catalog.(serve.Moments) // a spy has no past
 	opts.Events.RequestDone = noted(opts.Events.RequestDone)
 	routes, err := rest.Routes(opts.restOptions)
 	if err != nil {

@@ -99,3 +99,15 @@ func notNull(in []string) []string {
 	}
 	return in
 }
+
+func newNamespace(path []string) error {
+	if len(path) == 0 {
+		return serve.BadRequest("Invalid namespace: it must have at least one level")
+	}
+	for _, level := range path {
+		if err := serve.NewName("namespace level", level); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -129,7 +129,7 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 	t, s, err := a.scan(ctx, c, q, reading)
 	if errors.Is(err, iceberg.ErrInvalid) && c.Read.Consistency != cluster.Linearizable {
 		// This node's state may lack a snapshot that the client knows from another node.
-		c.Read = ledger.Read{}
+		c.Read = ledger.Read{Revision: c.Read.Revision}
 		t, s, err = a.scan(ctx, c, q, reading)
 	}
 	if err != nil {

@@ -25,7 +25,7 @@ func (a *api) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 			return nil, err
 		}
 	}
-	if err := newName("table name", req.Name); err != nil {
+	if err := serve.NewName("table name", req.Name); err != nil {
 		return nil, err
 	}
 	reading, err := c.Reading(ctx, tableResource(c, id))
@@ -33,7 +33,7 @@ func (a *api) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 		return nil, err
 	}
 	t, err := a.Catalog.RegisterTable(ctx, c.Change(), c.Warehouse, catalog.RegisterTable{
-		Identifier: id, MetadataLocation: usertext.Location(req.MetadataLocation), Overwrite: req.Overwrite, MayWrite: mayWrite(ctx, c),
+		Identifier: id, MetadataLocation: usertext.Location(req.MetadataLocation), Overwrite: req.Overwrite, MayWrite: c.MayWrite(ctx),
 	})
 	if err != nil {
 		return nil, err

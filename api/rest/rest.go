@@ -3,6 +3,7 @@
 package rest
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -25,6 +26,8 @@ type Options struct {
 	// IdempotencyLifetime is how long an Idempotency-Key is remembered. Clients are
 	// told; 0 means that keys are not supported.
 	IdempotencyLifetime time.Duration
+	// Serving ends when the node stops. Requests that wait for events answer then. Optional.
+	Serving context.Context
 }
 
 // api has the options that the handlers share.
@@ -43,6 +46,9 @@ func Routes(opts Options) ([]serve.Route, error) {
 	signings, err := otter.New(&otter.Options[string, time.Time]{MaximumSize: maxSignings})
 	if err != nil {
 		return nil, fmt.Errorf("rest: cache of signatures: %w", err)
+	}
+	if opts.Serving == nil {
+		opts.Serving = context.Background()
 	}
 	a := &api{Options: opts, signings: signings}
 	routes := a.routes()

@@ -28,7 +28,7 @@ const registerTimeout = 5 * time.Minute
 // it.
 func (a *api) routes() []serve.Route {
 	return []serve.Route{
-		{Method: http.MethodGet, Path: "/v1/config", Action: authz.ActionGetConfig, Resource: onWarehouseAsked, Query: []string{"warehouse"}, Handle: a.getConfig},
+		{Method: http.MethodGet, Path: serve.ConfigPath, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"warehouse"}, Handle: a.getConfig},
 
 		{Method: http.MethodGet, Path: pathNamespaces, Action: authz.ActionListNamespaces, Resource: onParent, Query: []string{"parent", "pageToken", "pageSize"}, Handle: a.listNamespaces},
 		{Method: http.MethodPost, Path: pathNamespaces, Action: authz.ActionCreateNamespace, Resource: onWarehouse, Handle: a.createNamespace, Change: true, Operation: "CreateNamespace", Targets: createdNamespace, Body: true, ByBody: true},
@@ -63,6 +63,8 @@ func (a *api) routes() []serve.Route {
 		{Method: http.MethodPost, Path: pathView, Action: authz.ActionReplaceView, Resource: onView, Handle: a.replaceView, Change: true, Operation: "ReplaceView", Body: true},
 		{Method: http.MethodDelete, Path: pathView, Action: authz.ActionDropView, Resource: onView, Handle: a.dropView, Change: true, Operation: "DropView"},
 		{Method: http.MethodPost, Path: pathWarehouse + "/views/rename", Action: authz.ActionRenameView, Resource: onWarehouse, Handle: a.renameView, Change: true, Operation: "RenameView", Targets: renamed(viewResource), Body: true, ByBody: true},
+
+		{Method: http.MethodPost, Path: pathWarehouse + "/events", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"wait"}, Handle: a.listEvents, Body: true, Timeout: 2 * maxEventWait},
 	}
 }
 
@@ -73,10 +75,6 @@ func endpoints(routes []serve.Route) []string {
 		out[i] = r.Method + " " + r.Path
 	}
 	return out
-}
-
-func onWarehouseAsked(c *serve.Call) authz.Resource {
-	return authz.Resource{Kind: authz.KindWarehouse, Warehouse: c.Query.Get("warehouse")}
 }
 
 func onWarehouse(c *serve.Call) authz.Resource {
@@ -112,7 +110,7 @@ func viewResource(c *serve.Call, id catalog.Identifier) authz.Resource {
 // that the principal may see it.
 func newIdentifier(ctx context.Context, c *serve.Call, what, name string) (catalog.Identifier, error) {
 	id := catalog.Identifier{Namespace: c.Namespace, Name: name}
-	if err := newName(what, name); err != nil {
+	if err := serve.NewName(what, name); err != nil {
 		return id, err
 	}
 	return id, authorizeName(ctx, c, id)

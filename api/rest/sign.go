@@ -42,7 +42,7 @@ var signingRead = ledger.Read{Consistency: cluster.Bounded, MaxStaleness: time.S
 // allowSigning adds the settings for remote signing to an answer.
 func (a *api) allowSigning(ctx context.Context, out *wire.Access, table authz.Resource, t *catalog.Table) error {
 	out.Signing = &wire.SigningConfig{}
-	endpoint := tablePath(t.Warehouse, table) + "/sign"
+	endpoint := tablePath(t, table) + "/sign"
 	if t.Revision == 0 {
 		folders, err := a.Catalog.Folders(ctx, ledger.Read{}, t)
 		if err != nil {
@@ -79,7 +79,7 @@ func (a *api) signRequest(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		return nil, err
 	}
 	// The rights are rechecked at the end, whatever consistency the client asks for.
-	c.Read = ledger.Read{}
+	c.Read = ledger.Read{Revision: c.Read.Revision}
 	action, caching := authz.ActionCommitTable, "no-cache"
 	if req.Reads() {
 		action, caching = authz.ActionLoadTable, "private"
@@ -120,6 +120,9 @@ func (a *api) signRequest(ctx context.Context, c *serve.Call) (*serve.Reply, err
 // sign signs a request for a file below the table's location, or also in its other folders,
 // which takes longer.
 func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, read ledger.Read, everywhere bool) (*access.Signed, error) {
+	if read.Revision = c.Read.Revision; read.Revision != 0 {
+		everywhere = true // The location may have another owner now.
+	}
 	t, err := a.Catalog.FindTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{
 		Read: read, Unless: func(*catalog.Table) bool { return !everywhere },
 	})

@@ -45,7 +45,7 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	t, err := a.Catalog.CreateTable(ctx, c.Change(), c.Warehouse, catalog.CreateTable{
 		Identifier: id,
 		Location:   usertext.Location(req.Location), Schema: req.Schema, PartitionSpec: req.PartitionSpec,
-		SortOrder: req.WriteOrder, Properties: req.Properties, Stage: req.StageCreate, MayWrite: mayWrite(ctx, c),
+		SortOrder: req.WriteOrder, Properties: req.Properties, Stage: req.StageCreate, MayWrite: c.MayWrite(ctx),
 	})
 	if err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (a *api) commitTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		return nil, err
 	}
 	if iceberg.IsCreate(requirements) {
-		if err := newName("table name", c.Name); err != nil {
+		if err := serve.NewName("table name", c.Name); err != nil {
 			return nil, err
 		}
 		if err := authorizeCreate(ctx, c, c.Identifier()); err != nil {
@@ -171,7 +171,7 @@ func (a *api) commitTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		return nil, err
 	}
 	t, err := a.Catalog.CommitTable(ctx, c.Change(), c.Warehouse, catalog.CommitTable{
-		Identifier: c.Identifier(), Requirements: requirements, Updates: updates, Body: c.Body, Rebase: rebase, MayWrite: mayWrite(ctx, c),
+		Identifier: c.Identifier(), Requirements: requirements, Updates: updates, Body: c.Body, Rebase: rebase, MayWrite: c.MayWrite(ctx),
 	})
 	if err != nil {
 		return nil, err

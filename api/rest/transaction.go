@@ -23,7 +23,7 @@ func (a *api) commitTransaction(ctx context.Context, c *serve.Call) (*serve.Repl
 		if reqs[i], err = tableChange(ctx, change); err != nil {
 			return nil, err
 		}
-		reqs[i].MayWrite = mayWrite(ctx, c)
+		reqs[i].MayWrite = c.MayWrite(ctx)
 		if err := authorizeChange(ctx, c, reqs[i]); err != nil {
 			return nil, err
 		}
@@ -58,7 +58,7 @@ func tableChange(ctx context.Context, change wire.TableChange) (catalog.CommitTa
 		return req, err
 	}
 	if iceberg.IsCreate(req.Requirements) {
-		err = newName("table name", req.Name)
+		err = serve.NewName("table name", req.Name)
 	}
 	return req, err
 }
@@ -109,7 +109,7 @@ func (a *api) renameTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err := authorizeCreate(ctx, c, to); err != nil {
 		return nil, err
 	}
-	if err := newName("table name", to.Name); err != nil {
+	if err := serve.NewName("table name", to.Name); err != nil {
 		return nil, err
 	}
 	return serve.NoContent(a.Catalog.RenameTable(ctx, c.Change(), c.Warehouse, from, to))

@@ -130,7 +130,7 @@ func (a *api) renameView(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	if err := authorizeName(ctx, c, to); err != nil {
 		return nil, err
 	}
-	if err := newName("view name", to.Name); err != nil {
+	if err := serve.NewName("view name", to.Name); err != nil {
 		return nil, err
 	}
 	return serve.NoContent(a.Catalog.RenameView(ctx, c.Change(), c.Warehouse, from, to))

@@ -110,7 +110,10 @@ func (s *server) authorize(g *gin.Context, c *Call) (err error) {
 		return err
 	}
 	return s.shares.admit(ctx, c, func() error {
-		if err := c.viewAs(ctx); err != nil || c.Route.ByBody {
+		if err := c.viewAs(ctx); err != nil {
+			return err
+		}
+		if err := c.enterPast(ctx); err != nil || c.Route.ByBody {
 			return err
 		}
 		return c.Authorize(ctx, c.Route.Action, c.Route.Resource(c))

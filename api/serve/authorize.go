@@ -83,8 +83,24 @@ func (c *Call) Filter(ctx context.Context, action authz.Action, in authz.Resourc
 // Sees reports whether the principal may do something. Unlike Authorize it records no
 // denial in the audit log: an entry that a listing leaves out was not asked for.
 func (c *Call) Sees(ctx context.Context, action authz.Action, resource authz.Resource) bool {
+	allowed, err := c.Allowed(ctx, action, resource)
+	return err == nil && allowed
+}
+
+// Allowed is Sees for a caller that must not take an error for a denial.
+func (c *Call) Allowed(ctx context.Context, action authz.Action, resource authz.Resource) (bool, error) {
 	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
-	return err == nil && ruling.Allowed && c.addEvidence(ruling.Evidence) == nil
+	if err != nil || !ruling.Allowed {
+		return false, err
+	}
+	return true, c.addEvidence(ruling.Evidence)
+}
+
+// MayWrite returns the check whether the caller may commit to another table.
+func (c *Call) MayWrite(ctx context.Context) catalog.MayWrite {
+	return func(warehouse string, id catalog.Identifier) bool {
+		return c.Sees(ctx, authz.ActionCommitTable, authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name})
+	}
 }
 
 // May is like Sees for advice about many resources, such as warnings. The call is not repeated if

@@ -38,6 +38,8 @@ type Call struct {
 	Body []byte
 
 	server *server
+	// prefix is the warehouse as the client has named it, perhaps with a moment.
+	prefix string
 	// account counts the memory of the call until it has a reply; it is opened once the call is authorized.
 	account  budget.Account
 	params   gin.Params
@@ -100,6 +102,10 @@ func (s *server) newCall(g *gin.Context, r *Route) (*Call, error) {
 			return nil, BadRequest("Invalid query: %v", err)
 		}
 	}
+	if r.Path == ConfigPath {
+		c.Warehouse = c.Query.Get("warehouse")
+	}
+	c.prefix = c.Warehouse
 	for _, name := range r.Query {
 		if n := len(c.Query[name]); n > 1 {
 			// Two values are ambiguous.

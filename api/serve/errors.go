@@ -105,6 +105,8 @@ var refusals = map[ledger.Kind]errorResponse{
 	ledger.KindMembershipRefused:   {status: http.StatusConflict, errorType: "MembershipRefusedException"},
 	ledger.KindKeyringRefused:      {status: http.StatusConflict, errorType: "KeyringRefusedException"},
 	ledger.KindNotFound:            {status: http.StatusNotFound, errorType: "NotFoundException"},
+	ledger.KindGone:                {status: http.StatusGone, errorType: "GoneException"},
+	ledger.KindUndoRefused:         {status: http.StatusConflict, errorType: "UndoRefusedException"},
 	ledger.KindAlreadyExists:       {status: http.StatusConflict, errorType: "AlreadyExistsException"},
 	ledger.KindNotEmpty:            {status: http.StatusConflict, errorType: "NamespaceNotEmptyException"},
 	ledger.KindCommitFailed:        {status: http.StatusConflict, errorType: "CommitFailedException"},
@@ -120,7 +122,7 @@ var refusals = map[ledger.Kind]errorResponse{
 // content.
 func dependsOnState(err error) bool {
 	switch refusals[ledger.KindOf(err)].status {
-	case http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusConflict:
+	case http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusConflict, http.StatusGone:
 		return true
 	}
 	return false

@@ -76,6 +76,8 @@ func TestEveryKindHasAnAnswer(t *testing.T) {
 		ledger.KindMembershipRefused:   "409 MembershipRefusedException",
 		ledger.KindKeyringRefused:      "409 KeyringRefusedException",
 		ledger.KindNotFound:            "404 NotFoundException",
+		ledger.KindGone:                "410 GoneException",
+		ledger.KindUndoRefused:         "409 UndoRefusedException",
 		ledger.KindAlreadyExists:       "409 AlreadyExistsException",
 		ledger.KindNotEmpty:            "409 NamespaceNotEmptyException",
 		ledger.KindCommitFailed:        "409 CommitFailedException",

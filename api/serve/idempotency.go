@@ -48,7 +48,10 @@ func (c *Call) Change() ledger.Change {
 		panic("serve: " + c.Route.Path + " makes a change without having checked a right")
 	}
 	c.server.opts.Audit.Flush()
-	change := ledger.Change{Principal: c.Principal.ID, Key: c.idempotencyKey, ExpectedUUID: c.Request.Header.Get(ExpectedUUIDHeader), Recorded: c.awaitRecords}
+	change := ledger.Change{
+		Principal: c.Principal.ID, PrincipalName: c.Principal.Name, Key: c.idempotencyKey,
+		ExpectedUUID: c.Request.Header.Get(ExpectedUUIDHeader), Recorded: c.awaitRecords,
+	}
 	if c.idempotencyKey != "" {
 		change.Fingerprint = c.fingerprint()
 	}

@@ -21,6 +21,8 @@ type Options struct {
 	Authorizer    Authorizer
 	// Ledger lets bounded and stale reads show this node's own changes and their age; nil omits both.
 	Ledger Ledger
+	// Moments lets clients read a warehouse as it was. It needs Ledger. Optional.
+	Moments Moments
 	// ProvenAt returns when this node's state was last known to be current; zero if that is unknown.
 	// Without the function it is always unknown.
 	ProvenAt func() time.Time

@@ -166,7 +166,7 @@ func (c *Call) FileAccess(ctx context.Context, table authz.Resource) (authz.Acce
 		}
 		granted = asked.Access
 	}
-	if !contextual {
+	if !contextual && c.Read.Revision == 0 { // The evidence of the past lacks names and labels.
 		c.server.fileAccess.Keep(name, 0, granted, 0)
 	}
 	return granted, nil
@@ -175,7 +175,7 @@ func (c *Call) FileAccess(ctx context.Context, table authz.Resource) (authz.Acce
 // question returns a key for all that the access to a table's files depends on.
 func (c *Call) question(table authz.Resource) string {
 	r := authz.Request{Principal: c.Principal, Resource: table}
-	key := r.AppendKey(make([]byte, 0, 512))
+	key := binary.AppendUvarint(r.AppendKey(make([]byte, 0, 512)), c.Read.Revision)
 	// The evidence has the versions of the policies.
 	for _, e := range c.rights.evidence {
 		key = append(binary.AppendUvarint(key, uint64(len(e.Key))), e.Key...)

@@ -30,6 +30,13 @@ const (
 // of a new key.
 func (c *Call) Target() *Target { return &c.allTargets()[0] }
 
+// SetTargets replaces the objects of a change by those that the handler has found, if there are any.
+func (c *Call) SetTargets(found []Target) {
+	if len(found) > 0 {
+		c.targets = found[:min(len(found), maxTargets)]
+	}
+}
+
 // allTargets returns the objects of a change; there is at least one.
 func (c *Call) allTargets() []Target {
 	if c.targets == nil {

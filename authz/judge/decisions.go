@@ -28,7 +28,7 @@ func newDecisions() (decisions, error) {
 
 // get returns the cached decision about a request in a state.
 func (d decisions) get(v *state.View, r *authz.Request) (out authz.Ruling, key string, ok bool) {
-	if v.Rights == 0 {
+	if v.Rights == 0 || r.Resource.Labels != nil {
 		return out, "", false
 	}
 	key = string(r.AppendKey(binary.AppendUvarint(make([]byte, 0, 256), v.Rights)))

@@ -240,7 +240,7 @@ func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, er
 		out.Missing = notFoundResource(r, func(authz.Request) bool { return false })
 		return out, nil
 	}
-	if f.sets.UseLabels() {
+	if f.sets.UseLabels() && r.Resource.Labels == nil {
 		// Also if no policy that can match uses them: callers cache decisions by the evidence.
 		labels, err := r.Resource.ReadLabels(v)
 		if err != nil {

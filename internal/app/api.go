@@ -63,6 +63,7 @@ func (a *App) serveAPI(context.Context) error {
 	}
 	a.cleanup.add("closing the catalog", func(context.Context) error { cat.Close(); return nil })
 	a.cleanup.background("recording the folders of older tables", a.logger, cat.KeepUpgrading)
+	a.cleanup.background("limiting history", a.logger, cat.KeepTrimming)
 	a.node.HandleService(appendService, cat.AnswerAppend)
 	a.node.HandleService(oldAppendService, cat.AnswerOldAppend)
 	authenticator, grants, err := a.newAuthenticator()
@@ -82,7 +83,10 @@ func (a *App) serveAPI(context.Context) error {
 	if err != nil {
 		return err
 	}
-	routes, err := rest.Routes(rest.Options{Catalog: cat, Access: files, Planner: plans, IdempotencyLifetime: answerLifetime})
+	serving, stop := context.WithCancel(context.Background())
+	// This step is added last, so it comes before the wait for requests.
+	defer a.cleanup.add("ending waits for events", func(context.Context) error { stop(); return nil })
+	routes, err := rest.Routes(rest.Options{Catalog: cat, Access: files, Planner: plans, IdempotencyLifetime: answerLifetime, Serving: serving})
 	if err != nil {
 		return err
 	}
@@ -112,6 +116,7 @@ func (a *App) serveAPI(context.Context) error {
 		Ready:            a.Ready,
 		ReadyForReads:    a.readyForReads,
 		Ledger:           a.ledger,
+		Moments:          cat,
 		ProvenAt:         a.node.ProvenAt,
 		Audit:            a.audit,
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,

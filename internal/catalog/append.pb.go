@@ -40,6 +40,7 @@ type AppendRequest struct {
 	Guards            []*AppendGuard `protobuf:"bytes,9,rep,name=guards,proto3" json:"guards,omitempty"`
 	ReceiptId         string         `protobuf:"bytes,10,opt,name=receipt_id,json=receiptId,proto3" json:"receipt_id,omitempty"`
 	ReceiptDeadlineMs uint64         `protobuf:"varint,11,opt,name=receipt_deadline_ms,json=receiptDeadlineMs,proto3" json:"receipt_deadline_ms,omitempty"`
+	PrincipalName     string         `protobuf:"bytes,12,opt,name=principal_name,json=principalName,proto3" json:"principal_name,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -151,6 +152,13 @@ func (x *AppendRequest) GetReceiptDeadlineMs() uint64 {
 	return 0
 }
 
+func (x *AppendRequest) GetPrincipalName() string {
+	if x != nil {
+		return x.PrincipalName
+	}
+	return ""
+}
+
 type AppendGuard struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -207,7 +215,7 @@ var File_internal_catalog_append_proto protoreflect.FileDescriptor
 
 const file_internal_catalog_append_proto_rawDesc = "" +
 	"\n" +
-	"\x1dinternal/catalog/append.proto\x12\x13floeberg.catalog.v1\"\xfb\x02\n" +
+	"\x1dinternal/catalog/append.proto\x12\x13floeberg.catalog.v1\"\xa2\x03\n" +
 	"\rAppendRequest\x12\x1c\n" +
 	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x1c\n" +
 	"\tnamespace\x18\x02 \x03(\tR\tnamespace\x12\x12\n" +
@@ -221,7 +229,8 @@ const file_internal_catalog_append_proto_rawDesc = "" +
 	"\n" +
 	"receipt_id\x18\n" +
 	" \x01(\tR\treceiptId\x12.\n" +
-	"\x13receipt_deadline_ms\x18\v \x01(\x04R\x11receiptDeadlineMs\";\n" +
+	"\x13receipt_deadline_ms\x18\v \x01(\x04R\x11receiptDeadlineMs\x12%\n" +
+	"\x0eprincipal_name\x18\f \x01(\tR\rprincipalName\";\n" +
 	"\vAppendGuard\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevisionB/Z-github.com/floeberg/floeberg/internal/catalogb\x06proto3"

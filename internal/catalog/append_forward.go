@@ -16,7 +16,7 @@ import (
 func (c *Catalog) askLeader(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) *cluster.Verdict {
 	out := &AppendRequest{
 		Warehouse: warehouse, Namespace: req.Namespace, Name: req.Name, Body: req.Body, Asked: req.Rebase == RebaseAlways,
-		Principal: ch.Principal, IdempotencyKey: ch.Key, Fingerprint: ch.Fingerprint,
+		Principal: ch.Principal, PrincipalName: ch.PrincipalName, IdempotencyKey: ch.Key, Fingerprint: ch.Fingerprint,
 		ReceiptId: ch.Receipt.ID, ReceiptDeadlineMs: ch.Receipt.DeadlineMs,
 	}
 	for _, g := range ch.Guards {
@@ -43,7 +43,7 @@ func (c *Catalog) AnswerAppend(ctx context.Context, question []byte) ([]byte, er
 		return nil, err
 	}
 	one := &pendingAppend{warehouse: in.Warehouse, table: Identifier{in.Namespace, in.Name}, change: ledger.Change{
-		Principal: in.Principal, Key: in.IdempotencyKey, Fingerprint: in.Fingerprint,
+		Principal: in.Principal, PrincipalName: in.PrincipalName, Key: in.IdempotencyKey, Fingerprint: in.Fingerprint,
 		Receipt: ledger.Receipt{ID: in.ReceiptId, DeadlineMs: in.ReceiptDeadlineMs},
 	}}
 	for _, g := range in.Guards {

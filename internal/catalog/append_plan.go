@@ -78,9 +78,12 @@ func (p *plan) appendAll(ctx context.Context, id Identifier, batch iter.Seq[*pen
 		return nil, err
 	}
 	p.Events = nil
-	for _, one := range combined {
+	for i, one := range combined {
 		event := eventOf(d.event, p.wh, id, d.record)
-		event.Principal = one.change.Principal
+		event.Principal, event.PrincipalName = one.change.Principal, one.change.PrincipalName
+		if len(combined) > 1 {
+			event.SnapshotId, event.Branch, event.Last = one.ID, one.Branch(), i == len(combined)-1
+		}
 		p.Event(event)
 	}
 	if list := a.lists[combined[len(combined)-1].ID]; list != nil {

@@ -3,6 +3,7 @@ package catalog
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"iter"
@@ -70,11 +71,21 @@ func documentName(id []byte, refsOnly bool) string {
 	return string(id)
 }
 
+// cachedAs returns the id under which a generation is cached. Each one of the past has its own, so that it does not compete
+// with the newest.
+func cachedAs(v *state.View, e *tableEntry) []byte {
+	if v.IsPast() {
+		return binary.BigEndian.AppendUint64(slices.Clip(e.record.Id), e.revision)
+	}
+	return e.record.Id
+}
+
 // document returns the metadata document of a generation.
 func (c *tableCache) document(v *state.View, e *tableEntry, refsOnly bool) ([][]byte, error) {
-	doc, hit := c.documents.Get(documentName(e.record.Id, refsOnly), e.revision)
+	id := cachedAs(v, e)
+	doc, hit := c.documents.Get(documentName(id, refsOnly), e.revision)
 	if !hit {
-		_, hit = c.tables.Get(string(e.record.Id), e.revision)
+		_, hit = c.tables.Get(string(id), e.revision)
 	}
 	if c.lookup != nil {
 		c.lookup(hit)
@@ -82,10 +93,10 @@ func (c *tableCache) document(v *state.View, e *tableEntry, refsOnly bool) ([][]
 	if doc != nil {
 		return doc, nil
 	}
-	joined, err, _ := c.shared.Do(fmt.Sprint("document ", e.revision, documentName(e.record.Id, refsOnly)), func() (any, error) {
+	joined, err, _ := c.shared.Do(fmt.Sprint("document ", e.revision, documentName(id, refsOnly)), func() (any, error) {
 		doc, err := c.join(v, e, refsOnly, hit)
 		if err == nil {
-			c.putDocument(e.record.Id, e.revision, refsOnly, doc)
+			c.putDocument(id, e.revision, refsOnly, doc)
 		}
 		return doc, err
 	})
@@ -126,10 +137,11 @@ func (c *tableCache) putDocument(id []byte, revision uint64, refsOnly bool, doc 
 
 // table returns the decoded metadata of a generation.
 func (c *tableCache) table(v *state.View, e *tableEntry) (*iceberg.Table, error) {
-	if t, _ := c.tables.Get(string(e.record.Id), e.revision); t != nil {
+	id := string(cachedAs(v, e))
+	if t, _ := c.tables.Get(id, e.revision); t != nil {
 		return t, nil
 	}
-	decoded, err, _ := c.shared.Do(fmt.Sprint("table ", e.revision, string(e.record.Id)), func() (any, error) {
+	decoded, err, _ := c.shared.Do(fmt.Sprint("table ", e.revision, id), func() (any, error) {
 		return c.decode(v, e)
 	})
 	t, _ := decoded.(*iceberg.Table)
@@ -161,7 +173,7 @@ func (c *tableCache) decode(v *state.View, e *tableEntry) (*iceberg.Table, error
 	if err != nil {
 		return nil, err
 	}
-	c.putTable(e.record.Id, e.revision, t, n)
+	c.putTable(cachedAs(v, e), e.revision, t, n)
 	return t, nil
 }
 
@@ -227,8 +239,12 @@ func readHead(v *state.View, id []byte) ([]byte, error) {
 // eachPart calls fn for each part of a table in order, until it returns false. The bytes
 // are valid only during the call.
 func eachPart(v *state.View, id []byte, fn func(iceberg.Part) bool) error {
+	return eachPartIn(v, state.PartsOf(id), fn)
+}
+
+func eachPartIn(v *state.View, keys state.KeyRange, fn func(iceberg.Part) bool) error {
 	var failed error
-	err := v.Scan(state.PartsOf(id), func(key []byte, value state.Value) bool {
+	err := v.Scan(keys, func(key []byte, value state.Value) bool {
 		var list uint8
 		var ordinal uint64
 		if list, ordinal, failed = state.PartOf(key); failed != nil {

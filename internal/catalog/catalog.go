@@ -132,8 +132,10 @@ type WarehouseInfo struct {
 	// ReadOnly refuses all changes, and MaxFormatVersion tables of a higher version; 0 allows all.
 	ReadOnly         bool
 	MaxFormatVersion uint32
-	Revision         uint64
-	Index            uint64
+	// PurgeDelayMs is how long a drop with purge can be undone.
+	PurgeDelayMs uint64
+	Revision     uint64
+	Index        uint64
 }
 
 // Warehouse returns a warehouse by name; "" is the default one.
@@ -164,7 +166,8 @@ func (c *Catalog) warehouse(v *state.View, name string) (*WarehouseInfo, error) 
 		Defaults: rec.GetClients().GetDefaults(), Overrides: rec.GetClients().GetOverrides(),
 		// During an upgrade, a client's next request may reach a node that can't plan.
 		ServerPlanning: rec.GetClients().GetServerPlanning() && v.CommandVersion >= command.ScanPlanningVersion,
-		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), Revision: value.Revision, Index: v.Index,
+		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), PurgeDelayMs: rec.GetPurgeDelayMs(),
+		Revision: value.Revision, Index: v.Index,
 	}, nil
 }
 
@@ -181,6 +184,14 @@ type plan struct {
 	wh *WarehouseInfo
 	// claimed has the locations and folders that this plan assigns.
 	claimed []neighbour
+	// An undo changes objects that depend on each other. vacated has the keys of the names that the plan frees, leaving the
+	// ids of the tables and views that it drops, and restored the namespaces that it brings back, by key.
+	vacated, leaving map[string]bool
+	restored         map[string]*state.Namespace
+	// isTrial is true if the plan is never proposed.
+	isTrial bool
+	// principal and principalName are the caller.
+	principal, principalName string
 
 	files   *files
 	cache   *tableCache
@@ -219,6 +230,7 @@ func (c *Catalog) transact(ctx context.Context, ch ledger.Change, warehouse stri
 		if p.wh.ReadOnly {
 			return ledger.Refuse(ledger.KindReadOnly, "Forbidden: warehouse %s is read only: an administrator can change that with warehouse update", p.wh.Name)
 		}
+		p.principal, p.principalName = ch.Principal, ch.PrincipalName
 		return attempt(ctx, p)
 	})
 }

@@ -24,6 +24,9 @@ type draft struct {
 	changes iceberg.Changes
 	before  int // version of the last metadata file; -1 is none
 
+	// emptied is the new snapshot without files of an undo, or nil.
+	emptied *iceberg.Snapshot
+
 	dropped []string // old metadata files to delete; set by check
 	doc     [][]byte // set by write
 }
@@ -49,6 +52,11 @@ func (p *plan) check(d *draft) (err error) {
 
 // write writes a draft's metadata file. It does not change the plan, so several drafts can be written at once.
 func (p *plan) write(ctx context.Context, d *draft) error {
+	if d.emptied != nil {
+		if err := p.files.writeEmptyList(ctx, p.wh, d.table, d.emptied); err != nil {
+			return err
+		}
+	}
 	location, doc, err := p.files.writeTable(ctx, p.wh, d.table, d.before)
 	if err == nil {
 		d.record.MetadataLocation, d.doc = location, doc

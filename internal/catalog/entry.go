@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -212,30 +213,53 @@ func (k *kind[R]) rename(ctx context.Context, c *Catalog, ch ledger.Change, ware
 		if err != nil {
 			return err
 		}
-		p.Require(command.KeyUnchanged(e.key, e.revision))
 		if bytes.Equal(target, e.key) {
+			p.Require(command.KeyUnchanged(e.key, e.revision))
 			p.Nothing = true
 			return nil
 		}
-		if _, err := p.requireFree(to, takenForRename(from, to)); err != nil {
-			return err
-		}
-		event := eventOf(strings.ToLower(string(k.holder))+".rename", p.wh, to, e.record)
-		event.FromNamespace, event.FromName = from.Namespace, from.Name
-		p.Event(event)
-		p.dropLabels(from, e.labelsRevision)
-		if e.labelsRevision != 0 {
-			if err := p.Put(state.LabelsKey(p.wh.Name, to.Namespace, to.Name), e.labels); err != nil {
-				return err
-			}
-		}
-		if err := p.indexFolders(to, e.record.GetId(), e.folders()...); err != nil {
-			return err
-		}
-		p.Write(command.DeleteKey(e.key))
-		return p.Put(target, e.record)
+		o := e.asObject(from)
+		p.vacate(o)
+		return p.rename(o, to)
 	})
 	return res.Index, withoutConflict(from, err)
+}
+
+// vacate frees the name of a table or a view that gets another one.
+func (p *plan) vacate(o *object) {
+	p.Require(command.KeyUnchanged(o.key, o.revision))
+	p.dropLabels(o.path.Identifier(), o.labelsRevision)
+	p.Write(command.DeleteKey(o.key))
+}
+
+// rename gives a table or a view that has vacated its name another one.
+func (p *plan) rename(o *object, to Identifier) error {
+	from := o.path.Identifier()
+	if _, err := p.requireFree(to, takenForRename(from, to)); err != nil {
+		return err
+	}
+	event := eventOf(string(o.kind)+".rename", p.wh, to, o.record)
+	event.FromNamespace, event.FromName = from.Namespace, from.Name
+	p.Event(event)
+	if err := p.indexFolders(to, o.record.GetId(), o.folders()...); err != nil {
+		return err
+	}
+	return p.settle(o, to)
+}
+
+// settle writes a table or a view with its labels under a free name.
+func (p *plan) settle(o *object, name Identifier) error {
+	if len(o.labels.GetObject())+len(o.labels.GetFields()) > 0 {
+		if err := p.Put(state.LabelsKey(p.wh.Name, name.Namespace, name.Name), o.labels); err != nil {
+			return err
+		}
+	}
+	if p.keepsHistory() && !slices.Equal(o.path, name.path()) {
+		if err := p.Put(state.WhereaboutsKey(o.record.GetId()), &state.Whereabouts{Namespace: name.Namespace, Name: name.Name}); err != nil {
+			return err
+		}
+	}
+	return p.Put(o.kind.key(p.wh.Name, name.path()), o.record)
 }
 
 func eventOf(kind string, wh *WarehouseInfo, id Identifier, rec record) *state.Event {
@@ -248,11 +272,10 @@ func eventOf(kind string, wh *WarehouseInfo, id Identifier, rec record) *state.E
 // requireFree refuses a name that a table or view has, or whose namespace is missing,
 // and requires that this stays so. The refusal's text is taken(holder).
 func (p *plan) requireFree(id Identifier, taken func(holder) string) (*state.Namespace, error) {
-	ns, _, err := findNamespace(p.View, p.wh.Name, id.Namespace)
+	ns, err := p.requireNamespace(id.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	p.Require(command.KeyPresent(state.NamespaceKey(p.wh.Name, id.Namespace)))
 	for _, place := range []struct {
 		key []byte
 		holder
@@ -260,6 +283,9 @@ func (p *plan) requireFree(id Identifier, taken func(holder) string) (*state.Nam
 		{state.TableKey(p.wh.Name, id.Namespace, id.Name), heldByTable},
 		{state.ViewKey(p.wh.Name, id.Namespace, id.Name), heldByView},
 	} {
+		if p.vacated[string(place.key)] {
+			continue
+		}
 		if _, ok, err := p.View.Get(place.key); err != nil {
 			return nil, ledger.Unreadable(err)
 		} else if ok {

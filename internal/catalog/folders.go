@@ -58,7 +58,7 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table) (Fold
 	if err != nil {
 		return nil, err
 	}
-	if len(paths) == 1 && len(t.RecordedFolders) == 0 && t.Revision != 0 {
+	if len(paths) == 1 && len(t.RecordedFolders) == 0 && t.Revision != 0 && t.Moment == 0 {
 		return Folders{locationFolder(t.Location, paths)}, nil
 	}
 	v, wh, err := c.view(ctx, read, t.Warehouse)
@@ -66,14 +66,21 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table) (Fold
 		return nil, err
 	}
 	defer v.Close()
-	p := c.trial(v, wh)
+	p := c.trial(v.Present(), wh)
 	if t.Revision == 0 {
 		// The index does not protect the location of a table that is staged, or was dropped since.
 		if err := p.claim(t.Location, t.ID, t.ID); err != nil {
 			return nil, err
 		}
 	}
-	return p.folders(&state.Table{Id: t.ID, Location: t.Location, Folders: t.RecordedFolders}, paths)
+	all, err := p.folders(&state.Table{Id: t.ID, Location: t.Location, Folders: t.RecordedFolders}, paths)
+	if err != nil || t.Moment == 0 {
+		return all, err
+	}
+	// The location of then may belong to another table now.
+	first, err := p.firstNeighbour(t.Location, t.ID)
+	all[0].Shared = first != nil
+	return all, err
 }
 
 func locationFolder(canonical string, paths []iceberg.NamedLocation) Folder {

@@ -76,7 +76,7 @@ func (p *plan) eachOwner(r state.KeyRange, own []byte, visit func(neighbour) err
 			p.Require(command.KeyUnchanged(key, value.Revision))
 		}
 		gap = append(bytes.Clone(key), 0)
-		if !bytes.Equal(n.Id, own) {
+		if !bytes.Equal(n.Id, own) && !p.leaving[string(n.Id)] {
 			taken, failed = folder, visit(n)
 		}
 		return failed == nil
@@ -107,7 +107,9 @@ func (p *plan) firstNeighbour(folder string, own []byte) (first *neighbour, err 
 
 // trial returns a plan that is never proposed, to check locations in a state.
 func (c *Catalog) trial(v *state.View, wh *WarehouseInfo) *plan {
-	return c.newPlan(&ledger.Plan{View: v}, wh)
+	p := c.newPlan(&ledger.Plan{View: v}, wh)
+	p.isTrial = true
+	return p
 }
 
 // occupied is the refusal of a location that has a neighbour. It does not name that one, which may

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
 	"slices"
 	"strings"
@@ -27,6 +28,8 @@ type Store interface {
 	Get(ctx context.Context, location string, maxBytes int64) ([]byte, error)
 	// Exists reports whether an object exists.
 	Exists(ctx context.Context, location string) (bool, error)
+	// List yields the objects below a folder.
+	List(ctx context.Context, location string) iter.Seq2[storage.Object, error]
 	// Delete removes an object; a missing one is no error.
 	Delete(ctx context.Context, location string) error
 	// EnsureFolder makes an empty folder if the store has folders.

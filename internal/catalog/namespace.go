@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -143,20 +145,38 @@ func (c *Catalog) CreateNamespace(ctx context.Context, ch ledger.Change, warehou
 	return namespaceInfo(rec, res.Revision, res.Index), nil
 }
 
-func (p *plan) createNamespace(path Namespace, properties map[string]string) (*state.Namespace, error) {
+// requireNamespace refuses a namespace that is missing, and requires that it stays.
+func (p *plan) requireNamespace(path Namespace) (*state.Namespace, error) {
+	key := state.NamespaceKey(p.wh.Name, path)
+	if rec := p.restored[string(key)]; rec != nil {
+		return rec, nil
+	}
+	rec, _, err := findNamespace(p.View, p.wh.Name, path)
+	p.Require(command.KeyPresent(key))
+	return rec, err
+}
+
+// requireFreeNamespace refuses the name of a namespace that exists, or whose parent is missing, and requires that this stays so.
+func (p *plan) requireFreeNamespace(path Namespace) error {
 	if parent := path[:len(path)-1]; len(parent) > 0 {
-		if _, _, err := findNamespace(p.View, p.wh.Name, parent); err != nil {
-			return nil, err
+		if _, err := p.requireNamespace(parent); err != nil {
+			return err
 		}
-		p.Require(command.KeyPresent(state.NamespaceKey(p.wh.Name, parent)))
 	}
 	key := state.NamespaceKey(p.wh.Name, path)
 	if _, ok, err := p.View.Get(key); err != nil {
-		return nil, ledger.Unreadable(err)
+		return ledger.Unreadable(err)
 	} else if ok {
-		return nil, ledger.Refuse(ledger.KindAlreadyExists, "Namespace already exists: %s", path)
+		return ledger.Refuse(ledger.KindAlreadyExists, "Namespace already exists: %s", path)
 	}
 	p.Require(command.KeyAbsent(key))
+	return nil
+}
+
+func (p *plan) createNamespace(path Namespace, properties map[string]string) (*state.Namespace, error) {
+	if err := p.requireFreeNamespace(path); err != nil {
+		return nil, err
+	}
 	rec := &state.Namespace{Path: path, Properties: maps.Clone(properties), CreatedMs: p.nowMs()}
 	delete(rec.Properties, locationProperty)
 	var err error
@@ -170,7 +190,7 @@ func (p *plan) createNamespace(path Namespace, properties map[string]string) (*s
 	}
 	p.Event(&state.Event{Kind: "namespace.create", Warehouse: p.wh.Name, Namespace: path})
 	p.Answer = &state.Answer{Outcome: &state.Answer_Namespace{Namespace: rec}}
-	return rec, p.Put(key, rec)
+	return rec, p.Put(state.NamespaceKey(p.wh.Name, path), rec)
 }
 
 // LoadNamespace returns a namespace with its properties.
@@ -193,29 +213,40 @@ func (c *Catalog) LoadNamespace(ctx context.Context, read ledger.Read, warehouse
 // DropNamespace removes an empty namespace and returns the log index of that.
 func (c *Catalog) DropNamespace(ctx context.Context, ch ledger.Change, warehouse string, path Namespace) (uint64, error) {
 	res, err := c.changeNamespace(ctx, ch, warehouse, path, func(p *plan) error {
-		_, rev, err := findNamespace(p.View, p.wh.Name, path)
-		if err != nil {
-			return err
+		o, err := findObject(p.View, p.wh.Name, NamespaceObject, path)
+		if err != nil || o == nil {
+			return cmp.Or(err, NoSuchNamespace(path))
 		}
-		for _, content := range []state.KeyRange{
-			state.ChildNamespaces(p.wh.Name, path), state.TablesOf(p.wh.Name, path), state.ViewsOf(p.wh.Name, path),
-		} {
-			empty, err := p.View.Empty(content)
-			if err != nil {
-				return ledger.Unreadable(err)
-			}
-			if !empty {
-				return ledger.Refuse(ledger.KindNotEmpty, "Namespace %s is not empty", path)
-			}
-			p.Require(command.RangeEmpty(content.Start, content.End))
-		}
-		key := state.NamespaceKey(p.wh.Name, path)
-		p.Require(command.KeyUnchanged(key, rev))
-		p.Write(command.DeleteKey(key))
-		p.Event(&state.Event{Kind: "namespace.drop", Warehouse: p.wh.Name, Namespace: path})
-		return nil
+		return p.dropNamespace(o)
 	})
 	return res.Index, err
+}
+
+// dropNamespace plans the drop of a namespace that has nothing but names that the plan frees.
+func (p *plan) dropNamespace(o *object) error {
+	for _, content := range []state.KeyRange{
+		state.ChildNamespaces(p.wh.Name, o.path), state.TablesOf(p.wh.Name, o.path), state.ViewsOf(p.wh.Name, o.path),
+	} {
+		empty := true
+		err := p.View.Scan(content, func(key []byte, _ state.Value) bool {
+			if empty = p.vacated[string(key)]; empty {
+				p.Require(command.RangeEmpty(content.Start, bytes.Clone(key)))
+				content.Start = append(bytes.Clone(key), 0)
+			}
+			return empty
+		})
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if !empty {
+			return ledger.Refuse(ledger.KindNotEmpty, "Namespace %s is not empty", o.path)
+		}
+		p.Require(command.RangeEmpty(content.Start, content.End))
+	}
+	p.Require(command.KeyUnchanged(o.key, o.revision))
+	p.Write(command.DeleteKey(o.key))
+	p.Event(&state.Event{Kind: "namespace.drop", Warehouse: p.wh.Name, Namespace: o.path})
+	return p.keepForMaxAge(o)
 }
 
 // UpdateNamespaceProperties removes and sets properties. Other properties stay, and so

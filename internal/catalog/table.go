@@ -5,7 +5,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -31,7 +30,7 @@ func (c *Catalog) LoadTable(ctx context.Context, warehouse string, id Identifier
 		return nil, err
 	}
 	t, err := c.loadTable(ctx, warehouse, id, opts)
-	if err != nil || !c.opts.VerifyMetadata {
+	if err != nil || !c.opts.VerifyMetadata || opts.Revision != 0 { // old metadata files may be deleted
 		return t, err
 	}
 	// The state is closed by now: a slow store must not hold it.
@@ -81,6 +80,11 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 		return nil, err
 	}
 	t := e.generation(wh, v.Index)
+	if t.Moment = opts.Revision; v.IsPast() {
+		if err := c.cache.requireSnapshot(v, wh.Name, id, e); err != nil {
+			return nil, err
+		}
+	}
 	if opts.Unless != nil && opts.Unless(t) {
 		return t, nil
 	}
@@ -93,25 +97,24 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 	return t, err
 }
 
-// DropTable removes a table from the catalog and returns the log index of that. Its
-// files stay, or a background job deletes them if purge is set.
+// DropTable removes a table from the catalog and returns the log index of that. Its files stay, or a background job deletes
+// them after the warehouse's delay if purge is set.
 func (c *Catalog) DropTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, purge bool) (uint64, error) {
+	return c.dropTable(ctx, ch, warehouse, id, func(p *plan, o *object) error { return p.drop(o, purge, p.wh.PurgeDelayMs) })
+}
+
+// PurgeTable is DropTable with a purge that has no delay.
+func (c *Catalog) PurgeTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier) (uint64, error) {
+	return c.dropTable(ctx, ch, warehouse, id, func(p *plan, o *object) error { return p.drop(o, true, 0) })
+}
+
+func (c *Catalog) dropTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, drop func(*plan, *object) error) (uint64, error) {
 	res, err := tables.change(ctx, c, ch, warehouse, id, "drop", func(_ context.Context, p *plan) error {
 		e, err := tables.findExpected(p, ch, id)
 		if err != nil {
 			return err
 		}
-		p.removeTable(e)
-		p.dropLabels(id, e.labelsRevision)
-		p.Event(eventOf("table.drop", p.wh, id, e.record))
-		if !purge {
-			return nil
-		}
-		// The job could delete nothing outside of the warehouse's roots.
-		if err := checkInside(p.wh, id, e.record.Location); err != nil {
-			return err
-		}
-		return p.purge(ch, id, e.record)
+		return drop(p, e.asObject(id))
 	})
 	return res.Index, withoutConflict(id, err)
 }
@@ -130,7 +133,9 @@ func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehou
 			return nil, err
 		}
 		p.Answer = tableAnswer(e.record)
-		p.removeTable(e)
+		if err := p.removeTable(id, e); err != nil {
+			return nil, err
+		}
 		p.dropLabels(id, e.labelsRevision)
 		p.Event(eventOf("table.unregister", p.wh, id, e.record))
 		p.OnApplied(func(res ledger.Result) { last.Index = res.Index })
@@ -157,18 +162,11 @@ func (c *Catalog) changeTable(
 	return made, nil
 }
 
-// removeTable adds what removes a table from the catalog, but for its labels: a table that replaces it keeps them.
-func (p *plan) removeTable(e *tableEntry) {
-	parts := state.PartsOf(e.record.Id)
-	p.Require(command.KeyUnchanged(e.key, e.revision))
-	p.Write(
-		command.DeleteKey(e.key),
-		command.DeleteKey(state.HeadKey(e.record.Id)),
-		command.DeleteKeys(parts.Start, parts.End),
-		releaseLocation(e.record.Location),
-	)
-	p.unindexFolders(e.record.Id, e.record.Folders...)
-	p.OnApplied(func(ledger.Result) { p.cache.removeTable(e.record.Id) })
+// removeTable adds what removes a table from the catalog for good, but for its labels: a table that replaces it keeps them.
+func (p *plan) removeTable(id Identifier, e *tableEntry) error {
+	o := e.asObject(id)
+	p.release(o)
+	return p.erase(o)
 }
 
 // tableAnswer is the stored answer that shows a generation of a table.

@@ -94,7 +94,10 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 	rec := &state.Table{Id: id, MetadataLocation: r.req.MetadataLocation, Uuid: r.table.UUID(), CreatedMs: p.nowMs()}
 	if old != nil {
 		rec.CreatedMs = old.record.CreatedMs
-		p.removeTable(old)
+		if err := p.removeTable(r.req.Identifier, old); err != nil {
+			return nil, err
+		}
+		p.Event(eventOf("table.unregister", p.wh, r.req.Identifier, old.record))
 	}
 	if err := r.claimFolders(ctx, p, rec, old); err != nil {
 		return nil, err

@@ -318,6 +318,12 @@ func (s *site) wantNoStrayParts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	for e, err := range state.All[state.Dropped](v, state.SpaceRange(state.SpaceDropped)) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		owned[string(e.Record.Id)] = true
+	}
 	places := 0
 	for _, space := range []state.Space{state.SpaceHead, state.SpacePart, state.SpaceUpload, state.SpaceLocation} {
 		err := v.Scan(state.SpaceRange(space), func(key []byte, _ state.Value) bool {

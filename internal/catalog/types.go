@@ -51,6 +51,8 @@ type Table struct {
 	// ID and Revision identify the generation on all nodes.
 	ID       []byte
 	Revision uint64
+	// Moment is the revision of an earlier state from which the generation was read, or 0.
+	Moment uint64
 	// Warehouse is the name of the warehouse, and WarehouseRevision changes with its settings.
 	Warehouse         string
 	WarehouseRevision uint64

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -51,11 +50,7 @@ func (c *Catalog) DropView(ctx context.Context, ch ledger.Change, warehouse stri
 		if err != nil {
 			return err
 		}
-		p.Require(command.KeyUnchanged(e.key, e.revision))
-		p.Write(command.DeleteKey(e.key), releaseLocation(e.record.Location))
-		p.dropLabels(id, e.labelsRevision)
-		p.Event(eventOf("view.drop", p.wh, id, e.record))
-		return nil
+		return p.drop(e.asObject(id), false, 0)
 	})
 	return res.Index, withoutConflict(id, err)
 }

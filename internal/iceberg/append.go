@@ -29,6 +29,9 @@ type Append struct {
 	removed []int64
 }
 
+// Branch returns the name of the branch that gets the snapshot.
+func (a *Append) Branch() string { return a.branch.name }
+
 // NewAppend returns a commit as an append, or false if it is none.
 func NewAppend(reqs []Requirement, ups []Update) (*Append, bool) {
 	a := &Append{Requirements: reqs, Updates: ups}

@@ -89,6 +89,7 @@ type viewBuilder struct {
 	base *View
 
 	changed                     bool
+	reverted                    bool // to an earlier version, which may have fewer dialects
 	lastSchemaID, lastVersionID *int
 	addedVersions               []int
 	entry                       *viewHistoryEntry
@@ -279,7 +280,7 @@ func (b *viewBuilder) build() (*View, bool, error) {
 
 // checkDialects checks that the new version has all dialects of the previous one.
 func (b *viewBuilder) checkDialects() error {
-	if b.base == nil || strings.EqualFold(b.properties[dropDialectAllowed], "true") {
+	if b.base == nil || b.reverted || strings.EqualFold(b.properties[dropDialectAllowed], "true") {
 		return nil
 	}
 	before := b.base.version(b.base.currentVersionID).dialects()

@@ -66,8 +66,12 @@ const (
 	KindMembershipRefused Kind = "membership-refused"
 	// KindKeyringRefused is returned when a change of gossip keys would cut nodes off.
 	KindKeyringRefused Kind = "keyring-refused"
-	// KindNotFound is returned when a metadata file is missing from the object store.
+	// KindNotFound is returned when a metadata file is missing from the object store, or a dropped object from the catalog.
 	KindNotFound Kind = "not-found"
+	// KindGone is returned when history does not have a moment, or the files of that moment may be deleted.
+	KindGone Kind = "gone"
+	// KindUndoRefused is returned when an undo would remove more than its caller knows, or can't bring all back.
+	KindUndoRefused Kind = "undo-refused"
 	// KindAlreadyExists is returned when the name or the location is taken.
 	KindAlreadyExists Kind = "already-exists"
 	// KindNotEmpty is returned when a namespace to be dropped still contains something.

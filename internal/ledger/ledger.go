@@ -89,6 +89,8 @@ type Read struct {
 	Consistency cluster.Consistency
 	// MaxStaleness is the greatest age of a bounded read.
 	MaxStaleness time.Duration
+	// Revision selects an earlier state; 0 is the present. See state.View.At.
+	Revision uint64
 }
 
 // local reads the state of this node, which may be behind.
@@ -97,6 +99,9 @@ var local = Read{Consistency: cluster.Local}
 // View returns the state as current as asked for, or a refusal. A bounded read also has all changes
 // that this node has acknowledged. The caller closes the view.
 func (l *Ledger) View(ctx context.Context, read Read) (v *state.View, err error) {
+	if read.Revision != 0 {
+		return l.pastView(ctx, read)
+	}
 	if last := l.acknowledged.newest.Load(); last != nil && read.Consistency == cluster.Bounded {
 		err = l.log.WaitApplied(ctx, last.index)
 	}

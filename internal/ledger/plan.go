@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -22,6 +21,8 @@ type Plan struct {
 	Preconditions []*command.Precondition
 	Writes        []*command.Write
 	Events        []*state.Event
+	// ForgetThrough deletes some of the history up to this revision.
+	ForgetThrough uint64
 	// Nothing means that there is nothing to change. Then only the answer of a request
 	// with an Idempotency-Key is written.
 	Nothing bool
@@ -123,7 +124,7 @@ func (p *Plan) abandon() {
 // transaction returns the transaction of a plan. It includes the guards of the change and
 // the answer for repeats, so that all apply or none.
 func (l *Ledger) transaction(ch Change, p *Plan) (*command.Transaction, error) {
-	tx := &command.Transaction{Preconditions: p.Preconditions, Writes: p.Writes}
+	tx := &command.Transaction{Preconditions: p.Preconditions, Writes: p.Writes, ForgetThrough: p.ForgetThrough}
 	for _, g := range ch.Guards {
 		tx.Preconditions = append(tx.Preconditions, g.Precondition())
 	}
@@ -141,7 +142,9 @@ func (l *Ledger) transaction(ch Change, p *Plan) (*command.Transaction, error) {
 		}
 	}
 	for _, event := range p.Events {
-		event.Principal = cmp.Or(event.Principal, ch.Principal)
+		if event.Principal == "" {
+			event.Principal, event.PrincipalName = ch.Principal, ch.PrincipalName
+		}
 		payload, err := state.Encode(event)
 		if err != nil {
 			return nil, err

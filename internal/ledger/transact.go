@@ -17,6 +17,8 @@ import (
 type Change struct {
 	// Principal is the caller. Each principal has Idempotency-Keys of its own.
 	Principal string
+	// PrincipalName is the caller's name for people, or "".
+	PrincipalName string
 	// Key is the Idempotency-Key, or "".
 	Key string
 	// Guards are the records that the caller's authorization depends on: the change
@@ -253,7 +255,7 @@ func dependsOnState(err error) bool {
 	case KindRevoked, KindNoSuchWarehouse, KindNoSuchNamespace, KindNoSuchTable, KindNoSuchView, KindNoSuchTask,
 		KindNoSuchPolicyVersion, KindPoliciesChanged, KindPolicyLockout,
 		KindWarehouseRefused, KindWarehouseChanged, KindReadOnly,
-		KindNoSuchKey, KindKeyRefused, KindKeyForbidden,
+		KindNoSuchKey, KindKeyRefused, KindKeyForbidden, KindGone, KindUndoRefused,
 		KindAlreadyExists, KindNotEmpty, KindCommitFailed, KindCommitUnknown,
 		KindInvalid, KindForbiddenLocation, KindTooLarge:
 		return true

@@ -67,6 +67,7 @@ func (w *Warehouses) Create(ctx context.Context, ch ledger.Change, q Create) (*I
 		if err := put(p, rec); err != nil {
 			return err
 		}
+		p.Write(command.PutValue(state.WarehouseCreatedKey(rec.GetName()), nil))
 		p.Event(&state.Event{Kind: "warehouse.create", Warehouse: rec.GetName()})
 		p.OnApplied(func(res ledger.Result) { made = newInfo(rec, res.Revision, res.Index) })
 		return nil

@@ -39,7 +39,7 @@ func (w *Warehouses) Delete(ctx context.Context, ch ledger.Change, name string, 
 			return err
 		}
 		deletePolicies(p, name)
-		p.Write(command.DeleteKey(key))
+		p.Write(command.DeleteKey(key), command.DeleteKey(state.WarehouseCreatedKey(name)))
 		p.Event(&state.Event{Kind: "warehouse.delete", Warehouse: name})
 		return nil
 	})

@@ -3,6 +3,7 @@ package warehouse
 import (
 	"context"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -38,6 +39,8 @@ type Update struct {
 	// ReadOnly refuses changes of namespaces, tables and views.
 	ReadOnly         *bool
 	MaxFormatVersion *uint32
+	// PurgeDelay is how long a drop with purge can be undone.
+	PurgeDelay *time.Duration
 }
 
 // changesStore reports whether the request changes settings of the object store.
@@ -76,6 +79,12 @@ func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*I
 		}
 		if err := updateClients(q, next); err != nil {
 			return err
+		}
+		if q.PurgeDelay != nil {
+			if err := ledger.RequireHistory(v); err != nil {
+				return err
+			}
+			next.PurgeDelayMs = uint64(q.PurgeDelay.Milliseconds())
 		}
 		if err := updateStore(q, next); err != nil {
 			return err

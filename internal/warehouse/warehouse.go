@@ -70,6 +70,8 @@ type Info struct {
 	// a higher format version; 0 allows all.
 	ReadOnly         bool
 	MaxFormatVersion uint32
+	// PurgeDelay is how long a drop with purge can be undone.
+	PurgeDelay time.Duration
 	// Credentials is the public part of the credentials, such as the id of an access key.
 	// It is empty if nodes use their own.
 	Credentials string
@@ -86,7 +88,8 @@ func newInfo(rec *state.Warehouse, generation, index uint64) *Info {
 		Endpoint: store.GetEndpoint(), Region: store.GetRegion(), PathStyle: store.GetPathStyle(), Credentials: store.GetCredentialsName(),
 		HostStyle: store.GetHostStyle(), STS: stsOf(store),
 		Clients: clientsOf(rec.GetClients()), ReadOnly: rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(),
-		Created: state.Time(rec.GetCreatedMs()), Changed: state.Time(rec.GetChangedMs()), Index: index,
+		PurgeDelay: time.Duration(rec.GetPurgeDelayMs()) * time.Millisecond,
+		Created:    state.Time(rec.GetCreatedMs()), Changed: state.Time(rec.GetChangedMs()), Index: index,
 	}
 }
 

@@ -31,6 +31,7 @@ func Operations() []string {
 		CreateTable RegisterTable CommitTable RenameTable DropTable UnregisterTable RebuildTable ReleaseFolder
 		CreateView RegisterView ReplaceView RenameView DropView
 		ChangeLabels RemoveLabels
+		Undrop Undo SetHistory ForgetHistory
 		CreateWarehouse UpdateWarehouse DeleteWarehouse
 		CreateKey RotateKey RevokeKey
 		PutPolicies RollbackPolicies

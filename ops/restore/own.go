@@ -62,6 +62,9 @@ func preserve(v *state.View, restored map[string]bool) ([]*command.Write, error)
 		name, err := state.WarehouseName(key)
 		if err == nil && !restored[name] {
 			writes = append(writes, command.PutValue(key, value.Data))
+			if v.CommandVersion >= command.HistoryVersion { // The restored history may have another warehouse of the name.
+				writes = append(writes, command.PutValue(state.WarehouseCreatedKey(name), nil))
+			}
 		}
 		return err
 	})

@@ -10,10 +10,11 @@ import (
 
 // content is the index of one state. It is never changed: searches may read it while the next one is made.
 type content struct {
-	index     uint64
-	entries   []entry // sorted by key
-	texts     []Match
-	onlyNames bool
+	// index and revision are those of the state. They are 0 if the content is not complete.
+	index, revision uint64
+	entries         []entry // sorted by key
+	texts           []Match
+	onlyNames       bool
 	// known is only for the next update.
 	known *known
 }
@@ -50,32 +51,21 @@ func (k *known) add(m Match) uint32 {
 // update returns the content of another state. It reads only changed entries. After an error, the result still has
 // the entries that were read, so that the next call goes on there.
 func (c content) update(ctx context.Context, v *state.View, limit int64) (content, error) {
-	u := updater{View: v, old: c.entries, next: content{index: v.Index, onlyNames: c.onlyNames, known: c.known}}
+	u := updater{View: v, limit: limit, old: c.entries, next: content{index: v.Index, revision: v.Revision, onlyNames: c.onlyNames, known: c.known}}
 	u.next.entries = make([]entry, 0, len(c.entries))
 	if u.next.known == nil {
 		u.next.known = &known{numbers: map[Match]uint32{}}
 	}
-	err := u.readLabels()
-	for _, space := range []state.Space{state.SpaceNamespace, state.SpaceTable, state.SpaceView} {
-		if err != nil {
-			break
-		}
-		var failed error
-		err = v.Scan(state.SpaceRange(space), func(key []byte, value state.Value) bool {
-			if failed = ctx.Err(); failed == nil {
-				failed = u.add(key, value)
-			}
-			if u.bytes+u.next.known.bytes > limit {
-				u.dropTexts()
-			}
-			return failed == nil
-		})
-		if err == nil {
-			err = failed
-		}
+	changed, known, err := changedKeys(v, c.revision)
+	switch {
+	case err != nil:
+	case known:
+		err = u.follow(ctx, changed)
+	default:
+		err = u.scan(ctx)
 	}
 	if err != nil {
-		u.next.index = 0
+		u.next.index, u.next.revision = 0, 0
 		if !u.next.onlyNames {
 			u.next.entries = append(u.next.entries, u.old...)
 		}
@@ -93,6 +83,28 @@ type updater struct {
 	labels map[string]state.Value
 	next   content
 	bytes  int64 // of next's entries
+	limit  int64
+}
+
+// scan compares all keys of the state with the old entries.
+func (u *updater) scan(ctx context.Context) error {
+	err := u.readLabels()
+	for _, space := range []state.Space{state.SpaceNamespace, state.SpaceTable, state.SpaceView} {
+		if err != nil {
+			break
+		}
+		var failed error
+		err = u.Scan(state.SpaceRange(space), func(key []byte, value state.Value) bool {
+			if failed = ctx.Err(); failed == nil {
+				failed = u.add(key, value)
+			}
+			return failed == nil
+		})
+		if err == nil {
+			err = failed
+		}
+	}
+	return err
 }
 
 // readLabels reads all labels. Their keys differ from those of tables and views only in the first byte.
@@ -146,6 +158,9 @@ func (u *updater) add(key []byte, value state.Value) error {
 func (u *updater) keep(e entry) {
 	u.next.entries = append(u.next.entries, e)
 	u.bytes += int64(len(e.key) + 4*len(e.texts) + entryBytes + identityBytes)
+	if u.bytes+u.next.known.bytes > u.limit {
+		u.dropTexts()
+	}
 }
 
 func (u *updater) dropTexts() {

@@ -1,0 +1,219 @@
+package management
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+// DroppedList is one page of the dropped objects that can come back.
+type DroppedList struct {
+	Dropped       []Dropped `json:"dropped"`
+	NextPageToken string    `json:"next_page_token,omitempty"`
+}
+
+// Dropped is a namespace, table or view that can come back.
+type Dropped struct {
+	Kind string   `json:"kind"`
+	Path []string `json:"path"`
+	// ID tells it from others of its name. UUID is the one in its metadata; null for a namespace.
+	ID        string            `json:"id"`
+	UUID      *string           `json:"uuid"`
+	Location  string            `json:"location"`
+	Labels    map[string]string `json:"labels"`
+	DroppedAt time.Time         `json:"dropped_at"`
+	By        Author            `json:"by"`
+	Until     time.Time         `json:"until"`
+	// Purge is none, waiting if the files are deleted at Until, or held.
+	Purge string `json:"purge"`
+}
+
+// Author is the principal that made a change.
+type Author struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+}
+
+// String returns the name, or the id if there is none.
+func (a Author) String() string { return cmp.Or(a.Name, a.ID) }
+
+// Undrop brings the newest dropped object of a name back, or the one with an id.
+type Undrop struct {
+	Kind  string   `json:"kind"`
+	Path  []string `json:"path"`
+	ID    string   `json:"id,omitempty"`
+	As    []string `json:"as,omitempty"`
+	Force bool     `json:"force,omitempty"`
+}
+
+// PurgeNow deletes the files of a table without a delay. Without an id, that is the table with the name or, if there is none,
+// the newest dropped one.
+type PurgeNow struct {
+	Path []string `json:"path"`
+	ID   string   `json:"id,omitempty"`
+}
+
+func (a *api) droppedRoutes() []serve.Route {
+	return []serve.Route{
+		{Method: http.MethodGet, Path: pathWarehouse + "/dropped", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"kind", "path"}, pageQuery...), Handle: a.listDropped},
+		{Method: http.MethodPost, Path: pathWarehouse + "/undrop", Action: authz.ActionLoadDropped, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Operation: "Undrop", Targets: undropped, Handle: a.undrop},
+		{Method: http.MethodPost, Path: pathWarehouse + "/purge", Action: authz.ActionDropTable, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Operation: "DropTable", Targets: purged, Handle: a.purgeNow},
+	}
+}
+
+// named returns an object of the call's warehouse with the labels that its name has today.
+func named(c *serve.Call, kind catalog.ObjectKind, path catalog.Path) authz.Resource {
+	return serve.Resource(kind, c.Param("warehouse"), catalog.LabelledName{Path: path})
+}
+
+func undropped(c *serve.Call) []serve.Target {
+	body := lenientBody[Undrop](c)
+	if len(body.Path) == 0 {
+		return nil
+	}
+	out := target(c.AuditResource(named(c, catalog.ObjectKind(body.Kind), body.Path)))
+	if len(body.As) > 0 {
+		out[0].To = new(c.AuditResource(named(c, catalog.ObjectKind(body.Kind), body.As)))
+	}
+	return out
+}
+
+func purged(c *serve.Call) []serve.Target {
+	body := lenientBody[PurgeNow](c)
+	if len(body.Path) == 0 {
+		return nil
+	}
+	return []serve.Target{{Object: c.AuditResource(named(c, catalog.TableObject, body.Path)), Mode: audit.Purge}}
+}
+
+func objectKind(text string) (catalog.ObjectKind, error) {
+	if kind := catalog.ObjectKind(text); slices.Contains(catalog.ObjectKinds, kind) {
+		return kind, nil
+	}
+	return "", serve.BadRequest("Invalid kind: it must be namespace, table or view, not %q", text)
+}
+
+func (a *api) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	p, err := page(c)
+	if err != nil {
+		return nil, err
+	}
+	kind, err := objectKind(cmp.Or(c.Query.Get("kind"), string(catalog.TableObject)))
+	if err != nil {
+		return nil, err
+	}
+	list, next, err := a.Catalog.ListDropped(ctx, c.Read, c.Param("warehouse"), kind, serve.SplitNamespace(c.Query.Get("path")), p, c.SeesPast(ctx))
+	if err != nil {
+		return nil, err
+	}
+	out := DroppedList{Dropped: []Dropped{}, NextPageToken: next}
+	for _, d := range list {
+		one := Dropped{
+			Kind: string(kind), Path: d.Names[0].Path, ID: d.ID, UUID: optionalText(d.UUID), Location: d.Location, Labels: map[string]string{},
+			DroppedAt: d.At, By: Author{d.Principal, d.PrincipalName}, Until: d.Until, Purge: "none",
+		}
+		maps.Copy(one.Labels, d.Names[0].Labels.GetObject())
+		if d.OnHold {
+			one.Purge = "held"
+		} else if d.Purge {
+			one.Purge = "waiting"
+		}
+		out.Dropped = append(out.Dropped, one)
+	}
+	return serve.JSON(0, out)
+}
+
+// findDropped returns the dropped object that a request means, or nil, and checks the right to it. Without the right, the
+// answer does not depend on whether there is one.
+func (a *api) findDropped(ctx context.Context, c *serve.Call, kind catalog.ObjectKind, path catalog.Path, id string) (*catalog.Dropped, authz.Resource, error) {
+	name := catalog.LabelledName{Path: path, Labels: &state.Labels{}}
+	d, err := a.Catalog.FindDropped(ctx, c.Param("warehouse"), kind, path, id, c.SeesPast(ctx))
+	if d != nil {
+		name = d.Names[0]
+	}
+	on := serve.Resource(kind, c.Param("warehouse"), name)
+	return d, on, cmp.Or(c.Authorize(ctx, authz.ActionLoadDropped, on), err)
+}
+
+func (a *api) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var body Undrop
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	kind, err := objectKind(body.Kind)
+	if err != nil {
+		return nil, err
+	}
+	req := catalog.Undrop{Kind: kind, Path: body.Path, As: body.Path, Force: body.Force, MayWrite: c.MayWrite(ctx)}
+	if len(body.As) > 0 {
+		req.As = body.As
+		err = serve.NewName("name", req.As.Identifier().Name)
+	}
+	if err = cmp.Or(catalog.CheckPath(kind, req.Path), catalog.CheckPath(kind, req.As), err); err != nil {
+		return nil, err
+	}
+	var on authz.Resource
+	if req.Dropped, on, err = a.findDropped(ctx, c, kind, req.Path, body.ID); err != nil {
+		return nil, err
+	}
+	needed := rightsToCreate(c, kind, req.As)
+	if kind != catalog.NamespaceObject && !slices.Equal(req.As, req.Path) {
+		needed = append(needed, right{actionsOf[kind].rename, on})
+	}
+	if req.Dropped == nil {
+		needed = nil // The answer must not reveal a hidden table with the name.
+	}
+	for _, r := range needed {
+		if err := c.AuthorizeNew(ctx, r.action, r.on); err != nil {
+			return nil, err
+		}
+	}
+	return serve.NoContent(a.Catalog.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
+}
+
+// purgeNow needs ActionLoadDropped also for a table in the catalog: the delay protects from those who may only drop.
+func (a *api) purgeNow(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var body PurgeNow
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	path, warehouse := catalog.Path(body.Path), c.Param("warehouse")
+	if err := catalog.CheckPath(catalog.TableObject, path); err != nil {
+		return nil, err
+	}
+	exists := false
+	if body.ID == "" {
+		for _, action := range []authz.Action{authz.ActionDropTable, authz.ActionLoadDropped} {
+			if err := c.Authorize(ctx, action, named(c, catalog.TableObject, path)); err != nil {
+				return nil, err
+			}
+		}
+		_, err := a.Catalog.TableExists(ctx, ledger.Read{}, warehouse, path.Identifier())
+		exists = ledger.KindOf(err) != ledger.KindNoSuchTable
+	}
+	d, on, err := a.findDropped(ctx, c, catalog.TableObject, path, body.ID)
+	if err == nil {
+		err = c.Authorize(ctx, authz.ActionDropTable, on)
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case d != nil && (exists || d.Several):
+		return nil, serve.BadRequest("Nothing was purged: several tables have had the name %s; choose a dropped one with --id from floeberg table list --dropped, "+
+			"and first drop the one in the catalog if you mean that", path)
+	case exists:
+		return serve.NoContent(a.Catalog.PurgeTable(ctx, c.Change(), warehouse, path.Identifier()))
+	}
+	return serve.NoContent(a.Catalog.PurgeDropped(ctx, c.Change(), warehouse, path, d))
+}

@@ -1,0 +1,178 @@
+package management
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// ChangeList is one page of a table's history, the newest change first.
+type ChangeList struct {
+	Changes       []Change `json:"changes"`
+	NextPageToken string   `json:"next_page_token,omitempty"`
+}
+
+// Change is a change of a namespace, a table or a view.
+type Change struct {
+	Revision uint64    `json:"revision"`
+	Time     time.Time `json:"time"`
+	By       Author    `json:"by"`
+	Kind     string    `json:"kind"`
+	Path     []string  `json:"path"`
+	// Operation is create, register, commit, replace, rebuild, properties, label, rename, drop, unregister, undrop or undo.
+	Operation string `json:"operation"`
+	// Summary is for people.
+	Summary string `json:"summary"`
+}
+
+// History is the extent of the cluster's history, and its limits.
+type History struct {
+	OldestRevision uint64    `json:"oldest_revision"`
+	OldestAt       time.Time `json:"oldest_at"`
+	NewestRevision uint64    `json:"newest_revision"`
+	Bytes          uint64    `json:"bytes"`
+	MaxBytes       uint64    `json:"max_bytes"`
+	MaxAgeSeconds  int64     `json:"max_age_seconds"`
+	// PurgesOnHold is true after a restore or a recovery, until an operator releases them.
+	PurgesOnHold bool `json:"purges_on_hold"`
+}
+
+// SetHistory changes the limits that it has, and may release the purges that are on hold.
+type SetHistory struct {
+	MaxAgeSeconds *jsonbody.Integer `json:"max_age_seconds,omitempty"`
+	MaxBytes      *jsonbody.Integer `json:"max_bytes,omitempty"`
+	ReleasePurges bool              `json:"release_purges,omitempty"`
+}
+
+// ForgetHistory erases the history before a moment, or all of it.
+type ForgetHistory struct {
+	Before string `json:"before,omitempty"`
+}
+
+// Histories has the use cases of history.
+type Histories interface {
+	// TableExists returns an error if the table does not exist.
+	TableExists(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (uint64, error)
+	// ListDropped lists the dropped objects of a kind, and FindDropped returns the newest one of a name, or nil.
+	ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, below catalog.Path, page ledger.Page, sees catalog.Sees) ([]*catalog.Dropped, string, error)
+	FindDropped(ctx context.Context, warehouse string, kind catalog.ObjectKind, path catalog.Path, id string, sees catalog.Sees) (*catalog.Dropped, error)
+	// Undrop brings a dropped object back.
+	Undrop(ctx context.Context, change ledger.Change, warehouse string, req catalog.Undrop) (uint64, error)
+	// PurgeTable and PurgeDropped have the files of a table deleted without a delay.
+	PurgeTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (uint64, error)
+	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped) (uint64, error)
+	// TableHistory returns changes of a table, the newest first.
+	TableHistory(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, before uint64, size int, sees catalog.Sees) ([]*catalog.Change, bool, error)
+	// PlanUndo returns what an undo would do, and Undo does it.
+	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
+	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)
+	// HistoryStatus, SetHistory and ForgetHistory show, limit and erase the history of the cluster.
+	HistoryStatus(ctx context.Context, read ledger.Read) (*catalog.HistoryStatus, error)
+	SetHistory(ctx context.Context, change ledger.Change, req catalog.SetHistory) (uint64, error)
+	ForgetHistory(ctx context.Context, change ledger.Change, before catalog.Moment) error
+}
+
+const (
+	pathHistory = pathRoot + "/history"
+	// leastHistoryBytes keeps an operator from writing megabytes as bytes.
+	leastHistoryBytes = 1 << 20
+	defaultChanges    = 100
+	maxChanges        = 1000
+)
+
+func (a *api) historyRoutes() []serve.Route {
+	return []serve.Route{
+		{Method: http.MethodGet, Path: pathTable + "/history", Action: authz.ActionLoadTable, Resource: onTable, Query: pageQuery, Handle: a.tableHistory},
+		{Method: http.MethodGet, Path: pathHistory, Action: authz.ActionShowCluster, Resource: onCluster, Handle: a.showHistory},
+		{Method: http.MethodPatch, Path: pathHistory, Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "SetHistory", Handle: a.setHistory},
+		{Method: http.MethodPost, Path: pathHistory + "/forget", Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "ForgetHistory", Timeout: undoTimeout, Handle: a.forgetHistory},
+	}
+}
+
+func changesOf(changes []*catalog.Change) []Change {
+	out := make([]Change, len(changes))
+	for i, c := range changes {
+		out[i] = Change{
+			Revision: c.Revision, Time: c.Time, By: Author{c.Principal, c.PrincipalName}, Kind: string(c.Kind), Path: c.Path,
+			Operation: c.Verb, Summary: strings.Join(c.Summary, "; "),
+		}
+	}
+	return out
+}
+
+func (a *api) tableHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	p, err := page(c)
+	if err != nil {
+		return nil, err
+	}
+	before, err := strconv.ParseUint(cmp.Or(p.Token, "0"), 10, 64)
+	if err != nil {
+		return nil, serve.BadRequest("Invalid page token: use the one of the page before")
+	}
+	if c.Restricted(ctx, onTable(c)) {
+		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: the policies restrict what you may read of %s, and its history has no place for restrictions", onTable(c))
+	}
+	changes, more, err := a.Catalog.TableHistory(ctx, c.Read, c.Param("warehouse"), c.Identifier(), before, min(cmp.Or(p.Size, defaultChanges), maxChanges), c.SeesPast(ctx))
+	if err != nil {
+		return nil, err
+	}
+	out := ChangeList{Changes: changesOf(changes)}
+	if more {
+		out.NextPageToken = strconv.FormatUint(changes[len(changes)-1].Revision, 10)
+	}
+	return serve.JSON(0, out)
+}
+
+func (a *api) showHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	s, err := a.Catalog.HistoryStatus(ctx, c.Read)
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(s.Index, historyOf(s))
+}
+
+func historyOf(s *catalog.HistoryStatus) *History {
+	return &History{
+		OldestRevision: s.Oldest, OldestAt: s.OldestAt, NewestRevision: s.Newest, Bytes: s.Bytes, MaxBytes: s.MaxBytes,
+		MaxAgeSeconds: int64(s.MaxAge / time.Second), PurgesOnHold: s.PurgesOnHold,
+	}
+}
+
+func (a *api) setHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var body SetHistory
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	req := catalog.SetHistory{ReleasePurges: body.ReleasePurges}
+	age, err := parseSeconds("max_age_seconds", body.MaxAgeSeconds, 1)
+	if err != nil {
+		return nil, err
+	}
+	if age != nil {
+		req.MaxAge = *age
+	}
+	if body.MaxBytes != nil {
+		if *body.MaxBytes < leastHistoryBytes {
+			return nil, jsonbody.Fault("max_bytes", "must be at least %d", leastHistoryBytes)
+		}
+		req.MaxBytes = uint64(*body.MaxBytes)
+	}
+	return serve.NoContent(a.Catalog.SetHistory(ctx, c.Change(), req))
+}
+
+func (a *api) forgetHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var body ForgetHistory
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	return serve.NoContent(0, a.Catalog.ForgetHistory(ctx, c.Change(), catalog.Moment(body.Before)))
+}

@@ -1,0 +1,199 @@
+package management
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/catalog"
+)
+
+// UndoRequest brings a table, a view, or a namespace with all below it back to a moment.
+type UndoRequest struct {
+	Path []string `json:"path"`
+	To   string   `json:"to"`
+	By   string   `json:"by,omitempty"`
+	// UnchangedSince is the revision of the preview. Required.
+	UnchangedSince uint64 `json:"unchanged_since"`
+	// Partial leaves out the steps that have a problem.
+	Partial bool `json:"partial,omitempty"`
+}
+
+// UndoPreview is what an undo would do.
+type UndoPreview struct {
+	// To is the revision of the moment, and Revision the one that the preview shows.
+	To       uint64     `json:"to"`
+	Revision uint64     `json:"revision"`
+	Steps    []UndoStep `json:"steps"`
+	// Changes are those of the steps' objects since the moment, the oldest first. MoreChanges is true if some are left out.
+	Changes     []Change `json:"changes"`
+	MoreChanges bool     `json:"more_changes"`
+}
+
+// UndoStep is what an undo does to one object.
+type UndoStep struct {
+	Kind string `json:"kind"`
+	// Then and Today are its names; null if it is not in the catalog at that time.
+	Then  []string `json:"then"`
+	Today []string `json:"today"`
+	// Actions are drop, undrop, rename and revert.
+	Actions []string `json:"actions"`
+	// Problem is why the step is impossible, and Skipped why it is left out; both are null if it is made.
+	Problem *string `json:"problem"`
+	Skipped *string `json:"skipped"`
+	// Warnings are consequences that users may not expect.
+	Warnings []string `json:"warnings"`
+}
+
+// Path returns the name of then, or else that of today.
+func (s *UndoStep) Path() []string {
+	if s.Then != nil {
+		return s.Then
+	}
+	return s.Today
+}
+
+// UndoResult is the result of one transaction of an undo.
+type UndoResult struct {
+	// Revision is that of the transaction; 0 if nothing was left to do.
+	Revision uint64 `json:"revision"`
+	Done     int    `json:"done"`
+	// Left is the number of steps that need the same request again.
+	Left int `json:"left"`
+}
+
+// undoTimeout allows for the files of a thousand tables in a distant store.
+const undoTimeout = 5 * time.Minute
+
+func (a *api) undoRoutes() []serve.Route {
+	const path = pathWarehouse + "/undo"
+	return []serve.Route{
+		{Method: http.MethodGet, Path: path, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to", "by"}, Store: true, Timeout: undoTimeout, Handle: a.previewUndo},
+		{Method: http.MethodPost, Path: path, Action: authz.ActionGetConfig, Resource: onWarehouse, Body: true, Change: true, Operation: "Undo", Targets: undone, Timeout: undoTimeout, Handle: a.undo},
+	}
+}
+
+// undone names the request's path as a namespace, until the handler has found the objects.
+func undone(c *serve.Call) []serve.Target {
+	if path := lenientBody[UndoRequest](c).Path; len(path) > 0 {
+		return target(c.AuditResource(named(c, catalog.NamespaceObject, path)))
+	}
+	return nil
+}
+
+// right is an action on a resource.
+type right struct {
+	action authz.Action
+	on     authz.Resource
+}
+
+// actionsOf has the actions that change an object of each kind.
+var actionsOf = map[catalog.ObjectKind]struct{ create, change, rename, drop authz.Action }{
+	catalog.NamespaceObject: {create: authz.ActionCreateNamespace, change: authz.ActionUpdateNamespace, drop: authz.ActionDropNamespace},
+	catalog.TableObject:     {authz.ActionCreateTable, authz.ActionCommitTable, authz.ActionRenameTable, authz.ActionDropTable},
+	catalog.ViewObject:      {authz.ActionCreateView, authz.ActionReplaceView, authz.ActionRenameView, authz.ActionDropView},
+}
+
+// rightsToCreate returns the rights to give an object a name. The caller must see what may have the name, because a conflict
+// would reveal it.
+func rightsToCreate(c *serve.Call, kind catalog.ObjectKind, path catalog.Path) []right {
+	parent := onWarehouse(c)
+	if in := path.Identifier().Namespace; len(in) > 0 {
+		parent = named(c, catalog.NamespaceObject, in)
+	}
+	rights := []right{{actionsOf[kind].create, parent}}
+	for _, holder := range catalog.ObjectKinds {
+		if (holder == catalog.NamespaceObject) == (kind == catalog.NamespaceObject) {
+			rights = append(rights, right{serve.LoadAction(holder), named(c, holder, path)})
+		}
+	}
+	return rights
+}
+
+// rightsFor returns the rights that a step needs: those of the same changes by other requests.
+func rightsFor(c *serve.Call, s *catalog.UndoStep) (rights []right) {
+	actions := actionsOf[s.Kind]
+	today := serve.Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1])
+	switch {
+	case s.Drops():
+		rights = []right{{actions.drop, today}}
+	case s.Undrops() || s.Renames():
+		rights = rightsToCreate(c, s.Kind, s.Then)
+	}
+	if !s.Drops() && s.Kind != catalog.NamespaceObject && !slices.Equal(s.Then, s.Names[len(s.Names)-1].Path) {
+		rights = append(rights, right{actions.rename, today})
+	}
+	if s.Reverts {
+		rights = append(rights, right{actions.change, today})
+	}
+	return rights
+}
+
+func (a *api) planUndo(ctx context.Context, c *serve.Call, req *UndoRequest, preview bool) (*catalog.UndoPlan, error) {
+	if req.To == "" {
+		return nil, serve.BadRequest("Invalid undo: to must be a moment, such as 10m, 2026-01-31T12:00Z or r1234")
+	}
+	return a.Catalog.PlanUndo(ctx, c.Param("warehouse"), catalog.Undo{
+		Path: req.Path, To: catalog.Moment(req.To), By: req.By, Sees: c.SeesPast(ctx), MayWrite: c.MayWrite(ctx),
+		Denied: func(s *catalog.UndoStep) (string, error) {
+			for _, r := range rightsFor(c, s) {
+				if allowed, err := c.Allowed(ctx, r.action, r.on); err != nil || !allowed {
+					return fmt.Sprintf("You lack the right %s on %s", r.action, r.on), err
+				}
+			}
+			return "", nil
+		},
+	}, preview)
+}
+
+func (a *api) previewUndo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	plan, err := a.planUndo(ctx, c, &UndoRequest{Path: serve.SplitNamespace(c.Query.Get("path")), To: c.Query.Get("to"), By: c.Query.Get("by")}, true)
+	if err != nil {
+		return nil, err
+	}
+	out := UndoPreview{To: plan.To, Revision: plan.Revision, Steps: []UndoStep{}, Changes: changesOf(plan.Changes), MoreChanges: plan.MoreChanges}
+	for _, s := range plan.Steps {
+		step := UndoStep{Kind: string(s.Kind), Then: s.Then, Today: s.Today, Problem: optionalText(s.Problem), Skipped: optionalText(s.Skipped), Warnings: append([]string{}, s.Warnings...)}
+		for i, applies := range []bool{s.Drops(), s.Undrops(), s.Renames(), s.Reverts} {
+			if applies {
+				step.Actions = append(step.Actions, []string{"drop", "undrop", "rename", "revert"}[i])
+			}
+		}
+		out.Steps = append(out.Steps, step)
+	}
+	return serve.JSON(plan.Index, out)
+}
+
+func (a *api) undo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var req UndoRequest
+	if err := jsonbody.Decode(c.Body, &req); err != nil {
+		return nil, err
+	}
+	if req.UnchangedSince == 0 {
+		return nil, jsonbody.Fault("unchanged_since", "must be the revision of a preview")
+	}
+	plan, err := a.planUndo(ctx, c, &req, false)
+	if err != nil {
+		return nil, err
+	}
+	steps, left := plan.NextSteps()
+	var targets []serve.Target
+	for _, s := range steps {
+		targets = append(targets, serve.Target{Object: c.AuditResource(named(c, s.Kind, s.Path()))})
+	}
+	c.SetTargets(targets)
+	res, err := a.Catalog.Undo(ctx, c.Change(), plan, req.UnchangedSince, req.Partial)
+	if err != nil {
+		return nil, err
+	}
+	out := UndoResult{Revision: res.Revision, Done: len(steps), Left: left}
+	if res.Answer != nil { // a repeat does nothing
+		out.Done, out.Left = 0, len(steps)+left
+	}
+	return serve.JSON(res.Index, out)
+}

@@ -1,0 +1,179 @@
+package rest_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// prefixOfNow returns the prefix under which a warehouse stays as it is now.
+func prefixOfNow(t *testing.T, h http.Handler, warehouse string) string {
+	t.Helper()
+	config := decode[struct{ Overrides map[string]string }](t, ask{method: "GET", path: "/v1/config?warehouse=" + warehouse + "@0s"}.want(t, h, 200))
+	return "/v1/" + config.Overrides["prefix"]
+}
+
+func TestPastCredentialsReadOnlyWhatNobodyElseOwns(t *testing.T) {
+	t.Parallel()
+	s, f := newSite(t), newFakeStore()
+	s.Log.RaiseVersion(t)
+	h := s.node("n1", f.gives(t))
+	createNamespace(t, h, "a")
+	location := decode[withAccess](t, ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)).Metadata.Location
+	past := prefixOfNow(t, h, "default") + "/namespaces/a/tables/t"
+	ask{method: "POST", path: table, body: `{"requirements":[],"updates":[{"action":"set-properties","updates":{"a":"b"}}]}`}.want(t, h, 200)
+	got := decode[withAccess](t, ask{method: "GET", path: past, header: vended}.want(t, h, 200))
+	if last := f.grants()[len(f.grants())-1]; !cmp.Equal(last, storage.Grant{Locations: []string{location}, Session: last.Session}) {
+		t.Errorf("granted %+v", last)
+	}
+	refresh := "/" + got.Config["client.refresh-credentials-endpoint"]
+	if strings.ReplaceAll(refresh, "%40", "@") != past+"/credentials" {
+		t.Errorf("credentials are renewed at %s", refresh)
+	}
+
+	ask{method: "DELETE", path: table}.want(t, h, 204)
+	ask{method: "POST", path: tables, body: fmt.Sprintf(`{"name":"secret","location":%q,"schema":%s}`, location, oneColumn)}.want(t, h, 200)
+	for _, path := range []string{past, refresh} {
+		if w := (ask{method: "GET", path: path, header: vended}).of(h); w.Code >= 500 || strings.Contains(w.Body.String(), filesSecret) {
+			t.Errorf("%s, when another table has the location: %d %s", path, w.Code, w.Body)
+		}
+	}
+}
+
+func TestPastSignaturesReadOnlyWhatNobodyElseOwns(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	signs, _ := withLake(t, s)
+	s.Log.RaiseVersion(t)
+	h := s.node("n1", signs)
+	past := prefixOfNow(t, h, "lake") + "/namespaces/a/tables/t/sign"
+	ask{method: "POST", path: past, body: signBody("GET", signFiles+"data/a")}.want(t, h, 200)
+	ask{method: "POST", path: past, body: signBody("PUT", signFiles+"data/a")}.want(t, h, 403)
+	ask{method: "DELETE", path: "/v1/lake/namespaces/a/tables/t"}.want(t, h, 204)
+	s.put(state.LocationKey("s3://lake/wh/a/t/data"), encode(t, &state.LocationOwner{Id: []byte("another table---")}))
+	ask{method: "POST", path: past, body: signBody("GET", signFiles+"data/a")}.want(t, h, 403)
+}
+
+func TestPastLoadsAndPlans(t *testing.T) {
+	t.Parallel()
+	s, h, location := peopleSite(t)
+	s.Log.RaiseVersion(t)
+	s.commitSnapshot(h, table, location, 1, s.manifestOf(location, "EU", 2))
+	past := prefixOfNow(t, h, "default") + "/namespaces/a/tables/t"
+	then := ask{method: "GET", path: table}.want(t, h, 200)
+	s.commitSnapshot(h, table, location, 2, s.manifestOf(location, "US", 1))
+	old := decode[struct {
+		File string `json:"metadata-location"`
+	}](t, then).File
+	if err := s.Store.Delete(t.Context(), old); err != nil {
+		t.Fatal(err)
+	}
+	w := ask{method: "GET", path: past}.want(t, h, 200)
+	if w.Body.String() != then.Body.String() {
+		t.Errorf("the past has %s, not %s", w.Body, then.Body)
+	}
+	held := http.Header{"If-None-Match": {w.Header().Get("ETag")}}
+	ask{method: "GET", path: past, header: held}.want(t, h, 304)
+	ask{method: "GET", path: table, header: held}.want(t, h, 200)
+	for path, want := range map[string][]string{past: {"EU-0", "EU-1"}, table: {"US-0"}} {
+		plan := decode[planned](t, ask{method: "POST", path: path + "/plan", body: `{}`}.want(t, h, 200))
+		again := decode[planned](t, ask{method: "GET", path: path + "/plan/" + plan.PlanID}.want(t, s.node("n2"), 200))
+		if !slices.Equal(plan.names(), want) || !slices.Equal(again.names(), want) {
+			t.Errorf("%s: %q, then %q", path, plan.names(), again.names())
+		}
+	}
+	report := `{"report-type":"scan-report","table-name":"t","snapshot-id":1,"filter":true,"schema-id":0,"projected-field-ids":[],"projected-field-names":[],"metrics":{}}`
+	ask{method: "POST", path: past + "/metrics", body: report}.want(t, h, 204)
+}
+
+func TestRestrictionsOfBothNamesApplyToThePast(t *testing.T) {
+	t.Parallel()
+	s, h := restrictedSite(t)
+	s.Log.RaiseVersion(t)
+	createNamespace(t, h, "hr")
+	policies := func(masked string) {
+		s.PutPolicies("", `permit (principal in Floeberg::Group::"admin", action, resource); permit (principal, action == Floeberg::Action::"GetConfig", resource);
+			@row_filter("{\"type\":\"eq\",\"term\":\"region\",\"value\":\"EU\"}")
+			permit (principal in Floeberg::Group::"analyst", action in Floeberg::Action::"Read", resource) when { resource has top && resource.top == "a" };
+			@column_mask("{\"`+masked+`\":\"show-last-4\"}")
+			permit (principal in Floeberg::Group::"analyst", action in Floeberg::Action::"Read", resource) when { resource has top && resource.top == "hr" };`)
+	}
+	policies("ssn")
+	prefix := prefixOfNow(t, h, "default")
+	ask{method: "POST", path: "/v1/default/tables/rename", body: `{"source":{"namespace":["a"],"name":"t"},"destination":{"namespace":["hr"],"name":"t"}}`}.want(t, h, 204)
+	load := ask{method: "GET", path: prefix + "/namespaces/a/tables/t", as: "analyst", header: keeps}
+	if got, want := restrictionsOf(t, load.want(t, h, 200)), `{"required-column-projections":`+noSSN+`,"required-row-filter":`+onlyEU+`}`; got != want {
+		t.Errorf("told %s, want %s", got, want)
+	}
+	if w := (ask{method: "POST", path: prefix + "/events", as: "analyst", body: `{}`}).want(t, h, 200); !strings.Contains(w.Body.String(), `"events":[]`) {
+		t.Errorf("the feed has a restricted table: %s", w.Body)
+	}
+	policies("later_column")
+	load.want(t, h, 403)
+}
+
+// Appends that arrive together share a revision. Each is an event of its own, with the parent that it has got.
+func TestFeedOfRebasedAppends(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.Log.RaiseVersion(t)
+	h := s.node("n1")
+	createNamespace(t, h, "a")
+	create := `{"name":"t","schema":` + oneColumn + `,"properties":{"floeberg.rebase-appends":"true"}}`
+	location := decode[withAccess](t, ask{method: "POST", path: tables, body: create}.want(t, h, 200)).Metadata.Location
+	prefix := prefixOfNow(t, h, "default")
+	const appends = 24
+	var writers sync.WaitGroup
+	for id := range int64(appends) {
+		body := "{" + firstAppend(t, location, 1+id) + "}"
+		writers.Go(func() { ask{method: "POST", path: table, body: body}.want(t, h, 200) })
+	}
+	writers.Wait()
+	type snapshot struct {
+		ID     int64 `json:"snapshot-id"`
+		Parent int64 `json:"parent-snapshot-id"`
+	}
+	page := decode[struct {
+		Events []struct {
+			ID        string `json:"event-id"`
+			Operation struct {
+				Updates []struct{ Snapshot *snapshot }
+			}
+		}
+	}](t, ask{method: "POST", path: prefix + "/events", body: `{}`}.want(t, h, 200))
+	ids, last := map[string]bool{}, int64(0)
+	for _, e := range page.Events {
+		if u := e.Operation.Updates; len(u) != 2 || u[0].Snapshot == nil || u[0].Snapshot.Parent != last {
+			t.Fatalf("after snapshot %d: %+v", last, e)
+		}
+		ids[e.ID], last = true, e.Operation.Updates[0].Snapshot.ID
+	}
+	if len(ids) != appends || len(page.Events) != appends {
+		t.Errorf("%d events with %d ids", len(page.Events), len(ids))
+	}
+}
+
+func TestWaitForEventsEndsWhenTheNodeStops(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.Log.RaiseVersion(t)
+	serving, stop := context.WithCancel(t.Context())
+	h := s.node("n1", func(o *nodeOptions) { o.Serving = serving })
+	stop()
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second) // less than the wait
+	defer cancel()
+	ask{method: "POST", path: "/v1/default/events?wait=25s", body: `{}`}.want(t, h, 200)
+	if ctx.Err() != nil {
+		t.Error("the request has waited")
+	}
+}

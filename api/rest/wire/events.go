@@ -1,0 +1,29 @@
+package wire
+
+// EventFilters select events. An empty list selects all.
+type EventFilters struct {
+	OperationTypes []string   `json:"operation-types,omitempty"`
+	Names          [][]string `json:"catalog-objects-by-name,omitempty"`
+	UUIDs          []string   `json:"catalog-objects-by-uuid,omitempty"`
+	ObjectTypes    []string   `json:"object-types,omitempty"`
+}
+
+// Events is a page of the change feed.
+type Events struct {
+	Events []Event `json:"events"`
+	Token  string  `json:"continuation-token"`
+}
+
+// Event is one change.
+type Event struct {
+	ID          string            `json:"event-id"`
+	RequestID   string            `json:"request-id"`
+	Count       int               `json:"request-event-count"`
+	TimestampMs int64             `json:"timestamp-ms"`
+	Actor       map[string]string `json:"actor,omitempty"`
+	// Operation has the members of its operation-type.
+	Operation map[string]any `json:"operation"`
+	// Revision and Summary are not in Iceberg's proposal.
+	Revision uint64 `json:"x-revision"`
+	Summary  string `json:"x-summary,omitempty"`
+}

@@ -1,0 +1,207 @@
+package serve
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// ConfigPath is the route whose parameter warehouse is what the others have as their prefix.
+const ConfigPath = "/v1/config"
+
+// Moments finds the revisions of earlier moments.
+type Moments interface {
+	// Warehouse returns a warehouse by name.
+	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
+	// Resolve returns the revision of a moment in the history of a warehouse.
+	Resolve(ctx context.Context, warehouse string, m catalog.Moment) (uint64, error)
+}
+
+// enterPast makes a call for the warehouse NAME@MOMENT read the state of that moment, and decides its rights accordingly.
+func (c *Call) enterPast(ctx context.Context) error {
+	opts := &c.server.opts
+	at := strings.LastIndexByte(c.prefix, '@')
+	if at < 0 || opts.Moments == nil {
+		return nil
+	}
+	c.Warehouse, c.Read.Revision = c.prefix, 0
+	if _, err := opts.Moments.Warehouse(ctx, c.Read, c.prefix); ledger.KindOf(err) != ledger.KindNoSuchWarehouse {
+		return err // an existing name wins
+	}
+	c.Warehouse = c.prefix[:at]
+	if c.Warehouse == "" && opts.DefaultWarehouse != nil {
+		c.Warehouse = opts.DefaultWarehouse()
+	}
+	for i := range c.referencedBy {
+		c.referencedBy[i].Warehouse = c.Warehouse
+	}
+	// The errors below reveal the warehouse.
+	if err := c.Authorize(ctx, authz.ActionGetConfig, authz.Resource{Kind: authz.KindWarehouse, Warehouse: c.Warehouse}); err != nil {
+		return err
+	}
+	if c.Route.Change {
+		return ledger.Refuse(ledger.KindReadOnly, "Forbidden: %s is the catalog as it was, which can't be changed; use warehouse %s, or floeberg undo", c.prefix, c.Warehouse)
+	}
+	revision, err := opts.Moments.Resolve(ctx, c.Warehouse, catalog.Moment(c.prefix[at+1:]))
+	if err != nil {
+		return err
+	}
+	c.Read.Revision = revision
+	c.authorizer = pastAuthorizer{c.authorizer, opts.Ledger, revision}
+	return nil
+}
+
+// LeavePast returns the revision of the call's moment, or 0, and makes the call one about the present.
+func (c *Call) LeavePast() (revision uint64) {
+	if past, ok := c.authorizer.(pastAuthorizer); ok {
+		c.authorizer = past.Authorizer
+	}
+	revision, c.Read.Revision = c.Read.Revision, 0
+	return revision
+}
+
+// Resource returns an object of a sighting under one of its names.
+func Resource(kind catalog.ObjectKind, warehouse string, name catalog.LabelledName) authz.Resource {
+	if kind == catalog.NamespaceObject {
+		return authz.Resource{Kind: authz.KindNamespace, Warehouse: warehouse, Namespace: name.Path}
+	}
+	id := name.Path.Identifier()
+	r := authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name, Labels: name.Labels}
+	if kind == catalog.ViewObject {
+		r.Kind = authz.KindView
+	}
+	return r
+}
+
+// LoadAction returns the action that shows an object of a kind.
+func LoadAction(kind catalog.ObjectKind) authz.Action {
+	switch kind {
+	case catalog.TableObject:
+		return authz.ActionLoadTable
+	case catalog.ViewObject:
+		return authz.ActionLoadView
+	}
+	return authz.ActionLoadNamespace
+}
+
+// SeesPast returns the check whether the principal may see all of an object as it was. A table with read restrictions is
+// hidden, because its changes have no place for them. The audit log gets no denials.
+func (c *Call) SeesPast(ctx context.Context) catalog.Sees {
+	return func(s catalog.Sighting) (bool, error) {
+		ruling, err := authorizeSighting(ctx, c.authorizer, c.AuthzRequest(LoadAction(s.Kind), authz.Resource{}), &s, false)
+		if err != nil {
+			return false, err
+		}
+		// Also for a denial: if the rights change before the answer, the call starts over.
+		return ruling.Allowed && len(ruling.Restrictions) == 0, c.addEvidence(ruling.Evidence)
+	}
+}
+
+// authorizeSighting decides a request under each name of an object, and joins the restrictions. An object that is dropped
+// also needs ActionLoadDropped.
+func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Ruling, err error) {
+	actions := []authz.Action{r.Action}
+	if s.Dropped {
+		actions = append(actions, authz.ActionLoadDropped)
+	}
+	then := Resource(s.Kind, s.Warehouse, s.Names[0])
+	for i, name := range s.Names {
+		for j, action := range actions {
+			r.Action, r.Resource = action, Resource(s.Kind, s.Warehouse, name)
+			one, err := a.Authorize(ctx, r, firm)
+			if err != nil || !one.Allowed {
+				if i+j > 0 {
+					one.Missing = &then // The answer must not reveal another name.
+				}
+				return one, err
+			}
+			if i+j == 0 {
+				joint = one
+				continue
+			}
+			joint.Evidence, joint.Contextual = slices.Concat(joint.Evidence, one.Evidence), joint.Contextual || one.Contextual
+			if j == 0 && one.Restrictions.Digest() != joint.Restrictions.Digest() {
+				joint.Restrictions = slices.Concat(joint.Restrictions, one.Restrictions)
+			}
+		}
+	}
+	return joint, nil
+}
+
+// pastAuthorizer allows only reads, of objects that the principal may see as they were at a revision and as they are.
+type pastAuthorizer struct {
+	Authorizer
+	ledger   Ledger
+	revision uint64
+}
+
+// Authorize implements Authorizer.
+func (a pastAuthorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Ruling, error) {
+	if r.Action.Class() != authz.ClassRead {
+		return authz.Ruling{}, nil
+	}
+	// The node has been current since the call began.
+	then, err := a.ledger.View(ctx, ledger.Read{Consistency: cluster.Local, Revision: a.revision})
+	if err != nil {
+		return authz.Ruling{}, err
+	}
+	defer then.Close()
+	return a.authorizeIn(ctx, then, r, firm)
+}
+
+func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r authz.Request, firm bool) (authz.Ruling, error) {
+	kind, path := catalog.NamespaceObject, catalog.Path(r.Resource.Namespace)
+	switch r.Resource.Kind {
+	case authz.KindTable:
+		kind, path = catalog.TableObject, append(slices.Clip(path), r.Resource.Name)
+	case authz.KindView:
+		kind, path = catalog.ViewObject, append(slices.Clip(path), r.Resource.Name)
+	}
+	if len(path) == 0 {
+		return a.Authorizer.Authorize(ctx, r, firm)
+	}
+	s, err := catalog.Sight(then, r.Resource.Warehouse, kind, path)
+	if err != nil {
+		return authz.Ruling{}, err
+	}
+	missing := &catalog.Sighting{Kind: kind, Warehouse: r.Resource.Warehouse, Names: []catalog.LabelledName{{Path: path, Labels: &state.Labels{}}}}
+	return authorizeSighting(ctx, a.Authorizer, r, cmp.Or(s, missing), firm)
+}
+
+// Filter implements Authorizer.
+func (a pastAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error) {
+	names, evidence, err := a.Authorizer.Filter(ctx, r, kind)
+	in := r.Resource
+	// A listing is read after the handler has returned.
+	ctx = context.WithoutCancel(ctx)
+	return &pastFilter{Filter: names, decide: func(then *state.View, name string) (authz.Ruling, error) {
+		r.Resource = authz.Resource{Kind: kind, Warehouse: in.Warehouse, Namespace: in.Namespace, Name: name}
+		if kind == authz.KindNamespace {
+			r.Resource.Namespace, r.Resource.Name = append(slices.Clip(in.Namespace), name), ""
+		}
+		return a.authorizeIn(ctx, then, r, false)
+	}}, evidence, err
+}
+
+// pastFilter decides about each entry in the ranges of the ordinary filter.
+type pastFilter struct {
+	authz.Filter
+	decide func(then *state.View, name string) (authz.Ruling, error)
+	then   *state.View
+}
+
+// SetState implements ledger.StateFilter.
+func (f *pastFilter) SetState(then *state.View) { f.then = then }
+
+// Allows implements authz.Filter.
+func (f *pastFilter) Allows(name string) bool {
+	ruling, err := f.decide(f.then, name)
+	return err == nil && ruling.Allowed
+}

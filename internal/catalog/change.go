@@ -1,0 +1,281 @@
+package catalog
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Change is a change of one namespace, table or view in the journal.
+type Change struct {
+	Kind ObjectKind
+	// Verb is the second part of the event's kind: create, register, commit, replace, rebuild, properties, label, rename,
+	// drop, unregister, undrop or undo.
+	Verb string
+	// Path is the name after the change, and From the one before a rename.
+	Path, From Path
+	Revision   uint64
+	// Transaction is a random number of the revision, and Number the position of the change in it.
+	Transaction              uint64
+	Number                   int
+	Time                     time.Time
+	Principal, PrincipalName string
+	Purge                    bool
+
+	// UUID is that of a table or a view. It is set once the change was found visible.
+	UUID string
+	// The fields below are set by describe. Properties are those of a namespace after the change, and Set and Removed the
+	// names of those that it has changed.
+	iceberg.Delta
+	Properties   map[string]string
+	Set, Removed []string
+
+	event *state.Event
+	// expired are the keys of the snapshots that the change has removed.
+	expired [][]byte
+}
+
+// eachRevision calls fn for the journal entries after a revision with their changes in a warehouse, until it returns false.
+// It leaves out events that don't contain the bytes needed.
+func eachRevision(ctx context.Context, v *state.View, warehouse string, after uint64, needed []byte, fn func(*state.JournalEntry, []*Change) (bool, error)) error {
+	created, err := createdAt(v, warehouse)
+	if err != nil {
+		return err
+	}
+	var failed error
+	err = v.Journal(max(after, created), func(e *state.JournalEntry) bool {
+		var changes []*Change
+		if changes, failed = changesIn(e, warehouse, needed); failed != nil {
+			return false
+		}
+		more, err := fn(e, changes)
+		failed = cmp.Or(err, ctx.Err())
+		return more && failed == nil
+	})
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	return failed
+}
+
+func changesIn(e *state.JournalEntry, warehouse string, needed []byte) (changes []*Change, err error) {
+	var snapshots map[string][][]byte
+	for i, payload := range e.Events {
+		if !bytes.Contains(payload, needed) {
+			continue
+		}
+		event := &state.Event{}
+		if err := state.Decode(state.Value{Data: payload}, event); err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		kind, verb, _ := strings.Cut(event.Kind, ".")
+		if event.Warehouse != warehouse || !slices.Contains(ObjectKinds, ObjectKind(kind)) {
+			continue
+		}
+		c := &Change{
+			Kind: ObjectKind(kind), Verb: verb, Path: event.Namespace, Revision: e.Revision, Transaction: e.ID, Number: i, Time: state.Time(e.TimeMs),
+			Principal: event.Principal, PrincipalName: event.PrincipalName, Purge: event.Purge, event: event,
+		}
+		if c.Kind != NamespaceObject {
+			c.Path = Identifier{event.Namespace, event.Name}.path()
+		}
+		if event.FromName != "" {
+			c.From = Identifier{event.FromNamespace, event.FromName}.path()
+		}
+		if snapshots == nil {
+			snapshots = snapshotKeys(e.Replaced)
+		}
+		c.expired = snapshots[string(event.Id)]
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+// snapshotKeys returns copies of the keys of snapshots, by the ids of their tables.
+func snapshotKeys(keys [][]byte) map[string][][]byte {
+	byTable := map[string][][]byte{}
+	for _, key := range keys {
+		if list, _, err := state.PartOf(key); err == nil && iceberg.List(list) == iceberg.Snapshots {
+			id := string(state.PartOwner(key))
+			byTable[id] = append(byTable[id], bytes.Clone(key))
+		}
+	}
+	return byTable
+}
+
+// Fingerprint tells the changes of a revision apart. Unlike Number, it does not reveal that others are hidden.
+func (c *Change) Fingerprint() string {
+	return strconv.FormatUint(xxh3.HashString(fmt.Sprint(c.Verb, c.subject(), c.event.SnapshotId)), 36)
+}
+
+// pathBefore returns the name that the object had before the change, if it existed.
+func (c *Change) pathBefore() Path {
+	if c.From != nil {
+		return c.From
+	}
+	return c.Path
+}
+
+// ends reports whether the object is not in the catalog after the change.
+func (c *Change) ends() bool { return c.Verb == "drop" || c.Verb == "unregister" }
+
+// visible reports whether the caller may see the object before and after the change.
+func (c *Change) visible(v *state.View, sees Sees) (bool, error) {
+	type stand struct {
+		revision uint64
+		path     Path
+	}
+	stands := []stand{{c.Revision, c.Path}}
+	switch {
+	case c.ends():
+		stands[0].revision--
+	case c.From != nil || c.Verb == "label":
+		stands = append(stands, stand{c.Revision - 1, c.pathBefore()})
+	}
+	for _, at := range stands {
+		then, err := findObject(v.At(at.revision), c.event.Warehouse, c.Kind, at.path)
+		if err != nil || then == nil {
+			return false, err
+		}
+		today, err := then.today(v, c.event.Warehouse)
+		if err != nil {
+			return false, err
+		}
+		s, err := sighting(v, c.event.Warehouse, then, today)
+		if err != nil {
+			return false, err
+		}
+		if visible, err := sees(*s); err != nil || !visible {
+			return false, err
+		}
+		if then.record != nil {
+			c.UUID = strings.ToLower(then.record.GetUuid())
+		}
+	}
+	return true, nil
+}
+
+// describe derives the content of a change from the object before and after it.
+func (c *Change) describe(v *state.View) error {
+	before, after := v.At(c.Revision-1), v.At(c.Revision)
+	switch {
+	case c.Verb == "rename":
+		c.Summary = []string{"from " + c.From.String()}
+	case c.Purge:
+		c.Summary = []string{"with purge"}
+	case c.ends() || c.Verb == "label":
+	case c.Kind == NamespaceObject:
+		return c.describeNamespace(before, after)
+	case c.Kind == ViewObject:
+		return c.describeView(before, after)
+	case c.Verb == "register" || c.Verb == "undrop" || c.Verb == "rebuild":
+		c.Summary = []string{c.event.MetadataLocation}
+	default:
+		return c.describeTable(before, after)
+	}
+	return nil
+}
+
+func (c *Change) describeNamespace(before, after *state.View) error {
+	var properties [2]map[string]string
+	for i, v := range []*state.View{before, after} {
+		rec, _, ok, err := v.Namespace(c.event.Warehouse, c.Path)
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if ok {
+			properties[i] = namespaceInfo(rec, 0, 0).Properties
+		}
+	}
+	c.Properties = properties[1]
+	c.Set, c.Removed = iceberg.ChangedProperties(properties[0], properties[1])
+	c.Summary = iceberg.PropertiesDelta(properties[0], properties[1]).Summary
+	return nil
+}
+
+func (c *Change) describeView(before, after *state.View) error {
+	var versions [2]*iceberg.View
+	for i, v := range []*state.View{before, after} {
+		o, err := findObject(v, c.event.Warehouse, ViewObject, c.Path)
+		if err != nil {
+			return err
+		}
+		// A view that has got its name in the same revision is described as a whole.
+		if o != nil && bytes.Equal(o.record.GetId(), c.event.Id) {
+			if versions[i], err = iceberg.ParseView(o.asView().record.Metadata); err != nil {
+				return ledger.Unreadable(err)
+			}
+		}
+	}
+	if versions[1] != nil {
+		c.Delta = iceberg.ViewDelta(versions[0], versions[1])
+	}
+	return nil
+}
+
+func (c *Change) describeTable(before, after *state.View) error {
+	id := c.event.Id
+	var old *iceberg.Table
+	t, err := readOutline(after, id, nil)
+	if err != nil {
+		return err
+	}
+	// The end keeps the scan from the snapshots of later commits.
+	added := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Snapshots), 0), End: state.PartKey(id, uint8(iceberg.Snapshots), t.NextSnapshotOrdinal())}
+	if c.Verb != "create" {
+		var expired []state.KeyRange
+		for _, key := range slices.SortedFunc(slices.Values(c.expired), bytes.Compare) {
+			expired = append(expired, state.KeyRange{Start: key, End: append(slices.Clip(key), 0)})
+		}
+		if old, err = readOutline(before, id, expired); err != nil {
+			return err
+		}
+		added.Start = state.PartKey(id, uint8(iceberg.Snapshots), old.NextSnapshotOrdinal())
+	}
+	if bytes.Compare(added.Start, added.End) < 0 {
+		t, err = readOutline(after, id, []state.KeyRange{added})
+	}
+	switch {
+	case err != nil:
+		return err
+	case c.event.Branch != "":
+		c.Delta = iceberg.AppendDelta(old, t, c.event.SnapshotId, c.event.Branch, c.event.Last)
+	default:
+		c.Delta = iceberg.TableDelta(old, t)
+	}
+	return nil
+}
+
+// readOutline decodes a table without its logs, and with only some ranges of its snapshots. Its cost does not depend on the
+// length of the table's history.
+func readOutline(v *state.View, id []byte, snapshots []state.KeyRange) (*iceberg.Table, error) {
+	head, err := readHead(v, id)
+	if err != nil {
+		return nil, err
+	}
+	rest := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Statistics), 0), End: state.PartsOf(id).End}
+	var failed error
+	t, err := iceberg.TableFromParts(head, func(yield func(iceberg.Part) bool) {
+		more := true
+		for _, keys := range append(snapshots, rest) {
+			if more && failed == nil {
+				failed = eachPartIn(v, keys, func(part iceberg.Part) bool { more = yield(part); return more })
+			}
+		}
+	})
+	if err != nil {
+		err = ledger.Unreadable(err)
+	}
+	return t, cmp.Or(failed, err)
+}

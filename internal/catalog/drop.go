@@ -1,0 +1,124 @@
+package catalog
+
+import (
+	"cmp"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// keepsHistory reports whether all members of the cluster keep history, and what was dropped.
+func (p *plan) keepsHistory() bool { return p.View.CommandVersion >= command.HistoryVersion }
+
+// drop plans the drop of a table or a view. It can come back, unless its files are deleted at once.
+func (p *plan) drop(o *object, purge bool, purgeDelayMs uint64) error {
+	id := o.path.Identifier()
+	p.release(o)
+	p.dropLabels(id, o.labelsRevision)
+	event := eventOf(string(o.kind)+".drop", p.wh, id, o.record)
+	event.Purge = purge
+	p.Event(event)
+	switch {
+	case purge && purgeDelayMs > 0:
+		own, err := p.purgedFolders(id, o.asTable().record)
+		if err != nil {
+			return err
+		}
+		return p.keepDropped(o, purgeDelayMs, own.Locations())
+	case purge:
+		return cmp.Or(p.erase(o), p.purge(p.principal, id, o.asTable().record, nil))
+	}
+	return p.keepForMaxAge(o)
+}
+
+// release frees the name and the folders of a table or a view. Its labels stay.
+func (p *plan) release(o *object) {
+	id := o.record.GetId()
+	p.Require(command.KeyUnchanged(o.key, o.revision))
+	p.Write(command.DeleteKey(o.key), releaseLocation(o.record.GetLocation()))
+	p.unindexFolders(id, o.folders()...)
+	p.OnApplied(func(ledger.Result) { p.cache.removeTable(id) })
+}
+
+// erase deletes what the state has under the id of an object that has ended. Its last name and labels still decide who may
+// see it in the history.
+func (p *plan) erase(o *object) error {
+	if o.kind == NamespaceObject {
+		return nil
+	}
+	id := o.record.GetId()
+	if o.kind == TableObject {
+		parts := state.PartsOf(id)
+		p.Write(command.DeleteKey(state.HeadKey(id)), command.DeleteKeys(parts.Start, parts.End))
+	}
+	if !p.keepsHistory() {
+		return nil
+	}
+	name := o.path.Identifier()
+	p.Write(command.PutValue(state.EndedKey(p.nowMs(), id), nil))
+	return p.Put(state.WhereaboutsKey(id), &state.Whereabouts{Namespace: name.Namespace, Name: name.Name, Labels: o.labels})
+}
+
+// keepForMaxAge keeps a dropped object for as long as history is kept.
+func (p *plan) keepForMaxAge(o *object) error {
+	if !p.keepsHistory() {
+		return p.erase(o)
+	}
+	limits, _, err := historyLimits(p.View)
+	if err != nil {
+		return err
+	}
+	return p.keepDropped(o, limits.MaxAgeMs, nil)
+}
+
+// keepDropped writes the record with which an object can come back.
+func (p *plan) keepDropped(o *object, forMs uint64, purgeFolders []string) (err error) {
+	now := max(p.nowMs(), p.View.TimeMs)
+	rec := &state.Dropped{
+		Warehouse: p.wh.Name, Path: o.path, DroppedMs: now, UntilMs: now + forMs, Principal: p.principal, PrincipalName: p.principalName,
+		PurgeFolders: purgeFolders,
+	}
+	if o.labelsRevision != 0 {
+		rec.Labels = o.labels
+	}
+	switch o.kind {
+	case TableObject:
+		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_Table{Table: o.asTable().record}
+	case ViewObject:
+		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_View{View: o.asView().record}
+	case NamespaceObject:
+		rec.Object = &state.Dropped_Namespace{Namespace: o.namespace}
+		if rec.Id, err = p.newID(); err != nil {
+			return err
+		}
+	}
+	for _, folder := range purgeFolders {
+		p.Write(command.PutValue(state.WaitingPurgeKey(folder, rec.Id), nil))
+	}
+	key := state.DroppedKey(p.wh.Name, o.kind.space(), o.path, rec.Id)
+	p.Write(command.PutValue(state.DroppedDueKey(rec.UntilMs, key), nil))
+	return p.Put(key, rec)
+}
+
+// deleteDropped deletes the record of a dropped object, which comes back or ends.
+func (p *plan) deleteDropped(o *object) {
+	p.Require(command.KeyUnchanged(o.key, o.revision))
+	p.Write(command.DeleteKey(o.key), command.DeleteKey(state.DroppedDueKey(o.dropped.UntilMs, o.key)))
+	for _, folder := range o.dropped.PurgeFolders {
+		p.Write(command.DeleteKey(state.WaitingPurgeKey(folder, o.dropped.Id)))
+	}
+}
+
+// purgeWaits reports whether the files of a dropped table are to be deleted: no table was registered with them since.
+func purgeWaits(v *state.View, rec *state.Dropped) (bool, error) {
+	for _, folder := range rec.PurgeFolders {
+		switch _, ok, err := v.Get(state.WaitingPurgeKey(folder, rec.Id)); {
+		case err != nil:
+			return false, ledger.Unreadable(err)
+		case !ok:
+			return false, nil
+		}
+	}
+	return len(rec.PurgeFolders) > 0, nil
+}

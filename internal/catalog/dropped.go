@@ -1,0 +1,175 @@
+package catalog
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Dropped is a namespace, table or view that can come back.
+type Dropped struct {
+	Sighting
+	// ID tells it from other dropped objects. UUID is the one in its metadata; a namespace has none.
+	ID, UUID                 string
+	Location                 string
+	At, Until                time.Time
+	Principal, PrincipalName string
+	// Purge is true if its files are deleted at Until. They stay while the purge is OnHold.
+	Purge, OnHold bool
+	// Several is set by FindDropped if it has found older ones too.
+	Several bool
+
+	key []byte
+}
+
+func describeDropped(v *state.View, o *object) (*Dropped, error) {
+	rec := o.dropped
+	d := &Dropped{
+		Sighting: Sighting{Kind: o.kind, Warehouse: rec.Warehouse, Names: []LabelledName{o.name()}, Dropped: true},
+		ID:       idText(rec.Id), Location: o.namespace.GetLocation(), key: o.key,
+		At: state.Time(rec.DroppedMs), Until: state.Time(rec.UntilMs), Principal: rec.Principal, PrincipalName: rec.PrincipalName,
+	}
+	if o.record != nil {
+		d.UUID, d.Location = o.record.GetUuid(), o.record.GetLocation()
+	}
+	var err error
+	if d.Purge, err = purgeWaits(v, rec); err != nil || !d.Purge {
+		return d, err
+	}
+	d.OnHold, err = purgeOnHold(v, o)
+	return d, err
+}
+
+func idText(id []byte) string {
+	parsed, _ := uuid.FromBytes(id) // all ids have its length
+	return parsed.String()
+}
+
+// visibleDropped decodes a record of SpaceDropped. It returns nil if the caller may not see it, or if it is of an earlier
+// warehouse of the name.
+func visibleDropped(v *state.View, key []byte, value state.Value, sees Sees) (*Dropped, error) {
+	rec := &state.Dropped{}
+	if err := state.Decode(value, rec); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if created, err := createdAt(v, rec.Warehouse); err != nil || value.Revision < created {
+		return nil, err
+	}
+	d, err := describeDropped(v, droppedObject(bytes.Clone(key), value.Revision, rec))
+	if err != nil {
+		return nil, err
+	}
+	if visible, err := sees(d.Sighting); err != nil || !visible {
+		return nil, err
+	}
+	return d, nil
+}
+
+// ListDropped returns one page of the dropped objects of a kind whose paths begin with a path, in the order of their names.
+func (c *Catalog) ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind ObjectKind, below Path, page ledger.Page, sees Sees) (list []*Dropped, next string, err error) {
+	v, wh, err := c.historyView(ctx, read, warehouse)
+	if err != nil {
+		return nil, "", err
+	}
+	defer v.Close()
+	var failed error // ScanPage would blame the state
+	next, err = ledger.ScanPage(v, state.DroppedBelow(wh.Name, kind.space(), below), page, func(key []byte, value state.Value) (func(), error) {
+		var d *Dropped
+		if failed = ctx.Err(); failed == nil {
+			d, failed = visibleDropped(v, key, value, sees)
+		}
+		if d != nil && d.Purge {
+			var owner *neighbour
+			owner, failed = c.trial(v, wh).firstNeighbour(d.Location, nil)
+			d.Purge = owner == nil
+		}
+		if d == nil || failed != nil {
+			return nil, failed
+		}
+		return func() { list = append(list, d) }, nil
+	})
+	if failed != nil {
+		err = failed
+	}
+	return list, next, err
+}
+
+// FindDropped returns the newest dropped object of a name that the caller may see, or nil. If id is not empty, the object
+// has that as its ID or its UUID.
+func (c *Catalog) FindDropped(ctx context.Context, warehouse string, kind ObjectKind, path Path, id string, sees Sees) (*Dropped, error) {
+	v, wh, err := c.historyView(ctx, ledger.Read{}, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	return newestDropped(v, state.DroppedAt(wh.Name, kind.space(), path), id, sees)
+}
+
+func newestDropped(v *state.View, keys state.KeyRange, id string, sees Sees) (newest *Dropped, failed error) {
+	revision := uint64(0)
+	err := v.Scan(keys, func(key []byte, value state.Value) bool {
+		var d *Dropped
+		if d, failed = visibleDropped(v, key, value, sees); d != nil && (id == "" || strings.EqualFold(id, d.ID) || strings.EqualFold(id, d.UUID)) {
+			several := newest != nil
+			if value.Revision > revision {
+				newest, revision = d, value.Revision
+			}
+			newest.Several = several
+		}
+		return failed == nil
+	})
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return newest, failed
+}
+
+// NoSuchDropped is the refusal for a dropped object that does not exist.
+func NoSuchDropped(kind ObjectKind, path Path) error {
+	return ledger.Refuse(ledger.KindNotFound, "No dropped %s %s can come back; floeberg %[1]s list --dropped shows those that can", kind, path)
+}
+
+// changeDropped carries out a change of a dropped object. With nil, it only answers the repeat of a request.
+func (c *Catalog) changeDropped(
+	ctx context.Context, ch ledger.Change, warehouse string, kind ObjectKind, path Path, d *Dropped, attempt func(context.Context, *plan, *object) error,
+) (uint64, error) {
+	res, err := c.transact(ctx, ch, warehouse, func(ctx context.Context, p *plan) error {
+		if d == nil {
+			return NoSuchDropped(kind, path)
+		}
+		o, err := findDropped(p.View, d.key)
+		switch {
+		case err != nil:
+			return err
+		case o == nil || !state.Time(o.dropped.DroppedMs).Equal(d.At): // it may have other labels now
+			return NoSuchDropped(kind, path)
+		}
+		return attempt(ctx, p, o)
+	})
+	return res.Index, err
+}
+
+// PurgeDropped ends a dropped table of FindDropped, and has its files deleted now. It returns the log index of that.
+func (c *Catalog) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped) (uint64, error) {
+	return c.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) error {
+		store, err := p.files.store(ctx, p.wh.Name)
+		if err != nil {
+			return err
+		}
+		switch newer, err := p.files.newerVersion(ctx, p.wh, store, o.record.GetMetadataLocation(), o.record.GetUuid()); {
+		case err != nil:
+			return err
+		case newer != "":
+			return ledger.Refuse(ledger.KindUnprocessable, "Nothing was purged: table %s has a newer metadata file, so another table or catalog may need its files: %s", path, newer)
+		}
+		p.deleteDropped(o)
+		return cmp.Or(p.erase(o), p.purge(ch.Principal, path.Identifier(), o.asTable().record, o.dropped.PurgeFolders))
+	})
+}

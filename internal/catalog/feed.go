@@ -1,0 +1,179 @@
+package catalog
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// A page of the feed ends after this many journal entries, or bytes of updates, however few changes it has.
+const maxFeedScan, maxFeedBytes = 20_000, 4 << 20
+
+// Position is a place in the feed: after a revision, or within it.
+type Position struct {
+	Revision uint64 `json:"r"`
+	// Transaction is that of the revision's journal entry, or 0 if that is not known.
+	Transaction uint64 `json:"t,omitempty"`
+	// Next is the number of the first change of the revision that is still to come, or 0 if none is.
+	Next int `json:"n,omitempty"`
+}
+
+// FeedQuery asks for the changes of a warehouse.
+type FeedQuery struct {
+	// After is where the page begins. If it is nil, that is at Since, or at the oldest change.
+	After *Position
+	Since time.Time
+	Size  int
+	// Wants selects changes before they are checked and described. UUIDs selects tables and views, unless it is empty.
+	Wants func(*Change) bool
+	UUIDs []string
+	Sees  Sees
+}
+
+// FeedPage has changes in the order of the log.
+type FeedPage struct {
+	Changes []*Change
+	// InRevision has the number of selected changes of each revision, on all pages.
+	InRevision map[uint64]int
+	Next       Position
+	// AtEnd is true if no further change is known.
+	AtEnd bool
+	Index uint64
+
+	bytes int
+}
+
+// Feed returns one page of the changes of a warehouse.
+func (c *Catalog) Feed(ctx context.Context, read ledger.Read, warehouse string, q FeedQuery) (*FeedPage, error) {
+	var known uint64
+	if q.After != nil {
+		known = q.After.Revision
+	}
+	v, err := c.ledger.ViewWith(ctx, read, known)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	wh, err := c.warehouse(v, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	page := &FeedPage{InRevision: map[uint64]int{}, AtEnd: true, Index: v.Index}
+	if page.Next, err = q.start(v, wh.Name); err != nil {
+		return nil, err
+	}
+	start, scanned := page.Next, 0
+	after := start.Revision
+	if start.Next != 0 {
+		after--
+	}
+	err = eachRevision(ctx, v, wh.Name, after, nil, func(e *state.JournalEntry, changes []*Change) (bool, error) {
+		changes, err := q.selected(v, changes)
+		if err != nil {
+			return false, err
+		}
+		count := len(changes)
+		if e.Revision == start.Revision {
+			changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Number < start.Next })
+		}
+		// A revision is split only if it does not fit on a page of its own.
+		if scanned++; scanned > maxFeedScan || len(page.Changes) > 0 && (len(page.Changes)+len(changes) > q.Size || page.bytes > maxFeedBytes) {
+			page.AtEnd = false
+			return false, nil
+		}
+		page.InRevision[e.Revision], page.Next = count, Position{Revision: e.Revision, Transaction: e.ID}
+		err = page.add(v, changes, q.Size)
+		return page.AtEnd, err
+	})
+	return page, err
+}
+
+// add adds the changes of one revision until the page is full.
+func (p *FeedPage) add(v *state.View, changes []*Change, size int) error {
+	for i, change := range changes {
+		if i > 0 && (len(p.Changes) == size || p.bytes > 2*maxFeedBytes) {
+			p.Next.Next, p.AtEnd = change.Number, false
+			break
+		}
+		if err := change.describe(v); err != nil {
+			return err
+		}
+		for _, update := range change.Updates {
+			p.bytes += len(update)
+		}
+		p.Changes = append(p.Changes, change)
+	}
+	return nil
+}
+
+func (q *FeedQuery) selected(v *state.View, changes []*Change) ([]*Change, error) {
+	changes, err := visibleChanges(v, slices.DeleteFunc(changes, func(c *Change) bool { return !q.Wants(c) }), q.Sees)
+	if len(q.UUIDs) > 0 {
+		changes = slices.DeleteFunc(changes, func(c *Change) bool { return !slices.Contains(q.UUIDs, c.UUID) })
+	}
+	return changes, err
+}
+
+// start returns the position at which a page begins. It refuses one after which changes are lost.
+func (q *FeedQuery) start(v *state.View, warehouse string) (Position, error) {
+	if err := ledger.RequireHistory(v); err != nil {
+		return Position{}, err
+	}
+	created, err := createdAt(v, warehouse)
+	if err != nil {
+		return Position{}, err
+	}
+	if q.After != nil {
+		if q.After.Revision < created {
+			return Position{}, ledger.Refuse(ledger.KindGone, "The position is before warehouse %s was created; start without a token", warehouse)
+		}
+		return *q.After, q.After.check(v)
+	}
+	revision := v.History.Oldest
+	if !q.Since.IsZero() {
+		before := q.Since.UnixMilli() - 1
+		// All changes of a warehouse are known if history began while it was empty, or before it.
+		empty, err := v.At(revision).Empty(state.NamespacesOf(warehouse))
+		if err != nil {
+			return Position{}, ledger.Unreadable(err)
+		}
+		if before < int64(v.History.OldestMs) && created <= revision && (v.History.OldestID != 0 || !empty) {
+			return Position{}, ledger.Forgotten(v)
+		}
+		if revision, err = v.RevisionAt(uint64(max(before, 0))); err != nil {
+			return Position{}, ledger.Unreadable(err)
+		}
+	}
+	return Position{Revision: max(revision, created)}, nil
+}
+
+func (p Position) check(v *state.View) error {
+	if p.Revision < v.History.Oldest || p.Revision == v.History.Oldest && p.Next != 0 {
+		return ledger.Refuse(ledger.KindGone, "Changes after the position were deleted from the history; list the tables again, and follow from there")
+	}
+	if err := ledger.CheckRevision(v, p.Revision); err != nil || p.Transaction == 0 {
+		return err
+	}
+	found := v.History.OldestID
+	if p.Revision > v.History.Oldest {
+		e, err := v.EntryAfter(p.Revision - 1)
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if found = 0; e != nil && e.Revision == p.Revision {
+			found = e.ID
+		}
+	}
+	if found != p.Transaction {
+		return ledger.Refuse(ledger.KindGone, "The position is of another cluster, or of changes that a restore has removed; list the tables again, and follow from there")
+	}
+	return nil
+}
+
+// AwaitChange returns when this node has applied a log entry after an index, or with an error.
+func (c *Catalog) AwaitChange(ctx context.Context, index uint64) error {
+	return c.ledger.WaitApplied(ctx, index+1)
+}

@@ -1,0 +1,158 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// The default limits of history. Each snapshot and backup reads all of it, so a small node must bear them.
+const (
+	defaultHistoryAge   = 7 * timetext.Day
+	defaultHistoryBytes = 256 << 20
+)
+
+// historyLimits returns the settings with their defaults, and their revision.
+func historyLimits(v *state.View) (*state.HistorySettings, uint64, error) {
+	rec, revision, err := v.HistorySettings()
+	if err != nil {
+		return nil, 0, ledger.Unreadable(err)
+	}
+	rec.MaxAgeMs, rec.MaxBytes = cmp.Or(rec.MaxAgeMs, uint64(defaultHistoryAge.Milliseconds())), cmp.Or(rec.MaxBytes, defaultHistoryBytes)
+	return rec, revision, nil
+}
+
+// HistoryStatus describes the history of the cluster.
+type HistoryStatus struct {
+	// Oldest and Newest are the revisions that can be read.
+	Oldest, Newest  uint64
+	OldestAt        time.Time
+	Bytes, MaxBytes uint64
+	MaxAge          time.Duration
+	// PurgesOnHold is true from a restore or a recovery until an operator releases the purges that waited then.
+	PurgesOnHold bool
+	Index        uint64
+}
+
+// HistoryStatus returns the extent and the limits of history.
+func (c *Catalog) HistoryStatus(ctx context.Context, read ledger.Read) (*HistoryStatus, error) {
+	v, err := c.ledger.View(ctx, read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	if err := ledger.RequireHistory(v); err != nil {
+		return nil, err
+	}
+	limits, _, err := historyLimits(v)
+	if err != nil {
+		return nil, err
+	}
+	nothingWaits, err := v.Empty(state.SpaceRange(state.SpaceWaitingPurge))
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return &HistoryStatus{
+		Oldest: v.History.Oldest, Newest: v.Revision, OldestAt: state.Time(v.History.OldestMs), Bytes: v.History.Bytes, MaxBytes: limits.MaxBytes,
+		MaxAge: time.Duration(limits.MaxAgeMs) * time.Millisecond, PurgesOnHold: !nothingWaits && limits.PurgesReleased < v.History.Continued, Index: v.Index,
+	}, nil
+}
+
+// SetHistory changes the settings of history. Zero values change nothing.
+type SetHistory struct {
+	MaxAge        time.Duration
+	MaxBytes      uint64
+	ReleasePurges bool
+}
+
+// SetHistory changes the settings and returns the log index of that. Objects that are dropped already keep their times.
+func (c *Catalog) SetHistory(ctx context.Context, ch ledger.Change, req SetHistory) (uint64, error) {
+	res, err := c.ledger.Transact(ctx, ch.On(state.HistorySettingsKey()), func(_ context.Context, p *ledger.Plan) error {
+		if err := ledger.RequireHistory(p.View); err != nil {
+			return err
+		}
+		rec, revision, err := p.View.HistorySettings()
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		rec.MaxAgeMs, rec.MaxBytes = cmp.Or(uint64(req.MaxAge.Milliseconds()), rec.MaxAgeMs), cmp.Or(req.MaxBytes, rec.MaxBytes)
+		if req.ReleasePurges {
+			rec.PurgesReleased = p.View.History.Continued
+		}
+		p.Require(command.KeyUnchanged(state.HistorySettingsKey(), revision))
+		return p.Put(state.HistorySettingsKey(), rec)
+	})
+	return res.Index, err
+}
+
+// ForgetHistory erases the history before a moment, and what was dropped before it, except for tables that wait for their
+// purge. An empty moment erases all. It takes several transactions, and can be repeated.
+func (c *Catalog) ForgetHistory(ctx context.Context, ch ledger.Change, before Moment) error {
+	ch.Key = ""
+	through, err := c.forgetThrough(ctx, before)
+	if err != nil {
+		return err
+	}
+	// A dropped object may be older than the history. A revision has no time.
+	until, _ := before.time(state.Time(c.ledger.NowMs()))
+	older := func(_ *state.View, o *object) (bool, error) {
+		return o.revision <= through || state.Time(o.dropped.DroppedMs).Before(until), nil
+	}
+	for due := state.SpaceRange(state.SpaceDroppedDue); due.Start != nil; {
+		var keys [][]byte
+		keys, due.Start, err = c.endable(due, older)
+		for _, key := range keys {
+			if err == nil {
+				err = c.endDropped(ctx, ch, key)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if before == "" { // The ends of the tables have added their metadata to the history.
+		if through, err = c.forgetThrough(ctx, before); err != nil {
+			return err
+		}
+	}
+	for more := true; more && err == nil; {
+		_, err = c.ledger.Transact(ctx, ch, func(_ context.Context, p *ledger.Plan) error {
+			first, err := p.View.EntryAfter(0)
+			if err != nil {
+				return ledger.Unreadable(err)
+			}
+			more = first != nil && first.Revision <= through
+			p.Nothing, p.ForgetThrough = !more, through
+			return nil
+		})
+	}
+	if err != nil {
+		return err
+	}
+	return c.forgetEnded(ctx)
+}
+
+// forgetThrough returns the revision of a moment, or 0 if nothing before it is known.
+func (c *Catalog) forgetThrough(ctx context.Context, before Moment) (uint64, error) {
+	v, err := c.ledger.View(ctx, ledger.Read{})
+	if err != nil {
+		return 0, err
+	}
+	defer v.Close()
+	if err := ledger.RequireHistory(v); err != nil || before == "" {
+		return v.Revision, err
+	}
+	revision, err := before.revision(v, c.ledger.NowMs())
+	switch {
+	case ledger.KindOf(err) == ledger.KindGone:
+		return 0, nil
+	case revision > v.Revision:
+		return 0, ledger.CheckRevision(v, revision)
+	}
+	return revision, err
+}

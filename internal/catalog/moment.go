@@ -1,0 +1,129 @@
+package catalog
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Moment is a time, an age or a revision, as users write it: 2026-12-01T06:00Z, 10m or r1234.
+type Moment string
+
+// AtRevision returns the moment of a revision.
+func AtRevision(revision uint64) Moment { return Moment("r" + strconv.FormatUint(revision, 10)) }
+
+// revision returns the revision of a moment in a state, which may not have that one.
+func (m Moment) revision(v *state.View, nowMs uint64) (uint64, error) {
+	if revision, ok := timetext.ParseRevision(string(m)); ok {
+		return revision, nil
+	}
+	at, err := m.time(state.Time(max(nowMs, v.TimeMs)))
+	if err != nil {
+		return 0, err
+	}
+	if at.UnixMilli() < int64(v.History.OldestMs) {
+		return 0, ledger.Forgotten(v)
+	}
+	revision, err := v.RevisionAt(uint64(at.UnixMilli()))
+	if err != nil {
+		return 0, ledger.Unreadable(err)
+	}
+	return revision, nil
+}
+
+// time returns the time of a moment that is no revision.
+func (m Moment) time(now time.Time) (time.Time, error) {
+	at, err := timetext.ParseMoment(string(m), now)
+	if i := strings.LastIndexByte(string(m), ' '); err != nil && i > len(time.DateOnly) {
+		// The plus sign of a zone arrives as a space if a client does not escape it.
+		at, err = timetext.ParseMoment(string(m[:i]+"+"+m[i+1:]), now)
+	}
+	switch {
+	case err != nil:
+		return at, ledger.Refuse(ledger.KindInvalid, "Invalid moment: %s; a revision such as r1234 is possible too", err)
+	case at.After(now):
+		return at, ledger.Refuse(ledger.KindInvalid, "Invalid moment: %s is in the future; the cluster's time is %s", m, now.Format(time.RFC3339Nano))
+	}
+	return at, nil
+}
+
+// Resolve returns the revision of a moment in the history of a warehouse. It is never 0.
+func (c *Catalog) Resolve(ctx context.Context, warehouse string, m Moment) (uint64, error) {
+	v, wh, err := c.historyView(ctx, ledger.Read{}, warehouse)
+	if err != nil {
+		return 0, err
+	}
+	defer v.Close()
+	return c.resolve(v, wh, m)
+}
+
+func (c *Catalog) resolve(v *state.View, wh *WarehouseInfo, m Moment) (uint64, error) {
+	revision, err := m.revision(v, c.ledger.NowMs())
+	if err == nil {
+		err = ledger.CheckRevision(v, revision)
+	}
+	if err != nil {
+		return 0, err
+	}
+	created, err := createdAt(v, wh.Name)
+	if err == nil && revision < max(created, 1) {
+		err = ledger.Refuse(ledger.KindGone, "The moment is before warehouse %s was created", wh.Name)
+	}
+	return revision, err
+}
+
+// createdAt returns the revision before which all history under the name of a warehouse is of another one.
+func createdAt(v *state.View, warehouse string) (uint64, error) {
+	mark, _, err := v.Get(state.WarehouseCreatedKey(warehouse))
+	if err != nil {
+		return 0, ledger.Unreadable(err)
+	}
+	return mark.Revision, nil
+}
+
+// historyView is view for a request that needs history.
+func (c *Catalog) historyView(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
+	v, wh, err := c.view(ctx, read, warehouse)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := ledger.RequireHistory(v); err != nil {
+		v.Close()
+		return nil, nil, err
+	}
+	return v, wh, nil
+}
+
+// requireSnapshot refuses a past generation of a table whose files may be deleted: history keeps none alive.
+func (c *tableCache) requireSnapshot(then *state.View, warehouse string, id Identifier, e *tableEntry) error {
+	today, err := locate(then.Present(), warehouse, TableObject, e.record.Id, id.path())
+	switch {
+	case err != nil:
+		return err
+	case today == nil:
+		return ledger.Refuse(ledger.KindGone, "Table %s has been purged, unregistered or replaced since that moment, or was dropped too long ago", id)
+	case today.revision == e.revision:
+		return nil
+	}
+	old, err := readOutline(then, e.record.Id, nil)
+	if err != nil {
+		return err
+	}
+	snapshot, ok := old.CurrentSnapshotID()
+	if !ok {
+		return nil
+	}
+	t, err := c.table(then.Present(), today.asTable())
+	if err != nil {
+		return err
+	}
+	if _, ok := t.Snapshot(snapshot); !ok {
+		return ledger.Refuse(ledger.KindGone, "Snapshot %d of table %s has expired since that moment, and its files may be deleted", snapshot, id)
+	}
+	return nil
+}

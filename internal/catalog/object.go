@@ -1,0 +1,156 @@
+package catalog
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// ObjectKind tells namespaces, tables and views apart. The kinds of their events begin with it.
+type ObjectKind string
+
+// The kinds of objects.
+const (
+	NamespaceObject ObjectKind = "namespace"
+	TableObject     ObjectKind = "table"
+	ViewObject      ObjectKind = "view"
+)
+
+// ObjectKinds are all of them.
+var ObjectKinds = []ObjectKind{NamespaceObject, TableObject, ViewObject}
+
+func (k ObjectKind) space() state.Space {
+	switch k {
+	case TableObject:
+		return state.SpaceTable
+	case ViewObject:
+		return state.SpaceView
+	}
+	return state.SpaceNamespace
+}
+
+func (k ObjectKind) key(warehouse string, path Path) []byte {
+	switch id := path.Identifier(); k {
+	case TableObject:
+		return state.TableKey(warehouse, id.Namespace, id.Name)
+	case ViewObject:
+		return state.ViewKey(warehouse, id.Namespace, id.Name)
+	}
+	return state.NamespaceKey(warehouse, path)
+}
+
+// Path has the names of an object from the top level to its own.
+type Path = Namespace
+
+// Identifier splits a path, which must not be empty, before its last name.
+func (n Namespace) Identifier() Identifier {
+	last := len(n) - 1
+	return Identifier{Namespace: n[:last:last], Name: n[last]}
+}
+
+// Within reports whether a path is another one, or below it.
+func (n Namespace) Within(top Path) bool {
+	return len(n) >= len(top) && slices.Equal(n[:len(top)], top)
+}
+
+func (i Identifier) path() Path { return append(slices.Clip(i.Namespace), i.Name) }
+
+// object is a namespace, table or view in one state, for code that treats them alike. It may be dropped: key and revision
+// are then those of the record dropped.
+type object struct {
+	entry[record] // without a record for a namespace
+	kind          ObjectKind
+	path          Path
+	namespace     *state.Namespace
+	dropped       *state.Dropped
+}
+
+func (e *entry[R]) asObject(id Identifier) *object {
+	o := &object{entry: entry[record]{e.key, e.record, e.revision, e.labels, e.labelsRevision}, kind: ViewObject, path: id.path()}
+	if _, ok := o.record.(*state.Table); ok {
+		o.kind = TableObject
+	}
+	return o
+}
+
+// asTable returns the entry of an object that is a table.
+func (o *object) asTable() *tableEntry {
+	rec, _ := o.record.(*state.Table)
+	return &tableEntry{o.key, rec, o.revision, o.labels, o.labelsRevision}
+}
+
+// asView returns the entry of an object that is a view.
+func (o *object) asView() *viewEntry {
+	rec, _ := o.record.(*state.ViewEntry)
+	return &viewEntry{o.key, rec, o.revision, o.labels, o.labelsRevision}
+}
+
+func droppedObject(key []byte, revision uint64, rec *state.Dropped) *object {
+	o := &object{entry: entry[record]{key: key, revision: revision, labels: rec.Labels}, path: rec.Path, dropped: rec}
+	switch {
+	case rec.GetTable() != nil:
+		o.kind, o.record = TableObject, rec.GetTable()
+	case rec.GetView() != nil:
+		o.kind, o.record = ViewObject, rec.GetView()
+	default:
+		o.kind, o.namespace = NamespaceObject, rec.GetNamespace()
+	}
+	return o
+}
+
+// findObject returns the object with a name, or nil.
+func findObject(v *state.View, warehouse string, kind ObjectKind, path Path) (*object, error) {
+	switch kind {
+	case TableObject:
+		return tables.findObject(v, warehouse, path.Identifier())
+	case ViewObject:
+		return views.findObject(v, warehouse, path.Identifier())
+	}
+	rec, revision, ok, err := v.Namespace(warehouse, path)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if !ok {
+		return nil, nil
+	}
+	return &object{entry: entry[record]{key: kind.key(warehouse, path), revision: revision}, kind: kind, path: path, namespace: rec}, nil
+}
+
+func (k *kind[R]) findObject(v *state.View, warehouse string, id Identifier) (*object, error) {
+	switch e, err := k.find(v, &WarehouseInfo{Name: warehouse}, id); ledger.KindOf(err) {
+	case "":
+		return e.asObject(id), nil
+	case ledger.KindNoSuchTable, ledger.KindNoSuchView:
+		return nil, nil
+	default:
+		return nil, err
+	}
+}
+
+// locate returns the table or view with an id, which may be dropped, or nil if it has ended. It has had the given name.
+func locate(v *state.View, warehouse string, kind ObjectKind, id []byte, once Path) (*object, error) {
+	last, moved, err := v.Whereabouts(id)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if moved {
+		once = Identifier{last.Namespace, last.Name}.path()
+	}
+	if o, err := findObject(v, warehouse, kind, once); err != nil || o != nil && bytes.Equal(o.record.GetId(), id) {
+		return o, err
+	}
+	return findDropped(v, state.DroppedKey(warehouse, kind.space(), once, id))
+}
+
+func findDropped(v *state.View, key []byte) (*object, error) {
+	rec, revision, ok, err := v.Dropped(key)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if !ok {
+		return nil, nil
+	}
+	return droppedObject(key, revision, rec), nil
+}

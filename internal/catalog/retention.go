@@ -1,0 +1,219 @@
+package catalog
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// trimPoll is how often the leader looks for history and dropped objects beyond their limits.
+	trimPoll, trimRetry = time.Second, 30 * time.Second
+	// trimPage bounds the journal entries and the dropped objects that are read from one state.
+	trimPage = 1000
+)
+
+// KeepTrimming calls TrimHistory while this node leads, until the context ends.
+func (c *Catalog) KeepTrimming(ctx context.Context) {
+	for pause := trimPoll; backoff.Sleep(ctx, pause); {
+		if pause = trimPoll; !c.opts.Leads() {
+			continue
+		}
+		if err := c.TrimHistory(ctx); err != nil && ctx.Err() == nil && c.opts.Leads() {
+			c.opts.Logger.Warn("failed to delete history beyond its limits; retrying", "error", err)
+			pause = trimRetry
+		}
+	}
+}
+
+// TrimHistory deletes the history beyond the limits, and ends some of the dropped objects whose time is over.
+func (c *Catalog) TrimHistory(ctx context.Context) error {
+	for {
+		through, err := c.beyondLimits()
+		if err != nil {
+			return err
+		}
+		if through == 0 {
+			return errors.Join(c.endDue(ctx), c.forgetEnded(ctx))
+		}
+		if _, err := c.ledger.Apply(ctx, &command.Transaction{ForgetThrough: through}); err != nil {
+			return err
+		}
+	}
+}
+
+// beyondLimits returns a revision up to which history must be deleted, or 0.
+func (c *Catalog) beyondLimits() (through uint64, err error) {
+	v, err := c.ledger.Local()
+	if err != nil {
+		return 0, err
+	}
+	defer v.Close()
+	if v.History.Bytes == 0 {
+		return 0, nil
+	}
+	limits, _, err := historyLimits(v)
+	if err != nil {
+		return 0, err
+	}
+	left, now, read := v.History.Bytes, c.ledger.NowMs(), 0
+	err = v.Journal(0, func(e *state.JournalEntry) bool {
+		if left <= limits.MaxBytes && e.TimeMs+limits.MaxAgeMs >= now {
+			return false
+		}
+		through, left, read = e.Revision, left-e.Bytes(), read+1
+		return read < trimPage
+	})
+	return through, err
+}
+
+// forgetEnded deletes the last names of the tables and views that history no longer has.
+func (c *Catalog) forgetEnded(ctx context.Context) error {
+	for {
+		v, err := c.ledger.Local()
+		if err != nil {
+			return err
+		}
+		var writes []*command.Write
+		var failed error
+		err = v.Scan(state.SpaceRange(state.SpaceEnded), func(key []byte, value state.Value) bool {
+			var first *state.JournalEntry
+			if first, failed = v.EntryAfter(0); failed != nil || first != nil && first.Revision <= value.Revision {
+				return false
+			}
+			writes = append(writes, command.DeleteKey(bytes.Clone(key)), command.DeleteKey(state.WhereaboutsKey(state.EndedID(key))))
+			return len(writes) < trimPage
+		})
+		v.Close()
+		if err = cmp.Or(err, failed); err != nil || writes == nil {
+			return err
+		}
+		if _, err := c.ledger.Apply(ctx, &command.Transaction{Writes: writes}); err != nil {
+			return err
+		}
+	}
+}
+
+// endDue ends a page of the dropped objects whose time is over.
+func (c *Catalog) endDue(ctx context.Context) error {
+	now := binary.BigEndian.AppendUint64([]byte{byte(state.SpaceDroppedDue)}, c.ledger.NowMs())
+	due, _, err := c.endable(state.KeyRange{Start: []byte{byte(state.SpaceDroppedDue)}, End: now}, func(v *state.View, o *object) (bool, error) {
+		held, err := purgeOnHold(v, o)
+		return !held, err
+	})
+	for _, key := range due {
+		err = errors.Join(err, c.endDropped(ctx, ledger.Change{}, key))
+	}
+	return err
+}
+
+// endable returns the keys of a page of the dropped objects in a range of SpaceDroppedDue that pass a test, and the start of
+// the rest, or nil.
+func (c *Catalog) endable(due state.KeyRange, test func(*state.View, *object) (bool, error)) (keys [][]byte, rest []byte, failed error) {
+	v, err := c.ledger.Local()
+	if err != nil {
+		return nil, nil, err
+	}
+	defer v.Close()
+	err = v.Scan(due, func(dueKey []byte, _ state.Value) bool {
+		if len(keys) == trimPage {
+			rest = bytes.Clone(dueKey)
+			return false
+		}
+		var o *object
+		if o, failed = findDropped(v, state.DroppedKeyIn(dueKey)); o != nil {
+			var passes bool
+			if passes, failed = test(v, o); passes {
+				keys = append(keys, o.key)
+			}
+		}
+		return failed == nil
+	})
+	return keys, rest, cmp.Or(failed, err)
+}
+
+// purgeOnHold reports whether a dropped table waits for a purge that must not begin. A restored cluster may be a copy, whose
+// original has brought the table back.
+func purgeOnHold(v *state.View, o *object) (bool, error) {
+	if waits, err := purgeWaits(v, o.dropped); err != nil || !waits {
+		return false, err
+	}
+	limits, _, err := historyLimits(v)
+	if err != nil {
+		return false, err
+	}
+	wh, _, _, err := v.Warehouse(o.dropped.Warehouse)
+	if err != nil {
+		return false, ledger.Unreadable(err)
+	}
+	return wh.ReadOnly || o.revision <= v.History.Continued && limits.PurgesReleased < v.History.Continued, nil
+}
+
+// endDropped ends a dropped object, and begins its purge if that is due.
+func (c *Catalog) endDropped(ctx context.Context, ch ledger.Change, key []byte) error {
+	_, err := c.ledger.Transact(ctx, ch, func(_ context.Context, lp *ledger.Plan) error {
+		o, err := findDropped(lp.View, key)
+		if err != nil || o == nil {
+			lp.Nothing = true
+			return err
+		}
+		waits, err := purgeWaits(lp.View, o.dropped)
+		if err != nil {
+			return err
+		}
+		if waits {
+			if lp.Nothing, err = purgeOnHold(lp.View, o); err != nil {
+				return err
+			}
+			if lp.Nothing = lp.Nothing || o.dropped.UntilMs > c.ledger.NowMs(); lp.Nothing {
+				return nil
+			}
+			if err := c.beginPurge(lp, o); err != nil {
+				return err
+			}
+		}
+		p := c.newPlan(lp, nil)
+		p.deleteDropped(o)
+		return p.erase(o)
+	})
+	return err
+}
+
+// beginPurge adds the purge of a dropped table. The files stay if its warehouse is gone, or if another table may need them.
+func (c *Catalog) beginPurge(lp *ledger.Plan, o *object) error {
+	rec := o.dropped
+	// A restore makes each plan fail that was made before it, and so puts this purge on hold.
+	if _, err := lp.RequireUnchanged(state.ClusterKey()); err != nil {
+		return err
+	}
+	for _, folder := range rec.PurgeFolders {
+		lp.Require(command.KeyPresent(state.WaitingPurgeKey(folder, rec.Id)))
+	}
+	created, err := createdAt(lp.View, rec.Warehouse)
+	if err != nil {
+		return err
+	}
+	p, err := c.plan(lp, rec.Warehouse)
+	switch {
+	case err == nil && o.revision < created:
+		err = ledger.NoSuchWarehouse(rec.Warehouse)
+	case err == nil:
+		err = p.purge(rec.Principal, o.path.Identifier(), o.asTable().record, rec.PurgeFolders)
+	}
+	switch ledger.KindOf(err) {
+	case ledger.KindNoSuchWarehouse, ledger.KindInvalid, ledger.KindForbiddenLocation:
+		lp.OnApplied(func(ledger.Result) {
+			c.opts.Logger.Warn("the files of a dropped table are not purged", "warehouse", rec.Warehouse, "table", o.path.String(), "reason", ledger.MessageOf(err))
+		})
+		return nil
+	}
+	return err
+}

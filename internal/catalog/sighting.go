@@ -1,0 +1,72 @@
+package catalog
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Sighting has what decides who may see an object as it was: a principal needs the right under each of its names.
+type Sighting struct {
+	Kind      ObjectKind
+	Warehouse string
+	// Names has the name of then first, and the last one if the name or the labels may differ.
+	Names []LabelledName
+	// Dropped is true if the object does not exist today.
+	Dropped bool
+}
+
+// LabelledName is the name of an object and the labels that it had under that name. Labels is never nil.
+type LabelledName struct {
+	Path   Path
+	Labels *state.Labels
+}
+
+// Sees reports whether the caller may see an object. An error ends the request: nothing is left out because of one.
+type Sees func(Sighting) (bool, error)
+
+func (o *object) name() LabelledName { return LabelledName{o.path, cmp.Or(o.labels, &state.Labels{})} }
+
+// Sight returns the sighting of the object that has a name in a view of the past, or nil if there is none.
+func Sight(then *state.View, warehouse string, kind ObjectKind, path Path) (*Sighting, error) {
+	o, err := findObject(then, warehouse, kind, path)
+	if err != nil || o == nil {
+		return nil, err
+	}
+	today, err := o.today(then.Present(), warehouse)
+	if err != nil {
+		return nil, err
+	}
+	return sighting(then, warehouse, o, today)
+}
+
+// today returns what has become of an object of the past, or nil if it has ended.
+func (o *object) today(v *state.View, warehouse string) (*object, error) {
+	if o.kind != NamespaceObject {
+		return locate(v, warehouse, o.kind, o.record.GetId(), o.path)
+	}
+	today, err := findObject(v, warehouse, o.kind, o.path)
+	if today != nil && today.namespace.CreatedMs != o.namespace.CreatedMs {
+		return nil, nil
+	}
+	return today, err
+}
+
+func sighting(v *state.View, warehouse string, then, today *object) (*Sighting, error) {
+	s := &Sighting{Kind: then.kind, Warehouse: warehouse, Names: []LabelledName{then.name()}, Dropped: today == nil || today.dropped != nil}
+	if today != nil && today != then && (s.Dropped || !slices.Equal(today.path, then.path) || today.labelsRevision != then.labelsRevision) {
+		s.Names = append(s.Names, today.name())
+	}
+	if today == nil && then.record != nil {
+		last, known, err := v.Whereabouts(then.record.GetId())
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		if known {
+			s.Names = append(s.Names, LabelledName{Identifier{last.Namespace, last.Name}.path(), cmp.Or(last.Labels, &state.Labels{})})
+		}
+	}
+	return s, nil
+}

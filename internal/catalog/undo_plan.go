@@ -1,0 +1,192 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// One transaction of an undo has up to maxTransactionTables tables and views, with this much metadata.
+	maxUndoBytes = 32 << 20
+	// maxUndoChanges bounds the changes that a preview lists.
+	maxUndoChanges = 10_000
+)
+
+// UndoPlan is an undo that was checked against one state.
+type UndoPlan struct {
+	// To is the revision of the moment, and Revision that of the state.
+	To, Revision uint64
+	// Steps are in the order in which they are made.
+	Steps []*UndoStep
+	// Changes are those that the steps remove, or would remove, the oldest first. MoreChanges is true if some are left out.
+	Changes     []*Change
+	MoreChanges bool
+	Index       uint64
+
+	warehouse string
+	mayWrite  MayWrite
+}
+
+// PlanUndo returns what an undo would do. It lists the changes only for a preview.
+func (c *Catalog) PlanUndo(ctx context.Context, warehouse string, u Undo, preview bool) (*UndoPlan, error) {
+	if err := checkNamespace(u.Path); err != nil {
+		return nil, err
+	}
+	v, wh, err := c.historyView(ctx, ledger.Read{}, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	plan := &UndoPlan{Revision: v.Revision, Index: v.Index, warehouse: wh.Name, mayWrite: u.MayWrite}
+	if plan.To, err = c.resolve(v, wh, u.To); err != nil {
+		return nil, err
+	}
+	steps, err := c.findSteps(ctx, v, wh, plan.To, &u)
+	if err != nil {
+		return nil, err
+	}
+	if len(steps) == 0 && preview {
+		return plan, u.requireObject(v, wh.Name, plan.To)
+	}
+	plan.Steps = slices.SortedFunc(maps.Values(steps), compareSteps)
+	if err := c.checkUndroppedFiles(ctx, v, wh, plan); err != nil {
+		return nil, err
+	}
+	// A step that fails leaves its object where it is, which may stop others.
+	for failed := true; failed; {
+		failed = plan.keepReplacements()
+		_, err := c.trial(v, wh).undo(plan, plan.possible(), func(s *UndoStep, err error) error {
+			s.Problem, failed = ledger.MessageOf(err), true
+			return nil
+		})
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+	}
+	if preview {
+		err = plan.listChanges(ctx, v, steps, u.Sees)
+	}
+	return plan, err
+}
+
+// The phases of an undo. Each frees or creates what later ones need.
+const (
+	restoringNamespaces = iota
+	dropping
+	renaming
+	reverting
+	droppingNamespaces
+)
+
+func (s *UndoStep) phase() int {
+	switch {
+	case s.Kind == NamespaceObject && s.Drops():
+		return droppingNamespaces
+	case s.Kind == NamespaceObject:
+		return restoringNamespaces
+	case s.Drops():
+		return dropping
+	case s.Renames():
+		return renaming
+	}
+	return reverting
+}
+
+// compareSteps puts a namespace before those in it, unless they are dropped.
+func compareSteps(a, b *UndoStep) int {
+	byName := cmp.Or(slices.Compare(a.Path(), b.Path()), cmp.Compare(a.Kind, b.Kind))
+	if a.phase() == droppingNamespaces {
+		byName = -byName
+	}
+	return cmp.Or(cmp.Compare(a.phase(), b.phase()), byName)
+}
+
+func (p *UndoPlan) possible() []*UndoStep {
+	return slices.DeleteFunc(slices.Clone(p.Steps), func(s *UndoStep) bool { return !s.Possible() })
+}
+
+// keepReplacements skips the drop of each object that has the name of one that does not come back. It reports whether there
+// was such a step.
+func (p *UndoPlan) keepReplacements() (found bool) {
+	lost := map[string]bool{}
+	for _, s := range p.Steps {
+		if !s.Possible() && s.Undrops() && s.Kind != NamespaceObject {
+			lost[string(state.NamespaceKey("", s.Then))] = true
+		}
+	}
+	for _, s := range p.possible() {
+		if s.phase() == dropping && lost[string(state.NamespaceKey("", s.Today))] {
+			s.Skipped, found = "The table or view that had its name does not come back", true
+		}
+	}
+	return found
+}
+
+// checkUndroppedFiles marks the tables that can't come back because of their files.
+func (c *Catalog) checkUndroppedFiles(ctx context.Context, v *state.View, wh *WarehouseInfo, plan *UndoPlan) error {
+	steps := slices.DeleteFunc(plan.possible(), func(s *UndoStep) bool { return s.Kind != TableObject || !s.Undrops() })
+	return c.files.sideBySide(len(steps), func(i int) error {
+		s := steps[i]
+		t, err := c.cache.table(v, s.today.asTable())
+		if err != nil {
+			return err
+		}
+		wanted, err := readOutline(v.At(plan.To), s.then.record.GetId(), nil)
+		if err == nil {
+			err = c.files.checkComplete(ctx, wh, s.today.record.GetMetadataLocation(), t, wanted)
+		}
+		if isProblem(err) {
+			s.Problem, err = ledger.MessageOf(err), nil
+		}
+		return err
+	})
+}
+
+func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[string]*UndoStep, sees Sees) error {
+	return eachRevision(ctx, v, p.warehouse, p.To, nil, func(_ *state.JournalEntry, changes []*Change) (bool, error) {
+		changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Verb == "label" || steps[c.subject()] == nil })
+		if p.MoreChanges = len(changes) > 0 && len(p.Changes) >= maxUndoChanges; p.MoreChanges {
+			return false, nil
+		}
+		for _, c := range changes {
+			const hidden = "It also loses changes that are hidden from you"
+			if visible, err := c.visible(v, sees); err != nil {
+				return false, err
+			} else if s := steps[c.subject()]; !visible {
+				if !slices.Contains(s.Warnings, hidden) {
+					s.Warnings = append(s.Warnings, hidden)
+				}
+				continue
+			}
+			if err := c.describe(v); err != nil {
+				return false, err
+			}
+			c.Updates = nil // a preview shows only the summary
+			p.Changes = append(p.Changes, c)
+		}
+		return true, nil
+	})
+}
+
+// NextSteps returns the steps of the next transaction, and how many are left for later ones. Renames may depend on each other,
+// so they stay together.
+func (p *UndoPlan) NextSteps() (steps []*UndoStep, left int) {
+	steps = p.possible()
+	entries, bytes := 0, int64(0)
+	for i, s := range steps {
+		if s.Kind == NamespaceObject {
+			continue
+		}
+		entries, bytes = entries+1, bytes+s.bytes
+		full := entries > maxTransactionTables || entries > 1 && bytes > maxUndoBytes
+		if full && (s.phase() != renaming || steps[i-1].phase() != renaming) {
+			return steps[:i], len(steps) - i
+		}
+	}
+	return steps, 0
+}

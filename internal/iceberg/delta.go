@@ -1,0 +1,326 @@
+package iceberg
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Delta describes how two versions of a table or view differ.
+type Delta struct {
+	// Updates lead from the first version to the second, as a commit would have them.
+	Updates []json.RawMessage
+	// Summary has the same in a few words for people.
+	Summary []string
+}
+
+// add adds an update. Its members are pairs of a name and JSON.
+func (d *Delta) add(action string, members ...member) {
+	dst := appendStringMember([]byte{'{'}, "action", action)
+	for _, m := range members {
+		dst = appendRawMember(dst, m.name, m.raw)
+	}
+	d.Updates = append(d.Updates, append(dst, '}'))
+}
+
+func (d *Delta) say(format string, args ...any) {
+	d.Summary = append(d.Summary, fmt.Sprintf(format, args...))
+}
+
+// valued returns a member with a number, a string, or a list or map of those.
+func valued(name string, value any) member {
+	raw, _ := json.Marshal(value) // it fails for no such value
+	return member{name: name, raw: raw}
+}
+
+// TableDelta compares two versions of a table; before is nil for a new one. Both may lack the snapshots that they share,
+// and their logs.
+func TableDelta(before, after *Table) Delta {
+	if before == nil {
+		d := TableDelta(&Table{head: head{currentSchemaID: lastAdded, defaultSpecID: lastAdded, defaultSortOrderID: lastAdded, currentSnapshotID: noSnapshot}}, after)
+		d.Summary = []string{fmt.Sprintf("format version %d at %s", after.formatVersion, after.location)}
+		return d
+	}
+	var d Delta
+	d.identity(before.uuid, after.uuid, before.formatVersion, after.formatVersion)
+	d.definitions(&before.head, &after.head)
+	d.location(before.location, after.location)
+	d.properties(before.properties, after.properties)
+	d.snapshots(before, after)
+	d.statistics(before, after, Statistics, "statistics")
+	d.statistics(before, after, PartitionStatistics, "partition-statistics")
+	d.removedDefinitions(&before.head, &after.head)
+	return d
+}
+
+func (d *Delta) identity(uuidBefore, uuid string, versionBefore, version int) {
+	if uuid != uuidBefore {
+		d.add("assign-uuid", valued("uuid", uuid))
+	}
+	if version != versionBefore {
+		d.add("upgrade-format-version", valued("format-version", version))
+		d.say("format version %d", version)
+	}
+}
+
+// onlyIn returns the elements of a list whose text the other one lacks.
+func onlyIn[E any](list, other []E, raw func(E) []byte) []E {
+	has := make(map[string]bool, len(other))
+	for _, e := range other {
+		has[string(raw(e))] = true
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(e E) bool { return has[string(raw(e))] })
+}
+
+func rawSchema(s *Schema) []byte      { return s.raw }
+func rawSpec(s *PartitionSpec) []byte { return s.raw }
+func rawKey(k encryptionKey) []byte   { return k.raw }
+func rawItem(it item) []byte          { return it.raw }
+
+func (d *Delta) definitions(before, after *head) {
+	for _, s := range onlyIn(after.schemas, before.schemas, rawSchema) {
+		d.add("add-schema", member{name: "schema", raw: s.raw})
+	}
+	if after.currentSchemaID != before.currentSchemaID {
+		d.add("set-current-schema", valued("schema-id", after.currentSchemaID))
+		d.say("schema %d%s", after.currentSchemaID, columnChanges(before.currentSchema(), after.currentSchema()))
+	}
+	for _, s := range onlyIn(after.specs, before.specs, rawSpec) {
+		d.add("add-spec", member{name: "spec", raw: s.raw})
+	}
+	if after.defaultSpecID != before.defaultSpecID {
+		d.add("set-default-spec", valued("spec-id", after.defaultSpecID))
+		d.say("partition spec %d", after.defaultSpecID)
+	}
+	for _, o := range onlyIn(after.sortOrders, before.sortOrders, func(o *SortOrder) []byte { return o.raw }) {
+		d.add("add-sort-order", member{name: "sort-order", raw: o.raw})
+	}
+	if after.defaultSortOrderID != before.defaultSortOrderID {
+		d.add("set-default-sort-order", valued("sort-order-id", after.defaultSortOrderID))
+		d.say("sort order %d", after.defaultSortOrderID)
+	}
+	for _, k := range onlyIn(after.encryptionKeys, before.encryptionKeys, rawKey) {
+		d.add("add-encryption-key", member{name: "encryption-key", raw: k.raw})
+	}
+}
+
+// columnChanges names the columns that were added, dropped or changed, in brackets.
+func columnChanges(before, after *Schema) string {
+	if before == nil {
+		return ""
+	}
+	old, errOld := before.parsed()
+	current, err := after.parsed()
+	if errOld != nil || err != nil {
+		return ""
+	}
+	var names []string
+	for i := range current.fields {
+		switch f, was := &current.fields[i], old.fieldByID(current.fields[i].ID); {
+		case was == nil:
+			names = append(names, "+"+f.path)
+		case was.Name != f.Name || was.Required != f.Required || f.Type.Kind < KindStruct && was.Type.text != f.Type.text:
+			names = append(names, "~"+f.path)
+		}
+	}
+	for i := range old.fields {
+		if current.fieldByID(old.fields[i].ID) == nil {
+			names = append(names, "-"+old.fields[i].path)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return " (" + someOf(names) + ")"
+}
+
+// someOf lists the first names.
+func someOf(names []string) string {
+	const most = 5
+	if len(names) > most {
+		return strings.Join(names[:most], ", ") + " and " + strconv.Itoa(len(names)-most) + " more"
+	}
+	return strings.Join(names, ", ")
+}
+
+func (d *Delta) removedDefinitions(before, after *head) {
+	var schemas, specs []int
+	for _, s := range onlyIn(before.schemas, after.schemas, rawSchema) {
+		schemas = append(schemas, s.id)
+	}
+	for _, s := range onlyIn(before.specs, after.specs, rawSpec) {
+		specs = append(specs, s.ID)
+	}
+	if schemas != nil {
+		d.add("remove-schemas", valued("schema-ids", schemas))
+	}
+	if specs != nil {
+		d.add("remove-partition-specs", valued("spec-ids", specs))
+	}
+	for _, k := range onlyIn(before.encryptionKeys, after.encryptionKeys, rawKey) {
+		d.add("remove-encryption-key", valued("key-id", k.id))
+	}
+}
+
+func (d *Delta) location(before, after string) {
+	if before != after {
+		d.add("set-location", valued("location", after))
+		d.say("location %s", after)
+	}
+}
+
+// ChangedProperties returns the names of the properties that were set, and of those that were removed.
+func ChangedProperties(before, after map[string]string) (set, removed []string) {
+	for _, name := range slices.Sorted(maps.Keys(after)) {
+		if old, had := before[name]; !had || old != after[name] {
+			set = append(set, name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		if _, has := after[name]; !has {
+			removed = append(removed, name)
+		}
+	}
+	return set, removed
+}
+
+// PropertiesDelta compares the properties of a namespace.
+func PropertiesDelta(before, after map[string]string) (d Delta) {
+	d.properties(before, after)
+	return d
+}
+
+func (d *Delta) properties(before, after map[string]string) {
+	set, removed := ChangedProperties(before, after)
+	if set != nil {
+		updates := make(map[string]string, len(set))
+		for _, name := range set {
+			updates[name] = after[name]
+		}
+		d.add("set-properties", valued("updates", updates))
+		d.say("set %s", someOf(set))
+	}
+	if removed != nil {
+		d.add("remove-properties", valued("removals", removed))
+		d.say("unset %s", someOf(removed))
+	}
+}
+
+func (d *Delta) snapshots(before, after *Table) {
+	old, current := slices.Collect(before.lists[Snapshots].all()), slices.Collect(after.lists[Snapshots].all())
+	added := map[int64]bool{}
+	for _, it := range onlyIn(current, old, rawItem) {
+		d.addSnapshot(it.raw)
+		added[it.id] = true
+	}
+	refsBefore, refs := before.allRefs(), after.allRefs()
+	for _, ref := range refs {
+		if i, had := findRef(refsBefore, ref.name); had && refsBefore[i].equal(ref.Ref) {
+			continue
+		}
+		if d.setRef(ref); ref.name != MainBranch || !added[ref.SnapshotID] {
+			d.say("%s %s at snapshot %d", ref.Type, ref.name, ref.SnapshotID)
+		}
+	}
+	for _, ref := range refsBefore {
+		if _, has := findRef(refs, ref.name); !has {
+			d.add("remove-snapshot-ref", valued("ref-name", ref.name))
+			d.say("no %s %s", ref.Type, ref.name)
+		}
+	}
+	d.expired(before, after)
+}
+
+func (d *Delta) expired(before, after *Table) {
+	var removed []int64
+	for _, it := range onlyIn(slices.Collect(before.lists[Snapshots].all()), slices.Collect(after.lists[Snapshots].all()), rawItem) {
+		removed = append(removed, it.id)
+	}
+	if removed != nil {
+		d.add("remove-snapshots", valued("snapshot-ids", removed))
+		d.say("snapshots expired: %d", len(removed))
+	}
+}
+
+func (d *Delta) addSnapshot(raw []byte) {
+	d.add("add-snapshot", member{name: "snapshot", raw: raw})
+	var s struct {
+		Summary map[string]any `json:"summary"`
+	}
+	text := "snapshot"
+	if json.Unmarshal(raw, &s) == nil && s.Summary["operation"] != nil {
+		text = fmt.Sprint(s.Summary["operation"])
+	}
+	for _, count := range [][2]string{{"added-records", " +%v rows"}, {"deleted-records", " -%v rows"}} {
+		if n := s.Summary[count[0]]; n != nil {
+			text += fmt.Sprintf(count[1], n)
+		}
+	}
+	d.Summary = append(d.Summary, text)
+}
+
+func (d *Delta) setRef(ref namedRef) {
+	d.add("set-snapshot-ref", append([]member{valued("ref-name", ref.name)}, readObject(ref.raw, "ref").members...)...)
+}
+
+func (d *Delta) statistics(before, after *Table, l List, name string) {
+	old, current := slices.Collect(before.lists[l].all()), slices.Collect(after.lists[l].all())
+	set := map[int64]bool{}
+	for _, it := range onlyIn(current, old, rawItem) {
+		id, _ := storedLong(it.raw, "snapshot-id") // it was checked before it was stored
+		set[id] = true
+		d.add("set-"+name, member{name: name, raw: it.raw})
+		d.say("%s of snapshot %d", name, id)
+	}
+	for _, it := range onlyIn(old, current, rawItem) {
+		if id, _ := storedLong(it.raw, "snapshot-id"); !set[id] {
+			d.add("remove-"+name, valued("snapshot-id", id))
+		}
+	}
+}
+
+// AppendDelta describes one of several appends that led to a version together. The last one has the snapshots that expired.
+func AppendDelta(before, after *Table, snapshotID int64, branch string, last bool) Delta {
+	var d Delta
+	if raw, ok := after.snapshotJSON(snapshotID); ok {
+		d.addSnapshot(raw)
+	}
+	ref := Ref{Type: Branch}
+	if i, ok := findRef(after.refs, branch); ok {
+		ref = after.refs[i].Ref
+	}
+	ref.SnapshotID = snapshotID
+	d.setRef(newRef(branch, ref))
+	if last {
+		d.expired(before, after)
+	}
+	return d
+}
+
+// ViewDelta compares two versions of a view; before is nil for a new one.
+func ViewDelta(before, after *View) Delta {
+	if before == nil {
+		before = &View{currentVersionID: lastAdded}
+	}
+	var d Delta
+	d.identity(before.uuid, after.uuid, before.formatVersion, after.formatVersion)
+	for _, s := range onlyIn(after.schemas, before.schemas, rawSchema) {
+		d.add("add-schema", member{name: "schema", raw: s.raw})
+	}
+	for _, v := range after.versions {
+		if old := before.version(v.id); old == nil || !bytes.Equal(old.raw, v.raw) {
+			d.add("add-view-version", member{name: "view-version", raw: v.raw})
+		}
+	}
+	if after.currentVersionID != before.currentVersionID {
+		d.add("set-current-view-version", valued("view-version-id", after.currentVersionID))
+		d.say("version %d", after.currentVersionID)
+	}
+	d.location(before.location, after.location)
+	d.properties(before.properties, after.properties)
+	return d
+}

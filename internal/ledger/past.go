@@ -1,0 +1,68 @@
+package ledger
+
+import (
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// RequireHistory refuses a state that keeps no history yet.
+func RequireHistory(v *state.View) error {
+	if v.CommandVersion >= command.HistoryVersion {
+		return nil
+	}
+	return Refuse(KindUnsupported, "History needs this release on all nodes: upgrade the others (floeberg cluster status names them), "+
+		"and with --upgrade manual run floeberg cluster upgrade finish")
+}
+
+// Forgotten is the refusal of a moment that history does not reach.
+func Forgotten(v *state.View) error {
+	return Refuse(KindGone, "The moment is before the oldest one that is kept, which is %s (r%d); floeberg history show has the limits",
+		state.Time(v.History.OldestMs).Format(time.RFC3339Nano), v.History.Oldest)
+}
+
+// CheckRevision refuses a revision whose state a view can't show.
+func CheckRevision(v *state.View, revision uint64) error {
+	if err := RequireHistory(v); err != nil {
+		return err
+	}
+	switch {
+	case revision < v.History.Oldest:
+		return Forgotten(v)
+	case revision > v.Present().Revision:
+		return Refuse(KindGone, "Revision %d does not exist: the newest one is %d", revision, v.Present().Revision)
+	}
+	next, err := v.EntryAfter(revision)
+	if err != nil {
+		return Unreadable(err)
+	}
+	if next != nil && next.LostFrom != 0 && revision >= next.LostFrom {
+		return Refuse(KindGone, "Revision %d is not of this cluster's history: a restore or a recovery has continued it after revision %d", revision, next.LostFrom-1)
+	}
+	return nil
+}
+
+// ViewWith is View for a state that should contain a revision. A node that is behind catches up first.
+func (l *Ledger) ViewWith(ctx context.Context, read Read, revision uint64) (*state.View, error) {
+	read.Revision = 0
+	v, err := l.View(ctx, read)
+	if err != nil || v.Revision >= revision {
+		return v, err
+	}
+	v.Close()
+	return l.View(ctx, Read{})
+}
+
+func (l *Ledger) pastView(ctx context.Context, read Read) (*state.View, error) {
+	v, err := l.ViewWith(ctx, read, read.Revision)
+	if err != nil {
+		return nil, err
+	}
+	if err := CheckRevision(v, read.Revision); err != nil {
+		v.Close()
+		return nil, err
+	}
+	return v.At(read.Revision), nil
+}
