@@ -26,12 +26,16 @@ func entryListCommand(connect connect, kind client.Kind) *cobra.Command {
 		Args:  atMostOneArg,
 	}
 	recursive := cmd.Flags().BoolP("recursive", "r", false, "include the namespaces within NAMESPACE, at any depth")
+	dropped := droppedFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) (err error) {
 		var namespace client.Name
 		if len(args) > 0 {
 			if namespace, err = nameArg(args[0]); err != nil {
 				return err
 			}
+		}
+		if *dropped {
+			return r.listDropped(cmd.Context(), kind, namespace)
 		}
 		var names []client.Name
 		if len(args) > 0 && !*recursive {

@@ -88,9 +88,9 @@ func rootCommand() *cobra.Command {
 	}
 	root.SetFlagErrorFunc(flagError)
 	addGroup(root, "Run nodes", devCommand(), serveCommand(), configCommand(), certCommand())
-	addGroup(root, "Work with the catalog", searchCommand(), namespaceCommand(), tableCommand(), viewCommand(), warehouseCommand(), importCommand())
+	addGroup(root, "Work with the catalog", searchCommand(), namespaceCommand(), tableCommand(), viewCommand(), undoCommand(), eventsCommand(), warehouseCommand(), importCommand())
 	addGroup(root, "Control access", keyCommand(), policyCommand(), auditCommand(), secretCommand())
-	addGroup(root, "Operate a cluster", clusterCommand(), backupCommand(), taskCommand(), logLevelCommand(), debugCommand(), benchCommand())
+	addGroup(root, "Operate a cluster", clusterCommand(), backupCommand(), historyCommand(), taskCommand(), logLevelCommand(), debugCommand(), benchCommand())
 	root.SetHelpCommandGroupID(addGroup(root, "Other commands", openapiCommand(), completionCommand(), versionCommand()))
 	addCompletions(root)
 	return root

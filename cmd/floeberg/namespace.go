@@ -16,10 +16,10 @@ type namespaceInfo struct {
 }
 
 func namespaceCommand() *cobra.Command {
-	cmd, connect := remoteCommand("namespace", "List, show, create and drop namespaces", nameHelp)
+	cmd, connect := remoteCommand("namespace", "List, show, create, drop and undrop namespaces", nameHelp)
 	cmd.AddCommand(
 		namespaceListCommand(connect), namespaceShowCommand(connect), namespaceCreateCommand(connect),
-		dropCommand(connect, client.KindNamespace, "drop NAMESPACE", "Drop an empty namespace"),
+		dropCommand(connect, client.KindNamespace, "drop NAMESPACE", "Drop an empty namespace"), undropCommand(connect, client.KindNamespace, "undrop NAMESPACE"),
 	)
 	return cmd
 }
@@ -31,6 +31,7 @@ func namespaceListCommand(connect connect) *cobra.Command {
 		Args:  atMostOneArg,
 	}
 	recursive := cmd.Flags().BoolP("recursive", "r", false, "include nested namespaces at any depth")
+	dropped := droppedFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		var parent client.Name
 		if len(args) > 0 {
@@ -38,6 +39,9 @@ func namespaceListCommand(connect connect) *cobra.Command {
 			if parent, err = nameArg(args[0]); err != nil {
 				return err
 			}
+		}
+		if *dropped {
+			return r.listDropped(cmd.Context(), client.KindNamespace, parent)
 		}
 		below := r.Namespaces
 		if *recursive {

@@ -1,12 +1,15 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
@@ -66,19 +69,21 @@ func tableRenameCommand(connect connect) *cobra.Command {
 // dropCommand returns the command that drops a namespace, a table or a view.
 func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Args: oneArg("a " + string(kind))}
-	var purge bool
+	var purge, now bool
+	var id string
 	if kind == client.KindTable {
-		cmd.Flags().BoolVar(&purge, "purge", false, "also delete its files, in the background (see task list)")
+		cmd.Flags().BoolVar(&purge, "purge", false, "also delete its files, in the background (see task list), after the warehouse's --purge-delay")
+		cmd.Flags().BoolVar(&now, "now", false, "with --purge: without the delay; the table may be dropped already")
+		cmd.Flags().StringVar(&id, "id", "", "with --now: purge the dropped table with this id, from list --dropped")
 	}
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
-		parse := entryArg
-		if kind == client.KindNamespace {
-			parse = nameArg
-		}
-		name, err := parse(args[0])
-		if err != nil {
+		name, err := objectArg(kind, args[0])
+		switch {
+		case err != nil:
 			return err
+		case now && !purge, cmd.Flags().Changed("id") && (!now || id == ""):
+			return &usageError{errors.New("--now needs --purge, and --id needs both and a value")}
 		}
 		question := fmt.Sprintf("Drop the %s %s", kind, name)
 		if purge {
@@ -87,15 +92,33 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 		if err := confirm(question + "?"); err != nil {
 			return err
 		}
-		if err := r.Drop(cmd.Context(), kind, name, purge); err != nil {
+		ctx := cmd.Context()
+		before, errBefore := r.dropped(ctx, kind, name)
+		if now {
+			err = r.purgeNow(ctx, name, id)
+		} else {
+			err = r.Drop(ctx, kind, name, purge)
+		}
+		if err != nil {
 			return err
 		}
 		return r.print(struct {
 			Dropped client.Name `json:"dropped"`
 		}{name}, func(w io.Writer) error {
 			_, err := fmt.Fprintf(w, "dropped %s %s\n", kind, name)
+			if errBefore == nil { // other catalogs have no such list
+				fmt.Fprint(r.err, r.undropHint(ctx, kind, name, before))
+			}
 			return err
 		})
 	})
 	return cmd
+}
+
+func (r *remote) purgeNow(ctx context.Context, name client.Name, id string) error {
+	path, err := r.ownWarehousePath(ctx, "/purge")
+	if err != nil {
+		return err
+	}
+	return r.Post(ctx, path, management.PurgeNow{Path: name, ID: id}, nil)
 }

@@ -97,3 +97,27 @@ func (v *momentValue) Set(text string) (err error) {
 
 // Type implements pflag.Value.
 func (*momentValue) Type() string { return "time" }
+
+// pastFlag adds a flag for a moment of history: a time, a date, an age or a revision. It keeps the text, so that the
+// cluster's clock decides about an age.
+func pastFlag(flags *pflag.FlagSet, into *string, name, usage string) {
+	flags.Var((*pastValue)(into), name, usage+": an age such as 10m, a time such as 2026-01-31T12:00Z, or a revision such as r1234")
+}
+
+type pastValue string
+
+// String implements pflag.Value.
+func (v *pastValue) String() string { return string(*v) }
+
+// Set implements pflag.Value.
+func (v *pastValue) Set(text string) error {
+	*v = pastValue(text)
+	if _, ok := timetext.ParseRevision(text); ok {
+		return nil
+	}
+	_, err := timetext.ParseMoment(text, time.Now())
+	return err
+}
+
+// Type implements pflag.Value.
+func (*pastValue) Type() string { return "moment" }

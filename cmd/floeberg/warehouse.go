@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
 const warehousesPath = "/management/v1/warehouses"
@@ -60,8 +62,16 @@ func writeWarehouse(w io.Writer, wh *management.Warehouse) error {
 		{"sts endpoint", text(wh.STSEndpoint)}, {"sts role", text(wh.STSRole)}, {"clients get", wh.ClientsGet()},
 		{"client defaults", settingsText(wh.ClientDefaults)}, {"client overrides", settingsText(wh.ClientOverrides)},
 		{"server planning", yes(wh.ServerPlanning)}, {"read only", yes(wh.ReadOnly)}, {"max format version", maxFormatText(wh.MaxFormatVersion)},
+		{"purge delay", purgeDelayText(wh.PurgeDelaySeconds)},
 		{"created", timeOr(wh.CreatedAt, "")}, {"changed", timeOr(wh.ChangedAt, "")},
 	})
+}
+
+func purgeDelayText(seconds int64) string {
+	if seconds == 0 {
+		return ""
+	}
+	return timetext.FormatDuration(time.Duration(seconds) * time.Second)
 }
 
 func settingsText(settings map[string]string) string {

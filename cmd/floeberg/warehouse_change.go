@@ -7,10 +7,12 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/warehouse"
@@ -113,6 +115,7 @@ be dropped afterwards.
 	}
 	given := addWarehouseFlags(cmd)
 	readOnly := cmd.Flags().Bool("read-only", false, "refuse changes of namespaces, tables and views; --read-only=false allows them again")
+	purgeDelay := durationFlag(cmd.Flags(), "purge-delay", 0, "how long a drop with purge can be undone, such as 7d; 0 deletes the files at once")
 	nodes := cmd.Flags().Bool("node-credentials", false, "delete the warehouse's own credentials and endpoint, and use the nodes'")
 	expect := cmd.Flags().Uint64("expect", 0, "only if the warehouse has this generation (default any)")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
@@ -143,6 +146,7 @@ be dropped afterwards.
 		body.ServerPlanning = changed(flags, "server-planning", given.planning)
 		body.MaxFormatVersion = changed(flags, "max-format-version", given.maxFormat)
 		body.ReadOnly = changed(flags, "read-only", readOnly)
+		body.PurgeDelaySeconds = changed(flags, "purge-delay", new(jsonbody.Integer(*purgeDelay/time.Second)))
 		if body.Credentials, err = given.read(cmd); err != nil {
 			return err
 		}

@@ -1,0 +1,193 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// ownWarehousePath returns a path below the warehouse of the command in the management API.
+func (r *remote) ownWarehousePath(ctx context.Context, rest string) (string, error) {
+	warehouse, err := r.Warehouse(ctx)
+	return warehousePath(warehouse) + rest, err
+}
+
+// pathParam joins the levels of a name for a parameter of the management API.
+func pathParam(name client.Name) string { return strings.Join(name, "\x1f") }
+
+// dropped returns the dropped objects of a kind whose names begin with a name.
+func (r *remote) dropped(ctx context.Context, kind client.Kind, below client.Name) ([]management.Dropped, error) {
+	path, err := r.ownWarehousePath(ctx, "/dropped")
+	if err != nil {
+		return nil, err
+	}
+	return allItems(ctx, r.Client, path, url.Values{"kind": {string(kind)}, "path": {pathParam(below)}},
+		func(page *management.DroppedList) ([]management.Dropped, string) {
+			return page.Dropped, page.NextPageToken
+		})
+}
+
+// droppedFlag adds --dropped to a command that lists objects.
+func droppedFlag(cmd *cobra.Command) *bool {
+	return cmd.Flags().Bool("dropped", false, "list the dropped ones that can come back, at any depth")
+}
+
+func (r *remote) listDropped(ctx context.Context, kind client.Kind, below client.Name) error {
+	list, err := r.dropped(ctx, kind, below)
+	if err != nil {
+		return err
+	}
+	slices.SortStableFunc(list, func(a, b management.Dropped) int {
+		return cmp.Or(slices.Compare(a.Path, b.Path), b.DroppedAt.Compare(a.DroppedAt))
+	})
+	rows := rowsOf(list, func(d *management.Dropped) []string {
+		until := timeText(d.Until) + map[string]string{"waiting": ", then purged", "held": ", purge on hold"}[d.Purge]
+		return []string{client.Name(d.Path).String(), timeText(d.DroppedAt), d.By.String(), until, d.ID}
+	})
+	return r.print(list, func(w io.Writer) error {
+		return writeTable(w, []string{strings.ToUpper(string(kind)), "DROPPED", "BY", "KEPT UNTIL", "ID"}, rows)
+	})
+}
+
+// objectArg parses the name of a namespace, a table or a view.
+func objectArg(kind client.Kind, text string) (client.Name, error) {
+	if kind == client.KindNamespace {
+		return nameArg(text)
+	}
+	return entryArg(text)
+}
+
+// undropCommand returns the command that brings a namespace, a table or a view back.
+func undropCommand(connect connect, kind client.Kind, use string) *cobra.Command {
+	cmd := &cobra.Command{Use: use, Short: fmt.Sprintf("Bring the newest dropped %s of a name back", kind), Args: oneArg("a " + string(kind))}
+	req := management.Undrop{Kind: string(kind)}
+	as := cmd.Flags().String("as", "", "give it this name")
+	cmd.Flags().StringVar(&req.ID, "id", "", "take the one with this id, from list --dropped, or with this UUID")
+	var recursive bool
+	switch kind {
+	case client.KindTable:
+		cmd.Flags().BoolVar(&req.Force, "force", false, "also if its files are missing, or its folder has a newer metadata file")
+	case client.KindNamespace:
+		cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "also the newest dropped namespace, table and view of each free name below it")
+	}
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) (err error) {
+		if req.Path, err = objectArg(kind, args[0]); err != nil {
+			return err
+		}
+		if *as != "" {
+			if req.As, err = objectArg(kind, *as); err != nil {
+				return err
+			}
+		}
+		u := undropping{remote: r, back: []undropped{}}
+		if recursive {
+			err = u.all(cmd.Context(), req)
+		} else {
+			err = u.one(cmd.Context(), req)
+		}
+		if err != nil && len(u.back) == 0 {
+			return err
+		}
+		return errors.Join(err, r.print(u.back, func(w io.Writer) error {
+			return writeRows(w, rowsOf(u.back, func(b *undropped) []string { return []string{b.Kind + " " + b.Path.String() + " is back"} }))
+		}))
+	})
+	return cmd
+}
+
+// undropped is an object that has come back, in the form of --output json.
+type undropped struct {
+	Kind string      `json:"kind"`
+	Path client.Name `json:"path"`
+}
+
+type undropping struct {
+	*remote
+	back []undropped
+}
+
+func (u *undropping) one(ctx context.Context, req management.Undrop) error {
+	path, err := u.ownWarehousePath(ctx, "/undrop")
+	if err == nil {
+		err = u.Post(ctx, path, req, nil)
+	}
+	if req.As == nil {
+		req.As = req.Path
+	}
+	if err == nil {
+		u.back = append(u.back, undropped{req.Kind, req.As})
+	}
+	return err
+}
+
+// all brings a namespace back, unless it exists, and then what was dropped below it, the newest first. It goes on after a
+// refusal.
+func (u *undropping) all(ctx context.Context, top management.Undrop) error {
+	if top.As == nil {
+		top.As = top.Path
+	}
+	if _, err := u.Namespace(ctx, top.As); err != nil {
+		if err := u.one(ctx, top); err != nil {
+			return err
+		}
+	}
+	var below []management.Dropped
+	for _, kind := range []client.Kind{client.KindNamespace, client.KindTable, client.KindView} {
+		list, err := u.dropped(ctx, kind, top.Path)
+		if err != nil {
+			return err
+		}
+		below = append(below, slices.DeleteFunc(list, func(d management.Dropped) bool { return len(d.Path) == len(top.Path) })...)
+	}
+	slices.SortStableFunc(below, func(a, b management.Dropped) int {
+		return cmp.Or(len(a.Path)-len(b.Path), b.DroppedAt.Compare(a.DroppedAt))
+	})
+	tried, refused := map[string]bool{}, 0
+	for _, d := range below {
+		name := fmt.Sprint(d.Kind == string(client.KindNamespace), pathParam(d.Path))
+		if tried[name] {
+			continue
+		}
+		tried[name] = true
+		err := u.one(ctx, management.Undrop{Kind: d.Kind, Path: d.Path, ID: d.ID, As: slices.Concat(top.As, d.Path[len(top.Path):])})
+		if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Status < 500 {
+			fmt.Fprintf(u.err, "%s %s stays dropped: %s\n", d.Kind, client.Name(d.Path), printable(refusal.Message))
+			refused++
+		} else if err != nil {
+			return err
+		}
+	}
+	if refused > 0 {
+		return fmt.Errorf("%d of %d objects in %s stay dropped", refused, len(tried), client.Name(top.Path))
+	}
+	return nil
+}
+
+// undropHint returns a line on how to undo the drop that was just made, or "" if that is impossible for the caller.
+func (r *remote) undropHint(ctx context.Context, kind client.Kind, name client.Name, before []management.Dropped) string {
+	after, _ := r.dropped(ctx, kind, name) // the drop was made in any case
+	for _, d := range after {
+		if slices.Equal(d.Path, name) && !slices.ContainsFunc(before, func(old management.Dropped) bool { return old.ID == d.ID }) {
+			return fmt.Sprintf("until %s it comes back with: floeberg %s undrop %s\n", timeText(d.Until), kind, shellWord(name.String()))
+		}
+	}
+	return ""
+}
+
+// shellWord quotes a text for a shell, if it needs that.
+func shellWord(text string) string {
+	if strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._") == "" {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

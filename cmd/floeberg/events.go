@@ -1,0 +1,137 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+)
+
+func eventsCommand() *cobra.Command {
+	cmd, connect := remoteCommand("events [NAME]", "List the changes of a warehouse, or of a table or namespace, the oldest first",
+		"With --output json, each line is one event.")
+	cmd.Args = atMostOneArg
+	follow := cmd.Flags().BoolP("follow", "f", false, "wait for further changes; without --since, list only those")
+	var since string
+	pastFlag(cmd.Flags(), &since, "since", "begin here, not at the oldest change")
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
+		q := feedFrom(since, *follow)
+		for _, arg := range args {
+			name, err := nameArg(arg)
+			if err != nil {
+				return err
+			}
+			q.Names = []client.Name{name}
+		}
+		if *follow {
+			q.Wait = timeoutOf(cmd) / 2
+		}
+		ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt)
+		defer stop()
+		if err := r.readFeed(ctx, q, func(e *client.Event) (bool, error) { return true, r.printEvent(e) }); ctx.Err() == nil {
+			return err
+		}
+		return nil
+	})
+	return cmd
+}
+
+// feedFrom returns the query for the changes since a moment. Without one, they are those from now on, or all.
+func feedFrom(since string, now bool) client.EventQuery {
+	q := client.EventQuery{Size: 1000, After: since}
+	if at, err := timetext.ParseMoment(since, time.Now()); err == nil {
+		q.After, q.SinceMs = "", max(at.UnixMilli(), 1) // unlike a moment, this may be before the warehouse
+	} else if since == "" && now {
+		q.After = "0s"
+	}
+	return q
+}
+
+// readFeed calls fn for each event until it returns false. Without a wait, it ends with the last event. With one, it outlasts
+// failures of the cluster once it has a position.
+func (r *remote) readFeed(ctx context.Context, q client.EventQuery, fn func(*client.Event) (bool, error)) error {
+	wait := q.Wait
+	for q.Wait = 0; ; {
+		events, token, err := r.Events(ctx, q)
+		var refusal *client.Error
+		if err != nil && (wait == 0 || q.Token == "" || ctx.Err() != nil || errors.As(err, &refusal) && refusal.Status < 500) {
+			return err
+		}
+		if err != nil {
+			fmt.Fprintln(r.err, "retrying:", printable(err.Error()))
+			backoff.Sleep(ctx, time.Second)
+			continue
+		}
+		for i := range events {
+			if more, err := fn(&events[i]); err != nil || !more {
+				return err
+			}
+		}
+		if wait == 0 && len(events) == 0 {
+			return nil
+		}
+		q.Token, q.Wait = token, wait
+	}
+}
+
+func (r *remote) printEvent(e *client.Event) error {
+	if r.format == outputJSON {
+		_, err := fmt.Fprintf(r.out, "%s\n", e.JSON)
+		return err
+	}
+	return writeRows(r.out, [][]string{{
+		timeText(time.UnixMilli(e.TimestampMs)), fmt.Sprint("r", e.Revision), cmp.Or(e.Actor.Name, e.Actor.ID), e.Operation.Type, e.Object().String(), e.Summary,
+	}})
+}
+
+func tableWaitCommand(connect connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "wait NAMESPACE.TABLE",
+		Short: "Wait until a branch of a table gets another snapshot",
+		Long: `Wait until a branch of a table gets another snapshot, and print that change. The table need not
+exist yet. The exit code is 1 if the time is over. A script passes the revision that the last
+call has printed as --since, and so misses no change.`,
+		Args: oneArg("a table"),
+	}
+	var since string
+	pastFlag(cmd.Flags(), &since, "since", "also a change since this moment counts")
+	branch := cmd.Flags().String("branch", "main", "the branch")
+	limit := durationFlag(cmd.Flags(), "for", 0, "wait at most this long (default without end)")
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
+		name, err := entryArg(args[0])
+		if err != nil {
+			return err
+		}
+		ctx := cmd.Context()
+		if *limit > 0 {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, *limit)
+			defer cancel()
+		}
+		q := feedFrom(since, true)
+		q.Names, q.OperationTypes, q.Wait = []client.Name{name}, []string{"create-table", "update-table"}, timeoutOf(cmd)/2
+		err = r.readFeed(ctx, q, func(e *client.Event) (bool, error) {
+			for _, u := range e.Operation.Updates {
+				if u.Action == "set-snapshot-ref" && u.RefName == *branch && slices.Equal(e.Object(), name) {
+					return false, r.printEvent(e)
+				}
+			}
+			return true, nil
+		})
+		if err != nil && ctx.Err() != nil {
+			return fmt.Errorf("branch %s of %s got no snapshot within %s", *branch, name, timetext.FormatDuration(*limit))
+		}
+		return err
+	})
+	return cmd
+}

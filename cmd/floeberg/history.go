@@ -1,0 +1,141 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+)
+
+const historyPath = "/management/v1/history"
+
+func tableHistoryCommand(connect connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "history NAMESPACE.TABLE",
+		Short: "List the changes of a table with time, revision and principal, the newest first",
+		Args:  oneArg("a table"),
+	}
+	limit := cmd.Flags().Uint("limit", 100, "list at most this many; 0 is all")
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
+		name, err := entryArg(args[0])
+		if err != nil {
+			return err
+		}
+		path, err := r.tablePath(cmd.Context(), name)
+		if err != nil {
+			return err
+		}
+		changes := []management.Change{}
+		query := url.Values{"page_size": {"1000"}}
+		if *limit > 0 && *limit < 1000 {
+			query.Set("page_size", fmt.Sprint(*limit))
+		}
+		for page, err := range client.Pages(cmd.Context(), r.Client, path+"/history", query, func(p *management.ChangeList) string { return p.NextPageToken }) {
+			if err != nil {
+				return err
+			}
+			changes = append(changes, page.Changes...)
+			if n := uint(len(changes)); *limit > 0 && (n > *limit || n == *limit && page.NextPageToken != "") {
+				changes = changes[:*limit]
+				fmt.Fprintln(r.err, "there are older changes: raise --limit")
+				break
+			}
+		}
+		return r.print(changes, func(w io.Writer) error { return writeChanges(w, changes) })
+	})
+	return cmd
+}
+
+func writeChanges(w io.Writer, changes []management.Change) error {
+	return writeTable(w, []string{"TIME", "REVISION", "BY", "NAME", "CHANGE", "DETAILS"}, rowsOf(changes, func(c *management.Change) []string {
+		return []string{timeText(c.Time), fmt.Sprint("r", c.Revision), c.By.String(), client.Name(c.Path).String(), c.Operation, c.Summary}
+	}))
+}
+
+func historyCommand() *cobra.Command {
+	cmd, connect := remoteCommand("history", "Show, limit and erase the history that undo and the change feed use", "")
+	cmd.AddCommand(&cobra.Command{
+		Use:   "show",
+		Short: "Show the oldest moment, the size of the history and its limits",
+		Args:  noArgs,
+		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
+			return getAndPrint(cmd, r, historyPath, writeHistory)
+		}),
+	}, historySetCommand(connect), historyForgetCommand(connect))
+	return cmd
+}
+
+func oldestMoment(h *management.History) string {
+	if h == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s (r%d)", timeText(h.OldestAt.Add(time.Second-1)), h.OldestRevision) // rounded up, so that it can be used
+}
+
+func writeHistory(w io.Writer, h *management.History) error {
+	return writeFields(w, []field{
+		{"oldest moment", oldestMoment(h)}, {"newest revision", fmt.Sprint("r", h.NewestRevision)},
+		{"size", strconv.FormatFloat(float64(h.Bytes)/(1<<20), 'f', 1, 64) + " MB"}, {"max size", fmt.Sprint(h.MaxBytes>>20, " MB")},
+		{"max age", timetext.FormatDuration(time.Duration(h.MaxAgeSeconds) * time.Second)}, {"purges on hold", yes(h.PurgesOnHold)},
+	})
+}
+
+func historySetCommand(connect connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "set",
+		Short: "Change the limits of history",
+		Long: `Change the limits of history for the whole cluster. What is beyond a new limit is deleted at
+once. Later drops can be undone for --max-age, whatever the size.`,
+		Args: noArgs,
+	}
+	age := durationFlag(cmd.Flags(), "max-age", 0, "keep history for this long, such as 30d")
+	size := cmd.Flags().Uint32("max-mb", 0, "keep at most this many megabytes")
+	release := cmd.Flags().Bool("release-purges", false, "let the purges begin that are on hold since a restore or a recovery")
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
+		body := management.SetHistory{
+			MaxAgeSeconds: changed(cmd.Flags(), "max-age", new(jsonbody.Integer(*age/time.Second))),
+			MaxBytes:      changed(cmd.Flags(), "max-mb", new(jsonbody.Integer(*size)<<20)), ReleasePurges: *release,
+		}
+		if body == (management.SetHistory{}) {
+			return &usageError{errors.New("expected --max-age, --max-mb or --release-purges")}
+		}
+		if err := r.Patch(cmd.Context(), historyPath, body, nil); err != nil {
+			return err
+		}
+		return getAndPrint(cmd, r, historyPath, writeHistory)
+	})
+	return cmd
+}
+
+func historyForgetCommand(connect connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "forget",
+		Short: "Erase the history of all warehouses",
+		Long: `Erase the history of all warehouses, and what was dropped. Tables that wait for their purge
+stay: end them with "table drop --purge --now". No file is deleted, and backups keep what
+they have. Consumers of the change feed that are behind get an error.`,
+		Args: noArgs,
+	}
+	var body management.ForgetHistory
+	pastFlag(cmd.Flags(), &body.Before, "before", "only before this moment")
+	confirm := yesFlag(cmd)
+	cmd.RunE = connected(connect.withTimeout(registerTimeout), func(cmd *cobra.Command, r *remote, _ []string) error {
+		if err := confirm("Erase the history permanently? Its changes and drops can't be undone afterwards."); err != nil {
+			return err
+		}
+		if err := r.Post(cmd.Context(), historyPath+"/forget", body, nil); err != nil {
+			return err
+		}
+		return getAndPrint(cmd, r, historyPath, writeHistory)
+	})
+	return cmd
+}
