@@ -28,6 +28,7 @@ func (c *console) table(r *request) (templ.Component, error) {
 		panel{"columns", "Columns", columnsPanel(r, at, &t.Schemas, t.SchemaID)},
 		panel{"schemas", "Schema history", schemasPanel(r, at, t)},
 		panel{"snapshots", "Snapshots", snapshotsPanel(r, at, t)},
+		panel{"history", "History", historyPanel(r, at)},
 	)
 }
 

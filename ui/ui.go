@@ -56,6 +56,9 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		mux.HandleFunc("GET "+tablePath, c.page(c.table))
 		mux.HandleFunc("GET "+viewPath, c.page(c.view))
 		mux.HandleFunc(catalogPath+"/new", c.page(c.newNamespace))
+		mux.HandleFunc(droppedPath, c.page(c.dropped))
+		mux.HandleFunc("GET "+eventsPath, c.page(c.events))
+		mux.HandleFunc(undoPath, c.page(c.undo))
 		for _, kind := range kinds {
 			mux.HandleFunc(kind.path+"/labels", c.page(c.labels))
 			mux.HandleFunc(kind.path+"/drop", c.page(c.drop))
