@@ -20,7 +20,7 @@ import (
 
 // floeberg runs the program with the address and key in the environment. If addr is "", no node
 // listens at the address, not even one of the developer's own.
-func floeberg(t *testing.T, addr string, args ...string) (code int, stdout, stderr string) {
+func floeberg(t testing.TB, addr string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	program, err := cluster.Binary()
 	if err != nil {

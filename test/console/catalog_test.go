@@ -144,6 +144,7 @@ func (b *browser) findAndChangeTable(all *client.Client) {
 	b.read("The table was dropped. Its files stay.")
 	must.Do(b.t, all, http.StatusNotFound, client.Get(all.TablePath("sales", "returns")))
 	b.look("tables")
+	b.undropAndUndo(all)
 	if *readmePicture != "" {
 		b.follow("sales")
 		b.do("resize the page", chromedp.EmulateViewport(1180, 660, chromedp.EmulateScale(1.5)), chromedp.MouseEvent(input.MouseMoved, 0, 0))

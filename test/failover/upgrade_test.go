@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
 	"github.com/floeberg/floeberg/test/trial"
@@ -36,8 +37,8 @@ func upgradeToNext(t testing.TB) load.Gaps {
 
 // upgrade installs a newer program on one node after the other, under load; "" is the program under
 // test. The newer program writes log entries of the raised command version, but only after all nodes
-// run it. Until then nodes can go back, and one does. No request may fail. Afterwards the older
-// program refuses to start.
+// run it. Until then nodes can go back, and one does. No request may fail. The change feed
+// works once the version is raised. Afterwards the older program refuses to start.
 func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 	_, err := cluster.Binary() // so that no node waits for it
 	must(t, err)
@@ -66,11 +67,19 @@ func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 			must(t, uses(t.Context(), c, i, old))
 		}
 	}
+	if old < float64(command.HistoryVersion) {
+		res, err := c.At(order[0]).Do(trial.Context(t), client.Get("/v1/config?warehouse=default@0s"))
+		if must(t, err); !strings.Contains(res.Error().Message, "History needs this release on all nodes") {
+			t.Errorf("the past, before the last node is upgraded: %s", res)
+		}
+	}
 	install(last, newer)
 	awaitVersion(t, c, raised)
+	verifyFeed := tr.Follow()
 	// Entries of the new version, across another election.
 	install(c.MustLeader(t), newer)
 	tr.Verify(trial.NoFailure)
+	verifyFeed()
 
 	back := c.Nodes[c.Follower(t)]
 	must(t, back.Term(await.Patience))

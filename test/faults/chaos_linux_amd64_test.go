@@ -96,6 +96,7 @@ func (c *chaos) round(t *testing.T, seed uint64) {
 	c.t, c.random, c.memory = t, rand.New(rand.NewPCG(seed, seed)), 0
 	tr := trial.New(t, c.Cluster, c.Client(), load.Options{Namespace: fmt.Sprintf("load%d", seed)})
 	tr.Go(c.Client(), trial.Workers+trial.Workers/2)
+	verifyFeed := tr.Follow()
 	faults := c.kinds()
 	for range repeats {
 		faults = append(faults, faults[c.random.IntN(len(faults))])
@@ -109,6 +110,7 @@ func (c *chaos) round(t *testing.T, seed uint64) {
 	c.awaitProgress(tr.Load)
 	c.nodes.awaitReady(t)
 	tr.Verify(trial.Trouble)
+	verifyFeed()
 	t.Log(c.network)
 	c.measureMemory()
 	t.Logf("a node had up to %d MB of memory", c.memory>>20)

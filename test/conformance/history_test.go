@@ -1,0 +1,29 @@
+package conformance_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/cluster"
+)
+
+// TestHistory moves money between two tables in DuckDB's transactions, and sums both at earlier moments with DuckDB, PyIceberg
+// and Spark. Then Spark changes tables by drawn statements: each moment, and each undo to it, must have the rows of then.
+//
+// HISTORY_ROUNDS=30 makes more statements and undos. HISTORY_SEED draws others.
+func TestHistory(t *testing.T) {
+	t.Parallel()
+	spark := newSparkTools(t)
+	c := cluster.Start(t, cluster.Options{})
+	rotation := c.Rotate(t)
+	config := map[string]any{
+		"uri": rotation.URL, "token": cluster.Key, "moments": filepath.Join(t.TempDir(), "moments.json"),
+		"attach": snippet(t, "DuckDB", rotation.URL, cluster.Key), "seed": numberOf(t, "HISTORY_SEED", 1), "rounds": numberOf(t, "HISTORY_ROUNDS", 3),
+	}
+	runJob(t, tool(t, "python.sh", "pyiceberg/requirements.txt", "duckdb/requirements.txt"), "duckdb/transfers.py", config)
+	conf := properties(t, snippet(t, "Spark", rotation.URL, cluster.Key))
+	conf["spark.sql.shuffle.partitions"], conf["spark.sql.catalog.floeberg.cache-enabled"] = "1", "false"
+	config["session"] = spark.session(t, conf)
+	runJob(t, spark.python, "spark/history.py", config)
+	c.AllServed(t, rotation)
+}

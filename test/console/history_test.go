@@ -1,0 +1,42 @@
+package console_test
+
+import (
+	"net/http"
+
+	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/must"
+)
+
+// undropAndUndo begins at the namespace "sales". It brings a table back, and then undoes a commit.
+func (b *browser) undropAndUndo(all *client.Client) {
+	b.t.Helper()
+	commit := func(value string) {
+		must.Do(b.t, all, http.StatusOK, client.CommitRequest(all, "sales", "regret", nil, []client.Object{client.SetProperty("mood", value)}))
+	}
+	must.Do(b.t, all, http.StatusOK, client.CreateTableRequest(all, "sales", "regret"))
+	commit("good")
+	drop := client.Request{Method: http.MethodDelete, Path: all.TablePath("sales", "regret")}
+	must.Do(b.t, all, http.StatusNoContent, drop)
+	b.follow("Recently dropped")
+	b.look("dropped")
+	b.followElement(`[aria-label="Bring back sales.regret"]`)
+	commit("bad")
+	b.follow("History")
+	b.look("history")
+	b.followElement(`[aria-label^="Undo to here: undrop"]`)
+	b.read("set mood")
+	b.look("undo")
+	commit("worse")
+	b.follow("Undo")
+	b.read("has changed since the preview")
+	b.follow("Undo")
+	if mood := must.Load(b.t, all, "sales", "regret").Metadata.Properties["mood"]; mood != "good" {
+		b.t.Errorf("after the undo the property is %q", mood)
+	}
+	b.follow("Live changes")
+	must.Do(b.t, all, http.StatusOK, client.CommitRequest(all, "sales", "regret", nil, []client.Object{client.SetProperty("regrets", "none")}))
+	b.read("set regrets")
+	must.Do(b.t, all, http.StatusNoContent, drop)
+	b.look("live changes")
+	b.follow("sales")
+}
