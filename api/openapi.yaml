@@ -482,7 +482,7 @@ paths:
       tags: [history]
       operationId: purgeNow
       summary: Drop a table and delete its files without the delay
-      description: Without an id, this is the table with the name or, if there is none, the newest dropped one.
+      description: Without an id, this is the table with the name, which may be dropped. The answer is 400 if there are several.
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/requestId"

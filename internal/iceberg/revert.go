@@ -2,11 +2,11 @@ package iceberg
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/zeebo/xxh3"
 )
 
 // Revert returns a new version of base that has the refs, the schema, the partitioning, the sort order, the location and the
@@ -83,8 +83,9 @@ func (b *builder) emptyMain() error {
 		return nil
 	}
 	name := b.env.NewUUID()
+	random := sha256.Sum256([]byte(name))
 	snapshot := map[string]any{
-		"snapshot-id": int64(xxh3.HashString(name) >> 1), "timestamp-ms": b.now(), "schema-id": b.currentSchemaID,
+		"snapshot-id": int64(binary.BigEndian.Uint64(random[:]) >> 1), "timestamp-ms": b.now(), "schema-id": b.currentSchemaID,
 		"manifest-list": strings.TrimSuffix(b.location, "/") + emptyMark + name + ".avro",
 		"summary": map[string]string{
 			"operation": "overwrite", "total-records": "0", "total-files-size": "0", "total-data-files": "0",
