@@ -2746,7 +2746,7 @@ components:
     ForgetHistory:
       type: object
       properties:
-        before: { type: string, description: "A moment. Default all." }
+        before: { type: [string, "null"], description: "A moment. Default all." }
     ClusterStatus:
       type: object
       required: [cluster_id, leader, term, commit_index, failure_tolerance, snapshot_age_seconds, warnings, members, leaders, history]
