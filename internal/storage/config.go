@@ -45,10 +45,10 @@ type Config struct {
 	// Observe, if set, is called after each call to the store with its duration, retries included, and its error.
 	// operation is "put", "get", "exists", "delete", "delete_many", "ensure_folder", "list", "abort_uploads", "issue",
 	// "upload" for each part or "download" for each block. Observe must be fast and safe for concurrent use.
-	Observe func(operation string, d time.Duration, err error)
+	Observe func(operation string, d time.Duration, err error) `json:"-"`
 
 	// Logger receives panics. Default: slog.Default().
-	Logger *slog.Logger
+	Logger *slog.Logger `json:"-"`
 }
 
 // Timeouts limit the duration of a call to Total plus one Attempt, plus the time that its bytes need at Throughput.
@@ -100,7 +100,7 @@ type S3Config struct {
 	STS STSConfig
 
 	// Transport replaces the HTTP transport. For tests.
-	Transport http.RoundTripper
+	Transport http.RoundTripper `json:"-"`
 }
 
 // STSConfig configures the Security Token Service of an S3 store. The store has none if both Endpoint and Role are
@@ -133,7 +133,7 @@ type GCSConfig struct {
 	NoAuth bool
 
 	// Transport replaces the HTTP transport. For tests.
-	Transport http.RoundTripper
+	Transport http.RoundTripper `json:"-"`
 }
 
 // AzureConfig configures access to Azure's storage accounts.
@@ -148,7 +148,18 @@ type AzureConfig struct {
 	AccountKey, SASToken string
 
 	// Transport replaces the HTTP transport. For tests.
-	Transport http.RoundTripper
+	Transport http.RoundTripper `json:"-"`
+}
+
+// WithoutCredentials returns the settings that say where the stores are and how they write. Those who open them use their
+// cloud's usual credentials.
+func (c Config) WithoutCredentials() Config {
+	s3 := c.S3
+	return Config{
+		S3:    S3Config{Endpoint: s3.Endpoint, Region: s3.Region, PathStyle: s3.PathStyle, HostStyle: s3.HostStyle, Encryption: s3.Encryption, KMSKeyID: s3.KMSKeyID},
+		GCS:   GCSConfig{Endpoint: c.GCS.Endpoint, NoAuth: c.GCS.NoAuth},
+		Azure: AzureConfig{Endpoint: c.Azure.Endpoint}, AllowLocations: c.AllowLocations, InPlace: c.InPlace, Timeouts: c.Timeouts,
+	}
 }
 
 // withDefaults replaces zero values by defaults and checks the others.

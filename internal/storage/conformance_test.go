@@ -38,6 +38,7 @@ var conformance = map[string]func(t *testing.T, store storage.Store, root string
 	"ended context":            testEndedContext,
 	"delete many":              testDeleteMany,
 	"streams":                  testStreams,
+	"ranges":                   testRanges,
 	"upload that fails":        testUploadThatFails,
 	"download of nothing":      testDownloadOfNothing,
 	"download of what changes": testDownloadOfWhatChanges,

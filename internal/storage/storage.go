@@ -50,6 +50,10 @@ type Store interface {
 	// time and no open connection, and resumes a broken transfer. ctx must last as long as the reader is used.
 	Download(ctx context.Context, location string) (body io.Reader, size int64, err error)
 
+	// ReadRange returns exactly length bytes of the object from offset on, or ErrNotFound. It is an error if the
+	// object ends earlier, or if length is not positive.
+	ReadRange(ctx context.Context, location string, offset int64, length int) ([]byte, error)
+
 	// Exists reports whether there is an object. A folder is not an object.
 	Exists(ctx context.Context, location string) (bool, error)
 

@@ -115,6 +115,23 @@ func (f *router) Download(ctx context.Context, location string) (io.Reader, int6
 	return r, r.block.size, nil
 }
 
+// ReadRange implements Store.
+func (f *router) ReadRange(ctx context.Context, location string, offset int64, length int) ([]byte, error) {
+	var body []byte
+	err := f.runOperation(ctx, "download", location, func(b backend, location string) error {
+		if offset < 0 || length <= 0 {
+			return fmt.Errorf("the range of %d bytes from byte %d on is invalid", length, offset)
+		}
+		part, err := b.readBlock(ctx, location, offset, length)
+		if errors.Is(err, errRange) || err == nil && len(part.body) != length {
+			return fmt.Errorf("the object has fewer than %d bytes", offset+int64(length))
+		}
+		body = part.body
+		return err
+	})
+	return body, err
+}
+
 // blockReader reads an object block by block, each with a call of its own. So its consumer may be slow, and a failed
 // call is retried.
 type blockReader struct {

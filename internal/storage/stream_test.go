@@ -83,6 +83,26 @@ func testStreams(t *testing.T, store storage.Store, root string) {
 	}
 }
 
+func testRanges(t *testing.T, store storage.Store, root string) {
+	ctx, all := t.Context(), noise(1000)
+	if err := store.Put(ctx, root+"/x", all); err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range [][2]int{{0, 1}, {0, 1000}, {999, 1}, {17, 500}} {
+		if body, err := store.ReadRange(ctx, root+"/x", int64(r[0]), r[1]); err != nil || !bytes.Equal(body, all[r[0]:][:r[1]]) {
+			t.Errorf("ReadRange%v: %d bytes, %v", r, len(body), err)
+		}
+	}
+	for _, r := range [][2]int{{0, 1001}, {999, 2}, {1000, 1}, {5000, 1}, {-1, 1}, {0, 0}} {
+		if body, err := store.ReadRange(ctx, root+"/x", int64(r[0]), r[1]); err == nil || body != nil {
+			t.Errorf("ReadRange%v: %d bytes, %v, want an error", r, len(body), err)
+		}
+	}
+	if _, err := store.ReadRange(ctx, root+"/missing", 5, 1); !errors.Is(err, storage.ErrNotFound) {
+		t.Errorf("ReadRange of nothing: %v, want ErrNotFound", err)
+	}
+}
+
 // What ends an upload leaves nothing that anybody sees.
 func testUploadThatFails(t *testing.T, store storage.Store, root string) {
 	broken := errors.New("the source broke")
