@@ -16,12 +16,7 @@ var markWords = []string{"batch", "checkpoint", "commit", "epoch", "idempoten", 
 // marksOf returns the marks of a snapshot. The mark of a stream names the stream and not its position, because a commit
 // may contain the rows of earlier positions.
 func marksOf(snapshot []byte) (marks []mark) {
-	r := readObject(snapshot, "snapshot")
-	raw, ok := r.optional("summary")
-	if !ok {
-		return nil
-	}
-	summary := r.toStringMap("summary", raw)
+	summary := summaryOf(snapshot)
 	for key, value := range summary {
 		switch {
 		case key == "wap.id" || key == "published-wap-id":

@@ -11,9 +11,6 @@ import (
 // HasSmallHead reports whether schemas and other members that rarely change are parts.
 func (t *Table) HasSmallHead() bool { return t.small }
 
-// LastUpdatedMs is when this version was made.
-func (t *Table) LastUpdatedMs() int64 { return t.lastUpdatedMs }
-
 // LastSequenceNumber is the highest sequence number given out.
 func (t *Table) LastSequenceNumber() int64 { return t.lastSequenceNumber }
 
@@ -48,17 +45,6 @@ func (t *Table) Refs() map[string]Ref {
 		refs[ref.name] = ref.Ref
 	}
 	return refs
-}
-
-// SnapshotLog returns the history of the main branch, oldest first.
-func (t *Table) SnapshotLog() []SnapshotLogEntry {
-	entries := make([]SnapshotLogEntry, 0, t.lists[SnapshotLog].len())
-	for it := range t.lists[SnapshotLog].all() {
-		if e, err := parseSnapshotLogEntry(it.raw); err == nil {
-			entries = append(entries, e)
-		}
-	}
-	return entries
 }
 
 // JSON returns the stored form of the schema. It must not be modified.

@@ -134,6 +134,9 @@ func (t *Table) SameContent(other *Table) bool {
 // FormatVersion is the version of the format, 1 to 3.
 func (t *Table) FormatVersion() int { return t.formatVersion }
 
+// LastUpdatedMs is when this version was made.
+func (t *Table) LastUpdatedMs() int64 { return t.lastUpdatedMs }
+
 // UUID returns the table's UUID. It is empty for documents of format version 1 without
 // one; the next commit assigns one.
 func (t *Table) UUID() string { return t.uuid }
@@ -191,6 +194,16 @@ func (t *Table) AllSnapshots() iter.Seq2[Snapshot, error] {
 	}
 }
 
+// Heads returns the snapshots to which branches and tags point.
+func (t *Table) Heads() (heads []Snapshot) {
+	for _, ref := range t.allRefs() {
+		if s, ok := t.Snapshot(ref.SnapshotID); ok {
+			heads = append(heads, s)
+		}
+	}
+	return heads
+}
+
 // MetadataLogEntry is an earlier metadata file of the table.
 type MetadataLogEntry struct {
 	TimestampMs  int64
@@ -218,6 +231,17 @@ func parseMetadataLogEntry(raw []byte) (MetadataLogEntry, error) {
 type SnapshotLogEntry struct {
 	TimestampMs int64
 	SnapshotID  int64
+}
+
+// SnapshotLog returns the history of the main branch, oldest first.
+func (t *Table) SnapshotLog() []SnapshotLogEntry {
+	entries := make([]SnapshotLogEntry, 0, t.lists[SnapshotLog].len())
+	for it := range t.lists[SnapshotLog].all() {
+		if e, err := parseSnapshotLogEntry(it.raw); err == nil {
+			entries = append(entries, e)
+		}
+	}
+	return entries
 }
 
 func parseSnapshotLogEntry(raw []byte) (SnapshotLogEntry, error) {

@@ -69,6 +69,8 @@ type Entry struct {
 	// Removed is true if the snapshot that wrote the entry removed the file from the
 	// table.
 	Removed bool
+	// Size is that of the file, in bytes.
+	Size int64
 }
 
 // ReadList yields the entries of a manifest list and stops after the first error. The
@@ -154,7 +156,7 @@ func ReadEntries(r io.Reader) iter.Seq2[Entry, error] {
 		var e Entry
 		var status int64
 		err := d.readFields(s, fields{"status": &status, "data_file": func(d *decoder, s *schema) error {
-			return d.readFields(s, fields{"file_path": readString(&e.Path)})
+			return d.readFields(s, fields{"file_path": readString(&e.Path), "file_size_in_bytes": &e.Size})
 		}})
 		e.Removed = status == statusDeleted
 		if err == nil && e.Path == "" {

@@ -98,7 +98,7 @@ func TestManyBlocks(t *testing.T) {
 	for i := range 1234 {
 		path := fmt.Sprintf("s3://b/t/data/%d.parquet", i)
 		written = append(written, manifesttest.Entry{Path: path, Removed: i%7 == 0})
-		want = append(want, manifest.Entry{Path: path, Removed: i%7 == 0})
+		want = append(want, manifest.Entry{Path: path, Removed: i%7 == 0, Size: 1000})
 	}
 	raw := manifesttest.Manifest(1, written)
 	for name, r := range map[string]io.Reader{

@@ -1,0 +1,193 @@
+package iceberg
+
+import (
+	"bytes"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// The properties that decide which snapshots expire. The defaults are those of the reference implementation.
+const (
+	propMaxSnapshotAge = "history.expire.max-snapshot-age-ms"
+	propMinSnapshots   = "history.expire.min-snapshots-to-keep"
+	propMaxRefAge      = "history.expire.max-ref-age-ms"
+
+	defaultMaxSnapshotAgeMs = 5 * 24 * 60 * 60 * 1000
+)
+
+// Expiry is what the retention settings of a table remove at one time.
+type Expiry struct {
+	// Snapshots are in the order of the document. Refs are names of branches and tags.
+	Snapshots []Snapshot
+	Refs      []string
+	// Held counts the snapshots that stay only because a streaming writer has its position in them or before them.
+	Held int
+	// NextMs is the earliest time at which more may expire without a commit, or math.MaxInt64.
+	NextMs int64
+}
+
+// expirer is the state of one call of Expiry.
+type expirer struct {
+	Expiry
+	t         *Table
+	nowMs     int64
+	snapshots map[int64]Snapshot
+	// kept has the snapshots that stay. onBranch has all ancestors of the branches that stay.
+	kept, onBranch map[int64]bool
+}
+
+// Expiry applies the specification's retention policy, with two additions that keep more:
+//
+//   - A snapshot ages from the moment when its branch moved on, because queries may have begun until then.
+//   - The last snapshot in which a streaming writer has its position stays, with all after it.
+func (t *Table) Expiry(nowMs int64) (*Expiry, error) {
+	maxAge, minKept, maxRefAge, err := t.retention()
+	if err != nil {
+		return nil, err
+	}
+	e := &expirer{Expiry: Expiry{NextMs: math.MaxInt64}, t: t, nowMs: nowMs, snapshots: map[int64]Snapshot{}, kept: map[int64]bool{}, onBranch: map[int64]bool{}}
+	var all []Snapshot
+	for s, err := range t.AllSnapshots() {
+		if err != nil {
+			return nil, err
+		}
+		e.snapshots[s.ID], all = s, append(all, s)
+	}
+	mainAge := maxAge
+	var branches [][]Snapshot
+	for _, ref := range t.allRefs() {
+		head, ok := e.snapshots[ref.SnapshotID]
+		if !ok {
+			return nil, invalidf("Snapshot %d of %s %s is not in the table", ref.SnapshotID, ref.Type, ref.name)
+		}
+		if ref.name != MainBranch && !e.young(head.TimestampMs, valueOr(ref.MaxRefAgeMs, maxRefAge)) {
+			e.Refs = append(e.Refs, ref.name)
+			continue
+		}
+		e.kept[head.ID] = true
+		if ref.Type != Branch {
+			continue
+		}
+		age, line := valueOr(ref.MaxSnapshotAgeMs, maxAge), e.ancestors(head)
+		if ref.name == MainBranch {
+			mainAge = age
+		}
+		e.keepBranch(line, age, valueOr(ref.MinSnapshotsToKeep, int(min(minKept, math.MaxInt32))))
+		branches = append(branches, line)
+	}
+	// After a rollback, only the log tells how long a snapshot was current.
+	log := t.SnapshotLog()
+	for i := 1; i < len(log); i++ {
+		if id := log[i-1].SnapshotID; !e.kept[id] && e.young(log[i].TimestampMs, mainAge) {
+			e.kept[id] = true
+		}
+	}
+	for _, s := range all {
+		if !e.kept[s.ID] && !e.onBranch[s.ID] && e.young(s.TimestampMs, maxAge) {
+			e.kept[s.ID] = true
+		}
+	}
+	e.keepPositions(branches)
+	for _, s := range all {
+		if !e.kept[s.ID] {
+			e.Snapshots = append(e.Snapshots, s)
+		}
+	}
+	return &e.Expiry, nil
+}
+
+// retention returns the table's own settings.
+func (t *Table) retention() (maxAge, minKept, maxRefAge int64, err error) {
+	number := func(name string, otherwise, least int64) int64 {
+		text, given := t.properties[name]
+		if !given {
+			return otherwise
+		}
+		n, failed := strconv.ParseInt(text, 10, 64)
+		if failed != nil || n < least {
+			err = invalidf("Invalid property %s: expected a whole number of at least %d, not %s", name, least, excerpt([]byte(text)))
+		}
+		return n
+	}
+	maxAge, minKept, maxRefAge = number(propMaxSnapshotAge, defaultMaxSnapshotAgeMs, 0), number(propMinSnapshots, 1, 1), number(propMaxRefAge, math.MaxInt64, 0)
+	return maxAge, minKept, maxRefAge, err
+}
+
+func valueOr[T any](value *T, otherwise T) T {
+	if value == nil {
+		return otherwise
+	}
+	return *value
+}
+
+// young reports whether a time is at most some milliseconds ago, and notes when that ends.
+func (e *expirer) young(timeMs, maxAgeMs int64) bool {
+	if timeMs >= math.MaxInt64-maxAgeMs {
+		return true
+	}
+	if timeMs+maxAgeMs < e.nowMs {
+		return false
+	}
+	e.NextMs = min(e.NextMs, timeMs+maxAgeMs+1)
+	return true
+}
+
+// ancestors returns a snapshot and its ancestors, the newest first.
+func (e *expirer) ancestors(s Snapshot) (line []Snapshot) {
+	for ok := true; ok && len(line) < len(e.snapshots); s, ok = e.snapshots[valueOr(s.ParentID, noSnapshot)] { // parents may form a cycle
+		line = append(line, s)
+		e.onBranch[s.ID] = true
+	}
+	return line
+}
+
+// keepBranch keeps a branch without gaps up to its oldest young snapshot: the clocks of writers differ.
+func (e *expirer) keepBranch(line []Snapshot, maxAgeMs int64, minKept int) {
+	last := len(line) - 1
+	for last >= minKept && !e.young(max(line[last].TimestampMs, line[last-1].TimestampMs), maxAgeMs) {
+		last--
+	}
+	for _, s := range line[:last+1] {
+		e.kept[s.ID] = true
+	}
+}
+
+// keepPositions keeps each branch back to the last position of each streaming writer. The writers search the ancestors for it,
+// and write their rows again if it is gone.
+func (e *expirer) keepPositions(branches [][]Snapshot) {
+	writers := map[int64][]string{}
+	for it := range e.t.lists[Snapshots].all() {
+		writers[it.id] = streamingWriters(it.raw)
+	}
+	for _, line := range branches {
+		seen, last := map[string]bool{}, 0
+		for i, s := range line {
+			for _, writer := range writers[s.ID] {
+				if !seen[writer] {
+					seen[writer], last = true, i
+				}
+			}
+		}
+		for _, s := range line[:last+1] {
+			if !e.kept[s.ID] {
+				e.kept[s.ID] = true
+				e.Held++
+			}
+		}
+	}
+}
+
+// streamingWriters returns the keys of a snapshot's summary with which Flink and Kafka Connect find their last commit.
+func streamingWriters(snapshot []byte) (keys []string) {
+	if !bytes.Contains(snapshot, []byte(`"flink.`)) && !bytes.Contains(snapshot, []byte(`"kafka.`)) {
+		return nil
+	}
+	summary, _ := readObject(snapshot, "snapshot").optional("summary")
+	for c := walkObject(summary); c.next(); {
+		if key := string(c.key); key == "flink.job-id" || strings.HasPrefix(key, "kafka.connect.offsets.") {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}

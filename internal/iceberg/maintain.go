@@ -1,0 +1,81 @@
+package iceberg
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+// Removals returns the updates that remove snapshots and references.
+func Removals(ctx context.Context, snapshots []Snapshot, refs []string) ([]Update, error) {
+	ids := make([]int64, len(snapshots))
+	for i, s := range snapshots {
+		ids[i] = s.ID
+	}
+	var updates []map[string]any
+	for _, name := range refs {
+		updates = append(updates, map[string]any{"action": "remove-snapshot-ref", "ref-name": name})
+	}
+	return parseOwn(ctx, append(updates, map[string]any{"action": "remove-snapshots", "snapshot-ids": ids}))
+}
+
+// ReplaceCommit returns the commit that moves the main branch from the parent of a snapshot with the operation replace to that
+// snapshot. The branch keeps its retention settings.
+func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requirement, []Update, error) {
+	s, err := parseSnapshot(snapshot)
+	if err != nil {
+		return nil, nil, err
+	}
+	if s.Operation != "replace" || s.ParentID == nil {
+		return nil, nil, invalidf("Snapshot %d does not replace files of another snapshot", s.ID)
+	}
+	var ref Ref
+	if i, ok := findRef(t.refs, MainBranch); ok {
+		ref = t.refs[i].Ref
+	}
+	updates, err := parseOwn(ctx, []map[string]any{{"action": "add-snapshot", "snapshot": json.RawMessage(snapshot)}, {
+		"action": "set-snapshot-ref", "ref-name": MainBranch, "type": Branch, "snapshot-id": s.ID,
+		"min-snapshots-to-keep": ref.MinSnapshotsToKeep, "max-snapshot-age-ms": ref.MaxSnapshotAgeMs, "max-ref-age-ms": ref.MaxRefAgeMs,
+	}})
+	if err != nil {
+		return nil, nil, err
+	}
+	requirements, err := ParseRequirements(fmt.Appendf(nil, `[{"type":"assert-ref-snapshot-id","ref":%q,"snapshot-id":%d}]`, MainBranch, *s.ParentID))
+	return requirements, updates, err
+}
+
+func parseOwn(ctx context.Context, updates []map[string]any) ([]Update, error) {
+	raw, err := json.Marshal(updates)
+	if err != nil {
+		return nil, err
+	}
+	return ParseUpdates(ctx, raw)
+}
+
+// OwnsFiles reports whether files that the table no longer needs may be deleted. If not, other tables may share them.
+func (t *Table) OwnsFiles() bool {
+	enabled, given := t.properties["gc.enabled"]
+	return !given || strings.EqualFold(enabled, "true")
+}
+
+// StatisticsFiles returns the locations of the table's statistics and partition statistics.
+func (t *Table) StatisticsFiles() (files []string, err error) {
+	named, err := t.Locations()
+	for _, n := range named {
+		if n.Field == "statistics-path" {
+			files = append(files, n.Location)
+		}
+	}
+	return files, err
+}
+
+// OldestMetadataVersion returns the lowest version among a table's current metadata file and those of its log, or -1 if
+// one of them has no version in its name.
+func (t *Table) OldestMetadataVersion(current string) int {
+	oldest := MetadataVersion(current)
+	for _, e := range t.MetadataLog() {
+		oldest = min(oldest, MetadataVersion(e.MetadataFile))
+	}
+	return oldest
+}

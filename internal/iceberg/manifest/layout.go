@@ -1,0 +1,131 @@
+package manifest
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// Layout is the form of the manifests of one partition spec, with the types of the table's current schema. It is immutable.
+type Layout struct {
+	spec   *iceberg.PartitionSpec
+	types  []*iceberg.Type // of the partition values
+	header []string        // names and values in turn
+	schema *schema
+	// version is the format version.
+	version int
+}
+
+// NewLayout returns the layout for a table of format version 2 or 3. It returns ErrUnsupported if the type or the
+// encoding of a partition value is in doubt.
+func NewLayout(t *iceberg.Table, spec *iceberg.PartitionSpec) (*Layout, error) {
+	l := &Layout{spec: spec, version: t.FormatVersion()}
+	if l.version < 2 || l.version >= len(listSchemas) {
+		return nil, fmt.Errorf("%w: manifests of format version %d can't be written", ErrUnsupported, l.version)
+	}
+	fields := make([]string, len(spec.Fields))
+	for i := range spec.Fields {
+		f := &spec.Fields[i]
+		typ, err := partitionType(t, f)
+		if err != nil {
+			return nil, err
+		}
+		avro, ok := typ.AvroType("fixed_" + strconv.Itoa(i))
+		if !ok {
+			return nil, fmt.Errorf("%w: partition field %s has the type %s", ErrUnsupported, f.Name, typ)
+		}
+		l.types, fields[i] = append(l.types, typ), partitionSchema(f, avro)
+	}
+	text, current := entrySchema(l.version, strings.Join(fields, ",")), t.Schema(nil)
+	l.header = []string{
+		"avro.schema", text, "avro.codec", "deflate", "format-version", strconv.Itoa(l.version),
+		"schema", current.Text(), "schema-id", strconv.Itoa(current.ID()),
+		"partition-spec", spec.FieldsText(), "partition-spec-id", strconv.Itoa(spec.ID),
+	}
+	var err error
+	l.schema, _, err = parseSchema([]byte(text))
+	return l, err
+}
+
+func isVoid(f *iceberg.PartitionField) bool { return strings.EqualFold(f.Transform, "void") }
+
+// partitionType returns the type of a field's values. Readers bind the spec in a manifest's header to the schema there, so
+// that must have the column.
+func partitionType(t *iceberg.Table, f *iceberg.PartitionField) (*iceberg.Type, error) {
+	source, current, err := t.FieldType(t.Schema(nil), f.SourceIDs[0])
+	if err != nil || !current {
+		return nil, fmt.Errorf("%w: the column of partition field %s was dropped", ErrUnsupported, f.Name)
+	}
+	if isVoid(f) {
+		return source, nil
+	}
+	transform, ok := f.TransformOf(source)
+	if !ok {
+		return nil, fmt.Errorf("%w: partition field %s has the unknown transform %s", ErrUnsupported, f.Name, f.Transform)
+	}
+	return transform.Result(), nil
+}
+
+// partitionSchema returns the Avro field of a partition field. It escapes the characters that Avro forbids in names.
+func partitionSchema(f *iceberg.PartitionField, avro string) string {
+	var name strings.Builder
+	for i, r := range f.Name {
+		switch digit := r >= '0' && r <= '9'; {
+		case r == '_' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || digit && i > 0:
+			name.WriteRune(r)
+		case digit:
+			name.WriteString("_" + string(r))
+		default:
+			fmt.Fprintf(&name, "_x%X", r)
+		}
+	}
+	field := optionalField(name.String(), f.FieldID, avro)
+	if name.String() == f.Name {
+		return field
+	}
+	original, _ := json.Marshal(f.Name) //nolint:errchkjson // a string
+	return strings.TrimSuffix(field, "}") + `,"iceberg-field-name":` + string(original) + "}"
+}
+
+func requiredField(name string, id int, avro string) string {
+	return fmt.Sprintf(`{"name":"%s","type":%s,"field-id":%d}`, name, avro, id)
+}
+
+func optionalField(name string, id int, avro string) string {
+	return fmt.Sprintf(`{"name":"%s","type":["null",%s],"default":null,"field-id":%d}`, name, avro, id)
+}
+
+// mapField returns a map from column ids. The id of its values follows that of its keys.
+func mapField(name string, id, key int, value string) string {
+	return optionalField(name, id, fmt.Sprintf(`{"type":"array","logicalType":"map","items":{"type":"record","name":"k%d_v%d","fields":[%s,%s]}}`,
+		key, key+1, requiredField("key", key, `"int"`), requiredField("value", key+1, value)))
+}
+
+// entrySchema returns the Avro schema of a manifest. Record.append writes the fields in this order.
+func entrySchema(version int, partition string) string {
+	const integer, long, text, raw = `"int"`, `"long"`, `"string"`, `"bytes"`
+	file := []string{
+		requiredField("content", 134, integer), requiredField("file_path", 100, text), requiredField("file_format", 101, text),
+		requiredField("partition", 102, `{"type":"record","name":"r102","fields":[`+partition+`]}`),
+		requiredField("record_count", 103, long), requiredField("file_size_in_bytes", 104, long),
+		mapField("column_sizes", 108, 117, long), mapField("value_counts", 109, 119, long),
+		mapField("null_value_counts", 110, 121, long), mapField("nan_value_counts", 137, 138, long),
+		mapField("lower_bounds", 125, 126, raw), mapField("upper_bounds", 128, 129, raw),
+		optionalField("key_metadata", 131, raw),
+		optionalField("split_offsets", 132, `{"type":"array","items":"long","element-id":133}`),
+		optionalField("equality_ids", 135, `{"type":"array","items":"int","element-id":136}`),
+		optionalField("sort_order_id", 140, integer), optionalField("referenced_data_file", 143, text),
+	}
+	if version > 2 {
+		file = append(file, optionalField("first_row_id", 142, long), optionalField("content_offset", 144, long),
+			optionalField("content_size_in_bytes", 145, long))
+	}
+	return `{"type":"record","name":"manifest_entry","fields":[` + strings.Join([]string{
+		requiredField("status", 0, integer), optionalField("snapshot_id", 1, long),
+		optionalField("sequence_number", 3, long), optionalField("file_sequence_number", 4, long),
+		requiredField("data_file", 2, `{"type":"record","name":"r2","fields":[`+strings.Join(file, ",")+`]}`),
+	}, ",") + `]}`
+}

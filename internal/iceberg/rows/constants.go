@@ -1,0 +1,48 @@
+package rows
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
+)
+
+// identityValues returns the JSON values of a file's identity partitions, by the id of the source column.
+func identityValues(t *iceberg.Table, f *scan.File) (map[int][]byte, error) {
+	specs := t.PartitionSpecs()
+	at := slices.IndexFunc(specs, func(s *iceberg.PartitionSpec) bool { return s.ID == f.SpecID })
+	if at < 0 {
+		return nil, refuse("data file %s has the partition spec %d, which the table lacks", f.Path, f.SpecID)
+	}
+	fields := specs[at].Fields
+	if len(fields) == 0 {
+		return nil, nil
+	}
+	var partition []json.RawMessage
+	if err := json.Unmarshal(f.Partition, &partition); err != nil || len(partition) != len(fields) {
+		return nil, refuse("data file %s has the partition %s, which does not match its spec", f.Path, f.Partition)
+	}
+	identities := map[int][]byte{}
+	for i, field := range fields {
+		if strings.EqualFold(field.Transform, "identity") {
+			identities[field.SourceIDs[0]] = partition[i]
+		}
+	}
+	return identities, nil
+}
+
+func isNull(raw []byte) bool { return raw == nil || string(raw) == "null" }
+
+// parseConstant converts a JSON value to the form in which the column is stored.
+func (c *column) parseConstant(raw []byte) ([]byte, error) {
+	value, ok := c.field.Type.BinaryFromJSON(raw)
+	if ok && c.field.Type.Kind == iceberg.KindDecimal {
+		value, ok = appendDecimal(nil, value, &c.element)
+	}
+	if !ok {
+		return nil, refuse("the default or partition value %s of column %s is not of type %s", raw, c.name, c.field.Type)
+	}
+	return value, nil
+}

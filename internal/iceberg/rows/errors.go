@@ -1,0 +1,29 @@
+package rows
+
+import (
+	"errors"
+	"fmt"
+)
+
+// ErrRefused is wrapped by each error that says why a table or a file can't be rewritten. A retry
+// fails the same way.
+var ErrRefused = errors.New("can't be rewritten")
+
+// refusal is an ErrRefused whose text is only the reason.
+type refusal string
+
+func (r refusal) Error() string { return string(r) }
+func (refusal) Unwrap() error   { return ErrRefused }
+
+func refuse(format string, args ...any) error { return refusal(fmt.Sprintf(format, args...)) }
+
+func damaged(format string, args ...any) error {
+	return refuse("the file is damaged: "+format, args...)
+}
+
+// recoverDamage turns a panic into an error. The Parquet library panics on some damaged files.
+func recoverDamage(err *error) {
+	if cause := recover(); cause != nil {
+		*err = damaged("%v", cause)
+	}
+}

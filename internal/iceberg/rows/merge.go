@@ -1,0 +1,132 @@
+package rows
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+)
+
+// merger copies the rows of data files to new files.
+type merger struct {
+	store      Store
+	layout     *layout
+	newPath    func() string
+	identities map[int][]byte
+	positions  *positionDeletes
+	equalities *equalityDeletes
+	output     *output // nil until there is a row for it
+	result     Result
+
+	deleted []bool // for each row of a batch
+	lineage values
+	buffers readBuffers
+}
+
+// copyFile copies the rows of a data file that are not deleted.
+func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source, error)) error {
+	src, err := fetch()
+	if err != nil {
+		return err
+	}
+	f, err := openFile(src, in.Task.File.Records, m.layout.mapping)
+	if err != nil {
+		return err
+	}
+	positions, err := m.positions.take(ctx, &in.Task)
+	if err != nil {
+		return err
+	}
+	filter := m.equalities.filter(&in.Task)
+	columns := m.layout.columns
+	r, err := f.newReader(append(filter.columns(), columns...), m.identities)
+	if err != nil {
+		return err
+	}
+	keys := len(r.columns) - len(columns)
+	r.buffers = &m.buffers
+	r.batchRows = min(r.batchRows, m.layout.pageRows)
+	r.batchBytes = min(r.batchBytes, m.layout.rowGroupBytes/4, m.layout.fileBytes/4)
+	return r.batches(ctx, func(first int64, rows int) error {
+		m.deleted = positions.appendRange(m.deleted[:0], first, rows)
+		if err := filter.mark(r, m.deleted); err != nil {
+			return err
+		}
+		kept := 0
+		for _, deleted := range m.deleted {
+			if !deleted {
+				kept++
+			}
+		}
+		m.result.RowsRead += int64(rows)
+		m.result.RowsDeleted += int64(rows - kept)
+		if kept > 0 && m.output == nil {
+			m.output = newOutput(ctx, m.store, m.layout, m.newPath())
+		}
+		for i, c := range columns {
+			v, err := r.read(keys + i)
+			if err != nil {
+				return err
+			}
+			if c.isLineage() {
+				m.inheritLineage(v, c, in, first)
+			}
+			if kept == 0 {
+				continue
+			}
+			if kept < rows {
+				v.removeRows(m.deleted, c.maxDef)
+			}
+			if err := m.output.add(i, v, kept); err != nil {
+				return err
+			}
+		}
+		if kept == 0 {
+			return nil
+		}
+		if full, err := m.output.endBatch(kept); err != nil || !full {
+			return err
+		}
+		return m.closeOutput(ctx)
+	})
+}
+
+// inheritLineage replaces the nulls of a lineage column by the values that the rows inherit from
+// their file. Row ids stay null if the file has no first row id: the rows then get their first ids
+// from the new file.
+func (m *merger) inheritLineage(v *vector, c *column, in *Input, first int64) {
+	next, step := in.SequenceNumber, int64(0)
+	if c.field.ID == rowIDField {
+		if in.Task.File.FirstRowID < 0 {
+			return
+		}
+		next, step = in.Task.File.FirstRowID+first, 1
+	}
+	filled := &m.lineage
+	filled.reset(8)
+	stored := 0
+	for i, def := range v.def {
+		if def == 1 {
+			filled.add(v.at(stored))
+			stored++
+		} else {
+			filled.data = binary.LittleEndian.AppendUint64(filled.data, uint64(next))
+			v.def[i] = 1
+		}
+		next += step
+	}
+	v.values, *filled = *filled, v.values
+}
+
+// closeOutput completes the current new file, if there is one.
+func (m *merger) closeOutput(ctx context.Context) error {
+	if m.output == nil {
+		return nil
+	}
+	file, err := m.output.finish(ctx)
+	if err != nil {
+		return fmt.Errorf("new file %s: %w", m.output.path, err)
+	}
+	m.output = nil
+	m.result.Files = append(m.result.Files, file)
+	return nil
+}

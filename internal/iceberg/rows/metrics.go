@@ -1,0 +1,112 @@
+package rows
+
+import (
+	"bytes"
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
+)
+
+// metricsMode selects the statistics of a column in manifests.
+type metricsMode struct {
+	counts bool
+	// boundLength is the number of characters or bytes of a bound. 0 disables bounds.
+	boundLength int
+}
+
+// setMetricsModes sets the mode of each column by the properties write.metadata.metrics.*.
+func setMetricsModes(columns []*column, properties map[string]string) error {
+	const prefix = "write.metadata.metrics."
+	inferred, err := numberProperty(properties, prefix+"max-inferred-column-defaults", 100, 0)
+	if err != nil {
+		return err
+	}
+	// Without a default, only the first columns have statistics. Outer columns come first, as in Java.
+	columns = slices.DeleteFunc(slices.Clone(columns), (*column).isLineage)
+	slices.SortStableFunc(columns, func(a, b *column) int { return cmp.Compare(len(a.path), len(b.path)) })
+	for i, c := range columns {
+		text := "truncate(16)"
+		if int64(i) >= inferred {
+			text = "none"
+		}
+		text = cmp.Or(properties[prefix+"column."+c.name], properties[prefix+"default"], text)
+		var ok bool
+		if c.metrics, ok = parseMetricsMode(text); !ok {
+			return refuse("column %s has the metrics mode %q; set %s* to none, counts, truncate(n) or full", c.name, text, prefix)
+		}
+	}
+	return nil
+}
+
+func parseMetricsMode(text string) (metricsMode, bool) {
+	switch text = strings.ToLower(strings.TrimSpace(text)); text {
+	case "none":
+		return metricsMode{}, true
+	case "counts":
+		return metricsMode{counts: true}, true
+	case "full":
+		return metricsMode{counts: true, boundLength: math.MaxInt}, true
+	}
+	text, begins := strings.CutPrefix(text, "truncate(")
+	text, ends := strings.CutSuffix(text, ")")
+	length, err := strconv.Atoi(text)
+	return metricsMode{counts: true, boundLength: length}, begins && ends && err == nil && length > 0
+}
+
+// stats returns the statistics for the manifest, or false if the column has none. A column in a
+// list or map has only its size, because its counts are not those of rows.
+func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
+	out := scan.Stats{FieldID: c.field.ID, Size: size, Values: -1, Nulls: -1, NaNs: -1}
+	if c.maxRep > 0 {
+		return out, c.metrics.counts
+	}
+	out.Values, out.Nulls = s.entries, s.nulls
+	if c.field.Type.IsFloat() {
+		out.NaNs = s.nans
+	}
+	if s.bounded && c.metrics.boundLength > 0 {
+		out.Lower, out.Upper = s.truncateBounds(c, c.metrics.boundLength)
+		if c.field.Type.Kind == iceberg.KindDecimal {
+			if c.element.Type.V != format.FixedLenByteArray {
+				slices.Reverse(out.Lower)
+				slices.Reverse(out.Upper)
+			}
+			out.Lower, out.Upper = trimDecimal(out.Lower), trimDecimal(out.Upper)
+		}
+	}
+	return out, c.metrics.counts
+}
+
+// footerBoundLength limits the bounds in a footer, in characters or bytes.
+const footerBoundLength = 64
+
+// footerStatistics returns the statistics of a chunk. A chunk with a NaN has no bounds: engines
+// order NaN above all numbers, and would skip the chunk wrongly.
+func (c *column) footerStatistics(s *summary) format.Statistics {
+	out := format.Statistics{NullCount: s.nulls}
+	if !s.bounded || s.nans > 0 || c.width > footerBoundLength {
+		return out
+	}
+	lower, upper := s.truncateBounds(c, footerBoundLength)
+	if lower == nil || upper == nil {
+		return out
+	}
+	// Parquet requires that a bound of zero includes both signs.
+	if c.field.Type.IsFloat() && readFloat(lower) == 0 {
+		lower[len(lower)-1] = 0x80
+	}
+	if c.field.Type.IsFloat() && readFloat(upper) == 0 {
+		upper[len(upper)-1] = 0
+	}
+	out.MinValue, out.IsMinValueExact = lower, thrift.New(bytes.Equal(lower, s.lower))
+	out.MaxValue, out.IsMaxValueExact = upper, thrift.New(bytes.Equal(upper, s.upper))
+	return out
+}

@@ -1,0 +1,120 @@
+package rows
+
+import (
+	"context"
+	"fmt"
+)
+
+const (
+	// A batch has at most batchRows rows, and about batchBytes bytes.
+	batchRows  = 4096
+	batchBytes = 4 << 20
+	// firstBatchRows limits the first batch of a file, when the size of its rows is not known yet.
+	firstBatchRows = 64
+)
+
+// reader reads columns of a table from a file, in batches of rows.
+type reader struct {
+	file    *file
+	columns []*projection
+	// batchRows and batchBytes limit a batch. The caller may lower them.
+	batchRows, batchBytes int64
+
+	chunks []chunkReader // for each column
+	rows   int           // of the current batch
+	bytes  int64         // read in the current batch
+	// buffers may be replaced by those of an earlier reader.
+	buffers *readBuffers
+}
+
+type readBuffers struct {
+	vector vector
+	spare  values
+}
+
+func (f *file) newReader(columns []*column, identities map[int][]byte) (*reader, error) {
+	r := &reader{file: f, batchRows: batchRows, batchBytes: batchBytes, chunks: make([]chunkReader, len(columns)), buffers: &readBuffers{}}
+	for _, c := range columns {
+		p, err := f.project(c, identities)
+		if err != nil {
+			return nil, err
+		}
+		r.columns = append(r.columns, p)
+	}
+	return r, nil
+}
+
+// newStrictReader returns a reader of columns that the file must have.
+func (f *file) newStrictReader(columns []*column) (*reader, error) {
+	r, err := f.newReader(columns, nil)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range r.columns {
+		if p.missing {
+			return nil, refuse("the file lacks the column %s", p.column.name)
+		}
+	}
+	return r, nil
+}
+
+// batches calls visit for each batch, with the position of its first row. visit must call read once for each column.
+func (r *reader) batches(ctx context.Context, visit func(first int64, rows int) error) error {
+	defer r.closeChunks()
+	position, limit := int64(0), int64(firstBatchRows)
+	for g, group := range r.file.parquet.RowGroups() {
+		left := group.NumRows()
+		if left == 0 {
+			continue
+		}
+		chunks := group.ColumnChunks()
+		for i, p := range r.columns {
+			if p.leaf != nil {
+				r.chunks[i] = chunkReader{source: r.file.source, leaf: p.leaf, chunk: chunks[p.leaf.leaf]}
+			}
+		}
+		encodedRow := max(r.file.parquet.Metadata().RowGroups[g].TotalByteSize/left, 1)
+		for left > 0 {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			rows := max(min(left, limit, r.batchRows, r.batchBytes/encodedRow), 1)
+			r.rows, r.bytes = int(rows), 0
+			if err := visit(position, r.rows); err != nil {
+				return err
+			}
+			position, left = position+rows, left-rows
+			limit = r.batchBytes / (r.bytes/rows + 1)
+		}
+		for i, p := range r.columns {
+			if p.leaf != nil {
+				if err := r.chunks[i].checkEnd(); err != nil {
+					return fmt.Errorf("column %s: %w", p.column.name, err)
+				}
+			}
+		}
+		r.closeChunks()
+	}
+	return nil
+}
+
+// read returns the current batch of column i. The caller may change the vector, which is valid until the next call.
+func (r *reader) read(i int) (*vector, error) {
+	p, v := r.columns[i], &r.buffers.vector
+	if p.leaf == nil {
+		v.rep, v.def = appendZeros(v.rep[:0], r.rows), appendZeros(v.def[:0], r.rows)
+	} else if err := r.chunks[i].read(v, r.rows); err != nil {
+		return nil, fmt.Errorf("column %s: %w", p.column.name, err)
+	}
+	if err := p.apply(v, &r.buffers.spare); err != nil {
+		return nil, err
+	}
+	r.bytes += int64(v.size())
+	return v, nil
+}
+
+func (r *reader) closeChunks() {
+	for i := range r.chunks {
+		r.chunks[i].close()
+	}
+}

@@ -1,0 +1,136 @@
+package rows
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
+)
+
+// Store has the files of a table. It must be safe for concurrent use.
+type Store interface {
+	Get(ctx context.Context, location string, maxBytes int64) ([]byte, error)
+	Upload(ctx context.Context, location string, body io.Reader) (int64, error)
+	ReadRange(ctx context.Context, location string, offset int64, length int) ([]byte, error)
+}
+
+// Input is a whole data file with the delete files that apply to it.
+type Input struct {
+	Task scan.Task
+	// SequenceNumber is the data sequence number of the file.
+	SequenceNumber int64
+}
+
+// Output is a new data file.
+type Output struct {
+	Path          string
+	Size, Records int64
+	SplitOffsets  []int64
+	// Stats are ordered by field id.
+	Stats []scan.Stats
+}
+
+// Result is the result of Rewrite. Files is empty if all rows were deleted.
+type Result struct {
+	Files                 []Output
+	RowsRead, RowsDeleted int64
+}
+
+// Check returns a refusal if the schema or the properties of a table rule out Rewrite.
+func Check(t *iceberg.Table) error {
+	_, err := newLayout(t)
+	return err
+}
+
+// Rewrite merges data files of one partition of one spec, in order, into files of the table's
+// current schema of about write.target-file-size-bytes, without deleted rows. newPath returns the
+// location of the next new file. Each new file has been read back and compared when Rewrite returns.
+//
+// Rewrite deletes nothing: after an error, files may exist at the locations that newPath returned.
+func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input, newPath func() string) (*Result, error) {
+	l, err := newLayout(t)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkInputs(inputs); err != nil {
+		return nil, err
+	}
+	if len(inputs) == 0 {
+		return &Result{}, nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	m := &merger{store: store, layout: l, newPath: newPath, positions: newPositionDeletes(store, inputs)}
+	if m.identities, err = identityValues(t, &inputs[0].Task.File); err != nil {
+		return nil, err
+	}
+	if m.equalities, err = readEqualityDeletes(ctx, store, t, inputs); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if m.output != nil {
+			m.output.abort()
+		}
+	}()
+	for i, fetch := range prefetch(ctx, store, inputs) {
+		if err := m.copyFile(ctx, &inputs[i], fetch); err != nil {
+			return nil, fmt.Errorf("data file %s: %w", inputs[i].Task.File.Path, err)
+		}
+	}
+	if err := m.closeOutput(ctx); err != nil {
+		return nil, err
+	}
+	written := int64(0)
+	for _, f := range m.result.Files {
+		written += f.Records
+	}
+	if r := m.result; r.RowsRead != written+r.RowsDeleted {
+		return nil, fmt.Errorf("%d rows were read, but %d were written and %d deleted", r.RowsRead, written, r.RowsDeleted)
+	}
+	return &m.result, nil
+}
+
+// maxRecords limits the rows of a data file, and so its mask of deleted rows to 128 MiB.
+const maxRecords = 1 << 30
+
+// checkInputs returns the refusals that follow from the manifest entries.
+func checkInputs(inputs []Input) error {
+	seen := map[string]bool{}
+	for i := range inputs {
+		f, first := &inputs[i].Task.File, &inputs[0].Task.File
+		switch {
+		case seen[f.Path]:
+			return refuse("the table has the data file %s twice", f.Path)
+		case f.SpecID != first.SpecID || !bytes.Equal(f.Partition, first.Partition):
+			return refuse("the data files %s and %s are in different partitions", first.Path, f.Path)
+		case f.Records < 0 || f.Records > maxRecords:
+			return refuse("data file %s has %d rows; at most %d are supported", f.Path, f.Records, maxRecords)
+		}
+		seen[f.Path] = true
+		if err := checkFormat(f); err != nil {
+			return err
+		}
+		for _, d := range inputs[i].Task.Deletes {
+			if d.Content != scan.PositionDeletes && d.Content != scan.EqualityDeletes {
+				return refuse("delete file %s has the content %q", d.Path, d.Content)
+			}
+			if err := checkFormat(d); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func checkFormat(f *scan.File) error {
+	switch {
+	case len(f.KeyMetadata) > 0:
+		return refuse("file %s is encrypted", f.Path)
+	case f.Format != "parquet" && !isDeletionVector(f):
+		return refuse("file %s has the format %s; only Parquet is supported", f.Path, f.Format)
+	}
+	return nil
+}

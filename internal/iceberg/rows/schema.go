@@ -1,0 +1,242 @@
+package rows
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/parquet-go/parquet-go/deprecated"
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// The reserved field ids of the specification.
+const (
+	filePathField = 2147483546
+	positionField = 2147483545
+	rowIDField    = 2147483540
+	sequenceField = 2147483539
+)
+
+// column is a primitive field of a table, in the form in which new files store it.
+type column struct {
+	field *iceberg.Field
+	// path has the enclosing fields, and then field.
+	path []*iceberg.Field
+	// name is the full name in the table, and storedPath the path in new files.
+	name           string
+	storedPath     []string
+	element        format.SchemaElement
+	width          int // see values
+	maxRep, maxDef byte
+	metrics        metricsMode
+}
+
+func (c *column) isLineage() bool { return c.field.ID == rowIDField || c.field.ID == sequenceField }
+
+func reservedField(id int, name string, kind iceberg.Kind, required bool) *iceberg.Field {
+	return &iceberg.Field{ID: id, Name: name, Required: required, Type: &iceberg.Type{Kind: kind}}
+}
+
+// newColumn returns the column of the last field of a path.
+func newColumn(path ...*iceberg.Field) (*column, error) {
+	c := &column{field: path[len(path)-1], path: path}
+	var names []string
+	for i, f := range path {
+		names = append(names, f.Name)
+		if i > 0 && path[i-1].Type.Kind != iceberg.KindStruct {
+			c.storedPath = append(c.storedPath, repeatedName(path[i-1].Type))
+			c.maxRep++
+			c.maxDef++
+		}
+		c.storedPath = append(c.storedPath, storedName(f.Name))
+		if !f.Required {
+			c.maxDef++
+		}
+	}
+	c.name = strings.Join(names, ".")
+	c.element = newElement(c.field)
+	if !setPrimitiveType(&c.element, c.field.Type) {
+		return nil, refuse("column %s has the type %s, which is not supported", c.name, c.field.Type)
+	}
+	c.width = widthOf(&c.element)
+	return c, nil
+}
+
+// setSchema sets the Parquet schema and the columns. They depend only on the table, never on a file.
+func (l *layout) setSchema(t *iceberg.Table) error {
+	fields, err := t.Schema(nil).TopFields()
+	if err != nil {
+		return err
+	}
+	if t.FormatVersion() >= 3 {
+		fields = append(slices.Clip(fields),
+			*reservedField(rowIDField, "_row_id", iceberg.KindLong, false),
+			*reservedField(sequenceField, "_last_updated_sequence_number", iceberg.KindLong, false))
+	}
+	return l.addGroup(format.SchemaElement{Name: "table"}, nil, fields)
+}
+
+// addGroup adds a group with the fields within the last one of parents.
+func (l *layout) addGroup(group format.SchemaElement, parents []*iceberg.Field, fields []iceberg.Field) error {
+	at := len(l.schema)
+	l.schema = append(l.schema, group)
+	names := map[string]bool{}
+	for i := range fields {
+		f := &fields[i]
+		if f.Type.Kind == iceberg.KindUnknown && group.RepetitionType.V != format.Repeated {
+			continue // Such a column is always null and is not stored.
+		}
+		if f.ID <= 0 {
+			return refuse("column %s has the field id %d; only positive ids are supported", f.Name, f.ID)
+		}
+		if names[storedName(f.Name)] {
+			return refuse("two columns would have the name %s in a Parquet file", storedName(f.Name))
+		}
+		names[storedName(f.Name)] = true
+		if err := l.addField(append(slices.Clip(parents), f)); err != nil {
+			return err
+		}
+	}
+	if len(names) == 0 {
+		return refuse("%s has no column that Parquet can store", group.Name)
+	}
+	l.schema[at].NumChildren.Set(int32(len(names)))
+	return nil
+}
+
+func (l *layout) addField(path []*iceberg.Field) error {
+	f := path[len(path)-1]
+	e := newElement(f)
+	switch f.Type.Kind {
+	case iceberg.KindStruct:
+		return l.addGroup(e, path, f.Type.Fields)
+	case iceberg.KindList:
+		annotate(&e, &format.ListType{}, deprecated.List)
+	case iceberg.KindMap:
+		annotate(&e, &format.MapType{}, deprecated.Map)
+	default:
+		c, err := newColumn(path...)
+		if err == nil {
+			l.schema, l.columns = append(l.schema, c.element), append(l.columns, c)
+		}
+		return err
+	}
+	e.NumChildren.Set(1)
+	l.schema = append(l.schema, e)
+	return l.addGroup(format.SchemaElement{Name: repeatedName(f.Type), RepetitionType: thrift.New(format.Repeated)}, path, f.Type.Fields)
+}
+
+func repeatedName(t *iceberg.Type) string {
+	if t.Kind == iceberg.KindMap {
+		return "key_value"
+	}
+	return "list"
+}
+
+// storedName returns a name as Java and PyIceberg write it in files: with only the characters that Avro allows.
+func storedName(name string) string {
+	var b strings.Builder
+	for i, r := range name {
+		switch {
+		case r == '_' || unicode.IsLetter(r) || i > 0 && unicode.IsDigit(r):
+			b.WriteRune(r)
+		case unicode.IsDigit(r):
+			b.WriteString("_" + string(r))
+		default:
+			fmt.Fprintf(&b, "_x%X", r)
+		}
+	}
+	return b.String()
+}
+
+func newElement(f *iceberg.Field) format.SchemaElement {
+	e := format.SchemaElement{Name: storedName(f.Name), FieldID: int32(f.ID), RepetitionType: thrift.New(format.Optional)}
+	if f.Required {
+		e.RepetitionType.Set(format.Required)
+	}
+	return e
+}
+
+func annotate(e *format.SchemaElement, logical format.LogicalTypeValue, converted deprecated.ConvertedType) {
+	e.LogicalType.Value = logical
+	e.ConvertedType.Set(converted)
+}
+
+// setPrimitiveType sets the Parquet type that the specification gives for t. It returns false if t is not supported.
+func setPrimitiveType(e *format.SchemaElement, t *iceberg.Type) bool {
+	physical, length := format.Int64, 0
+	micros := format.TimeUnit{Value: &format.MicroSeconds{}}
+	switch t.Kind {
+	case iceberg.KindBoolean:
+		physical = format.Boolean
+	case iceberg.KindInt:
+		physical = format.Int32
+	case iceberg.KindLong:
+	case iceberg.KindFloat:
+		physical = format.Float
+	case iceberg.KindDouble:
+		physical = format.Double
+	case iceberg.KindDate:
+		physical = format.Int32
+		annotate(e, &format.DateType{}, deprecated.Date)
+	case iceberg.KindTime:
+		e.LogicalType.Value = &format.TimeType{Unit: micros}
+	case iceberg.KindTimestamp, iceberg.KindTimestamptz:
+		annotate(e, &format.TimestampType{IsAdjustedToUTC: t.Kind == iceberg.KindTimestamptz, Unit: micros}, deprecated.TimestampMicros)
+	case iceberg.KindTimestampNs, iceberg.KindTimestamptzNs:
+		e.LogicalType.Value = &format.TimestampType{IsAdjustedToUTC: t.Kind == iceberg.KindTimestamptzNs, Unit: format.TimeUnit{Value: &format.NanoSeconds{}}}
+	case iceberg.KindString:
+		physical = format.ByteArray
+		annotate(e, &format.StringType{}, deprecated.UTF8)
+	case iceberg.KindBinary:
+		physical = format.ByteArray
+	case iceberg.KindUUID:
+		physical, length = format.FixedLenByteArray, 16
+		e.LogicalType.Value = &format.UUIDType{}
+	case iceberg.KindFixed:
+		physical, length = format.FixedLenByteArray, t.FixedLength()
+	case iceberg.KindDecimal:
+		precision, scale := t.Digits()
+		switch {
+		case precision == 0 || scale > precision:
+			return false
+		case precision <= 9:
+			physical = format.Int32
+		case precision > 18:
+			physical, length = format.FixedLenByteArray, int(math.Ceil((float64(precision)*math.Log2(10)+1)/8))
+		}
+		annotate(e, &format.DecimalType{Precision: int32(precision), Scale: int32(scale)}, deprecated.Decimal)
+		e.Precision.Set(int32(precision))
+		e.Scale.Set(int32(scale))
+	default:
+		return false
+	}
+	e.Type.Set(physical)
+	if physical == format.FixedLenByteArray {
+		e.TypeLength.Set(int32(length))
+		return length > 0
+	}
+	return true
+}
+
+// widthOf returns the width of a leaf's values.
+func widthOf(e *format.SchemaElement) int {
+	switch e.Type.V {
+	case format.Boolean:
+		return 1
+	case format.Int32, format.Float:
+		return 4
+	case format.Int64, format.Double:
+		return 8
+	case format.Int96:
+		return 12
+	case format.FixedLenByteArray:
+		return int(e.TypeLength.V)
+	}
+	return 0
+}

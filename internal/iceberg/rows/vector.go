@@ -1,0 +1,179 @@
+package rows
+
+import (
+	"bytes"
+	"slices"
+)
+
+// values are values of one Parquet type without nulls. Numbers are little-endian, and a boolean is
+// one byte.
+type values struct {
+	// width is the size of each value, or 0 if the sizes vary.
+	width int
+	data  []byte
+	// offsets has the start of each value and the end of the last one, if the sizes vary.
+	offsets []uint32
+}
+
+func (v *values) reset(width int) {
+	v.width, v.data, v.offsets = width, v.data[:0], append(v.offsets[:0], 0)
+}
+
+func (v *values) count() int {
+	if v.width == 0 {
+		return len(v.offsets) - 1
+	}
+	return len(v.data) / v.width
+}
+
+// plainSize returns the size of the values in a plain page, or more for booleans.
+func (v *values) plainSize() int { return len(v.data) + 4*max(len(v.offsets)-1, 0) }
+
+func (v *values) at(i int) []byte {
+	if v.width == 0 {
+		return v.data[v.offsets[i]:v.offsets[i+1]]
+	}
+	return v.data[i*v.width : (i+1)*v.width]
+}
+
+func (v *values) add(value []byte) {
+	v.data = append(v.data, value...)
+	if v.width == 0 {
+		v.offsets = append(v.offsets, uint32(len(v.data)))
+	}
+}
+
+// addRange appends the values of src from begin up to end.
+func (v *values) addRange(src *values, begin, end int) {
+	if v.width > 0 {
+		v.data = append(v.data, src.data[begin*v.width:end*v.width]...)
+		return
+	}
+	shift := uint32(len(v.data)) - src.offsets[begin]
+	v.data = append(v.data, src.data[src.offsets[begin]:src.offsets[end]]...)
+	for _, offset := range src.offsets[begin+1 : end+1] {
+		v.offsets = append(v.offsets, offset+shift)
+	}
+}
+
+// addIndexed appends entries of a dictionary. It returns false if v would exceed maxVectorBytes.
+func (v *values) addIndexed(dictionary *values, indexes []int32) bool {
+	if v.width == 0 {
+		return v.addIndexedArrays(dictionary, indexes)
+	}
+	start, size := len(v.data), len(indexes)*v.width
+	if start+size > maxVectorBytes {
+		return false
+	}
+	v.data = slices.Grow(v.data, size)[:start+size]
+	// Copying a fixed number of bytes needs no call.
+	switch dst, entries := v.data[start:], dictionary.data; v.width {
+	case 4:
+		for k, i := range indexes {
+			*(*[4]byte)(dst[4*k:]) = [4]byte(entries[4*int(i):])
+		}
+	case 8:
+		for k, i := range indexes {
+			*(*[8]byte)(dst[8*k:]) = [8]byte(entries[8*int(i):])
+		}
+	default:
+		for k, i := range indexes {
+			copy(dst[k*v.width:], dictionary.at(int(i)))
+		}
+	}
+	return true
+}
+
+func (v *values) addIndexedArrays(dictionary *values, indexes []int32) bool {
+	start, end, offsets := len(v.data), len(v.data), dictionary.offsets
+	v.offsets = slices.Grow(v.offsets, len(indexes))[:len(v.offsets)+len(indexes)]
+	ends := v.offsets[len(v.offsets)-len(indexes):]
+	for k, i := range indexes {
+		end += int(offsets[i+1] - offsets[i])
+		ends[k] = uint32(end)
+	}
+	if end > maxVectorBytes {
+		return false
+	}
+	// A short value is copied with the bytes after it, which the next value overwrites.
+	const short = 16
+	data := slices.Grow(v.data, end-start+short)[:end+short]
+	for k, i := range indexes {
+		if value := dictionary.data[offsets[i]:offsets[i+1]]; len(value) <= short && cap(value) >= short {
+			*(*[short]byte)(data[start:]) = [short]byte(value[:short])
+		} else {
+			copy(data[start:], value)
+		}
+		start = int(ends[k])
+	}
+	v.data = data[:end]
+	return true
+}
+
+// maxVectorBytes limits the values of one column in one batch.
+const maxVectorBytes = 256 << 20
+
+// vector is a leaf column of some whole rows. It has Parquet's repetition and definition level for
+// each entry, and a value for each entry with the column's highest definition level.
+type vector struct {
+	rep, def []byte
+	values
+}
+
+func (v *vector) reset(width int) {
+	v.rep, v.def = v.rep[:0], v.def[:0]
+	v.values.reset(width)
+}
+
+func (v *vector) size() int { return len(v.def) + v.plainSize() }
+
+// removeRows removes each row whose element of deleted is true.
+func (v *vector) removeRows(deleted []bool, maxDef byte) {
+	row, entries, value, end, kept := -1, 0, 0, 0, 0
+	from := 0
+	for i, def := range v.def {
+		if v.rep[i] == 0 {
+			row++
+		}
+		keep := !deleted[row]
+		if keep {
+			v.rep[entries], v.def[entries] = v.rep[i], def
+			entries++
+		}
+		if def != maxDef {
+			continue
+		}
+		value++
+		to := value * v.width
+		if v.width == 0 {
+			to = int(v.offsets[value])
+		}
+		if keep {
+			end += copy(v.data[end:], v.data[from:to])
+			if v.width == 0 {
+				kept++
+				v.offsets[kept] = uint32(end)
+			}
+		}
+		from = to
+	}
+	v.rep, v.def, v.data, v.offsets = v.rep[:entries], v.def[:entries], v.data[:end], v.offsets[:kept+1]
+}
+
+func countLevel(levels []byte, level byte) int { return bytes.Count(levels, []byte{level}) }
+
+// validLevels reports whether there are count levels, none of which is above highest. Counting is
+// faster than a loop over the levels.
+func validLevels(levels []byte, count int, highest byte) bool {
+	valid := 0
+	for level := range highest + 1 {
+		valid += countLevel(levels, level)
+	}
+	return valid == count && len(levels) == count
+}
+
+func appendZeros(dst []byte, n int) []byte {
+	dst = slices.Grow(dst, n)[:len(dst)+n]
+	clear(dst[len(dst)-n:])
+	return dst
+}

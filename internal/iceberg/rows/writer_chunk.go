@@ -1,0 +1,153 @@
+package rows
+
+import (
+	"math/bits"
+	"slices"
+
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	"github.com/parquet-go/parquet-go/format"
+)
+
+const dictionaryEncoding = format.PlainDictionary //nolint:staticcheck // Java writes it for pages of version 1
+
+// chunkWriter collects the pages of a column in a row group. Like Java's writer, it begins with a
+// dictionary, and changes to plain pages if the dictionary does not pay or gets too large.
+type chunkWriter struct {
+	column  *column
+	layout  *layout
+	encoder *pageEncoder
+
+	pending     vector // of the next page
+	pendingRows int64
+	dictionary  dictionary
+	plain       bool
+
+	pages                    [][]byte
+	indexedPages, plainPages int32
+	compressed, uncompressed int64
+	summary                  summary
+}
+
+func newChunkWriter(c *column, l *layout, e *pageEncoder) chunkWriter {
+	// Java writes no dictionaries for these types, so its readers are not proven with them.
+	plain := c.element.Type.V == format.Boolean || c.element.Type.V == format.FixedLenByteArray
+	w := chunkWriter{column: c, layout: l, encoder: e, plain: plain}
+	w.pending.reset(c.width)
+	w.dictionary.entries.reset(c.width)
+	return w
+}
+
+// size returns the size of the chunk, if its last page and its dictionary were not compressed.
+func (w *chunkWriter) size() int64 {
+	return w.compressed + int64(w.pending.size()+w.dictionary.entries.plainSize())
+}
+
+func (w *chunkWriter) add(v *vector, rows int) error {
+	if w.pendingRows+int64(rows) > w.layout.pageRows || int64(w.pending.size()+v.size()) > w.layout.pageBytes {
+		if err := w.writePage(); err != nil {
+			return err
+		}
+	}
+	w.pending.rep, w.pending.def = append(w.pending.rep, v.rep...), append(w.pending.def, v.def...)
+	w.pending.addRange(&v.values, 0, v.count())
+	w.pendingRows += int64(rows)
+	return nil
+}
+
+func (w *chunkWriter) writePage() error {
+	if w.pendingRows == 0 {
+		return nil
+	}
+	c, v, e := w.column, &w.pending, w.encoder
+	nulls := len(v.def) - v.count()
+	w.summary.entries += int64(len(v.def))
+	w.summary.nulls += int64(nulls)
+	e.begin()
+	e.addLevels(v.rep, c.maxRep)
+	e.addLevels(v.def, c.maxDef)
+	encoding := format.Plain
+	if w.index() {
+		encoding = dictionaryEncoding
+		e.addIndexes(w.dictionary.indexes, w.indexBits())
+		w.indexedPages++
+	} else {
+		e.addPlain(&v.values, c.element.Type.V)
+		w.plainPages++
+	}
+	// finish takes bounds from the dictionary, but each NaN must be counted.
+	if encoding == format.Plain || c.field.Type.IsFloat() {
+		w.summary.addValues(c, &v.values)
+	}
+	page, err := w.endPage(&format.PageHeader{Type: format.DataPage, DataPageHeader: thrift.New(format.DataPageHeader{
+		NumValues: int32(len(v.def)), Encoding: encoding, DefinitionLevelEncoding: format.RLE, RepetitionLevelEncoding: format.RLE,
+		Statistics: format.Statistics{NullCount: int64(nulls)},
+	})})
+	w.pages = append(w.pages, page)
+	v.reset(c.width)
+	w.pendingRows = 0
+	return err
+}
+
+// index adds the pending values to the dictionary. It returns false if the page must be plain.
+func (w *chunkWriter) index() bool {
+	if w.plain {
+		return false
+	}
+	d, v := &w.dictionary, &w.pending.values
+	before := d.entries.count()
+	d.index(v)
+	size := d.entries.plainSize()
+	useless := w.indexedPages == 0 && size+len(d.indexes)*w.indexBits()/8 >= v.plainSize()
+	if w.plain = useless || int64(size) > w.layout.dictionaryBytes; w.plain {
+		d.close(before)
+	}
+	return !w.plain
+}
+
+func (w *chunkWriter) indexBits() int {
+	return bits.Len(uint(max(w.dictionary.entries.count()-1, 1)))
+}
+
+func (w *chunkWriter) endPage(header *format.PageHeader) ([]byte, error) {
+	page, err := w.encoder.end(header)
+	w.compressed += int64(len(page))
+	w.uncompressed += int64(len(page)) + int64(header.UncompressedPageSize-header.CompressedPageSize)
+	return page, err
+}
+
+// finish completes pages and summary, and returns the metadata of the chunk at an offset of the file.
+func (w *chunkWriter) finish(offset int64) (format.ColumnMetaData, error) {
+	c := w.column
+	meta := format.ColumnMetaData{Type: c.element.Type.V, PathInSchema: c.storedPath, Codec: w.layout.codec.CompressionCodec(),
+		Encoding: []format.Encoding{format.RLE}, DataPageOffset: offset}
+	if err := w.writePage(); err != nil {
+		return meta, err
+	}
+	// Readers skip a row group by its dictionary if the encodings say that no page is plain.
+	if entries := &w.dictionary.entries; w.indexedPages > 0 {
+		w.encoder.begin()
+		w.encoder.addPlain(entries, meta.Type)
+		page, err := w.endPage(&format.PageHeader{Type: format.DictionaryPage,
+			DictionaryPageHeader: thrift.New(format.DictionaryPageHeader{NumValues: int32(entries.count()), Encoding: dictionaryEncoding})})
+		if err != nil {
+			return meta, err
+		}
+		w.pages = slices.Insert(w.pages, 0, page)
+		if !c.field.Type.IsFloat() {
+			w.summary.addValues(c, entries)
+		}
+		meta.DictionaryPageOffset, meta.DataPageOffset = offset, offset+int64(len(page))
+		meta.Encoding = append(meta.Encoding, dictionaryEncoding)
+		meta.EncodingStats = []format.PageEncodingStats{
+			{PageType: format.DictionaryPage, Encoding: dictionaryEncoding, Count: 1},
+			{PageType: format.DataPage, Encoding: dictionaryEncoding, Count: w.indexedPages},
+		}
+	}
+	if w.plainPages > 0 {
+		meta.Encoding = append(meta.Encoding, format.Plain)
+		meta.EncodingStats = append(meta.EncodingStats, format.PageEncodingStats{PageType: format.DataPage, Encoding: format.Plain, Count: w.plainPages})
+	}
+	meta.NumValues, meta.Statistics = w.summary.entries, c.footerStatistics(&w.summary)
+	meta.TotalCompressedSize, meta.TotalUncompressedSize = w.compressed, w.uncompressed
+	return meta, nil
+}

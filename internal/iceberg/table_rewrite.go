@@ -1,0 +1,37 @@
+package iceberg
+
+import "slices"
+
+// Text returns the JSON of the schema, as the header of a manifest has it.
+func (s *Schema) Text() string { return string(s.raw) }
+
+// FieldsText returns the JSON array of the spec's fields, as the header of a manifest has it.
+func (s *PartitionSpec) FieldsText() string { return string(s.appendFields(nil)) }
+
+// HasSortOrder reports whether writers should sort the rows of new files.
+func (t *Table) HasSortOrder() bool {
+	return slices.ContainsFunc(t.sortOrders, func(o *SortOrder) bool { return o.ID == t.defaultSortOrderID && len(o.Fields) > 0 })
+}
+
+// UsesEncryption reports whether the table has encryption keys, or names a key for new files.
+func (t *Table) UsesEncryption() bool {
+	return len(t.encryptionKeys) > 0 || t.properties["encryption.key-id"] != ""
+}
+
+// SnapshotSummary returns the summary of a snapshot. It returns nil if there is no such snapshot, or if that has no summary.
+func (t *Table) SnapshotSummary(id int64) map[string]string {
+	raw, ok := t.snapshotJSON(id)
+	if !ok {
+		return nil
+	}
+	return summaryOf(raw)
+}
+
+func summaryOf(snapshot []byte) map[string]string {
+	r := readObject(snapshot, "snapshot")
+	raw, ok := r.optional("summary")
+	if !ok {
+		return nil
+	}
+	return r.toStringMap("summary", raw)
+}
