@@ -1,0 +1,114 @@
+// Package engine has a team's own Spark or Trino compact a table. The engine commits like any other client.
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+const (
+	// defaultName is the user, and the name of this catalog in the engine, unless the URL has others.
+	defaultName = "floeberg"
+	// connectTimeout bounds a connection attempt, and a request that only ends something.
+	connectTimeout = 10 * time.Second
+	// maxAnswerBytes bounds an answer in memory.
+	maxAnswerBytes = 16 << 20
+)
+
+const forms = "expected sc://HOST[:PORT][/;catalog=NAME;user_id=USER;use_ssl=true] or trino+https://[USER@]HOST[:PORT][/CATALOG]"
+
+// Engine is a Spark Connect server or a Trino coordinator.
+type Engine struct {
+	spark bool
+	// base has the scheme http or https, the host and the port.
+	base          url.URL
+	user, catalog string
+	// Secret is Spark's token or Trino's password. It is sent only with TLS. Optional.
+	Secret string
+}
+
+// Table is a table to compact.
+type Table struct {
+	Namespace []string
+	Name      string
+	// Sorted is true if it has a sort order.
+	Sorted bool
+}
+
+// Parse parses the URL of an engine. Its errors don't repeat the URL, which may have a secret by mistake.
+func Parse(text string) (*Engine, error) {
+	u, err := url.Parse(strings.TrimSpace(text))
+	if err != nil || u.Hostname() == "" || u.RawQuery != "" || u.Fragment != "" {
+		return nil, errors.New(forms)
+	}
+	if _, given := u.User.Password(); given || strings.Contains(u.Path, ";token=") {
+		return nil, errors.New("the URL is shown to others, so it must have no secret; set --maintenance-engine-secret on the nodes")
+	}
+	e := &Engine{base: url.URL{Host: u.Host}, user: cmp.Or(u.User.Username(), defaultName), catalog: defaultName}
+	switch path := strings.Trim(u.Path, "/"); u.Scheme {
+	case "sc":
+		e.spark, e.base = true, url.URL{Scheme: "http", Host: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "15002"))}
+		return e, e.parseSparkOptions(path)
+	case "trino+http", "trino+https":
+		if !strings.Contains(path, "/") {
+			e.base.Scheme, e.catalog = strings.TrimPrefix(u.Scheme, "trino+"), cmp.Or(path, defaultName)
+			return e, nil
+		}
+	}
+	return nil, errors.New(forms)
+}
+
+func (e *Engine) parseSparkOptions(path string) error {
+	for option := range strings.SplitSeq(path, ";") {
+		switch name, value, _ := strings.Cut(option, "="); {
+		case option == "", option == "use_ssl=false":
+		case option == "use_ssl=true":
+			e.base.Scheme = "https"
+		case name == "catalog" && value != "":
+			e.catalog = value
+		case name == "user_id" && value != "":
+			e.user = value
+		default:
+			return errors.New(forms)
+		}
+	}
+	return nil
+}
+
+// Name returns "Spark" or "Trino".
+func (e *Engine) Name() string {
+	if e.spark {
+		return "Spark"
+	}
+	return "Trino"
+}
+
+// Compact returns when the engine has compacted a table. The end of the context cancels the statement.
+func (e *Engine) Compact(ctx context.Context, t Table) error {
+	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout}
+	defer transport.CloseIdleConnections()
+	client := &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	run := e.runOnTrino
+	if e.spark {
+		run, transport.Protocols = e.runOnSpark, &http.Protocols{}
+		transport.Protocols.SetHTTP2(true)
+		transport.Protocols.SetUnencryptedHTTP2(true)
+		transport.HTTP2 = &http.HTTP2Config{SendPingTimeout: 10 * time.Minute} // servers of gRPC close connections that ping often
+	}
+	if err := run(ctx, client, t); err != nil {
+		return fmt.Errorf("%s at %s: %w", e.Name(), e.base.Host, err)
+	}
+	return nil
+}
+
+func (e *Engine) sendsSecret() bool { return e.Secret != "" && e.base.Scheme == "https" }
+
+// quote returns an identifier in SQL.
+func quote(name, mark string) string { return mark + strings.ReplaceAll(name, mark, mark+mark) + mark }

@@ -1,0 +1,91 @@
+package engine
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/google/uuid"
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// The numbers of the fields in Spark Connect's protocol that a statement needs.
+const (
+	requestSession, requestUser, requestPlan = 1, 2, 3 // of ExecutePlanRequest; ReleaseSessionRequest has the first two
+	userID                                   = 1       // of UserContext
+	planRoot                                 = 1       // of Plan
+	relationSQL                              = 10      // of Relation
+	sqlQuery                                 = 1       // of SQL
+)
+
+// sparkStatement returns the call of Iceberg's procedure. Its default strategy would lose a table's order.
+func (e *Engine) sparkStatement(t Table) string {
+	var parts []string
+	for _, name := range slices.Concat([]string{e.catalog}, t.Namespace, []string{t.Name}) {
+		parts = append(parts, quote(name, "`"))
+	}
+	// Spark replaces ${…} anywhere in a statement before it parses it.
+	literal := strings.NewReplacer(`\`, `\\`, `'`, `\'`, `$`, `\u0024`).Replace(strings.Join(parts, "."))
+	strategy := "binpack"
+	if t.Sorted {
+		strategy = "sort"
+	}
+	return fmt.Sprintf("CALL %s.system.rewrite_data_files(table => '%s', strategy => '%s')", parts[0], literal, strategy)
+}
+
+func field(number protowire.Number, value []byte) []byte {
+	return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), value)
+}
+
+// runOnSpark runs the statement in a session of its own. Releasing the session interrupts what still runs in it.
+func (e *Engine) runOnSpark(ctx context.Context, client *http.Client, t Table) error {
+	session := slices.Concat(field(requestSession, []byte(uuid.NewString())), field(requestUser, field(userID, []byte(e.user))))
+	plan := field(requestPlan, field(planRoot, field(relationSQL, field(sqlQuery, []byte(e.sparkStatement(t))))))
+	err := e.callSpark(ctx, client, "ExecutePlan", slices.Concat(session, plan))
+	releasing, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
+	defer cancel()
+	_ = e.callSpark(releasing, client, "ReleaseSession", session) // otherwise it ends when it has been idle
+	return err
+}
+
+// callSpark makes one call of gRPC, and returns its status.
+func (e *Engine) callSpark(ctx context.Context, client *http.Client, method string, message []byte) error {
+	const uncompressed = 0
+	body := append(binary.BigEndian.AppendUint32([]byte{uncompressed}, uint32(len(message))), message...)
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.base.String()+"/spark.connect.SparkConnectService/"+method, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Content-Type", "application/grpc")
+	req.Header.Set("TE", "trailers")
+	if e.sendsSecret() {
+		req.Header.Set("Authorization", "Bearer "+e.Secret)
+	}
+	res, err := client.Do(req)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	if _, err := io.Copy(io.Discard, res.Body); err != nil {
+		return err
+	}
+	// A call that fails at once has its status in the header.
+	value := func(name string) string { return cmp.Or(res.Trailer.Get(name), res.Header.Get(name)) }
+	switch status := value("Grpc-Status"); status {
+	case "0":
+		return nil
+	case "":
+		return fmt.Errorf("the answer %s is not that of Spark Connect", res.Status)
+	default:
+		text, _ := url.PathUnescape(value("Grpc-Message"))
+		return errors.New(cmp.Or(text, "status "+status+" of gRPC"))
+	}
+}
