@@ -18,6 +18,8 @@ tags:
     description: Operations on tables that are not part of the Iceberg protocol.
   - name: history
     description: Dropped objects, earlier changes, and their undo.
+  - name: maintenance
+    description: Compaction, merging of manifests, expiry of snapshots and removal of orphan files.
   - name: keys
     description: API keys and their principals.
   - name: tasks
@@ -599,6 +601,154 @@ paths:
         "403": { $ref: "#/components/responses/forbidden" }
         "404": { $ref: "#/components/responses/notFound" }
         "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/maintain:
+    parameters:
+      - $ref: "#/components/parameters/warehouse"
+      - $ref: "#/components/parameters/namespace"
+      - $ref: "#/components/parameters/table"
+    post:
+      tags: [maintenance]
+      operationId: maintainTable
+      summary: Start the maintenance of a table
+      description: The answer is 409 while the table has another run, and 422 while maintenance is paused.
+      parameters:
+        - $ref: "#/components/parameters/idempotencyKey"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/MaintainTable" }
+      responses:
+        "200":
+          description: The task of the run.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Task" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "404": { $ref: "#/components/responses/notFound" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "408": { $ref: "#/components/responses/bodySlow" }
+        "409": { $ref: "#/components/responses/conflict" }
+        "413": { $ref: "#/components/responses/bodyTooLarge" }
+        "415": { $ref: "#/components/responses/bodyEncoded" }
+        "422": { $ref: "#/components/responses/keyReused" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/maintain/{task}:
+    parameters:
+      - $ref: "#/components/parameters/warehouse"
+      - $ref: "#/components/parameters/namespace"
+      - $ref: "#/components/parameters/table"
+      - $ref: "#/components/parameters/task"
+    get:
+      tags: [maintenance]
+      operationId: showMaintenanceTask
+      summary: Show a run of a table
+      parameters:
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: The task of the run.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Task" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "404": { $ref: "#/components/responses/notFound" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/maintenance:
+    get:
+      tags: [maintenance]
+      operationId: showMaintenance
+      summary: Show the backlog, the last runs and the skipped tables
+      parameters:
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      responses:
+        "200":
+          description: The status.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Maintenance" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+    patch:
+      tags: [maintenance]
+      operationId: setMaintenance
+      summary: Pause, resume or tune maintenance
+      parameters:
+        - $ref: "#/components/parameters/idempotencyKey"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/SetMaintenance" }
+      responses:
+        "204":
+          description: The settings were changed.
+          headers: *readHeaders
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "408": { $ref: "#/components/responses/bodySlow" }
+        "409": { $ref: "#/components/responses/conflict" }
+        "413": { $ref: "#/components/responses/bodyTooLarge" }
+        "415": { $ref: "#/components/responses/bodyEncoded" }
+        "422": { $ref: "#/components/responses/keyReused" }
+        "500": { $ref: "#/components/responses/failed" }
+        "503": { $ref: "#/components/responses/unavailable" }
+  /management/v1/maintenance/work:
+    post:
+      tags: [maintenance]
+      operationId: exchangeWithWorker
+      summary: Exchange a message with floeberg worker
+      description: Only that command uses this operation. The content of calls and replies may change with each release.
+      parameters:
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/requestId"
+        - $ref: "#/components/parameters/acceptEncoding"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/WorkerMessage" }
+      responses:
+        "200":
+          description: The answer.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/WorkerAnswer" }
+        "400": { $ref: "#/components/responses/invalid" }
+        "401": { $ref: "#/components/responses/unauthorized" }
+        "403": { $ref: "#/components/responses/forbidden" }
+        "406": { $ref: "#/components/responses/notAcceptable" }
+        "408": { $ref: "#/components/responses/bodySlow" }
+        "410": { $ref: "#/components/responses/gone" }
+        "413": { $ref: "#/components/responses/bodyTooLarge" }
+        "415": { $ref: "#/components/responses/bodyEncoded" }
         "500": { $ref: "#/components/responses/failed" }
         "503": { $ref: "#/components/responses/unavailable" }
   /management/v1/history:
@@ -3160,7 +3310,7 @@ components:
           additionalProperties: { type: string }
     Warehouse:
       type: object
-      required: [name, root, allowed_roots, generation, from_settings, endpoint, region, path_style, host_style, sts_endpoint, sts_role, sts_external_id, delegation, share_credentials, client_defaults, client_overrides, server_planning, read_only, max_format_version, purge_delay_seconds, own_credentials, credentials, created_at, changed_at]
+      required: [name, root, allowed_roots, generation, from_settings, endpoint, region, path_style, host_style, sts_endpoint, sts_role, sts_external_id, delegation, share_credentials, client_defaults, client_overrides, server_planning, read_only, max_format_version, purge_delay_seconds, maintenance, maintenance_engine, own_credentials, credentials, created_at, changed_at]
       additionalProperties: false
       properties:
         name: { type: string }
@@ -3191,6 +3341,8 @@ components:
         read_only: { type: boolean, description: "Changes of namespaces, tables and views are refused." }
         max_format_version: { type: integer, description: The highest format version that tables may get. 0 is any. }
         purge_delay_seconds: { type: integer, description: How long a drop with purge can be undone. }
+        maintenance: { type: string, description: "The scheduled maintenance of its tables: all, off, or a list of parts with commas." }
+        maintenance_engine: { type: [string, "null"], description: The URL of the Spark or Trino that compacts what a worker can't. }
         own_credentials: { type: boolean, description: "The warehouse has credentials of its own, which are never shown. Otherwise nodes use theirs." }
         credentials:
           type: [string, "null"]
@@ -3267,6 +3419,8 @@ components:
         read_only: { type: [boolean, "null"] }
         max_format_version: { type: [integer, "null"], minimum: 0 }
         purge_delay_seconds: { type: [integer, "null"], minimum: 0 }
+        maintenance: { type: [string, "null"], examples: [all, "off", "expire,orphans"] }
+        maintenance_engine: { type: [string, "null"], description: Needs the right ManageCluster too. An empty text removes it., examples: ["sc://spark.example.com"] }
         credentials: { $ref: "#/components/schemas/WarehouseCredentials" }
         node_credentials: { type: boolean, description: Delete the warehouse's own credentials and endpoint. Nodes use theirs. }
     Warehouses:
@@ -3549,7 +3703,7 @@ components:
       additionalProperties: false
       properties:
         id: { type: string }
-        kind: { type: string, enum: [purge] }
+        kind: { type: string, enum: [purge, maintain] }
         status: { type: string, enum: [waiting, running, done, cancelled] }
         created_at: { type: string, format: date-time }
         principal: { type: string, description: The principal that requested the task. }
@@ -3563,6 +3717,79 @@ components:
         files_deleted: { type: integer }
         files_kept: { type: integer, description: "Number of files outside of the table's own folders, which are not deleted." }
         finished_at: { type: [string, "null"], format: date-time }
+        step: { type: string, description: "What a maintenance run does now, for people." }
+        results: { type: array, items: { $ref: "#/components/schemas/MaintenanceResult" } }
+    MaintainTable:
+      type: object
+      properties:
+        only: { type: [array, "null"], items: { $ref: "#/components/schemas/MaintenancePart" }, description: Default is all. }
+        dry_run: { type: [boolean, "null"] }
+        force: { type: [boolean, "null"], description: Go on in spite of a doubt whose message offers that. }
+        adopt: { type: [boolean, "null"], description: Confirm for good that no other catalog uses a registered table. }
+    MaintenancePart: { type: string, enum: [compact, manifests, expire, orphans] }
+    MaintenanceResult:
+      type: object
+      required: [name, outcome, message, files_before, bytes_before, files_after, bytes_after]
+      additionalProperties: false
+      properties:
+        name: { $ref: "#/components/schemas/MaintenancePart" }
+        outcome: { type: string, enum: [done, skipped, failed] }
+        message: { type: string, description: "What was done, or why not, for people." }
+        files_before: { type: integer, description: Files that were replaced or deleted. }
+        bytes_before: { type: integer }
+        files_after: { type: integer, description: Files that were written for them. }
+        bytes_after: { type: integer }
+    MaintenanceRun:
+      type: object
+      required: [warehouse, namespace, name, at, next_at, results]
+      additionalProperties: false
+      properties:
+        warehouse: { type: string }
+        namespace: { type: array, items: { type: string } }
+        name: { type: string }
+        at: { type: string, format: date-time }
+        next_at: { type: [string, "null"], format: date-time, description: Null if only a change makes the table due. }
+        results: { type: array, items: { $ref: "#/components/schemas/MaintenanceResult" }, description: The last result of each part. }
+    Maintenance:
+      type: object
+      required: [paused, interval_seconds, delete_delay_seconds, default_delay, scheduled, backlog, running, last_runs, skipped, skipped_count]
+      additionalProperties: false
+      properties:
+        paused: { type: [string, "null"], description: The reason why nothing runs. }
+        interval_seconds: { type: integer }
+        delete_delay_seconds: { type: integer }
+        default_delay: { type: boolean, description: "The delay is the age of history, and backups hold files too." }
+        scheduled: { type: integer, description: Tables with a next run. }
+        backlog: { type: integer, description: Tables that are due and have no task yet. }
+        running: { type: integer, description: Unfinished tasks. }
+        last_runs: { type: array, items: { $ref: "#/components/schemas/MaintenanceRun" } }
+        skipped: { type: array, items: { $ref: "#/components/schemas/MaintenanceRun" }, description: "Tables with a part that is not done: the newest 1,000." }
+        skipped_count: { type: integer }
+    SetMaintenance:
+      type: object
+      description: default_delay and delete_delay_seconds exclude each other.
+      properties:
+        paused: { type: [boolean, "null"] }
+        interval_seconds: { type: [integer, "null"], minimum: 1, maximum: 8589934592 }
+        delete_delay_seconds: { type: [integer, "null"], minimum: 0, maximum: 8589934592 }
+        default_delay: { type: [boolean, "null"] }
+      not:
+        required: [default_delay, delete_delay_seconds]
+        properties:
+          default_delay: { const: true }
+          delete_delay_seconds: { type: integer }
+    WorkerMessage:
+      type: object
+      properties:
+        session: { type: [string, "null"] }
+        call: { type: [object, "null"] }
+        ended: { type: [string, "null"] }
+    WorkerAnswer:
+      type: object
+      additionalProperties: false
+      properties:
+        session: { type: string }
+        reply: { type: object }
     PolicyVersion:
       type: object
       description: A version of a set of policies.

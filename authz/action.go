@@ -26,6 +26,8 @@ const (
 	ActionListReports     Action = "ListReports"
 	ActionVerifyTable     Action = "VerifyTable"
 	ActionRebuildTable    Action = "RebuildTable"
+	ActionMaintainTable   Action = "MaintainTable"
+	ActionRunWorker       Action = "RunWorker"
 	ActionManageLabels    Action = "ManageLabels"
 	ActionLoadDropped     Action = "LoadDropped"
 	ActionListViews       Action = "ListViews"
@@ -85,7 +87,7 @@ func (a Action) Class() Class {
 		ActionRenameView:
 		return ClassWrite
 	case ActionListKeys, ActionManageKeys, ActionShowCluster, ActionManageCluster, ActionCreateWarehouse, ActionManageWarehouse, ActionRebuildTable, ActionListReports, ActionManageLabels, ActionLoadDropped,
-		ActionListTasks, ActionCancelTask, ActionListBackups, ActionCreateBackup, ActionVerifyBackup, ActionRestoreBackup,
+		ActionMaintainTable, ActionRunWorker, ActionListTasks, ActionCancelTask, ActionListBackups, ActionCreateBackup, ActionVerifyBackup, ActionRestoreBackup,
 		ActionShowPolicies, ActionManagePolicies, ActionShowSecrets, ActionManageSecrets:
 		return ClassManage
 	case ActionReadAudit:

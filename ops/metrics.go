@@ -62,6 +62,8 @@ type Metrics struct {
 	taskRuns           *prometheus.CounterVec
 	taskDuration       prometheus.Histogram
 	purgedFiles        prometheus.Counter
+	maintenanceJobs    *prometheus.CounterVec
+	maintenanceDeleted prometheus.Counter
 	certificateReloads *prometheus.CounterVec
 	reports            reportMetrics
 
@@ -99,12 +101,19 @@ func NewMetrics(version string) *Metrics {
 		taskRuns:           r.counters("task_runs_total", "Runs of background tasks that ended on this node.", "result", "done", "failed", "given_back", "lost"),
 		taskDuration:       r.histogram("task_run_duration_seconds", "Time of a run of a background task.", []float64{.01, .05, .1, .5, 1, 5, 10, 30, 60, 300, 1800, 7200}),
 		purgedFiles:        r.counter("purged_files_total", "Files of dropped tables that this node deleted."),
+		maintenanceJobs:    r.counterVec("maintenance_results_total", "Parts of maintenance runs that ended on this node.", "part", "outcome"),
+		maintenanceDeleted: r.counter("maintenance_deleted_files_total", "Unused files of tables that this node deleted."),
 		certificateReloads: r.counterVec("certificate_reloads_total", "Reloads of certificates; after a failed one the previous certificates stay in use.", "use", "result"),
 		reports:            newReportMetrics(r),
 		open:               make(map[net.Conn]bool),
 	}
 	for _, operation := range storeOperations {
 		m.objectStore.WithLabelValues(operation)
+	}
+	for _, job := range []string{"compact", "manifests", "expire", "orphans"} {
+		for _, outcome := range []string{"done", "skipped", "failed"} {
+			m.maintenanceJobs.WithLabelValues(job, outcome)
+		}
 	}
 	for _, use := range []string{"cluster", "http", "oidc_ca"} {
 		m.certificateReloads.WithLabelValues(use, "ok")
@@ -242,6 +251,14 @@ func (m *Metrics) TaskRun(result string, d time.Duration) {
 
 // FilesPurged counts deleted files of a dropped table.
 func (m *Metrics) FilesPurged(n int) { m.purgedFiles.Add(float64(n)) }
+
+// MaintenanceJob counts the end of a job of a maintenance run.
+func (m *Metrics) MaintenanceJob(job, outcome string) {
+	m.maintenanceJobs.WithLabelValues(job, outcome).Inc()
+}
+
+// MaintenanceDeleted counts unused files of a table that were deleted.
+func (m *Metrics) MaintenanceDeleted(n int) { m.maintenanceDeleted.Add(float64(n)) }
 
 // CertificatesRead counts a reload of the certificates for one use.
 func (m *Metrics) CertificatesRead(use string, ok bool) {

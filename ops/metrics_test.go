@@ -98,6 +98,8 @@ func TestEverySeriesMoves(t *testing.T) {
 	m.CommitReported(ops.CommitFigures{})
 	m.TaskRun("done", time.Second)
 	m.FilesPurged(40)
+	m.MaintenanceJob("expire", "done")
+	m.MaintenanceDeleted(3)
 	m.CertificatesRead("cluster", true)
 	m.CertificatesRead("http", false)
 	m.ConnectionRefused("total")
@@ -154,6 +156,8 @@ func TestEverySeriesMoves(t *testing.T) {
 		`floeberg_tasks{status="waiting"}`:                                         2,
 		`floeberg_task_runs_total{result="done"}`:                                  1,
 		`floeberg_task_run_duration_seconds_count`:                                 1,
+		`floeberg_maintenance_results_total{outcome="done",part="expire"}`:         1,
+		`floeberg_maintenance_deleted_files_total`:                                 3,
 		`floeberg_purged_files_total`:                                              40,
 		`floeberg_certificate_reloads_total{result="ok",use="cluster"}`:            1,
 		`floeberg_certificate_reloads_total{result="failed",use="http"}`:           1,

@@ -31,6 +31,12 @@ func warehouseAPI(at place, rest string) string {
 	return "/management/v1/warehouses/" + client.Segment(at.warehouse) + rest
 }
 
+// tableAPI returns a path below the table at a place in the management API.
+func tableAPI(at place, rest string) string {
+	namespace, name := at.name.Split()
+	return warehouseAPI(at, "/namespaces/"+client.NamespaceSegment(namespace)+"/tables/"+client.Segment(name)+rest)
+}
+
 // mayUndrop reports whether to offer the dropped objects of a warehouse or a namespace. No right on a warehouse says that.
 func (r *request) mayUndrop(at place) bool {
 	if len(at.name) == 0 {
@@ -72,10 +78,8 @@ func (c *console) dropped(r *request) (templ.Component, error) {
 
 // historyAt returns a page of the changes of this page's table.
 func (r *request) historyAt(at place) (*management.ChangeList, error) {
-	namespace, name := at.name.Split()
 	list := &management.ChangeList{}
-	path := warehouseAPI(at, "/namespaces/"+client.NamespaceSegment(namespace)+"/tables/"+client.Segment(name)+"/history")
-	return list, r.api.Get(r.Context(), path, url.Values{"page_size": {strconv.Itoa(shownChanges)}, "page_token": {r.FormValue("page")}}, list)
+	return list, r.api.Get(r.Context(), tableAPI(at, "/history"), url.Values{"page_size": {strconv.Itoa(shownChanges)}, "page_token": {r.FormValue("page")}}, list)
 }
 
 func undoLink(at place, c *management.Change) string {

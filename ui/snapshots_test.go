@@ -58,9 +58,9 @@ func TestLongHistory(t *testing.T) {
 	a.answers["GET /v1/default/namespaces/a/tables/it%27s"] = tableAnswer(t, all, count, refs, fields...)
 	const page = "/ui/catalog/table?in=a&in=it%27s"
 	wantWords(t, get(t, a, page), "Rows: 10,000,000 Size: 10 GB", "Many small files: 10,000, of 1 MB on average",
-		"CALL floeberg.system.rewrite_data_files(table => 'a.`it\\'s`')", "main | branch | 10000 |")
+		"Maintain now", "main | branch | 10000 |")
 	w := get(t, a, page+"&tab=snapshots")
-	wantWords(t, w, "Many snapshots: 10,000", "expire_snapshots", "10,000 snapshots", "10000 current")
+	wantWords(t, w, "Many snapshots: 10,000", "Maintain now", "10,000 snapshots", "10000 current")
 	wantText(t, w, http.StatusOK, "Size: last 10 GB, highest 10 GB.")
 	wantText(t, get(t, a, nextPage(w)), http.StatusOK, "<code>9975</code>")
 	wantText(t, get(t, a, page+"&snapshots=25"), http.StatusOK, "<code>9975</code>") // of an older release

@@ -131,7 +131,7 @@ func tableOverview(r *request, at place, t *client.Table) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = healthHints(fileAdvice(at, t)).Render(ctx, templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = healthHints(r, at, fileProblems(t), "compact", "manifests").Render(ctx, templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

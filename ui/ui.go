@@ -75,6 +75,8 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		mux.HandleFunc("GET "+searchPath, c.page(c.search))
 		mux.HandleFunc("GET "+connectPath, c.page(c.connect))
 		mux.HandleFunc("GET "+tasksPath, c.page(c.tasks))
+		mux.HandleFunc("GET "+maintenancePath, c.page(c.maintenance))
+		mux.HandleFunc(maintainPath, c.page(c.maintain))
 		mux.HandleFunc("GET "+policiesPath, c.page(c.policies))
 		mux.HandleFunc("GET "+policySetPath, c.page(c.policySet))
 		mux.HandleFunc("GET "+policyDiffPath, c.page(c.policyDiff))

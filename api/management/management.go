@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/warehouse"
@@ -24,6 +25,7 @@ import (
 // Catalog has the use cases of the catalog that operators need.
 type Catalog interface {
 	Histories
+	Maintainer
 	// Warehouse returns a warehouse, or the default one for "".
 	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
 	// ListOverviews lists the tables, or the views, of a namespace.
@@ -64,6 +66,8 @@ type Options struct {
 	Audit Audit
 	// Secrets is nil if the cluster stores no secrets.
 	Secrets Secrets
+	// Workers answers the messages of remote workers. It is nil if this node has no work for them.
+	Workers func(context.Context, *worker.Message) (*worker.Answer, error)
 	// Traffic reaches traffic.Service on the members. It may be nil.
 	Traffic peers.Peers
 	// StoreProblems returns for each node that can't use the store of a warehouse the reason. It may be nil.
@@ -80,7 +84,7 @@ func Routes(opts Options) ([]serve.Route, error) {
 	}
 	a := &api{opts}
 	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
-		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), []serve.Route{
+		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), []serve.Route{
 			a.searchRoute(), a.callerRoute(),
 			{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Handle: a.verifyTable, Store: true},
 			{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},

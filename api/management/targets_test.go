@@ -56,6 +56,7 @@ var recordedChanges = []struct {
 		{"identifier":{"namespace":["a"],"name":"t"},` + noUpdates + `}]}`, 204, "CommitTable table a.s, CommitTable table a.t"},
 	{"POST /v1/{prefix}/tables/rename", "", renaming("s", "u"), 204, "RenameTable table a.s to table a.u"},
 	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/rebuild", "", "", 200, "RebuildTable table a.t"},
+	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/maintain", "", "{}", 200, "MaintainTable table a.t"},
 	{"DELETE /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders", "?location=s3://b/x", "", 400, "ReleaseFolder table a.t"},
 	{"PATCH /management/v1/labels", "?namespace=a&table=t", `{"labels":{"k":"v"}}`, 204, "ChangeLabels table a.t"},
 	{"DELETE /management/v1/labels", "?namespace=a&table=t", "", 204, "RemoveLabels table a.t"},
@@ -76,6 +77,7 @@ var recordedChanges = []struct {
 	{"POST /management/v1/warehouses/{warehouse}/undo", "", `{"path":["a"],"to":"0s","unchanged_since":1}`, 200, "Undo namespace a"},
 	{"PATCH /management/v1/history", "", `{"max_age_seconds":9}`, 204, "SetHistory cluster"},
 	{"POST /management/v1/history/forget", "", `{}`, 204, "ForgetHistory cluster"},
+	{"PATCH /management/v1/maintenance", "", `{"paused":false}`, 204, "SetMaintenance cluster"},
 
 	{"POST /management/v1/warehouses", "", `{"name":"lake"}`, 400, "CreateWarehouse warehouse lake"},
 	{"PATCH /management/v1/warehouses/{warehouse}", "", `{`, 400, "UpdateWarehouse warehouse default"},

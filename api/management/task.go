@@ -37,6 +37,9 @@ type Task struct {
 	FilesDeleted uint64     `json:"files_deleted"`
 	FilesKept    uint64     `json:"files_kept"`
 	FinishedAt   *time.Time `json:"finished_at"`
+	// Step and Results are the progress of a maintenance run.
+	Step    string              `json:"step,omitempty"`
+	Results []MaintenanceResult `json:"results,omitempty"`
 }
 
 // TaskList is a page of background jobs.
@@ -51,6 +54,7 @@ func taskOf(t *tasks.Info) Task {
 		Warehouse: t.Warehouse, Namespace: append([]string{}, t.Namespace...), Name: t.Name,
 		Node: optionalText(t.Node), Failures: t.Failures, LastError: optionalText(t.LastError), RetryAt: optionalTime(t.RetryAt),
 		FilesDeleted: t.FilesDeleted, FilesKept: t.FilesKept, FinishedAt: optionalTime(t.Finished),
+		Step: t.Step, Results: resultsOf(t.Results),
 	}
 }
 

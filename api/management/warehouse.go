@@ -55,6 +55,10 @@ type Warehouse struct {
 	MaxFormatVersion uint32 `json:"max_format_version"`
 	// PurgeDelaySeconds is how long a drop with purge can be undone.
 	PurgeDelaySeconds int64 `json:"purge_delay_seconds"`
+	// Maintenance has the scheduled jobs of its tables: all, off or a list with commas.
+	Maintenance string `json:"maintenance"`
+	// MaintenanceEngine is the URL of the Spark or Trino that compacts what a worker can't.
+	MaintenanceEngine *string `json:"maintenance_engine"`
 	// OwnCredentials is true if the warehouse has credentials of its own, which are
 	// never shown.
 	OwnCredentials bool `json:"own_credentials"`
@@ -163,6 +167,8 @@ type UpdateWarehouse struct {
 	ReadOnly          *bool                 `json:"read_only,omitempty"`
 	MaxFormatVersion  *uint32               `json:"max_format_version,omitempty"`
 	PurgeDelaySeconds *jsonbody.Integer     `json:"purge_delay_seconds,omitempty"`
+	Maintenance       *string               `json:"maintenance,omitempty"`
+	MaintenanceEngine *string               `json:"maintenance_engine,omitempty"`
 }
 
 const generationQuery = "expected_generation"
@@ -274,6 +280,13 @@ func (a *api) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
+	maintenance, err := parseMaintenance(body.Maintenance)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkEngine(ctx, c, body.MaintenanceEngine); err != nil {
+		return nil, err
+	}
 	changed, err := a.Warehouses.Update(ctx, c.Change(), warehouse.Update{
 		Name: c.Param("warehouse"), Expect: body.ExpectedGeneration, AllowedRoots: body.AllowedRoots,
 		Endpoint: body.Endpoint, Region: body.Region, PathStyle: body.PathStyle,
@@ -281,7 +294,7 @@ func (a *api) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 		STSEndpoint: body.STSEndpoint, STSRole: body.STSRole, STSExternalID: body.STSExternalID,
 		Delegation: body.Delegation, ShareCredentials: body.ShareCredentials,
 		Defaults: body.ClientDefaults, Overrides: body.ClientOverrides, ServerPlanning: body.ServerPlanning,
-		ReadOnly: body.ReadOnly, MaxFormatVersion: body.MaxFormatVersion, PurgeDelay: delay,
+		ReadOnly: body.ReadOnly, MaxFormatVersion: body.MaxFormatVersion, PurgeDelay: delay, Maintenance: maintenance, MaintenanceEngine: body.MaintenanceEngine,
 	})
 	if err != nil {
 		return nil, err
@@ -322,8 +335,8 @@ func warehouseOf(wh *warehouse.Info, manages bool) Warehouse {
 		Delegation: cmp.Or(wh.Clients.Delegation, warehouse.DelegateCredentials), ShareCredentials: wh.Clients.ShareCredentials,
 		ClientDefaults: map[string]string{}, ClientOverrides: map[string]string{},
 		ServerPlanning: wh.Clients.ServerPlanning, ReadOnly: wh.ReadOnly, MaxFormatVersion: wh.MaxFormatVersion,
-		PurgeDelaySeconds: int64(wh.PurgeDelay / time.Second),
-		OwnCredentials:    wh.Credentials != "", CreatedAt: optionalTime(wh.Created), ChangedAt: optionalTime(wh.Changed),
+		PurgeDelaySeconds: int64(wh.PurgeDelay / time.Second), Maintenance: cmp.Or(wh.Maintenance, "off"), MaintenanceEngine: optionalText(wh.MaintenanceEngine),
+		OwnCredentials: wh.Credentials != "", CreatedAt: optionalTime(wh.Created), ChangedAt: optionalTime(wh.Changed),
 	}
 	maps.Copy(out.ClientDefaults, wh.Clients.Defaults)
 	maps.Copy(out.ClientOverrides, wh.Clients.Overrides)

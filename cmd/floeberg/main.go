@@ -87,10 +87,10 @@ func rootCommand() *cobra.Command {
 		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetFlagErrorFunc(flagError)
-	addGroup(root, "Run nodes", devCommand(), serveCommand(), configCommand(), certCommand())
+	addGroup(root, "Run nodes", devCommand(), serveCommand(), workerCommand(), configCommand(), certCommand())
 	addGroup(root, "Work with the catalog", searchCommand(), namespaceCommand(), tableCommand(), viewCommand(), undoCommand(), eventsCommand(), warehouseCommand(), importCommand())
 	addGroup(root, "Control access", keyCommand(), policyCommand(), auditCommand(), secretCommand())
-	addGroup(root, "Operate a cluster", clusterCommand(), backupCommand(), historyCommand(), taskCommand(), logLevelCommand(), debugCommand(), benchCommand())
+	addGroup(root, "Operate a cluster", clusterCommand(), backupCommand(), historyCommand(), maintenanceCommand(), taskCommand(), logLevelCommand(), debugCommand(), benchCommand())
 	root.SetHelpCommandGroupID(addGroup(root, "Other commands", openapiCommand(), completionCommand(), versionCommand()))
 	addCompletions(root)
 	return root

@@ -28,11 +28,12 @@ func serveCommand() *cobra.Command {
 		signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 		defer signal.Stop(signals)
 		return app.Run(cmd.Context(), app.Options{
-			Config:   cfg,
-			Version:  programVersion(),
-			Log:      cmd.ErrOrStderr(),
-			Out:      cmd.OutOrStdout(),
-			Terminal: isTerminal(cmd.OutOrStdout()),
+			Config:     cfg,
+			Version:    programVersion(),
+			Log:        cmd.ErrOrStderr(),
+			Out:        cmd.OutOrStdout(),
+			Terminal:   isTerminal(cmd.OutOrStdout()),
+			WorkerArgs: workerArgs,
 			// Reads the same sources again; a running node applies only some settings.
 			Reload: func() (*config.Config, error) { return load() },
 		}, signals)

@@ -12,13 +12,13 @@ import (
 )
 
 func tableCommand() *cobra.Command {
-	cmd, connect := remoteCommand("table", "List, show, register, rename, label, drop, undrop, verify and rebuild tables", nameHelp)
+	cmd, connect := remoteCommand("table", "List, show, register, rename, label, drop, undrop, maintain, verify and rebuild tables", nameHelp)
 	cmd.AddCommand(
 		entryListCommand(connect, client.KindTable),
 		entryShowCommand(connect, "show NAMESPACE.TABLE", "Show a table: columns, partitioning, current snapshot, properties", "a table", (*client.Client).Table, writeTableInfo),
 		tableRegisterCommand(connect), tableRenameCommand(connect), labelCommand(connect, client.KindTable), dropCommand(connect, client.KindTable, "drop NAMESPACE.TABLE", "Drop a table; without --purge its files stay"),
 		undropCommand(connect, client.KindTable, "undrop NAMESPACE.TABLE"), tableHistoryCommand(connect), tableWaitCommand(connect),
-		tableVerifyCommand(connect), tableRebuildCommand(connect), tableReportsCommand(connect), tableFoldersCommand(connect),
+		tableMaintainCommand(connect), tableVerifyCommand(connect), tableRebuildCommand(connect), tableReportsCommand(connect), tableFoldersCommand(connect),
 	)
 	return cmd
 }

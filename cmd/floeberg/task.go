@@ -23,7 +23,7 @@ func taskCommand() *cobra.Command {
 func taskListCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List tasks, the oldest first; ended tasks stay listed for seven days",
+		Short: "List tasks, the oldest first; ended tasks stay listed for seven days, scheduled ones for an hour",
 		Args:  noArgs,
 	}
 	status := cmd.Flags().String("status", "", "only tasks with this status: waiting, running, done or cancelled")
@@ -82,11 +82,15 @@ func taskSubject(t *management.Task) string {
 }
 
 func writeTask(w io.Writer, t *management.Task) error {
-	return writeFields(w, []field{
+	err := writeFields(w, []field{
 		{"id", t.ID}, {"kind", t.Kind}, {"status", t.Status}, {"warehouse", t.Warehouse}, {"table", taskSubject(t)},
 		{"created", timeText(t.CreatedAt)}, {"principal", t.Principal}, {"node", orDash(text(t.Node))},
 		{"files deleted", strconv.FormatUint(t.FilesDeleted, 10)}, {"files kept", strconv.FormatUint(t.FilesKept, 10)},
 		{"failures", strconv.Itoa(t.Failures)}, {"last error", orDash(text(t.LastError))},
-		{"retry at", timeOr(t.RetryAt, "-")}, {"finished", timeOr(t.FinishedAt, "-")},
+		{"retry at", timeOr(t.RetryAt, "-")}, {"finished", timeOr(t.FinishedAt, "-")}, {"step", t.Step},
 	})
+	if err != nil {
+		return err
+	}
+	return writeSection(w, resultHeader, resultRows(t.Results))
 }

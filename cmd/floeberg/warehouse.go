@@ -62,7 +62,7 @@ func writeWarehouse(w io.Writer, wh *management.Warehouse) error {
 		{"sts endpoint", text(wh.STSEndpoint)}, {"sts role", text(wh.STSRole)}, {"clients get", wh.ClientsGet()},
 		{"client defaults", settingsText(wh.ClientDefaults)}, {"client overrides", settingsText(wh.ClientOverrides)},
 		{"server planning", yes(wh.ServerPlanning)}, {"read only", yes(wh.ReadOnly)}, {"max format version", maxFormatText(wh.MaxFormatVersion)},
-		{"purge delay", purgeDelayText(wh.PurgeDelaySeconds)},
+		{"purge delay", purgeDelayText(wh.PurgeDelaySeconds)}, {"maintenance", wh.Maintenance}, {"maintenance engine", text(wh.MaintenanceEngine)},
 		{"created", timeOr(wh.CreatedAt, "")}, {"changed", timeOr(wh.ChangedAt, "")},
 	})
 }

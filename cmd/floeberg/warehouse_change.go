@@ -116,6 +116,8 @@ be dropped afterwards.
 	given := addWarehouseFlags(cmd)
 	readOnly := cmd.Flags().Bool("read-only", false, "refuse changes of namespaces, tables and views; --read-only=false allows them again")
 	purgeDelay := durationFlag(cmd.Flags(), "purge-delay", 0, "how long a drop with purge can be undone, such as 7d; 0 deletes the files at once")
+	maintenance := cmd.Flags().String("maintenance", "", "scheduled maintenance of its tables: all, off, or some of compact, manifests, expire and orphans, comma-separated")
+	engine := cmd.Flags().String("maintenance-engine", "", "Spark (sc://HOST) or Trino (trino+https://HOST/CATALOG) that compacts what a worker can't; empty removes it")
 	nodes := cmd.Flags().Bool("node-credentials", false, "delete the warehouse's own credentials and endpoint, and use the nodes'")
 	expect := cmd.Flags().Uint64("expect", 0, "only if the warehouse has this generation (default any)")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
@@ -147,6 +149,7 @@ be dropped afterwards.
 		body.MaxFormatVersion = changed(flags, "max-format-version", given.maxFormat)
 		body.ReadOnly = changed(flags, "read-only", readOnly)
 		body.PurgeDelaySeconds = changed(flags, "purge-delay", new(jsonbody.Integer(*purgeDelay/time.Second)))
+		body.Maintenance, body.MaintenanceEngine = changed(flags, "maintenance", maintenance), changed(flags, "maintenance-engine", engine)
 		if body.Credentials, err = given.read(cmd); err != nil {
 			return err
 		}

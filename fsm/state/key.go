@@ -93,6 +93,16 @@ const (
 	SpaceWaitingPurge Space = 0x44
 	// SpaceEnded has the ids of the tables and views that have ended while history still has them, by time.
 	SpaceEnded Space = 0x45
+	// SpaceMaintenance has the settings of maintenance, and the schedule and last results of tables by id.
+	SpaceMaintenance Space = 0x46
+	// SpaceMaintenanceDue has the ids of tables in the order of their next run.
+	SpaceMaintenanceDue Space = 0x47
+	// SpaceTableChanged has the ids of maintained tables that have changed and are not scheduled for that yet.
+	SpaceTableChanged Space = 0x48
+	// SpaceMaintenanceSweep has the warehouses whose tables must be checked after a change of their jobs.
+	SpaceMaintenanceSweep Space = 0x49
+	// SpaceUnusedFiles has the files that wait for their deletion, by table id.
+	SpaceUnusedFiles Space = 0x4A
 )
 
 // DecidesRights reports whether the rights of principals depend on the record under a key.

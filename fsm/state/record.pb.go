@@ -25,6 +25,56 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// TableOrigin tells how a table came into the catalog. Older programs have not recorded it.
+type TableOrigin int32
+
+const (
+	TableOrigin_TABLE_ORIGIN_UNSPECIFIED TableOrigin = 0
+	TableOrigin_TABLE_ORIGIN_CREATED     TableOrigin = 1
+	TableOrigin_TABLE_ORIGIN_REGISTERED  TableOrigin = 2
+)
+
+// Enum value maps for TableOrigin.
+var (
+	TableOrigin_name = map[int32]string{
+		0: "TABLE_ORIGIN_UNSPECIFIED",
+		1: "TABLE_ORIGIN_CREATED",
+		2: "TABLE_ORIGIN_REGISTERED",
+	}
+	TableOrigin_value = map[string]int32{
+		"TABLE_ORIGIN_UNSPECIFIED": 0,
+		"TABLE_ORIGIN_CREATED":     1,
+		"TABLE_ORIGIN_REGISTERED":  2,
+	}
+)
+
+func (x TableOrigin) Enum() *TableOrigin {
+	p := new(TableOrigin)
+	*p = x
+	return p
+}
+
+func (x TableOrigin) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (TableOrigin) Descriptor() protoreflect.EnumDescriptor {
+	return file_fsm_state_record_proto_enumTypes[0].Descriptor()
+}
+
+func (TableOrigin) Type() protoreflect.EnumType {
+	return &file_fsm_state_record_proto_enumTypes[0]
+}
+
+func (x TableOrigin) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use TableOrigin.Descriptor instead.
+func (TableOrigin) EnumDescriptor() ([]byte, []int) {
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{0}
+}
+
 // TaskStatus is the status of a task.
 type TaskStatus int32
 
@@ -65,11 +115,11 @@ func (x TaskStatus) String() string {
 }
 
 func (TaskStatus) Descriptor() protoreflect.EnumDescriptor {
-	return file_fsm_state_record_proto_enumTypes[0].Descriptor()
+	return file_fsm_state_record_proto_enumTypes[1].Descriptor()
 }
 
 func (TaskStatus) Type() protoreflect.EnumType {
-	return &file_fsm_state_record_proto_enumTypes[0]
+	return &file_fsm_state_record_proto_enumTypes[1]
 }
 
 func (x TaskStatus) Number() protoreflect.EnumNumber {
@@ -78,7 +128,7 @@ func (x TaskStatus) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TaskStatus.Descriptor instead.
 func (TaskStatus) EnumDescriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{0}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{1}
 }
 
 // Cluster is the identity of the cluster. It is written once.
@@ -221,9 +271,14 @@ type Warehouse struct {
 	MaxFormatVersion uint32 `protobuf:"varint,10,opt,name=max_format_version,json=maxFormatVersion,proto3" json:"max_format_version,omitempty"`
 	// How long a drop with purge can be undone; 0 deletes the files at once. From command
 	// version 4 on.
-	PurgeDelayMs  uint64 `protobuf:"varint,11,opt,name=purge_delay_ms,json=purgeDelayMs,proto3" json:"purge_delay_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	PurgeDelayMs uint64 `protobuf:"varint,11,opt,name=purge_delay_ms,json=purgeDelayMs,proto3" json:"purge_delay_ms,omitempty"`
+	// The maintenance jobs of tables that name none: all, or a list with commas. Empty is off.
+	// From command version 4 on.
+	Maintenance string `protobuf:"bytes,12,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
+	// The URL of the Spark or Trino that compacts what a worker can't.
+	MaintenanceEngine string `protobuf:"bytes,13,opt,name=maintenance_engine,json=maintenanceEngine,proto3" json:"maintenance_engine,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Warehouse) Reset() {
@@ -331,6 +386,20 @@ func (x *Warehouse) GetPurgeDelayMs() uint64 {
 		return x.PurgeDelayMs
 	}
 	return 0
+}
+
+func (x *Warehouse) GetMaintenance() string {
+	if x != nil {
+		return x.Maintenance
+	}
+	return ""
+}
+
+func (x *Warehouse) GetMaintenanceEngine() string {
+	if x != nil {
+		return x.MaintenanceEngine
+	}
+	return ""
 }
 
 // WarehouseClients is what the catalog gives the clients of a warehouse.
@@ -621,7 +690,8 @@ type Table struct {
 	// location index. From command version 3 on.
 	Folders []*Folder `protobuf:"bytes,6,rep,name=folders,proto3" json:"folders,omitempty"`
 	// False for a table of an older program until its folders have been searched for.
-	FoldersComplete bool `protobuf:"varint,7,opt,name=folders_complete,json=foldersComplete,proto3" json:"folders_complete,omitempty"`
+	FoldersComplete bool        `protobuf:"varint,7,opt,name=folders_complete,json=foldersComplete,proto3" json:"folders_complete,omitempty"`
+	Origin          TableOrigin `protobuf:"varint,8,opt,name=origin,proto3,enum=floeberg.state.v1.TableOrigin" json:"origin,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -703,6 +773,13 @@ func (x *Table) GetFoldersComplete() bool {
 		return x.FoldersComplete
 	}
 	return false
+}
+
+func (x *Table) GetOrigin() TableOrigin {
+	if x != nil {
+		return x.Origin
+	}
+	return TableOrigin_TABLE_ORIGIN_UNSPECIFIED
 }
 
 // Folder is a folder in which a table has files.
@@ -1200,6 +1277,7 @@ type Answer struct {
 	//	*Answer_View
 	//	*Answer_PolicyVersion
 	//	*Answer_Warehouse
+	//	*Answer_TaskId
 	Outcome isAnswer_Outcome `protobuf_oneof:"outcome"`
 	// The id of the request's warehouse; empty if that has none.
 	WarehouseId   []byte `protobuf:"bytes,17,opt,name=warehouse_id,json=warehouseId,proto3" json:"warehouse_id,omitempty"`
@@ -1323,6 +1401,15 @@ func (x *Answer) GetWarehouse() *WarehouseAnswer {
 	return nil
 }
 
+func (x *Answer) GetTaskId() []byte {
+	if x != nil {
+		if x, ok := x.Outcome.(*Answer_TaskId); ok {
+			return x.TaskId
+		}
+	}
+	return nil
+}
+
 func (x *Answer) GetWarehouseId() []byte {
 	if x != nil {
 		return x.WarehouseId
@@ -1370,6 +1457,11 @@ type Answer_Warehouse struct {
 	Warehouse *WarehouseAnswer `protobuf:"bytes,18,opt,name=warehouse,proto3,oneof"`
 }
 
+type Answer_TaskId struct {
+	// The task that the request has created.
+	TaskId []byte `protobuf:"bytes,19,opt,name=task_id,json=taskId,proto3,oneof"`
+}
+
 func (*Answer_Failure) isAnswer_Outcome() {}
 
 func (*Answer_Done) isAnswer_Outcome() {}
@@ -1385,6 +1477,8 @@ func (*Answer_View) isAnswer_Outcome() {}
 func (*Answer_PolicyVersion) isAnswer_Outcome() {}
 
 func (*Answer_Warehouse) isAnswer_Outcome() {}
+
+func (*Answer_TaskId) isAnswer_Outcome() {}
 
 // Done is the answer of a change without content.
 type Done struct {
@@ -1754,7 +1848,9 @@ type Task struct {
 	// When the task ended; 0 before.
 	FinishedMs uint64 `protobuf:"varint,15,opt,name=finished_ms,json=finishedMs,proto3" json:"finished_ms,omitempty"`
 	// What the task is to do, in a form that its kind chooses. A purge has its own field.
-	Input         []byte `protobuf:"bytes,16,opt,name=input,proto3" json:"input,omitempty"`
+	Input []byte `protobuf:"bytes,16,opt,name=input,proto3" json:"input,omitempty"`
+	// The catalog has created it by itself.
+	Scheduled     bool `protobuf:"varint,17,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1910,6 +2006,13 @@ func (x *Task) GetInput() []byte {
 	return nil
 }
 
+func (x *Task) GetScheduled() bool {
+	if x != nil {
+		return x.Scheduled
+	}
+	return false
+}
+
 type isTask_Work interface {
 	isTask_Work()
 }
@@ -1987,7 +2090,10 @@ type TaskProgress struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	FilesDeleted uint64                 `protobuf:"varint,1,opt,name=files_deleted,json=filesDeleted,proto3" json:"files_deleted,omitempty"`
 	// Referenced files that are not deleted, because they are outside the table's own folders.
-	FilesKept     uint64 `protobuf:"varint,2,opt,name=files_kept,json=filesKept,proto3" json:"files_kept,omitempty"`
+	FilesKept uint64 `protobuf:"varint,2,opt,name=files_kept,json=filesKept,proto3" json:"files_kept,omitempty"`
+	// The current step of a maintenance run, for people, and the results of its finished jobs.
+	Step          string       `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`
+	Results       []*JobResult `protobuf:"bytes,4,rep,name=results,proto3" json:"results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2036,6 +2142,116 @@ func (x *TaskProgress) GetFilesKept() uint64 {
 	return 0
 }
 
+func (x *TaskProgress) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *TaskProgress) GetResults() []*JobResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+// JobResult is the result of one maintenance job on a table.
+type JobResult struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	// done, skipped or failed.
+	Outcome string `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	// What the job did, or why it did not, for people.
+	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// The files that the job has replaced or deleted, and those that it has written for them.
+	FilesBefore   int64 `protobuf:"varint,4,opt,name=files_before,json=filesBefore,proto3" json:"files_before,omitempty"`
+	BytesBefore   int64 `protobuf:"varint,5,opt,name=bytes_before,json=bytesBefore,proto3" json:"bytes_before,omitempty"`
+	FilesAfter    int64 `protobuf:"varint,6,opt,name=files_after,json=filesAfter,proto3" json:"files_after,omitempty"`
+	BytesAfter    int64 `protobuf:"varint,7,opt,name=bytes_after,json=bytesAfter,proto3" json:"bytes_after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobResult) Reset() {
+	*x = JobResult{}
+	mi := &file_fsm_state_record_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobResult) ProtoMessage() {}
+
+func (x *JobResult) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_record_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobResult.ProtoReflect.Descriptor instead.
+func (*JobResult) Descriptor() ([]byte, []int) {
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *JobResult) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *JobResult) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *JobResult) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *JobResult) GetFilesBefore() int64 {
+	if x != nil {
+		return x.FilesBefore
+	}
+	return 0
+}
+
+func (x *JobResult) GetBytesBefore() int64 {
+	if x != nil {
+		return x.BytesBefore
+	}
+	return 0
+}
+
+func (x *JobResult) GetFilesAfter() int64 {
+	if x != nil {
+		return x.FilesAfter
+	}
+	return 0
+}
+
+func (x *JobResult) GetBytesAfter() int64 {
+	if x != nil {
+		return x.BytesAfter
+	}
+	return 0
+}
+
 // Purge deletes the files of a dropped table.
 type Purge struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
@@ -2051,7 +2267,7 @@ type Purge struct {
 
 func (x *Purge) Reset() {
 	*x = Purge{}
-	mi := &file_fsm_state_record_proto_msgTypes[23]
+	mi := &file_fsm_state_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +2279,7 @@ func (x *Purge) String() string {
 func (*Purge) ProtoMessage() {}
 
 func (x *Purge) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[23]
+	mi := &file_fsm_state_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2076,7 +2292,7 @@ func (x *Purge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Purge.ProtoReflect.Descriptor instead.
 func (*Purge) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{23}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Purge) GetTableId() []byte {
@@ -2137,7 +2353,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsm_state_record_proto_msgTypes[24]
+	mi := &file_fsm_state_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +2365,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[24]
+	mi := &file_fsm_state_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +2378,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{24}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Event) GetKind() string {
@@ -2276,7 +2492,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x06Member\x12\x12\n" +
 	"\x04held\x18\x01 \x01(\bR\x04held\x12\x1d\n" +
 	"\n" +
-	"removed_ms\x18\x02 \x01(\x04R\tremovedMs\"\x8f\x03\n" +
+	"removed_ms\x18\x02 \x01(\x04R\tremovedMs\"\xe0\x03\n" +
 	"\tWarehouse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\tR\x04root\x12#\n" +
@@ -2291,7 +2507,9 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\tread_only\x18\t \x01(\bR\breadOnly\x12,\n" +
 	"\x12max_format_version\x18\n" +
 	" \x01(\rR\x10maxFormatVersion\x12$\n" +
-	"\x0epurge_delay_ms\x18\v \x01(\x04R\fpurgeDelayMs\"\xa4\x03\n" +
+	"\x0epurge_delay_ms\x18\v \x01(\x04R\fpurgeDelayMs\x12 \n" +
+	"\vmaintenance\x18\f \x01(\tR\vmaintenance\x12-\n" +
+	"\x12maintenance_engine\x18\r \x01(\tR\x11maintenanceEngine\"\xa4\x03\n" +
 	"\x10WarehouseClients\x12\x1e\n" +
 	"\n" +
 	"delegation\x18\x01 \x01(\tR\n" +
@@ -2328,7 +2546,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"created_ms\x18\x04 \x01(\x04R\tcreatedMs\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf3\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xab\x02\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -2337,7 +2555,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\n" +
 	"created_ms\x18\x05 \x01(\x04R\tcreatedMs\x123\n" +
 	"\afolders\x18\x06 \x03(\v2\x19.floeberg.state.v1.FolderR\afolders\x12)\n" +
-	"\x10folders_complete\x18\a \x01(\bR\x0ffoldersComplete\"<\n" +
+	"\x10folders_complete\x18\a \x01(\bR\x0ffoldersComplete\x126\n" +
+	"\x06origin\x18\b \x01(\x0e2\x1e.floeberg.state.v1.TableOriginR\x06origin\"<\n" +
 	"\x06Folder\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x16\n" +
 	"\x06common\x18\x02 \x01(\bR\x06common\"+\n" +
@@ -2381,7 +2600,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tenant\x18\x03 \x01(\tR\x06tenant\x12\x15\n" +
-	"\x06key_id\x18\x04 \x01(\tR\x05keyId\"\x9e\x04\n" +
+	"\x06key_id\x18\x04 \x01(\tR\x05keyId\"\xb9\x04\n" +
 	"\x06Answer\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\fR\vfingerprint\x126\n" +
 	"\afailure\x18\x02 \x01(\v2\x1a.floeberg.state.v1.FailureH\x00R\afailure\x12-\n" +
@@ -2393,7 +2612,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x05table\x18\x06 \x01(\v2\x1e.floeberg.state.v1.TableAnswerH\x00R\x05table\x123\n" +
 	"\x04view\x18\a \x01(\v2\x1d.floeberg.state.v1.ViewAnswerH\x00R\x04view\x12'\n" +
 	"\x0epolicy_version\x18\x10 \x01(\x04H\x00R\rpolicyVersion\x12B\n" +
-	"\twarehouse\x18\x12 \x01(\v2\".floeberg.state.v1.WarehouseAnswerH\x00R\twarehouse\x12!\n" +
+	"\twarehouse\x18\x12 \x01(\v2\".floeberg.state.v1.WarehouseAnswerH\x00R\twarehouse\x12\x19\n" +
+	"\atask_id\x18\x13 \x01(\fH\x00R\x06taskId\x12!\n" +
 	"\fwarehouse_id\x18\x11 \x01(\fR\vwarehouseIdB\t\n" +
 	"\aoutcome\"\x06\n" +
 	"\x04Done\"7\n" +
@@ -2416,7 +2636,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\blocation\x18\x03 \x01(\tR\blocation\"i\n" +
 	"\x0fWarehouseAnswer\x12:\n" +
 	"\twarehouse\x18\x01 \x01(\v2\x1c.floeberg.state.v1.WarehouseR\twarehouse\x12\x1a\n" +
-	"\brevision\x18\x02 \x01(\x04R\brevision\"\xa6\x04\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\"\xc4\x04\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1d\n" +
@@ -2437,16 +2657,29 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\bprogress\x18\x0e \x01(\v2\x1f.floeberg.state.v1.TaskProgressR\bprogress\x12\x1f\n" +
 	"\vfinished_ms\x18\x0f \x01(\x04R\n" +
 	"finishedMs\x12\x14\n" +
-	"\x05input\x18\x10 \x01(\fR\x05inputB\x06\n" +
+	"\x05input\x18\x10 \x01(\fR\x05input\x12\x1c\n" +
+	"\tscheduled\x18\x11 \x01(\bR\tscheduledB\x06\n" +
 	"\x04work\"J\n" +
 	"\tTaskLease\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x19\n" +
-	"\buntil_ms\x18\x03 \x01(\x04R\auntilMs\"R\n" +
+	"\buntil_ms\x18\x03 \x01(\x04R\auntilMs\"\x9e\x01\n" +
 	"\fTaskProgress\x12#\n" +
 	"\rfiles_deleted\x18\x01 \x01(\x04R\ffilesDeleted\x12\x1d\n" +
 	"\n" +
-	"files_kept\x18\x02 \x01(\x04R\tfilesKept\"\x85\x01\n" +
+	"files_kept\x18\x02 \x01(\x04R\tfilesKept\x12\x12\n" +
+	"\x04step\x18\x03 \x01(\tR\x04step\x126\n" +
+	"\aresults\x18\x04 \x03(\v2\x1c.floeberg.state.v1.JobResultR\aresults\"\xd9\x01\n" +
+	"\tJobResult\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x18\n" +
+	"\aoutcome\x18\x02 \x01(\tR\aoutcome\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12!\n" +
+	"\ffiles_before\x18\x04 \x01(\x03R\vfilesBefore\x12!\n" +
+	"\fbytes_before\x18\x05 \x01(\x03R\vbytesBefore\x12\x1f\n" +
+	"\vfiles_after\x18\x06 \x01(\x03R\n" +
+	"filesAfter\x12\x1f\n" +
+	"\vbytes_after\x18\a \x01(\x03R\n" +
+	"bytesAfter\"\x85\x01\n" +
 	"\x05Purge\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -2468,7 +2701,11 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\vsnapshot_id\x18\f \x01(\x03R\n" +
 	"snapshotId\x12\x16\n" +
 	"\x06branch\x18\r \x01(\tR\x06branch\x12\x12\n" +
-	"\x04last\x18\x0e \x01(\bR\x04last*\x8c\x01\n" +
+	"\x04last\x18\x0e \x01(\bR\x04last*b\n" +
+	"\vTableOrigin\x12\x1c\n" +
+	"\x18TABLE_ORIGIN_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14TABLE_ORIGIN_CREATED\x10\x01\x12\x1b\n" +
+	"\x17TABLE_ORIGIN_REGISTERED\x10\x02*\x8c\x01\n" +
 	"\n" +
 	"TaskStatus\x12\x1b\n" +
 	"\x17TASK_STATUS_UNSPECIFIED\x10\x00\x12\x17\n" +
@@ -2489,64 +2726,68 @@ func file_fsm_state_record_proto_rawDescGZIP() []byte {
 	return file_fsm_state_record_proto_rawDescData
 }
 
-var file_fsm_state_record_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsm_state_record_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_fsm_state_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_fsm_state_record_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_fsm_state_record_proto_goTypes = []any{
-	(TaskStatus)(0),          // 0: floeberg.state.v1.TaskStatus
-	(*Cluster)(nil),          // 1: floeberg.state.v1.Cluster
-	(*Member)(nil),           // 2: floeberg.state.v1.Member
-	(*Warehouse)(nil),        // 3: floeberg.state.v1.Warehouse
-	(*WarehouseClients)(nil), // 4: floeberg.state.v1.WarehouseClients
-	(*WarehouseStore)(nil),   // 5: floeberg.state.v1.WarehouseStore
-	(*Namespace)(nil),        // 6: floeberg.state.v1.Namespace
-	(*Table)(nil),            // 7: floeberg.state.v1.Table
-	(*Folder)(nil),           // 8: floeberg.state.v1.Folder
-	(*FolderUpgrade)(nil),    // 9: floeberg.state.v1.FolderUpgrade
-	(*ViewEntry)(nil),        // 10: floeberg.state.v1.ViewEntry
-	(*LocationOwner)(nil),    // 11: floeberg.state.v1.LocationOwner
-	(*APIKey)(nil),           // 12: floeberg.state.v1.APIKey
-	(*KeyCreator)(nil),       // 13: floeberg.state.v1.KeyCreator
-	(*Answer)(nil),           // 14: floeberg.state.v1.Answer
-	(*Done)(nil),             // 15: floeberg.state.v1.Done
-	(*Failure)(nil),          // 16: floeberg.state.v1.Failure
-	(*PropertiesChange)(nil), // 17: floeberg.state.v1.PropertiesChange
-	(*TableAnswer)(nil),      // 18: floeberg.state.v1.TableAnswer
-	(*ViewAnswer)(nil),       // 19: floeberg.state.v1.ViewAnswer
-	(*WarehouseAnswer)(nil),  // 20: floeberg.state.v1.WarehouseAnswer
-	(*Task)(nil),             // 21: floeberg.state.v1.Task
-	(*TaskLease)(nil),        // 22: floeberg.state.v1.TaskLease
-	(*TaskProgress)(nil),     // 23: floeberg.state.v1.TaskProgress
-	(*Purge)(nil),            // 24: floeberg.state.v1.Purge
-	(*Event)(nil),            // 25: floeberg.state.v1.Event
-	nil,                      // 26: floeberg.state.v1.WarehouseClients.DefaultsEntry
-	nil,                      // 27: floeberg.state.v1.WarehouseClients.OverridesEntry
-	nil,                      // 28: floeberg.state.v1.Namespace.PropertiesEntry
+	(TableOrigin)(0),         // 0: floeberg.state.v1.TableOrigin
+	(TaskStatus)(0),          // 1: floeberg.state.v1.TaskStatus
+	(*Cluster)(nil),          // 2: floeberg.state.v1.Cluster
+	(*Member)(nil),           // 3: floeberg.state.v1.Member
+	(*Warehouse)(nil),        // 4: floeberg.state.v1.Warehouse
+	(*WarehouseClients)(nil), // 5: floeberg.state.v1.WarehouseClients
+	(*WarehouseStore)(nil),   // 6: floeberg.state.v1.WarehouseStore
+	(*Namespace)(nil),        // 7: floeberg.state.v1.Namespace
+	(*Table)(nil),            // 8: floeberg.state.v1.Table
+	(*Folder)(nil),           // 9: floeberg.state.v1.Folder
+	(*FolderUpgrade)(nil),    // 10: floeberg.state.v1.FolderUpgrade
+	(*ViewEntry)(nil),        // 11: floeberg.state.v1.ViewEntry
+	(*LocationOwner)(nil),    // 12: floeberg.state.v1.LocationOwner
+	(*APIKey)(nil),           // 13: floeberg.state.v1.APIKey
+	(*KeyCreator)(nil),       // 14: floeberg.state.v1.KeyCreator
+	(*Answer)(nil),           // 15: floeberg.state.v1.Answer
+	(*Done)(nil),             // 16: floeberg.state.v1.Done
+	(*Failure)(nil),          // 17: floeberg.state.v1.Failure
+	(*PropertiesChange)(nil), // 18: floeberg.state.v1.PropertiesChange
+	(*TableAnswer)(nil),      // 19: floeberg.state.v1.TableAnswer
+	(*ViewAnswer)(nil),       // 20: floeberg.state.v1.ViewAnswer
+	(*WarehouseAnswer)(nil),  // 21: floeberg.state.v1.WarehouseAnswer
+	(*Task)(nil),             // 22: floeberg.state.v1.Task
+	(*TaskLease)(nil),        // 23: floeberg.state.v1.TaskLease
+	(*TaskProgress)(nil),     // 24: floeberg.state.v1.TaskProgress
+	(*JobResult)(nil),        // 25: floeberg.state.v1.JobResult
+	(*Purge)(nil),            // 26: floeberg.state.v1.Purge
+	(*Event)(nil),            // 27: floeberg.state.v1.Event
+	nil,                      // 28: floeberg.state.v1.WarehouseClients.DefaultsEntry
+	nil,                      // 29: floeberg.state.v1.WarehouseClients.OverridesEntry
+	nil,                      // 30: floeberg.state.v1.Namespace.PropertiesEntry
 }
 var file_fsm_state_record_proto_depIdxs = []int32{
-	5,  // 0: floeberg.state.v1.Warehouse.store:type_name -> floeberg.state.v1.WarehouseStore
-	4,  // 1: floeberg.state.v1.Warehouse.clients:type_name -> floeberg.state.v1.WarehouseClients
-	26, // 2: floeberg.state.v1.WarehouseClients.defaults:type_name -> floeberg.state.v1.WarehouseClients.DefaultsEntry
-	27, // 3: floeberg.state.v1.WarehouseClients.overrides:type_name -> floeberg.state.v1.WarehouseClients.OverridesEntry
-	28, // 4: floeberg.state.v1.Namespace.properties:type_name -> floeberg.state.v1.Namespace.PropertiesEntry
-	8,  // 5: floeberg.state.v1.Table.folders:type_name -> floeberg.state.v1.Folder
-	13, // 6: floeberg.state.v1.APIKey.creator:type_name -> floeberg.state.v1.KeyCreator
-	16, // 7: floeberg.state.v1.Answer.failure:type_name -> floeberg.state.v1.Failure
-	15, // 8: floeberg.state.v1.Answer.done:type_name -> floeberg.state.v1.Done
-	6,  // 9: floeberg.state.v1.Answer.namespace:type_name -> floeberg.state.v1.Namespace
-	17, // 10: floeberg.state.v1.Answer.properties:type_name -> floeberg.state.v1.PropertiesChange
-	18, // 11: floeberg.state.v1.Answer.table:type_name -> floeberg.state.v1.TableAnswer
-	19, // 12: floeberg.state.v1.Answer.view:type_name -> floeberg.state.v1.ViewAnswer
-	20, // 13: floeberg.state.v1.Answer.warehouse:type_name -> floeberg.state.v1.WarehouseAnswer
-	3,  // 14: floeberg.state.v1.WarehouseAnswer.warehouse:type_name -> floeberg.state.v1.Warehouse
-	24, // 15: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
-	0,  // 16: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
-	22, // 17: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
-	23, // 18: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	6,  // 0: floeberg.state.v1.Warehouse.store:type_name -> floeberg.state.v1.WarehouseStore
+	5,  // 1: floeberg.state.v1.Warehouse.clients:type_name -> floeberg.state.v1.WarehouseClients
+	28, // 2: floeberg.state.v1.WarehouseClients.defaults:type_name -> floeberg.state.v1.WarehouseClients.DefaultsEntry
+	29, // 3: floeberg.state.v1.WarehouseClients.overrides:type_name -> floeberg.state.v1.WarehouseClients.OverridesEntry
+	30, // 4: floeberg.state.v1.Namespace.properties:type_name -> floeberg.state.v1.Namespace.PropertiesEntry
+	9,  // 5: floeberg.state.v1.Table.folders:type_name -> floeberg.state.v1.Folder
+	0,  // 6: floeberg.state.v1.Table.origin:type_name -> floeberg.state.v1.TableOrigin
+	14, // 7: floeberg.state.v1.APIKey.creator:type_name -> floeberg.state.v1.KeyCreator
+	17, // 8: floeberg.state.v1.Answer.failure:type_name -> floeberg.state.v1.Failure
+	16, // 9: floeberg.state.v1.Answer.done:type_name -> floeberg.state.v1.Done
+	7,  // 10: floeberg.state.v1.Answer.namespace:type_name -> floeberg.state.v1.Namespace
+	18, // 11: floeberg.state.v1.Answer.properties:type_name -> floeberg.state.v1.PropertiesChange
+	19, // 12: floeberg.state.v1.Answer.table:type_name -> floeberg.state.v1.TableAnswer
+	20, // 13: floeberg.state.v1.Answer.view:type_name -> floeberg.state.v1.ViewAnswer
+	21, // 14: floeberg.state.v1.Answer.warehouse:type_name -> floeberg.state.v1.WarehouseAnswer
+	4,  // 15: floeberg.state.v1.WarehouseAnswer.warehouse:type_name -> floeberg.state.v1.Warehouse
+	26, // 16: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
+	1,  // 17: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
+	23, // 18: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
+	24, // 19: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
+	25, // 20: floeberg.state.v1.TaskProgress.results:type_name -> floeberg.state.v1.JobResult
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_record_proto_init() }
@@ -2563,6 +2804,7 @@ func file_fsm_state_record_proto_init() {
 		(*Answer_View)(nil),
 		(*Answer_PolicyVersion)(nil),
 		(*Answer_Warehouse)(nil),
+		(*Answer_TaskId)(nil),
 	}
 	file_fsm_state_record_proto_msgTypes[20].OneofWrappers = []any{
 		(*Task_Purge)(nil),
@@ -2572,8 +2814,8 @@ func file_fsm_state_record_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_record_proto_rawDesc), len(file_fsm_state_record_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   28,
+			NumEnums:      2,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -55,15 +55,18 @@ func (a *App) serveAPI(context.Context) error {
 		AskLeader: func(ctx context.Context, question []byte) ([]byte, error) {
 			return a.node.AskLeader(ctx, appendService, question)
 		},
-		CacheBytes: a.config.MemoryShare(16),
-		Observer:   metrics.CatalogObserver(a.metrics),
+		OldestBackup: a.oldestBackup,
+		CacheBytes:   a.config.MemoryShare(16),
+		Observer:     metrics.CatalogObserver(a.metrics),
 	})
 	if err != nil {
 		return err
 	}
+	a.catalog = cat
 	a.cleanup.add("closing the catalog", func(context.Context) error { cat.Close(); return nil })
 	a.cleanup.background("recording the folders of older tables", a.logger, cat.KeepUpgrading)
 	a.cleanup.background("limiting history", a.logger, cat.KeepTrimming)
+	a.cleanup.background("scheduling maintenance", a.logger, cat.KeepScheduling)
 	a.node.HandleService(appendService, cat.AnswerAppend)
 	a.node.HandleService(oldAppendService, cat.AnswerOldAppend)
 	authenticator, grants, err := a.newAuthenticator()
@@ -193,13 +196,13 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := management.Options{
 		Catalog: cat, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
-		Tasks: a.tasks, Search: search.New(a.ledger, a.config.MemoryShare(8)),
+		Tasks: a.tasks, Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	requests := traffic.NewHistory(a.metrics.ClientRequests)
 	a.node.HandleService(traffic.Service, requests.Answer)
 	a.cleanup.background("recording the history of requests", a.logger, requests.Run)
 	opts.Traffic = cluster.ServicePeers{Node: a.node, Service: traffic.Service, MembersOnly: true}
-	var figures []func() ops.Figures
+	figures := []func() ops.Figures{a.maintenanceFigures()}
 	if a.backups != nil {
 		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus
 		figures = append(figures, a.backups.Figures)

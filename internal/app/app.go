@@ -19,6 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/app/operator"
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/base/trace"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/datadir"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -44,6 +46,9 @@ type Options struct {
 	Terminal bool
 	// Reload reads the settings again, for SIGHUP. Optional.
 	Reload func() (*config.Config, error)
+	// WorkerArgs make this program call RunWorkerProcess, with the limit of memory as one more argument. Without them,
+	// maintenance runs within the node's process.
+	WorkerArgs []string
 }
 
 // App is one node. It can be started once.
@@ -80,6 +85,8 @@ type App struct {
 	restorer *restore.Restorer
 	issuers  *oidc.Client // nil without identity providers
 	tasks    *tasks.Queue
+	workers  *maintenance.Workers
+	catalog  *catalog.Catalog
 }
 
 // logTailBytes is how much of the log a node keeps in memory for support.

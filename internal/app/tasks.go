@@ -16,7 +16,7 @@ func (a *App) openTasks(context.Context) error {
 		},
 		Deleted: a.metrics.FilesPurged,
 	}
-	a.tasks = tasks.NewQueue(a.ledger, a.config.NodeID, purge.Kind())
+	a.tasks = tasks.NewQueue(a.ledger, a.config.NodeID, purge.Kind(), a.maintain().Kind())
 	return nil
 }
 

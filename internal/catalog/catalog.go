@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -26,7 +27,7 @@ type Observer struct {
 type Options struct {
 	// Ledger is required.
 	Ledger *ledger.Ledger
-	// Tasks gets the purges of dropped tables. Required.
+	// Tasks gets the purges of dropped tables and the runs of maintenance. Required.
 	Tasks *tasks.Queue
 	// Stores is required.
 	Stores StoreOf
@@ -46,7 +47,9 @@ type Options struct {
 	Leads func() bool
 	// AskLeader sends a question to AnswerAppend on the leader. After cluster.ErrUnavailable it has not arrived.
 	AskLeader func(ctx context.Context, question []byte) (answer []byte, err error)
-	Observer  Observer
+	// OldestBackup returns the time of the oldest backup, or zero if there is none. Optional.
+	OldestBackup func(ctx context.Context) (time.Time, error)
+	Observer     Observer
 }
 
 func (o *Options) setDefaults() {
@@ -134,8 +137,10 @@ type WarehouseInfo struct {
 	MaxFormatVersion uint32
 	// PurgeDelayMs is how long a drop with purge can be undone.
 	PurgeDelayMs uint64
-	Revision     uint64
-	Index        uint64
+	// Maintenance has the scheduled jobs of tables that name none, or is "". MaintenanceEngine is a URL for package engine, or "".
+	Maintenance, MaintenanceEngine string
+	Revision                       uint64
+	Index                          uint64
 }
 
 // Warehouse returns a warehouse by name; "" is the default one.
@@ -167,7 +172,7 @@ func (c *Catalog) warehouse(v *state.View, name string) (*WarehouseInfo, error) 
 		// During an upgrade, a client's next request may reach a node that can't plan.
 		ServerPlanning: rec.GetClients().GetServerPlanning() && v.CommandVersion >= command.ScanPlanningVersion,
 		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), PurgeDelayMs: rec.GetPurgeDelayMs(),
-		Revision: value.Revision, Index: v.Index,
+		Maintenance: rec.GetMaintenance(), MaintenanceEngine: rec.GetMaintenanceEngine(), Revision: value.Revision, Index: v.Index,
 	}, nil
 }
 

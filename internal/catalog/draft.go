@@ -134,6 +134,9 @@ func (p *plan) putTable(d *draft) error {
 	rec := d.record
 	p.Event(eventOf(d.event, p.wh, d.id, rec))
 	p.OnApplied(func(res ledger.Result) { p.cache.putTable(rec.Id, res.Revision, d.table, size(d.doc)) })
+	if err := p.markChanged(d.id, rec.Id, d.table); err != nil {
+		return err
+	}
 	return p.Put(state.TableKey(p.wh.Name, d.id.Namespace, d.id.Name), rec)
 }
 

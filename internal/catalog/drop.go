@@ -27,7 +27,7 @@ func (p *plan) drop(o *object, purge bool, purgeDelayMs uint64) error {
 		}
 		return p.keepDropped(o, purgeDelayMs, own.Locations())
 	case purge:
-		return cmp.Or(p.erase(o), p.purge(p.principal, id, o.asTable().record, nil))
+		return cmp.Or(p.erase(o, true), p.purge(p.principal, id, o.asTable().record, nil))
 	}
 	return p.keepForMaxAge(o)
 }
@@ -43,7 +43,7 @@ func (p *plan) release(o *object) {
 
 // erase deletes what the state has under the id of an object that has ended. Its last name and labels still decide who may
 // see it in the history.
-func (p *plan) erase(o *object) error {
+func (p *plan) erase(o *object, purged bool) error {
 	if o.kind == NamespaceObject {
 		return nil
 	}
@@ -51,6 +51,9 @@ func (p *plan) erase(o *object) error {
 	if o.kind == TableObject {
 		parts := state.PartsOf(id)
 		p.Write(command.DeleteKey(state.HeadKey(id)), command.DeleteKeys(parts.Start, parts.End))
+		if err := p.forgetMaintenance(id, purged); err != nil {
+			return err
+		}
 	}
 	if !p.keepsHistory() {
 		return nil
@@ -63,7 +66,7 @@ func (p *plan) erase(o *object) error {
 // keepForMaxAge keeps a dropped object for as long as history is kept.
 func (p *plan) keepForMaxAge(o *object) error {
 	if !p.keepsHistory() {
-		return p.erase(o)
+		return p.erase(o, false)
 	}
 	limits, _, err := historyLimits(p.View)
 	if err != nil {

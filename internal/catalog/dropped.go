@@ -170,6 +170,6 @@ func (c *Catalog) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse 
 			return ledger.Refuse(ledger.KindUnprocessable, "Nothing was purged: table %s has a newer metadata file, so another table or catalog may need its files: %s", path, newer)
 		}
 		p.deleteDropped(o)
-		return cmp.Or(p.erase(o), p.purge(ch.Principal, path.Identifier(), o.asTable().record, o.dropped.PurgeFolders))
+		return cmp.Or(p.erase(o, true), p.purge(ch.Principal, path.Identifier(), o.asTable().record, o.dropped.PurgeFolders))
 	})
 }

@@ -259,6 +259,11 @@ func (p *plan) settle(o *object, name Identifier) error {
 			return err
 		}
 	}
+	if o.kind == TableObject && p.keepsHistory() {
+		if err := p.markStored(name, o.record.GetId()); err != nil {
+			return err
+		}
+	}
 	return p.Put(o.kind.key(p.wh.Name, name.path()), o.record)
 }
 

@@ -276,7 +276,7 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 	if err != nil {
 		return nil, err
 	}
-	done := &state.PropertiesChange{}
+	done, before := &state.PropertiesChange{}, maps.Clone(rec.Properties)
 	if rec.Properties == nil {
 		rec.Properties = make(map[string]string)
 	}
@@ -307,6 +307,7 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 	}
 	key := state.NamespaceKey(p.wh.Name, path)
 	p.Require(command.KeyUnchanged(key, rev))
+	p.sweepIfChanged(before, rec.Properties)
 	p.Event(&state.Event{Kind: "namespace.properties", Warehouse: p.wh.Name, Namespace: path})
 	p.Answer = &state.Answer{Outcome: &state.Answer_Properties{Properties: done}}
 	return done, p.Put(key, rec)

@@ -169,6 +169,7 @@ func (c *Catalog) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 		if err != nil {
 			return err
 		}
+		purged := false
 		if waits {
 			if lp.Nothing, err = purgeOnHold(lp.View, o); err != nil {
 				return err
@@ -176,30 +177,30 @@ func (c *Catalog) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 			if lp.Nothing = lp.Nothing || o.dropped.UntilMs > c.ledger.NowMs(); lp.Nothing {
 				return nil
 			}
-			if err := c.beginPurge(lp, o); err != nil {
+			if purged, err = c.beginPurge(lp, o); err != nil {
 				return err
 			}
 		}
 		p := c.newPlan(lp, nil)
 		p.deleteDropped(o)
-		return p.erase(o)
+		return p.erase(o, purged)
 	})
 	return err
 }
 
-// beginPurge adds the purge of a dropped table. The files stay if its warehouse is gone, or if another table may need them.
-func (c *Catalog) beginPurge(lp *ledger.Plan, o *object) error {
+// beginPurge adds the purge of a dropped table, and reports whether it did. The files stay if its warehouse is gone, or if another table may need them.
+func (c *Catalog) beginPurge(lp *ledger.Plan, o *object) (bool, error) {
 	rec := o.dropped
 	// A restore makes each plan fail that was made before it, and so puts this purge on hold.
 	if _, err := lp.RequireUnchanged(state.ClusterKey()); err != nil {
-		return err
+		return false, err
 	}
 	for _, folder := range rec.PurgeFolders {
 		lp.Require(command.KeyPresent(state.WaitingPurgeKey(folder, rec.Id)))
 	}
 	created, err := createdAt(lp.View, rec.Warehouse)
 	if err != nil {
-		return err
+		return false, err
 	}
 	p, err := c.plan(lp, rec.Warehouse)
 	switch {
@@ -213,7 +214,7 @@ func (c *Catalog) beginPurge(lp *ledger.Plan, o *object) error {
 		lp.OnApplied(func(ledger.Result) {
 			c.opts.Logger.Warn("the files of a dropped table are not purged", "warehouse", rec.Warehouse, "table", o.path.String(), "reason", ledger.MessageOf(err))
 		})
-		return nil
+		return false, nil
 	}
-	return err
+	return err == nil, err
 }

@@ -166,7 +166,7 @@ func (c *Catalog) changeTable(
 func (p *plan) removeTable(id Identifier, e *tableEntry) error {
 	o := e.asObject(id)
 	p.release(o)
-	return p.erase(o)
+	return p.erase(o, false)
 }
 
 // tableAnswer is the stored answer that shows a generation of a table.

@@ -69,7 +69,8 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 		return nil, err
 	}
 	p.Require(command.KeyUnchanged(e.key, e.revision))
-	t, changes, err := iceberg.Apply(ctx, p.env(e.record.MetadataLocation), base, req.Requirements, req.Updates)
+	reqs, ups := p.aroundMaintenance(ctx, req, e, base)
+	t, changes, err := iceberg.Apply(ctx, p.env(e.record.MetadataLocation), base, reqs, ups)
 	switch {
 	case err != nil && iceberg.AlreadyApplied(base, req.Requirements, req.Updates):
 		return nil, errAlreadyCommitted

@@ -102,7 +102,7 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table, mayWrite MayWrite) (
 	if err != nil {
 		return nil, err
 	}
-	rec := &state.Table{Id: entryID, Uuid: t.UUID(), CreatedMs: p.nowMs()}
+	rec := &state.Table{Id: entryID, Uuid: t.UUID(), CreatedMs: p.nowMs(), Origin: state.TableOrigin_TABLE_ORIGIN_CREATED}
 	folders := p.foldersOf(id, rec, mayWrite)
 	if err := folders.create(t); err != nil {
 		return nil, err

@@ -91,7 +91,7 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 			return nil, err
 		}
 	}
-	rec := &state.Table{Id: id, MetadataLocation: r.req.MetadataLocation, Uuid: r.table.UUID(), CreatedMs: p.nowMs()}
+	rec := &state.Table{Id: id, MetadataLocation: r.req.MetadataLocation, Uuid: r.table.UUID(), CreatedMs: p.nowMs(), Origin: state.TableOrigin_TABLE_ORIGIN_REGISTERED}
 	if old != nil {
 		rec.CreatedMs = old.record.CreatedMs
 		if err := p.removeTable(r.req.Identifier, old); err != nil {

@@ -127,6 +127,7 @@ func (p *plan) undoNamespace(s *UndoStep) error {
 	rec := proto.CloneOf(s.today.namespace)
 	rec.Location, rec.Properties = s.then.namespace.Location, s.then.namespace.Properties
 	p.Require(command.KeyUnchanged(s.today.key, s.today.revision))
+	p.sweepIfChanged(s.today.namespace.Properties, rec.Properties)
 	p.Event(&state.Event{Kind: "namespace.undo", Warehouse: p.wh.Name, Namespace: s.Then})
 	return p.Put(s.today.key, rec)
 }

@@ -63,6 +63,10 @@ type Config struct {
 	VerifyMetadata bool
 	// PlanCacheMB limits the cache of manifests, in MB.
 	PlanCacheMB int
+	// WorkerMemoryMB limits the process that maintains a table, in MB. With 0 the node starts none.
+	WorkerMemoryMB int
+	// EngineSecret is the token or password for the engines that compact tables.
+	EngineSecret string
 	// ReadRestrictions lets policies restrict which rows and columns are read.
 	ReadRestrictions bool
 	// SnapshotStore is the location of the backup store; empty disables backups.

@@ -145,6 +145,8 @@ func wants(t *testing.T) map[string]want {
 		"raft-snapshot-threshold":          {value: "1000", inFile: `1000`, got: func(c *config.Config) any { return c.RaftSnapshotThreshold }, want: 1000},
 		"raft-snapshot-interval":           {value: "10s", inFile: `"10s"`, got: func(c *config.Config) any { return c.RaftSnapshotInterval }, want: 10 * time.Second},
 		"raft-trailing-logs":               {value: "500", inFile: `500`, got: func(c *config.Config) any { return c.RaftTrailingLogs }, want: 500},
+		"worker-memory-mb":                 {value: "200", inFile: `200`, got: func(c *config.Config) any { return c.WorkerMemoryMB }, want: 200},
+		"maintenance-engine-secret":        str("hush", func(c *config.Config) any { return c.EngineSecret }),
 		"plan-cache-mb":                    {value: "9", inFile: `9`, got: func(c *config.Config) any { return c.PlanCacheMB }, want: 9},
 		"raft-heartbeat-timeout":           {value: "2s", inFile: `"2s"`, got: func(c *config.Config) any { return c.RaftHeartbeatTimeout }, want: 2 * time.Second},
 		"raft-election-timeout":            {value: "3s", inFile: `"3s"`, got: func(c *config.Config) any { return c.RaftElectionTimeout }, want: 3 * time.Second},
@@ -251,7 +253,7 @@ func TestDefaults(t *testing.T) {
 		BootstrapExpect: 1, StabilizeAfter: 10 * time.Second,
 		Warehouse: "file:///var/lib/floeberg/warehouse", WarehouseName: "default",
 		Auth: true, ReadConsistency: cluster.Linearizable, TokenLifetime: time.Hour, MaxStaleness: 5 * time.Second, SnapshotUploadInterval: time.Hour, SnapshotKeep: 24,
-		RaftHeartbeatTimeout: 350 * time.Millisecond, RaftSnapshotThreshold: 32768, RaftSnapshotInterval: 2 * time.Minute, RaftTrailingLogs: 65536, RaftLogMB: 1024, PlanCacheMB: 64,
+		RaftHeartbeatTimeout: 350 * time.Millisecond, RaftSnapshotThreshold: 32768, RaftSnapshotInterval: 2 * time.Minute, RaftTrailingLogs: 65536, RaftLogMB: 1024, PlanCacheMB: 64, WorkerMemoryMB: 1024,
 		VerifyInterval: 10 * time.Minute, LogArchiveInterval: 5 * time.Second,
 		OIDC: config.OIDC{GroupsClaim: "groups"},
 		Limits: config.Limits{
@@ -539,12 +541,21 @@ func TestWarehouseFollowsTheDataFolder(t *testing.T) {
 	}
 }
 
+func TestWorkerFitsIntoTheContainer(t *testing.T) {
+	t.Parallel()
+	for limit, want := range map[int]int{256: 0, 511: 0, 512: 128, 2048: 512, 65536: 1024} {
+		if got, err := config.Load(config.Sources{MemoryLimitMB: limit}); err != nil || got.WorkerMemoryMB != want {
+			t.Errorf("with a limit of %d MB: %+v, %v", limit, got, err)
+		}
+	}
+}
+
 func TestSecretsAreNotShown(t *testing.T) {
 	t.Parallel()
 	flags := map[string]string{"s3-endpoint": "http://user:hushed@minio:9000"}
 	secrets := map[string]string{
 		"s3-secret-access-key": "hushed-s3", "bootstrap-key": "fb_hushed_0123456789", "gossip-key": gossipKey,
-		"azure-account-key": "aHVzaGVk", "azure-sas-token": "sv=1&sig=hushed", "oidc-client-secret": "hushed-oidc",
+		"azure-account-key": "aHVzaGVk", "azure-sas-token": "sv=1&sig=hushed", "oidc-client-secret": "hushed-oidc", "maintenance-engine-secret": "hushed-engine",
 		"secret-key": "hashivault://hushed", "secret-key-previous": "hashivault://hushed-before", "tracing-headers": "Authorization=hushed",
 	}
 	for _, s := range config.Settings() {

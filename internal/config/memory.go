@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"os"
 	"runtime/debug"
@@ -13,6 +14,22 @@ import (
 
 // unlimitedMB is the memory for which caches are sized if the process has no limit.
 const unlimitedMB = 1024
+
+// The memory of a worker on a machine that has enough, and the least with which one can work.
+const (
+	DefaultWorkerMB = 1024
+	LeastWorkerMB   = 128
+)
+
+func parseWorkerMemory(c *Config, value string) error {
+	if value == "0" {
+		return nil
+	}
+	if err := parseCount(func(c *Config) *int { return &c.WorkerMemoryMB }, LeastWorkerMB, 1<<20)(c, value); err != nil {
+		return fmt.Errorf("%w, or 0", err)
+	}
+	return nil
+}
 
 // MemoryLimitMB returns the memory that this process may use, by GOMEMLIMIT or the limit of its
 // container, or 0 without a limit.
@@ -69,6 +86,10 @@ func (c *Config) MaxChangeBytes() int {
 func (c *Config) fitMemory(limitMB int) {
 	if c.values["memory-mb"] == "" {
 		c.MemoryMB = limitMB
+	}
+	// If a container runs out of memory, the kernel may end all its processes.
+	if fits := min(DefaultWorkerMB, cmp.Or(limitMB, math.MaxInt)/4); c.values["worker-memory-mb"] == "" && fits >= LeastWorkerMB {
+		c.WorkerMemoryMB = fits
 	}
 	if c.values["plan-cache-mb"] == "" {
 		c.PlanCacheMB = max(1, int(c.MemoryShare(16)>>20))

@@ -100,6 +100,14 @@ func storeSettings() []Setting {
 			parse: parseCount(func(c *Config) *int { return &c.PlanCacheMB }, 1, 1<<20),
 		},
 		{
+			Name: "worker-memory-mb", Note: "1024, at most a quarter of the container's limit; 0 below a limit of 512", Usage: "memory in MB for the process that maintains a table, beside the node's; 0 leaves maintenance to other nodes and to floeberg worker",
+			parse: parseWorkerMemory,
+		},
+		{
+			Name: "maintenance-engine-secret", Usage: "token for the Spark, or password for the Trino, of warehouse update --maintenance-engine; it is sent only with TLS", Secret: true, Shared: true,
+			parse: parseText(func(c *Config) *string { return &c.EngineSecret }, notEmpty),
+		},
+		{
 			Name: "read-restrictions", Default: "off", Usage: "let policies restrict which rows and columns of tables are read (@row_filter, @column_mask)", Switch: true, Shared: true,
 			parse: parseBool(func(c *Config) *bool { return &c.ReadRestrictions }),
 		},

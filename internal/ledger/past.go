@@ -9,12 +9,15 @@ import (
 )
 
 // RequireHistory refuses a state that keeps no history yet.
-func RequireHistory(v *state.View) error {
+func RequireHistory(v *state.View) error { return RequireRelease(v, "History") }
+
+// RequireRelease refuses a feature that came with history, unless all members of the cluster have it.
+func RequireRelease(v *state.View, feature string) error {
 	if v.CommandVersion >= command.HistoryVersion {
 		return nil
 	}
-	return Refuse(KindUnsupported, "History needs this release on all nodes: upgrade the others (floeberg cluster status names them), "+
-		"and with --upgrade manual run floeberg cluster upgrade finish")
+	return Refuse(KindUnsupported, "%s needs this release on all nodes: upgrade the others (floeberg cluster status names them), "+
+		"and with --upgrade manual run floeberg cluster upgrade finish", feature)
 }
 
 // Forgotten is the refusal of a moment that history does not reach.

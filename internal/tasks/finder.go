@@ -180,6 +180,9 @@ func (f *finder) mayTake(task *state.Task, now uint64) bool {
 	if lease := task.Lease; lease != nil && lease.Node != f.queue.node {
 		at = lease.UntilMs
 	}
+	if takes := f.queue.kinds[task.Kind].Takes; at <= now && takes != nil && !takes(state.Time(now).Sub(state.Time(task.CreatedMs))) {
+		at = now + 1
+	}
 	if at > now {
 		f.searchAt(at)
 	}

@@ -28,6 +28,9 @@ func save(oldEntry []byte, task *state.Task) ([]*command.Write, error) {
 	var expires uint64
 	if task.FinishedMs != 0 {
 		expires = task.FinishedMs + milliseconds(keepFinished)
+		if task.Scheduled {
+			expires = task.FinishedMs + milliseconds(keepScheduled)
+		}
 	}
 	return append(moveEntry(oldEntry, dueKey(task)), command.PutExpiring(state.TaskKey(task.Id), data, expires)), nil
 }

@@ -71,6 +71,9 @@ func (j *Job) Progress(change func(*state.TaskProgress)) {
 	change(j.progress)
 }
 
+// View returns this node's state, which has at least the task. The caller closes it.
+func (j *Job) View() (*state.View, error) { return j.queue.ledger.Local() }
+
 func (j *Job) currentProgress() (now *state.TaskProgress) {
 	j.Progress(func(p *state.TaskProgress) { now = proto.CloneOf(p) })
 	return now

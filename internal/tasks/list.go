@@ -50,6 +50,7 @@ type Info struct {
 	// Namespace and Name are those of its object when it was created.
 	Namespace []string
 	Name      string
+	Input     []byte
 	// Node is the node that works on it or will begin with it, or "".
 	Node string
 	// Failures counts the failed attempts; LastError is the reason of the last one.
@@ -59,6 +60,9 @@ type Info struct {
 	RetryAt time.Time
 	// FilesDeleted and FilesKept are counts so far.
 	FilesDeleted, FilesKept uint64
+	// Step and Results are the progress of a maintenance run.
+	Step    string
+	Results []*state.JobResult
 	// Finished is zero for an unfinished task.
 	Finished time.Time
 	Index    uint64
@@ -129,9 +133,10 @@ func (q *Queue) Get(ctx context.Context, read ledger.Read, id string) (*Info, er
 func infoOf(task *state.Task, index uint64) Info {
 	return Info{
 		ID: idText(task.Id), Kind: task.Kind, Status: statuses[task.Status], Created: state.Time(task.CreatedMs),
-		Principal: task.Principal, Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name,
+		Principal: task.Principal, Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name, Input: task.Input,
 		Node: task.GetLease().GetNode(), Failures: int(task.Failures), LastError: task.LastError, RetryAt: state.Time(task.RetryMs),
 		FilesDeleted: task.GetProgress().GetFilesDeleted(), FilesKept: task.GetProgress().GetFilesKept(),
+		Step: task.GetProgress().GetStep(), Results: task.GetProgress().GetResults(),
 		Finished: state.Time(task.FinishedMs), Index: index,
 	}
 }
@@ -169,5 +174,5 @@ func findTask(v *state.View, id string) (*state.Task, uint64, error) {
 
 func noSuchTask(id string) error {
 	const maxIDBytes = 256
-	return ledger.Refuse(ledger.KindNoSuchTask, "Task does not exist: %s", shorten(id, maxIDBytes))
+	return ledger.Refuse(ledger.KindNoSuchTask, "Task does not exist: %s", Shorten(id, maxIDBytes))
 }

@@ -23,6 +23,8 @@ const (
 	leaseDuration = 15 * time.Second
 	// keepFinished is how long a finished task is kept.
 	keepFinished = 7 * 24 * time.Hour
+	// keepScheduled is the same for tasks that nobody has requested. Each table may have one an hour.
+	keepScheduled = time.Hour
 )
 
 // Kind is a kind of task.
@@ -36,6 +38,9 @@ type Kind struct {
 	// task's creator has protected it. If busyUntilMs is not 0, a worker may go on until
 	// then, and the protection must last as long. Optional.
 	Release func(task *state.Task, busyUntilMs uint64) []*command.Write
+	// Takes reports whether this node takes a task that was created some time ago. If not, it is asked again a second later.
+	// Optional.
+	Takes func(age time.Duration) bool
 }
 
 // Queue is one node's access to the tasks of the cluster: it creates, lists and cancels them.
@@ -62,12 +67,13 @@ func NewQueue(l *ledger.Ledger, node string, kinds ...Kind) *Queue {
 // Add adds the creation of a task to a plan, and sets the task's Id. The caller sets Kind, Principal, the
 // names of the task's object, and its input. A task with RetryMs does not begin before that time.
 func (q *Queue) Add(p *ledger.Plan, task *state.Task) error {
-	if _, known := q.kinds[task.Kind]; !known {
+	kind, known := q.kinds[task.Kind]
+	if !known {
 		return fmt.Errorf("tasks: the kind %q is not registered", task.Kind)
 	}
 	now := q.ledger.NowMs()
 	task.Id, task.CreatedMs, task.Status = newID(now), now, state.TaskStatus_TASK_STATUS_WAITING
-	if q.node != "" && task.RetryMs <= now {
+	if q.node != "" && task.RetryMs <= now && kind.Takes == nil {
 		// This node begins at once, and needs no transaction of its own for the lease.
 		lease := uuid.New()
 		task.Lease = &state.TaskLease{Node: q.node, Id: lease[:], UntilMs: now + milliseconds(leaseDuration)}

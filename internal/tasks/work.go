@@ -140,7 +140,7 @@ func (r *Runner) end(kind Kind, j *Job, failure error) Result {
 			task.Status, task.FinishedMs, task.LastError = state.TaskStatus_TASK_STATUS_DONE, now, ""
 		case Failed:
 			task.Failures++
-			task.LastError = shorten(failure.Error(), maxErrorBytes)
+			task.LastError = Shorten(failure.Error(), maxErrorBytes)
 			task.RetryMs = now + milliseconds(pauseAfter(task.Failures))
 		}
 	}
@@ -169,7 +169,8 @@ func pauseAfter(failures uint32) (pause time.Duration) {
 	return pause
 }
 
-func shorten(text string, maxBytes int) string {
+// Shorten returns text that a record can hold: valid UTF-8 of about maxBytes at most.
+func Shorten(text string, maxBytes int) string {
 	text = strings.ToValidUTF8(text, "?")
 	if len(text) > maxBytes {
 		text = strings.ToValidUTF8(text[:maxBytes], "") + "…"

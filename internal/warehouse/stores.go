@@ -72,6 +72,8 @@ type Store struct {
 	Root string
 	// Config is how the nodes access the store, with their credentials.
 	Config storage.Config
+	// OwnCredentials is true if these are the warehouse's own, and not the nodes'.
+	OwnCredentials bool
 	// Clients is what clients get, and Settings is how they find the store.
 	Clients  Clients
 	Settings map[string]string
@@ -240,7 +242,7 @@ func (s *Stores) openWith(rec *state.Warehouse, own *Credentials, timeouts stora
 			cfg.S3.PathStyle, cfg.S3.HostStyle = store.GetPathStyle(), store.GetHostStyle()
 		}
 	}
-	out := &Store{ID: rand.Text(), Root: rec.GetRoot(), Config: cfg, Clients: clientsOf(rec.GetClients())}
+	out := &Store{ID: rand.Text(), Root: rec.GetRoot(), Config: cfg, OwnCredentials: own != nil, Clients: clientsOf(rec.GetClients())}
 	var err error
 	if out.Settings, err = storage.ClientSettings(out.Root, cfg); err != nil {
 		return nil, err

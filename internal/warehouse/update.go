@@ -41,6 +41,10 @@ type Update struct {
 	MaxFormatVersion *uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay *time.Duration
+	// Maintenance has the scheduled jobs of its tables in their checked form; "" is off.
+	Maintenance *string
+	// MaintenanceEngine is a checked URL; "" is none.
+	MaintenanceEngine *string
 }
 
 // changesStore reports whether the request changes settings of the object store.
@@ -77,14 +81,11 @@ func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*I
 		if q.AllowedRoots != nil {
 			next.AllowedRoots = allowed
 		}
-		if err := updateClients(q, next); err != nil {
+		if err := updateUpkeep(p, q, next); err != nil {
 			return err
 		}
-		if q.PurgeDelay != nil {
-			if err := ledger.RequireHistory(v); err != nil {
-				return err
-			}
-			next.PurgeDelayMs = uint64(q.PurgeDelay.Milliseconds())
+		if err := updateClients(q, next); err != nil {
+			return err
 		}
 		if err := updateStore(q, next); err != nil {
 			return err
@@ -123,6 +124,30 @@ func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*I
 		return w.fromAnswer(ctx, res.Answer)
 	}
 	return made, nil
+}
+
+// updateUpkeep changes the settings of purges and maintenance in a record.
+func updateUpkeep(p *ledger.Plan, q Update, next *state.Warehouse) error {
+	if q.PurgeDelay != nil {
+		if err := ledger.RequireHistory(p.View); err != nil {
+			return err
+		}
+		next.PurgeDelayMs = uint64(q.PurgeDelay.Milliseconds())
+	}
+	if q.Maintenance != nil || q.MaintenanceEngine != nil {
+		if err := ledger.RequireRelease(p.View, "Maintenance"); err != nil {
+			return err
+		}
+	}
+	// The tables of a read-only warehouse have left the schedule.
+	reopens := next.ReadOnly && q.ReadOnly != nil && !*q.ReadOnly && p.View.CommandVersion >= command.HistoryVersion
+	jobs, engine := next.Maintenance, next.MaintenanceEngine
+	set(&next.Maintenance, q.Maintenance)
+	set(&next.MaintenanceEngine, q.MaintenanceEngine)
+	if reopens || jobs != next.Maintenance || engine != next.MaintenanceEngine {
+		p.Write(command.PutValue(state.MaintenanceSweepKey(q.Name), nil))
+	}
+	return nil
 }
 
 // checkGeneration refuses a change of a warehouse that changed since the caller read it.

@@ -72,6 +72,8 @@ type Info struct {
 	MaxFormatVersion uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay time.Duration
+	// Maintenance has the scheduled jobs of its tables; "" is off. MaintenanceEngine is a URL, or "".
+	Maintenance, MaintenanceEngine string
 	// Credentials is the public part of the credentials, such as the id of an access key.
 	// It is empty if nodes use their own.
 	Credentials string
@@ -88,8 +90,8 @@ func newInfo(rec *state.Warehouse, generation, index uint64) *Info {
 		Endpoint: store.GetEndpoint(), Region: store.GetRegion(), PathStyle: store.GetPathStyle(), Credentials: store.GetCredentialsName(),
 		HostStyle: store.GetHostStyle(), STS: stsOf(store),
 		Clients: clientsOf(rec.GetClients()), ReadOnly: rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(),
-		PurgeDelay: time.Duration(rec.GetPurgeDelayMs()) * time.Millisecond,
-		Created:    state.Time(rec.GetCreatedMs()), Changed: state.Time(rec.GetChangedMs()), Index: index,
+		PurgeDelay: time.Duration(rec.GetPurgeDelayMs()) * time.Millisecond, Maintenance: rec.GetMaintenance(), MaintenanceEngine: rec.GetMaintenanceEngine(),
+		Created: state.Time(rec.GetCreatedMs()), Changed: state.Time(rec.GetChangedMs()), Index: index,
 	}
 }
 

@@ -83,7 +83,7 @@ func (s *Site) Ledger() *ledger.Ledger { return ledger.New(s.Log, ledger.Options
 
 // Tasks returns the queue of background jobs of one more node, which runs none of them.
 func (s *Site) Tasks() *tasks.Queue {
-	return tasks.NewQueue(s.Ledger(), "", maintenance.Purge{}.Kind())
+	return tasks.NewQueue(s.Ledger(), "", maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind())
 }
 
 // Catalog returns the catalog of one more node.

@@ -105,6 +105,7 @@ func TestHomes(t *testing.T) {
 		"github.com/cockroachdb/pebble":    {"fsm"},
 		"github.com/cedar-policy":          {"authz/cedar"},
 		"github.com/Azure":                 {"internal/storage"},
+		"github.com/parquet-go":            {"internal/iceberg/rows"},
 		"github.com/openbao":               {"internal/secret"},
 		"github.com/minio/minio-go":        {"internal/storage"},
 		"golang.org/x/crypto":              {"internal/secret"},
@@ -146,7 +147,7 @@ func TestClient(t *testing.T) {
 }
 
 // TestFormat checks that internal/iceberg needs the standard library only, and
-// the compression of Avro files.
+// the libraries for Parquet and for the compression of Avro files.
 func TestFormat(t *testing.T) {
 	t.Parallel()
 	all := packages(t)
@@ -156,7 +157,8 @@ func TestFormat(t *testing.T) {
 		}
 		for _, imported := range p.Imports {
 			codec := path == module+"/internal/iceberg/manifest" && below(imported, "github.com/klauspost/compress")
-			if !all[imported].Standard && !codec && roomOf(imported) != "internal/iceberg" {
+			parquet := below(imported, "github.com/parquet-go") // TestHomes limits it to one package
+			if !all[imported].Standard && !codec && !parquet && roomOf(imported) != "internal/iceberg" {
 				t.Errorf("%s imports %s: the format needs the standard library only", path, imported)
 			}
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/maintenance"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -61,6 +62,9 @@ type node struct {
 	batch int // of the purge; 0 is the default
 	ended func(tasks.Result, time.Duration)
 	dead  atomic.Bool
+	// work, if set, is the node's own worker. Remote ones ask workers.
+	work    func(context.Context, worker.Node) error
+	workers *maintenance.Workers
 	// deleting, if set, is called ahead of each call that deletes.
 	deleting func(n *node, locations []string) error
 }
@@ -100,6 +104,8 @@ type site struct {
 	store storage.Store
 	cat   *catalog.Catalog
 	queue *tasks.Queue
+	// oldestBackup is in milliseconds; 0 is none.
+	oldestBackup atomic.Uint64
 }
 
 func newSite(t *testing.T) *site {
@@ -120,9 +126,10 @@ func newSite(t *testing.T) *site {
 		t.Fatal(err)
 	}
 	l := ledger.New(s.log, ledger.Options{})
-	s.queue = tasks.NewQueue(l, "", maintenance.Purge{}.Kind())
+	s.queue = tasks.NewQueue(l, "", maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind())
 	s.cat, err = catalog.New(catalog.Options{
 		Ledger: l, Tasks: s.queue, Stores: func(context.Context, string) (catalog.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" },
+		OldestBackup: func(context.Context) (time.Time, error) { return state.Time(s.oldestBackup.Load()), nil },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -150,7 +157,14 @@ func (s *site) start(n *node) *tasks.Runner {
 	s.t.Helper()
 	n.sharedLog, n.Store = s.log, s.store
 	purge := maintenance.Purge{Stores: func(context.Context, string) (maintenance.Store, error) { return n, nil }, Batch: n.batch}
-	queue := tasks.NewQueue(ledger.New(n, ledger.Options{}), n.name, purge.Kind())
+	n.workers = maintenance.NewWorkers(n.work, func() bool { return false })
+	maintain := maintenance.Maintain{
+		Runs: func(task *state.Task) (maintenance.Run, error) { return s.cat.RunOf(task) }, Workers: n.workers,
+		Stores: func(context.Context, string) (*maintenance.Access, error) {
+			return &maintenance.Access{Store: n, Root: s.root, Config: storage.Config{S3: storage.S3Config{AccessKeyID: "id", SecretAccessKey: "secret"}}}, nil
+		},
+	}
+	queue := tasks.NewQueue(ledger.New(n, ledger.Options{}), n.name, purge.Kind(), maintain.Kind())
 	r, err := queue.Start(tasks.Options{Logger: slog.New(slog.DiscardHandler), RunEnded: n.ended})
 	if err != nil {
 		s.t.Fatal(err)

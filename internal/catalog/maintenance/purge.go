@@ -1,11 +1,10 @@
-// Package maintenance has the background jobs that work on the files of tables. Package tasks runs them.
+// Package maintenance has the background jobs that work on the files of tables. Package tasks runs them. DESIGN.md has the rules.
 package maintenance
 
 import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -59,8 +58,10 @@ func (p Purge) run(ctx context.Context, job *tasks.Job) error {
 		return err
 	}
 	// Like the reference implementation, keep data files that other tables may share.
-	gc, given := t.Property("gc.enabled")
-	reach := Reach{Store: store, Folders: work.AllFolders(), SkipData: given && !strings.EqualFold(gc, "true")}
+	reach := Reach{Store: store, Folders: work.AllFolders(), SkipData: !t.OwnsFiles()}
+	if reach.Expired, err = expiredFiles(job, work.TableId); err != nil {
+		return err
+	}
 	files := &deleter{job: job, store: store, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
 	var kept uint64
 	walkErr := reach.Walk(ctx, work.MetadataLocation, t, func(f File) error {
@@ -83,9 +84,24 @@ func (p Purge) run(ctx context.Context, job *tasks.Job) error {
 	return cmp.Or(files.flush(ctx), walkErr)
 }
 
-// releaseFolders removes the records that keep tables from being registered in the folders of a purge.
+// expiredFiles returns the files of a table's expired snapshots that have not been deleted yet.
+func expiredFiles(job *tasks.Job, tableID []byte) ([]*state.ExpiredFiles, error) {
+	v, err := job.View()
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	return v.ExpiredFiles(tableID)
+}
+
+// releaseFolders removes the records that keep tables from being registered in the folders of a purge, and those of the
+// table's unused files.
 func releaseFolders(task *state.Task, busyUntilMs uint64) []*command.Write {
 	writes := []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}
+	if id := task.GetPurge().GetTableId(); len(id) > 0 {
+		unused := state.UnusedFilesOf(id)
+		writes = append(writes, command.DeleteKeys(unused.Start, unused.End))
+	}
 	for _, folder := range task.GetPurge().AllFolders() {
 		key := state.PurgeKey(folder, task.Id)
 		if busyUntilMs == 0 {

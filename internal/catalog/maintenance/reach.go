@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -57,6 +58,8 @@ type Reach struct {
 	Folders []string
 	// SkipData leaves out data and delete files. Manifests are not read then.
 	SkipData bool
+	// Expired leads to further files of the table, which its metadata no longer names.
+	Expired []*state.ExpiredFiles
 }
 
 // Walk visits the files of a table that was read from a metadata file. It visits a file after all files that
@@ -124,15 +127,25 @@ func (w *walk) outside(location string, height int) error {
 
 // snapshots visits the files of all snapshots.
 func (w *walk) snapshots(ctx context.Context, t *iceberg.Table) error {
-	for s, err := range t.AllSnapshots() {
-		if location, own := w.reach.inside(s.ManifestList); err == nil && own && s.KeyID == "" {
-			w.lists.expected = append(w.lists.expected, location)
-		}
-	}
+	var all []iceberg.Snapshot
 	for s, err := range t.AllSnapshots() {
 		if err != nil {
 			return fmt.Errorf("metadata file %s: %w", w.metadata, err)
 		}
+		all = append(all, s)
+	}
+	for _, expired := range w.reach.Expired {
+		all = append(all, iceberg.Snapshot{Manifests: expired.Manifests})
+		for _, list := range expired.ManifestLists {
+			all = append(all, iceberg.Snapshot{ManifestList: list})
+		}
+	}
+	for _, s := range all {
+		if location, own := w.reach.inside(s.ManifestList); own && s.KeyID == "" {
+			w.lists.expected = append(w.lists.expected, location)
+		}
+	}
+	for _, s := range all {
 		if s.ManifestList == "" {
 			for _, location := range s.Manifests {
 				if _, err := w.manifest(ctx, manifest.File{Path: location}); err != nil {
@@ -238,15 +251,15 @@ func (w *walk) entries(location string, body []byte) (unread, err error) {
 }
 
 func (w *walk) statistics(t *iceberg.Table) error {
-	named, err := t.Locations()
+	files, err := t.StatisticsFiles()
 	if err != nil {
 		return fmt.Errorf("metadata file %s: %w", w.metadata, err)
 	}
-	for _, n := range named {
-		if n.Field != "statistics-path" {
-			continue
-		}
-		if err := w.file(n.Location, heightLeaf); err != nil {
+	for _, expired := range w.reach.Expired {
+		files = append(files, expired.Statistics...)
+	}
+	for _, location := range files {
+		if err := w.file(location, heightLeaf); err != nil {
 			return err
 		}
 	}

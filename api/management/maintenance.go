@@ -1,0 +1,236 @@
+package management
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/engine"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// Maintainer has the use cases of table maintenance.
+type Maintainer interface {
+	// MaintainTable starts a run, and MaintenanceTask returns it later.
+	MaintainTable(ctx context.Context, change ledger.Change, warehouse string, req catalog.MaintainTable) (*tasks.Info, error)
+	MaintenanceTask(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, task string) (*tasks.Info, error)
+	// MaintenanceStatus and SetMaintenance show and change the schedule of the cluster.
+	MaintenanceStatus(ctx context.Context, read ledger.Read) (*catalog.MaintenanceStatus, error)
+	SetMaintenance(ctx context.Context, change ledger.Change, req catalog.SetMaintenance) (uint64, error)
+}
+
+// MaintainTable is a request for a run.
+type MaintainTable struct {
+	// Only has some of compact, manifests, expire and orphans. Empty is all.
+	Only   []string `json:"only,omitempty"`
+	DryRun bool     `json:"dry_run,omitempty"`
+	Force  bool     `json:"force,omitempty"`
+	Adopt  bool     `json:"adopt,omitempty"`
+}
+
+// MaintenanceResult is the result of one job of a run.
+type MaintenanceResult struct {
+	Name string `json:"name"`
+	// Outcome is done, skipped or failed.
+	Outcome string `json:"outcome"`
+	Message string `json:"message"`
+	// The files that were replaced or deleted, and those that were written for them.
+	FilesBefore int64 `json:"files_before"`
+	BytesBefore int64 `json:"bytes_before"`
+	FilesAfter  int64 `json:"files_after"`
+	BytesAfter  int64 `json:"bytes_after"`
+}
+
+// Maintenance is the status of maintenance in the cluster.
+type Maintenance struct {
+	// Paused is the reason why nothing runs, or null.
+	Paused             *string `json:"paused"`
+	IntervalSeconds    int64   `json:"interval_seconds"`
+	DeleteDelaySeconds int64   `json:"delete_delay_seconds"`
+	// DefaultDelay is true if the delay is the age of history, and backups hold files too.
+	DefaultDelay bool `json:"default_delay"`
+	// Scheduled counts the tables with a next run, Backlog those whose time has come, and Running the unfinished tasks.
+	Scheduled int `json:"scheduled"`
+	Backlog   int `json:"backlog"`
+	Running   int `json:"running"`
+	// LastRuns are the newest runs. Skipped has the newest of the SkippedCount tables with a result that is not done.
+	LastRuns     []MaintenanceRun `json:"last_runs"`
+	Skipped      []MaintenanceRun `json:"skipped"`
+	SkippedCount int              `json:"skipped_count"`
+}
+
+// MaintenanceRun has the last results of a table.
+type MaintenanceRun struct {
+	Warehouse string    `json:"warehouse"`
+	Namespace []string  `json:"namespace"`
+	Name      string    `json:"name"`
+	At        time.Time `json:"at"`
+	// NextAt is null if only a change makes the table due.
+	NextAt  *time.Time          `json:"next_at"`
+	Results []MaintenanceResult `json:"results"`
+}
+
+// SkipReason is why some jobs of a run are not done. Parts has their names.
+type SkipReason struct{ Parts, Message string }
+
+// Reasons returns the reasons of the jobs that are not done, each once.
+func (run *MaintenanceRun) Reasons() (reasons []SkipReason) {
+	for _, r := range run.Results {
+		switch last := len(reasons) - 1; {
+		case r.Outcome == worker.Done:
+		case last >= 0 && reasons[last].Message == r.Message:
+			reasons[last].Parts += ", " + r.Name
+		default:
+			reasons = append(reasons, SkipReason{r.Name, r.Message})
+		}
+	}
+	return reasons
+}
+
+// SetMaintenance changes the settings that it has.
+type SetMaintenance struct {
+	Paused             *bool             `json:"paused,omitempty"`
+	IntervalSeconds    *jsonbody.Integer `json:"interval_seconds,omitempty"`
+	DeleteDelaySeconds *jsonbody.Integer `json:"delete_delay_seconds,omitempty"`
+	DefaultDelay       bool              `json:"default_delay,omitempty"`
+}
+
+const pathMaintenance = pathRoot + "/maintenance"
+
+func (a *api) maintenanceRoutes() []serve.Route {
+	return []serve.Route{
+		{Method: http.MethodPost, Path: pathTable + "/maintain", Action: authz.ActionMaintainTable, Resource: onTable, Body: true, Change: true, Operation: "MaintainTable", Handle: a.maintainTable},
+		{Method: http.MethodGet, Path: pathTable + "/maintain/{task}", Action: authz.ActionMaintainTable, Resource: onTable, Handle: a.showMaintenanceTask},
+		{Method: http.MethodGet, Path: pathMaintenance, Action: authz.ActionListTasks, Resource: onCluster, Handle: a.showMaintenance},
+		{Method: http.MethodPatch, Path: pathMaintenance, Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "SetMaintenance", Handle: a.setMaintenance},
+		// The changes of a worker are those of a task, which has its own author.
+		{Method: http.MethodPost, Path: pathMaintenance + "/work", Action: authz.ActionRunWorker, Resource: onCluster, Body: true, Store: true, Handle: a.exchangeWithWorker},
+	}
+}
+
+func (a *api) maintainTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var body MaintainTable
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	req := catalog.MaintainTable{Identifier: c.Identifier(), DryRun: body.DryRun, Force: body.Force, Adopt: body.Adopt}
+	if len(body.Only) > 0 {
+		var err error
+		if req.Jobs, err = worker.ParseJobs(strings.Join(body.Only, ",")); err != nil || req.Jobs == nil {
+			return nil, jsonbody.Fault("only", "must have some of compact, manifests, expire and orphans")
+		}
+	}
+	return taskReply(a.Catalog.MaintainTable(ctx, c.Change(), c.Param("warehouse"), req))
+}
+
+func (a *api) showMaintenanceTask(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return taskReply(a.Catalog.MaintenanceTask(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.Param("task")))
+}
+
+// parseMaintenance checks the jobs of a warehouse, and returns their stored form.
+func parseMaintenance(text *string) (*string, error) {
+	if text == nil {
+		return nil, nil
+	}
+	jobs, err := worker.ParseJobs(*text)
+	if err != nil {
+		return nil, jsonbody.Fault("maintenance", "is invalid: %v", err)
+	}
+	if len(jobs) == 0 {
+		return new(""), nil
+	}
+	return new(worker.FormatJobs(jobs)), nil
+}
+
+// checkEngine checks a new URL of an engine. The nodes connect to it and send their secret, so a warehouse's owner alone may not set it.
+func checkEngine(ctx context.Context, c *serve.Call, url *string) error {
+	const maxBytes = 1024
+	if url == nil || *url == "" {
+		return nil
+	}
+	if len(*url) > maxBytes {
+		return jsonbody.Fault("maintenance_engine", "must have at most %d bytes", maxBytes)
+	}
+	if _, err := engine.Parse(*url); err != nil {
+		return jsonbody.Fault("maintenance_engine", "is invalid: %v", err)
+	}
+	return c.Authorize(ctx, authz.ActionManageCluster, onCluster(c))
+}
+
+func resultsOf(results []*state.JobResult) (out []MaintenanceResult) {
+	for _, r := range results {
+		out = append(out, MaintenanceResult{
+			Name: r.Job, Outcome: r.Outcome, Message: r.Message,
+			FilesBefore: r.FilesBefore, BytesBefore: r.BytesBefore, FilesAfter: r.FilesAfter, BytesAfter: r.BytesAfter,
+		})
+	}
+	return out
+}
+
+func runsOf(runs []catalog.TableRun) []MaintenanceRun {
+	out := make([]MaintenanceRun, len(runs))
+	for i, r := range runs {
+		out[i] = MaintenanceRun{
+			Warehouse: r.Warehouse, Namespace: r.Table.Namespace, Name: r.Table.Name, At: r.At, NextAt: optionalTime(r.Next),
+			Results: append([]MaintenanceResult{}, resultsOf(r.Results)...),
+		}
+	}
+	return out
+}
+
+func (a *api) showMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	s, err := a.Catalog.MaintenanceStatus(ctx, c.Read)
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(s.Index, Maintenance{
+		Paused: optionalText(s.Paused), IntervalSeconds: int64(s.Interval / time.Second), DeleteDelaySeconds: int64(s.DeleteDelay / time.Second),
+		DefaultDelay: !s.FixedDelay, Scheduled: s.Scheduled, Backlog: s.Backlog, Running: s.Running,
+		LastRuns: runsOf(s.Recent), Skipped: runsOf(s.Skipped), SkippedCount: s.SkippedCount,
+	})
+}
+
+func (a *api) setMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var body SetMaintenance
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	req := catalog.SetMaintenance{Paused: body.Paused, DefaultDelay: body.DefaultDelay}
+	interval, err := parseSeconds("interval_seconds", body.IntervalSeconds, 1)
+	if err != nil {
+		return nil, err
+	}
+	if interval != nil {
+		req.Interval = *interval
+	}
+	if req.DeleteDelay, err = parseSeconds("delete_delay_seconds", body.DeleteDelaySeconds, 0); err != nil {
+		return nil, err
+	}
+	if req.DeleteDelay != nil && req.DefaultDelay {
+		return nil, jsonbody.Fault("default_delay", "excludes delete_delay_seconds: send one of them")
+	}
+	return serve.NoContent(a.Catalog.SetMaintenance(ctx, c.Change(), req))
+}
+
+func (a *api) exchangeWithWorker(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var m worker.Message
+	if err := jsonbody.Decode(c.Body, &m); err != nil {
+		return nil, err
+	}
+	if a.Workers == nil {
+		return serve.JSON(0, worker.Answer{})
+	}
+	answer, err := a.Workers(ctx, &m)
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(0, answer)
+}

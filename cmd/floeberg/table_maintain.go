@@ -1,0 +1,114 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// workerPatience is how long a task may wait before the command says that no worker is free.
+const workerPatience = 10 * time.Second
+
+func tableMaintainCommand(connect connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "maintain NAMESPACE.TABLE",
+		Short: "Compact a table, merge its manifests, expire its snapshots and remove its orphan files",
+		Long: `Maintain a table now, whatever its schedule is, and wait for the result. Snapshots expire by
+the table's properties, after five days by default. Unused files are deleted after the delay
+that "maintenance status" shows. The exit code is 1 if a part has failed, but not if it was
+skipped. Ctrl-C ends only the wait.`,
+		Args: oneArg("a table"),
+	}
+	var body management.MaintainTable
+	flags := cmd.Flags()
+	flags.StringSliceVar(&body.Only, "only", nil, "some of compact, manifests, expire and orphans, comma-separated")
+	completeFlag(cmd, "only", fixed("compact", "manifests", "expire", "orphans"))
+	flags.BoolVar(&body.DryRun, "dry-run", false, "change nothing, and show what each part would do to the table as it is")
+	flags.BoolVar(&body.Adopt, "adopt", false, "confirm for good that no other catalog uses this registered or imported table")
+	flags.BoolVar(&body.Force, "force", false, "go on in spite of a doubt whose message offers this flag")
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
+		if flags.Changed("only") && len(body.Only) == 0 {
+			return &usageError{errors.New("--only: expected some of compact, manifests, expire and orphans")}
+		}
+		name, err := entryArg(args[0])
+		if err != nil {
+			return err
+		}
+		path, err := r.tablePath(cmd.Context(), name)
+		if err != nil {
+			return err
+		}
+		task := &management.Task{}
+		if err := r.Post(cmd.Context(), path+"/maintain", body, task); err != nil {
+			return err
+		}
+		if task, err = r.awaitRun(cmd.Context(), path+"/maintain/"+client.Segment(task.ID), task); err != nil {
+			return err
+		}
+		if err := r.print(task, func(w io.Writer) error { return writeTable(w, resultHeader, resultRows(task.Results)) }); err != nil {
+			return err
+		}
+		if task.Status != "done" {
+			return fmt.Errorf("task %s was %s", task.ID, task.Status)
+		}
+		if i := slices.IndexFunc(task.Results, func(r management.MaintenanceResult) bool { return r.Outcome == "failed" }); i >= 0 {
+			return fmt.Errorf("%s has failed: %s", task.Results[i].Name, task.Results[i].Message)
+		}
+		return nil
+	})
+	return cmd
+}
+
+// awaitRun shows the steps of a task until it has ended. It survives broken connections.
+func (r *remote) awaitRun(ctx context.Context, path string, task *management.Task) (*management.Task, error) {
+	shown := newProgress(r.err)
+	defer shown.end()
+	for begun, heard := time.Now(), time.Now(); task.FinishedAt == nil; {
+		step := cmp.Or(task.Step, task.Status)
+		if task.LastError != nil && task.Node == nil {
+			step = "waiting for a retry after: " + *task.LastError
+		} else if task.Node == nil && time.Since(begun) > workerPatience {
+			step = "waiting for a free worker; nodes have none with --worker-memory-mb 0 or in a small container"
+		}
+		shown.show(step, printable(step), 0, 0)
+		select {
+		case <-time.After(pollInterval):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		next := &management.Task{}
+		switch err := r.Get(ctx, path, nil, next); {
+		case err == nil:
+			task, heard = next, time.Now()
+		case client.IsNotFound(err) || time.Since(heard) > pollTimeout:
+			return nil, fmt.Errorf("%w; follow the run with \"floeberg task show %s\"", err, task.ID)
+		}
+	}
+	return task, nil
+}
+
+var resultHeader = []string{"PART", "OUTCOME", "BEFORE", "AFTER", "DETAILS"}
+
+func resultRows(results []management.MaintenanceResult) [][]string {
+	amount := func(files, bytes int64) string {
+		switch files {
+		case 0:
+			return "-"
+		case 1:
+			return "1 file, " + sizeText(bytes)
+		}
+		return fmt.Sprintf("%d files, %s", files, sizeText(bytes))
+	}
+	return rowsOf(results, func(r *management.MaintenanceResult) []string {
+		return []string{r.Name, r.Outcome, amount(r.FilesBefore, r.BytesBefore), amount(r.FilesAfter, r.BytesAfter), r.Message}
+	})
+}

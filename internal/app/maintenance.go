@@ -1,0 +1,85 @@
+package app
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/ops"
+)
+
+// maintain returns the kind of task that maintains tables. The catalog is opened later, but before any task runs.
+func (a *App) maintain() maintenance.Maintain {
+	var local func(context.Context, worker.Node) error
+	switch {
+	case a.config.WorkerMemoryMB == 0:
+	case a.opts.WorkerArgs == nil:
+		local = worker.Run
+	default:
+		local = worker.Process{Args: a.opts.WorkerArgs, MemoryMB: a.config.WorkerMemoryMB}.Run
+	}
+	a.workers = maintenance.NewWorkers(local, func() bool {
+		return a.node.Leads() && slices.ContainsFunc(a.node.Status().Peers, func(p cluster.Peer) bool { return p.Member && p.ID != a.config.NodeID })
+	})
+	return maintenance.Maintain{
+		Runs: func(task *state.Task) (maintenance.Run, error) { return a.catalog.RunOf(task) },
+		Stores: func(ctx context.Context, warehouse string) (*maintenance.Access, error) {
+			store, err := a.stores.Of(ctx, warehouse)
+			if err != nil {
+				return nil, err
+			}
+			return &maintenance.Access{Store: store, Root: store.Root, Config: store.Config, OwnCredentials: store.OwnCredentials}, nil
+		},
+		Workers: a.workers, EngineSecret: a.config.EngineSecret,
+		Ended:   func(r *state.JobResult) { a.metrics.MaintenanceJob(r.Job, r.Outcome) },
+		Deleted: a.metrics.MaintenanceDeleted,
+	}
+}
+
+// oldestBackup implements catalog.Options.OldestBackup.
+func (a *App) oldestBackup(ctx context.Context) (time.Time, error) {
+	if a.backups == nil {
+		return time.Time{}, nil
+	}
+	listing, err := a.backups.List(ctx)
+	if err != nil || len(listing.Snapshots) == 0 {
+		return time.Time{}, err
+	}
+	return listing.Snapshots[len(listing.Snapshots)-1].Time, nil
+}
+
+// maintenanceFigures returns a source of the backlog for metrics.
+func (a *App) maintenanceFigures() func() ops.Figures {
+	var backlog disk.Figure[int]
+	return func() ops.Figures {
+		n, err := backlog.Get(time.Second, func() (int, error) { return a.catalog.MaintenanceBacklog(context.Background()) })
+		if err != nil {
+			return nil
+		}
+		return ops.Figures{ops.MaintenanceBacklog: float64(n)}
+	}
+}
+
+// RunWorkerProcess is the process that a node, or RunRemoteWorker, starts for one maintenance run.
+func RunWorkerProcess(ctx context.Context, in io.Reader, out io.Writer, memoryMB int) error {
+	return worker.Serve(ctx, in, out, memoryMB)
+}
+
+// RunRemoteWorker does the maintenance runs of a node until the context ends. post sends a body to the node's route for
+// workers, and args are those of Options.WorkerArgs.
+func RunRemoteWorker(ctx context.Context, post func(ctx context.Context, body, answer any) error, args []string, memoryMB int, logger *slog.Logger) {
+	worker.Remote{
+		Exchange: func(ctx context.Context, m *worker.Message) (*worker.Answer, error) {
+			answer := &worker.Answer{}
+			return answer, post(ctx, m, answer)
+		},
+		Work: worker.Process{Args: args, MemoryMB: memoryMB}.Run, Logger: logger,
+	}.Serve(ctx)
+}

@@ -1,0 +1,219 @@
+package catalog
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// aroundMaintenance returns a commit as it is applied. Appends and the catalog's maintenance don't conflict, whatever the
+// table's property says: it rebases an append that has missed only maintenance, which changes no row, and maintenance that
+// has missed only appends, which would otherwise never get past a steady writer. If that fails, the commit gets its conflict.
+//
+// This is a part of the commit's own change, because that change would store the conflict under the Idempotency-Key.
+func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableEntry, t *iceberg.Table) ([]iceberg.Requirement, []iceberg.Update) {
+	a, ok := iceberg.NewAppend(req.Requirements, req.Updates)
+	if !ok || req.Rebase == RebaseNever || !a.IsLate(t) || !a.IsMaintenance() && !a.MissedOnlyMaintenance(t) {
+		return req.Requirements, req.Updates
+	}
+	late := &lateAppend{Append: a, plan: p, table: t, location: a.RebasedList(p.newUUID())}
+	reqs, ups, ok := a.Rebase(t, late.location)
+	if !ok || iceberg.CheckRequirements(t, reqs) != nil || late.writeList(ctx, e) != nil {
+		return req.Requirements, req.Updates
+	}
+	// Not all clients delete a manifest list that they wrote for nothing.
+	p.OnApplied(func(ledger.Result) { p.files.janitor.delete(p.wh.Name, a.ManifestList) })
+	return reqs, ups
+}
+
+// errNotRebased is returned if the manifests show that two snapshots conflict.
+var errNotRebased = errors.New("the snapshot can't be rebased")
+
+// lateAppend is a snapshot that is put behind the current one of its branch.
+type lateAppend struct {
+	*iceberg.Append
+	plan     *plan
+	table    *iceberg.Table
+	files    snapshotFiles
+	location string // of its new manifest list
+}
+
+// writeList writes a manifest list that makes the snapshot's change to the branch's current manifests.
+func (a *lateAppend) writeList(ctx context.Context, e *tableEntry) (err error) {
+	if a.files, err = a.plan.snapshotFiles(e, a.table); err != nil {
+		return err
+	}
+	if a.files.store, err = a.plan.files.store(ctx, a.plan.wh.Name); err != nil {
+		return err
+	}
+	h := manifest.ListHeader{Version: a.files.version, SnapshotID: a.ID, ParentID: a.Head(a.table)}
+	h.SequenceNumber, h.FirstRowID = a.table.Numbers()
+	head, _ := a.table.Snapshot(h.ParentID)
+	parent, ok := a.table.Snapshot(a.Parent())
+	if !ok {
+		return errNotRebased
+	}
+	list, err := a.readList(ctx, head)
+	if err != nil {
+		return err
+	}
+	rebase := a.appendTo
+	if a.IsMaintenance() {
+		rebase = a.replaceIn
+	}
+	if list, err = rebase(ctx, withFiles(list), parent, h.SequenceNumber); err != nil {
+		return err
+	}
+	body, rowIDs, err := manifest.ListOf(h, list)
+	if err != nil || rowIDs > 0 && (a.AddedRows == nil || rowIDs > *a.AddedRows) {
+		return errNotRebased
+	}
+	return a.write(ctx, a.location, body)
+}
+
+// withFiles leaves out the manifests that only record removed files. They belong to the snapshot that wrote them.
+func withFiles(list []manifest.Listed) []manifest.Listed {
+	return slices.DeleteFunc(list, func(l manifest.Listed) bool { return l.Files() == 0 })
+}
+
+// replaceIn returns the current manifests after a snapshot of maintenance. They must be those of its parent and others
+// with only newer data files: then the files that it replaces are unchanged, and no delete file that it removes is needed.
+func (a *lateAppend) replaceIn(ctx context.Context, current []manifest.Listed, parent iceberg.Snapshot, sequence int64) (next []manifest.Listed, err error) {
+	before, err := a.readList(ctx, parent)
+	if err != nil {
+		return nil, err
+	}
+	after, err := a.readList(ctx, a.Snapshot)
+	if err != nil {
+		return nil, err
+	}
+	missing, kept := map[string]manifest.Listed{}, map[string]bool{}
+	for _, l := range withFiles(before) {
+		missing[l.Path] = l
+	}
+	for _, l := range after {
+		if kept[l.Path] = l.SnapshotID != a.ID; !kept[l.Path] {
+			l.Renumber(sequence)
+			next = append(next, l)
+		}
+	}
+	for _, l := range current {
+		old, seen := missing[l.Path]
+		// After an upgrade to format version 3, an append gives row ids to the old manifests.
+		if seen && (old.FirstRowID == nil) != (l.FirstRowID == nil) || !seen && (l.Deletes || l.MinSequenceNumber <= parent.SequenceNumber) {
+			return nil, errNotRebased
+		}
+		if delete(missing, l.Path); !seen || kept[l.Path] {
+			next = append(next, l)
+		}
+	}
+	if len(missing) > 0 {
+		return nil, errNotRebased
+	}
+	return next, nil
+}
+
+// appendTo returns the current manifests after a client's append.
+func (a *lateAppend) appendTo(ctx context.Context, current []manifest.Listed, parent iceberg.Snapshot, sequence int64) ([]manifest.Listed, error) {
+	if err := a.checkKeepsParent(ctx, parent); err != nil {
+		return nil, err
+	}
+	own, err := a.addingManifests(ctx, sequence)
+	return append(own, current...), err
+}
+
+// checkKeepsParent checks that the client's manifest list has all rows of its parent, and no new delete files.
+func (a *lateAppend) checkKeepsParent(ctx context.Context, parent iceberg.Snapshot) error {
+	body, err := a.files.read(ctx, parent.ManifestList)
+	if err != nil {
+		return err
+	}
+	list, err := manifest.ReadHead(bytes.NewReader(body), a.files.version, parent.ID)
+	if err != nil {
+		return err
+	}
+	added, err := a.files.appended(ctx, a.Snapshot)
+	if err != nil {
+		return err
+	}
+	if _, ok := list.Append(added, parent.ID, a.ID, a.SequenceNumber, firstRowID(a.Snapshot)); !ok {
+		return errNotRebased
+	}
+	return nil
+}
+
+func (a *lateAppend) readList(ctx context.Context, s iceberg.Snapshot) ([]manifest.Listed, error) {
+	body, err := a.files.read(ctx, s.ManifestList)
+	if err != nil {
+		return nil, err
+	}
+	return manifest.ReadListed(bytes.NewReader(body))
+}
+
+// addingManifests returns manifests that have the new files of the append and no others.
+func (a *lateAppend) addingManifests(ctx context.Context, sequence int64) (own []manifest.Listed, err error) {
+	list, err := a.readList(ctx, a.Snapshot)
+	if err != nil {
+		return nil, err
+	}
+	specs := a.table.PartitionSpecs()
+	for _, l := range list {
+		spec := slices.IndexFunc(specs, func(s *iceberg.PartitionSpec) bool { return s.ID == l.SpecID })
+		switch {
+		case l.SnapshotID != a.ID:
+		case spec < 0 || l.DeletedFiles > 0 && !l.Deletes:
+			return nil, errNotRebased
+		case l.AddedFiles > 0:
+			if l.Renumber(sequence); l.ExistingFiles > 0 {
+				location := a.location[:strings.LastIndexByte(a.location, '/')+1] + a.plan.newUUID() + "-m0.avro"
+				if l, err = a.copyAdded(ctx, &l, specs[spec], location); err != nil {
+					return nil, err
+				}
+			}
+			own = append(own, l)
+		}
+	}
+	return own, nil
+}
+
+// copyAdded writes a manifest with only the new files of one that the client has merged with older ones. Maintenance may
+// have replaced the older files.
+func (a *lateAppend) copyAdded(ctx context.Context, merged *manifest.Listed, spec *iceberg.PartitionSpec, location string) (l manifest.Listed, err error) {
+	layout, err := manifest.NewLayout(a.table, spec)
+	if err != nil {
+		return l, err
+	}
+	body, err := a.files.read(ctx, merged.Path)
+	if err != nil {
+		return l, err
+	}
+	w := layout.NewWriter(false, a.ID, merged.SequenceNumber)
+	for r, err := range layout.Records(bytes.NewReader(body), &merged.File) {
+		if err == nil && r.Status == manifest.FileAdded {
+			err = w.Add(r)
+		}
+		if err != nil {
+			return l, err
+		}
+	}
+	if body, l, err = w.Finish(location); err != nil || l.AddedFiles != merged.AddedFiles {
+		return l, errNotRebased
+	}
+	return l, a.write(ctx, location, body)
+}
+
+// write stores a file, which is deleted again if the change is not applied.
+func (a *lateAppend) write(ctx context.Context, location string, body []byte) error {
+	path, err := a.files.path(location)
+	if err != nil {
+		return err
+	}
+	a.plan.OnAbandoned(func() { a.plan.files.janitor.delete(a.plan.wh.Name, location) })
+	return a.files.store.Put(ctx, path, body)
+}

@@ -1,0 +1,180 @@
+package catalog
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// An append that has missed only maintenance succeeds once, also on a node that has not heard of the maintenance yet.
+func TestAppendFollowsMaintenance(t *testing.T) {
+	t.Parallel()
+	for _, version := range []int{2, 3} {
+		for _, way := range []string{"commit", "merged manifests", "transaction", "lagging node"} {
+			t.Run(fmt.Sprint(way, version), func(t *testing.T) {
+				t.Parallel()
+				m := newMaintainedTable(t, version)
+				late, c := m.prepare(6, "main", way == "merged manifests"), m.node()
+				if way == "lagging node" {
+					mustLoad(t, c, "ns", "t")
+					m.log.fallBehind()
+				}
+				succeeded(m.commit(t.Context(), m.merging()))
+				for _, ch := range []ledger.Change{keyed("k", "r"), keyed("k", "r"), {}} {
+					if way == "transaction" {
+						succeeded(c.CommitTransaction(t.Context(), ch, "", []CommitTable{late}))
+					} else {
+						succeeded(c.CommitTable(t.Context(), ch, "", late))
+					}
+				}
+				c.janitorIdle(t)
+				m.checkFiles(6, 1, 2, 3, 4, 5, 6)
+				table := m.load()
+				if list, _ := m.records(table, 6); len(list) != 2 {
+					t.Errorf("the append has undone the merge: %+v", list)
+				}
+				if lists, _ := filepath.Glob(pathOf(table.Location()) + "/metadata/snap-*"); len(lists) != 7 {
+					t.Errorf("7 snapshots have the manifest lists %v", lists)
+				}
+			})
+		}
+	}
+}
+
+// Maintenance of main takes the sequence number of an append to another branch.
+func TestAppendToBranchFollowsMaintenance(t *testing.T) {
+	t.Parallel()
+	m := newMaintainedTable(t, 3)
+	succeeded(m.commit(t.Context(), commit(t, m.id, `[]`, `[{"action":"set-snapshot-ref","ref-name":"b","type":"branch","snapshot-id":5}]`)))
+	late := m.prepare(6, "b", false)
+	succeeded(m.commit(t.Context(), m.merging()))
+	succeeded(m.commit(t.Context(), late))
+	m.checkFiles(6, 1, 2, 3, 4, 5, 6)
+	main, _ := m.load().CurrentSnapshotID()
+	m.checkFiles(main, 1, 2, 3, 4, 5)
+}
+
+// Maintenance hides no conflict that a writer would have had without it.
+func TestMaintenanceHidesNoConflict(t *testing.T) {
+	t.Parallel()
+	edit := func(m *maintainedTable, req CommitTable, old, with string) CommitTable {
+		return commitBody(m.t, m.id, strings.Replace(string(req.Body), old, with, 1))
+	}
+	for name, meanwhile := range map[string]func(m *maintainedTable, late CommitTable) CommitTable{
+		"append before": func(m *maintainedTable, late CommitTable) CommitTable {
+			succeeded(m.commit(m.t.Context(), m.prepare(7, "main", false)))
+			succeeded(m.commit(m.t.Context(), m.merging()))
+			return late
+		},
+		"append after": func(m *maintainedTable, late CommitTable) CommitTable {
+			succeeded(m.commit(m.t.Context(), m.merging()))
+			succeeded(m.commit(m.t.Context(), m.prepare(7, "main", false)))
+			return late
+		},
+		"another program's compaction": func(m *maintainedTable, late CommitTable) CommitTable {
+			succeeded(m.commit(m.t.Context(), edit(m, m.merging(), iceberg.MaintenanceKey, "other")))
+			return late
+		},
+		"overwrite": func(m *maintainedTable, late CommitTable) CommitTable {
+			succeeded(m.commit(m.t.Context(), m.merging()))
+			return edit(m, late, `"operation":"append"`, `"operation":"overwrite"`)
+		},
+		"client needs the conflict": func(m *maintainedTable, late CommitTable) CommitTable {
+			succeeded(m.commit(m.t.Context(), m.merging()))
+			late.Rebase = RebaseNever
+			return late
+		},
+		"append drops a manifest": func(m *maintainedTable, late CommitTable) CommitTable {
+			location := m.load().Location() + "/metadata/snap-6-x.avro"
+			list := succeeded(manifest.ReadListed(m.read(location)))
+			body, _, err := manifest.ListOf(manifest.ListHeader{Version: 2, SnapshotID: 6}, list[1:])
+			noError(os.WriteFile(pathOf(location), succeeded(body, err), 0o600))
+			succeeded(m.commit(m.t.Context(), m.merging()))
+			return late
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := newMaintainedTable(t, 2)
+			_, err := m.commit(t.Context(), meanwhile(m, m.prepare(6, "main", false)))
+			wantKind(t, err, ledger.KindCommitFailed)
+		})
+	}
+}
+
+// Maintenance follows the appends that came while it wrote its manifests, and an append follows it in turn.
+func TestMaintenanceFollowsAppends(t *testing.T) {
+	t.Parallel()
+	for _, version := range []int{2, 3} {
+		m := newMaintainedTable(t, version)
+		merging := m.merging()
+		for _, id := range []int64{6, 7} {
+			succeeded(m.commit(t.Context(), m.prepare(id, "main", false)))
+		}
+		late := m.prepare(8, "main", false)
+		for range 2 {
+			succeeded(m.commit(t.Context(), merging))
+		}
+		m.c.janitorIdle(t)
+		main, _ := m.load().CurrentSnapshotID()
+		m.checkFiles(main, 1, 2, 3, 4, 5, 6, 7)
+		succeeded(m.commit(t.Context(), late))
+		m.checkFiles(8, 1, 2, 3, 4, 5, 6, 7, 8)
+		if list, _ := m.records(m.load(), 8); len(list) != 4 {
+			t.Errorf("version %d: the manifests are %+v", version, list)
+		}
+	}
+}
+
+// Maintenance must validate again after any other change of the manifests.
+func TestMaintenanceFollowsOnlyAppends(t *testing.T) {
+	t.Parallel()
+	appendEdited := func(edit func(list []manifest.Listed) []manifest.Listed) func(*maintainedTable) {
+		return func(m *maintainedTable) {
+			req, table := m.prepare(6, "main", false), m.load()
+			location := table.Location() + "/metadata/snap-6-x.avro"
+			body, _, err := manifest.ListOf(manifest.ListHeader{Version: 2}, edit(succeeded(manifest.ReadListed(m.read(location)))))
+			noError(os.WriteFile(pathOf(location), succeeded(body, err), 0o600))
+			succeeded(m.commit(m.t.Context(), req))
+		}
+	}
+	for name, meanwhile := range map[string]func(*maintainedTable){
+		"manifest removed":  appendEdited(func(list []manifest.Listed) []manifest.Listed { return list[1:] }),
+		"delete files":      appendEdited(func(list []manifest.Listed) []manifest.Listed { list[5].Deletes = true; return list }),
+		"older data files":  appendEdited(func(list []manifest.Listed) []manifest.Listed { list[5].MinSequenceNumber = 5; return list }),
+		"manifests merged":  func(m *maintainedTable) { succeeded(m.commit(m.t.Context(), m.prepare(6, "main", true))) },
+		"other maintenance": func(m *maintainedTable) { succeeded(m.commit(m.t.Context(), m.merging())) },
+		"format upgraded": func(m *maintainedTable) {
+			succeeded(m.commit(m.t.Context(), commit(m.t, m.id, `[]`, `[{"action":"upgrade-format-version","format-version":3}]`)))
+			succeeded(m.commit(m.t.Context(), m.prepare(6, "main", false)))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := newMaintainedTable(t, 2)
+			merging := m.merging()
+			meanwhile(m)
+			_, err := m.commit(t.Context(), merging)
+			wantKind(t, err, ledger.KindCommitFailed)
+		})
+	}
+}
+
+// An append that is repeated after a rollback and maintenance keeps its manifest list.
+func TestRepeatedAppendIsNotRebased(t *testing.T) {
+	t.Parallel()
+	m := newMaintainedTable(t, 2)
+	req := m.prepare(6, "main", false)
+	succeeded(m.commit(t.Context(), req))
+	succeeded(m.commit(t.Context(), commit(t, m.id, `[]`, `[{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":5}]`)))
+	succeeded(m.commit(t.Context(), m.merging()))
+	_, _ = m.commit(t.Context(), req)
+	m.c.janitorIdle(t)
+	m.checkFiles(6, 1, 2, 3, 4, 5, 6)
+}

@@ -1,0 +1,117 @@
+package catalog
+
+import (
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// notDue is the due time of a job that has nothing to do before the next commit.
+	notDue = uint64(math.MaxUint64)
+	// orphansEveryMs is the time between two searches for orphan files of a table that changes.
+	orphansEveryMs = uint64(7 * 24 * time.Hour / time.Millisecond)
+	// overdueIntervals is how many intervals a job waits that was due but could not finish: a doubt or a backup holds it.
+	overdueIntervals = 24
+)
+
+// dueTimes returns the scheduled jobs of a table, each with the time at which it has work even without a commit.
+func (p *plan) dueTimes(m *maintained, t *iceberg.Table) (map[worker.Job]uint64, error) {
+	text, err := p.jobsSetting(m.name.Namespace, t)
+	if err != nil {
+		return nil, err
+	}
+	jobs, err := worker.ParseJobs(text)
+	if err != nil {
+		return nil, skip("the property %s is invalid: %v", propMaintenance, err)
+	}
+	unused, err := readUnused(p.View, m.id)
+	if err != nil {
+		return nil, err
+	}
+	due := map[worker.Job]uint64{}
+	for _, job := range jobs {
+		switch due[job] = notDue; {
+		case !t.OwnsFiles():
+		case job == worker.Expire:
+			due[job] = expiryDue(t, unused, p.nowMs())
+		case job == worker.Orphans:
+			due[job] = orphansDue(t, unused, m.schedule.OrphansMs)
+		}
+	}
+	return due, nil
+}
+
+func expiryDue(t *iceberg.Table, unused *unusedFiles, nowMs uint64) uint64 {
+	due := notDue
+	if expiry, err := t.Expiry(int64(nowMs)); err == nil && len(expiry.Snapshots)+len(expiry.Refs) > 0 {
+		due = nowMs
+	} else if err == nil && expiry.NextMs != math.MaxInt64 {
+		due = uint64(expiry.NextMs)
+	}
+	if len(unused.expired) > 0 {
+		due = min(due, unused.expired[0].ExpiredMs+unused.delayMs+unused.gatherMs())
+	}
+	return due
+}
+
+// orphansDue repeats the search until one has come after the files of the last commit were old enough.
+func orphansDue(t *iceberg.Table, unused *unusedFiles, searchedMs uint64) uint64 {
+	switch {
+	case unused.orphans.FoundMs != 0:
+		return unused.orphans.FoundMs + unused.delayMs
+	case t.LastUpdatedMs()+worker.OrphanAge.Milliseconds() >= int64(searchedMs):
+		return searchedMs + orphansEveryMs
+	}
+	return notDue
+}
+
+// nextRun returns the time of a table's next run after one with some results, or 0 if only a change can make it due.
+func (p *plan) nextRun(m *maintained, results []*state.JobResult) (uint64, error) {
+	settings, err := readMaintenanceSettings(p.View)
+	if err != nil {
+		return 0, err
+	}
+	t, err := p.cache.table(p.View, m.table)
+	if errors.Is(err, iceberg.ErrCorrupt) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	due, err := p.dueTimes(m, t)
+	if ledger.KindOf(err) == ledger.KindUnprocessable || err == nil && (len(due) == 0 || p.exemption(m, t) != "") {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	soon := p.nowMs() + settings.intervalMs
+	if m.schedule.ChangedMs != 0 && m.schedule.DueMs != 0 {
+		soon = min(soon, m.schedule.DueMs)
+	}
+	if settings.paused != "" || slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Outcome == worker.Failed }) {
+		return soon, nil
+	}
+	next := notDue
+	if m.schedule.ChangedMs != 0 {
+		next = soon
+	}
+	for job, at := range due {
+		held := at <= m.schedule.StartedMs && slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Job == string(job) })
+		if held {
+			at = p.nowMs() + overdueIntervals*settings.intervalMs
+		}
+		next = min(next, max(at, soon))
+	}
+	if next == notDue {
+		return 0, nil
+	}
+	return next, nil
+}

@@ -1,0 +1,240 @@
+package catalog
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// schedulePoll is how often the leader reads the front of the schedule.
+	schedulePoll, scheduleRetry = time.Second, 30 * time.Second
+	// schedulePage bounds the tables of one transaction.
+	schedulePage = 500
+	// maxRuns bounds the unfinished tasks. The other due tables are the backlog.
+	maxRuns = 16
+	// markedShare is the part of the interval for which marks gather, so that a busy table costs few transactions.
+	markedShare = 60
+)
+
+// KeepScheduling schedules maintenance while this node leads, until the context ends.
+func (c *Catalog) KeepScheduling(ctx context.Context) {
+	s := &scheduler{Catalog: c}
+	for pause := schedulePoll; backoff.Sleep(ctx, pause); {
+		if pause = schedulePoll; !c.opts.Leads() {
+			continue
+		}
+		if err := s.schedule(ctx); err != nil && ctx.Err() == nil && c.opts.Leads() {
+			c.opts.Logger.Warn("failed to schedule the maintenance of tables; retrying", "error", err)
+			pause = scheduleRetry
+		}
+	}
+}
+
+// scheduler moves tables from sweeps to marks, from marks to the schedule, and from there to tasks.
+type scheduler struct {
+	*Catalog
+	// marksMs is when the marks are read next.
+	marksMs uint64
+}
+
+// A step plans a page of work, and reports whether there may be more.
+type step func(p *ledger.Plan, settings *maintenanceSettings) (more bool, err error)
+
+func (s *scheduler) schedule(ctx context.Context) error {
+	return errors.Join(s.repeat(ctx, s.sweep), s.repeat(ctx, s.takeMarks), s.repeat(ctx, s.startDue))
+}
+
+// repeat proposes the plans of a step, which it makes from this node's state. The next poll repeats one that is rejected.
+func (s *scheduler) repeat(ctx context.Context, plan step) error {
+	for {
+		v, err := s.ledger.Local()
+		if err != nil {
+			return err
+		}
+		p, more := &ledger.Plan{View: v}, false
+		settings, err := readMaintenanceSettings(v)
+		if err == nil {
+			more, err = plan(p, settings)
+		}
+		v.Close()
+		if err != nil || len(p.Writes) == 0 {
+			return err
+		}
+		if revision, err := s.ledger.Apply(ctx, &command.Transaction{Preconditions: p.Preconditions, Writes: p.Writes}); revision == 0 || !more {
+			return err
+		}
+	}
+}
+
+// sweep marks the maintained tables of a warehouse whose settings have changed.
+func (s *scheduler) sweep(lp *ledger.Plan, _ *maintenanceSettings) (bool, error) {
+	for e, err := range state.All[state.MaintenanceSweep](lp.View, state.MaintenanceSweeps()) {
+		if err != nil {
+			return false, err
+		}
+		name, err := state.NameIn(state.MaintenanceSweeps(), e.Key)
+		if err != nil {
+			return false, err
+		}
+		lp.Require(command.KeyUnchanged(e.Key, e.Revision))
+		s.marksMs = 0
+		if e.Record.Next, err = s.sweepPage(lp, name, e.Record.Next); err != nil {
+			return false, err
+		}
+		if e.Record.Next == nil {
+			lp.Write(command.DeleteKey(e.Key))
+			return true, nil
+		}
+		return true, lp.Put(e.Key, e.Record)
+	}
+	return false, nil
+}
+
+// sweepPage marks tables from a key on, and returns the key of the next one, or nil.
+func (s *scheduler) sweepPage(lp *ledger.Plan, warehouse string, from []byte) ([]byte, error) {
+	wh, err := s.warehouse(lp.View, warehouse)
+	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	p, keys, n := s.newPlan(lp, wh), state.TablesIn(warehouse), 0
+	if len(from) > 0 {
+		keys.Start = from
+	}
+	for e, err := range state.All[state.Table](lp.View, keys) {
+		if n++; err != nil || n > schedulePage {
+			return e.Key, err
+		}
+		_, namespace, name, err := state.TableName(e.Key)
+		if err == nil {
+			err = p.markStored(Identifier{namespace, name}, e.Record.Id)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+// takeMarks makes the marked tables due within the interval. A mark that is written meanwhile may be deleted unread: the run
+// comes after its commit in any case.
+func (s *scheduler) takeMarks(p *ledger.Plan, settings *maintenanceSettings) (bool, error) {
+	now, n := s.ledger.NowMs(), 0
+	if now < s.marksMs && s.marksMs <= now+settings.intervalMs/markedShare {
+		return false, nil
+	}
+	for e, err := range state.All[state.KnownName](p.View, state.SpaceRange(state.SpaceTableChanged)) {
+		if n++; err != nil || n > schedulePage {
+			return true, err
+		}
+		table, err := readScheduled(p.View, state.TableIDIn(e.Key))
+		if err != nil {
+			return false, err
+		}
+		p.Write(command.DeleteKey(e.Key))
+		due := min(cmp.Or(table.schedule.DueMs, notDue), now+settings.intervalMs)
+		if due == table.schedule.DueMs && table.schedule.ChangedMs != 0 {
+			p.Require(command.KeyUnchanged(state.MaintenanceKey(table.id), table.revision))
+			continue
+		}
+		table.schedule.Name, table.schedule.ChangedMs = e.Record, now
+		if err := table.save(p, due); err != nil {
+			return false, err
+		}
+	}
+	s.marksMs = now + settings.intervalMs/markedShare
+	return false, nil
+}
+
+// startDue creates the tasks of the tables that are due.
+func (s *scheduler) startDue(p *ledger.Plan, settings *maintenanceSettings) (more bool, err error) {
+	if settings.paused != "" {
+		return false, nil
+	}
+	var due [][]byte
+	err = p.View.Scan(state.MaintenanceDueBy(s.ledger.NowMs()), func(key []byte, _ state.Value) bool {
+		due = append(due, bytes.Clone(key))
+		return len(due) < maxRuns
+	})
+	if err != nil || due == nil {
+		return false, err
+	}
+	free := maxRuns
+	if err := p.View.Scan(state.TasksDue(state.TaskKindMaintain), func([]byte, state.Value) bool { free--; return free > 0 }); err != nil {
+		return false, err
+	}
+	for _, key := range due[:min(len(due), free)] {
+		if err := s.start(p, settings, key); err != nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// start plans the run of the table in an entry of the schedule, or takes it out of the schedule.
+func (s *scheduler) start(lp *ledger.Plan, settings *maintenanceSettings, key []byte) error {
+	dueMs, id, err := state.MaintenanceDue(key)
+	if err != nil {
+		return err
+	}
+	table, err := readScheduled(lp.View, id)
+	if err != nil {
+		return err
+	}
+	if table.schedule.DueMs != dueMs {
+		lp.Require(command.KeyUnchanged(state.MaintenanceKey(id), table.revision))
+		lp.Write(command.DeleteKey(key))
+		return nil
+	}
+	name := table.schedule.Name
+	wh, err := s.warehouse(lp.View, name.Warehouse)
+	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
+		return table.save(lp, 0) // the table is dropped, and its end deletes the record
+	}
+	if err != nil {
+		return err
+	}
+	p := s.newPlan(lp, wh)
+	o, err := locate(p.View, wh.Name, TableObject, id, name.Path)
+	switch {
+	case err != nil:
+		return err
+	case o == nil:
+		return p.forgetMaintenance(id, false)
+	case o.dropped != nil:
+		lp.Require(command.KeyUnchanged(o.key, o.revision))
+		return table.save(lp, 0) // an undrop marks it
+	}
+	return p.startRun(&maintained{o.path.Identifier(), o.asTable(), table}, settings)
+}
+
+func (p *plan) startRun(m *maintained, settings *maintenanceSettings) error {
+	now := p.nowMs()
+	if running, err := m.running(p.View); err != nil || running != nil {
+		return cmp.Or(err, m.save(p.Plan, now+settings.intervalMs))
+	}
+	// The run of a damaged table reports the damage.
+	if t, err := readOutline(p.View, m.id, nil); err == nil {
+		if maintained, err := p.isMaintained(m.name.Namespace, t); err != nil || !maintained {
+			m.schedule.ChangedMs = 0
+			return cmp.Or(err, m.save(p.Plan, 0))
+		}
+	}
+	task := &state.Task{Principal: maintenancePrincipal, Scheduled: true, Warehouse: p.wh.Name, Namespace: m.name.Namespace, Name: m.name.Name}
+	if err := p.addRun(task, &state.MaintenanceInput{TableId: m.id}); err != nil {
+		return err
+	}
+	m.schedule.TaskId, m.schedule.StartedMs, m.schedule.ChangedMs = task.Id, now, 0
+	// The end of the run sets the next time. This one is for a task that is cancelled.
+	return m.save(p.Plan, now+overdueIntervals*settings.intervalMs)
+}

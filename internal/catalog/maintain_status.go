@@ -1,0 +1,112 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// maxRecentRuns and maxSkippedRuns bound the lists of a MaintenanceStatus.
+const maxRecentRuns, maxSkippedRuns = 20, 1000
+
+// MaintenanceStatus describes the maintenance of all warehouses.
+type MaintenanceStatus struct {
+	// Paused is the reason why nothing runs, or "".
+	Paused                string
+	Interval, DeleteDelay time.Duration
+	// FixedDelay is false if the age of history is the delay, and backups hold files too.
+	FixedDelay bool
+	// Scheduled counts the tables with a next run, Backlog those whose time has come, and Running the unfinished tasks.
+	Scheduled, Backlog, Running int
+	// Recent has the last runs. Skipped has some of the SkippedCount tables with a job that is not done. The newest come first.
+	Recent, Skipped []TableRun
+	SkippedCount    int
+	Index           uint64
+}
+
+// TableRun has the last result of each job of a table.
+type TableRun struct {
+	Warehouse string
+	Table     Identifier
+	// Next is zero if only a change makes the table due.
+	At, Next time.Time
+	Results  []*state.JobResult
+}
+
+// MaintenanceStatus reads the records of all maintained tables.
+func (c *Catalog) MaintenanceStatus(ctx context.Context, read ledger.Read) (*MaintenanceStatus, error) {
+	v, err := c.ledger.View(ctx, read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	if err := requireMaintenance(v); err != nil {
+		return nil, err
+	}
+	settings, err := readMaintenanceSettings(v)
+	if err != nil {
+		return nil, err
+	}
+	s := &MaintenanceStatus{
+		Paused: settings.paused, Interval: time.Duration(settings.intervalMs) * time.Millisecond,
+		DeleteDelay: time.Duration(settings.delayMs) * time.Millisecond, FixedDelay: settings.fixedDelay, Index: v.Index,
+	}
+	if s.Running, err = v.Count(ctx, state.TasksDue(state.TaskKindMaintain)); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	now := c.ledger.NowMs()
+	for e, err := range state.All[state.TableMaintenance](v, state.MaintainedTables()) {
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		if err := cmp.Or(ctx.Err(), s.add(v, state.TableIDIn(e.Key), e.Record, now)); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+func (s *MaintenanceStatus) add(v *state.View, id []byte, rec *state.TableMaintenance, nowMs uint64) error {
+	if rec.DueMs != 0 {
+		if s.Scheduled++; rec.DueMs <= nowMs {
+			s.Backlog++
+		}
+	}
+	skipped := slices.ContainsFunc(rec.Results, func(r *state.JobResult) bool { return r.Outcome != worker.Done })
+	at := state.Time(rec.RanMs)
+	if rec.RanMs == 0 || !skipped && len(s.Recent) == maxRecentRuns && !at.After(s.Recent[maxRecentRuns-1].At) {
+		return nil
+	}
+	o, err := locate(v, rec.Name.Warehouse, TableObject, id, rec.Name.Path)
+	if err != nil || o == nil || o.dropped != nil {
+		return err
+	}
+	run := TableRun{Warehouse: rec.Name.Warehouse, Table: o.path.Identifier(), At: at, Next: state.Time(rec.DueMs), Results: rec.Results}
+	s.Recent = insertRun(s.Recent, run, maxRecentRuns)
+	if skipped {
+		s.Skipped, s.SkippedCount = insertRun(s.Skipped, run, maxSkippedRuns), s.SkippedCount+1
+	}
+	return nil
+}
+
+// insertRun adds a run to a list of the newest ones.
+func insertRun(runs []TableRun, run TableRun, most int) []TableRun {
+	i, _ := slices.BinarySearchFunc(runs, run, func(a, b TableRun) int { return b.At.Compare(a.At) })
+	runs = slices.Insert(runs, i, run)
+	return runs[:min(len(runs), most)]
+}
+
+// MaintenanceBacklog counts the tables that are due in this node's state.
+func (c *Catalog) MaintenanceBacklog(ctx context.Context) (int, error) {
+	v, err := c.ledger.Local()
+	if err != nil {
+		return 0, err
+	}
+	defer v.Close()
+	return v.Count(ctx, state.MaintenanceDueBy(c.ledger.NowMs()))
+}

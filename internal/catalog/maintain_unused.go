@@ -1,0 +1,168 @@
+package catalog
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// maxExpired and maxExpiredRefs bound one transaction.
+const maxExpired, maxExpiredRefs = 5000, 1000
+
+// expire plans the removal of a table's expired snapshots and references, together with the record of their files. It
+// returns the number of snapshots.
+func (p *plan) expire(ctx context.Context, m *maintained, t *iceberg.Table) (int, error) {
+	if !t.OwnsFiles() {
+		return 0, skip("the property gc.enabled is not true")
+	}
+	expiry, err := t.Expiry(int64(p.nowMs()))
+	if err != nil {
+		return 0, badMetadata(err)
+	}
+	snapshots := expiry.Snapshots[:min(len(expiry.Snapshots), maxExpired)]
+	rec := &state.ExpiredFiles{ExpiredMs: p.nowMs(), MetadataVersion: int32(t.OldestMetadataVersion(m.table.record.MetadataLocation))}
+	for _, s := range snapshots {
+		if s.ManifestList != "" {
+			rec.ManifestLists = append(rec.ManifestLists, s.ManifestList)
+		}
+		rec.Manifests = append(rec.Manifests, s.Manifests...)
+	}
+	updates, err := iceberg.Removals(ctx, snapshots, expiry.Refs[:min(len(expiry.Refs), maxExpiredRefs)])
+	if err != nil {
+		return 0, badMetadata(err)
+	}
+	d, err := p.draftCommit(ctx, CommitTable{Identifier: m.name, Updates: updates}, m.table)
+	if err != nil {
+		return 0, err
+	}
+	if d != nil {
+		if rec.Statistics, err = removedStatistics(t, d.table); err != nil {
+			return 0, err
+		}
+		if _, err := p.storeOne(ctx, d); err != nil {
+			return 0, err
+		}
+	}
+	m.schedule.MetadataVersion = rec.MetadataVersion
+	if err := m.save(p.Plan, m.schedule.DueMs); err != nil {
+		return 0, err
+	}
+	// The revision keeps apart the records of one millisecond.
+	return len(snapshots), p.Put(state.ExpiredFilesKey(m.id, rec.ExpiredMs, p.View.Revision), rec)
+}
+
+func removedStatistics(before, after *iceberg.Table) ([]string, error) {
+	removed, err := before.StatisticsFiles()
+	if err != nil {
+		return nil, badMetadata(err)
+	}
+	kept, err := after.StatisticsFiles()
+	if err != nil {
+		return nil, badMetadata(err)
+	}
+	slices.Sort(kept)
+	return slices.DeleteFunc(removed, func(location string) bool { _, found := slices.BinarySearch(kept, location); return found }), nil
+}
+
+// forgetExpired plans the deletion of the records of expired files up to a time.
+func (p *plan) forgetExpired(m *maintained, throughMs uint64) error {
+	p.Write(command.DeleteKeys(state.ExpiredFilesOf(m.id).Start, state.ExpiredFilesKey(m.id, throughMs+1, 0)))
+	return nil
+}
+
+// recordOrphans plans the record of a search for orphan files. An earlier record stays until its files were due.
+func (p *plan) recordOrphans(m *maintained, digests []byte, wereDue bool) error {
+	earlier, err := p.View.OrphanFiles(m.id)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	key := state.OrphanFilesKey(m.id)
+	switch {
+	case len(digests)%worker.DigestBytes != 0:
+		return skip("the digests of the orphan files are incomplete")
+	case len(digests) == 0:
+		p.Write(command.DeleteKey(key))
+	case wereDue || earlier.FoundMs == 0:
+		if err := p.Put(key, &state.OrphanFiles{FoundMs: p.nowMs(), Digests: digests}); err != nil {
+			return err
+		}
+	}
+	m.schedule.OrphansMs = p.nowMs()
+	return m.save(p.Plan, m.schedule.DueMs)
+}
+
+// unusedFiles are the records of a table's files that wait for their deletion.
+type unusedFiles struct {
+	expired []*state.ExpiredFiles
+	orphans *state.OrphanFiles
+	*maintenanceSettings
+}
+
+func readUnused(v *state.View, tableID []byte) (u *unusedFiles, err error) {
+	u = &unusedFiles{}
+	if u.expired, err = v.ExpiredFiles(tableID); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if u.orphans, err = v.OrphanFiles(tableID); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	u.maintenanceSettings, err = readMaintenanceSettings(v)
+	return u, err
+}
+
+// gatherMs is how long a scheduled run lets due files gather, because each deletion reads all manifests of the table.
+func (s *maintenanceSettings) gatherMs() uint64 { return s.delayMs / 7 }
+
+// horizon is the time up to which unused files may be deleted.
+type horizon struct {
+	timeMs uint64
+	// backups says why backups hold files whose delay is over.
+	backups string
+}
+
+// deletable returns the horizon for a table's unused files. It asks the backup store only if a delay is over.
+func (c *Catalog) deletable(ctx context.Context, u *unusedFiles, nowMs uint64) horizon {
+	h := horizon{timeMs: nowMs - min(nowMs, u.delayMs)}
+	over := len(u.expired) > 0 && u.expired[0].ExpiredMs <= h.timeMs || u.orphans.FoundMs != 0 && u.orphans.FoundMs <= h.timeMs
+	if !over || u.fixedDelay || c.opts.OldestBackup == nil {
+		return h
+	}
+	switch oldest, err := c.opts.OldestBackup(ctx); {
+	case err != nil:
+		return horizon{backups: fmt.Sprintf("until the backups can be listed (%v)", err)}
+	case !oldest.IsZero() && oldest.UnixMilli() <= int64(h.timeMs):
+		return horizon{uint64(oldest.UnixMilli() - 1), "while backups need them (the oldest is of " + oldest.UTC().Format(time.RFC3339) + ")"}
+	}
+	return h
+}
+
+// describe adds the unused files to a worker's table.
+func (u *unusedFiles) describe(t *worker.Table, h horizon, scheduled bool) {
+	now := uint64(t.NowMs)
+	wait := func(sinceMs uint64) string {
+		if h.backups != "" && sinceMs+u.delayMs <= now {
+			return h.backups
+		}
+		return "until " + state.Time(sinceMs+u.delayMs).UTC().Format(time.RFC3339)
+	}
+	t.Expired, t.Orphans = u.expired, u.orphans.Digests
+	if gathers := scheduled && len(u.expired) > 0 && u.expired[0].ExpiredMs+u.delayMs+u.gatherMs() > now; !gathers {
+		for t.Due < len(u.expired) && u.expired[t.Due].ExpiredMs <= h.timeMs {
+			t.Due++
+		}
+	}
+	if t.Due < len(u.expired) {
+		t.ExpiredWait = wait(u.expired[t.Due].ExpiredMs)
+	}
+	t.OrphansDue = u.orphans.FoundMs != 0 && u.orphans.FoundMs <= h.timeMs
+	if t.OrphansWait = wait(u.orphans.FoundMs); t.OrphansDue || u.orphans.FoundMs == 0 {
+		t.OrphansWait = wait(now)
+	}
+}

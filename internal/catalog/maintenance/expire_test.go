@@ -1,0 +1,298 @@
+package maintenance_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// twoOldSnapshots gives the table a snapshot that has expired, and a current one.
+func (l *lake) twoOldSnapshots() (old, current snapshot) {
+	old, current = l.overwrite(""), l.overwrite("")
+	l.pass(6 * day)
+	return old, current
+}
+
+func TestExpiredFilesWaitForHistoryAndBackups(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.oldestBackup.Store(l.log.NowMs())
+		first := l.overwrite("")
+		second := l.overwrite("")
+		l.commit("t", fmt.Sprintf(`[{"action":"set-partition-statistics","partition-statistics":{"snapshot-id":1,"statistics-path":%q,"file-size-in-bytes":1}}]`, l.write(l.location+"/metadata/1.stats", nil)))
+		current := l.overwrite("", first.data)
+		l.pass(6 * day)
+		all := l.files()
+		l.contains(l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Expire}, DryRun: true}), "would expire 2 snapshots")
+		l.wantFiles(all)
+
+		l.expect(worker.Expire, "expire done: expired 2 snapshots; unused files wait until")
+		l.wantSnapshots(current.id)
+		kept := slices.Concat(first.files(), second.files(), current.files(), []string{l.location + "/metadata/1.stats"})
+		l.pass(7*day - time.Hour)
+		l.maintain(only(worker.Expire, worker.Orphans))
+		l.wantData(kept)
+		l.pass(8 * day)
+		l.contains(l.maintain(only(worker.Expire, worker.Orphans)), "while backups need them")
+		l.wantData(kept)
+
+		l.oldestBackup.Store(l.log.NowMs())
+		l.expect(worker.Expire, "deleted 6 files")
+		l.wantData(current.files(), []string{first.data})
+	})
+}
+
+// A restore to a moment between two expiries needs the files that both snapshots have.
+func TestLaterExpiryHoldsSharedFiles(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		first := l.overwrite("")
+		second := l.overwrite("", first.data)
+		l.pass(6 * day)
+		l.expect(worker.Expire, "expired 1 snapshot")
+		current := l.overwrite("")
+		l.pass(8 * day)
+		l.expect(worker.Expire, "expired 1 snapshot", "deleted 2 files")
+		l.wantData(second.files(), current.files(), []string{first.data})
+		l.pass(8 * day)
+		l.expect(worker.Expire, "deleted 4 files")
+		l.wantData(current.files())
+	})
+}
+
+func TestRetention(t *testing.T) {
+	t.Parallel()
+	ref := func(name, kind string, id int, more string) string {
+		return fmt.Sprintf(`[{"action":"set-snapshot-ref","ref-name":%q,"type":%q,"snapshot-id":%d%s}]`, name, kind, id, more)
+	}
+	for name, tc := range map[string]struct {
+		summaries map[int]string
+		// change comes after five snapshots have become old.
+		change func(*lake)
+		want   []int64
+	}{
+		"default":         {change: func(*lake) {}, want: []int64{5}},
+		"least":           {change: func(l *lake) { l.set("history.expire.min-snapshots-to-keep", "3") }, want: []int64{3, 4, 5}},
+		"age":             {change: func(l *lake) { l.set("history.expire.max-snapshot-age-ms", "9223372036854775807") }, want: []int64{1, 2, 3, 4, 5}},
+		"tag":             {change: func(l *lake) { l.commit("t", ref("v", "tag", 2, "")) }, want: []int64{2, 5}},
+		"old tag":         {change: func(l *lake) { l.commit("t", ref("v", "tag", 2, `,"max-ref-age-ms":1000`)) }, want: []int64{5}},
+		"branch":          {change: func(l *lake) { l.commit("t", ref("b", "branch", 3, `,"min-snapshots-to-keep":2`)) }, want: []int64{2, 3, 5}},
+		"main never ends": {change: func(l *lake) { l.set("history.expire.max-ref-age-ms", "1") }, want: []int64{5}},
+		"tag meanwhile": {want: []int64{1, 5}, change: func(l *lake) {
+			l.once(func(c *worker.Call) bool { return c.Op == worker.OpExpire }, func() error { l.commit("t", ref("v", "tag", 1, "")); return nil })
+		}},
+		"just replaced":    {change: func(l *lake) { l.overwrite("") }, want: []int64{5, 6}},
+		"just rolled back": {change: func(l *lake) { l.commit("t", ref("main", "branch", 2, "")) }, want: []int64{2, 5}},
+		"Flink":            {summaries: map[int]string{2: `,"flink.job-id":"a"`, 3: `,"flink.job-id":"b"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"Kafka Connect": {
+			summaries: map[int]string{2: `,"kafka.connect.offsets.a.g":"{}"`, 4: `,"kafka.connect.offsets.b.g":"{}"`}, change: func(*lake) {}, want: []int64{2, 3, 4, 5},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(_ *testing.T, l *lake) {
+				l.withoutDelay()
+				var made []snapshot
+				for id := 1; id <= 5; id++ {
+					made = append(made, l.overwrite(tc.summaries[id]))
+				}
+				l.pass(6 * day)
+				earlier := l.files()
+				tc.change(l)
+				kept := slices.DeleteFunc(l.files(), func(location string) bool { return slices.Contains(earlier, location) })
+				l.expect(worker.Expire, "expire done")
+				l.wantSnapshots(tc.want...)
+				for _, s := range made {
+					if slices.Contains(tc.want, s.id) {
+						kept = append(kept, s.files()...)
+					}
+				}
+				l.wantData(kept)
+			})
+		})
+	}
+}
+
+func TestOldMetadataFilesAreDeleted(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.set("write.metadata.previous-versions-max", "2")
+		s := l.overwrite("")
+		for i := range 5 {
+			l.set("n", fmt.Sprint(i))
+		}
+		all := l.files()
+		l.expect(worker.Expire, "expired 0 snapshots", "wait until")
+		l.wantFiles(all)
+		l.pass(8 * day)
+		l.expect(worker.Expire, "deleted 5 files")
+		now, meta := l.load()
+		if len(meta.MetadataLog()) != 2 {
+			t.Fatalf("the log is %v", meta.MetadataLog())
+		}
+		l.wantFiles(append(s.files(), now.MetadataLocation, meta.MetadataLog()[0].MetadataFile, meta.MetadataLog()[1].MetadataFile))
+	})
+}
+
+func TestCommitBringsFileBackBeforeItsDeletion(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.withoutDelay()
+		old, second := l.twoOldSnapshots()
+		var third snapshot
+		l.once(atStep("deleting files"), func() error { third = l.overwrite("", old.data); return nil })
+		l.expect(worker.Expire, "deleted 2 files")
+		l.wantData(second.files(), third.files(), []string{old.data})
+	})
+}
+
+func TestFilesOutsideOfTheTableStay(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.withoutDelay()
+		beside := l.write(l.location+"_2/data/f.parquet", nil)
+		l.overwrite("", beside)
+		current := l.overwrite("")
+		l.pass(6 * day)
+		for range 2 {
+			l.maintain(only(worker.Expire, worker.Orphans))
+		}
+		l.wantData(current.files(), []string{beside})
+	})
+}
+
+// A worker is killed before each of its calls in turn. The next run completes the work.
+func TestKilledWorkerLosesNothing(t *testing.T) {
+	t.Parallel()
+	for calls, killed := 0, true; killed && !t.Failed(); calls++ {
+		inLake(t, func(_ *testing.T, l *lake) {
+			l.withoutDelay()
+			_, current := l.twoOldSnapshots()
+			left := calls
+			l.once(func(*worker.Call) bool { left--; return left < 0 }, func() error { return errors.New("killed") })
+			killed = strings.Contains(l.maintain(only(worker.Expire)), "expire failed: the worker ended early: killed")
+			l.before.Store(nil)
+			l.expect(worker.Expire, "expire done")
+			l.wantData(current.files())
+		})
+	}
+}
+
+func TestKilledNodeIsReplaced(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.withoutDelay()
+		_, current := l.twoOldSnapshots()
+		l.once(atStep("deleting files, 1 of"), func() error {
+			l.node.dead.Store(true)
+			l.start(&node{name: "b", work: l.work})
+			return nil
+		})
+		l.expect(worker.Expire, "expire done", "expired 0 snapshots", "deleted")
+		l.wantData(current.files())
+	})
+}
+
+func TestPurgeDeletesWaitingFiles(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.twoOldSnapshots()
+		l.expect(worker.Expire, "wait until")
+		l.drop("t")
+		l.awaitDone()
+		l.wantFiles(nil)
+		l.wantNoRecords(t)
+	})
+}
+
+func TestPauseEndsARun(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.withoutDelay()
+		old, current := l.twoOldSnapshots()
+		l.once(func(c *worker.Call) bool { return c.Op == worker.OpDelete }, func() error { l.configure(catalog.SetMaintenance{Paused: new(true)}); return nil })
+		l.expect(worker.Expire, "expire skipped", "paused")
+		l.wantData(old.files(), current.files())
+		if _, err := l.cat.MaintainTable(t.Context(), ledger.Change{}, "", catalog.MaintainTable{Identifier: ident("t")}); ledger.KindOf(err) != ledger.KindUnprocessable {
+			t.Errorf("a run during the pause: %v", err)
+		}
+		l.contains(l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Expire}, DryRun: true}), "would delete 3 files")
+		l.configure(catalog.SetMaintenance{Paused: new(false)})
+		l.expect(worker.Expire, "deleted 3 files")
+	})
+}
+
+func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
+	t.Parallel()
+	// continued writes the metadata file that another catalog would write next.
+	continued := func(l *lake, uuid string) {
+		now, meta := l.load()
+		doc := string(meta.Document())
+		log := fmt.Sprintf(`"metadata-log":[{"timestamp-ms":%d,"metadata-file":%q}],"old-log":[`, meta.LastUpdatedMs(), now.MetadataLocation)
+		doc = strings.Replace(doc, `"metadata-log":[`, log, 1)
+		if uuid != "" {
+			doc = strings.Replace(doc, meta.UUID(), uuid, 1)
+		}
+		l.write(l.location+"/metadata/00003-other.metadata.json", []byte(doc))
+	}
+	for name, tc := range map[string]struct {
+		harm   func(l *lake, current snapshot)
+		reason string
+	}{
+		"shared files":     {func(l *lake, _ snapshot) { l.set("gc.enabled", "no") }, "gc.enabled"},
+		"encryption":       {func(l *lake, _ snapshot) { l.set("encryption.key-id", "k") }, "encrypted"},
+		"missing manifest": {func(l *lake, s snapshot) { l.check(os.Remove(path(s.manifest))) }, "is missing"},
+		"damaged list":     {func(l *lake, s snapshot) { l.write(s.list, []byte("Obj")) }, "can't be read"},
+		"other scheme":     {func(l *lake, _ snapshot) { l.overwrite("", "hdfs:/p/f.parquet") }, "can't be compared"},
+		"no scheme":        {func(l *lake, s snapshot) { l.overwrite("", path(s.data)) }, "can't be compared"},
+		"other table":      {func(l *lake, _ snapshot) { continued(l, "11111111-1111-1111-1111-111111111111") }, "another table has files"},
+		"other catalog":    {func(l *lake, _ snapshot) { continued(l, "") }, "another catalog may have changed"},
+		"registered": {func(l *lake, _ snapshot) {
+			last, err := l.cat.UnregisterTable(l.t.Context(), ledger.Change{}, "", ident("t"))
+			l.check(err)
+			_, err = l.cat.RegisterTable(l.t.Context(), ledger.Change{}, "", catalog.RegisterTable{Identifier: ident("t"), MetadataLocation: last.MetadataLocation})
+			l.check(err)
+		}, "--adopt"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(t *testing.T, l *lake) {
+				l.withoutDelay()
+				l.overwrite("")
+				tc.harm(l, l.overwrite(""))
+				l.write(l.location+"/data/orphan.parquet", nil)
+				l.pass(6 * day)
+				all := l.files()
+				for range 2 {
+					l.expect(worker.Expire, "expire skipped", tc.reason)
+					l.expect(worker.Orphans, "orphans skipped", tc.reason)
+				}
+				l.wantFiles(all)
+				if s := l.status(); s.SkippedCount != 1 || !strings.Contains(s.Skipped[0].Results[0].Message, tc.reason) {
+					t.Errorf("the status is %+v", s)
+				}
+				if name == "registered" || name == "other catalog" {
+					l.contains(l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Expire}, Adopt: true, Force: true}), "expired 1 snapshot")
+				}
+			})
+		})
+	}
+}
+
+func TestInvalidRetentionIsNoDefault(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.set("history.expire.max-snapshot-age-ms", "30d")
+		l.twoOldSnapshots()
+		l.expect(worker.Expire, "expire skipped", "history.expire.max-snapshot-age-ms", "30d")
+		l.wantSnapshots(1, 2)
+	})
+}

@@ -1,0 +1,218 @@
+package maintenance_test
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/tasks"
+	"github.com/floeberg/floeberg/test/manifesttest"
+)
+
+const day = 24 * time.Hour
+
+// lake is a site with one node that maintains tables, and the table t.
+type lake struct {
+	*site
+	node     *node
+	location string
+	lastID   int64
+	// before is called ahead of each call of a worker. Its error kills the worker.
+	before atomic.Pointer[func(*worker.Call) error]
+	runs   atomic.Int64
+}
+
+func inLake(t *testing.T, test func(*testing.T, *lake)) {
+	t.Helper()
+	inSite(t, func(t *testing.T, s *site) {
+		l := &lake{site: s, location: s.create("t", nil)}
+		l.node = &node{name: "a", work: l.work}
+		s.start(l.node)
+		test(t, l)
+	})
+}
+
+func (l *lake) work(ctx context.Context, node worker.Node) error {
+	l.runs.Add(1)
+	return worker.Run(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+		if before := l.before.Load(); before != nil {
+			if err := (*before)(c); err != nil {
+				return nil, fmt.Errorf("%w: %w", worker.ErrDied, err)
+			}
+		}
+		return node(ctx, c)
+	})
+}
+
+// once runs a function ahead of the first call that matches.
+func (l *lake) once(matches func(*worker.Call) bool, do func() error) {
+	l.before.Store(new(func(c *worker.Call) error {
+		if !matches(c) {
+			return nil
+		}
+		l.before.Store(nil)
+		return do()
+	}))
+}
+
+func atStep(text string) func(*worker.Call) bool {
+	return func(c *worker.Call) bool { return strings.Contains(c.Step, text) }
+}
+
+// pass lets time pass. New files get the virtual time first.
+func (l *lake) pass(d time.Duration) {
+	l.t.Helper()
+	now := state.Time(l.log.NowMs())
+	for _, location := range l.files() {
+		if info, err := os.Stat(path(location)); err == nil && info.ModTime().After(now) {
+			l.check(os.Chtimes(path(location), now, now))
+		}
+	}
+	l.log.skip(d)
+}
+
+func (l *lake) check(err error) {
+	l.t.Helper()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+func (l *lake) load() (*catalog.Table, *iceberg.Table) {
+	l.t.Helper()
+	t, err := l.cat.LoadTable(l.t.Context(), "", ident("t"), catalog.LoadOptions{Decode: true})
+	l.check(err)
+	return t, t.Decoded
+}
+
+// snapshot is a snapshot of t with files of its own: a manifest list, a manifest, and the data files that it has added.
+type snapshot struct {
+	id                   int64
+	list, manifest, data string
+}
+
+func (s snapshot) files() []string { return []string{s.list, s.manifest, s.data} }
+
+// overwrite commits a snapshot with one new data file, and some others. summary has more members for its summary.
+func (l *lake) overwrite(summary string, others ...string) snapshot {
+	l.t.Helper()
+	l.lastID++
+	s := snapshot{id: l.lastID, data: l.write(l.location+"/data/"+uuid.NewString()+".parquet", []byte("rows"))}
+	entries := []manifesttest.Entry{{Path: s.data}}
+	for _, other := range others {
+		entries = append(entries, manifesttest.Entry{Path: other})
+	}
+	body := manifesttest.Manifest(s.id, entries)
+	s.manifest = l.write(fmt.Sprintf("%s/metadata/%d-m0.avro", l.location, s.id), body)
+	s.list = l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, s.id), manifesttest.List(s.id, []manifesttest.File{{Path: s.manifest, Length: int64(len(body))}}))
+	parent := "null"
+	if _, t := l.load(); len(t.Heads()) > 0 {
+		id, _ := t.CurrentSnapshotID()
+		parent = fmt.Sprint(id)
+	}
+	l.commit("t", fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,"sequence-number":%[1]d,"timestamp-ms":%[3]d,"manifest-list":%[4]q,
+		"summary":{"operation":"overwrite"%[5]s}}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`, s.id, parent, l.log.NowMs(), s.list, summary))
+	return s
+}
+
+func (l *lake) set(property, value string) {
+	l.t.Helper()
+	l.commit("t", fmt.Sprintf(`[{"action":"set-properties","updates":{%q:%q}}]`, property, value))
+}
+
+func (l *lake) configure(req catalog.SetMaintenance) {
+	l.t.Helper()
+	_, err := l.cat.SetMaintenance(l.t.Context(), ledger.Change{}, req)
+	l.check(err)
+}
+
+func (l *lake) withoutDelay() { l.configure(catalog.SetMaintenance{DeleteDelay: new(time.Duration)}) }
+
+// maintain runs some jobs on t, and returns their results as text.
+func (l *lake) maintain(req catalog.MaintainTable) string {
+	l.t.Helper()
+	req.Identifier = ident("t")
+	task, err := l.cat.MaintainTable(l.t.Context(), ledger.Change{Principal: "operator"}, "", req)
+	l.check(err)
+	var results []string
+	for _, r := range l.await("to be done", func(i tasks.Info) bool { return i.ID == task.ID && i.Status == tasks.Done }).Results {
+		results = append(results, r.Job+" "+r.Outcome+": "+r.Message)
+	}
+	return strings.Join(results, "\n")
+}
+
+func only(jobs ...worker.Job) catalog.MaintainTable { return catalog.MaintainTable{Jobs: jobs} }
+
+// expect runs a job, whose result must have some texts.
+func (l *lake) expect(job worker.Job, texts ...string) {
+	l.t.Helper()
+	l.contains(l.maintain(only(job)), texts...)
+}
+
+func (l *lake) contains(got string, texts ...string) {
+	l.t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(got, text) {
+			l.t.Fatalf("got %q, want %q in it", got, text)
+		}
+	}
+}
+
+func (l *lake) wantSnapshots(want ...int64) {
+	l.t.Helper()
+	var got []int64
+	_, t := l.load()
+	for s, err := range t.AllSnapshots() {
+		l.check(err)
+		got = append(got, s.ID)
+	}
+	if !slices.Equal(got, want) {
+		l.t.Fatalf("the table has the snapshots %v, want %v", got, want)
+	}
+}
+
+// wantData compares the files that are not metadata files.
+func (l *lake) wantData(want ...[]string) {
+	l.t.Helper()
+	all := map[string]bool{}
+	for _, location := range slices.Concat(want...) {
+		all[location] = true
+	}
+	for _, location := range l.files() {
+		if strings.HasSuffix(location, ".metadata.json") {
+			all[location] = true
+		}
+	}
+	l.wantFiles(slices.Collect(maps.Keys(all)))
+}
+
+// schedule runs the scheduler until the test ends.
+func (l *lake) schedule() {
+	ctx, stop := context.WithCancel(context.Background())
+	stopped := make(chan struct{})
+	go func() { l.cat.KeepScheduling(ctx); close(stopped) }()
+	l.t.Cleanup(func() { stop(); <-stopped })
+}
+
+// settle gives the scheduler and the node the virtual time that they need for all that is due.
+func settle() { <-time.After(70 * time.Second) }
+
+func (l *lake) status() *catalog.MaintenanceStatus {
+	l.t.Helper()
+	s, err := l.cat.MaintenanceStatus(l.t.Context(), ledger.Read{})
+	l.check(err)
+	return s
+}

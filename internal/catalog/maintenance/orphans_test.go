@@ -1,0 +1,111 @@
+package maintenance_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+)
+
+func TestOrphansAreOldAndFoundTwice(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		s := l.overwrite("")
+		checksum := func(location string) string {
+			i := strings.LastIndexByte(location, '/') + 1
+			return l.write(location[:i]+"."+location[i:]+".crc", nil)
+		}
+		statistics := l.write(l.location+"/metadata/1.stats", nil)
+		l.commit("t", fmt.Sprintf(`[{"action":"set-statistics","statistics":{"snapshot-id":1,"statistics-path":%q,"file-size-in-bytes":1,"file-footer-size-in-bytes":1,"blob-metadata":[]}}]`, statistics))
+		kept := append(s.files(), statistics, checksum(s.data), l.write(l.location+"/_checkpoints/0", nil), l.write(l.location+"/data/_p=1/f", nil),
+			l.write(l.location+"/metadata/version-hint.text", nil))
+		orphan, late := l.write(l.location+"/data/p=a#b/orphan.parquet", nil), l.write(l.location+"/data/late.parquet", nil)
+		checksum(orphan)
+		l.pass(2 * day)
+		young := l.write(l.location+"/data/young.parquet", nil)
+		l.pass(2 * day)
+		all := l.files()
+
+		l.contains(l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Orphans}, DryRun: true}), "found 3 orphan files")
+		l.expect(worker.Orphans, "deleted 0 files", "found 3 orphan files")
+		l.pass(6 * day)
+		l.expect(worker.Orphans, "deleted 0 files", "found 4 orphan files")
+		l.wantFiles(all)
+
+		l.pass(2 * day)
+		var added snapshot
+		l.once(atStep("listing"), func() error { added = l.overwrite("", late); return nil })
+		l.expect(worker.Orphans, "deleted 2 files", "found 1 orphan file")
+		l.wantData(kept, added.files(), []string{late, young})
+	})
+}
+
+func TestOrphansByTheStoresClock(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.withoutDelay()
+		l.overwrite("")
+		l.write(l.location+"/data/uncommitted.parquet", nil)
+		behind := state.Time(l.log.NowMs()).Add(-10 * day)
+		for _, location := range l.files() {
+			l.check(os.Chtimes(path(location), behind, behind))
+		}
+		all := l.files()
+		l.pass(time.Hour)
+		l.expect(worker.Orphans, "orphans done")
+		l.expect(worker.Orphans, "deleted 0 files")
+		l.wantFiles(all)
+	})
+}
+
+func TestDoubtsAboutOrphans(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		harm   func(*lake, snapshot)
+		reason string
+		forced bool
+	}{
+		"live file not listed": {harm: func(l *lake, s snapshot) { l.check(os.Remove(path(s.data))) }, reason: "does not list 1 file of the table, such as file://"},
+		"table within": {reason: "another table has files", harm: func(l *lake, _ snapshot) {
+			_, meta := l.load()
+			l.write(l.location+"/data/inner/metadata/v1.metadata.json", []byte(strings.Replace(string(meta.Document()), meta.UUID(), "11111111-1111-1111-1111-111111111111", 1)))
+		}},
+		"Flink": {reason: "checkpoint of Flink", forced: true, harm: func(l *lake, _ snapshot) {
+			l.write(l.location+"/metadata/"+strings.Repeat("a", 32)+"-"+strings.Repeat("b", 32)+"-00000-0-7-00001.avro", nil)
+		}},
+		"most files": {reason: "most files", forced: true, harm: func(l *lake, _ snapshot) {
+			for i := range 100 {
+				l.write(fmt.Sprint(l.location, "/data/", i), nil)
+			}
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(_ *testing.T, l *lake) {
+				l.withoutDelay()
+				s := l.overwrite("")
+				l.write(l.location+"/data/orphan.parquet", nil)
+				tc.harm(l, s)
+				l.pass(4 * day)
+				all := l.files()
+				for range 2 {
+					l.expect(worker.Orphans, "orphans skipped", tc.reason)
+				}
+				for range 2 {
+					l.wantFiles(all)
+					l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Orphans}, Force: true})
+				}
+				if tc.forced {
+					l.wantData(s.files())
+				} else {
+					l.wantFiles(all)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,173 @@
+package rewrite
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+)
+
+// manifestKind says which files can share a manifest.
+type manifestKind struct {
+	specID  int
+	deletes bool
+}
+
+func kindOf(l *manifest.Listed) manifestKind { return manifestKind{l.SpecID, l.Deletes} }
+
+// byKind groups manifests by kind, and keeps their order.
+func byKind(manifests []*manifest.Listed) (groups [][]*manifest.Listed) {
+	for _, l := range manifests {
+		i := slices.IndexFunc(groups, func(g []*manifest.Listed) bool { return kindOf(g[0]) == kindOf(l) })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], l)
+	}
+	return groups
+}
+
+// draft is a new snapshot that replaces some manifests of its source.
+type draft struct {
+	*source
+	header manifest.ListHeader
+	folder string
+	unique string // in the names of the new files
+	dryRun bool
+
+	writer   *manifest.Writer // of the open manifest, or nil
+	created  []manifest.Listed
+	replaced map[*manifest.Listed]bool
+	written  []string
+}
+
+func newDraft(s *source, folder string) *draft {
+	d := &draft{source: s, folder: strings.TrimSuffix(folder, "/"), unique: uuid.NewString(), replaced: map[*manifest.Listed]bool{}}
+	random := uuid.New()
+	id := (binary.BigEndian.Uint64(random[:8]) ^ binary.BigEndian.Uint64(random[8:])) & math.MaxInt64
+	d.header = manifest.ListHeader{Version: s.table.FormatVersion(), SnapshotID: int64(id), ParentID: s.snapshot.ID}
+	d.header.SequenceNumber, d.header.FirstRowID = s.table.Numbers()
+	return d
+}
+
+// rewrite replaces manifests of one kind. For each of their files, the function edit returns the entries of the new
+// manifests. It gets an entry with the status of an existing file.
+func (d *draft) rewrite(ctx context.Context, manifests []*manifest.Listed, edit func(*manifest.Record) []*manifest.Record) error {
+	target := manifestTarget(d.table)
+	err := d.fetch(ctx, manifests, func(l *manifest.Listed, body []byte) error {
+		d.replaced[l] = true
+		return d.readRecords(l, body, func(r *manifest.Record) error {
+			r.Status = manifest.FileExisting
+			for _, r := range edit(r) {
+				if d.writer == nil {
+					d.writer = d.layouts[l.SpecID].NewWriter(l.Deletes, d.header.SnapshotID, d.header.SequenceNumber)
+				}
+				if err := d.writer.Add(r); err != nil {
+					return err
+				}
+			}
+			if d.writer.Reached(target) {
+				return d.endManifest(ctx)
+			}
+			return nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return refusal(d.endManifest(ctx), "new manifest")
+}
+
+// endManifest stores the open manifest, if there is one.
+func (d *draft) endManifest(ctx context.Context) error {
+	if d.writer == nil {
+		return nil
+	}
+	body, l, err := d.writer.Finish(fmt.Sprintf("%s/%s-m%d.avro", d.folder, d.unique, len(d.created)))
+	if err == nil {
+		_, err = readManifest(&l, body)
+	}
+	if err != nil {
+		return err
+	}
+	d.writer, d.created = nil, append(d.created, l)
+	return d.put(ctx, l.Path, body)
+}
+
+// put stores a file and reads it back.
+func (d *draft) put(ctx context.Context, location string, body []byte) error {
+	if d.dryRun {
+		return nil
+	}
+	if err := d.store.Put(ctx, location, body); err != nil {
+		return fmt.Errorf("write %s: %w", location, err)
+	}
+	d.written = append(d.written, location)
+	stored, err := d.store.Get(ctx, location, maxFileBytes)
+	switch {
+	case err != nil:
+		return fmt.Errorf("read %s back: %w", location, err)
+	case !bytes.Equal(stored, body):
+		return fmt.Errorf("the store returns other bytes for %s than were written", location)
+	}
+	return nil
+}
+
+// snapshotJSON is a snapshot in a table's metadata.
+type snapshotJSON struct {
+	ID             int64             `json:"snapshot-id"`
+	ParentID       int64             `json:"parent-snapshot-id"`
+	SequenceNumber int64             `json:"sequence-number"`
+	TimestampMs    int64             `json:"timestamp-ms"`
+	ManifestList   string            `json:"manifest-list"`
+	SchemaID       int               `json:"schema-id"`
+	FirstRowID     *int64            `json:"first-row-id,omitempty"`
+	AddedRows      *int64            `json:"added-rows,omitempty"`
+	Summary        map[string]string `json:"summary"`
+}
+
+// finish writes the manifest list and completes a change. The kind of work and the counts go into the snapshot's summary.
+func (d *draft) finish(ctx context.Context, c *Change, work string, counts counts) error {
+	list := slices.Clone(d.created)
+	for _, l := range d.manifests {
+		if !d.replaced[l] {
+			list = append(list, *l)
+		}
+	}
+	h := d.header
+	body, addedRows, err := manifest.ListOf(h, list)
+	if err != nil || d.dryRun {
+		return refusal(err, "new manifest list")
+	}
+	s := snapshotJSON{
+		ID: h.SnapshotID, ParentID: h.ParentID, SequenceNumber: h.SequenceNumber, SchemaID: d.table.Schema(nil).ID(),
+		TimestampMs:  max(time.Now().UnixMilli(), d.snapshot.TimestampMs),
+		ManifestList: fmt.Sprintf("%s/snap-%d-1-%s.avro", d.folder, h.SnapshotID, d.unique),
+		Summary:      map[string]string{"operation": "replace", iceberg.MaintenanceKey: work},
+	}
+	if h.Version > 2 {
+		s.FirstRowID, s.AddedRows = &h.FirstRowID, &addedRows
+	}
+	counts["manifests-created"], counts["manifests-replaced"] = int64(len(d.created)), int64(len(d.replaced))
+	counts["manifests-kept"] = int64(len(list) - len(d.created))
+	for name, n := range counts {
+		s.Summary[name] = strconv.FormatInt(n, 10)
+	}
+	if err := d.put(ctx, s.ManifestList, body); err != nil {
+		return err
+	}
+	c.Written = d.written
+	c.Snapshot, err = json.Marshal(s)
+	return err
+}

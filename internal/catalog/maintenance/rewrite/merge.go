@@ -1,0 +1,57 @@
+package rewrite
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+)
+
+// minSmallFiles is the number of small manifests or data files from which they are merged.
+const minSmallFiles = 5
+
+// MergeManifests merges the small manifests of each partition spec, and writes the new files into folder. It returns nil if
+// nothing is worth merging. A dry run does the same work but writes nothing.
+func MergeManifests(ctx context.Context, store Store, t *iceberg.Table, folder string, dryRun bool) (*Change, error) {
+	if err := checkTable(t); err != nil {
+		return nil, err
+	}
+	s, err := openSource(ctx, store, t)
+	if s == nil || err != nil {
+		return nil, err
+	}
+	// Two manifests above half the target would not fit into one.
+	limit := manifestTarget(t) / 2
+	small := slices.DeleteFunc(slices.Clone(s.manifests), func(l *manifest.Listed) bool { return l.Length >= limit })
+	d := newDraft(s, folder)
+	d.dryRun = dryRun
+	var skipped error
+	for _, manifests := range byKind(small) {
+		if len(manifests) < minSmallFiles {
+			continue
+		}
+		if _, err := s.layout(manifests[0].SpecID); err != nil {
+			skipped = cmp.Or(skipped, err)
+			continue
+		}
+		if err := d.rewrite(ctx, manifests, func(r *manifest.Record) []*manifest.Record { return []*manifest.Record{r} }); err != nil {
+			return nil, err
+		}
+	}
+	if len(d.replaced) == 0 {
+		return nil, skipped
+	}
+	c := &Change{}
+	for l := range d.replaced {
+		c.Before.add(l.Length)
+	}
+	for _, l := range d.created {
+		c.After.add(l.Length)
+	}
+	if err := d.finish(ctx, c, "manifests", totalsOf(t, s.snapshot.ID)); err != nil {
+		return nil, err
+	}
+	return c, nil
+}

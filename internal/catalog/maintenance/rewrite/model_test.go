@@ -1,0 +1,164 @@
+package rewrite_test
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/rows"
+)
+
+// content has the rows of data files and delete files, which are not in the store. Rows are identified by their unique keys.
+type content struct {
+	keys      map[string][]int64 // of data files and equality deletes, by path
+	positions map[string][]position
+}
+
+type position struct {
+	path string
+	row  int
+}
+
+func newContent() content {
+	return content{keys: map[string][]int64{}, positions: map[string][]position{}}
+}
+
+// unpartitioned stands for the only partition of spec 0.
+const unpartitioned = -1
+
+func (l *lake) newFile(content int64, part, records int) file {
+	f := file{Record: manifest.NewRecord()}
+	f.Content, f.Path, f.Format = content, fmt.Sprintf("s3://lake/t/data/%05d", l.next()), "PARQUET"
+	f.Records, f.Size = int64(records), int64(1000+records)
+	if part != unpartitioned {
+		v, _ := (&iceberg.Type{Kind: iceberg.KindInt}).ReadValue(string(binary.LittleEndian.AppendUint32(nil, uint32(part))))
+		f.spec, f.Partition = 1, []manifest.PartitionValue{{Value: v, Valid: true}}
+	}
+	return f
+}
+
+func (f file) part() int {
+	if f.spec == 0 {
+		return unpartitioned
+	}
+	return int(f.Partition[0].Value.Int())
+}
+
+func (l *lake) data(part, records int) file {
+	f := l.newFile(0, part, records)
+	for range records {
+		l.keys[f.Path] = append(l.keys[f.Path], l.next())
+	}
+	return f
+}
+
+// appendFiles commits each of some new files of ten rows by itself.
+func (l *lake) appendFiles(part, count int) (files []file) {
+	for range count {
+		files = append(files, l.data(part, 10))
+		l.write(files[len(files)-1:])
+	}
+	return files
+}
+
+// positionDeletes deletes the same row of some files of a partition.
+func (l *lake) positionDeletes(row int, of ...file) file {
+	f := l.newFile(1, of[0].part(), len(of))
+	for _, data := range of {
+		l.positions[f.id()] = append(l.positions[f.id()], position{data.Path, row})
+	}
+	if len(of) == 1 {
+		f.ReferencedFile = of[0].Path
+	}
+	return f
+}
+
+// vector deletes the first rows of a file.
+func (l *lake) vector(puffin string, of file, deleted int) file {
+	f := l.newFile(1, of.part(), deleted)
+	f.Path, f.Format, f.ReferencedFile, f.ContentOffset, f.ContentSize = "s3://lake/t/data/"+puffin, "PUFFIN", of.Path, l.next(), 40
+	for row := range deleted {
+		l.positions[f.id()] = append(l.positions[f.id()], position{of.Path, row})
+	}
+	return f
+}
+
+func (l *lake) equalityDeletes(part int, keys ...int64) file {
+	f := l.newFile(2, part, len(keys))
+	f.EqualityIDs, l.keys[f.Path] = []int64{1}, keys
+	return f
+}
+
+// rows returns the sorted keys of main's rows, by the rules of the specification.
+func (l *lake) rows() (keys []int64) {
+	files := l.files()
+	for _, f := range files {
+		if f.Content != 0 {
+			continue
+		}
+		for row, key := range l.keys[f.Path] {
+			if !slices.ContainsFunc(files, func(d file) bool {
+				if d.Content == 1 {
+					return d.SequenceNumber >= f.SequenceNumber && slices.Contains(l.positions[d.id()], position{f.Path, row})
+				}
+				return d.Content == 2 && d.SequenceNumber > f.SequenceNumber && (d.spec == 0 || d.part() == f.part()) && slices.Contains(l.keys[d.Path], key)
+			}) {
+				keys = append(keys, key)
+			}
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// compact plans a compaction and does the work of Compact on the content.
+func (l *lake) compact() (done []*rewrite.Compacted) {
+	for _, g := range succeeded(l.plan()) {
+		c, path := &rewrite.Compacted{Group: g}, l.newFile(0, 0, 0).Path
+		for _, in := range g.Inputs {
+			for row, key := range l.keys[in.File.Path] {
+				if slices.ContainsFunc(in.Deletes, func(i int) bool {
+					d := g.Deletes[i]
+					return slices.Contains(l.keys[d.Path], key) || slices.Contains(l.positions[fmt.Sprint(d.Path, " ", d.ContentOffset)], position{in.File.Path, row})
+				}) {
+					c.RowsDeleted++
+				} else {
+					l.keys[path] = append(l.keys[path], key)
+				}
+			}
+		}
+		if n := int64(len(l.keys[path])); n > 0 {
+			c.Outputs, c.Paths = []rows.Output{{Path: path, Size: 1000 + n, Records: n}}, []string{path}
+		}
+		done = append(done, c)
+	}
+	return done
+}
+
+// commitKeepingRows commits a compaction, and checks the rows and the summary.
+func (l *lake) commitKeepingRows(c *rewrite.Change) {
+	l.t.Helper()
+	before := l.rows()
+	l.commit(c.Snapshot)
+	if after := l.rows(); !slices.Equal(after, before) {
+		l.t.Fatalf("the rows %v became %v", before, after)
+	}
+	want := map[string]int64{"total-records": 0, "total-position-deletes": 0, "total-equality-deletes": 0, "total-data-files": 0, "total-delete-files": 0}
+	for _, f := range l.files() {
+		want[[]string{"total-records", "total-position-deletes", "total-equality-deletes"}[f.Content]] += f.Records
+		want[[]string{"total-data-files", "total-delete-files", "total-delete-files"}[f.Content]]++
+		if f.ContentSize >= 0 {
+			f.Size = f.ContentSize
+		}
+		want["total-files-size"] += f.Size
+	}
+	for name, n := range want {
+		if got := l.summary()[name]; got != strconv.FormatInt(n, 10) {
+			l.t.Errorf("%s is %q, want %d", name, got, n)
+		}
+	}
+}

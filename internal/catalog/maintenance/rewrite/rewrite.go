@@ -1,0 +1,91 @@
+// Package rewrite merges the manifests and compacts the data files of a table's main branch.
+//
+// Its functions write new files and return a snapshot, which the caller commits. They delete nothing and know nothing of the
+// catalog's state, so they can run in a worker process. All exported structs can be sent as JSON.
+package rewrite
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/rows"
+)
+
+// Store has the files of a table. It gets their locations as the table's metadata spells them, and is called by several
+// goroutines.
+type Store interface {
+	rows.Store
+	Put(ctx context.Context, location string, body ...[]byte) error
+}
+
+var (
+	// ErrRefused is wrapped by each error that says why the work can't be done for a table.
+	ErrRefused = rows.ErrRefused
+	// ErrConflict is returned if the table has changed so that a compaction is void. No snapshot has its new files.
+	ErrConflict = errors.New("the table has changed during the compaction")
+	// ErrCommitted is returned if a snapshot already has new files of a compaction, because an earlier commit with an unknown
+	// outcome has succeeded. The files must not be deleted.
+	ErrCommitted = errors.New("the compaction is already committed")
+)
+
+// Count is an amount of files.
+type Count struct{ Files, Bytes int64 }
+
+func (c *Count) add(bytes int64) { c.Files, c.Bytes = c.Files+1, c.Bytes+bytes }
+
+// Change is a change of a table that keeps its rows.
+type Change struct {
+	// Snapshot has the operation replace, and its parent is the snapshot of main. It is empty in a dry run.
+	Snapshot json.RawMessage `json:",omitempty"`
+	// Before counts the replaced files and After the new ones: manifests for MergeManifests, data files for Replace.
+	Before, After Count
+	// Written has the new manifests and the new manifest list.
+	Written []string
+}
+
+// reasonError is an ErrRefused whose text is only the reason.
+type reasonError string
+
+func (e reasonError) Error() string { return string(e) }
+func (reasonError) Unwrap() error   { return ErrRefused }
+
+func refused(format string, args ...any) error { return reasonError(fmt.Sprintf(format, args...)) }
+
+// refusal turns an error about the content of a file into a refusal, because a retry would fail again.
+func refusal(err error, file string) error {
+	for _, class := range []error{manifest.ErrUnsupported, manifest.ErrMalformed, iceberg.ErrUnsupported, iceberg.ErrInvalid} {
+		if errors.Is(err, class) {
+			return refused("%s: %v", file, err)
+		}
+	}
+	return err
+}
+
+// sizeProperty returns a table property that is a size. The default applies if the value is not a positive number.
+func sizeProperty(t *iceberg.Table, name string, byDefault int64) int64 {
+	text, _ := t.Property(name)
+	if n, err := strconv.ParseInt(text, 10, 64); err == nil && n > 0 {
+		return n
+	}
+	return byDefault
+}
+
+func manifestTarget(t *iceberg.Table) int64 {
+	return sizeProperty(t, "commit.manifest.target-size-bytes", 8<<20)
+}
+
+// checkTable returns the refusals that hold for manifests and for data files.
+func checkTable(t *iceberg.Table) error {
+	switch {
+	case t.FormatVersion() < 2:
+		return refused("the table has format version 1; upgrade it to version 2")
+	case t.UsesEncryption():
+		return refused("the table is encrypted")
+	}
+	return nil
+}

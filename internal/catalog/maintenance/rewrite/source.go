@@ -1,0 +1,163 @@
+package rewrite
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+)
+
+const (
+	// maxFileBytes limits a manifest list or a manifest that is read.
+	maxFileBytes = 128 << 20
+	// readAtOnce limits the manifests that are fetched together, and readAtOnceBytes their size.
+	readAtOnce, readAtOnceBytes = 8, 16 << 20
+)
+
+// source is a snapshot that is read.
+type source struct {
+	store    Store
+	table    *iceberg.Table
+	snapshot iceberg.Snapshot
+	// manifests leaves out those that only record removed files.
+	manifests []*manifest.Listed
+	layouts   map[int]*manifest.Layout
+}
+
+// openSource reads the manifest list of main. It returns nil if the table has no snapshot there.
+func openSource(ctx context.Context, store Store, t *iceberg.Table) (*source, error) {
+	id, ok := t.CurrentSnapshotID()
+	if !ok {
+		return nil, nil
+	}
+	return openSnapshot(ctx, store, t, id)
+}
+
+func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) (*source, error) {
+	snapshot, ok := t.Snapshot(id)
+	s := &source{store: store, table: t, snapshot: snapshot, layouts: map[int]*manifest.Layout{}}
+	switch {
+	case !ok || s.snapshot.ManifestList == "":
+		return nil, refused("snapshot %d has no manifest list", id)
+	case s.snapshot.KeyID != "":
+		return nil, refused("snapshot %d is encrypted", id)
+	}
+	body, err := store.Get(ctx, s.snapshot.ManifestList, maxFileBytes)
+	if err != nil {
+		return nil, fmt.Errorf("read the manifest list: %w", err)
+	}
+	list, err := manifest.ReadListed(bytes.NewReader(body))
+	if err != nil {
+		return nil, refusal(err, s.snapshot.ManifestList)
+	}
+	var emptied []*manifest.Listed
+	for i := range list {
+		if l := &list[i]; l.Files() > 0 {
+			s.manifests = append(s.manifests, l)
+		} else {
+			emptied = append(emptied, l)
+		}
+	}
+	// Wrong counts in the list must not remove files from the table.
+	return s, s.fetch(ctx, emptied, func(l *manifest.Listed, body []byte) error {
+		_, err := readManifest(l, body)
+		return err
+	})
+}
+
+// layout returns the form in which the manifests of a spec are written, or a refusal.
+func (s *source) layout(specID int) (*manifest.Layout, error) {
+	if l := s.layouts[specID]; l != nil {
+		return l, nil
+	}
+	spec := s.spec(specID)
+	if spec == nil {
+		return nil, refused("a manifest has the partition spec %d, which the table lacks", specID)
+	}
+	l, err := manifest.NewLayout(s.table, spec)
+	if err != nil {
+		return nil, refusal(err, fmt.Sprintf("partition spec %d", specID))
+	}
+	s.layouts[specID] = l
+	return l, nil
+}
+
+func (s *source) spec(id int) *iceberg.PartitionSpec {
+	specs := s.table.PartitionSpecs()
+	if i := slices.IndexFunc(specs, func(p *iceberg.PartitionSpec) bool { return p.ID == id }); i >= 0 {
+		return specs[i]
+	}
+	return nil
+}
+
+// fetch calls visit with the content of each manifest, in order.
+func (s *source) fetch(ctx context.Context, manifests []*manifest.Listed, visit func(l *manifest.Listed, body []byte) error) error {
+	for len(manifests) > 0 {
+		n, size := 1, manifests[0].Length
+		for ; n < min(len(manifests), readAtOnce) && size+manifests[n].Length <= readAtOnceBytes; n++ {
+			size += manifests[n].Length
+		}
+		bodies := make([][]byte, n)
+		reading, ctx := errgroup.WithContext(ctx)
+		for i, l := range manifests[:n] {
+			reading.Go(func() (err error) {
+				bodies[i], err = s.store.Get(ctx, l.Path, maxFileBytes)
+				return err
+			})
+		}
+		if err := reading.Wait(); err != nil {
+			return fmt.Errorf("read a manifest: %w", err)
+		}
+		for i, l := range manifests[:n] {
+			if err := visit(l, bodies[i]); err != nil {
+				return refusal(err, l.Path)
+			}
+		}
+		manifests = manifests[n:]
+	}
+	return nil
+}
+
+// readManifest returns a manifest in the form that scans need.
+func readManifest(l *manifest.Listed, body []byte) (*manifest.Manifest, error) {
+	m, err := manifest.Read(bytes.NewReader(body), &l.File)
+	if err != nil {
+		return nil, err
+	}
+	return m, checkFiles(l, int64(m.Len()))
+}
+
+// readRecords calls visit with each file of a manifest.
+func (s *source) readRecords(l *manifest.Listed, body []byte, visit func(*manifest.Record) error) error {
+	layout, err := s.layout(l.SpecID)
+	if err != nil {
+		return err
+	}
+	var files int64
+	for r, err := range layout.Records(bytes.NewReader(body), &l.File) {
+		if err != nil {
+			return err
+		}
+		if len(r.KeyMetadata) > 0 {
+			return refused("%s is encrypted", r.Path)
+		}
+		if err := visit(r); err != nil {
+			return err
+		}
+		files++
+	}
+	return checkFiles(l, files)
+}
+
+// checkFiles finds a manifest that was cut between two blocks, which Avro does not notice.
+func checkFiles(l *manifest.Listed, files int64) error {
+	if files != l.Files() {
+		return refused("manifest %s has %d files, but the manifest list counts %d", l.Path, files, l.Files())
+	}
+	return nil
+}

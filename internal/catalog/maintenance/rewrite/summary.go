@@ -1,0 +1,93 @@
+package rewrite
+
+import (
+	"strconv"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+)
+
+// counts has the numbers in a snapshot's summary.
+type counts map[string]int64
+
+// totals are the members of a summary that count the table's content.
+var totals = []string{
+	"total-records", "total-data-files", "total-files-size", "total-delete-files", "total-position-deletes", "total-equality-deletes",
+}
+
+// totalsOf returns those totals of a snapshot that its summary has.
+func totalsOf(t *iceberg.Table, snapshotID int64) counts {
+	c, summary := counts{}, t.SnapshotSummary(snapshotID)
+	for _, name := range totals {
+		if n, err := strconv.ParseInt(summary[name], 10, 64); err == nil {
+			c[name] = n
+		}
+	}
+	return c
+}
+
+// The contents of files in a manifest.
+const (
+	contentData = iota
+	contentPositionDeletes
+	contentEqualityDeletes
+)
+
+// storedBytes returns the bytes that a summary counts for a file. A deletion vector shares its file with others.
+func storedBytes(size, contentSize int64) int64 {
+	if contentSize >= 0 {
+		return contentSize
+	}
+	return size
+}
+
+// addTotals adds a file to the totals, or takes it from them if sign is -1.
+func (c counts) addTotals(sign, content, records, bytes int64) {
+	c["total-files-size"] += sign * bytes
+	files, rows := "total-delete-files", "total-position-deletes"
+	switch content {
+	case contentData:
+		files, rows = "total-data-files", "total-records"
+	case contentEqualityDeletes:
+		rows = "total-equality-deletes"
+	}
+	c[files] += sign
+	c[rows] += sign * records
+}
+
+// addManifest adds the files of a manifest to the totals.
+func (c counts) addManifest(m *manifest.Manifest) {
+	for i := range m.Len() {
+		c.addTotals(1, m.Number(manifest.Content, i), m.Number(manifest.Records, i),
+			storedBytes(m.Number(manifest.Size, i), m.Number(manifest.ContentSize, i)))
+	}
+}
+
+// added counts a new data file.
+func (c counts) added(r *manifest.Record) {
+	c.addTotals(1, r.Content, r.Records, r.Size)
+	c["added-data-files"]++
+	c["added-records"] += r.Records
+	c["added-files-size"] += r.Size
+}
+
+// removed counts a removed file.
+func (c counts) removed(r *manifest.Record) {
+	bytes := storedBytes(r.Size, r.ContentSize)
+	c.addTotals(-1, r.Content, r.Records, bytes)
+	c["removed-files-size"] += bytes
+	files, rows := "removed-position-delete-files", "removed-position-deletes"
+	switch {
+	case r.Content == contentData:
+		files, rows = "deleted-data-files", "deleted-records"
+	case r.Content == contentEqualityDeletes:
+		files, rows = "removed-equality-delete-files", "removed-equality-deletes"
+	case r.ContentSize >= 0:
+		files = "removed-dvs"
+	}
+	c[files]++
+	c[rows] += r.Records
+	if r.Content != contentData {
+		c["removed-delete-files"]++
+	}
+}

@@ -1,0 +1,215 @@
+package rewrite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
+)
+
+// ConflictError is the ErrConflict of Replace. The groups that it does not name can be passed to Replace again.
+type ConflictError struct {
+	// Void has the sorted indexes of the groups that can't be committed.
+	Void []int
+	// Reason is that of the first one.
+	Reason string
+}
+
+func (e *ConflictError) Error() string { return ErrConflict.Error() + ": " + e.Reason }
+
+// Unwrap returns ErrConflict.
+func (e *ConflictError) Unwrap() error { return ErrConflict }
+
+// validation compares compacted groups with the snapshot that main has now.
+type validation struct {
+	done    []*Compacted
+	inputs  map[string]*replacedFile // by path
+	outputs map[string]bool
+	void    map[int]string // reasons by group
+	totals  counts
+
+	deletes map[deleteKey]*liveDelete
+	// touched has the manifests with inputs.
+	touched map[*manifest.Listed]bool
+}
+
+type replacedFile struct {
+	*Input
+	group int
+	found bool
+}
+
+// liveDelete is a delete file of the snapshot.
+type liveDelete struct {
+	manifests []*manifest.Listed // that list it
+	sequence  int64              // the highest one of its entries
+	// needed is true if the file can apply to rows that remain. Orphaned is true for the deletion vector of an input.
+	needed, orphaned bool
+}
+
+func newValidation(t *iceberg.Table, done []*Compacted) (*validation, error) {
+	v := &validation{
+		done: done, inputs: map[string]*replacedFile{}, outputs: map[string]bool{}, void: map[int]string{}, totals: counts{},
+		deletes: map[deleteKey]*liveDelete{}, touched: map[*manifest.Listed]bool{},
+	}
+	for _, name := range totals {
+		v.totals[name] = 0
+	}
+	ancestors := map[int64]bool{}
+	for i, c := range done {
+		if err := c.checkRows(); err != nil {
+			return nil, err
+		}
+		for k := range c.Group.Inputs {
+			in := &c.Group.Inputs[k]
+			if v.inputs[in.File.Path] != nil {
+				return nil, fmt.Errorf("rewrite: %s is an input twice", in.File.Path)
+			}
+			v.inputs[in.File.Path] = &replacedFile{Input: in, group: i}
+		}
+		for _, out := range c.Outputs {
+			v.outputs[out.Path] = true
+		}
+		if id := c.Group.SnapshotID; !ancestors[id] {
+			if ancestors[id] = isAncestor(t, id); !ancestors[id] {
+				v.reject(i, "snapshot %d is no longer an ancestor of main", id)
+			}
+		}
+	}
+	return v, nil
+}
+
+// isAncestor reports whether main is a snapshot or descends from it. It returns false if a snapshot in between has expired.
+func isAncestor(t *iceberg.Table, ancestor int64) bool {
+	id, _ := t.CurrentSnapshotID()
+	for seen := map[int64]bool{}; id != ancestor; {
+		s, ok := t.Snapshot(id)
+		if !ok || seen[id] {
+			return false
+		}
+		seen[id], id = true, s.Parent()
+	}
+	return true
+}
+
+func (v *validation) reject(group int, format string, args ...any) {
+	if v.void[group] == "" {
+		v.void[group] = fmt.Sprintf(format, args...)
+	}
+}
+
+func (v *validation) visit(m *visited) error {
+	v.totals.addManifest(m.manifest)
+	if m.listed.Deletes {
+		for i := range m.manifest.Len() {
+			key := keyAt(m.manifest, i)
+			if v.deletes[key] == nil {
+				v.deletes[key] = &liveDelete{}
+			}
+			d := v.deletes[key]
+			d.manifests, d.sequence = append(d.manifests, m.listed), max(d.sequence, m.manifest.Number(manifest.SequenceNumber, i))
+		}
+	}
+	for _, f := range m.files {
+		if v.outputs[f.File.Path] {
+			return ErrCommitted
+		}
+		if in := v.inputs[f.File.Path]; in != nil {
+			v.touched[m.listed] = true
+			v.compare(in, &f)
+			continue
+		}
+		for _, d := range f.Deletes {
+			v.deletes[keyOf(d)].needed = true
+		}
+	}
+	return nil
+}
+
+// compare checks that an input has the rows that were read, except for those that later equality deletes remove. Such
+// deletes apply to the new files too, because these get the sequence number of the snapshot that was read.
+func (v *validation) compare(in *replacedFile, now *liveFile) {
+	g, was, is := &v.done[in.group].Group, &in.File, &now.File
+	if in.found || in.SequenceNumber != now.sequence || was.FirstRowID != is.FirstRowID || was.SpecID != is.SpecID || was.Records != is.Records {
+		v.reject(in.group, "%s was added again, or got row ids", was.Path)
+	}
+	in.found = true
+	applied := make(map[deleteKey]bool, len(in.Deletes)) // true while the file is not found
+	for _, i := range in.Deletes {
+		applied[keyOf(&g.Deletes[i])] = true
+	}
+	for _, d := range now.Deletes {
+		live := v.deletes[keyOf(d)]
+		_, known := applied[keyOf(d)]
+		applied[keyOf(d)] = false
+		switch {
+		case d.Content == scan.EqualityDeletes && live.sequence > g.SequenceNumber:
+			live.needed = true
+		case !known:
+			v.reject(in.group, "rows of %s were deleted by %s", was.Path, d.Path)
+		case d.Format == "puffin":
+			live.orphaned = true
+		}
+	}
+	for key, missing := range applied {
+		if missing {
+			v.reject(in.group, "the delete file %s no longer applies to %s", key.path, was.Path)
+		}
+	}
+}
+
+// conflict returns the error for the void groups after all manifests were visited, or nil.
+func (v *validation) conflict() error {
+	for path, in := range v.inputs {
+		if !in.found {
+			v.reject(in.group, "%s was removed", path)
+		}
+	}
+	if len(v.void) == 0 {
+		return nil
+	}
+	void := slices.Sorted(maps.Keys(v.void))
+	return &ConflictError{Void: void, Reason: v.void[void[0]]}
+}
+
+// findCommitted returns ErrCommitted if a compaction in any snapshot has added one of the new files. Later commits may
+// have removed the file from main, but older snapshots still need it.
+func (v *validation) findCommitted(ctx context.Context, store Store, t *iceberg.Table) error {
+	since := slices.MinFunc(v.done, func(a, b *Compacted) int { return cmp.Compare(a.Group.SequenceNumber, b.Group.SequenceNumber) })
+	for snapshot, err := range t.AllSnapshots() {
+		if err != nil {
+			return err
+		}
+		if snapshot.SequenceNumber <= since.Group.SequenceNumber || snapshot.Operation != "replace" ||
+			t.SnapshotSummary(snapshot.ID)[iceberg.MaintenanceKey] != compactWork {
+			continue
+		}
+		s, err := openSnapshot(ctx, store, t, snapshot.ID)
+		if err != nil {
+			return err
+		}
+		adding := slices.DeleteFunc(s.manifests, func(l *manifest.Listed) bool { return l.SnapshotID != snapshot.ID || l.AddedFiles == 0 })
+		if err := s.fetch(ctx, adding, v.findOutput); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (v *validation) findOutput(l *manifest.Listed, body []byte) error {
+	m, err := readManifest(l, body)
+	if err != nil {
+		return err
+	}
+	for i := range m.Len() {
+		if path, _ := m.Text(manifest.Path, i); v.outputs[path] {
+			return ErrCommitted
+		}
+	}
+	return nil
+}

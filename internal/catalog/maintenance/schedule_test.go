@@ -1,0 +1,189 @@
+package maintenance_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+func (l *lake) setNamespace(jobs string) {
+	l.t.Helper()
+	_, err := l.cat.UpdateNamespaceProperties(l.t.Context(), ledger.Change{}, "", catalog.Namespace{"ns"}, nil, map[string]string{"floeberg.maintenance": jobs})
+	l.check(err)
+}
+
+// live lets days pass, in which the schedule is followed.
+func (l *lake) live(days int) {
+	for range 2 * days {
+		settle()
+		l.pass(day / 2)
+	}
+	settle()
+}
+
+func (l *lake) wantNoRecords(t *testing.T) {
+	t.Helper()
+	v, err := ledger.New(l.log, ledger.Options{}).Local()
+	l.check(err)
+	defer v.Close()
+	if empty, err := v.Empty(state.KeyRange{Start: state.MaintainedTables().Start, End: state.SpaceRange(state.SpaceUnusedFiles).End}); !empty {
+		t.Errorf("records of maintenance are left; %v", err)
+	}
+}
+
+func TestNothingRunsUntilItIsSwitchedOn(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.schedule()
+		l.twoOldSnapshots()
+		l.live(1)
+		l.wantNoRecords(t)
+		l.set("floeberg.maintenance", "off")
+		l.setNamespace("all")
+		l.live(1)
+		if n := l.runs.Load(); n != 0 {
+			t.Errorf("%d runs", n)
+		}
+	})
+}
+
+func TestIdleTableIsCleanedAndLeavesTheSchedule(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.schedule()
+		l.overwrite("")
+		current := l.overwrite("")
+		l.write(l.location+"/data/orphan.parquet", nil)
+		l.setNamespace("expire, orphans")
+		l.live(4)
+		l.wantSnapshots(1, 2)
+		l.live(22)
+		l.wantSnapshots(2)
+		l.wantData(current.files())
+		runs := l.runs.Load()
+		if s := l.status(); s.Scheduled != 0 || s.SkippedCount != 0 || len(s.Recent) != 1 || runs > 10 {
+			t.Fatalf("after %d runs, the status is %+v", runs, s)
+		}
+		l.pass(100 * day)
+		if settle(); l.runs.Load() != runs {
+			t.Error("an idle table had a run")
+		}
+		l.overwrite("")
+		if l.live(1); l.runs.Load() != runs+1 {
+			t.Errorf("a commit has caused %d runs", l.runs.Load()-runs)
+		}
+	})
+}
+
+func TestScheduleFollowsRenamesAndDrops(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.schedule()
+		l.setNamespace("expire")
+		old, current := l.overwrite(""), l.overwrite("")
+		l.live(1)
+		_, err := l.cat.RenameTable(t.Context(), ledger.Change{}, "", ident("t"), ident("renamed"))
+		l.check(err)
+		l.live(5)
+		_, err = l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("renamed"), false)
+		l.check(err)
+		l.live(10)
+		l.wantData(old.files(), current.files())
+
+		dropped, err := l.cat.FindDropped(t.Context(), "", catalog.TableObject, catalog.Path{"ns", "renamed"}, "", func(catalog.Sighting) (bool, error) { return true, nil })
+		l.check(err)
+		_, err = l.cat.Undrop(t.Context(), ledger.Change{}, "", catalog.Undrop{Kind: catalog.TableObject, Path: catalog.Path{"ns", "renamed"}, Dropped: dropped, As: catalog.Path{"ns", "t"}})
+		l.check(err)
+		l.live(1)
+		l.wantData(current.files())
+
+		_, err = l.cat.UnregisterTable(t.Context(), ledger.Change{}, "", ident("t"))
+		l.check(err)
+		l.live(1)
+		l.wantNoRecords(t)
+	})
+}
+
+func TestPausedScheduleHasABacklog(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.schedule()
+		l.configure(catalog.SetMaintenance{Paused: new(true)})
+		l.set("floeberg.maintenance", "expire,compaction")
+		l.overwrite("")
+		l.live(1)
+		if s := l.status(); s.Backlog != 1 || s.Running != 0 || s.Recent != nil {
+			t.Fatalf("the status is %+v", s)
+		}
+		l.configure(catalog.SetMaintenance{Paused: new(false)})
+		settle()
+		if s := l.status(); s.Scheduled != 0 || s.SkippedCount != 1 || !strings.Contains(s.Skipped[0].Results[0].Message, `not "expire,compaction"`) {
+			t.Fatalf("the status is %+v", s)
+		}
+		l.set("floeberg.maintenance", "expire")
+		l.live(1)
+		if s := l.status(); s.SkippedCount != 0 {
+			t.Fatalf("the status is %+v", s)
+		}
+	})
+}
+
+func TestBusyTableLevelsOff(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.schedule()
+		l.configure(catalog.SetMaintenance{Interval: 10 * time.Second, DeleteDelay: new(10 * time.Second)})
+		l.set("floeberg.maintenance", "expire")
+		l.set("history.expire.max-snapshot-age-ms", "10000")
+		l.set("write.metadata.previous-versions-max", "5")
+		for commits, tick := 0, time.Tick(time.Second); commits < 200; commits++ {
+			<-tick
+			l.overwrite("")
+			if n := len(l.files()); n > 4*50 {
+				t.Fatalf("%d files after %d commits", n, commits)
+			}
+		}
+	})
+}
+
+func TestRemoteWorker(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(t *testing.T, s *site) {
+		l := &lake{site: s, location: s.create("t", nil), node: &node{name: "a"}}
+		s.start(l.node)
+		l.withoutDelay()
+		_, current := l.twoOldSnapshots()
+		// start returns the function that cuts the worker off.
+		start := func() (cut func()) {
+			ctx, stop := context.WithCancel(context.Background())
+			stopped := make(chan struct{})
+			remote := worker.Remote{Work: l.work, Logger: slog.New(slog.DiscardHandler), Exchange: func(call context.Context, m *worker.Message) (*worker.Answer, error) {
+				if ctx.Err() != nil {
+					return nil, ctx.Err()
+				}
+				answer, err := l.node.workers.Exchange(call, m)
+				if err == nil && answer.Reply != nil && strings.Contains(fmt.Sprint(answer.Reply.Order), "secret") {
+					t.Error("the worker has got the node's credentials")
+				}
+				return answer, err
+			}}
+			go func() { remote.Serve(ctx); close(stopped) }()
+			t.Cleanup(func() { stop(); <-stopped })
+			return stop
+		}
+		cut := start()
+		l.once(atStep("searching"), func() error { cut(); return nil })
+		l.expect(worker.Expire, "expire failed", "silent")
+		start()
+		l.expect(worker.Expire, "expire done", "deleted 3 files")
+		l.wantData(current.files())
+	})
+}

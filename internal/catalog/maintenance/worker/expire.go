@@ -1,0 +1,192 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// expire removes the snapshots that have expired, and deletes the files whose delay is over.
+func (r *run) expire(ctx context.Context, result *state.JobResult) error {
+	t, err := r.loadOwner(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.expireSnapshots(ctx, t, result); err != nil {
+		return err
+	}
+	if t, err = r.loadOwner(ctx); err != nil {
+		return err
+	}
+	if t.Due > 0 {
+		if err := r.deleteExpired(ctx, t, result); err != nil {
+			return err
+		}
+	}
+	if t.Due < len(t.Expired) {
+		report(result, "unused files wait %s", t.ExpiredWait)
+	}
+	return nil
+}
+
+// loadOwner loads a table with its unused files, or returns a doubt if other tables may need these.
+func (r *run) loadOwner(ctx context.Context) (*table, error) {
+	t, err := r.load(ctx, OpLoadUnused)
+	if err == nil && !t.meta.OwnsFiles() {
+		err = doubtf("the property gc.enabled is not true, so other tables may share the files")
+	}
+	return t, err
+}
+
+func (r *run) expireSnapshots(ctx context.Context, t *table, result *state.JobResult) error {
+	expiry, err := t.meta.Expiry(t.NowMs)
+	if err != nil {
+		return doubtf("%v", err)
+	}
+	expired := len(expiry.Snapshots)
+	if expired+len(expiry.Refs) > 0 || t.meta.OldestMetadataVersion(t.MetadataLocation) > t.MetadataVersion {
+		r.step(ctx, "expire: checking the table")
+		if err := r.requireSound(ctx, t); err != nil {
+			return err
+		}
+		if !r.DryRun {
+			if expired, err = r.commitExpiry(ctx, expired); err != nil {
+				return err
+			}
+		}
+	}
+	report(result, "%s %s", r.did("expired", "expire"), counted(expired, "snapshot"))
+	if len(expiry.Refs) > 0 {
+		report(result, "%s %s", r.did("removed", "remove"), counted(len(expiry.Refs), "reference"))
+	}
+	if expiry.Held > 0 {
+		report(result, "kept %s back to the last commit of Flink or Kafka Connect", counted(expiry.Held, "older snapshot"))
+	}
+	return nil
+}
+
+// requireSound returns a doubt if the old snapshots may be needed: to repair the table, or by another catalog.
+func (r *run) requireSound(ctx context.Context, t *table) error {
+	var heads roots
+	heads.addSnapshots(t.meta.Heads()...)
+	if err := (&walk{store: r.store, read: map[digest]bool{}, visit: ignore}).run(ctx, heads); err != nil {
+		return err
+	}
+	listed, err := r.listMetadata(ctx, t)
+	if err != nil {
+		return err
+	}
+	if t, err = r.load(ctx, OpLoad); err != nil {
+		return err
+	}
+	return r.requireAlone(ctx, t, listed, func(storage.Object) bool { return false })
+}
+
+// commitExpiry has the node expire snapshots until about the expected number is gone.
+func (r *run) commitExpiry(ctx context.Context, expected int) (expired int, err error) {
+	for {
+		reply, err := r.call(ctx, &Call{Op: OpExpire})
+		if err != nil {
+			return expired, err
+		}
+		if expired += reply.Expired; reply.Expired == 0 || expired >= expected {
+			return expired, nil
+		}
+	}
+}
+
+// deleteExpired deletes the files that only the due records lead to.
+func (r *run) deleteExpired(ctx context.Context, t *table, result *state.JobResult) error {
+	r.step(ctx, "expire: searching for unused files")
+	due := t.Expired[:t.Due]
+	live := newLiveFiles(r.store)
+	if err := live.addTable(ctx, t, ignore); err != nil {
+		return err
+	}
+	if err := live.addExpired(ctx, t.Expired[t.Due:]); err != nil {
+		return err
+	}
+	unused, err := r.unusedIn(ctx, due, live)
+	if err != nil {
+		return err
+	}
+	listed, err := r.listMetadata(ctx, t)
+	if err != nil {
+		return err
+	}
+	// A commit may have brought files back meanwhile.
+	if t, err = r.loadOwner(ctx); err != nil {
+		return err
+	}
+	last := due[len(due)-1]
+	old := func(o storage.Object) bool {
+		version := iceberg.MetadataVersion(o.Location)
+		return version >= 0 && version < int(last.MetadataVersion)
+	}
+	if err := r.requireAlone(ctx, t, listed, old); err != nil {
+		return err
+	}
+	for _, o := range listed {
+		if old(o) {
+			unused[o.Location] = file{o.Location, levelLeaf, o.Size}
+		}
+	}
+	if err := r.deleteUnused(ctx, live, slices.Collect(maps.Values(unused)), result); err != nil || r.DryRun {
+		return err
+	}
+	_, err = r.call(ctx, &Call{Op: OpForget, ThroughMs: last.ExpiredMs})
+	return err
+}
+
+// unusedIn returns the files in the table's folders that some records lead to and that are not live, by location.
+func (r *run) unusedIn(ctx context.Context, expired []*state.ExpiredFiles, live *liveFiles) (map[string]file, error) {
+	unused := map[string]file{}
+	w := &walk{store: r.store, read: maps.Clone(live.read), lenient: true, visit: func(f file) {
+		if !live.has(f.location) && Inside(r.store.folders, f.location) {
+			unused[f.location] = f
+		}
+	}}
+	for _, e := range expired {
+		for _, location := range e.Statistics {
+			path, err := canonical(location)
+			if err != nil {
+				return nil, err
+			}
+			w.visit(file{location: path})
+		}
+	}
+	return unused, w.run(ctx, expiredRoots(expired))
+}
+
+// deleteUnused deletes files level by level. Before each batch it reads the table again, and spares what has come back.
+func (r *run) deleteUnused(ctx context.Context, live *liveFiles, files []file, result *state.JobResult) error {
+	slices.SortFunc(files, func(a, b file) int { return cmp.Or(cmp.Compare(a.level, b.level), cmp.Compare(a.location, b.location)) })
+	for total := len(files); len(files) > 0; {
+		r.step(ctx, "%s: deleting files, %d of %d", result.Job, total-len(files), total)
+		t, err := r.loadOwner(ctx)
+		if err != nil {
+			return err
+		}
+		if err := live.addTable(ctx, t, ignore); err != nil {
+			return err
+		}
+		var batch []string
+		var size int64
+		for at := files[0].level; len(files) > 0 && files[0].level == at && len(batch) < deleteBatch; files = files[1:] {
+			if !live.has(files[0].location) {
+				batch, size = append(batch, files[0].location), size+files[0].size
+			}
+		}
+		if err := r.delete(ctx, batch); err != nil {
+			return err
+		}
+		result.FilesBefore, result.BytesBefore = result.FilesBefore+int64(len(batch)), result.BytesBefore+size
+	}
+	report(result, "%s %s", r.did("deleted", "delete"), counted(result.FilesBefore, "file"))
+	return nil
+}

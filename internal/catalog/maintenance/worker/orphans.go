@@ -1,0 +1,191 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// OrphanAge is how old an unused file must be. Younger ones may belong to a commit that is still to come.
+const OrphanAge = 3 * 24 * time.Hour
+
+const (
+	// maxOrphans bounds the files that one run records for the next.
+	maxOrphans = 50_000
+	// fewOrphans are no reason for doubt, even if the table has fewer files.
+	fewOrphans = 100
+)
+
+// flinkManifest matches the name of a manifest that a checkpoint of Flink keeps until it is committed: job, operator, subtask,
+// attempt, checkpoint, counter.
+var flinkManifest = regexp.MustCompile(`^[0-9a-f]{32}-([0-9a-f]{32}-)?\d{5}-\d+-\d+-\d{5}\.avro$`)
+
+// survey is the result of one listing of a table's location.
+type survey struct {
+	// unused are the files that were not live before the listing, and metadata the metadata files.
+	unused, metadata []storage.Object
+	used             int
+	// behind is how far the store's clock was behind the catalog's at the last commit.
+	behind time.Duration
+}
+
+// removeOrphans deletes the old unused files that an earlier run has found too, and records the others.
+func (r *run) removeOrphans(ctx context.Context, result *state.JobResult) error {
+	t, err := r.loadOwner(ctx)
+	if err != nil {
+		return err
+	}
+	live := newLiveFiles(r.store)
+	s, err := r.survey(ctx, t, live)
+	if err != nil {
+		return err
+	}
+	// The listing may have files of later commits.
+	if t, err = r.loadOwner(ctx); err != nil {
+		return err
+	}
+	if err := live.addTable(ctx, t, ignore); err != nil {
+		return err
+	}
+	if err := live.addExpired(ctx, t.Expired); err != nil {
+		return err
+	}
+	cutoff := time.UnixMilli(t.NowMs).Add(-OrphanAge - s.behind)
+	orphans := slices.DeleteFunc(s.unused, func(o storage.Object) bool { return !o.Modified.Before(cutoff) || live.has(subject(o.Location)) })
+	if err := r.requireAlone(ctx, t, s.metadata, func(o storage.Object) bool { return o.Modified.Before(cutoff) }); err != nil {
+		return err
+	}
+	if err := r.requirePlausible(orphans, s.used); err != nil {
+		return err
+	}
+	return r.settleOrphans(ctx, t, live, orphans, result)
+}
+
+// survey adds the table's files to live, and lists its location. All files of its snapshots there must be in the listing:
+// otherwise the listing may name them differently.
+func (r *run) survey(ctx context.Context, t *table, live *liveFiles) (*survey, error) {
+	r.step(ctx, "orphans: reading the manifests")
+	location, expected := t.Folders[:1], map[digest]struct{}{}
+	err := live.addTable(ctx, t, func(f file) {
+		if Inside(location, f.location) {
+			expected[digestOf(f.location)] = struct{}{}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	r.step(ctx, "orphans: listing the files")
+	current, _ := storage.CanonicalObject(t.MetadataLocation) // addTable has checked it
+	s := &survey{}
+	for o, err := range r.store.store.List(ctx, location[0]) {
+		if err != nil {
+			return nil, err
+		}
+		if path, err := storage.CanonicalObject(o.Location); err != nil || path != o.Location || !Inside(location, path) {
+			return nil, doubtf("the table's folder has a file whose path can't be compared with others: %q", o.Location)
+		}
+		delete(expected, digestOf(o.Location))
+		if o.Location == current {
+			s.behind = max(0, time.UnixMilli(t.meta.LastUpdatedMs()).Sub(o.Modified))
+		}
+		if isMetadataFile(o.Location) {
+			s.metadata = append(s.metadata, o)
+		}
+		if name := subject(o.Location); live.has(name) {
+			s.used++
+		} else if !isHidden(strings.TrimPrefix(name, location[0])) {
+			s.unused = append(s.unused, o)
+		}
+	}
+	if len(expected) == 0 {
+		return s, nil
+	}
+	// Only a second walk can name a file.
+	var example string
+	err = newLiveFiles(r.store).addTable(ctx, t, func(f file) {
+		if _, missing := expected[digestOf(f.location)]; missing {
+			example = f.location
+		}
+	})
+	return nil, cmp.Or(err, doubtf("the store does not list %s of the table, such as %s", counted(len(expected), "file"), example))
+}
+
+// subject returns the file that a checksum file of Hadoop belongs to, or else the file itself.
+func subject(location string) string {
+	folder, name := path.Split(location)
+	if inner, ok := strings.CutSuffix(name, ".crc"); ok && strings.HasPrefix(inner, ".") {
+		return folder + inner[1:]
+	}
+	return location
+}
+
+// isHidden reports whether a path below a table's location belongs to other programs, such as the checkpoints of a stream.
+func isHidden(relative string) bool {
+	return path.Base(relative) == "version-hint.text" || slices.ContainsFunc(strings.Split(relative, "/"), func(name string) bool {
+		return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_")
+	})
+}
+
+// requirePlausible returns the doubts that only an operator can settle.
+func (r *run) requirePlausible(orphans []storage.Object, used int) error {
+	if r.Force {
+		return nil
+	}
+	others := 0
+	for _, o := range orphans {
+		if flinkManifest.MatchString(path.Base(o.Location)) {
+			return doubtf("a checkpoint of Flink may still need %s and its data files; if no Flink job will be restored, run table maintain --force", o.Location)
+		}
+		if !isMetadataFile(subject(o.Location)) {
+			others++
+		}
+	}
+	if others > max(used, fewOrphans) {
+		return doubtf("most files in the table's folder are unused (%d of %d, such as %s); if nobody needs them, run table maintain --force",
+			len(orphans), len(orphans)+used, orphans[0].Location)
+	}
+	return nil
+}
+
+// settleOrphans deletes the orphans that are recorded and due, and has the others recorded.
+func (r *run) settleOrphans(ctx context.Context, t *table, live *liveFiles, orphans []storage.Object, result *state.JobResult) error {
+	recorded := map[digest]bool{}
+	for id := range slices.Chunk(t.Orphans, DigestBytes) {
+		recorded[digest(id)] = t.OrphansDue
+	}
+	var due, waiting []file
+	for _, o := range orphans {
+		if f := (file{location: o.Location, size: o.Size}); recorded[digestOf(o.Location)] {
+			due = append(due, f)
+		} else {
+			waiting = append(waiting, f)
+		}
+	}
+	if err := r.deleteUnused(ctx, live, due, result); err != nil {
+		return err
+	}
+	var digests []byte
+	for _, f := range waiting[:min(len(waiting), maxOrphans)] {
+		id := digestOf(f.location)
+		digests = append(digests, id[:]...)
+	}
+	if len(waiting) > 0 {
+		report(result, "found %s (%s); a later run deletes them if they stay unused %s", counted(len(waiting), "orphan file"), "such as "+waiting[0].location, t.OrphansWait)
+	}
+	if r.DryRun {
+		return nil
+	}
+	if _, err := r.call(ctx, &Call{Op: OpOrphans, Digests: digests}); err != nil {
+		return err
+	}
+	// Killed writers leave parts of uploads, which no listing shows. Not all stores allow this call.
+	_, _ = r.store.store.AbortUploads(ctx, t.Folders[0], time.UnixMilli(t.NowMs).Add(-OrphanAge))
+	return nil
+}

@@ -1,0 +1,145 @@
+package worker
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// ErrDied is returned if a worker ends before its run does.
+var ErrDied = errors.New("the worker ended early")
+
+// needsMemory begins the last words of a worker that has exceeded its limit.
+const needsMemory = "the table needs more memory than"
+
+// OutOfMemory reports whether an error of Process.Run says that the worker has exceeded its limit.
+func OutOfMemory(err error) bool {
+	return errors.Is(err, ErrDied) && strings.Contains(err.Error(), needsMemory)
+}
+
+// Process describes the process that does one run.
+type Process struct {
+	// Args make this program call Serve. The limit of memory is added to them.
+	Args []string
+	// MemoryMB is the memory above which the process ends itself.
+	MemoryMB int
+}
+
+// maxStderrBytes is how much of a worker's last words is kept.
+const maxStderrBytes = 4096
+
+// Run starts a worker with the lowest priority, and passes its calls to a node until it ends.
+func (p Process) Run(ctx context.Context, node Node) error {
+	program, err := ownProgram()
+	if err != nil {
+		return err
+	}
+	ctx, kill := context.WithCancel(ctx)
+	defer kill()
+	cmd := exec.CommandContext(ctx, program, append(append([]string{}, p.Args...), strconv.Itoa(p.MemoryMB))...)
+	cmd.Args[0] = os.Args[0]
+	stderr := &firstBytes{}
+	cmd.Stderr, cmd.SysProcAttr = stderr, ownGroup()
+	replies, errIn := cmd.StdinPipe()
+	calls, errOut := cmd.StdoutPipe()
+	if err := cmp.Or(errIn, errOut); err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return fmt.Errorf("%w: %w", ErrDied, err)
+	}
+	demote(cmd.Process.Pid)
+	refused := answer(ctx, calls, replies, node)
+	if refused != nil {
+		kill()
+	}
+	exit := cmd.Wait()
+	if err := cmp.Or(refused, ctx.Err()); err != nil || exit == nil {
+		return err
+	}
+	words, _, _ := strings.Cut(strings.TrimPrefix(stderr.kept.String(), "floeberg: "), "\n")
+	return fmt.Errorf("%w: %s", ErrDied, cmp.Or(words, exit.Error()))
+}
+
+// answer answers calls until a pipe ends or the node fails. The worker's exit status tells why a pipe has ended.
+func answer(ctx context.Context, calls io.Reader, replies io.Writer, node Node) error {
+	for in, out := json.NewDecoder(calls), json.NewEncoder(replies); ; {
+		var c Call
+		if in.Decode(&c) != nil {
+			return nil //nolint:nilerr // see above
+		}
+		reply, err := node(ctx, &c)
+		if err != nil {
+			return err
+		}
+		if out.Encode(reply) != nil {
+			return nil //nolint:nilerr // see above
+		}
+	}
+}
+
+// firstBytes keeps the start of what is written to it.
+type firstBytes struct{ kept bytes.Buffer }
+
+// Write implements io.Writer.
+func (f *firstBytes) Write(p []byte) (int, error) {
+	f.kept.Write(p[:min(len(p), maxStderrBytes-f.kept.Len())])
+	return len(p), nil
+}
+
+// Serve is the worker's side of Process.Run. It limits the process to one processor, and returns at once if its input ends or
+// its memory exceeds the limit. The process must exit then.
+func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB int) error {
+	runtime.GOMAXPROCS(1)
+	limit := int64(memoryMB) << 20
+	debug.SetMemoryLimit(limit / 4 * 3)
+	ended, replies := make(chan error, 2), make(chan *Reply)
+	go func() {
+		for decoder := json.NewDecoder(in); ; {
+			reply := &Reply{}
+			if err := decoder.Decode(reply); err != nil {
+				ended <- fmt.Errorf("the node is gone: %w", err)
+				return
+			}
+			replies <- reply
+		}
+	}()
+	go func() {
+		encoder := json.NewEncoder(out)
+		ended <- Run(ctx, func(_ context.Context, c *Call) (*Reply, error) {
+			if err := encoder.Encode(c); err != nil {
+				return nil, err
+			}
+			return <-replies, nil
+		})
+	}()
+	for check := time.Tick(50 * time.Millisecond); ; {
+		select {
+		case err := <-ended:
+			return err
+		case <-check:
+			if usedMemory() > limit {
+				return fmt.Errorf("%s the %d MB of --worker-memory-mb", needsMemory, memoryMB)
+			}
+		}
+	}
+}
+
+// usedMemory returns the bytes that the Go runtime holds.
+func usedMemory() int64 {
+	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
+	metrics.Read(samples)
+	return int64(samples[0].Value.Uint64() - samples[1].Value.Uint64())
+}

@@ -1,0 +1,29 @@
+//go:build unix
+
+package worker
+
+import (
+	"os"
+	"runtime"
+	"strconv"
+	"syscall"
+)
+
+// ownProgram returns the running program. An upgrade may have replaced its file.
+func ownProgram() (string, error) {
+	if runtime.GOOS == "linux" {
+		return "/proc/self/exe", nil
+	}
+	return os.Executable()
+}
+
+// ownGroup makes a worker the leader of a process group. On Linux, only a group's priority applies to all threads.
+func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
+
+// demote gives a worker the lowest priority, and makes it the kernel's first choice if memory runs out. A sandbox may forbid
+// both.
+func demote(pid int) {
+	const lowest = 19
+	_ = syscall.Setpriority(syscall.PRIO_PGRP, pid, lowest)
+	_ = os.WriteFile("/proc/"+strconv.Itoa(pid)+"/oom_score_adj", []byte("1000"), 0o600)
+}

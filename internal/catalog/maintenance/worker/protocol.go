@@ -1,0 +1,95 @@
+// Package worker does the part of table maintenance that reads manifests, listings and rows. It runs in a process of its own,
+// and asks a node for each change of the catalog and each deletion. ../DESIGN.md has the rules.
+package worker
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// Node carries out a call of a worker, one at a time. After an error the run is over, and the worker must do nothing more.
+type Node func(context.Context, *Call) (*Reply, error)
+
+// Op is the operation of a call.
+type Op string
+
+// The operations, with the fields of Call and Reply that they use.
+const (
+	// OpBegin returns Order.
+	OpBegin Op = "begin"
+	// OpLoad returns Table, as a linearizable read. OpLoadUnused adds its unused files.
+	OpLoad       Op = "load"
+	OpLoadUnused Op = "load-unused"
+	// OpStep shows Step to those who watch the run.
+	OpStep Op = "step"
+	// OpCommit makes Snapshot the head of the main branch. It returns Conflict if the branch has moved.
+	OpCommit Op = "commit"
+	// OpExpire removes what has expired by now, or a part of it, and returns the number of snapshots in Expired.
+	OpExpire Op = "expire"
+	// OpDelete deletes Files.
+	OpDelete Op = "delete"
+	// OpForget removes the records of expired files up to ThroughMs, after their deletion.
+	OpForget Op = "forget"
+	// OpOrphans records a search for orphan files. Digests replace the recorded ones, unless these still wait.
+	OpOrphans Op = "orphans"
+	// OpResult ends a job with Result. HandOver is set if an engine could do what the worker has refused.
+	OpResult Op = "result"
+)
+
+// Call is a request of a worker to its node.
+type Call struct {
+	Op        Op
+	Step      string           `json:",omitempty"`
+	Snapshot  json.RawMessage  `json:",omitempty"`
+	Files     []string         `json:",omitempty"`
+	ThroughMs uint64           `json:",omitempty"`
+	Digests   []byte           `json:",omitempty"`
+	Result    *state.JobResult `json:",omitempty"`
+	HandOver  bool             `json:",omitempty"`
+}
+
+// Reply is the answer to a Call.
+type Reply struct {
+	// Refused is the reason if the node did nothing because it must not. The job is skipped.
+	Refused  string `json:",omitempty"`
+	Conflict bool   `json:",omitempty"`
+	Expired  int    `json:",omitempty"`
+	Order    *Order `json:",omitempty"`
+	Table    *Table `json:",omitempty"`
+}
+
+// Order describes a run.
+type Order struct {
+	Jobs []Job
+	// DryRun changes nothing. Force goes on in spite of the doubts that only an operator can settle.
+	DryRun, Force bool
+	// Engine is the URL of the engine that compacts what a worker can't, or "".
+	Engine string
+	// Root and Storage open the warehouse's store.
+	Root    string
+	Storage storage.Config
+}
+
+// Table is one version of the run's table.
+type Table struct {
+	Metadata         json.RawMessage
+	MetadataLocation string
+	// Folders are the canonical folders that the table has alone, first its location.
+	Folders []string
+	// NowMs is the replicated time.
+	NowMs int64
+	// MetadataVersion is the version below which metadata files are recorded as unused already.
+	MetadataVersion int
+
+	// Expired are the table's expired files, the oldest first. The first Due of them may be deleted.
+	Expired []*state.ExpiredFiles
+	Due     int
+	// Orphans are the digests of the files that an earlier run has found. They may be deleted if OrphansDue is set.
+	Orphans    []byte
+	OrphansDue bool
+	// ExpiredWait and OrphansWait say how long the files wait that are not due, as in "until …".
+	ExpiredWait, OrphansWait string
+}

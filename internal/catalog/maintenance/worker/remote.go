@@ -1,0 +1,92 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
+)
+
+// PollEvery is how often a remote worker asks for work, and how often it shows that it is alive during a run.
+const PollEvery = time.Second
+
+// Message is a request of a remote worker to its node. Without a session it asks for work. With nothing but a session it shows
+// that the worker is alive.
+type Message struct {
+	Session string `json:"session,omitempty"`
+	Call    *Call  `json:"call,omitempty"`
+	// Ended is the last message of a session: the error of the worker's process, or "".
+	Ended *string `json:"ended,omitempty"`
+}
+
+// Answer is a node's answer to a Message. It has no session if there is no work.
+type Answer struct {
+	Session string `json:"session,omitempty"`
+	Reply   *Reply `json:"reply,omitempty"`
+}
+
+// Remote does the runs of a node on another machine.
+type Remote struct {
+	// Exchange sends a message to the node.
+	Exchange func(context.Context, *Message) (*Answer, error)
+	// Work does one run, as Process.Run does.
+	Work   func(context.Context, Node) error
+	Logger *slog.Logger
+}
+
+// Serve asks for work until the context ends.
+func (r Remote) Serve(ctx context.Context) {
+	for failing := false; ctx.Err() == nil; {
+		offer, err := r.Exchange(ctx, &Message{})
+		switch {
+		case err != nil && !failing && ctx.Err() == nil:
+			r.Logger.Warn("failed to ask the node for work; retrying", "error", err)
+		case err == nil && failing:
+			r.Logger.Info("the node answers again")
+		}
+		if failing = err != nil; failing || offer.Session == "" {
+			backoff.Sleep(ctx, PollEvery)
+			continue
+		}
+		if err := r.run(ctx, offer.Session); err != nil {
+			r.Logger.Warn("maintenance run ended early", "error", err)
+		}
+	}
+}
+
+func (r Remote) run(ctx context.Context, session string) error {
+	working, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() {
+		for backoff.Sleep(working, PollEvery) {
+			if _, err := r.Exchange(working, &Message{Session: session}); err != nil {
+				stop()
+			}
+		}
+	}()
+	err := r.Work(working, func(ctx context.Context, c *Call) (*Reply, error) {
+		if c.Result != nil {
+			r.Logger.Info("maintenance job ended", "job", c.Result.Job, "outcome", c.Result.Outcome, "details", c.Result.Message)
+		}
+		answer, err := r.Exchange(ctx, &Message{Session: session, Call: c})
+		if err != nil {
+			return nil, err
+		}
+		if answer.Reply == nil {
+			return nil, errors.New("the node has sent no reply")
+		}
+		return answer.Reply, nil
+	})
+	stop()
+	ended := ""
+	if err != nil {
+		ended = strings.TrimPrefix(err.Error(), ErrDied.Error()+": ")
+	}
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*PollEvery)
+	defer cancel()
+	_, _ = r.Exchange(last, &Message{Session: session, Ended: &ended}) // otherwise the node notices the silence
+	return err
+}

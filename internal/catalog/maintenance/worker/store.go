@@ -1,0 +1,78 @@
+package worker
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// ownStore reaches only the table's own folders. Writers choose the paths in a table's metadata, so a compaction could
+// otherwise copy another table's rows into it.
+type ownStore struct {
+	store   storage.Store
+	folders []string
+	// uploaded has the locations of Upload, which is not called concurrently.
+	uploaded []string
+}
+
+// Inside reports whether a location of storage.CanonicalObject is in one of some canonical folders.
+func Inside(folders []string, canonical string) bool {
+	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(canonical, folder+"/") })
+}
+
+// canonical returns the form in which locations are compared.
+func canonical(location string) (string, error) {
+	path, err := storage.CanonicalObject(location)
+	if err != nil {
+		return "", doubtf("the path %.300q can't be compared with others: it needs a known scheme such as s3: or file:, and no \".\" or \"..\" segment", location)
+	}
+	return path, nil
+}
+
+func (s *ownStore) confine(location string) (string, error) {
+	path, err := canonical(location)
+	if err == nil && !Inside(s.folders, path) {
+		err = doubtf("%s is not in a folder that the table has alone (floeberg table folders lists them)", location)
+	}
+	return path, err
+}
+
+// Get is that of storage.Store.
+func (s *ownStore) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
+	path, err := s.confine(location)
+	if err != nil {
+		return nil, err
+	}
+	return s.store.Get(ctx, path, maxBytes)
+}
+
+// ReadRange is that of storage.Store.
+func (s *ownStore) ReadRange(ctx context.Context, location string, offset int64, length int) ([]byte, error) {
+	path, err := s.confine(location)
+	if err != nil {
+		return nil, err
+	}
+	return s.store.ReadRange(ctx, path, offset, length)
+}
+
+// Put is that of storage.Store.
+func (s *ownStore) Put(ctx context.Context, location string, body ...[]byte) error {
+	path, err := s.confine(location)
+	if err != nil {
+		return err
+	}
+	return s.store.Put(ctx, path, body...)
+}
+
+// Upload is that of storage.Store.
+func (s *ownStore) Upload(ctx context.Context, location string, body io.Reader) (int64, error) {
+	path, err := s.confine(location)
+	if err != nil {
+		return 0, err
+	}
+	s.uploaded = append(s.uploaded, path)
+	return s.store.Upload(ctx, path, body)
+}

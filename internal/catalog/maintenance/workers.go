@@ -1,0 +1,155 @@
+package maintenance
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// leaderWaits is how long a leader leaves a new task to the followers' workers.
+	leaderWaits = 1500 * time.Millisecond
+	// workerWait is how long a task waits for the worker that was free when the task was taken.
+	workerWait = 30 * time.Second
+	// offerLasts is how long a remote worker counts as free after it has asked for work.
+	offerLasts = 3 * worker.PollEvery
+	// longestSilence is the time without a message after which a remote worker counts as dead.
+	longestSilence = 20 * worker.PollEvery
+)
+
+// Workers are the workers of one node: its own, and those on other machines that ask it for work. It is safe for concurrent use.
+type Workers struct {
+	local  func(context.Context, worker.Node) error
+	yields func() bool
+
+	busy     chan struct{} // is full while the node's own worker runs
+	offers   chan *session
+	asked    atomic.Int64 // when a remote worker last found no work, in Unix nanoseconds
+	sessions sync.Map     // by id
+}
+
+// NewWorkers returns the workers of a node. local runs its own worker, and is nil if it has none. yields reports whether
+// other nodes should take tasks first.
+func NewWorkers(local func(context.Context, worker.Node) error, yields func() bool) *Workers {
+	return &Workers{local: local, yields: yields, busy: make(chan struct{}, 1), offers: make(chan *session)}
+}
+
+// takes implements tasks.Kind.Takes.
+func (w *Workers) takes(age time.Duration) bool {
+	return w.hasRemote() || w.local != nil && len(w.busy) == 0 && (age >= leaderWaits || !w.yields())
+}
+
+func (w *Workers) hasRemote() bool { return time.Since(time.Unix(0, w.asked.Load())) < offerLasts }
+
+// work has a free worker do a run, a remote one if there is one. remote is the node for remote workers, or nil if they can't
+// do the run.
+func (w *Workers) work(ctx context.Context, local, remote worker.Node) error {
+	var offers chan *session
+	if remote != nil {
+		offers = w.offers
+	} else if w.local == nil {
+		return fmt.Errorf("%w: the warehouse has credentials of its own, which only a node's own worker gets; set --worker-memory-mb", worker.ErrDied)
+	}
+	s := &session{id: rand.Text(), messages: make(chan message), over: make(chan struct{})}
+	w.sessions.Store(s.id, s)
+	defer w.sessions.Delete(s.id)
+	defer close(s.over)
+	for _, wait := range []time.Duration{offerLasts, workerWait} {
+		var busy chan struct{}
+		if w.local != nil && (wait == workerWait || offers == nil || !w.hasRemote()) {
+			busy = w.busy
+		}
+		select {
+		case busy <- struct{}{}:
+			defer func() { <-w.busy }()
+			return w.local(ctx, local)
+		case offers <- s:
+			return s.serve(ctx, remote)
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return errors.New("no worker of this node is free")
+}
+
+// session is a run on a remote worker.
+type session struct {
+	id       string
+	messages chan message
+	over     chan struct{}
+}
+
+type message struct {
+	*worker.Message
+	reply chan *worker.Reply
+}
+
+// serve answers the messages of the worker until its process ends.
+func (s *session) serve(ctx context.Context, node worker.Node) error {
+	for {
+		select {
+		case m := <-s.messages:
+			switch {
+			case m.Ended != nil && *m.Ended == "":
+				return nil
+			case m.Ended != nil:
+				return fmt.Errorf("%w: %s", worker.ErrDied, *m.Ended)
+			case m.Call == nil:
+				m.reply <- nil
+				continue
+			}
+			reply, err := node(ctx, m.Call)
+			if err != nil {
+				return err
+			}
+			m.reply <- reply
+		case <-time.After(longestSilence):
+			return fmt.Errorf("%w: its machine has been silent for %s", worker.ErrDied, longestSilence)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// Exchange answers a message of a remote worker.
+func (w *Workers) Exchange(ctx context.Context, m *worker.Message) (*worker.Answer, error) {
+	if m.Session == "" {
+		select {
+		case s := <-w.offers:
+			w.asked.Store(0)
+			return &worker.Answer{Session: s.id}, nil
+		default:
+			w.asked.Store(time.Now().UnixNano())
+			return &worker.Answer{}, nil
+		}
+	}
+	over := ledger.Refuse(ledger.KindGone, "The run is over, or belongs to another node; give the worker the address of one node, not of a load balancer")
+	found, _ := w.sessions.Load(m.Session)
+	s, ok := found.(*session)
+	if !ok {
+		return nil, over
+	}
+	reply := make(chan *worker.Reply, 1)
+	for send := s.messages; ; send = nil {
+		select {
+		case send <- message{m, reply}:
+			if m.Ended != nil {
+				return &worker.Answer{}, nil
+			}
+		case r := <-reply:
+			return &worker.Answer{Session: s.id, Reply: r}, nil
+		case <-s.over:
+			return nil, over
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package ui
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+const (
+	maintenancePath = tasksPath + "/maintenance"
+	maintainPath    = tablePath + "/maintain"
+	// shownRuns is the number of skipped tables on a page.
+	shownRuns = 20
+)
+
+// maintenancePart is a job of maintenance, and what a user must know before starting it.
+type maintenancePart struct{ name, consequence string }
+
+var maintenanceParts = []maintenancePart{
+	{"compact", "Small data files become large ones, without their deleted rows. The rows stay the same."},
+	{"manifests", "Small manifests are merged."},
+	{"expire", "Snapshots that are older than the table's properties allow, five days by default, are removed for good. Their files are deleted after a delay."},
+	{"orphans", "Files in the table's folder that are unused and older than three days are deleted, if a later run finds them too."},
+}
+
+var outcomeTones = map[string]string{"done": "good", "skipped": "warn", "failed": "bad"}
+
+func (c *console) maintenance(r *request) (templ.Component, error) {
+	status := &management.Maintenance{}
+	err := r.api.Get(r.Context(), "/management/v1/maintenance", nil, status)
+	return maintenancePage(r, status), err
+}
+
+// maintainLink returns the address of the question whether to run some jobs on a table.
+func maintainLink(at place, only []string) string {
+	return at.link(maintainPath, at.name) + "&" + url.Values{"only": only}.Encode()
+}
+
+// maintain asks whether to maintain a table. A POST starts the run, and the page then follows its task.
+func (c *console) maintain(r *request) (templ.Component, error) {
+	at, err := r.place(2)
+	if err != nil {
+		return nil, err
+	}
+	s, task := &subject{place: at}, &management.Task{}
+	if id := r.FormValue("task"); id != "" {
+		err := r.api.Get(r.Context(), tableAPI(at, "/maintain/"+client.Segment(id)), nil, task)
+		return runPage(r, s, task), err
+	}
+	only := r.Form["only"]
+	if r.Method == http.MethodPost {
+		err := r.api.Post(r.Context(), tableAPI(at, "/maintain"), management.MaintainTable{Only: only, DryRun: r.PostForm.Has("dry")}, task)
+		if err == nil {
+			return nil, redirect(at.link(maintainPath, at.name) + "&task=" + task.ID)
+		}
+		if s.refusal, err = refused(err); err != nil {
+			return nil, err
+		}
+	}
+	parts := slices.DeleteFunc(slices.Clone(maintenanceParts), func(p maintenancePart) bool { return len(only) > 0 && !slices.Contains(only, p.name) })
+	return maintainPage(r, s, parts), nil
+}
+
+func tableOf(run *management.MaintenanceRun) string {
+	return client.Name(append(slices.Clip(run.Namespace), run.Name)).String()
+}
+
+// amountOf returns a number of files with their size.
+func amountOf(files, bytes int64) string {
+	if files == 0 {
+		return "–"
+	}
+	return grouped(uint64(files)) + " (" + bytesOf(new(uint64(bytes))) + ")"
+}
+
+func stepOf(t *management.Task) string {
+	if t.LastError != nil && t.Node == nil {
+		return "Waiting for a retry after: " + *t.LastError
+	}
+	return cmp.Or(t.Step, "The task is "+t.Status+".")
+}
