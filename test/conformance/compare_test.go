@@ -48,7 +48,7 @@ func runJob(t *testing.T, python, program string, config map[string]any) {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), python, program, file)
-	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH=steps:spark")
+	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH=steps:spark:planning")
 	printed, err := cmd.CombinedOutput()
 	t.Logf("%s printed:\n%s", program, printed)
 	if err != nil {

@@ -58,6 +58,8 @@ func TestConsole(t *testing.T) {
 	b.follow("log")
 	b.read("Many small files")
 	b.look("history")
+	b.follow("Maintain now")
+	b.look("maintain")
 	b.follow("Catalog")
 	b.fill("#q", "SHIP alert(1)")
 	b.follow("Search")

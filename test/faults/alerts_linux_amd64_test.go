@@ -19,7 +19,7 @@ import (
 
 // forbidden are the alerts for which no fault of TestChaos gives a cause.
 var forbidden = []string{
-	"FloebergNoNodes", "FloebergSnapshotOld", "FloebergCertificateExpires", "FloebergStatesDiffer", "FloebergSecretsLocked",
+	"FloebergNoNodes", "FloebergSnapshotOld", "FloebergCertificateExpires", "FloebergStatesDiffer", "FloebergSecretsLocked", "FloebergMaintenanceBacklog",
 }
 
 // brief are the alerts whose condition is true for some seconds after an election. They must not fire. A new leader

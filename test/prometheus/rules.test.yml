@@ -277,3 +277,16 @@ tests:
       - {series: 'floeberg_cluster_members{job="floeberg",instance="n1",health="healthy"}', values: '1x20'}
     alert_rule_test:
       - {alertname: FloebergRedundancyLost, eval_time: 20m}
+  # A backlog that falls is being worked off.
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_maintenance_backlog_tables{job="floeberg",instance="n1"}', values: '1000-1x300 700+1x300'}
+    alert_rule_test:
+      - {alertname: FloebergMaintenanceBacklog, eval_time: 300m}
+      - alertname: FloebergMaintenanceBacklog
+        eval_time: 600m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: floeberg}
+            exp_annotations:
+              summary: "999 tables of floeberg wait for maintenance, and their number does not fall."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#the-backlog-grows

@@ -85,7 +85,7 @@ func TestChart(t *testing.T) {
 			"settings.s3-region=eu-central-1", "settings.s3-path-style=true", "settings.raft-trailing-logs=2000000",
 			"serviceAccountName=lake", "podLabels.role=catalog", "storageClassName=fast", "serviceMonitor=true", "prometheusRule=true",
 			"monitoringLabels.release=stack", "imagePullSecrets[0].name=registry", "nodeSelector.pool=catalog",
-			"tolerations[0].key=dedicated", "tolerations[0].operator=Exists", "user=auto", "group=auto",
+			"tolerations[0].key=dedicated", "tolerations[0].operator=Exists", "user=auto", "group=auto", "workers.count=4",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -104,6 +104,7 @@ func TestChart(t *testing.T) {
 			}
 			for _, text := range []string{
 				`"--s3-path-style=true"`, `"--raft-trailing-logs=2000000"`, "role: catalog", "storageClassName: fast",
+				"name: lake-worker-3", "--addr=https://lake-2.lake-nodes.data.svc:8181", "limits: {memory: 1152Mi}",
 				"imagePullSecrets:\n        - name: registry", "nodeSelector:\n        pool: catalog", "tolerations:\n        - key: dedicated",
 			} {
 				if !strings.Contains(manifest, text) {

@@ -1,0 +1,147 @@
+"""Writes drawn tables and has the catalog maintain them. Spark and PyIceberg must read the same rows and row ids as before.
+
+usage: job.py CONFIG
+
+CONFIG is a JSON file: "session" has the arguments for session.py, "uri" and "token" lead to the catalog, and "program" is
+the path of floeberg. "tables" tables are drawn from "seed" on. The namespace "duck" has the tables of duckdb/small_files.py.
+"""
+
+import json
+import os
+import random
+import subprocess
+import sys
+import time
+from collections import Counter
+
+import pyarrow as pa
+from by_pyiceberg import PyIcebergTable
+from by_spark import SparkTable
+from pyiceberg.catalog import load_catalog
+from readers import Readers, Readings
+from session import start
+
+MARK = "floeberg.maintenance"
+
+
+class Lake:
+    def __init__(self, config: dict):
+        self.config, self.spark = config, start(**config["session"])
+        self.catalog = load_catalog("python", type="rest", uri=config["uri"], token=config["token"])
+        self.counts: Counter[str] = Counter()
+        self.faults: list[str] = []
+
+    def command(self, *args: str) -> str:
+        env = os.environ | {"FLOEBERG_ADDR": self.config["uri"], "FLOEBERG_KEY": self.config["token"]}
+        done = subprocess.run([self.config["program"], *args], env=env, capture_output=True, text=True, check=False)
+        assert done.returncode == 0, f"{args}: {done.stdout}{done.stderr}"
+        return done.stdout
+
+    def check(self, name: str, filters: list[str], log: list[str]) -> None:
+        """Maintains a table in three runs. The last one expires the snapshots that had the replaced files."""
+        began, readers, keep = time.monotonic(), Readers(self.spark, self.catalog, name), random.Random(name).choice([1, 1, 3])
+        table = self.catalog.load_table(name)
+        table.transaction().set_properties({"history.expire.max-snapshot-age-ms": 1, "history.expire.min-snapshots-to-keep": keep}).commit_transaction()
+        old = [s.snapshot_id for s in sorted(table.snapshots(), key=lambda s: s.sequence_number)]
+        before = readers.read([None, *{*old[-keep:], *(ref.snapshot_id for ref in table.refs().values())}], filters)
+        files, work, printed = data_files(table), set(), ""
+        for only in (["--only", "manifests"], [], []):
+            printed += self.command("table", "maintain", name, *only)
+            work |= {s.summary[MARK] for s in table.refresh().snapshots() if s.summary[MARK]}
+        kept = [s.snapshot_id for s in table.snapshots()]
+        faults = self.compare(readers, before, readers.read([None, *(s for s in kept if s != table.metadata.current_snapshot_id or s in old)], filters), old)
+        if old[0] in kept:
+            faults.append("the first snapshot has not expired")
+        faults += self.write_again(name, before)
+        self.counts.update(["tables", *work])
+        print(f"{name}: {files} files became {data_files(table)} by {sorted(work)} in {time.monotonic() - began:.0f} s", flush=True)
+        if "compact" not in work:
+            print(printed)
+        self.faults += [f"{name}: {fault}" for fault in faults] + (["\n".join([*log, printed])] if faults else [])
+
+    def compare(self, readers: Readers, before: Readings, after: Readings, old: list[int]) -> list[str]:
+        faults = []
+        for (engine, snapshot, where), got in after.items():
+            want = before[engine, snapshot if snapshot in old else None, where]
+            if isinstance(want, Exception):
+                self.counts[f"{engine} could not read"] += 1
+            elif got == want or (engine == "Spark" and snapshot is None and where != "true" and is_no_worse(got, want, readers.without_pruning(where))):
+                self.counts[f"{engine} read"] += 1
+            else:
+                difference = got if isinstance(got, Exception) else f"lost {Counter(want) - Counter(got)}, gained {Counter(got) - Counter(want)}"
+                faults.append(f"{engine}, snapshot {snapshot}, where {where}: {str(difference)[:2000]}")
+        return faults
+
+    def write_again(self, name: str, before: Readings) -> list[str]:
+        """Spark must be able to rewrite the new manifests, and to delete from the new files."""
+        if isinstance(rows := before["Spark", None, "true"], Exception) or not name.startswith("lake.spark"):
+            return []
+        table = self.catalog.load_table(name)
+        if not all(table.schema().find_column_name(field.source_id) for spec in table.specs().values() for field in spec.fields):
+            return []  # Java's deletes fail if the column of an old partition field was dropped, also without maintenance.
+        self.spark.sql(f"DELETE FROM floeberg.{name} WHERE id % 2 = 0")
+        got = sorted(Readers(self.spark, self.catalog, name).with_spark(table, None, "true"))
+        return [] if got == [row for row in rows if json.loads(row)["id"] % 2] else ["a later DELETE left other rows"]
+
+
+def is_no_worse(got: list[str] | Exception, before: list[str], right: list[str]) -> bool:
+    """Java's pruning loses some rows, such as those with NaN. Wider bounds may bring them back, but no other row may change."""
+    return not isinstance(got, Exception) and Counter(before) & Counter(right) <= Counter(got) <= Counter(right)
+
+
+def append_late(lake: Lake, merge: bool) -> None:
+    """An append that has missed a compaction succeeds without a retry, also if it merges the manifests that it has seen."""
+    name = f"lake.late_{merge}".lower()
+    rows = [pa.table({"id": [i], "part": [i % 2]}) for i in range(11)]
+    table = lake.catalog.create_table(name, rows[0].schema, properties={"commit.retry.num-retries": 0})
+    table.update_spec().add_identity("part").commit()
+    for batch in rows[:10]:
+        table.append(batch)
+    table.transaction().set_properties({"commit.manifest-merge.enabled": merge, "commit.manifest.min-count-to-merge": 2}).commit_transaction()
+    lake.command("table", "maintain", name)
+    table.append(rows[10])
+    ids = sorted(row.id for row in lake.spark.table("floeberg." + name).collect())
+    assert ids == sorted(table.scan().to_arrow()["id"].to_pylist()) == list(range(11)), ids
+    assert data_files(table) == 3, "the append has undone the compaction"
+    assert "-rebased-" in table.current_snapshot().manifest_list
+
+
+def data_files(table) -> int:
+    return sum(m.added_files_count + m.existing_files_count for m in table.current_snapshot().manifests(table.io) if m.content == 0)
+
+
+def main() -> None:
+    with open(sys.argv[1]) as f:
+        config = json.load(f)
+    lake = Lake(config)
+    lake.command("maintenance", "set", "--delete-delay", "0s")
+    lake.catalog.create_namespace("lake")
+    for merge in (False, True):
+        append_late(lake, merge)
+    for name in lake.catalog.list_tables("duck"):
+        lake.check(".".join(name), ["part = 1", "name < 'n3'"], [])
+    for seed in range(config["seed"], config["seed"] + config["tables"]):
+        if seed % 3:
+            writer = SparkTable(lake.spark, lake.catalog, f"lake.spark{seed}", seed)
+        else:
+            writer = PyIcebergTable(lake.catalog, f"lake.python{seed}", seed)
+        try:
+            filters = writer.write()
+        except Exception as e:
+            print(f"{writer.name} can't be written: {writer.log[-1:]}: {str(e)[:300]}", flush=True)
+            lake.counts["not written"] += 1
+            continue
+        lake.check(writer.name, filters, writer.log)
+    counts = lake.counts
+    print(dict(counts))
+    # Manifests are merged only within a spec, and Java can't carry out all drawn statements.
+    if counts["compact"] < 0.8 * counts["tables"] or counts["manifests"] < 0.5 * counts["tables"] or counts["not written"] > 0.25 * config["tables"]:
+        lake.faults.append("too few tables were written, merged or compacted")
+    if min(counts["Spark read"], counts["PyIceberg read"]) < counts["tables"]:
+        lake.faults.append("too few readings were compared")
+    if lake.faults:
+        sys.exit("\n".join(lake.faults[:20]))
+
+
+if __name__ == "__main__":
+    main()

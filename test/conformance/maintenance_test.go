@@ -1,0 +1,35 @@
+package conformance_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/cluster"
+)
+
+// TestMaintenance has Spark, PyIceberg and DuckDB write drawn tables, and the catalog expire, merge and compact them. The
+// engines must then read the same rows and row ids as before, with and without filters, in each snapshot that is kept.
+//
+// MAINTENANCE_TABLES=100 makes more tables. MAINTENANCE_SEED selects the first one.
+func TestMaintenance(t *testing.T) {
+	t.Parallel()
+	spark, duckdb := newSparkTools(t), tool(t, "python.sh", "pyiceberg/requirements.txt", "duckdb/requirements.txt")
+	c := cluster.Start(t, cluster.Options{Nodes: 1})
+	program, err := cluster.Binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	url, tables := c.Nodes[0].URL, numberOf(t, "MAINTENANCE_TABLES", 3)
+	config := map[string]any{
+		"uri": url, "token": cluster.Key, "program": program, "seed": numberOf(t, "MAINTENANCE_SEED", 1), "tables": tables,
+		"attach": snippet(t, "DuckDB", url, cluster.Key), "duckdb_tables": 2 + tables/10, "rows": filepath.Join(t.TempDir(), "rows.json"),
+	}
+	runJob(t, duckdb, "duckdb/small_files.py", config)
+	conf := properties(t, snippet(t, "Spark", url, cluster.Key))
+	conf["spark.sql.shuffle.partitions"], conf["spark.sql.catalog.floeberg.cache-enabled"] = "1", "false"
+	// Each of three tasks writes its own files. The tables are tiny, so generated code only costs time.
+	conf["spark.sql.leafNodeDefaultParallelism"], conf["spark.sql.adaptive.enabled"], conf["spark.sql.codegen.wholeStage"] = "3", "false", "false"
+	config["session"] = spark.session(t, conf)
+	runJob(t, spark.python, "maintenance/job.py", config)
+	runJob(t, duckdb, "duckdb/small_files.py", config)
+}
