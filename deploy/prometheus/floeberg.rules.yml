@@ -153,6 +153,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can't decrypt the secrets of warehouses: requests for these fail."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#the-secret-key-is-missing
+      - alert: FloebergMaintenanceBacklog
+        expr: |
+          max by (job) (floeberg_maintenance_backlog_tables) > 0
+          and max by (job) (floeberg_maintenance_backlog_tables) >= max by (job) (floeberg_maintenance_backlog_tables offset 1h)
+        for: 3h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} tables of {{ $labels.job }} wait for maintenance, and their number does not fall."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#the-backlog-grows
       # 2 % of a month's error budget in an hour. The budget is 0.1 % of all requests.
       - alert: FloebergRequestsFail
         expr: |

@@ -43,12 +43,21 @@ storageClassName: ""
 
 # A node derives all its limits of memory from limits.memory. With 256Mi it takes commits of 4 MB and registers
 # metadata files with 16 MB of snapshots or 50,000 columns in all schemas; see "Shares and memory" in docs/security.md.
+# A node starts a worker for table maintenance only from 512Mi on, with a quarter of the limit.
 resources:
   requests:
     cpu: 250m
     memory: 256Mi
   limits:
     memory: 256Mi
+
+# Pods of "floeberg worker", which do the table maintenance of the nodes; see "Workers" in docs/maintenance.md.
+workers:
+  count: 0
+  # The Secret whose entries become their environment variables: FLOEBERG_KEY, and credentials such as AWS_SECRET_ACCESS_KEY.
+  environmentSecret: floeberg-worker
+  # The memory for a run. The pod's limit is 128Mi higher.
+  memoryMB: 1024
 
 # For the Prometheus operator: scrape the nodes.
 serviceMonitor: false
