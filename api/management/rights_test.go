@@ -24,7 +24,7 @@ func TestRights(t *testing.T) {
 		{apitest.Ask{Method: "POST", Path: tables + "/t/rebuild"}, admin},
 		{apitest.Ask{Method: "GET", Path: tables + "/t/reports"}, admin},
 		{apitest.Ask{Method: "POST", Path: tables + "/t/maintain", Body: `{}`}, admin},
-		{apitest.Ask{Method: "GET", Path: "/management/v1/maintenance"}, auditor},
+		{apitest.Ask{Method: "GET", Path: "/management/v1/maintenance"}, admin},
 		{apitest.Ask{Method: "PATCH", Path: "/management/v1/maintenance", Body: `{"paused":true}`}, admin},
 		{apitest.Ask{Method: "POST", Path: "/management/v1/maintenance/work", Body: `{}`}, admin},
 		{apitest.Ask{Method: "PATCH", Path: labelsOfT, Body: `{"labels":{"a":"b"}}`}, admin},

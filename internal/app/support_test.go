@@ -33,6 +33,7 @@ func TestSupportHasNoSecrets(t *testing.T) {
 		"azure-account-key": base64.StdEncoding.EncodeToString([]byte("planted-azure-account-key")), "log-level": "debug",
 		"tracing-endpoint": "http://127.0.0.1:1", "tracing-headers": "Authorization=planted-tracing-header",
 		"oidc-issuer": "https://127.0.0.1:1", "oidc-audience": "floeberg", "oidc-client-id": "console", "oidc-client-secret": "planted-oidc-secret",
+		"maintenance-engine-secret": "planted-engine-secret",
 	}
 	clusterKey, _ := makeKey(t)
 	earlierKey, _ := makeKey(t)

@@ -13,7 +13,7 @@ mapfile -t shell < <({
 	git ls-files '*.sh'
 	git grep -nIE '^#!.*[/ ](ba|da)?sh( |$)' | sed -nE 's/^([^:]+):1:.*/\1/p'
 } | sort -u)
-mapfile -t typed < <(git ls-files '*.py' ':!test/')
+mapfile -t typed < <(git ls-files '*.py' ':!test/' ':!*/testdata/*')
 
 status=0
 "$shellcheck" "${shell[@]}" || status=1
