@@ -24,7 +24,8 @@ from session import start
 with open(sys.argv[1]) as f:
     config = json.load(f)
 catalog = load_catalog("python", type="rest", uri=config["uri"], token=config["token"])
-RETENTION = {"history.expire.max-snapshot-age-ms": "5000", "write.metadata.previous-versions-max": "5"}
+# An append whose parent has expired gets a conflict, so snapshots must outlast an election on a busy machine.
+RETENTION = {"history.expire.max-snapshot-age-ms": "30000", "write.metadata.previous-versions-max": "5"}
 
 
 def patiently(read):

@@ -40,7 +40,7 @@ type Process struct {
 // maxStderrBytes is how much of a worker's last words is kept.
 const maxStderrBytes = 4096
 
-// Run starts a worker with the lowest priority, and passes its calls to a node until it ends.
+// Run starts a worker with a low priority, and passes its calls to a node until it ends.
 func (p Process) Run(ctx context.Context, node Node) error {
 	program, err := ownProgram()
 	if err != nil {

@@ -20,10 +20,10 @@ func ownProgram() (string, error) {
 // ownGroup makes a worker the leader of a process group. On Linux, only a group's priority applies to all threads.
 func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
-// demote gives a worker the lowest priority, and makes it the kernel's first choice if memory runs out. A sandbox may forbid
-// both.
+// demote gives a worker a low priority, and makes it the kernel's first choice if memory runs out. A sandbox may forbid
+// both. With the lowest priority, a worker would get almost no time on a busy machine.
 func demote(pid int) {
-	const lowest = 19
-	_ = syscall.Setpriority(syscall.PRIO_PGRP, pid, lowest)
+	const nice = 10
+	_ = syscall.Setpriority(syscall.PRIO_PGRP, pid, nice)
 	_ = os.WriteFile("/proc/"+strconv.Itoa(pid)+"/oom_score_adj", []byte("1000"), 0o600)
 }
