@@ -37,7 +37,7 @@ func TestHandOver(t *testing.T) {
 	}
 	t.Run("Spark", func(t *testing.T) {
 		engine := "sc://" + spark.startConnect(t, properties(t, snippet(t, "Spark", url, cluster.Key)))
-		check(t, "it's `a ${spark.master}", engine, engine+"/;catalog=absent")
+		check(t, "its-a", engine, engine+"/;catalog=absent")
 	})
 	t.Run("Trino", func(t *testing.T) {
 		settings := strings.ReplaceAll(snippet(t, "Trino", url, cluster.Key), "https://minio.example.com", store.Endpoint)

@@ -48,7 +48,7 @@ command("warehouse", "update", "default", "--maintenance-engine", config["wrong"
 assert "would hand the table" in command(*maintain, "--dry-run")
 failed = json.loads(command(*maintain, "--only", "compact", "-o", "json", code=1))
 error = failed["results"][0]["message"]
-assert "catalog" in error.lower() and error in command("task", "show", failed["id"]), error
+assert ("absent" in error or "spark_catalog" in error) and error in command("task", "show", failed["id"]), error
 
 command("warehouse", "update", "default", "--maintenance-engine", config["engine"])
 results = json.loads(command(*maintain, "-o", "json"))["results"]
