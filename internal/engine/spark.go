@@ -32,8 +32,7 @@ func (e *Engine) sparkStatement(t Table) string {
 	for _, name := range slices.Concat([]string{e.catalog}, t.Namespace, []string{t.Name}) {
 		parts = append(parts, quote(name, "`"))
 	}
-	// Spark replaces ${…} anywhere in a statement before it parses it.
-	literal := strings.NewReplacer(`\`, `\\`, `'`, `\'`, `$`, `\u0024`).Replace(strings.Join(parts, "."))
+	literal := strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(strings.Join(parts, "."))
 	strategy := "binpack"
 	if t.Sorted {
 		strategy = "sort"
@@ -47,6 +46,9 @@ func field(number protowire.Number, value []byte) []byte {
 
 // runOnSpark runs the statement in a session of its own. Releasing the session interrupts what still runs in it.
 func (e *Engine) runOnSpark(ctx context.Context, client *http.Client, t Table) error {
+	if strings.Contains(e.sparkStatement(t), "${") {
+		return errors.New(`it would replace "${" in the table's name by one of its settings; rename the table or its namespace`)
+	}
 	session := slices.Concat(field(requestSession, []byte(uuid.NewString())), field(requestUser, field(userID, []byte(e.user))))
 	plan := field(requestPlan, field(planRoot, field(relationSQL, field(sqlQuery, []byte(e.sparkStatement(t))))))
 	err := e.callSpark(ctx, client, "ExecutePlan", slices.Concat(session, plan))
