@@ -16,8 +16,11 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
+// childFlag is the hidden flag with which a parent starts a run, and gives it its memory in MB.
+const childFlag = "run-with-mb"
+
 // workerArgs make this program do one maintenance run for its parent.
-var workerArgs = []string{"worker", "--run-with-mb"}
+var workerArgs = []string{"worker", "--" + childFlag}
 
 func workerCommand() *cobra.Command {
 	cmd, connect := remoteCommand("worker", "Do the table maintenance of a node on another machine", `The worker asks one node for work, and does one run at a time. Its key needs the right RunWorker.
@@ -26,8 +29,8 @@ AWS_ACCESS_KEY_ID, and gets none from the node.`)
 	cmd.Flag("output").Hidden = true
 	cmd.Flag("addr").Usage = "the node to work for, not a load balancer (default $" + addrEnv + ", else " + defaultAddr + ")"
 	memory := cmd.Flags().Int("worker-memory-mb", config.DefaultWorkerMB, "memory in MB that a run may use")
-	child := cmd.Flags().Int(workerArgs[1][2:], 0, "")
-	cmd.Flag(workerArgs[1][2:]).Hidden = true
+	child := cmd.Flags().Int(childFlag, 0, "")
+	cmd.Flag(childFlag).Hidden = true
 	serve := connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error { return serveWorker(cmd, r, *memory) })
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -29,9 +30,9 @@ func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse
 
 func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string) error {
 	now := state.Time(p.nowMs()).Format(time.RFC3339Nano)
-	updates, err := ownUpdate(ctx, map[string]any{"action": "set-properties", "updates": map[string]string{propReleased + location: now}})
+	updates, err := iceberg.OwnUpdates(ctx, map[string]any{"action": "set-properties", "updates": map[string]string{propReleased + location: now}})
 	if err != nil {
-		return err
+		return badMetadata(err)
 	}
 	d, _, err := p.draft(ctx, CommitTable{Identifier: id, Updates: updates})
 	if err != nil {

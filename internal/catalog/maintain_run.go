@@ -60,7 +60,8 @@ func (r *Run) Do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		})
 	case worker.OpForget:
 		err = r.change(ctx, "maintain", func(_ context.Context, p *plan, m *maintained, _ *iceberg.Table) error {
-			return p.forgetExpired(m, c.ThroughMs)
+			p.forgetExpired(m, c.ThroughMs)
+			return nil
 		})
 	case worker.OpOrphans:
 		err = r.change(ctx, "maintain", func(_ context.Context, p *plan, m *maintained, _ *iceberg.Table) error {

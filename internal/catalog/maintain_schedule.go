@@ -5,17 +5,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 const (
-	// schedulePoll is how often the leader reads the front of the schedule.
-	schedulePoll, scheduleRetry = time.Second, 30 * time.Second
 	// schedulePage bounds the tables of one transaction.
 	schedulePage = 500
 	// maxRuns bounds the unfinished tasks. The other due tables are the backlog.
@@ -27,15 +23,7 @@ const (
 // KeepScheduling schedules maintenance while this node leads, until the context ends.
 func (c *Catalog) KeepScheduling(ctx context.Context) {
 	s := &scheduler{Catalog: c}
-	for pause := schedulePoll; backoff.Sleep(ctx, pause); {
-		if pause = schedulePoll; !c.opts.Leads() {
-			continue
-		}
-		if err := s.schedule(ctx); err != nil && ctx.Err() == nil && c.opts.Leads() {
-			c.opts.Logger.Warn("failed to schedule the maintenance of tables; retrying", "error", err)
-			pause = scheduleRetry
-		}
-	}
+	c.whileLeading(ctx, s.schedule, "failed to schedule the maintenance of tables; retrying")
 }
 
 // scheduler moves tables from sweeps to marks, from marks to the schedule, and from there to tasks.

@@ -127,7 +127,7 @@ func (p *plan) jobsSetting(namespace Namespace, t *iceberg.Table) (string, error
 
 // isMaintained reports whether a table is scheduled. One with an invalid setting is, so that its runs report that.
 func (p *plan) isMaintained(namespace Namespace, t *iceberg.Table) (bool, error) {
-	if p.View.CommandVersion < command.HistoryVersion || t.NextSnapshotOrdinal() == 0 {
+	if !p.keepsHistory() || t.NextSnapshotOrdinal() == 0 {
 		return false, nil
 	}
 	text, err := p.jobsSetting(namespace, t)
@@ -153,7 +153,7 @@ func (p *plan) markStored(name Identifier, tableID []byte) error {
 
 // sweepIfChanged has the warehouse's tables checked if the jobs of a namespace change.
 func (p *plan) sweepIfChanged(before, after map[string]string) {
-	if before[propMaintenance] != after[propMaintenance] && p.View.CommandVersion >= command.HistoryVersion {
+	if before[propMaintenance] != after[propMaintenance] && p.keepsHistory() {
 		p.Write(command.PutValue(state.MaintenanceSweepKey(p.wh.Name), nil))
 	}
 }

@@ -72,9 +72,8 @@ func removedStatistics(before, after *iceberg.Table) ([]string, error) {
 }
 
 // forgetExpired plans the deletion of the records of expired files up to a time.
-func (p *plan) forgetExpired(m *maintained, throughMs uint64) error {
+func (p *plan) forgetExpired(m *maintained, throughMs uint64) {
 	p.Write(command.DeleteKeys(state.ExpiredFilesOf(m.id).Start, state.ExpiredFilesKey(m.id, throughMs+1, 0)))
-	return nil
 }
 
 // recordOrphans plans the record of a search for orphan files. An earlier record stays until its files were due.

@@ -6,32 +6,18 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-const (
-	// trimPoll is how often the leader looks for history and dropped objects beyond their limits.
-	trimPoll, trimRetry = time.Second, 30 * time.Second
-	// trimPage bounds the journal entries and the dropped objects that are read from one state.
-	trimPage = 1000
-)
+// trimPage bounds the journal entries and the dropped objects that are read from one state.
+const trimPage = 1000
 
 // KeepTrimming calls TrimHistory while this node leads, until the context ends.
 func (c *Catalog) KeepTrimming(ctx context.Context) {
-	for pause := trimPoll; backoff.Sleep(ctx, pause); {
-		if pause = trimPoll; !c.opts.Leads() {
-			continue
-		}
-		if err := c.TrimHistory(ctx); err != nil && ctx.Err() == nil && c.opts.Leads() {
-			c.opts.Logger.Warn("failed to delete history beyond its limits; retrying", "error", err)
-			pause = trimRetry
-		}
-	}
+	c.whileLeading(ctx, c.TrimHistory, "failed to delete history beyond its limits; retrying")
 }
 
 // TrimHistory deletes the history beyond the limits, and ends some of the dropped objects whose time is over.

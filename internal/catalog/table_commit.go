@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 
@@ -120,9 +119,9 @@ func (p *plan) draftStaged(ctx context.Context, req CommitTable) (*draft, error)
 		if err != nil {
 			return nil, err
 		}
-		set, err := ownUpdate(ctx, map[string]any{"action": "set-location", "location": location})
+		set, err := iceberg.OwnUpdates(ctx, map[string]any{"action": "set-location", "location": location})
 		if err != nil {
-			return nil, err
+			return nil, badMetadata(err)
 		}
 		updates = slices.Concat(set, updates)
 	}
@@ -131,17 +130,4 @@ func (p *plan) draftStaged(ctx context.Context, req CommitTable) (*draft, error)
 		return nil, badMetadata(err)
 	}
 	return p.draftCreate(req.Identifier, t, req.MayWrite)
-}
-
-// ownUpdate returns an update that the catalog makes by itself.
-func ownUpdate(ctx context.Context, update map[string]any) ([]iceberg.Update, error) {
-	raw, err := json.Marshal([]any{update})
-	if err != nil {
-		return nil, badMetadata(err)
-	}
-	parsed, err := iceberg.ParseUpdates(ctx, raw)
-	if err != nil {
-		return nil, badMetadata(err)
-	}
-	return parsed, nil
 }

@@ -46,11 +46,12 @@ func field(number protowire.Number, value []byte) []byte {
 
 // runOnSpark runs the statement in a session of its own. Releasing the session interrupts what still runs in it.
 func (e *Engine) runOnSpark(ctx context.Context, client *http.Client, t Table) error {
-	if strings.Contains(e.sparkStatement(t), "${") {
+	statement := e.sparkStatement(t)
+	if strings.Contains(statement, "${") {
 		return errors.New(`it would replace "${" in the table's name by one of its settings; rename the table or its namespace`)
 	}
 	session := slices.Concat(field(requestSession, []byte(uuid.NewString())), field(requestUser, field(userID, []byte(e.user))))
-	plan := field(requestPlan, field(planRoot, field(relationSQL, field(sqlQuery, []byte(e.sparkStatement(t))))))
+	plan := field(requestPlan, field(planRoot, field(relationSQL, field(sqlQuery, []byte(statement)))))
 	err := e.callSpark(ctx, client, "ExecutePlan", slices.Concat(session, plan))
 	releasing, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
 	defer cancel()

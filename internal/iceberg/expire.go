@@ -135,7 +135,7 @@ func (e *expirer) young(timeMs, maxAgeMs int64) bool {
 
 // ancestors returns a snapshot and its ancestors, the newest first.
 func (e *expirer) ancestors(s Snapshot) (line []Snapshot) {
-	for ok := true; ok && len(line) < len(e.snapshots); s, ok = e.snapshots[valueOr(s.ParentID, noSnapshot)] { // parents may form a cycle
+	for ok := true; ok && len(line) < len(e.snapshots); s, ok = e.snapshots[s.Parent()] { // parents may form a cycle
 		line = append(line, s)
 		e.onBranch[s.ID] = true
 	}

@@ -17,7 +17,7 @@ func Removals(ctx context.Context, snapshots []Snapshot, refs []string) ([]Updat
 	for _, name := range refs {
 		updates = append(updates, map[string]any{"action": "remove-snapshot-ref", "ref-name": name})
 	}
-	return parseOwn(ctx, append(updates, map[string]any{"action": "remove-snapshots", "snapshot-ids": ids}))
+	return OwnUpdates(ctx, append(updates, map[string]any{"action": "remove-snapshots", "snapshot-ids": ids})...)
 }
 
 // ReplaceCommit returns the commit that moves the main branch from the parent of a snapshot with the operation replace to that
@@ -34,10 +34,10 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 	if i, ok := findRef(t.refs, MainBranch); ok {
 		ref = t.refs[i].Ref
 	}
-	updates, err := parseOwn(ctx, []map[string]any{{"action": "add-snapshot", "snapshot": json.RawMessage(snapshot)}, {
+	updates, err := OwnUpdates(ctx, map[string]any{"action": "add-snapshot", "snapshot": json.RawMessage(snapshot)}, map[string]any{
 		"action": "set-snapshot-ref", "ref-name": MainBranch, "type": Branch, "snapshot-id": s.ID,
 		"min-snapshots-to-keep": ref.MinSnapshotsToKeep, "max-snapshot-age-ms": ref.MaxSnapshotAgeMs, "max-ref-age-ms": ref.MaxRefAgeMs,
-	}})
+	})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -45,7 +45,8 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 	return requirements, updates, err
 }
 
-func parseOwn(ctx context.Context, updates []map[string]any) ([]Update, error) {
+// OwnUpdates returns updates that the catalog makes by itself. They pass the same checks as those of a client.
+func OwnUpdates(ctx context.Context, updates ...map[string]any) ([]Update, error) {
 	raw, err := json.Marshal(updates)
 	if err != nil {
 		return nil, err

@@ -6,10 +6,10 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -113,8 +113,7 @@ func digestOf(text string) digest {
 func (r Reach) inside(location string) (string, bool) {
 	canonical, err := storage.CanonicalObject(location)
 	// A location that ends in a slash is not a file.
-	return canonical, err == nil && !strings.HasSuffix(location, "/") &&
-		slices.ContainsFunc(r.Folders, func(folder string) bool { return strings.HasPrefix(canonical, folder+"/") })
+	return canonical, err == nil && !strings.HasSuffix(location, "/") && worker.Inside(r.Folders, canonical)
 }
 
 // outside visits a file that is not in the table's folders.

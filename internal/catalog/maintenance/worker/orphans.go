@@ -177,7 +177,7 @@ func (r *run) settleOrphans(ctx context.Context, t *table, live *liveFiles, orph
 		digests = append(digests, id[:]...)
 	}
 	if len(waiting) > 0 {
-		report(result, "found %s (%s); a later run deletes them if they stay unused %s", counted(len(waiting), "orphan file"), "such as "+waiting[0].location, t.OrphansWait)
+		report(result, "found %s (such as %s); a later run deletes them if they stay unused %s", counted(len(waiting), "orphan file"), waiting[0].location, t.OrphansWait)
 	}
 	if r.DryRun {
 		return nil
