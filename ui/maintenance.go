@@ -19,7 +19,7 @@ const (
 	shownRuns = 20
 )
 
-// maintenancePart is a job of maintenance, and what a user must know before starting it.
+// maintenancePart is a maintenance job. The console shows its consequence before a user starts it.
 type maintenancePart struct{ name, consequence string }
 
 var maintenanceParts = []maintenancePart{

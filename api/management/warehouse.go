@@ -57,7 +57,7 @@ type Warehouse struct {
 	PurgeDelaySeconds int64 `json:"purge_delay_seconds"`
 	// Maintenance has the scheduled jobs of its tables: all, off or a list with commas.
 	Maintenance string `json:"maintenance"`
-	// MaintenanceEngine is the URL of the Spark or Trino that compacts what a worker can't.
+	// MaintenanceEngine is the URL of a Spark or Trino server. It compacts the tables that a worker refuses.
 	MaintenanceEngine *string `json:"maintenance_engine"`
 	// OwnCredentials is true if the warehouse has credentials of its own, which are
 	// never shown.

@@ -37,7 +37,7 @@ func readScheduled(v *state.View, id []byte) (*scheduled, error) {
 	return &scheduled{id, rec, revision}, nil
 }
 
-// save writes the record with the time of the next run; 0 is none.
+// save writes the record with the time of the next run. A dueMs of 0 schedules no run.
 func (s *scheduled) save(p *ledger.Plan, dueMs uint64) error {
 	if s.schedule.DueMs != dueMs {
 		if s.schedule.DueMs != 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// HandOver calls compact with the table as it is named now, and then adds to a result what the table's new snapshots have
-// replaced. It returns a reason if maintenance must not change the table.
+// HandOver calls compact with the table's current name. It then adds the files replaced by the new snapshots to
+// the result. It returns a reason if maintenance must not change the table.
 func (r *Run) HandOver(ctx context.Context, result *state.JobResult, compact func(engine.Table)) (refused string, err error) {
 	var before, after *iceberg.Table
 	err = r.read(ctx, func(p *plan, m *maintained) (err error) { before, err = r.admit(p, m, true); return err })

@@ -21,8 +21,9 @@ type Run struct {
 	task    *state.Task
 	input   *state.MaintenanceInput
 	name    Identifier // as last seen
-	// jobs are those that the table had at the start. orphansDue is that of the last load.
-	jobs       []worker.Job
+	// jobs holds the table's jobs at the start of the run.
+	jobs []worker.Job
+	// orphansDue is true if the recorded orphan files were due for deletion at the last load.
 	orphansDue bool
 }
 

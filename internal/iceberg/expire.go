@@ -16,7 +16,7 @@ const (
 	defaultMaxSnapshotAgeMs = 5 * 24 * 60 * 60 * 1000
 )
 
-// Expiry is what the retention settings of a table remove at one time.
+// Expiry lists the snapshots and references that a table's retention settings remove at a given time.
 type Expiry struct {
 	// Snapshots are in the order of the document. Refs are names of branches and tags.
 	Snapshots []Snapshot
@@ -76,7 +76,7 @@ func (t *Table) Expiry(nowMs int64) (*Expiry, error) {
 		e.keepBranch(line, age, valueOr(ref.MinSnapshotsToKeep, int(min(minKept, math.MaxInt32))))
 		branches = append(branches, line)
 	}
-	// After a rollback, only the log tells how long a snapshot was current.
+	// After a rollback, only the snapshot log has the time at which a snapshot stopped being current.
 	log := t.SnapshotLog()
 	for i := 1; i < len(log); i++ {
 		if id := log[i-1].SnapshotID; !e.kept[id] && e.young(log[i].TimestampMs, mainAge) {

@@ -151,8 +151,8 @@ type AzureConfig struct {
 	Transport http.RoundTripper `json:"-"`
 }
 
-// WithoutCredentials returns the settings that say where the stores are and how they write. Those who open them use their
-// cloud's usual credentials.
+// WithoutCredentials returns only the stores' addresses and write settings. A store opened with them uses its
+// cloud's default credentials.
 func (c Config) WithoutCredentials() Config {
 	s3 := c.S3
 	return Config{

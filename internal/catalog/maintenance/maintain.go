@@ -28,7 +28,7 @@ type Run interface {
 	Finish(ctx context.Context, results []*state.JobResult) error
 }
 
-// Access is the store of a warehouse, and what a worker needs to open it too.
+// Access holds a warehouse's open store, and the settings with which a worker opens the same store.
 type Access struct {
 	Store  Store
 	Root   string

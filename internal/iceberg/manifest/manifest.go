@@ -69,7 +69,7 @@ type Entry struct {
 	// Removed is true if the snapshot that wrote the entry removed the file from the
 	// table.
 	Removed bool
-	// Size is that of the file, in bytes.
+	// Size is the file's size in bytes.
 	Size int64
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// Status says what the snapshot that wrote a manifest did with a file.
+// Status marks a file as added, kept or deleted by the snapshot that wrote the manifest.
 type Status int64
 
 // The statuses.

@@ -35,7 +35,7 @@ type equalityFile struct {
 type keySet struct {
 	ids     []int64
 	columns []*column
-	// last has the index of each key's last deletion. Index 0 is not used.
+	// last has the index of each key's last deletion. The indexes start at 1, so that 0 means none.
 	last      map[string]int32
 	deletions []deletion
 }

@@ -90,7 +90,7 @@ func (p *projection) descend(inFile, inTable bool) {
 	}
 }
 
-// fill completes the projection for a field that the file lacks. That is the column or a field that encloses it.
+// fill completes the projection for a field that the file lacks. The missing field is the column itself or a field around it.
 func (p *projection) fill(field *iceberg.Field, depth byte, identities map[int][]byte) (err error) {
 	c := p.column
 	p.missing, p.depth = true, depth

@@ -34,7 +34,7 @@ func (d *dictionary) index(v *values) {
 	d.indexes = slices.Grow(d.indexes[:0], count)[:count]
 	for i := range d.indexes {
 		value := v.at(i)
-		// A key is exact if only one value has it. That of a hash has its lowest bits set.
+		// A key is exact if only one value has it. A hashed key ends in 0xFF, so it never equals the key of a short value.
 		var key uint64
 		exact := true
 		switch {

@@ -16,7 +16,7 @@ import (
 type ConflictError struct {
 	// Void has the sorted indexes of the groups that can't be committed.
 	Void []int
-	// Reason is that of the first one.
+	// Reason describes the conflict of the first void group.
 	Reason string
 }
 

@@ -163,7 +163,7 @@ func (r *run) unusedIn(ctx context.Context, expired []*state.ExpiredFiles, live 
 	return unused, w.run(ctx, expiredRoots(expired))
 }
 
-// deleteUnused deletes files level by level. Before each batch it reads the table again, and spares what has come back.
+// deleteUnused deletes files level by level. Before each batch it reads the table again, and keeps files that are in use again.
 func (r *run) deleteUnused(ctx context.Context, live *liveFiles, files []file, result *state.JobResult) error {
 	slices.SortFunc(files, func(a, b file) int { return cmp.Or(cmp.Compare(a.level, b.level), cmp.Compare(a.location, b.location)) })
 	for total := len(files); len(files) > 0; {

@@ -73,7 +73,7 @@ func (p Process) Run(ctx context.Context, node Node) error {
 	return fmt.Errorf("%w: %s", ErrDied, cmp.Or(words, exit.Error()))
 }
 
-// answer answers calls until a pipe ends or the node fails. The worker's exit status tells why a pipe has ended.
+// answer answers calls until a pipe ends or the node fails. A closed pipe is no error here: the caller checks the worker's exit status.
 func answer(ctx context.Context, calls io.Reader, replies io.Writer, node Node) error {
 	for in, out := json.NewDecoder(calls), json.NewEncoder(replies); ; {
 		var c Call
@@ -90,7 +90,7 @@ func answer(ctx context.Context, calls io.Reader, replies io.Writer, node Node) 
 	}
 }
 
-// firstBytes keeps the start of what is written to it.
+// firstBytes is a writer that keeps the first maxStderrBytes and discards the rest.
 type firstBytes struct{ kept bytes.Buffer }
 
 // Write implements io.Writer.

@@ -27,7 +27,7 @@ const (
 	OpStep Op = "step"
 	// OpCommit makes Snapshot the head of the main branch. It returns Conflict if the branch has moved.
 	OpCommit Op = "commit"
-	// OpExpire removes what has expired by now, or a part of it, and returns the number of snapshots in Expired.
+	// OpExpire removes some or all expired snapshots and references. The reply counts the snapshots in Expired.
 	OpExpire Op = "expire"
 	// OpDelete deletes Files.
 	OpDelete Op = "delete"
@@ -35,7 +35,7 @@ const (
 	OpForget Op = "forget"
 	// OpOrphans records a search for orphan files. Digests replace the recorded ones, unless these still wait.
 	OpOrphans Op = "orphans"
-	// OpResult ends a job with Result. HandOver is set if an engine could do what the worker has refused.
+	// OpResult ends a job with Result. HandOver is set if the worker has refused a job that an engine could do.
 	OpResult Op = "result"
 )
 
@@ -66,7 +66,7 @@ type Order struct {
 	Jobs []Job
 	// DryRun changes nothing. Force goes on in spite of the doubts that only an operator can settle.
 	DryRun, Force bool
-	// Engine is the URL of the engine that compacts what a worker can't, or "".
+	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string
 	// Root and Storage open the warehouse's store.
 	Root    string

@@ -96,7 +96,7 @@ func (r *run) call(ctx context.Context, c *Call) (reply *Reply, err error) {
 	return reply, nil
 }
 
-// step shows what the run does now. The next call returns its error.
+// step reports the run's progress to the node. It ignores an error, because the next call returns it.
 func (r *run) step(ctx context.Context, format string, args ...any) {
 	_, _ = r.call(ctx, &Call{Op: OpStep, Step: fmt.Sprintf(format, args...)})
 }

@@ -40,7 +40,7 @@ func (s *ownStore) confine(location string) (string, error) {
 	return path, err
 }
 
-// Get is that of storage.Store.
+// Get reads a whole file in the table's folders.
 func (s *ownStore) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
 	path, err := s.confine(location)
 	if err != nil {
@@ -49,7 +49,7 @@ func (s *ownStore) Get(ctx context.Context, location string, maxBytes int64) ([]
 	return s.store.Get(ctx, path, maxBytes)
 }
 
-// ReadRange is that of storage.Store.
+// ReadRange reads a part of a file in the table's folders.
 func (s *ownStore) ReadRange(ctx context.Context, location string, offset int64, length int) ([]byte, error) {
 	path, err := s.confine(location)
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *ownStore) ReadRange(ctx context.Context, location string, offset int64,
 	return s.store.ReadRange(ctx, path, offset, length)
 }
 
-// Put is that of storage.Store.
+// Put writes a file in the table's folders.
 func (s *ownStore) Put(ctx context.Context, location string, body ...[]byte) error {
 	path, err := s.confine(location)
 	if err != nil {
@@ -67,7 +67,7 @@ func (s *ownStore) Put(ctx context.Context, location string, body ...[]byte) err
 	return s.store.Put(ctx, path, body...)
 }
 
-// Upload is that of storage.Store.
+// Upload streams a file into the table's folders, and records its location.
 func (s *ownStore) Upload(ctx context.Context, location string, body io.Reader) (int64, error) {
 	path, err := s.confine(location)
 	if err != nil {
