@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -69,6 +70,20 @@ func (t *Table) StatisticsFiles() (files []string, err error) {
 		}
 	}
 	return files, err
+}
+
+// FileTotals returns the number of data files and delete files by snapshot id, as far as the summaries count them.
+func (t *Table) FileTotals() map[int64]int64 {
+	totals := map[int64]int64{}
+	for it := range t.lists[Snapshots].all() {
+		summary := summaryOf(it.raw)
+		for _, name := range []string{"total-data-files", "total-delete-files"} {
+			if n, err := strconv.ParseInt(summary[name], 10, 64); err == nil && n > 0 {
+				totals[it.id] += n
+			}
+		}
+	}
+	return totals
 }
 
 // OldestMetadataVersion returns the lowest version among a table's current metadata file and those of its log, or -1 if

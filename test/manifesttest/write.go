@@ -12,6 +12,8 @@ type File struct {
 	Path    string
 	Length  int64
 	Deletes bool
+	// Existing counts the files besides the one that was added.
+	Existing int64
 	// Emptied is true for a manifest whose files were all removed.
 	Emptied bool
 	// Key is the key metadata of an encrypted manifest, or nil.
@@ -79,7 +81,7 @@ func List(snapshot int64, files []File) []byte {
 		b = number(b, 1) // min_sequence_number
 		b = number(b, snapshot)
 		for range 2 { // files and rows: added, existing, deleted
-			b = number(number(number(b, flag(!f.Emptied)), flag(!f.Emptied)), 1)
+			b = number(number(number(b, flag(!f.Emptied)), f.Existing), 1)
 		}
 		b = number(b, 0) // partitions: null
 		if f.Key == nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/test/manifesttest"
 )
 
 // twoOldSnapshots gives the table a snapshot that has expired, and a current one.
@@ -251,6 +252,8 @@ func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
 		"encryption":       {func(l *lake, _ snapshot) { l.set("encryption.key-id", "k") }, "encrypted"},
 		"missing manifest": {func(l *lake, s snapshot) { l.check(os.Remove(path(s.manifest))) }, "is missing"},
 		"damaged list":     {func(l *lake, s snapshot) { l.write(s.list, []byte("Obj")) }, "can't be read"},
+		"cut manifest":     {func(l *lake, s snapshot) { l.write(s.manifest, manifesttest.Manifest(s.id, nil)) }, "has 0 files, but its manifest list counts 1"},
+		"cut list":         {func(l *lake, s snapshot) { l.write(s.list, manifesttest.List(s.id, nil)) }, "has 0 files, but its snapshot counts 1"},
 		"other scheme":     {func(l *lake, _ snapshot) { l.overwrite("", "hdfs:/p/f.parquet") }, "can't be compared"},
 		"no scheme":        {func(l *lake, s snapshot) { l.overwrite("", path(s.data)) }, "can't be compared"},
 		"other table":      {func(l *lake, _ snapshot) { continued(l, "11111111-1111-1111-1111-111111111111") }, "another table has files"},
@@ -279,12 +282,28 @@ func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
 				if s := l.status(); s.SkippedCount != 1 || !strings.Contains(s.Skipped[0].Results[0].Message, tc.reason) {
 					t.Errorf("the status is %+v", s)
 				}
-				if name == "registered" || name == "other catalog" {
+				if name == "cut list" { // A compaction would write new totals, and so hide the damage.
+					l.expect(worker.Compact, "compact skipped", tc.reason)
+				}
+				if name == "registered" || name == "other catalog" || name == "cut list" {
 					l.contains(l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Expire}, Adopt: true, Force: true}), "expired 1 snapshot")
 				}
 			})
 		})
 	}
+}
+
+func TestDamagedExpiredFileNamesItsMend(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.withoutDelay()
+		old, current := l.twoOldSnapshots()
+		l.write(old.manifest, []byte("Obj"))
+		l.expect(worker.Expire, "expire skipped", old.manifest+" can't be read", "only expired snapshots need it, so you can delete it")
+		l.check(os.Remove(path(old.manifest)))
+		l.expect(worker.Expire, "expire done")
+		l.wantData(current.files(), []string{old.data})
+	})
 }
 
 func TestInvalidRetentionIsNoDefault(t *testing.T) {

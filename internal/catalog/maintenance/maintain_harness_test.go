@@ -117,14 +117,15 @@ func (l *lake) overwrite(summary string, others ...string) snapshot {
 	}
 	body := manifesttest.Manifest(s.id, entries)
 	s.manifest = l.write(fmt.Sprintf("%s/metadata/%d-m0.avro", l.location, s.id), body)
-	s.list = l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, s.id), manifesttest.List(s.id, []manifesttest.File{{Path: s.manifest, Length: int64(len(body))}}))
+	s.list = l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, s.id), manifesttest.List(s.id, []manifesttest.File{{Path: s.manifest, Length: int64(len(body)), Existing: int64(len(others))}}))
 	parent := "null"
 	if _, t := l.load(); len(t.Heads()) > 0 {
 		id, _ := t.CurrentSnapshotID()
 		parent = fmt.Sprint(id)
 	}
 	l.commit("t", fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,"sequence-number":%[1]d,"timestamp-ms":%[3]d,"manifest-list":%[4]q,
-		"summary":{"operation":"overwrite"%[5]s}}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`, s.id, parent, l.log.NowMs(), s.list, summary))
+		"summary":{"operation":"overwrite","total-data-files":"%[6]d"%[5]s}}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`,
+		s.id, parent, l.log.NowMs(), s.list, summary, len(entries)))
 	return s
 }
 

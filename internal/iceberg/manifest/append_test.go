@@ -107,7 +107,7 @@ func TestEmptiedManifestsStayWithTheirSnapshot(t *testing.T) {
 			t.Errorf("%v (-want +got)\n%s", err, diff)
 		}
 	}
-	raw := manifesttest.List(1, []manifesttest.File{{Path: "emptied", Emptied: true}, {Path: "full"}})
+	raw := manifesttest.List(1, []manifesttest.File{{Path: "emptied", Emptied: true}, {Path: "full", Existing: 1}})
 	head, err := manifest.ReadHead(bytes.NewReader(raw), 2, 1)
 	if err != nil {
 		t.Fatal(err)

@@ -72,9 +72,7 @@ func (r *run) expireSnapshots(ctx context.Context, t *table, result *state.JobRe
 
 // requireSound returns a doubt if the old snapshots may be needed: to repair the table, or by another catalog.
 func (r *run) requireSound(ctx context.Context, t *table) error {
-	var heads roots
-	heads.addSnapshots(t.meta.Heads()...)
-	if err := (&walk{store: r.store, read: map[digest]bool{}, visit: ignore}).run(ctx, heads); err != nil {
+	if err := r.checking().run(ctx, snapshotRoots(t.meta, t.meta.Heads(), r.Force)); err != nil {
 		return err
 	}
 	listed, err := r.listMetadata(ctx, t)
@@ -104,7 +102,7 @@ func (r *run) commitExpiry(ctx context.Context, expected int) (expired int, err 
 func (r *run) deleteExpired(ctx context.Context, t *table, result *state.JobResult) error {
 	r.step(ctx, "expire: searching for unused files")
 	due := t.Expired[:t.Due]
-	live := newLiveFiles(r.store)
+	live := r.newLiveFiles()
 	if err := live.addTable(ctx, t, ignore); err != nil {
 		return err
 	}

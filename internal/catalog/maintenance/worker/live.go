@@ -12,10 +12,11 @@ type liveFiles struct {
 	store *ownStore
 	files map[digest]struct{}
 	read  map[digest]bool // see walk
+	force bool            // see snapshotRoots
 }
 
-func newLiveFiles(store *ownStore) *liveFiles {
-	return &liveFiles{store: store, files: map[digest]struct{}{}, read: map[digest]bool{}}
+func (r *run) newLiveFiles() *liveFiles {
+	return &liveFiles{store: r.store, force: r.Force, files: map[digest]struct{}{}, read: map[digest]bool{}}
 }
 
 func (l *liveFiles) has(location string) bool {
@@ -28,15 +29,15 @@ func (l *liveFiles) add(f file) { l.files[digestOf(f.location)] = struct{}{} }
 // addTable adds the files of a version of the table, and also gives those of its snapshots to visit. It reads only the
 // lists and manifests that are new to it.
 func (l *liveFiles) addTable(ctx context.Context, t *table, visit func(file)) error {
-	var from roots
+	var snapshots []iceberg.Snapshot
 	for s, err := range t.meta.AllSnapshots() {
 		if err != nil {
 			return err
 		}
-		from.addSnapshots(s)
+		snapshots = append(snapshots, s)
 	}
 	w := &walk{store: l.store, read: l.read, visit: func(f file) { l.add(f); visit(f) }}
-	if err := w.run(ctx, from); err != nil {
+	if err := w.run(ctx, snapshotRoots(t.meta, snapshots, l.force)); err != nil {
 		return err
 	}
 	statistics, err := t.meta.StatisticsFiles()

@@ -42,7 +42,7 @@ func (r *run) removeOrphans(ctx context.Context, result *state.JobResult) error 
 	if err != nil {
 		return err
 	}
-	live := newLiveFiles(r.store)
+	live := r.newLiveFiles()
 	s, err := r.survey(ctx, t, live)
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func (r *run) survey(ctx context.Context, t *table, live *liveFiles) (*survey, e
 	}
 	// Only a second walk can name a file.
 	var example string
-	err = newLiveFiles(r.store).addTable(ctx, t, func(f file) {
+	err = r.newLiveFiles().addTable(ctx, t, func(f file) {
 		if _, missing := expected[digestOf(f.location)]; missing {
 			example = f.location
 		}

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -50,21 +49,44 @@ type file struct {
 	size     int64
 }
 
-// roots are the files from which a walk starts.
-type roots struct{ lists, manifests []string }
+// counts maps the locations of lists or manifests to the number of files that they must lead to at least. Avro does not notice
+// that a file was cut between two blocks, and the files in the lost blocks would look unused.
+type counts map[string]int64
 
-func (r *roots) addSnapshots(snapshots ...iceberg.Snapshot) {
-	for _, s := range snapshots {
-		if s.ManifestList != "" {
-			r.lists = append(r.lists, s.ManifestList)
-		}
-		r.manifests = append(r.manifests, s.Manifests...)
+func (c counts) add(location string, files int64) { c[location] = max(c[location], files) }
+
+// roots are the files from which a walk starts.
+type roots struct{ lists, manifests counts }
+
+func (r roots) addManifests(locations []string) {
+	for _, location := range locations {
+		r.manifests.add(location, 0)
 	}
 }
 
-func expiredRoots(expired []*state.ExpiredFiles) (r roots) {
+// snapshotRoots returns the roots of some snapshots of a table. force ignores their summaries, which writers can get wrong.
+func snapshotRoots(t *iceberg.Table, snapshots []iceberg.Snapshot, force bool) roots {
+	r := roots{counts{}, counts{}}
+	var totals map[int64]int64
+	if !force {
+		totals = t.FileTotals()
+	}
+	for _, s := range snapshots {
+		if s.ManifestList != "" {
+			r.lists.add(s.ManifestList, totals[s.ID])
+		}
+		r.addManifests(s.Manifests)
+	}
+	return r
+}
+
+func expiredRoots(expired []*state.ExpiredFiles) roots {
+	r := roots{counts{}, counts{}}
 	for _, e := range expired {
-		r.lists, r.manifests = append(r.lists, e.ManifestLists...), append(r.manifests, e.Manifests...)
+		for _, location := range e.ManifestLists {
+			r.lists.add(location, 0)
+		}
+		r.addManifests(e.Manifests)
 	}
 	return r
 }
@@ -74,32 +96,39 @@ type walk struct {
 	store *ownStore
 	// read has the lists and manifests that need no visit. The walk adds those that it has read.
 	read map[digest]bool
-	// lenient passes over lists and manifests that are gone or outside of the table's folders.
+	// lenient is for expired snapshots. It passes over lists and manifests that are gone or outside of the table's folders.
 	lenient bool
 	// visit is called for one file at a time. It may get a leaf several times.
 	visit func(file)
 
-	mu        sync.Mutex
-	manifests map[string]bool // those that the lists name
+	mu sync.Mutex
 }
 
+// checking returns a walk that only checks what it reads.
+func (r *run) checking() *walk { return &walk{store: r.store, read: map[digest]bool{}, visit: ignore} }
+
+// run adds the manifests of the lists to the roots, and reads both.
 func (w *walk) run(ctx context.Context, from roots) error {
-	w.manifests = map[string]bool{}
-	if err := w.readAll(ctx, from.lists, levelList, w.list); err != nil {
+	if err := w.readLists(ctx, from); err != nil {
 		return err
 	}
-	manifests := slices.Clone(from.manifests)
-	for location := range w.manifests {
-		manifests = append(manifests, location)
-	}
-	return w.readAll(ctx, manifests, levelManifest, w.entries)
+	return w.readAll(ctx, from.manifests, levelManifest, w.entries)
 }
 
-func (w *walk) readAll(ctx context.Context, locations []string, at level, decode func(body []byte) error) error {
+func (w *walk) readLists(ctx context.Context, from roots) error {
+	return w.readAll(ctx, from.lists, levelList, func(body []byte, least int64) error { return readList(body, least, from.manifests) })
+}
+
+// A decoder reads a list or manifest that must lead to a least number of files.
+type decoder func(body []byte, least int64) error
+
+func (w *walk) readAll(ctx context.Context, locations counts, at level, decode decoder) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(readsAtOnce)
-	for _, location := range locations {
-		group.Go(func() error { return w.readOne(ctx, location, at, decode) })
+	for location, least := range locations {
+		group.Go(func() error {
+			return w.readOne(ctx, location, at, func(body []byte) error { return decode(body, least) })
+		})
 	}
 	return group.Wait()
 }
@@ -127,9 +156,12 @@ func (w *walk) readOne(ctx context.Context, location string, at level, decode fu
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if err := decode(body); isDoubt(err) {
+	switch err := decode(body); {
+	case isDoubt(err):
 		return err
-	} else if err != nil {
+	case err != nil && w.lenient:
+		return doubtf("%s can't be read: %v; only expired snapshots need it, so you can delete it", location, err)
+	case err != nil:
 		return doubtf("%s can't be read: %v", location, err)
 	}
 	w.read[id] = true
@@ -137,20 +169,30 @@ func (w *walk) readOne(ctx context.Context, location string, at level, decode fu
 	return nil
 }
 
-func (w *walk) list(body []byte) error {
+// readList adds the manifests of a list to manifests.
+func readList(body []byte, least int64, manifests counts) error {
+	var files int64
 	for f, err := range manifest.ReadList(bytes.NewReader(body)) {
-		if err != nil {
+		switch {
+		case err != nil:
 			return err
-		}
-		if f.Encrypted {
+		case f.Encrypted:
 			return fmt.Errorf("%s is encrypted", f.Path)
+		case f.AddedFiles < 0 || f.ExistingFiles < 0: // format version 1 allows this
+			least = 0
 		}
-		w.manifests[f.Path] = true
+		listed := max(f.AddedFiles, 0) + max(f.ExistingFiles, 0)
+		manifests.add(f.Path, listed)
+		files += listed
+	}
+	if files < least {
+		return fmt.Errorf("it has %d files, but its snapshot counts %d; if no rows are missing, run table maintain --force", files, least)
 	}
 	return nil
 }
 
-func (w *walk) entries(body []byte) error {
+func (w *walk) entries(body []byte, least int64) error {
+	var files int64
 	for e, err := range manifest.ReadEntries(bytes.NewReader(body)) {
 		if err != nil {
 			return err
@@ -163,6 +205,10 @@ func (w *walk) entries(body []byte) error {
 			return err
 		}
 		w.visit(file{path, levelLeaf, e.Size})
+		files++
+	}
+	if files < least {
+		return fmt.Errorf("it has %d files, but its manifest list counts %d", files, least)
 	}
 	return nil
 }
