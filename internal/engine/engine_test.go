@@ -59,6 +59,19 @@ func TestSecretNeedsTLS(t *testing.T) {
 	}
 }
 
+func TestSparkGetsNoNameWithAVariable(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("Spark was called") }))
+	defer server.Close()
+	e, err := engine.Parse("sc://" + server.Listener.Addr().String())
+	if err == nil {
+		err = e.Compact(t.Context(), engine.Table{Namespace: []string{"a"}, Name: "${env:HOME}"})
+	}
+	if err == nil || !strings.Contains(err.Error(), "rename the table") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestCancellationReachesTrino(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
