@@ -31,12 +31,25 @@ type scheduler struct {
 	*Catalog
 	// marksMs is when the marks are read next.
 	marksMs uint64
+	// index is that of the state at the last poll.
+	index uint64
 }
 
 // A step plans a page of work, and reports whether there may be more.
 type step func(p *ledger.Plan, settings *maintenanceSettings) (more bool, err error)
 
+// schedule looks at an unchanged state only as often as at the marks. Each look passes over the deleted entries that Pebble still has.
 func (s *scheduler) schedule(ctx context.Context) error {
+	v, err := s.ledger.Local()
+	if err != nil {
+		return err
+	}
+	unchanged := v.Index == s.index
+	s.index = v.Index
+	v.Close()
+	if unchanged && s.ledger.NowMs() < s.marksMs {
+		return nil
+	}
 	return errors.Join(s.repeat(ctx, s.sweep), s.repeat(ctx, s.takeMarks), s.repeat(ctx, s.startDue))
 }
 

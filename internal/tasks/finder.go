@@ -30,6 +30,7 @@ type finder struct {
 	index      uint64          // index of the last searched state
 	next       uint64          // replicated time of the next search even without a change; 0 if there is none
 	unknown    map[string]bool // the unknown kinds that were logged
+	declined   bool            // since the last search, a kind has left a due task to others
 	sweep      sweep
 }
 
@@ -50,7 +51,7 @@ func (f *finder) search(ctx context.Context) error {
 	if v.Index == f.index && (f.next == 0 || now < f.next) {
 		return nil
 	}
-	f.index, f.next, f.candidates = v.Index, 0, nil
+	f.index, f.next, f.candidates, f.declined = v.Index, 0, nil, false
 	missing, swept, sweepErr := f.sweep.missing(v, now)
 	stale := &command.Transaction{}
 	err = errors.Join(sweepErr, f.readFronts(v, now, stale))
@@ -181,7 +182,7 @@ func (f *finder) mayTake(task *state.Task, now uint64) bool {
 		at = lease.UntilMs
 	}
 	if takes := f.queue.kinds[task.Kind].Takes; at <= now && takes != nil && !takes(state.Time(now).Sub(state.Time(task.CreatedMs))) {
-		at = now + 1
+		at, f.declined = now+1, true
 	}
 	if at > now {
 		f.searchAt(at)

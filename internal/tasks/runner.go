@@ -96,6 +96,9 @@ func (r *Runner) loop(ctx context.Context) {
 		case <-r.ended:
 			// The last search may have found the task while it was still active.
 			r.finder.reset()
+			if r.finder.declined { // Tasks may have waited for this one's worker.
+				err = r.finder.search(ctx)
+			}
 		case <-ctx.Done():
 			return
 		}
