@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
@@ -117,7 +118,8 @@ func (a *api) lastDecisions(ctx context.Context, q audit.Query, most int) (recor
 		if err != nil {
 			return nil, nil, err
 		}
-		records, missing = append(records, page.Records...), page.Missing
+		// The jobs of maintenance have records without a right.
+		records, missing = append(records, slices.DeleteFunc(page.Records, func(r audit.Record) bool { return r.Action == "" })...), page.Missing
 		if page.Next == nil {
 			break
 		}

@@ -60,6 +60,10 @@ func TestMaintenanceCommands(t *testing.T) {
 	n.says(t, exitDone, "maintenance set --delete-delay 0s --interval 1s", "1s")
 	n.says(t, exitDone, "warehouse update default --maintenance orphans,expire", "expire,orphans")
 	await.True(t, "a scheduled run to delete the file", func() bool { return isGone(list) })
+	await.True(t, "its audit record", func() bool {
+		stdout, _ := n.run(t, exitDone, "audit", "list", "--principal", "maintenance", "--resource", "a.t", "--changes", "-o", "json")
+		return strings.Contains(stdout, "expire_done") && strings.Contains(stdout, "deleted 1 file")
+	})
 
 	n.post(t, "/v1/default/namespaces/a/tables/t", `{"requirements":[],"updates":[{"action":"set-properties","updates":{"gc.enabled":"false"}}]}`)
 	await.True(t, "the table to be skipped", func() bool {

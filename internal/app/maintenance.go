@@ -2,17 +2,21 @@ package app
 
 import (
 	"context"
+	"encoding/json"
 	"io"
 	"log/slog"
 	"slices"
 	"time"
 
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/catalog/maintenance"
 	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/ops"
+	"github.com/floeberg/floeberg/ops/audit"
 )
 
 // maintain returns the kind of task that maintains tables. The catalog is opened later, but before any task runs.
@@ -37,10 +41,26 @@ func (a *App) maintain() maintenance.Maintain {
 			}
 			return &maintenance.Access{Store: store, Root: store.Root, Config: store.Config, OwnCredentials: store.OwnCredentials}, nil
 		},
-		Workers: a.workers, EngineSecret: a.config.EngineSecret,
+		Workers: a.workers, EngineSecret: a.config.EngineSecret, Announce: a.auditMaintenance,
 		Ended:   func(r *state.JobResult) { a.metrics.MaintenanceJob(r.Job, r.Outcome) },
 		Deleted: a.metrics.MaintenanceDeleted,
 	}
+}
+
+// auditMaintenance implements maintenance.Maintain.Announce. No policy decides here, so the records have no action.
+func (a *App) auditMaintenance(ctx context.Context, task *state.Task) (func(*state.JobResult), error) {
+	r := audit.Record{
+		Event: audit.Decision, Decision: audit.Allow, RequestID: tasks.IDOf(task), Principal: task.Principal, Operation: "MaintainTable",
+		Object: &audit.Resource{Kind: string(authz.KindTable), Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name},
+	}
+	if err := a.audit.AddBefore(ctx, r); err != nil {
+		return nil, err
+	}
+	return func(result *state.JobResult) {
+		r.Event, r.Decision, r.Reason = audit.Outcome, "", result.Job+"_"+result.Outcome
+		r.Context, _ = json.Marshal(result) // it has only texts and numbers
+		a.audit.Add(r)
+	}, nil
 }
 
 // oldestBackup implements catalog.Options.OldestBackup.

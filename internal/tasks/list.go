@@ -141,6 +141,9 @@ func infoOf(task *state.Task, index uint64) Info {
 	}
 }
 
+// IDOf returns a task's id as users see it.
+func IDOf(task *state.Task) string { return idText(task.Id) }
+
 // idText returns a task's id as text.
 func idText(id []byte) string {
 	if parsed, err := uuid.FromBytes(id); err == nil {

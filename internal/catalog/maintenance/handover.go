@@ -21,6 +21,9 @@ func (a *attempt) handOver(ctx context.Context, result *state.JobResult) error {
 		result.Outcome, result.Message = worker.Done, fmt.Sprintf("would hand the table to %s: %s", e.Name(), reason)
 		return nil
 	}
+	if err := a.announce(ctx); err != nil {
+		return err
+	}
 	a.job.Progress(func(p *state.TaskProgress) { p.Step = "compact: waiting for " + e.Name() })
 	var failure error
 	refused, err := a.run.HandOver(ctx, result, func(t engine.Table) { failure = e.Compact(ctx, t) })

@@ -48,6 +48,9 @@ type Maintain struct {
 	Workers *Workers
 	// EngineSecret is the token or password for the warehouses' engines. Optional.
 	EngineSecret string
+	// Announce records that a job is about to change a table or delete files. It must not if that fails. ended gets the
+	// job's result. Optional.
+	Announce func(context.Context, *state.Task) (ended func(*state.JobResult), err error)
 	// Ended is called with each result, and Deleted with the number of files after each deletion. Optional.
 	Ended   func(*state.JobResult)
 	Deleted func(n int)
@@ -69,6 +72,8 @@ type attempt struct {
 	results []*state.JobResult
 	// forEngine is the result of a compaction that the engine is to complete.
 	forEngine *state.JobResult
+	// announced gets the result of the next job. It is nil until that job is announced.
+	announced func(*state.JobResult)
 }
 
 func (m Maintain) run(ctx context.Context, job *tasks.Job) (err error) {
@@ -86,6 +91,9 @@ func (m Maintain) run(ctx context.Context, job *tasks.Job) (err error) {
 			a.end(&state.JobResult{Job: string(name), Outcome: worker.Skipped, Message: begun.Refused})
 		}
 	} else if err := a.work(ctx, begun.Order); err != nil {
+		if a.announced != nil {
+			a.announced(&state.JobResult{Job: string(a.order.Jobs[0]), Outcome: worker.Failed, Message: tasks.Shorten(err.Error(), maxMessageBytes)})
+		}
 		return err
 	}
 	return job.Guard(ctx, func(ctx context.Context) error { return a.run.Finish(ctx, a.results) })
@@ -165,6 +173,10 @@ func (a *attempt) do(ctx context.Context, c *worker.Call) (reply *worker.Reply, 
 		}
 		a.accept(c)
 		return &worker.Reply{}, nil
+	case worker.OpCommit, worker.OpExpire, worker.OpDelete:
+		if err := a.announce(ctx); err != nil {
+			return nil, err
+		}
 	}
 	err = a.job.Guard(ctx, func(ctx context.Context) (err error) { reply, err = a.run.Do(ctx, c); return err })
 	if err != nil || reply.Refused != "" || c.Op != worker.OpDelete {
@@ -175,6 +187,17 @@ func (a *attempt) do(ctx context.Context, c *worker.Call) (reply *worker.Reply, 
 		return &worker.Reply{Refused: err.Error()}, nil
 	}
 	return reply, err
+}
+
+// announce precedes each change of the next job.
+func (a *attempt) announce(ctx context.Context) (err error) {
+	if len(a.order.Jobs) == 0 {
+		return errors.New("the worker has gone on after its last job")
+	}
+	if a.Announce != nil && a.announced == nil {
+		a.announced, err = a.Announce(ctx, a.job.Task)
+	}
+	return err
 }
 
 // accept takes a worker's result of the next job.
@@ -201,6 +224,10 @@ func (a *attempt) end(result *state.JobResult) {
 	}
 	log("maintenance job ended", "warehouse", a.job.Task.Warehouse, "namespace", a.job.Task.Namespace, "table", a.job.Task.Name,
 		"job", result.Job, "outcome", result.Outcome, "details", result.Message)
+	if a.announced != nil {
+		a.announced(result)
+		a.announced = nil
+	}
 	if a.Ended != nil && !a.order.DryRun {
 		a.Ended(result)
 	}
