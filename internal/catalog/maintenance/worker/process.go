@@ -105,6 +105,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB int) error
 	runtime.GOMAXPROCS(1)
 	limit := int64(memoryMB) << 20
 	debug.SetMemoryLimit(limit / 4 * 3)
+	debug.SetGCPercent(25) // Most of the heap is pages without pointers, so a collection is cheap.
 	ended, replies := make(chan error, 2), make(chan *Reply)
 	go func() {
 		for decoder := json.NewDecoder(in); ; {
