@@ -38,7 +38,7 @@ func Start(ctx context.Context, opts Options, machine Machine) (*Node, error) {
 func (n *Node) start(ctx context.Context) (err error) {
 	var found atomic.Pointer[gossip.Gossip] // some parts need gossip and start before it
 	logger := logging.NewRaft(n.opts.Logger)
-	logger.IsStopped = func(node string) bool { return found.Load().IsStopped(node) }
+	logger.MayBeAbsent = func(node string) bool { return found.Load().MayBeAbsent(node) }
 	if err := n.openStore(ctx, logger); err != nil {
 		return err
 	}

@@ -17,8 +17,8 @@ type Member struct {
 	*NodeMeta
 	// Address is its gossip address.
 	Address string
-	// absentUntil is set for a node that stops in order: until then, it is no fault if raft does not
-	// reach it.
+	// absentUntil is set for a node that stops in order or is new: until then, it is no fault if raft
+	// does not reach it.
 	absentUntil time.Time
 }
 
@@ -52,13 +52,13 @@ const (
 	// plannedStop is how long a node that was stopped in order may be away before its absence
 	// counts as a fault.
 	plannedStop = 10 * time.Minute
-	// returnGrace is how long raft may need to reach a node that has returned.
+	// returnGrace is how long raft may need to reach a node that has returned, or a new one.
 	returnGrace = 5 * time.Second
 )
 
-// IsStopped reports whether a node, given by its id or cluster address, was stopped in order and
-// raft need not reach it yet.
-func (g *Gossip) IsStopped(node string) bool {
+// MayBeAbsent reports whether a node, given by its id or cluster address, was stopped in order or is new, so
+// that raft need not reach it yet.
+func (g *Gossip) MayBeAbsent(node string) bool {
 	if g == nil {
 		return false
 	}
@@ -101,7 +101,8 @@ func (g *Gossip) update(node *memberlist.Node) {
 	m := Member{NodeMeta: meta, Address: node.Address(), absentUntil: before.absentUntil}
 	if meta.GetStopping() {
 		m.absentUntil = time.Now().Add(plannedStop)
-	} else if before.GetStopping() {
+	} else if before.GetStopping() || len(meta.GetClusterHash()) == 0 {
+		// A new node refuses raft until the leader's answer says that it was added.
 		m.absentUntil = time.Now().Add(returnGrace)
 	}
 	g.live[node.Name] = m

@@ -38,7 +38,7 @@ func TestExpectedWarningsAreDebug(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
 	l := NewRaft(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug})))
-	l.IsStopped = func(node string) bool { return node == "n1" || node == "10.0.0.1:8182" }
+	l.MayBeAbsent = func(node string) bool { return node == "n1" || node == "10.0.0.1:8182" }
 	refused := errors.New("refused")
 	for _, tc := range []struct {
 		msg      string

@@ -43,15 +43,15 @@ type Raft struct {
 	hclog.Logger // does nothing; it has the methods that raft does not call
 	to           *slog.Logger
 	repeats      *Repeats
-	// IsStopped reports whether a node, given by its id or cluster address, was stopped in order.
-	IsStopped func(node string) bool
+	// MayBeAbsent reports whether a node, given by its id or cluster address, was stopped in order or is new.
+	MayBeAbsent func(node string) bool
 }
 
 // NewRaft returns the logger for raft.
 func NewRaft(to *slog.Logger) *Raft {
 	return &Raft{
 		Logger: hclog.NewNullLogger(), to: to.With("component", "raft"), repeats: NewRepeats(),
-		IsStopped: func(string) bool { return false },
+		MayBeAbsent: func(string) bool { return false },
 	}
 }
 
@@ -82,11 +82,11 @@ func (l *Raft) isExpected(msg string, args []any) bool {
 	for i := 1; i < len(args); i += 2 {
 		switch v := args[i].(type) {
 		case raft.Server:
-			if l.IsStopped(string(v.ID)) {
+			if l.MayBeAbsent(string(v.ID)) {
 				return true
 			}
 		case raft.ServerID:
-			if l.IsStopped(string(v)) {
+			if l.MayBeAbsent(string(v)) {
 				return true
 			}
 			// A node that has just started knows no leader.
@@ -94,7 +94,7 @@ func (l *Raft) isExpected(msg string, args []any) bool {
 				return true
 			}
 		case raft.ServerAddress:
-			if l.IsStopped(string(v)) {
+			if l.MayBeAbsent(string(v)) {
 				return true
 			}
 		case error:
