@@ -54,6 +54,9 @@ func TestMaintenanceCommands(t *testing.T) {
 	n.says(t, exitFailed, "table maintain a.t", "paused")
 	n.says(t, exitDone, "maintenance resume", "7d, and while a backup needs")
 	n.says(t, exitDone, "table maintain a.t --only expire", "expired 1 snapshot; unused files wait until")
+	if history, _ := n.run(t, exitDone, "table", "history", "a.t"); strings.Contains(history, "key-") {
+		t.Errorf("the history names a key by its id:\n%s", history)
+	}
 	if isGone(list) {
 		t.Fatal("a file was deleted before its delay")
 	}

@@ -1850,7 +1850,9 @@ type Task struct {
 	// What the task is to do, in a form that its kind chooses. A purge has its own field.
 	Input []byte `protobuf:"bytes,16,opt,name=input,proto3" json:"input,omitempty"`
 	// The catalog has created it by itself.
-	Scheduled     bool `protobuf:"varint,17,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
+	Scheduled bool `protobuf:"varint,17,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
+	// The principal's name, if the task makes changes in that name.
+	PrincipalName string `protobuf:"bytes,18,opt,name=principal_name,json=principalName,proto3" json:"principal_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2011,6 +2013,13 @@ func (x *Task) GetScheduled() bool {
 		return x.Scheduled
 	}
 	return false
+}
+
+func (x *Task) GetPrincipalName() string {
+	if x != nil {
+		return x.PrincipalName
+	}
+	return ""
 }
 
 type isTask_Work interface {
@@ -2636,7 +2645,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\blocation\x18\x03 \x01(\tR\blocation\"i\n" +
 	"\x0fWarehouseAnswer\x12:\n" +
 	"\twarehouse\x18\x01 \x01(\v2\x1c.floeberg.state.v1.WarehouseR\twarehouse\x12\x1a\n" +
-	"\brevision\x18\x02 \x01(\x04R\brevision\"\xc4\x04\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\"\xeb\x04\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1d\n" +
@@ -2658,7 +2667,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\vfinished_ms\x18\x0f \x01(\x04R\n" +
 	"finishedMs\x12\x14\n" +
 	"\x05input\x18\x10 \x01(\fR\x05input\x12\x1c\n" +
-	"\tscheduled\x18\x11 \x01(\bR\tscheduledB\x06\n" +
+	"\tscheduled\x18\x11 \x01(\bR\tscheduled\x12%\n" +
+	"\x0eprincipal_name\x18\x12 \x01(\tR\rprincipalNameB\x06\n" +
 	"\x04work\"J\n" +
 	"\tTaskLease\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x0e\n" +

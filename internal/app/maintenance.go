@@ -50,8 +50,8 @@ func (a *App) maintain() maintenance.Maintain {
 // auditMaintenance implements maintenance.Maintain.Announce. No policy decides here, so the records have no action.
 func (a *App) auditMaintenance(ctx context.Context, task *state.Task) (func(*state.JobResult), error) {
 	r := audit.Record{
-		Event: audit.Decision, Decision: audit.Allow, RequestID: tasks.IDOf(task), Principal: task.Principal, Operation: "MaintainTable",
-		Object: &audit.Resource{Kind: string(authz.KindTable), Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name},
+		Event: audit.Decision, Decision: audit.Allow, RequestID: tasks.IDOf(task), Principal: task.Principal, PrincipalName: task.PrincipalName,
+		Operation: "MaintainTable", Object: &audit.Resource{Kind: string(authz.KindTable), Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name},
 	}
 	if err := a.audit.AddBefore(ctx, r); err != nil {
 		return nil, err

@@ -70,7 +70,7 @@ func (p *plan) forgetMaintenance(tableID []byte, purged bool) error {
 	if err != nil || s.revision == 0 {
 		return err
 	}
-	p.Write(command.DeleteKey(state.MaintenanceKey(tableID)), command.DeleteKey(state.MaintenanceDueKey(s.schedule.DueMs, tableID)))
+	p.Write(command.DeleteKey(state.MaintenanceKey(tableID)), command.DeleteKey(state.MaintenanceDueKey(s.schedule.DueMs, tableID)), command.DeleteKey(state.TableChangedKey(tableID)))
 	if unused := state.UnusedFilesOf(tableID); !purged {
 		p.Write(command.DeleteKeys(unused.Start, unused.End))
 	}
@@ -127,7 +127,7 @@ func (p *plan) maintain(req MaintainTable, input *state.MaintenanceInput) ([]byt
 		return nil, err
 	}
 	input.TableId = e.record.Id
-	task := &state.Task{Principal: p.principal, Warehouse: p.wh.Name, Namespace: req.Namespace, Name: req.Name}
+	task := &state.Task{Principal: p.principal, PrincipalName: p.principalName, Warehouse: p.wh.Name, Namespace: req.Namespace, Name: req.Name}
 	if err := p.addRun(task, input); err != nil || req.DryRun {
 		return task.Id, err
 	}

@@ -126,7 +126,7 @@ func (r *Run) read(ctx context.Context, fn func(*plan, *maintained) error) error
 
 // change changes the table or its records, if maintenance still may.
 func (r *Run) change(ctx context.Context, queue string, attempt func(context.Context, *plan, *maintained, *iceberg.Table) error) error {
-	ch := ledger.Change{Principal: r.task.Principal}
+	ch := ledger.Change{Principal: r.task.Principal, PrincipalName: r.task.PrincipalName}
 	_, err := tables.change(ctx, r.catalog, ch, r.task.Warehouse, r.name, queue, func(ctx context.Context, p *plan) error {
 		m, err := r.find(p)
 		if err != nil {

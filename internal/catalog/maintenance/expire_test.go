@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -211,6 +212,30 @@ func TestPurgeDeletesWaitingFiles(t *testing.T) {
 		l.awaitDone()
 		l.wantFiles(nil)
 		l.wantNoRecords(t)
+	})
+}
+
+// The mark of the last commit must not schedule the table again: its end would take the records from a slow purge.
+func TestPurgeTakesTheTableOutOfTheSchedule(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.twoOldSnapshots()
+		l.expect(worker.Expire, "wait until")
+		l.set("floeberg.maintenance", "expire")
+		var denied atomic.Bool
+		denied.Store(true)
+		l.node.deleting = func(*node, []string) error {
+			if denied.Load() {
+				return errors.New("the store is down")
+			}
+			return nil
+		}
+		l.drop("t")
+		l.schedule()
+		l.live(1)
+		denied.Store(false)
+		l.live(1)
+		l.wantFiles(nil)
 	})
 }
 
