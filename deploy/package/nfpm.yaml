@@ -10,6 +10,7 @@ description: Highly available Apache Iceberg REST catalog
 contents:
   - {src: floeberg, dst: /usr/bin/floeberg}
   - {src: floeberg.service, dst: /usr/lib/systemd/system/floeberg.service}
+  - {src: floeberg-worker.service, dst: /usr/lib/systemd/system/floeberg-worker.service}
   - {src: README.md, dst: /usr/share/doc/floeberg/README.md}
   - {src: CHANGELOG.md, dst: /usr/share/doc/floeberg/CHANGELOG.md}
   - {src: docs/*, dst: /usr/share/doc/floeberg/docs/}

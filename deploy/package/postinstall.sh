@@ -10,7 +10,8 @@ if [ "$1" = configure ] && [ -z "$2" ]; then
 	[ "$(stat -L -c %U /var/lib/floeberg)" != root ] || chown -R floeberg:floeberg /var/lib/floeberg/
 fi
 
-# Restarts the node after an upgrade if it is running. Nothing starts it after an installation.
+# Restarts the node and the worker after an upgrade if they are running. Nothing starts them after an installation.
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
 systemctl try-restart floeberg.service || echo "floeberg: the node did not restart; see journalctl -u floeberg" >&2
+systemctl try-restart floeberg-worker.service || echo "floeberg: the worker did not restart; see journalctl -u floeberg-worker" >&2

@@ -30,8 +30,9 @@ type statefulSet struct {
 		Spec struct {
 			TerminationGracePeriodSeconds int `yaml:"terminationGracePeriodSeconds"`
 			SecurityContext               struct {
-				RunAsUser int `yaml:"runAsUser"`
-				FSGroup   int `yaml:"fsGroup"`
+				RunAsUser  int `yaml:"runAsUser"`
+				RunAsGroup int `yaml:"runAsGroup"`
+				FSGroup    int `yaml:"fsGroup"`
 			} `yaml:"securityContext"`
 			Containers []struct {
 				Args []string
@@ -58,6 +59,7 @@ type statefulSet struct {
 // pods are the chart's pods. Each has a root folder with only the program, and its own address.
 type pods struct {
 	t         *testing.T
+	objects   map[string]*object
 	set       statefulSet
 	secrets   []string // the environment from the Secret
 	network   *network.Network
@@ -82,17 +84,37 @@ func TestChartPods(t *testing.T) {
 }
 
 func runPods(t *testing.T, ipv6 bool, user, group int, values ...string) {
+	p := newPods(t, ipv6, values...)
+	if ids := p.set.Template.Spec.SecurityContext; ids.RunAsUser != user || ids.FSGroup != group {
+		t.Fatalf("the pods have %+v", ids)
+	}
+	p.start(0, 1, 2)
+	if res, err := p.client(0).CreateNamespace(t.Context(), nil, "kept"); err != nil || res.Status != http.StatusOK {
+		t.Fatalf("creating a namespace: %v, %v", res, err)
+	}
+	p.stop(1)
+	p.start(0, 3, 2)
+	p.stop(0, 1, 2)
+	p.start(3, 2, 0) // two of these addresses were another pod's
+	for i := range p.list {
+		c := p.client(i)
+		if res, err := c.Do(t.Context(), client.Request{Method: http.MethodGet, Path: c.NamespacePath("kept")}); err != nil || res.Status != http.StatusOK {
+			t.Errorf("reading the namespace from %s: %v, %v", p.list[i].name, res, err)
+		}
+	}
+}
+
+// newPods creates the pods of the nodes, and starts none.
+func newPods(t *testing.T, ipv6 bool, values ...string) *pods {
+	t.Helper()
 	_, objects := render(t, values...)
 	if os.Getuid() != 0 {
 		t.Fatal("running a program as another user needs root")
 	}
 	const hosts = 4
-	p := &pods{t: t, network: network.Start(t, hosts)}
+	p := &pods{t: t, objects: objects, network: network.Start(t, hosts)}
 	if err := objects["StatefulSet"].Spec.Decode(&p.set); err != nil {
 		t.Fatal(err)
-	}
-	if ids := p.set.Template.Spec.SecurityContext; ids.RunAsUser != user || ids.FSGroup != group {
-		t.Fatalf("the pods have %+v", ids)
 	}
 	for i := range hosts {
 		p.addresses = append(p.addresses, p.network.Host(i).Address())
@@ -115,21 +137,7 @@ func runPods(t *testing.T, ipv6 bool, user, group int, values ...string) {
 			}
 		}
 	})
-
-	p.start(0, 1, 2)
-	if res, err := p.client(0).CreateNamespace(t.Context(), nil, "kept"); err != nil || res.Status != http.StatusOK {
-		t.Fatalf("creating a namespace: %v, %v", res, err)
-	}
-	p.stop(1)
-	p.start(0, 3, 2)
-	p.stop(0, 1, 2)
-	p.start(3, 2, 0) // two of these addresses were another pod's
-	for i := range p.list {
-		c := p.client(i)
-		if res, err := c.Do(t.Context(), client.Request{Method: http.MethodGet, Path: c.NamespacePath("kept")}); err != nil || res.Status != http.StatusOK {
-			t.Errorf("reading the namespace from %s: %v, %v", p.list[i].name, res, err)
-		}
-	}
+	return p
 }
 
 // switchToIPv6 replaces the hosts' addresses. Their network carries only IPv4, so a bridge on one more host connects them.
@@ -170,7 +178,13 @@ func (p *pods) createSecrets() {
 	}
 	dir := p.t.TempDir()
 	run(p.t, dir, program, "cert", "ca", "--out", "ca")
-	run(p.t, dir, program, "cert", "node", "--ca", "ca", "--id", chartRelease, "--host", p.host(), "--out", "node")
+	names := p.host()
+	if p.objects["Deployment"] != nil { // workers connect to single pods
+		for i := range p.set.Replicas {
+			names += fmt.Sprintf(",%s.%s.%s.svc", podName(i), p.set.ServiceName, chartNamespace)
+		}
+	}
+	run(p.t, dir, program, "cert", "node", "--ca", "ca", "--id", chartRelease, "--host", names, "--out", "node")
 	run(p.t, dir, program, "secret", "keygen", "--out", "secret.key")
 	run(p.t, dir, "cp", "ca/ca.crt", "node")
 	p.files = filepath.Join(dir, "node")

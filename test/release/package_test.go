@@ -92,7 +92,7 @@ func TestPackages(t *testing.T) {
 			}
 
 			manage(append(tc.install, place(tc.old))...)
-			if calls := s.calls(); calls != "daemon-reload; try-restart floeberg.service" {
+			if calls := s.calls(); calls != "daemon-reload; try-restart floeberg.service; try-restart floeberg-worker.service" {
 				t.Errorf("the installation called systemctl: %s", calls)
 			}
 			if version := s.run("floeberg", "version"); !strings.Contains(version, cluster.LastRelease.Commit) {
@@ -116,7 +116,7 @@ func TestPackages(t *testing.T) {
 			s.serve()
 
 			manage(tc.remove...)
-			if calls := s.calls(); !strings.Contains(calls, "disable --now floeberg.service") {
+			if calls := s.calls(); !strings.Contains(calls, "disable --now floeberg.service floeberg-worker.service") {
 				t.Errorf("the removal called systemctl: %s", calls)
 			}
 			if s.exists("/usr/bin/floeberg") || !s.exists(data+"/raft") {
@@ -178,9 +178,11 @@ func (s *system) checkRights() {
 /usr/bin/floeberg root:root 755
 /usr/share/man/man1/floeberg-serve.1 root:root 644
 /usr/share/bash-completion/completions/floeberg root:root 644
-/usr/lib/systemd/system/floeberg.service root:root 644`
+/usr/lib/systemd/system/floeberg.service root:root 644
+/usr/lib/systemd/system/floeberg-worker.service root:root 644`
 	if got := s.run("stat", "-c", "%n %U:%G %a", "/etc/floeberg", settings, environment, data, "/usr/bin/floeberg",
-		"/usr/share/man/man1/floeberg-serve.1", "/usr/share/bash-completion/completions/floeberg", "/usr/lib/systemd/system/floeberg.service"); got != want {
+		"/usr/share/man/man1/floeberg-serve.1", "/usr/share/bash-completion/completions/floeberg",
+		"/usr/lib/systemd/system/floeberg.service", "/usr/lib/systemd/system/floeberg-worker.service"); got != want {
 		s.t.Errorf("installed:\n%s\nwant:\n%s", got, want)
 	}
 }

@@ -175,7 +175,7 @@ func (o *operator) startMachine(i int) {
 			return
 		}
 		if o.t.Failed() {
-			out, err := o.try(o.ssh(i, "journalctl --no-pager --lines 60 --unit floeberg"))
+			out, err := o.try(o.ssh(i, "journalctl --no-pager --lines 60 --unit 'floeberg*'"))
 			o.t.Logf("log of %s: %v\n%s", o.network.Host(i).Address(), err, out)
 		}
 		m.destroy()
@@ -264,26 +264,33 @@ func (o *operator) awaitHealth() {
 // addStore starts an S3 store and adds its settings to "environment", with the names that the manual gives.
 func (o *operator) addStore(example string) {
 	o.t.Helper()
-	run(o.t, moduleRoot(o.t), "test/tools/s3server.sh")
-	store := s3server.Start(o.t)
-	store.CreateBucket(o.t, "lake")
-	store.CreateBucket(o.t, "lake-snapshots")
 	host := o.network.Host(len(o.machines) + 1)
+	store := startStore(o.t, host)
+	settings := strings.Replace(strings.Replace(example, "…", store.AccessKey, 1), "…", store.SecretKey, 1)
+	settings += fmt.Sprintf("FLOEBERG_S3_ENDPOINT=http://%s:9000\nFLOEBERG_S3_REGION=%s\nFLOEBERG_S3_PATH_STYLE=true\n", host.Address(), store.Region)
+	o.paste("cat >>environment <<END\n" + settings + "END")
+}
+
+// startStore starts an S3 store with the buckets of the manual, on port 9000 of a host.
+func startStore(t *testing.T, host *network.Host) *s3server.Server {
+	t.Helper()
+	run(t, moduleRoot(t), "test/tools/s3server.sh")
+	store := s3server.Start(t)
+	store.CreateBucket(t, "lake")
+	store.CreateBucket(t, "lake-snapshots")
 	listener, err := host.Listen(9000)
 	if err != nil {
-		o.t.Fatal(err)
+		t.Fatal(err)
 	}
 	target, err := url.Parse(store.Endpoint)
 	if err != nil {
-		o.t.Fatal(err)
+		t.Fatal(err)
 	}
 	// The signature covers the Host header, which ReverseProxy keeps.
 	server := &http.Server{Handler: httputil.NewSingleHostReverseProxy(target), ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(listener) }() // returns when the server is closed
-	o.t.Cleanup(func() { _ = server.Close() })
-	settings := strings.Replace(strings.Replace(example, "…", store.AccessKey, 1), "…", store.SecretKey, 1)
-	settings += fmt.Sprintf("FLOEBERG_S3_ENDPOINT=http://%s:9000\nFLOEBERG_S3_REGION=%s\nFLOEBERG_S3_PATH_STYLE=true\n", host.Address(), store.Region)
-	o.paste("cat >>environment <<END\n" + settings + "END")
+	t.Cleanup(func() { _ = server.Close() })
+	return store
 }
 
 // client returns a client of some nodes, which verifies their certificates.

@@ -52,6 +52,7 @@ resources:
     memory: 256Mi
 
 # Pods of "floeberg worker", which do the table maintenance of the nodes; see "Workers" in docs/maintenance.md.
+# Each connects to one node, so node.crt must also have the names RELEASE-N.RELEASE-nodes.NAMESPACE.svc, with N from 0 to 2.
 workers:
   count: 0
   # The Secret whose entries become their environment variables: FLOEBERG_KEY, and credentials such as AWS_SECRET_ACCESS_KEY.
