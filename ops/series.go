@@ -106,7 +106,7 @@ var (
 
 // The cache of manifests for plans of scans.
 var (
-	MaintenanceBacklog = newSeries("maintenance_backlog_tables", "Tables whose maintenance is due and has no task yet.")
+	MaintenanceBacklog = newSeries("maintenance_backlog_tables", "Tables whose maintenance is due and has not begun.")
 
 	PlanCacheBytes       = newSeries("plan_cache_bytes", "Size of the cached manifests.")
 	PlanCacheHitsTotal   = newSeries("plan_cache_hits_total", "Manifests read from the cache.")

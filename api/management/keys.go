@@ -203,7 +203,7 @@ func parseSeconds(field string, n *jsonbody.Integer, least jsonbody.Integer) (*t
 	}
 	const most = 1 << 33 // more than any allowed duration, and far from an overflow
 	if *n < least || *n > most {
-		return nil, jsonbody.Fault(field, "must be a number of seconds, %d or more", least)
+		return nil, jsonbody.Fault(field, "must be a number of seconds, %d or more and at most %d", least, int64(most))
 	}
 	d := time.Duration(*n) * time.Second
 	return &d, nil

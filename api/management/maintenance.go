@@ -57,7 +57,7 @@ type Maintenance struct {
 	DeleteDelaySeconds int64   `json:"delete_delay_seconds"`
 	// DefaultDelay is true if the delay is the age of history, and backups hold files too.
 	DefaultDelay bool `json:"default_delay"`
-	// Scheduled counts the tables with a next run, Backlog those whose time has come, and Running the unfinished tasks.
+	// Scheduled counts the tables with a next run, Backlog those that wait although their time has come, and Running the others with a task.
 	Scheduled int `json:"scheduled"`
 	Backlog   int `json:"backlog"`
 	Running   int `json:"running"`

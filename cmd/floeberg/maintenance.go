@@ -55,6 +55,9 @@ a restore of an older backup then gives tables whose files are gone.`,
 	delay := durationFlag(flags, "delete-delay", 0, "delete unused files after this time, such as 1d")
 	byDefault := flags.Bool("default-delay", false, "let history and backups decide again")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
+		if *interval%time.Second != 0 || *delay%time.Second != 0 {
+			return &usageError{errors.New("--interval and --delete-delay take whole seconds")}
+		}
 		body := management.SetMaintenance{
 			IntervalSeconds:    changed(flags, "interval", new(jsonbody.Integer(*interval/time.Second))),
 			DeleteDelaySeconds: changed(flags, "delete-delay", new(jsonbody.Integer(*delay/time.Second))), DefaultDelay: *byDefault,

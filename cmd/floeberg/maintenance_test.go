@@ -50,6 +50,8 @@ func TestMaintenanceCommands(t *testing.T) {
 	n.says(t, exitFailed, "warehouse update default --maintenance vacuum", "expected all, off or a list")
 	n.says(t, exitFailed, "warehouse update default --maintenance-engine spark:15002", "expected sc://")
 	n.says(t, exitUsage, "maintenance set", "--interval")
+	n.says(t, exitUsage, "maintenance set --delete-delay 500ms", "whole seconds")
+	n.says(t, exitFailed, "maintenance set --interval 99999d", "at most")
 	n.says(t, exitDone, "maintenance pause", "maintenance resume")
 	n.says(t, exitFailed, "table maintain a.t", "paused")
 	n.says(t, exitDone, "maintenance resume", "7d, and while a backup needs")

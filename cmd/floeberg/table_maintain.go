@@ -89,7 +89,9 @@ func (r *remote) awaitRun(ctx context.Context, path string, task *management.Tas
 		switch err := r.Get(ctx, path, nil, next); {
 		case err == nil:
 			task, heard = next, time.Now()
-		case client.IsNotFound(err) || time.Since(heard) > pollTimeout:
+		case client.IsNotFound(err):
+			return nil, fmt.Errorf("the table was renamed or dropped meanwhile; follow the run with \"floeberg task show %s\"", task.ID)
+		case time.Since(heard) > pollTimeout:
 			return nil, fmt.Errorf("%w; follow the run with \"floeberg task show %s\"", err, task.ID)
 		}
 	}

@@ -92,7 +92,8 @@ func (p *plan) nextRun(m *maintained, results []*state.JobResult) (uint64, error
 	if err != nil {
 		return 0, err
 	}
-	soon := p.nowMs() + settings.intervalMs
+	now := p.nowMs()
+	soon := now + settings.intervalMs
 	if m.schedule.ChangedMs != 0 && m.schedule.DueMs != 0 {
 		soon = min(soon, m.schedule.DueMs)
 	}
@@ -104,9 +105,11 @@ func (p *plan) nextRun(m *maintained, results []*state.JobResult) (uint64, error
 		next = soon
 	}
 	for job, at := range due {
-		held := at <= m.schedule.StartedMs && slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Job == string(job) })
+		held := slices.ContainsFunc(results, func(r *state.JobResult) bool {
+			return r.Job == string(job) && (at <= m.schedule.StartedMs || r.Outcome == worker.Skipped && at <= now)
+		})
 		if held {
-			at = p.nowMs() + overdueIntervals*settings.intervalMs
+			at = now + overdueIntervals*settings.intervalMs
 		}
 		next = min(next, max(at, soon))
 	}

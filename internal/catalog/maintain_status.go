@@ -21,7 +21,7 @@ type MaintenanceStatus struct {
 	Interval, DeleteDelay time.Duration
 	// FixedDelay is false if the age of history is the delay, and backups hold files too.
 	FixedDelay bool
-	// Scheduled counts the tables with a next run, Backlog those whose time has come, and Running the unfinished tasks.
+	// Scheduled counts the tables with a next run, Backlog those that wait although their time has come, and Running the others with a task.
 	Scheduled, Backlog, Running int
 	// Recent has the last runs. Skipped has some of the SkippedCount tables with a job that is not done. The newest come first.
 	Recent, Skipped []TableRun
@@ -56,7 +56,7 @@ func (c *Catalog) MaintenanceStatus(ctx context.Context, read ledger.Read) (*Mai
 		Paused: settings.paused, Interval: time.Duration(settings.intervalMs) * time.Millisecond,
 		DeleteDelay: time.Duration(settings.delayMs) * time.Millisecond, FixedDelay: settings.fixedDelay, Index: v.Index,
 	}
-	if s.Running, err = v.Count(ctx, state.TasksDue(state.TaskKindMaintain)); err != nil {
+	if s.Running, s.Backlog, err = countRuns(v); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
 	now := c.ledger.NowMs()
@@ -101,12 +101,35 @@ func insertRun(runs []TableRun, run TableRun, most int) []TableRun {
 	return runs[:min(len(runs), most)]
 }
 
-// MaintenanceBacklog counts the tables that are due in this node's state.
+// countRuns counts the unfinished tasks that a node has taken, and the others.
+func countRuns(v *state.View) (running, waiting int, failed error) {
+	err := v.Scan(state.TasksDue(state.TaskKindMaintain), func(key []byte, _ state.Value) bool {
+		var id []byte
+		var task *state.Task
+		if _, _, id, failed = state.TaskDue(key); failed == nil {
+			task, _, _, failed = v.Task(id)
+		}
+		if task.GetLease() != nil {
+			running++
+		} else {
+			waiting++
+		}
+		return failed == nil
+	})
+	return running, waiting, cmp.Or(err, failed)
+}
+
+// MaintenanceBacklog counts the tables that are due in this node's state, and whose run has not begun.
 func (c *Catalog) MaintenanceBacklog(ctx context.Context) (int, error) {
 	v, err := c.ledger.Local()
 	if err != nil {
 		return 0, err
 	}
 	defer v.Close()
-	return v.Count(ctx, state.MaintenanceDueBy(c.ledger.NowMs()))
+	_, waiting, err := countRuns(v)
+	if err != nil {
+		return 0, err
+	}
+	due, err := v.Count(ctx, state.MaintenanceDueBy(c.ledger.NowMs()))
+	return due + waiting, err
 }

@@ -149,7 +149,14 @@ func (u *unusedFiles) describe(t *worker.Table, h horizon, scheduled bool) {
 		if h.backups != "" && sinceMs+u.delayMs <= now {
 			return h.backups
 		}
-		return "until " + state.Time(sinceMs+u.delayMs).UTC().Format(time.RFC3339)
+		until := "until " + state.Time(sinceMs+u.delayMs).UTC().Format(time.RFC3339)
+		if !u.fixedDelay {
+			until += ", or longer if a backup needs them"
+		}
+		return until
+	}
+	if u.delayMs > 0 {
+		t.NewWait = wait(now)
 	}
 	t.Expired, t.Orphans = u.expired, u.orphans.Digests
 	if gathers := scheduled && len(u.expired) > 0 && u.expired[0].ExpiredMs+u.delayMs+u.gatherMs() > now; !gathers {

@@ -72,15 +72,12 @@ func (t *Table) StatisticsFiles() (files []string, err error) {
 	return files, err
 }
 
-// FileTotals returns the number of data files and delete files by snapshot id, as far as the summaries count them.
-func (t *Table) FileTotals() map[int64]int64 {
+// DataFileTotals returns the number of data files by snapshot id, as far as the summaries count them.
+func (t *Table) DataFileTotals() map[int64]int64 {
 	totals := map[int64]int64{}
 	for it := range t.lists[Snapshots].all() {
-		summary := summaryOf(it.raw)
-		for _, name := range []string{"total-data-files", "total-delete-files"} {
-			if n, err := strconv.ParseInt(summary[name], 10, 64); err == nil && n > 0 {
-				totals[it.id] += n
-			}
+		if n, err := strconv.ParseInt(summaryOf(it.raw)["total-data-files"], 10, 64); err == nil {
+			totals[it.id] = n
 		}
 	}
 	return totals

@@ -33,7 +33,7 @@ func TestExpiredFilesWaitForHistoryAndBackups(t *testing.T) {
 		current := l.overwrite("", first.data)
 		l.pass(6 * day)
 		all := l.files()
-		l.contains(l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Expire}, DryRun: true}), "would expire 2 snapshots")
+		l.contains(l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Expire}, DryRun: true}), "would expire 2 snapshots", "would wait until")
 		l.wantFiles(all)
 
 		l.expect(worker.Expire, "expire done: expired 2 snapshots; unused files wait until")
@@ -91,6 +91,7 @@ func TestRetention(t *testing.T) {
 		"tag meanwhile": {want: []int64{1, 5}, change: func(l *lake) {
 			l.once(func(c *worker.Call) bool { return c.Op == worker.OpExpire }, func() error { l.commit("t", ref("v", "tag", 1, "")); return nil })
 		}},
+		"wrong summary":    {summaries: map[int]string{5: `,"total-delete-files":"1"`}, change: func(*lake) {}, want: []int64{5}},
 		"just replaced":    {change: func(l *lake) { l.overwrite("") }, want: []int64{5, 6}},
 		"just rolled back": {change: func(l *lake) { l.commit("t", ref("main", "branch", 2, "")) }, want: []int64{2, 5}},
 		"Flink":            {summaries: map[int]string{2: `,"flink.job-id":"a"`, 3: `,"flink.job-id":"b"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
@@ -278,7 +279,7 @@ func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
 		"missing manifest": {func(l *lake, s snapshot) { l.check(os.Remove(path(s.manifest))) }, "is missing"},
 		"damaged list":     {func(l *lake, s snapshot) { l.write(s.list, []byte("Obj")) }, "can't be read"},
 		"cut manifest":     {func(l *lake, s snapshot) { l.write(s.manifest, manifesttest.Manifest(s.id, nil)) }, "has 0 files, but its manifest list counts 1"},
-		"cut list":         {func(l *lake, s snapshot) { l.write(s.list, manifesttest.List(s.id, nil)) }, "has 0 files, but its snapshot counts 1"},
+		"cut list":         {func(l *lake, s snapshot) { l.write(s.list, manifesttest.List(s.id, nil)) }, "has 0 data files, but its snapshot counts 1"},
 		"other scheme":     {func(l *lake, _ snapshot) { l.overwrite("", "hdfs:/p/f.parquet") }, "can't be compared"},
 		"no scheme":        {func(l *lake, s snapshot) { l.overwrite("", path(s.data)) }, "can't be compared"},
 		"other table":      {func(l *lake, _ snapshot) { continued(l, "11111111-1111-1111-1111-111111111111") }, "another table has files"},
@@ -324,6 +325,7 @@ func TestDamagedExpiredFileNamesItsMend(t *testing.T) {
 		l.withoutDelay()
 		old, current := l.twoOldSnapshots()
 		l.write(old.manifest, []byte("Obj"))
+		l.contains(l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Expire}, DryRun: true}), "would delete the files that only they need at once")
 		l.expect(worker.Expire, "expire skipped", old.manifest+" can't be read", "only expired snapshots need it, so you can delete it")
 		l.check(os.Remove(path(old.manifest)))
 		l.expect(worker.Expire, "expire done")

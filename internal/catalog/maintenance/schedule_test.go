@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -132,6 +133,39 @@ func TestPausedScheduleHasABacklog(t *testing.T) {
 		l.live(1)
 		if s := l.status(); s.SkippedCount != 0 {
 			t.Fatalf("the status is %+v", s)
+		}
+	})
+}
+
+func TestRunWithoutAWorkerIsBacklog(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(t *testing.T, s *site) {
+		l := &lake{site: s, location: s.create("t", nil), node: &node{name: "a"}}
+		s.start(l.node)
+		l.schedule()
+		l.setNamespace("all")
+		l.overwrite("")
+		l.live(1)
+		backlog, err := l.cat.MaintenanceBacklog(t.Context())
+		if s := l.status(); s.Backlog != 1 || s.Running != 0 || backlog != 1 || err != nil {
+			t.Errorf("the status is %+v, and the metric %d: %v", s, backlog, err)
+		}
+	})
+}
+
+func TestSkippedTableIsRarelyTried(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		_, current := l.twoOldSnapshots()
+		l.check(os.Remove(path(current.manifest)))
+		l.schedule()
+		l.setNamespace("expire")
+		for range 20 {
+			settle()
+			l.pass(time.Hour)
+		}
+		if runs, s := l.runs.Load(), l.status(); runs != 1 || s.SkippedCount != 1 {
+			t.Errorf("after %d runs, the status is %+v", runs, s)
 		}
 	})
 }

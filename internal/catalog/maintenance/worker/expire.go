@@ -61,6 +61,13 @@ func (r *run) expireSnapshots(ctx context.Context, t *table, result *state.JobRe
 		}
 	}
 	report(result, "%s %s", r.did("expired", "expire"), counted(expired, "snapshot"))
+	switch {
+	case !r.DryRun || expired == 0:
+	case t.NewWait == "":
+		report(result, "would delete the files that only they need at once")
+	default:
+		report(result, "the files that only they need would wait %s", t.NewWait)
+	}
 	if len(expiry.Refs) > 0 {
 		report(result, "%s %s", r.did("removed", "remove"), counted(len(expiry.Refs), "reference"))
 	}

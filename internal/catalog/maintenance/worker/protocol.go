@@ -92,4 +92,6 @@ type Table struct {
 	OrphansDue bool
 	// ExpiredWait and OrphansWait say how long the files wait that are not due, as in "until …".
 	ExpiredWait, OrphansWait string
+	// NewWait says the same of files that become unused now. It is "" if they don't wait.
+	NewWait string
 }

@@ -69,7 +69,7 @@ func snapshotRoots(t *iceberg.Table, snapshots []iceberg.Snapshot, force bool) r
 	r := roots{counts{}, counts{}}
 	var totals map[int64]int64
 	if !force {
-		totals = t.FileTotals()
+		totals = t.DataFileTotals()
 	}
 	for _, s := range snapshots {
 		if s.ManifestList != "" {
@@ -169,7 +169,8 @@ func (w *walk) readOne(ctx context.Context, location string, at level, decode fu
 	return nil
 }
 
-// readList adds the manifests of a list to manifests.
+// readList adds the manifests of a list to manifests. It counts only data files, because DuckDB's summaries count replaced
+// deletion vectors too.
 func readList(body []byte, least int64, manifests counts) error {
 	var files int64
 	for f, err := range manifest.ReadList(bytes.NewReader(body)) {
@@ -183,10 +184,12 @@ func readList(body []byte, least int64, manifests counts) error {
 		}
 		listed := max(f.AddedFiles, 0) + max(f.ExistingFiles, 0)
 		manifests.add(f.Path, listed)
-		files += listed
+		if !f.Deletes {
+			files += listed
+		}
 	}
 	if files < least {
-		return fmt.Errorf("it has %d files, but its snapshot counts %d; if no rows are missing, run table maintain --force", files, least)
+		return fmt.Errorf("it has %d data files, but its snapshot counts %d; if no rows are missing, run table maintain --force", files, least)
 	}
 	return nil
 }
