@@ -69,10 +69,12 @@ func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
 		return out, c.metrics.counts
 	}
 	out.Values, out.Nulls = s.entries, s.nulls
-	if c.field.Type.IsFloat() {
+	// Spark orders NaN above all numbers. Java's pruning does not: it would skip a file by the bounds of the other values, or if
+	// all values are NaN. Rows that a filter found before the compaction would then be missing.
+	if c.field.Type.IsFloat() && s.nans < s.entries {
 		out.NaNs = s.nans
 	}
-	if s.bounded && c.metrics.boundLength > 0 {
+	if s.bounded && s.nans == 0 && c.metrics.boundLength > 0 {
 		out.Lower, out.Upper = s.truncateBounds(c, c.metrics.boundLength)
 		if c.field.Type.Kind == iceberg.KindDecimal {
 			if c.element.Type.V != format.FixedLenByteArray {
