@@ -6,12 +6,12 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/process"
 )
 
 func percentiles(b *testing.B, took []time.Duration) {
@@ -67,16 +67,6 @@ func BenchmarkPropose(b *testing.B) {
 	}
 }
 
-// usedCPU returns the CPU time of this process, which runs all nodes.
-func usedCPU(b *testing.B) time.Duration {
-	b.Helper()
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
-
 // BenchmarkReadIndex measures a linearizable read in an idle cluster.
 func BenchmarkReadIndex(b *testing.B) {
 	c := clustertest.Start(b, clustertest.Options{TCP: true})
@@ -91,7 +81,7 @@ func BenchmarkReadIndex(b *testing.B) {
 				var took []time.Duration
 				var next atomic.Int64
 				b.ResetTimer()
-				start, before := time.Now(), usedCPU(b)
+				start, before := time.Now(), process.ProcessorTime(b)
 				var wg sync.WaitGroup
 				for range clients {
 					wg.Go(func() {
@@ -111,7 +101,7 @@ func BenchmarkReadIndex(b *testing.B) {
 					})
 				}
 				wg.Wait()
-				b.ReportMetric(float64((usedCPU(b)-before).Microseconds())/float64(b.N), "cpu-us/read")
+				b.ReportMetric(float64((process.ProcessorTime(b)-before).Microseconds())/float64(b.N), "cpu-us/read")
 				b.ReportMetric(float64(b.N)/time.Since(start).Seconds(), "reads/s")
 				percentiles(b, took)
 			})
@@ -194,9 +184,9 @@ func BenchmarkIdle(b *testing.B) {
 		b.Run(fmt.Sprintf("commit-timeout=%v", commit), func(b *testing.B) {
 			clustertest.Start(b, clustertest.Options{TCP: true, Adjust: func(_ int, o *cluster.Options) { o.CommitTimeout = commit }})
 			time.Sleep(time.Second)
-			before, start := usedCPU(b), time.Now()
+			before, start := process.ProcessorTime(b), time.Now()
 			time.Sleep(5 * time.Second)
-			b.ReportMetric(100*float64(usedCPU(b)-before)/float64(time.Since(start)), "%core")
+			b.ReportMetric(100*float64(process.ProcessorTime(b)-before)/float64(time.Since(start)), "%core")
 			b.ReportMetric(0, "ns/op")
 		})
 	}

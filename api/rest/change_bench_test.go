@@ -3,9 +3,9 @@ package rest_test
 import (
 	"fmt"
 	"net/http"
-	"syscall"
 	"testing"
-	"time"
+
+	"github.com/floeberg/floeberg/test/process"
 )
 
 // BenchmarkChange measures each kind of change through the whole handler chain, with
@@ -60,21 +60,11 @@ func BenchmarkChange(b *testing.B) {
 			}
 			b.ReportAllocs()
 			b.ResetTimer()
-			before := cpuTime(b)
+			before := process.ProcessorTime(b)
 			for i := range b.N {
 				c.request(i).want(b, h, c.status)
 			}
-			b.ReportMetric(float64((cpuTime(b)-before).Nanoseconds())/float64(b.N), "cpu-ns/op")
+			b.ReportMetric(float64((process.ProcessorTime(b)-before).Nanoseconds())/float64(b.N), "cpu-ns/op")
 		})
 	}
-}
-
-// cpuTime returns the processor time that this process has used.
-func cpuTime(b *testing.B) time.Duration {
-	b.Helper()
-	var used syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"syscall"
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/process"
 	"github.com/floeberg/floeberg/test/s3server"
 )
 
@@ -19,15 +19,6 @@ func BenchmarkCanonical(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-}
-
-// processorTime returns the nanoseconds that this process has used, without those of the store.
-func processorTime(b *testing.B) int64 {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		b.Fatal(err)
-	}
-	return usage.Utime.Nano() + usage.Stime.Nano()
 }
 
 func BenchmarkPutGet(b *testing.B) {
@@ -42,8 +33,8 @@ func BenchmarkPutGet(b *testing.B) {
 		written := 0
 		b.Run("put", func(b *testing.B) {
 			b.ReportAllocs()
-			began := processorTime(b)
-			defer func() { b.ReportMetric(float64(processorTime(b)-began)/float64(b.N), "cpu-ns/op") }()
+			began := process.ProcessorTime(b)
+			defer func() { b.ReportMetric(float64(process.ProcessorTime(b)-began)/float64(b.N), "cpu-ns/op") }()
 			for b.Loop() {
 				written++
 				if err := store.Put(ctx, fmt.Sprintf("%s/t/%d", root, written), body); err != nil {

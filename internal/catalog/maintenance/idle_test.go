@@ -5,22 +5,13 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/process"
 )
-
-func processorTime(t *testing.T) time.Duration {
-	t.Helper()
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
-}
 
 // Each table has one run when maintenance is switched on, and none after that. IDLE_TABLES=100000 makes more tables.
 func TestIdleTablesCostNothing(t *testing.T) {
@@ -35,12 +26,12 @@ func TestIdleTablesCostNothing(t *testing.T) {
 		l.log.skip(10 * day)
 		l.schedule()
 		idleHour := func(when string) {
-			cpu, index, runs := processorTime(t), l.log.Index(), l.runs.Load()
+			cpu, index, runs := process.ProcessorTime(t), l.log.Index(), l.runs.Load()
 			<-time.After(time.Hour)
 			if l.log.Index() != index || l.runs.Load() != runs {
 				t.Errorf("%s, an hour has had %d log entries and %d runs", when, l.log.Index()-index, l.runs.Load()-runs)
 			}
-			t.Logf("%s, an hour takes %s of processor time", when, processorTime(t)-cpu)
+			t.Logf("%s, an hour takes %s of processor time", when, process.ProcessorTime(t)-cpu)
 		}
 		idleHour("without maintenance")
 
@@ -55,7 +46,7 @@ func TestIdleTablesCostNothing(t *testing.T) {
 		l.log.skip(time.Hour)
 		// A run takes 50 ms, and the next one follows at once.
 		<-time.After(time.Duration(tables)*time.Second/10 + 5*time.Second)
-		if s := l.status(); l.runs.Load() != int64(tables) || s.Scheduled+s.Running+s.SkippedCount != 0 {
+		if s := l.status(); l.runs.Load() != int64(tables) || s.Scheduled+s.Backlog+s.Running+s.SkippedCount != 0 {
 			t.Fatalf("after %d runs, the status is %+v", l.runs.Load(), s)
 		}
 

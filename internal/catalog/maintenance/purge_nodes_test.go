@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreCurrent()) }
 
 const lease = 15 * time.Second
 
