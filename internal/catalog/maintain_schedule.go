@@ -31,14 +31,14 @@ type scheduler struct {
 	*Catalog
 	// marksMs is when the marks are read next.
 	marksMs uint64
-	// index is that of the state at the last poll.
+	// index is the log index that the state had at the last poll.
 	index uint64
 }
 
 // A step plans a page of work, and reports whether there may be more.
 type step func(p *ledger.Plan, settings *maintenanceSettings) (more bool, err error)
 
-// schedule looks at an unchanged state only as often as at the marks. Each look passes over the deleted entries that Pebble still has.
+// schedule reads an unchanged state only when the marks are due, because each scan passes over the deleted entries that Pebble still has.
 func (s *scheduler) schedule(ctx context.Context) error {
 	v, err := s.ledger.Local()
 	if err != nil {

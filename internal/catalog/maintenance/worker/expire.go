@@ -79,7 +79,7 @@ func (r *run) expireSnapshots(ctx context.Context, t *table, result *state.JobRe
 
 // requireSound returns a doubt if the old snapshots may be needed: to repair the table, or by another catalog.
 func (r *run) requireSound(ctx context.Context, t *table) error {
-	if err := r.checking().run(ctx, snapshotRoots(t.meta, t.meta.Heads(), r.Force)); err != nil {
+	if err := r.newCheck().run(ctx, snapshotRoots(t.meta, t.meta.Heads(), r.Force)); err != nil {
 		return err
 	}
 	listed, err := r.listMetadata(ctx, t)

@@ -117,7 +117,7 @@ func (r *run) compact(ctx context.Context, result *state.JobResult) error {
 		return err
 	}
 	// A compaction writes new totals, which would hide that the list was cut.
-	if err := r.checking().readLists(ctx, snapshotRoots(t.meta, t.meta.Heads(), r.Force)); err != nil {
+	if err := r.newCheck().readLists(ctx, snapshotRoots(t.meta, t.meta.Heads(), r.Force)); err != nil {
 		return err
 	}
 	groups, err := rewrite.PlanCompaction(ctx, r.store, t.meta)

@@ -104,8 +104,8 @@ type walk struct {
 	mu sync.Mutex
 }
 
-// checking returns a walk that only checks what it reads.
-func (r *run) checking() *walk { return &walk{store: r.store, read: map[digest]bool{}, visit: ignore} }
+// newCheck returns a walk that reports damaged lists and manifests, and collects no files.
+func (r *run) newCheck() *walk { return &walk{store: r.store, read: map[digest]bool{}, visit: ignore} }
 
 // run adds the manifests of the lists to the roots, and reads both.
 func (w *walk) run(ctx context.Context, from roots) error {
