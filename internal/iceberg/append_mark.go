@@ -10,6 +10,17 @@ import (
 // the table for the mark before each attempt, so only the conflict keeps it from committing the same rows twice.
 type mark struct{ kind, value string }
 
+// The keys of a summary that name the stream that has committed the snapshot.
+const (
+	flinkJobKey   = "flink.job-id"
+	sparkQueryKey = "spark.sql.streaming.queryId"
+)
+
+// isKafkaOffsets reports whether a key of a summary has the position of a Kafka Connect sink.
+func isKafkaOffsets(key string) bool {
+	return strings.HasPrefix(key, "kafka.connect.") && strings.Contains(key, ".offsets.")
+}
+
 // markWords are in the names of the marks of other writers than those that marksOf knows.
 var markWords = []string{"batch", "checkpoint", "commit", "epoch", "idempoten", "offset", "transaction", "txn"}
 
@@ -21,14 +32,14 @@ func marksOf(snapshot []byte) (marks []mark) {
 		switch {
 		case key == "wap.id" || key == "published-wap-id":
 			marks = append(marks, mark{"wap.id", value})
-		case key == "source-snapshot-id" || key == "spark.sql.streaming.queryId":
+		case key == "source-snapshot-id" || key == sparkQueryKey:
 			marks = append(marks, mark{key, value})
-		case key == "flink.job-id":
+		case key == flinkJobKey:
 			marks = append(marks, mark{key, value + " " + summary["flink.operator-id"]})
-		case key == "flink.max-committed-checkpoint-id" && summary["flink.job-id"] != "",
-			key == "spark.sql.streaming.epochId" && summary["spark.sql.streaming.queryId"] != "":
+		case key == "flink.max-committed-checkpoint-id" && summary[flinkJobKey] != "",
+			key == "spark.sql.streaming.epochId" && summary[sparkQueryKey] != "":
 			// Unrelated streams count from the same number.
-		case strings.HasPrefix(key, "kafka.connect.") && strings.Contains(key, ".offsets."):
+		case isKafkaOffsets(key):
 			marks = append(marks, mark{kind: key}) // the key names the connector
 		case strings.HasPrefix(key, "partitions."):
 			// The key has the names of columns.

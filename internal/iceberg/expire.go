@@ -1,10 +1,8 @@
 package iceberg
 
 import (
-	"bytes"
 	"math"
 	"strconv"
-	"strings"
 )
 
 // The properties that decide which snapshots expire. The defaults are those of the reference implementation.
@@ -178,14 +176,12 @@ func (e *expirer) keepPositions(branches [][]Snapshot) {
 	}
 }
 
-// streamingWriters returns the keys of a snapshot's summary with which Flink and Kafka Connect find their last commit.
+// streamingWriters returns the keys of a snapshot's summary with which Flink, Spark and Kafka Connect find their last commit.
+// It ignores the ids of jobs and queries: each new one would leave an old one behind, which would stop expiry for good.
 func streamingWriters(snapshot []byte) (keys []string) {
-	if !bytes.Contains(snapshot, []byte(`"flink.`)) && !bytes.Contains(snapshot, []byte(`"kafka.`)) {
-		return nil
-	}
 	summary, _ := readObject(snapshot, "snapshot").optional("summary")
 	for c := walkObject(summary); c.next(); {
-		if key := string(c.key); key == "flink.job-id" || strings.HasPrefix(key, "kafka.connect.offsets.") {
+		if key := string(c.key); key == flinkJobKey || key == sparkQueryKey || isKafkaOffsets(key) {
 			keys = append(keys, key)
 		}
 	}

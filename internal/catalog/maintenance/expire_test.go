@@ -95,6 +95,10 @@ func TestRetention(t *testing.T) {
 		"just replaced":    {change: func(l *lake) { l.overwrite("") }, want: []int64{5, 6}},
 		"just rolled back": {change: func(l *lake) { l.commit("t", ref("main", "branch", 2, "")) }, want: []int64{2, 5}},
 		"Flink":            {summaries: map[int]string{2: `,"flink.job-id":"a"`, 3: `,"flink.job-id":"b"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"Spark": {
+			summaries: map[int]string{2: `,"spark.sql.streaming.queryId":"a"`, 3: `,"spark.sql.streaming.queryId":"a"`}, change: func(*lake) {}, want: []int64{3, 4, 5},
+		},
+		"older Kafka Connect": {summaries: map[int]string{4: `,"kafka.connect.control.offsets.a.g":"{}"`}, change: func(*lake) {}, want: []int64{4, 5}},
 		"Kafka Connect": {
 			summaries: map[int]string{2: `,"kafka.connect.offsets.a.g":"{}"`, 4: `,"kafka.connect.offsets.b.g":"{}"`}, change: func(*lake) {}, want: []int64{2, 3, 4, 5},
 		},

@@ -72,7 +72,7 @@ func (r *run) expireSnapshots(ctx context.Context, t *table, result *state.JobRe
 		report(result, "%s %s", r.did("removed", "remove"), counted(len(expiry.Refs), "reference"))
 	}
 	if expiry.Held > 0 {
-		report(result, "kept %s back to the last commit of Flink or Kafka Connect", counted(expiry.Held, "older snapshot"))
+		report(result, "kept %s back to the last commit of a streaming writer", counted(expiry.Held, "older snapshot"))
 	}
 	return nil
 }
