@@ -14,7 +14,7 @@ import (
 )
 
 // PlanCompaction returns the groups of data files in main that are worth rewriting. It leaves out groups that can't be
-// rewritten, and returns the reason if no others remain.
+// rewritten, and returns the first such refusal together with the other groups.
 func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table) ([]Group, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
@@ -41,10 +41,7 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table) ([]Group
 			}
 		}
 	}
-	if len(groups) == 0 {
-		return nil, skipped
-	}
-	return groups, nil
+	return groups, skipped
 }
 
 func checkCompactable(t *iceberg.Table) error {

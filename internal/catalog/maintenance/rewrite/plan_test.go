@@ -116,7 +116,10 @@ func TestPlanKeepsOldPartitionsBefore1970(t *testing.T) {
 			l.write([]file{f})
 		}
 	}
-	if groups := succeeded(l.plan()); len(groups) != 1 || string(groups[0].Inputs[0].File.Partition) != `["1970-01-02"]` {
+	// The reason comes with the other groups: a busy table always has some.
+	groups, err := l.plan()
+	wantRefusal(t, err, "before 1970")
+	if len(groups) != 1 || string(groups[0].Inputs[0].File.Partition) != `["1970-01-02"]` {
 		t.Errorf("the groups are %+v", groups)
 	}
 }

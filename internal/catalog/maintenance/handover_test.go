@@ -1,0 +1,35 @@
+package maintenance_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/test/manifesttest"
+)
+
+// An engine would make damage permanent, and could copy the rows of another table with its own rights.
+func TestEngineGetsNoTableInDoubt(t *testing.T) {
+	t.Parallel()
+	const offer = "lets Spark or Trino compact it"
+	for reason, harm := range map[string]func(*lake, snapshot){
+		offer:                               func(*lake, snapshot) {},
+		"its manifest list counts 1":        func(l *lake, s snapshot) { l.write(s.manifest, manifesttest.Manifest(s.id, nil)) },
+		"is missing":                        func(l *lake, s snapshot) { l.check(os.Remove(path(s.manifest))) },
+		"a folder that the table has alone": func(l *lake, _ snapshot) { l.overwrite("", l.location+"_2/data/rows.parquet") },
+	} {
+		t.Run(reason, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(t *testing.T, l *lake) {
+				l.set("write.format.default", "orc")
+				harm(l, l.overwrite(""))
+				got := l.maintain(only(worker.Compact))
+				l.contains(got, "compact skipped", reason)
+				if reason != offer && strings.Contains(got, offer) {
+					t.Errorf("the table would go to an engine: %s", got)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,144 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+const (
+	// A compaction commits after this many groups or bytes of input, so that a failure loses little work.
+	commitGroups, commitBytes = 100, 1 << 30
+	// engineGB is the input that would keep a worker busy for hours.
+	engineGB = 200
+)
+
+func (r *run) compact(ctx context.Context, result *state.JobResult) error {
+	r.step(ctx, "compact: planning")
+	t, err := r.load(ctx, OpLoad)
+	if err != nil {
+		return err
+	}
+	// A compaction writes new totals, which would hide that the list was cut.
+	if err := r.newCheck().readLists(ctx, snapshotRoots(t.meta, t.meta.Heads(), r.Force)); err != nil {
+		return err
+	}
+	if err = r.planAndCompact(ctx, t.meta, result); needsEngine(err) {
+		return cmp.Or(r.requireFitForEngine(ctx, t.meta), err)
+	}
+	return err
+}
+
+// requireFitForEngine returns a doubt if a manifest of main is damaged, or leads out of the table's folders. An engine would make
+// the damage permanent, and could copy another table's rows with its own rights.
+func (r *run) requireFitForEngine(ctx context.Context, t *iceberg.Table) error {
+	id, _ := t.CurrentSnapshotID()
+	head, ok := t.Snapshot(id)
+	if !ok {
+		return nil
+	}
+	var outside error
+	check := r.newCheck()
+	check.visit = func(f file) {
+		if outside == nil {
+			_, outside = r.store.confine(f.location)
+		}
+	}
+	if err := check.run(ctx, snapshotRoots(t, []iceberg.Snapshot{head}, r.Force)); err != nil {
+		return err
+	}
+	return outside
+}
+
+func (r *run) planAndCompact(ctx context.Context, t *iceberg.Table, result *state.JobResult) error {
+	groups, err := rewrite.PlanCompaction(ctx, r.store, t)
+	var input int64
+	for _, g := range groups {
+		input += g.Before.Bytes
+	}
+	switch {
+	case err != nil && len(groups) == 0:
+		return err
+	case r.Engine != "" && input>>30 >= engineGB:
+		return fmt.Errorf("%w: the files to compact have more than %d GB", rewrite.ErrRefused, engineGB)
+	case len(groups) == 0:
+		report(result, "nothing to compact")
+		return nil
+	case r.DryRun:
+		for _, g := range groups {
+			addCounts(result, g.Before, rewrite.Count{})
+		}
+	default:
+		err = cmp.Or(r.compactGroups(ctx, t, groups, result), err)
+	}
+	if result.FilesBefore > 0 {
+		report(result, "%s %s", r.did("compacted", "compact"), counted(result.FilesBefore, "data file"))
+	}
+	return err
+}
+
+// compactGroups goes on after a group that is refused or void, and returns the first such reason.
+func (r *run) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, result *state.JobResult) (first error) {
+	var done []*rewrite.Compacted
+	var bytes int64
+	for i, g := range groups {
+		r.step(ctx, "compact: group %d of %d, with %s", i+1, len(groups), counted(g.Before.Files, "file"))
+		r.store.uploaded = nil
+		made, err := rewrite.Compact(ctx, r.store, t, g, dataFolder(t))
+		if err != nil {
+			if first = cmp.Or(first, err); r.discard(ctx, r.store.uploaded) != nil || !isDoubt(err) {
+				return cmp.Or(r.replace(ctx, done, result), err)
+			}
+		} else {
+			done, bytes = append(done, made), bytes+g.Before.Bytes
+		}
+		if len(done) < commitGroups && bytes < commitBytes && i < len(groups)-1 {
+			continue
+		}
+		err = r.replace(ctx, done, result)
+		if err != nil && !errors.Is(err, rewrite.ErrConflict) {
+			return err
+		}
+		first, done, bytes = cmp.Or(first, err), nil, 0
+	}
+	return first
+}
+
+// replace commits the groups that are still valid, and deletes the new files of the others.
+func (r *run) replace(ctx context.Context, done []*rewrite.Compacted, result *state.JobResult) (void error) {
+	for len(done) > 0 {
+		var refused error // by the validation, so that no commit was tried
+		made, err := r.commit(ctx, func(t *iceberg.Table) (made *rewrite.Change, err error) {
+			made, refused = rewrite.Replace(ctx, r.store, t, done, metadataFolder(t))
+			return made, refused
+		})
+		var conflict *rewrite.ConflictError
+		switch {
+		case err == nil:
+			addCounts(result, made.Before, made.After)
+			return void
+		case errors.As(err, &conflict):
+			void = fmt.Errorf("%w; the next run tries again", err)
+		case errors.Is(err, errOvertaken), errors.Is(refused, rewrite.ErrRefused):
+			void = err
+		default:
+			return err
+		}
+		var valid []*rewrite.Compacted
+		for i, c := range done {
+			if conflict != nil && !slices.Contains(conflict.Void, i) {
+				valid = append(valid, c)
+			} else if err := r.discard(ctx, c.Paths); err != nil {
+				return err
+			}
+		}
+		done = valid
+	}
+	return void
+}
