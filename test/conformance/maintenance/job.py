@@ -9,15 +9,20 @@ the path of floeberg. "tables" tables are drawn from "seed" on. The namespace "d
 import json
 import os
 import random
+import re
+import shutil
 import subprocess
 import sys
+import tempfile
 import time
 from collections import Counter
+from pathlib import Path
 
 import pyarrow as pa
 from by_pyiceberg import PyIcebergTable
 from by_spark import SparkTable
 from pyiceberg.catalog import load_catalog
+from pyiceberg.types import LongType
 from readers import Readers, Readings
 from session import start
 
@@ -64,9 +69,12 @@ class Lake:
         for (engine, snapshot, where), got in after.items():
             want = before[engine, snapshot if snapshot in old else None, where]
             if isinstance(want, Exception):
-                self.counts[f"{engine} could not read"] += 1
-            elif got == want or (engine == "Spark" and snapshot is None and where != "true" and is_no_worse(got, want, readers.without_pruning(where))):
+                self.counts[f"{engine} could not read ({type(want).__name__})"] += 1
+            elif got == want:
                 self.counts[f"{engine} read"] += 1
+            elif snapshot is None and where != "true" and isinstance(got, list) and IS_CORRECTED[engine](got, want, readers.without_pruning(where)):
+                print(f"{readers.name}: {engine} had wrong rows before, where {where}")
+                self.counts[f"{engine} was corrected"] += 1
             else:
                 difference = got if isinstance(got, Exception) else f"lost {Counter(want) - Counter(got)}, gained {Counter(got) - Counter(want)}"
                 faults.append(f"{engine}, snapshot {snapshot}, where {where}: {str(difference)[:2000]}")
@@ -84,9 +92,40 @@ class Lake:
         return [] if got == [row for row in rows if json.loads(row)["id"] % 2] else ["a later DELETE left other rows"]
 
 
-def is_no_worse(got: list[str] | Exception, before: list[str], right: list[str]) -> bool:
+def is_no_worse(got: list[str], before: list[str], right: list[str]) -> bool:
     """Java's pruning loses some rows, such as those with NaN. Wider bounds may bring them back, but no other row may change."""
-    return not isinstance(got, Exception) and Counter(before) & Counter(right) <= Counter(got) <= Counter(right)
+    return Counter(before) & Counter(right) <= Counter(got) <= Counter(right)
+
+
+def lost_only_wrong_rows(got: list[str], before: list[str], right: list[str]) -> bool:
+    """PyIceberg may lose rows that the filter does not select in SQL: see filter_added_column."""
+    lost = {int(re.search(r"'id': (\d+)", row)[1]) for row in Counter(before) - Counter(got)}
+    return Counter(got) <= Counter(before) and lost.isdisjoint(json.loads(row)["id"] for row in right)
+
+
+IS_CORRECTED = {"Spark": is_no_worse, "PyIceberg": lost_only_wrong_rows}
+
+
+def filter_added_column(lake: Lake) -> None:
+    """PyIceberg's "x != 1" selects the rows of files that lack x, but no stored null. Spark's compaction ends that, and so does ours."""
+    name = "lake.added"
+    table = lake.catalog.create_table(name, pa.schema([("id", pa.int64())]))
+    for i in range(4):
+        table.append(pa.table({"id": [i]}))
+    table.update_schema().add_column("x", LongType()).commit()
+    table.append(pa.table({"id": [4, 5], "x": [None, 2]}))
+    original = table.metadata.current_snapshot_id
+
+    def selected() -> list[int]:
+        assert [row.id for row in lake.spark.table("floeberg." + name).where("x != 1").collect()] == [5]
+        return sorted(table.refresh().scan("x != 1").to_arrow()["id"].to_pylist())
+
+    lake.spark.sql(f"CALL floeberg.system.rewrite_data_files('{name}')").collect()
+    assert selected() == [5]
+    table.manage_snapshots().set_current_snapshot(original).commit()
+    assert selected() == [0, 1, 2, 3, 5], "PyIceberg is mended: remove lost_only_wrong_rows, and its note in docs/maintenance.md"
+    lake.command("table", "maintain", name)
+    assert selected() == [5]
 
 
 def append_late(lake: Lake, merge: bool) -> None:
@@ -106,6 +145,29 @@ def append_late(lake: Lake, merge: bool) -> None:
     assert "-rebased-" in table.current_snapshot().manifest_list
 
 
+def resume_stream(lake: Lake, folder: Path) -> None:
+    """A stream of Spark that died between its commit and its checkpoint must find that commit after a compaction and an expiry."""
+    name, source, checkpoint = "lake.stream", folder / "source", folder / "checkpoint"
+    table = lake.catalog.create_table(name, pa.schema([("value", pa.string())]), properties={"history.expire.max-snapshot-age-ms": 1})
+    for letter in "abcd":
+        table.append(pa.table({"value": [letter]}))
+    source.mkdir()
+    (source / "rows.txt").write_text("e")
+
+    def stream() -> None:
+        writer = lake.spark.readStream.text(str(source)).writeStream.trigger(availableNow=True)
+        writer.toTable("floeberg." + name, checkpointLocation=str(checkpoint)).awaitTermination()
+
+    stream()
+    shutil.rmtree(checkpoint / "commits")
+    for _ in range(2):
+        lake.command("table", "maintain", name)
+    assert data_files(table.refresh()) == 1
+    stream()
+    values = sorted(table.refresh().scan().to_arrow()["value"].to_pylist())
+    assert values == list("abcde"), values
+
+
 def data_files(table) -> int:
     return sum(m.added_files_count + m.existing_files_count for m in table.current_snapshot().manifests(table.io) if m.content == 0)
 
@@ -118,6 +180,9 @@ def main() -> None:
     lake.catalog.create_namespace("lake")
     for merge in (False, True):
         append_late(lake, merge)
+    filter_added_column(lake)
+    with tempfile.TemporaryDirectory() as folder:
+        resume_stream(lake, Path(folder))
     for name in lake.catalog.list_tables("duck"):
         lake.check(".".join(name), ["part = 1", "name < 'n3'"], [])
     for seed in range(config["seed"], config["seed"] + config["tables"]):
