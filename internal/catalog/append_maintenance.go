@@ -18,18 +18,47 @@ import (
 //
 // This is a part of the commit's own change, because that change would store the conflict under the Idempotency-Key.
 func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableEntry, t *iceberg.Table) ([]iceberg.Requirement, []iceberg.Update) {
-	a, ok := iceberg.NewAppend(req.Requirements, req.Updates)
-	if !ok || req.Rebase == RebaseNever || !a.IsLate(t) || !a.IsMaintenance() && !a.MissedOnlyMaintenance(t) {
+	appends := iceberg.SplitAppends(req.Requirements, req.Updates)
+	if len(appends) == 0 || req.Rebase == RebaseNever {
 		return req.Requirements, req.Updates
 	}
-	late := &lateAppend{Append: a, plan: p, table: t, location: a.RebasedList(p.newUUID())}
-	reqs, ups, ok := a.Rebase(t, late.location)
-	if !ok || iceberg.CheckRequirements(t, reqs) != nil || late.writeList(ctx, e) != nil {
+	if first := appends[0]; !first.IsLate(t) || !first.IsMaintenance() && !first.MissedOnlyMaintenance(t) {
+		return req.Requirements, req.Updates
+	}
+	reqs, ups, err := p.rebaseInTurn(ctx, appends, e, t)
+	if err != nil {
 		return req.Requirements, req.Updates
 	}
 	// Not all clients delete a manifest list that they wrote for nothing.
-	p.OnApplied(func(ledger.Result) { p.files.janitor.delete(p.wh.Name, a.ManifestList) })
+	for _, a := range appends {
+		p.OnApplied(func(ledger.Result) { p.files.janitor.delete(p.wh.Name, a.ManifestList) })
+	}
 	return reqs, ups
+}
+
+// rebaseInTurn returns one commit that puts some appends behind the current snapshot of their branch.
+func (p *plan) rebaseInTurn(ctx context.Context, appends []*iceberg.Append, e *tableEntry, t *iceberg.Table) (allReqs []iceberg.Requirement, allUps []iceberg.Update, err error) {
+	parent, ok := t.Snapshot(appends[0].Parent())
+	if !ok {
+		return nil, nil, errNotRebased
+	}
+	for i, a := range appends {
+		late := &lateAppend{Append: a, plan: p, table: t, location: a.RebasedList(p.newUUID())}
+		reqs, ups, ok := a.Rebase(t, late.location)
+		if !ok || iceberg.CheckRequirements(t, reqs) != nil {
+			return nil, nil, errNotRebased
+		}
+		if err := late.writeList(ctx, e, parent); err != nil {
+			return nil, nil, err
+		}
+		if i < len(appends)-1 {
+			if t, _, err = iceberg.Apply(ctx, p.env(e.record.MetadataLocation), t, nil, ups); err != nil {
+				return nil, nil, err
+			}
+		}
+		allReqs, allUps, parent = append(allReqs, reqs...), append(allUps, ups...), a.Snapshot
+	}
+	return allReqs, allUps, nil
 }
 
 // errNotRebased is returned if the manifests show that two snapshots conflict.
@@ -44,8 +73,9 @@ type lateAppend struct {
 	location string // of its new manifest list
 }
 
-// writeList writes a manifest list that makes the snapshot's change to the branch's current manifests.
-func (a *lateAppend) writeList(ctx context.Context, e *tableEntry) (err error) {
+// writeList writes a manifest list that makes the snapshot's change to the branch's current manifests. parent is the
+// snapshot that the writer has built on.
+func (a *lateAppend) writeList(ctx context.Context, e *tableEntry, parent iceberg.Snapshot) (err error) {
 	if a.files, err = a.plan.snapshotFiles(e, a.table); err != nil {
 		return err
 	}
@@ -55,10 +85,6 @@ func (a *lateAppend) writeList(ctx context.Context, e *tableEntry) (err error) {
 	h := manifest.ListHeader{Version: a.files.version, SnapshotID: a.ID, ParentID: a.Head(a.table)}
 	h.SequenceNumber, h.FirstRowID = a.table.Numbers()
 	head, _ := a.table.Snapshot(h.ParentID)
-	parent, ok := a.table.Snapshot(a.Parent())
-	if !ok {
-		return errNotRebased
-	}
 	list, err := a.readList(ctx, head)
 	if err != nil {
 		return err

@@ -67,7 +67,30 @@ func (m *maintainedTable) records(t *iceberg.Table, snapshot int64) (list []mani
 
 // prepare writes an append of one file to a branch that has main's snapshot. With merge, one manifest has all files.
 func (m *maintainedTable) prepare(id int64, branch string, merge bool) CommitTable {
+	return m.prepareOn(m.load(), id, branch, merge)
+}
+
+// prepareSeveral writes appends to main that follow each other, and returns them as one commit.
+func (m *maintainedTable) prepareSeveral(merge bool, ids ...int64) CommitTable {
+	var all struct {
+		Requirements json.RawMessage   `json:"requirements"`
+		Updates      []json.RawMessage `json:"updates"`
+	}
 	t := m.load()
+	for _, id := range ids {
+		var one map[string][]json.RawMessage
+		req := m.prepareOn(t, id, "main", merge)
+		noError(json.Unmarshal(req.Body, &one))
+		if all.Updates = append(all.Updates, one["updates"]...); all.Requirements == nil {
+			all.Requirements = succeeded(json.Marshal(one["requirements"]))
+		}
+		next, _, err := iceberg.Apply(m.t.Context(), iceberg.Env{NowMs: time.Now().UnixMilli()}, t, nil, req.Updates)
+		t = succeeded(next, err)
+	}
+	return commitBody(m.t, m.id, string(succeeded(json.Marshal(all))))
+}
+
+func (m *maintainedTable) prepareOn(t *iceberg.Table, id int64, branch string, merge bool) CommitTable {
 	h := manifest.ListHeader{Version: t.FormatVersion(), SnapshotID: id}
 	h.ParentID, _ = t.CurrentSnapshotID()
 	h.SequenceNumber, h.FirstRowID = t.Numbers()

@@ -47,6 +47,52 @@ func TestAppendFollowsMaintenance(t *testing.T) {
 	}
 }
 
+// A transaction with several inserts follows maintenance too, and succeeds once.
+func TestSeveralAppendsFollowMaintenance(t *testing.T) {
+	t.Parallel()
+	for _, version := range []int{2, 3} {
+		for _, merge := range []bool{false, true} {
+			m := newMaintainedTable(t, version)
+			late := m.prepareSeveral(merge, 6, 7, 8)
+			succeeded(m.commit(t.Context(), m.merging()))
+			for range 2 {
+				succeeded(m.commit(t.Context(), late))
+			}
+			m.c.janitorIdle(t)
+			main, _ := m.load().CurrentSnapshotID()
+			m.checkFiles(6, 1, 2, 3, 4, 5, 6)
+			m.checkFiles(7, 1, 2, 3, 4, 5, 6, 7)
+			m.checkFiles(main, 1, 2, 3, 4, 5, 6, 7, 8)
+			if lists, _ := filepath.Glob(pathOf(m.load().Location()) + "/metadata/snap-*"); len(lists) != 9 {
+				t.Errorf("9 snapshots have the manifest lists %v", lists)
+			}
+		}
+	}
+}
+
+// Several snapshots are rebased only if each appends to the one before it, and the branch ends at the last one.
+func TestOtherSnapshotsConflictWithMaintenance(t *testing.T) {
+	t.Parallel()
+	for old, with := range map[string]string{
+		`"operation":"append"`:            `"operation":"overwrite"`,
+		`"parent-snapshot-id":6`:          `"parent-snapshot-id":5`,
+		`"ref-name":"main"`:               `"ref-name":"b"`,
+		`"type":"branch","snapshot-id":7`: `"type":"branch","snapshot-id":6`,
+		`snap-7-x.avro`:                   `missing.avro`,
+	} {
+		m := newMaintainedTable(t, 2)
+		body := string(m.prepareSeveral(false, 6, 7).Body)
+		last := strings.LastIndex(body, old)
+		succeeded(m.commit(t.Context(), m.merging()))
+		_, err := m.commit(t.Context(), commitBody(t, m.id, body[:last]+with+body[last+len(old):]))
+		wantKind(t, err, ledger.KindCommitFailed)
+		m.c.janitorIdle(t)
+		if lists, _ := filepath.Glob(pathOf(m.load().Location()) + "/metadata/*-rebased-*"); len(lists) > 0 {
+			t.Errorf("with %s, the conflict has left %v", with, lists)
+		}
+	}
+}
+
 // Maintenance of main takes the sequence number of an append to another branch.
 func TestAppendToBranchFollowsMaintenance(t *testing.T) {
 	t.Parallel()

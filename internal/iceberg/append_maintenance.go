@@ -4,6 +4,37 @@ package iceberg
 // value names the kind of work.
 const MaintenanceKey = "floeberg.maintenance"
 
+// maxAppends bounds the snapshots of a commit that is rebased, because each one needs a new manifest list.
+const maxAppends = 100
+
+// SplitAppends returns a commit as appends to one branch, each of which follows the one before. A transaction with several
+// inserts has that form. It returns nil for any other commit.
+func SplitAppends(reqs []Requirement, ups []Update) []*Append {
+	if a, ok := NewAppend(reqs, ups); ok {
+		return []*Append{a}
+	}
+	if len(ups) == 0 || ups[len(ups)-1].ref == nil {
+		return nil
+	}
+	branch := *ups[len(ups)-1].ref
+	var appends []*Append
+	for _, u := range ups {
+		if u.ref != nil && u.ref.name == branch.name && len(appends) > 0 && u.ref.SnapshotID == appends[len(appends)-1].ID {
+			continue
+		}
+		if u.snapshot == nil || u.snapshot.Operation != "append" || len(appends) == maxAppends {
+			return nil
+		}
+		branch.SnapshotID = u.snapshot.ID
+		a, ok := NewAppend(reqs, []Update{u, setRefUpdate(newRef(branch.name, branch.Ref))})
+		if !ok {
+			return nil
+		}
+		appends, reqs = append(appends, a), []Requirement{refRequirement(branch.name, &a.ID)}
+	}
+	return appends
+}
+
 // IsLate reports whether other snapshots have come since the append was prepared, and the table lacks its snapshot.
 func (a *Append) IsLate(t *Table) bool {
 	if a.SequenceNumber > t.lastSequenceNumber || t.formatVersion < 2 {

@@ -163,8 +163,11 @@ func readAssertViewUUID(r *reader) Requirement {
 }
 
 func readAssertRef(r *reader) Requirement {
-	name := r.string("ref")
-	expected := r.optLong("snapshot-id")
+	return refRequirement(r.string("ref"), r.optLong("snapshot-id"))
+}
+
+// refRequirement requires that a branch or tag has a snapshot, or does not exist if expected is nil.
+func refRequirement(name string, expected *int64) Requirement {
 	return Requirement{ref: name, snapshotID: expected, table: func(base *Table) error {
 		var refs []namedRef
 		if base != nil {

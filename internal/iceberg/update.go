@@ -262,7 +262,10 @@ func addSnapshotUpdate(raw []byte) (Update, error) {
 }
 
 func readSetSnapshotRef(r *reader) Update {
-	ref := newRef(r.string("ref-name"), readRef(r))
+	return setRefUpdate(newRef(r.string("ref-name"), readRef(r)))
+}
+
+func setRefUpdate(ref namedRef) Update {
 	return Update{ref: &ref, table: func(b *builder) error { return b.setRef(ref) }}
 }
 

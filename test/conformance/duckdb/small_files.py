@@ -3,12 +3,14 @@
 usage: small_files.py CONFIG
 
 CONFIG is a JSON file: "attach" is the program that attaches the catalog floeberg, "duckdb_tables" tables are drawn from
-"seed" on, and "rows" is the file in which the first run leaves their rows.
+"seed" on, and "rows" is the file in which the first run leaves their rows. "program" is the path of floeberg, and "uri"
+and "token" lead to the catalog.
 """
 
 import json
 import os
 import random
+import subprocess
 import sys
 import tempfile
 
@@ -47,6 +49,21 @@ def write(con, table: str, seed: int) -> None:
             con.execute(f"UPDATE {table} SET name = 'updated' WHERE id % 9 = {draw.randrange(9)}")
 
 
+def insert_late(con, config: dict, version: int) -> None:
+    """A transaction with several inserts succeeds although a compaction has come first."""
+    name = f"duck.late{version}"
+    con.execute(f"CREATE TABLE floeberg.{name} (id INT) WITH ('format-version' = {version})")
+    for i in range(8):
+        if i == 5:
+            con.execute("BEGIN")
+        con.execute(f"INSERT INTO floeberg.{name} VALUES ({i})")
+    env = os.environ | {"FLOEBERG_ADDR": config["uri"], "FLOEBERG_KEY": config["token"]}
+    assert "compacted 5 data files" in subprocess.check_output([config["program"], "table", "maintain", name], env=env, text=True)
+    con.execute("COMMIT")
+    rows = con.execute(f"SELECT id, {'_row_id' if version > 2 else 'id'} FROM floeberg.{name} ORDER BY id").fetchall()
+    assert [i for i, _ in rows] == list(range(8)) and len({row_id for _, row_id in rows}) == 8, rows
+
+
 def main() -> None:
     with open(sys.argv[1]) as f:
         config = json.load(f)
@@ -57,6 +74,9 @@ def main() -> None:
             con.execute("CREATE SCHEMA floeberg.duck")
             for table, seed in tables.items():
                 write(con, table, seed)
+        else:
+            for version in (2, 3):
+                insert_late(con, config, version)
         queries = [f"SELECT * FROM {table} WHERE {where} ORDER BY id" for table in tables for where in ("true", "part = 1", "price > 5 AND name < 'n3'")]
         rows = {query: repr(con.execute(query).fetchall()) for query in queries}
     with open(config["rows"], "w" if first else "r") as f:
