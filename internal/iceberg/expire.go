@@ -21,6 +21,8 @@ type Expiry struct {
 	Refs      []string
 	// Held counts the snapshots that stay only because a streaming writer has its position in them or before them.
 	Held int
+	// HeldForReaders counts the others that stay only because a streaming reader may have its position there.
+	HeldForReaders int
 	// NextMs is the earliest time at which more may expire without a commit, or math.MaxInt64.
 	NextMs int64
 }
@@ -35,10 +37,11 @@ type expirer struct {
 	kept, onBranch map[int64]bool
 }
 
-// Expiry applies the specification's retention policy, with two additions that keep more:
+// Expiry applies the specification's retention policy, with three additions that keep more:
 //
 //   - A snapshot ages from the moment when its branch moved on, because queries may have begun until then.
 //   - The last snapshot in which a streaming writer has its position stays, with all after it.
+//   - An append does not age while only compactions follow it, unless the number of snapshots to keep is set.
 func (t *Table) Expiry(nowMs int64) (*Expiry, error) {
 	maxAge, minKept, maxRefAge, err := t.retention()
 	if err != nil {
@@ -54,6 +57,8 @@ func (t *Table) Expiry(nowMs int64) (*Expiry, error) {
 	}
 	mainAge := maxAge
 	var branches [][]Snapshot
+	var forReaders []Snapshot
+	_, hasMinKept := t.properties[propMinSnapshots]
 	for _, ref := range t.allRefs() {
 		head, ok := e.snapshots[ref.SnapshotID]
 		if !ok {
@@ -73,6 +78,9 @@ func (t *Table) Expiry(nowMs int64) (*Expiry, error) {
 		}
 		e.keepBranch(line, age, valueOr(ref.MinSnapshotsToKeep, int(min(minKept, math.MaxInt32))))
 		branches = append(branches, line)
+		if !hasMinKept && ref.MinSnapshotsToKeep == nil {
+			forReaders = append(forReaders, e.backToReaders(line, age)...)
+		}
 	}
 	// After a rollback, only the snapshot log has the time at which a snapshot stopped being current.
 	log := t.SnapshotLog()
@@ -87,6 +95,7 @@ func (t *Table) Expiry(nowMs int64) (*Expiry, error) {
 		}
 	}
 	e.keepPositions(branches)
+	e.HeldForReaders = e.keep(forReaders)
 	for _, s := range all {
 		if !e.kept[s.ID] {
 			e.Snapshots = append(e.Snapshots, s)
@@ -146,9 +155,33 @@ func (e *expirer) keepBranch(line []Snapshot, maxAgeMs int64, minKept int) {
 	for last >= minKept && !e.young(max(line[last].TimestampMs, line[last-1].TimestampMs), maxAgeMs) {
 		last--
 	}
-	for _, s := range line[:last+1] {
-		e.kept[s.ID] = true
+	e.keep(line[:last+1])
+}
+
+// keep keeps some snapshots, and returns how many of them were not kept yet.
+func (e *expirer) keep(snapshots []Snapshot) (added int) {
+	for _, s := range snapshots {
+		if !e.kept[s.ID] {
+			e.kept[s.ID] = true
+			added++
+		}
 	}
+	return added
+}
+
+// backToReaders returns a branch back to the oldest append at which a streaming reader may wait. Spark's reader does not move on
+// to a compaction, and fails for good if its append expires. So that append ages from the next change of rows.
+func (e *expirer) backToReaders(line []Snapshot, maxAgeMs int64) []Snapshot {
+	last, changedMs := 0, int64(math.MaxInt64)
+	for i, s := range line {
+		if s.Operation == "append" && i > 0 && line[i-1].Operation == "replace" && e.young(changedMs, maxAgeMs) {
+			last = i
+		}
+		if s.Operation != "replace" {
+			changedMs = s.TimestampMs
+		}
+	}
+	return line[:last+1]
 }
 
 // keepPositions keeps each branch back to the last position of each streaming writer. The writers search the ancestors for it,
@@ -167,12 +200,7 @@ func (e *expirer) keepPositions(branches [][]Snapshot) {
 				}
 			}
 		}
-		for _, s := range line[:last+1] {
-			if !e.kept[s.ID] {
-				e.kept[s.ID] = true
-				e.Held++
-			}
-		}
+		e.Held += e.keep(line[:last+1])
 	}
 }
 

@@ -75,6 +75,8 @@ func TestRetention(t *testing.T) {
 	ref := func(name, kind string, id int, more string) string {
 		return fmt.Sprintf(`[{"action":"set-snapshot-ref","ref-name":%q,"type":%q,"snapshot-id":%d%s}]`, name, kind, id, more)
 	}
+	const appended, replaced = `,"operation":"append"`, `,"operation":"replace"`
+	compacted := map[int]string{1: appended, 2: replaced, 3: appended, 4: replaced, 5: replaced}
 	for name, tc := range map[string]struct {
 		summaries map[int]string
 		// change comes after five snapshots have become old.
@@ -91,10 +93,14 @@ func TestRetention(t *testing.T) {
 		"tag meanwhile": {want: []int64{1, 5}, change: func(l *lake) {
 			l.once(func(c *worker.Call) bool { return c.Op == worker.OpExpire }, func() error { l.commit("t", ref("v", "tag", 1, "")); return nil })
 		}},
-		"wrong summary":    {summaries: map[int]string{5: `,"total-delete-files":"1"`}, change: func(*lake) {}, want: []int64{5}},
-		"just replaced":    {change: func(l *lake) { l.overwrite("") }, want: []int64{5, 6}},
-		"just rolled back": {change: func(l *lake) { l.commit("t", ref("main", "branch", 2, "")) }, want: []int64{2, 5}},
-		"Flink":            {summaries: map[int]string{2: `,"flink.job-id":"a"`, 3: `,"flink.job-id":"b"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"wrong summary":       {summaries: map[int]string{5: `,"total-delete-files":"1"`}, change: func(*lake) {}, want: []int64{5}},
+		"just replaced":       {change: func(l *lake) { l.overwrite("") }, want: []int64{5, 6}},
+		"just rolled back":    {change: func(l *lake) { l.commit("t", ref("main", "branch", 2, "")) }, want: []int64{2, 5}},
+		"Flink":               {summaries: map[int]string{2: `,"flink.job-id":"a"`, 3: `,"flink.job-id":"b"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"reader waits":        {summaries: compacted, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"reader may pause":    {summaries: compacted, change: func(l *lake) { l.overwrite(appended) }, want: []int64{3, 4, 5, 6}},
+		"reader has moved on": {summaries: compacted, change: func(l *lake) { l.overwrite(appended); l.pass(6 * day) }, want: []int64{6}},
+		"no readers":          {summaries: compacted, change: func(l *lake) { l.set("history.expire.min-snapshots-to-keep", "1") }, want: []int64{5}},
 		"Spark": {
 			summaries: map[int]string{2: `,"spark.sql.streaming.queryId":"a"`, 3: `,"spark.sql.streaming.queryId":"a"`}, change: func(*lake) {}, want: []int64{3, 4, 5},
 		},

@@ -123,8 +123,11 @@ func (l *lake) overwrite(summary string, others ...string) snapshot {
 		id, _ := t.CurrentSnapshotID()
 		parent = fmt.Sprint(id)
 	}
+	if !strings.Contains(summary, `"operation"`) {
+		summary += `,"operation":"overwrite"`
+	}
 	l.commit("t", fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,"sequence-number":%[1]d,"timestamp-ms":%[3]d,"manifest-list":%[4]q,
-		"summary":{"operation":"overwrite","total-data-files":"%[6]d"%[5]s}}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`,
+		"summary":{"total-data-files":"%[6]d"%[5]s}}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`,
 		s.id, parent, l.log.NowMs(), s.list, summary, len(entries)))
 	return s
 }

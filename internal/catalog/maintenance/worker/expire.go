@@ -74,6 +74,9 @@ func (r *run) expireSnapshots(ctx context.Context, t *table, result *state.JobRe
 	if expiry.Held > 0 {
 		report(result, "kept %s back to the last commit of a streaming writer", counted(expiry.Held, "older snapshot"))
 	}
+	if expiry.HeldForReaders > 0 {
+		report(result, "kept %s for streaming readers (if there are none, set history.expire.min-snapshots-to-keep=1)", counted(expiry.HeldForReaders, "older snapshot"))
+	}
 	return nil
 }
 
