@@ -46,6 +46,27 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 	return requirements, updates, err
 }
 
+// BranchAheadOfMain returns the name of another branch to which main can be fast-forwarded, or "".
+func (t *Table) BranchAheadOfMain() string {
+	main, ok := t.Snapshot(t.currentSnapshotID)
+	if !ok {
+		return ""
+	}
+	seen := map[int64]bool{} // also ends a cycle of parents in damaged metadata
+	for _, ref := range t.refs {
+		if ref.name == MainBranch || ref.Type != Branch {
+			continue
+		}
+		for s, ok := t.Snapshot(ref.SnapshotID); ok && !seen[s.ID] && s.SequenceNumber >= main.SequenceNumber; s, ok = t.Snapshot(s.Parent()) {
+			if s.ID == main.ID {
+				return ref.name
+			}
+			seen[s.ID] = true
+		}
+	}
+	return ""
+}
+
 // OwnUpdates returns updates that the catalog makes by itself. They pass the same checks as those of a client.
 func OwnUpdates(ctx context.Context, updates ...map[string]any) ([]Update, error) {
 	raw, err := json.Marshal(updates)

@@ -25,6 +25,9 @@ func (r *run) compact(ctx context.Context, result *state.JobResult) error {
 	if err != nil {
 		return err
 	}
+	if err := r.requireNoBranchAhead(t.meta); err != nil {
+		return err
+	}
 	// A compaction writes new totals, which would hide that the list was cut.
 	if err := r.newCheck().readLists(ctx, snapshotRoots(t.meta, t.meta.Heads(), r.Force)); err != nil {
 		return err
@@ -115,7 +118,9 @@ func (r *run) replace(ctx context.Context, done []*rewrite.Compacted, result *st
 	for len(done) > 0 {
 		var refused error // by the validation, so that no commit was tried
 		made, err := r.commit(ctx, func(t *iceberg.Table) (made *rewrite.Change, err error) {
-			made, refused = rewrite.Replace(ctx, r.store, t, done, metadataFolder(t))
+			if refused = r.requireNoBranchAhead(t); refused == nil {
+				made, refused = rewrite.Replace(ctx, r.store, t, done, metadataFolder(t))
+			}
 			return made, refused
 		})
 		var conflict *rewrite.ConflictError
@@ -125,7 +130,7 @@ func (r *run) replace(ctx context.Context, done []*rewrite.Compacted, result *st
 			return void
 		case errors.As(err, &conflict):
 			void = fmt.Errorf("%w; the next run tries again", err)
-		case errors.Is(err, errOvertaken), errors.Is(refused, rewrite.ErrRefused):
+		case errors.Is(err, errOvertaken), isDoubt(refused):
 			void = err
 		default:
 			return err

@@ -44,6 +44,14 @@ func dataFolder(t *iceberg.Table) string {
 	return folderFor(t, "data", "write.data.path", "write.object-storage.path", "write.folder-storage.path")
 }
 
+// requireNoBranchAhead returns a doubt if a commit to main would keep a branch from being published.
+func (r *run) requireNoBranchAhead(t *iceberg.Table) error {
+	if name := t.BranchAheadOfMain(); name != "" && !r.Force {
+		return doubtf("a commit to main would prevent a fast-forward to the branch %.200q; drop that branch when it is published, or run table maintain --force", name)
+	}
+	return nil
+}
+
 // commit makes a change for the current table and commits it, again if another commit was first. It returns nil if there
 // is nothing to change.
 func (r *run) commit(ctx context.Context, change func(*iceberg.Table) (*rewrite.Change, error)) (*rewrite.Change, error) {
@@ -87,6 +95,9 @@ func addCounts(result *state.JobResult, before, after rewrite.Count) {
 func (r *run) mergeManifests(ctx context.Context, result *state.JobResult) error {
 	r.step(ctx, "manifests: merging")
 	made, err := r.commit(ctx, func(t *iceberg.Table) (*rewrite.Change, error) {
+		if err := r.requireNoBranchAhead(t); err != nil {
+			return nil, err
+		}
 		return rewrite.MergeManifests(ctx, r.store, t, metadataFolder(t), r.DryRun)
 	})
 	switch {
