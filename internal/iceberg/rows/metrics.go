@@ -76,6 +76,9 @@ func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
 	}
 	if s.bounded && s.nans == 0 && c.metrics.boundLength > 0 {
 		out.Lower, out.Upper = s.truncateBounds(c, c.metrics.boundLength)
+		if c.field.Type.IsFloat() && readFloat(out.Upper) == 0 { // Spark's x = 0 selects -0.0, but Java's pruning does not.
+			clear(out.Upper)
+		}
 		if c.field.Type.Kind == iceberg.KindDecimal {
 			if c.element.Type.V != format.FixedLenByteArray {
 				slices.Reverse(out.Lower)

@@ -38,6 +38,7 @@ func TestBounds(t *testing.T) {
 		{"double", "", []any{2.0, -1.0, math.Inf(-1)}, le(math.Inf(-1)), le(2.0), 0, 0},
 		{"double", "", []any{math.NaN()}, "none", "none", 0, -1},
 		{"double", "", []any{0.0, minusZero, 0.0}, le(minusZero), le(0.0), 0, 0},
+		{"double", "", []any{-1.0, minusZero}, le(-1.0), le(0.0), 0, 0},
 		{"float", "", []any{float32(math.NaN()), nil}, "none", "none", 1, 1},
 		{"decimal(9,2)", "", []any{int32(-129), int32(128)}, "\xff\x7f", "\x00\x80", 0, -1},
 		{"decimal(38,2)", "", []any{[16]byte{15: 1}, [16]byte{255, 255}, [16]byte{255}}, "\xff" + strings.Repeat("\x00", 15), "\x01", 0, -1},

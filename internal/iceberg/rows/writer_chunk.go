@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"math"
 	"math/bits"
 	"slices"
 
@@ -115,6 +116,22 @@ func (w *chunkWriter) endPage(header *format.PageHeader) ([]byte, error) {
 	return page, err
 }
 
+// addPositiveZero adds 0.0 to a dictionary that has only -0.0. Java would otherwise skip the row group for x = 0, which selects
+// both in Spark.
+func addPositiveZero(entries *values) {
+	negative := false
+	for i := range entries.count() {
+		if f := readFloat(entries.at(i)); f == 0 {
+			if negative = math.Signbit(f); !negative {
+				return
+			}
+		}
+	}
+	if negative {
+		entries.add(make([]byte, entries.width))
+	}
+}
+
 // finish completes pages and summary, and returns the metadata of the chunk at an offset of the file.
 func (w *chunkWriter) finish(offset int64) (format.ColumnMetaData, error) {
 	c := w.column
@@ -125,6 +142,9 @@ func (w *chunkWriter) finish(offset int64) (format.ColumnMetaData, error) {
 	}
 	// Readers skip a row group by its dictionary if the encodings say that no page is plain.
 	if entries := &w.dictionary.entries; w.indexedPages > 0 {
+		if c.field.Type.IsFloat() {
+			addPositiveZero(entries)
+		}
 		w.encoder.begin()
 		w.encoder.addPlain(entries, meta.Type)
 		page, err := w.endPage(&format.PageHeader{Type: format.DictionaryPage,
