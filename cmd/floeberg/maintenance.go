@@ -101,7 +101,7 @@ func writeMaintenance(w io.Writer, m *management.Maintenance) error {
 		for i, r := range run.Results {
 			outcomes[i] = fmt.Sprint(r.Name, " ", r.Outcome)
 		}
-		return []string{timeText(run.At), run.Warehouse, table(run), timeOr(run.NextAt, "after a commit"), strings.Join(outcomes, ", ")}
+		return []string{timeText(run.At), run.Warehouse, table(run), timeOr(run.NextAt, "none planned"), strings.Join(outcomes, ", ")}
 	})
 	if err := writeSection(w, []string{"LAST RUN", "WAREHOUSE", "TABLE", "NEXT RUN", "RESULTS"}, last); err != nil {
 		return err
