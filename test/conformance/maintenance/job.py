@@ -10,19 +10,15 @@ import json
 import os
 import random
 import re
-import shutil
 import subprocess
 import sys
-import tempfile
 import time
 from collections import Counter
-from pathlib import Path
 
-import pyarrow as pa
 from by_pyiceberg import PyIcebergTable
 from by_spark import SparkTable
+from cases import check_cases, data_files
 from pyiceberg.catalog import load_catalog
-from pyiceberg.types import LongType
 from readers import Readers, Readings
 from session import start
 
@@ -98,78 +94,12 @@ def is_no_worse(got: list[str], before: list[str], right: list[str]) -> bool:
 
 
 def lost_only_wrong_rows(got: list[str], before: list[str], right: list[str]) -> bool:
-    """PyIceberg may lose rows that the filter does not select in SQL: see filter_added_column."""
+    """PyIceberg may lose rows that the filter does not select in SQL: see cases.filter_added_column."""
     lost = {int(re.search(r"'id': (\d+)", row)[1]) for row in Counter(before) - Counter(got)}
     return Counter(got) <= Counter(before) and lost.isdisjoint(json.loads(row)["id"] for row in right)
 
 
 IS_CORRECTED = {"Spark": is_no_worse, "PyIceberg": lost_only_wrong_rows}
-
-
-def filter_added_column(lake: Lake) -> None:
-    """PyIceberg's "x != 1" selects the rows of files that lack x, but no stored null. Spark's compaction ends that, and so does ours."""
-    name = "lake.added"
-    table = lake.catalog.create_table(name, pa.schema([("id", pa.int64())]))
-    for i in range(4):
-        table.append(pa.table({"id": [i]}))
-    table.update_schema().add_column("x", LongType()).commit()
-    table.append(pa.table({"id": [4, 5], "x": [None, 2]}))
-    original = table.metadata.current_snapshot_id
-
-    def selected() -> list[int]:
-        assert [row.id for row in lake.spark.table("floeberg." + name).where("x != 1").collect()] == [5]
-        return sorted(table.refresh().scan("x != 1").to_arrow()["id"].to_pylist())
-
-    lake.spark.sql(f"CALL floeberg.system.rewrite_data_files('{name}')").collect()
-    assert selected() == [5]
-    table.manage_snapshots().set_current_snapshot(original).commit()
-    assert selected() == [0, 1, 2, 3, 5], "PyIceberg is mended: remove lost_only_wrong_rows, and its note in docs/maintenance.md"
-    lake.command("table", "maintain", name)
-    assert selected() == [5]
-
-
-def append_late(lake: Lake, merge: bool) -> None:
-    """An append that has missed a compaction succeeds without a retry, also if it merges the manifests that it has seen."""
-    name = f"lake.late_{merge}".lower()
-    rows = [pa.table({"id": [i], "part": [i % 2]}) for i in range(11)]
-    table = lake.catalog.create_table(name, rows[0].schema, properties={"commit.retry.num-retries": 0})
-    table.update_spec().add_identity("part").commit()
-    for batch in rows[:10]:
-        table.append(batch)
-    table.transaction().set_properties({"commit.manifest-merge.enabled": merge, "commit.manifest.min-count-to-merge": 2}).commit_transaction()
-    lake.command("table", "maintain", name)
-    table.append(rows[10])
-    ids = sorted(row.id for row in lake.spark.table("floeberg." + name).collect())
-    assert ids == sorted(table.scan().to_arrow()["id"].to_pylist()) == list(range(11)), ids
-    assert data_files(table) == 3, "the append has undone the compaction"
-    assert "-rebased-" in table.current_snapshot().manifest_list
-
-
-def resume_stream(lake: Lake, folder: Path) -> None:
-    """A stream of Spark that died between its commit and its checkpoint must find that commit after a compaction and an expiry."""
-    name, source, checkpoint = "lake.stream", folder / "source", folder / "checkpoint"
-    table = lake.catalog.create_table(name, pa.schema([("value", pa.string())]), properties={"history.expire.max-snapshot-age-ms": 1})
-    for letter in "abcd":
-        table.append(pa.table({"value": [letter]}))
-    source.mkdir()
-    (source / "rows.txt").write_text("e")
-
-    def stream() -> None:
-        writer = lake.spark.readStream.text(str(source)).writeStream.trigger(availableNow=True)
-        writer.toTable("floeberg." + name, checkpointLocation=str(checkpoint)).awaitTermination()
-
-    stream()
-    shutil.rmtree(checkpoint / "commits")
-    for _ in range(2):
-        lake.command("table", "maintain", name)
-    assert data_files(table.refresh()) == 1
-    stream()
-    values = sorted(table.refresh().scan().to_arrow()["value"].to_pylist())
-    assert values == list("abcde"), values
-
-
-def data_files(table) -> int:
-    return sum(m.added_files_count + m.existing_files_count for m in table.current_snapshot().manifests(table.io) if m.content == 0)
 
 
 def main() -> None:
@@ -178,11 +108,7 @@ def main() -> None:
     lake = Lake(config)
     lake.command("maintenance", "set", "--delete-delay", "0s")
     lake.catalog.create_namespace("lake")
-    for merge in (False, True):
-        append_late(lake, merge)
-    filter_added_column(lake)
-    with tempfile.TemporaryDirectory() as folder:
-        resume_stream(lake, Path(folder))
+    check_cases(lake)
     for name in lake.catalog.list_tables("duck"):
         lake.check(".".join(name), ["part = 1", "name < 'n3'"], [])
     for seed in range(config["seed"], config["seed"] + config["tables"]):

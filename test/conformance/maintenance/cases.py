@@ -1,0 +1,134 @@
+"""Cases in which a client could notice maintenance, and which the drawn tables of job.py seldom or never have."""
+
+import shutil
+import tempfile
+from pathlib import Path
+
+import pyarrow as pa
+from pyiceberg.types import LongType
+
+SHORT_AGE = {"history.expire.max-snapshot-age-ms": 1}
+
+
+def check_cases(lake) -> None:
+    for merge in (False, True):
+        append_late(lake, merge)
+    filter_added_column(lake)
+    filter_negative_zero(lake)
+    publish_branch(lake)
+    for case in (resume_writer, resume_reader):
+        with tempfile.TemporaryDirectory() as folder:
+            case(lake, Path(folder))
+
+
+def five_files(lake, name: str, rows: pa.Table):
+    table = lake.catalog.create_table(name, rows.schema, properties=SHORT_AGE)
+    for _ in range(5):
+        table.append(rows)
+    return table
+
+
+def filter_negative_zero(lake) -> None:
+    """Neither the bounds nor the dictionary of the new file may hide -0.0 from Spark's "x = 0"."""
+    table = five_files(lake, "lake.zero", pa.table({"x": [-1.0, -0.0]}))
+    lake.command("table", "maintain", "lake.zero")
+    assert data_files(table.refresh()) == 1
+    assert [str(row.x) for row in lake.spark.table("floeberg.lake.zero").where("x = 0").collect()] == ["-0.0"] * 5
+
+
+def publish_branch(lake) -> None:
+    """Maintenance leaves main alone while it can be fast-forwarded to a branch."""
+    name = "lake.audited"
+    table = five_files(lake, name, pa.table({"id": [1]}))
+    for statement in (f"ALTER TABLE floeberg.{name} CREATE BRANCH audit", f"INSERT INTO floeberg.{name}.branch_audit VALUES (2)"):
+        lake.spark.sql(statement)
+        assert 'fast-forward to the branch "audit"' in lake.command("table", "maintain", name)
+    lake.spark.sql(f"CALL floeberg.system.fast_forward('{name}', 'main', 'audit')").collect()
+    assert "would compact 6" in lake.command("table", "maintain", name, "--force", "--dry-run")
+    table.refresh().append(pa.table({"id": [3]}))
+    assert "compacted 7" in lake.command("table", "maintain", name)
+
+
+def resume_reader(lake, folder: Path) -> None:
+    """A stream of Spark that has read all of a quiet table goes on after a compaction and an expiry."""
+    name, output = "lake.quiet", str(folder / "output")
+    table = five_files(lake, name, pa.table({"id": [1]}))
+
+    def stream() -> None:
+        query = lake.spark.readStream.table("floeberg." + name).writeStream.start(output, "json", checkpointLocation=str(folder / "checkpoint"))
+        query.processAllAvailable()
+        query.stop()
+
+    stream()
+    for _ in range(2):
+        lake.command("table", "maintain", name)
+    assert data_files(table.refresh()) == 1
+    table.append(pa.table({"id": [2]}))
+    stream()
+    assert sorted(row.id for row in lake.spark.read.json(output).collect()) == [1] * 5 + [2]
+
+
+def filter_added_column(lake) -> None:
+    """PyIceberg's "x != 1" selects the rows of files that lack x, but no stored null. Spark's compaction ends that, and so does ours."""
+    name = "lake.added"
+    table = lake.catalog.create_table(name, pa.schema([("id", pa.int64())]))
+    for i in range(4):
+        table.append(pa.table({"id": [i]}))
+    table.update_schema().add_column("x", LongType()).commit()
+    table.append(pa.table({"id": [4, 5], "x": [None, 2]}))
+    original = table.metadata.current_snapshot_id
+
+    def selected() -> list[int]:
+        assert [row.id for row in lake.spark.table("floeberg." + name).where("x != 1").collect()] == [5]
+        return sorted(table.refresh().scan("x != 1").to_arrow()["id"].to_pylist())
+
+    lake.spark.sql(f"CALL floeberg.system.rewrite_data_files('{name}')").collect()
+    assert selected() == [5]
+    table.manage_snapshots().set_current_snapshot(original).commit()
+    assert selected() == [0, 1, 2, 3, 5], "PyIceberg is mended: remove lost_only_wrong_rows, and its note in docs/maintenance.md"
+    lake.command("table", "maintain", name)
+    assert selected() == [5]
+
+
+def append_late(lake, merge: bool) -> None:
+    """An append that has missed a compaction succeeds without a retry, also if it merges the manifests that it has seen."""
+    name = f"lake.late_{merge}".lower()
+    rows = [pa.table({"id": [i], "part": [i % 2]}) for i in range(11)]
+    table = lake.catalog.create_table(name, rows[0].schema, properties={"commit.retry.num-retries": 0})
+    table.update_spec().add_identity("part").commit()
+    for batch in rows[:10]:
+        table.append(batch)
+    table.transaction().set_properties({"commit.manifest-merge.enabled": merge, "commit.manifest.min-count-to-merge": 2}).commit_transaction()
+    lake.command("table", "maintain", name)
+    table.append(rows[10])
+    ids = sorted(row.id for row in lake.spark.table("floeberg." + name).collect())
+    assert ids == sorted(table.scan().to_arrow()["id"].to_pylist()) == list(range(11)), ids
+    assert data_files(table) == 3, "the append has undone the compaction"
+    assert "-rebased-" in table.current_snapshot().manifest_list
+
+
+def resume_writer(lake, folder: Path) -> None:
+    """A stream of Spark that died between its commit and its checkpoint must find that commit after a compaction and an expiry."""
+    name, source, checkpoint = "lake.stream", folder / "source", folder / "checkpoint"
+    table = lake.catalog.create_table(name, pa.schema([("value", pa.string())]), properties=SHORT_AGE | {"history.expire.min-snapshots-to-keep": 1})
+    for letter in "abcd":
+        table.append(pa.table({"value": [letter]}))
+    source.mkdir()
+    (source / "rows.txt").write_text("e")
+
+    def stream() -> None:
+        writer = lake.spark.readStream.text(str(source)).writeStream.trigger(availableNow=True)
+        writer.toTable("floeberg." + name, checkpointLocation=str(checkpoint)).awaitTermination()
+
+    stream()
+    shutil.rmtree(checkpoint / "commits")
+    for _ in range(2):
+        lake.command("table", "maintain", name)
+    assert data_files(table.refresh()) == 1
+    stream()
+    values = sorted(table.refresh().scan().to_arrow()["value"].to_pylist())
+    assert values == list("abcde"), values
+
+
+def data_files(table) -> int:
+    return sum(m.added_files_count + m.existing_files_count for m in table.current_snapshot().manifests(table.io) if m.content == 0)
