@@ -32,4 +32,5 @@ for done in range(1, commits + 1):
         ids = table.refresh().scan().to_arrow()["id"]
         took = time.process_time() - began
         assert sorted(ids.to_pylist()) == list(range(done * ROWS))
-        print(f"{done} commits in {time.monotonic() - start:.0f} s: {files} files, {len(table.snapshots())} snapshots, a scan takes {took:.2f} s of CPU", flush=True)
+        seconds, snapshots = time.monotonic() - start, len(table.snapshots())
+        print(f"{done} commits in {seconds:.0f} s: {files} files, {snapshots} snapshots, a scan takes {took:.2f} s of CPU", flush=True)
