@@ -36,7 +36,7 @@ func TestManyWritersOneTable(t *testing.T) {
 	for w := range writers {
 		wg.Go(func() {
 			for range appends {
-				id, lost, err := appendUntilLanded(t, c, ns, name)
+				id, lost, err := appendUntilLanded(t, c, ns, name, 2*writers*appends)
 				conflicts.Add(int64(lost))
 				if err != nil {
 					errs[w] = err
@@ -66,11 +66,15 @@ func TestManyWritersOneTable(t *testing.T) {
 	t.Logf("%d writers: %d appends landed, %d conflicts, in %s", writers, ok.Load(), conflicts.Load(), time.Since(began).Round(time.Millisecond))
 }
 
-// appendUntilLanded appends one snapshot and starts again after each conflict.
-func appendUntilLanded(t *testing.T, c *client.Client, ns, name string) (id int64, conflicts int, err error) {
-	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+// appendUntilLanded appends one snapshot and starts again after each conflict, up to a limit. The timeout is for one attempt,
+// because a writer may have to wait for all others.
+func appendUntilLanded(t *testing.T, c *client.Client, ns, name string, maxConflicts int) (id int64, conflicts int, err error) {
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+	timeout := time.AfterFunc(await.Patience, cancel)
+	defer timeout.Stop()
 	for {
+		timeout.Reset(await.Patience)
 		res, err := c.LoadTable(ctx, ns, name)
 		if err != nil {
 			return 0, conflicts, err
@@ -90,10 +94,10 @@ func appendUntilLanded(t *testing.T, c *client.Client, ns, name string) (id int6
 		switch {
 		case res.Status == http.StatusOK:
 			return id, conflicts, nil
-		case res.Status == http.StatusConflict && res.Error().Type == "CommitFailedException":
+		case res.Status == http.StatusConflict && res.Error().Type == "CommitFailedException" && conflicts < maxConflicts:
 			conflicts++
 		default:
-			return 0, conflicts, fmt.Errorf("committing: %s", res)
+			return 0, conflicts, fmt.Errorf("committing after %d conflicts: %s", conflicts, res)
 		}
 	}
 }
