@@ -139,9 +139,11 @@ func warned(ctx context.Context, c *client.Client, id, text string) error {
 }
 
 // askUntilDone reads a table and creates namespaces until ctx ends, and returns the longest time until an
-// answer. It returns an error if an answer is neither a success nor a refusal with Retry-After.
+// answer. It returns an error if an answer is neither a success nor a refusal with Retry-After. Until the first
+// write is refused, a write may have an unknown outcome: a leader can propose it before it notices its disk.
 func askUntilDone(ctx context.Context, c *client.Client, l *load.Load) (slowest time.Duration, err error) {
 	table := c.TablePath(l.Namespace(), l.Tables()[0])
+	refusesWrites := false
 	for i := 0; ctx.Err() == nil; i++ {
 		request := client.Request{Method: http.MethodGet, Path: table}
 		if i%2 == 1 {
@@ -156,10 +158,13 @@ func askUntilDone(ctx context.Context, c *client.Client, l *load.Load) (slowest 
 		}
 		slowest = max(slowest, time.Since(began))
 		refused := res.Status == http.StatusServiceUnavailable && res.Header.Get("Retry-After") != ""
-		if res.Status != http.StatusOK && !refused {
+		isWrite := request.Method != http.MethodGet
+		refusesWrites = refusesWrites || isWrite && refused
+		inFlight := isWrite && !refusesWrites && res.Status == http.StatusInternalServerError && res.Error().Type == "CommitStateUnknownException"
+		if res.Status != http.StatusOK && !refused && !inFlight {
 			return 0, fmt.Errorf("%s %s: %s", request.Method, request.Path, res)
 		}
-		if refused && request.Method == http.MethodGet && !strings.Contains(res.Error().Message, "ask another node") {
+		if refused && !isWrite && !strings.Contains(res.Error().Message, "ask another node") {
 			return 0, fmt.Errorf("a refusal that does not name the reason: %s", res)
 		}
 		time.Sleep(20 * time.Millisecond) // the pace of the requests
