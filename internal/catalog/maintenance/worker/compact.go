@@ -32,7 +32,13 @@ func (r *run) compact(ctx context.Context, result *state.JobResult) error {
 	if err := r.newCheck().readLists(ctx, snapshotRoots(t.meta, t.meta.Heads(), r.Force)); err != nil {
 		return err
 	}
-	if err = r.planAndCompact(ctx, t.meta, result); needsEngine(err) {
+	// This comes first, because the node also hands over the table of a worker that runs out of memory.
+	if r.Engine != "" {
+		if err := r.requireFitForEngine(ctx, t.meta); err != nil {
+			return err
+		}
+	}
+	if err = r.planAndCompact(ctx, t.meta, result); r.Engine == "" && needsEngine(err) { // The result would recommend an engine.
 		return cmp.Or(r.requireFitForEngine(ctx, t.meta), err)
 	}
 	return err
