@@ -87,6 +87,7 @@ type fixture struct {
 	partition  string
 	properties map[string]string
 	inputs     []rows.Input
+	absent     []int
 	paths      int
 }
 
@@ -142,7 +143,7 @@ func (f *fixture) add(fields []field, data []row, options ...parquet.WriterOptio
 }
 
 func (f *fixture) rewrite() (*rows.Result, error) {
-	return rows.Rewrite(f.t.Context(), f.store, f.table(), f.inputs, f.newPath)
+	return rows.Rewrite(f.t.Context(), f.store, f.table(), f.inputs, f.absent, f.newPath)
 }
 
 // expect rewrites the inputs, and compares the rows of the new files.

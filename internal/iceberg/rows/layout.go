@@ -22,7 +22,8 @@ import (
 type layout struct {
 	schema  []format.SchemaElement
 	columns []*column
-	mapping nameMapping // nil if the table has none
+	absent  map[int]bool // the ids of fields that are left out
+	mapping nameMapping  // nil if the table has none
 	codec   compress.Codec
 
 	fileBytes, rowGroupBytes             int64
@@ -35,12 +36,15 @@ const (
 	maxPageBytes     = 16 << 20
 )
 
-func newLayout(t *iceberg.Table) (*layout, error) {
+func newLayout(t *iceberg.Table, absent []int) (*layout, error) {
 	properties := t.Properties()
 	if err := checkProperties(properties); err != nil {
 		return nil, err
 	}
-	l := &layout{}
+	l := &layout{absent: map[int]bool{}}
+	for _, id := range absent {
+		l.absent[id] = true
+	}
 	for _, p := range []struct {
 		to              *int64
 		name            string

@@ -67,7 +67,7 @@ func newColumn(path ...*iceberg.Field) (*column, error) {
 	return c, nil
 }
 
-// setSchema sets the Parquet schema and the columns. They depend only on the table, never on a file.
+// setSchema sets the Parquet schema and the columns. Their names and types come from the table, never from a file.
 func (l *layout) setSchema(t *iceberg.Table) error {
 	fields, err := t.Schema(nil).TopFields()
 	if err != nil {
@@ -90,6 +90,9 @@ func (l *layout) addGroup(group format.SchemaElement, parents []*iceberg.Field, 
 		f := &fields[i]
 		if f.Type.Kind == iceberg.KindUnknown && group.RepetitionType.V != format.Repeated {
 			continue // Such a column is always null and is not stored.
+		}
+		if l.absent[f.ID] {
+			continue
 		}
 		if f.ID <= 0 {
 			return refuse("column %s has the field id %d; only positive ids are supported", f.Name, f.ID)

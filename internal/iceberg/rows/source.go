@@ -25,14 +25,13 @@ type source struct {
 
 func newSource(ctx context.Context, store Store, path string, size int64) (*source, error) {
 	const smallestFile = 12
-	s := &source{size: size}
 	switch {
 	case size < smallestFile:
 		return nil, damaged("its size is %d bytes by the manifest", size)
 	case size > wholeFileBytes:
-		s.readRange = func(offset int64, length int) ([]byte, error) { return store.ReadRange(ctx, path, offset, length) }
-		return s, nil
+		return newRangeSource(ctx, store, path, size), nil
 	}
+	s := &source{size: size}
 	var err error
 	if s.whole, err = store.Get(ctx, path, wholeFileBytes); err != nil {
 		return nil, err
@@ -41,6 +40,10 @@ func newSource(ctx context.Context, store Store, path string, size int64) (*sour
 		return nil, damaged("it has %d bytes, but %d by the manifest", len(s.whole), size)
 	}
 	return s, nil
+}
+
+func newRangeSource(ctx context.Context, store Store, path string, size int64) *source {
+	return &source{size: size, readRange: func(offset int64, length int) ([]byte, error) { return store.ReadRange(ctx, path, offset, length) }}
 }
 
 // ReadAt implements io.ReaderAt.

@@ -57,7 +57,7 @@ class PyIcebergTable:
                 with self.table.update_schema() as update:
                     update.rename_column("Ratio", "share").update_column("single", DoubleType()).add_column("later", LongType())
                 self.values |= {"share": self.values["Ratio"], "later": [1, 2]}
-        return ["small < 0", "name > 'a'", "share >= 0.1", "later is null", "price = 0.01", "flag = true and big <= 0"]
+        return ["small < 0", "name > 'a'", "share >= 0.1", "later is null", "later != 1", "small not in (0, 1)", "price = 0.01", "flag = true and big <= 0"]
 
     def batch(self, field_ids: bool) -> pa.Table:
         schema = schema_to_pyarrow(self.table.schema(), include_field_ids=field_ids)

@@ -5,7 +5,7 @@ import tempfile
 from pathlib import Path
 
 import pyarrow as pa
-from pyiceberg.types import LongType
+from readers import Readers
 
 SHORT_AGE = {"history.expire.max-snapshot-age-ms": 1}
 
@@ -14,6 +14,7 @@ def check_cases(lake) -> None:
     for merge in (False, True):
         append_late(lake, merge)
     filter_added_column(lake)
+    filter_nan(lake)
     filter_negative_zero(lake)
     publish_branch(lake)
     for case in (resume_writer, resume_reader):
@@ -69,25 +70,42 @@ def resume_reader(lake, folder: Path) -> None:
 
 
 def filter_added_column(lake) -> None:
-    """PyIceberg's "x != 1" selects the rows of files that lack x, but no stored null. Spark's compaction ends that, and so does ours."""
+    """Clients filter a column that a file lacks differently than stored values: PyIceberg's "x != 1" selects its rows, but no stored null."""
     name = "lake.added"
-    table = lake.catalog.create_table(name, pa.schema([("id", pa.int64())]))
-    for i in range(4):
-        table.append(pa.table({"id": [i]}))
-    table.update_schema().add_column("x", LongType()).commit()
-    table.append(pa.table({"id": [4, 5], "x": [None, 2]}))
+    sql, readers = lake.spark.sql, Readers(lake.spark, lake.catalog, name)
+    sql(f"CREATE TABLE floeberg.{name} (id bigint, s struct<a: int>) TBLPROPERTIES ('format-version' = '3')")
+    sql(f"INSERT INTO floeberg.{name} VALUES (0, NULL), (1, struct(1)), (2, struct(NULL))")
+    table = lake.catalog.load_table(name)
+    iceberg = lake.spark._jvm.org.apache.iceberg
+    update = iceberg.spark.Spark3Util.loadIcebergTable(lake.spark._jsparkSession, "floeberg." + name).updateSchema()
+    integer, eight = iceberg.types.Types.IntegerType.get(), iceberg.expressions.Expressions.lit(8)
+    update.addColumn("x", integer).addColumn("d", integer, eight).addColumn("s", "d", integer, eight).commit()
+    sql(f"INSERT INTO floeberg.{name} VALUES (3, NULL, NULL, NULL), (4, struct(1, 8), 2, 8), (5, struct(1, 2), 1, 2)")
+    before = readers.read([None], filters := ["x != 1", "x not in (1, 3)", "x is null", "d = 8", "d != 8", "s.d = 8"])
+    assert len(before["PyIceberg", None, "x != 1"]) == 4, before
+    lake.command("table", "maintain", name)
+    assert (after := readers.read([None], filters)) == before, [(key, before[key], rows) for key, rows in after.items() if rows != before[key]]
+    assert data_files(table.refresh()) == 2
+    assert "nothing to compact" in lake.command("table", "maintain", name)
+
+
+def filter_nan(lake) -> None:
+    """Spark's "x > 3" selects NaN, but skips files whose other values are lower. So each merge changes the result, also Spark's own."""
+    name = "lake.nan"
+    table = lake.catalog.create_table(name, pa.schema([("x", pa.float64())]))
+    for x in range(5):
+        table.append(pa.table({"x": [float(x), float("nan")]}))
     original = table.metadata.current_snapshot_id
 
-    def selected() -> list[int]:
-        assert [row.id for row in lake.spark.table("floeberg." + name).where("x != 1").collect()] == [5]
-        return sorted(table.refresh().scan("x != 1").to_arrow()["id"].to_pylist())
+    def selected() -> int:
+        return len(lake.spark.table("floeberg." + name).where("x > 3").collect())
 
     lake.spark.sql(f"CALL floeberg.system.rewrite_data_files('{name}')").collect()
-    assert selected() == [5]
-    table.manage_snapshots().set_current_snapshot(original).commit()
-    assert selected() == [0, 1, 2, 3, 5], "PyIceberg is mended: remove lost_only_wrong_rows, and its note in docs/maintenance.md"
+    assert selected() == 6
+    table.refresh().manage_snapshots().set_current_snapshot(original).commit()
+    assert selected() == 2, "Spark is mended: remove finds_pruned_floats, and its note in docs/maintenance.md"
     lake.command("table", "maintain", name)
-    assert selected() == [5]
+    assert selected() == 6
 
 
 def append_late(lake, merge: bool) -> None:

@@ -68,9 +68,9 @@ class Lake:
                 self.counts[f"{engine} could not read ({type(want).__name__})"] += 1
             elif got == want:
                 self.counts[f"{engine} read"] += 1
-            elif snapshot is None and where != "true" and isinstance(got, list) and IS_CORRECTED[engine](got, want, readers.without_pruning(where)):
-                print(f"{readers.name}: {engine} had wrong rows before, where {where}")
-                self.counts[f"{engine} was corrected"] += 1
+            elif (engine, snapshot) == ("Spark", None) and isinstance(got, list) and finds_pruned_floats(got, want, readers.without_pruning(where), where):
+                print(f"{readers.name}: Spark had missed rows before, where {where}")
+                self.counts["Spark was corrected"] += 1
             else:
                 difference = got if isinstance(got, Exception) else f"lost {Counter(want) - Counter(got)}, gained {Counter(got) - Counter(want)}"
                 faults.append(f"{engine}, snapshot {snapshot}, where {where}: {str(difference)[:2000]}")
@@ -88,18 +88,11 @@ class Lake:
         return [] if got == [row for row in rows if json.loads(row)["id"] % 2] else ["a later DELETE left other rows"]
 
 
-def is_no_worse(got: list[str], before: list[str], right: list[str]) -> bool:
-    """Java's pruning loses some rows, such as those with NaN. Wider bounds may bring them back, but no other row may change."""
-    return Counter(before) & Counter(right) <= Counter(got) <= Counter(right)
-
-
-def lost_only_wrong_rows(got: list[str], before: list[str], right: list[str]) -> bool:
-    """PyIceberg may lose rows that the filter does not select in SQL: see cases.filter_added_column."""
-    lost = {int(re.search(r"'id': (\d+)", row)[1]) for row in Counter(before) - Counter(got)}
-    return Counter(got) <= Counter(before) and lost.isdisjoint(json.loads(row)["id"] for row in right)
-
-
-IS_CORRECTED = {"Spark": is_no_worse, "PyIceberg": lost_only_wrong_rows}
+def finds_pruned_floats(got: list[str], before: list[str], right: list[str], where: str) -> bool:
+    """Spark may find rows that its pruning had lost: see cases.filter_nan. They must have a NaN or a zero in a column of the filter."""
+    named = set(re.findall(r"\w+", where))
+    found = [json.dumps([value for name, value in json.loads(row).items() if name in named]) for row in Counter(got) - Counter(before)]
+    return Counter(before) <= Counter(got) <= Counter(right) and all(re.search(r"NaN|\b0\.0\b", values) for values in found)
 
 
 def main() -> None:

@@ -1,5 +1,6 @@
 """Reads a table with Spark and PyIceberg. A reading is a sorted list of rows as texts."""
 
+import re
 from collections.abc import Callable
 from functools import partial
 
@@ -27,12 +28,25 @@ class Readers:
 
     @staticmethod
     def with_pyiceberg(table, snapshot: int | None, where: str) -> list[str]:
-        return [repr(row) for row in table.scan(where, snapshot_id=snapshot).to_arrow().to_pylist()]
+        return [repr(row) for row in table.scan(plain_literals(where), snapshot_id=snapshot).to_arrow().to_pylist()]
 
     def without_pruning(self, where: str) -> list[str]:
         """Returns Spark's rows for a filter that sees neither partitions nor statistics."""
         frame = self.spark.sql(f"SELECT *, {row_text(self.catalog.load_table(self.name))} AS text FROM floeberg.{self.name}")
         return sorted(row.text for row in frame.localCheckpoint().where(where).select("text").collect())
+
+
+def plain_literals(where: str) -> str:
+    """Returns a filter of Spark with the literals that PyIceberg parses."""
+    for typed, plain in [
+        (r"(\d)(?:L|BD)\b", r"\1"),
+        (r"(?:float|double)\('([-\d.]+)'\)", r"\1"),
+        (r"DATE '", "'"),
+        (r"TIMESTAMP_NTZ '(\S+) ", r"'\1T"),
+        (r"TIMESTAMP '(\S+) ([^']+)", r"'\1T\2+00:00"),
+    ]:
+        where = re.sub(typed, plain, where)
+    return where
 
 
 def row_text(table) -> str:

@@ -23,12 +23,16 @@ func (p *planner) choose(files []liveFile) (groups [][]liveFile) {
 			size += files[n].File.Size
 		}
 		group := p.withoutDominant(files[:n])
-		if len(group) >= minSmallFiles || slices.ContainsFunc(group, func(f liveFile) bool { return p.hasManyDeletes(&f) }) {
+		if p.isWorthRewriting(group, minSmallFiles) {
 			groups = append(groups, group)
 		}
 		files = files[n:]
 	}
 	return groups
+}
+
+func (p *planner) isWorthRewriting(files []liveFile, minFiles int) bool {
+	return len(files) >= minFiles || slices.ContainsFunc(files, func(f liveFile) bool { return p.hasManyDeletes(&f) })
 }
 
 // withoutDominant leaves out files until none has more than half of the rows, unless its deletes demand the rewrite. A row's

@@ -19,6 +19,8 @@ type Group struct {
 	Inputs                     []Input
 	// Deletes has the delete files that apply to any input.
 	Deletes []scan.File
+	// Absent has the ids of the fields that all inputs lack.
+	Absent []int
 	// Before counts the inputs.
 	Before Count
 }
@@ -56,7 +58,7 @@ func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder
 		}
 	}
 	unique, files := uuid.NewString(), 0
-	result, err := rows.Rewrite(ctx, store, t, inputs, func() string {
+	result, err := rows.Rewrite(ctx, store, t, inputs, g.Absent, func() string {
 		files++
 		return fmt.Sprintf("%s/%s-%05d.parquet", strings.TrimSuffix(folder, "/"), unique, files)
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
 // content has the rows of data files and delete files, which are not in the store. Rows are identified by their unique keys.
@@ -50,6 +51,8 @@ func (f file) part() int {
 
 func (l *lake) data(part, records int) file {
 	f := l.newFile(0, part, records)
+	// With the sizes of all columns, the planner needs no footer.
+	f.Counts[manifest.ColumnSize] = []manifest.Pair[int64]{{ID: 1, Value: 1}, {ID: 2, Value: 1}, {ID: 3, Value: 1}}
 	for range records {
 		l.keys[f.Path] = append(l.keys[f.Path], l.next())
 	}
@@ -132,7 +135,8 @@ func (l *lake) compact() (done []*rewrite.Compacted) {
 			}
 		}
 		if n := int64(len(l.keys[path])); n > 0 {
-			c.Outputs, c.Paths = []rows.Output{{Path: path, Size: 1000 + n, Records: n}}, []string{path}
+			sizes := []scan.Stats{{FieldID: 1, Size: 1, Values: -1, Nulls: -1, NaNs: -1}, {FieldID: 2, Size: 1, Values: -1, Nulls: -1, NaNs: -1}}
+			c.Outputs, c.Paths = []rows.Output{{Path: path, Size: 1000 + n, Records: n, Stats: sizes}}, []string{path}
 		}
 		done = append(done, c)
 	}

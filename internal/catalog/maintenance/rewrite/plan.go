@@ -14,7 +14,7 @@ import (
 )
 
 // PlanCompaction returns the groups of data files in main that are worth rewriting. It leaves out groups that can't be
-// rewritten, and returns the first such refusal together with the other groups.
+// rewritten, and returns the first such error together with the other groups.
 func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table) ([]Group, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
@@ -27,6 +27,9 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table) ([]Group
 		source: s, target: sizeProperty(t, "write.target-file-size-bytes", 512<<20), partitions: map[partitionKey]int{},
 		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{},
 	}
+	if p.fields, err = t.Schema(nil).TopFields(); err != nil {
+		return nil, err
+	}
 	if err := s.walk(ctx, p.visit); err != nil {
 		return nil, err
 	}
@@ -36,9 +39,10 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table) ([]Group
 		for _, files := range p.choose(files) {
 			if err := p.check(files); err != nil {
 				skipped = cmp.Or(skipped, err)
-			} else {
-				groups = append(groups, newGroup(s.snapshot, files))
+				continue
 			}
+			alike, err := p.groupByColumns(ctx, files)
+			groups, skipped = append(groups, alike...), cmp.Or(skipped, err)
 		}
 	}
 	return groups, skipped
@@ -63,6 +67,7 @@ type partitionKey struct {
 type planner struct {
 	*source
 	target     int64 // size of a data file
+	fields     []iceberg.Field
 	candidates [][]liveFile
 	partitions map[partitionKey]int // index in candidates
 	// covered has the rows of all data files to which a delete file applies.
@@ -76,7 +81,7 @@ func (p *planner) isSmall(f *liveFile) bool { return f.File.Size < p.target-p.ta
 
 func (p *planner) visit(v *visited) error {
 	rewritten := v.listed.Deletes
-	for _, f := range v.files {
+	for at, f := range v.files {
 		hash := maphash.String(p.seed, f.File.Path)
 		_, seen := p.repeated[hash]
 		p.repeated[hash] = seen
@@ -86,6 +91,7 @@ func (p *planner) visit(v *visited) error {
 		if !p.isSmall(&f) && len(f.Deletes) == 0 {
 			continue
 		}
+		f.hasAllColumns = showsAllFields(v.manifest, at, p.fields)
 		key := partitionKey{f.File.SpecID, string(f.File.Partition)}
 		i, ok := p.partitions[key]
 		if !ok {
@@ -147,8 +153,8 @@ func mayBeRoundedUp(spec *iceberg.PartitionSpec, partition []byte) bool {
 }
 
 // newGroup lists each delete file once, because many data files share it.
-func newGroup(read iceberg.Snapshot, files []liveFile) Group {
-	g := Group{SnapshotID: read.ID, SequenceNumber: read.SequenceNumber}
+func newGroup(read iceberg.Snapshot, files []liveFile, absent []int) Group {
+	g := Group{SnapshotID: read.ID, SequenceNumber: read.SequenceNumber, Absent: absent}
 	indexes := map[*scan.File]int{}
 	for _, f := range files {
 		in := Input{File: f.File, SequenceNumber: f.sequence}

@@ -25,6 +25,8 @@ func keyAt(m *manifest.Manifest, i int) deleteKey {
 type liveFile struct {
 	scan.Task
 	sequence int64 // of the data
+	// hasAllColumns is true if the planner has found statistics of each column.
+	hasAllColumns bool
 }
 
 // visited is a manifest of the snapshot.
@@ -70,7 +72,7 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 			if err != nil {
 				return err
 			}
-			v.files = append(v.files, liveFile{task, m.Number(manifest.SequenceNumber, len(v.files))})
+			v.files = append(v.files, liveFile{Task: task, sequence: m.Number(manifest.SequenceNumber, len(v.files))})
 		}
 		if err := checkFiles(l, int64(len(v.files))); err != nil {
 			return err
