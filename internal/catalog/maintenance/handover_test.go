@@ -1,10 +1,14 @@
 package maintenance_test
 
 import (
+	"errors"
 	"os"
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/test/manifesttest"
 )
@@ -32,4 +36,23 @@ func TestEngineGetsNoTableInDoubt(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A worker can run out of memory in any table, so it must look for doubts also in a table that it does not refuse.
+func TestEngineGetsTableThatExceedsMemory(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		warehouse, err := state.Encode(&state.Warehouse{Name: "default", Root: l.root, MaintenanceEngine: "sc://spark.invalid:15002"})
+		l.check(err)
+		_, err = l.log.Propose(t.Context(), &command.Transaction{Writes: []*command.Write{command.PutValue(state.WarehouseKey("default"), warehouse)}})
+		l.check(err)
+		dryRun := catalog.MaintainTable{Jobs: []worker.Job{worker.Compact}, DryRun: true}
+
+		l.overwrite("")
+		l.once(func(c *worker.Call) bool { return c.Op == worker.OpResult }, func() error { return errors.New("the table needs more memory than 1 MB") })
+		l.contains(l.maintain(dryRun), "would hand the table to Spark", "more memory")
+
+		l.overwrite("", l.location+"_2/data/rows.parquet")
+		l.contains(l.maintain(dryRun), "compact skipped", "a folder that the table has alone")
+	})
 }
