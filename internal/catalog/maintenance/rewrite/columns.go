@@ -1,7 +1,9 @@
 package rewrite
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -13,14 +15,18 @@ import (
 )
 
 // groupByColumns divides chosen files into groups that lack the same columns. See rows.AbsentFields for the reason.
+// It leaves out refused files, and returns the first refusal together with the groups.
 func (p *planner) groupByColumns(ctx context.Context, files []liveFile) (groups []Group, err error) {
-	absent := make([][]int, len(files))
+	absent, refusals := make([][]int, len(files)), make([]error, len(files))
 	reading, ctx := errgroup.WithContext(ctx)
 	reading.SetLimit(readAtOnce)
 	for i := range files {
 		if !files[i].hasAllColumns {
 			reading.Go(func() (err error) {
 				absent[i], err = rows.AbsentFields(ctx, p.store, p.table, &files[i].File)
+				if errors.Is(err, ErrRefused) {
+					refusals[i], err = err, nil
+				}
 				return err
 			})
 		}
@@ -31,6 +37,9 @@ func (p *planner) groupByColumns(ctx context.Context, files []liveFile) (groups 
 	var sets [][]int
 	bySet := map[string][]liveFile{}
 	for i, set := range absent {
+		if refusals[i] != nil {
+			continue
+		}
 		key := fmt.Sprint(set)
 		if bySet[key] == nil {
 			sets = append(sets, set)
@@ -42,7 +51,7 @@ func (p *planner) groupByColumns(ctx context.Context, files []liveFile) (groups 
 			groups = append(groups, newGroup(p.snapshot, alike, set))
 		}
 	}
-	return groups, nil
+	return groups, cmp.Or(refusals...)
 }
 
 // showsAllFields reports whether the statistics of file i prove that it has some fields. That saves reading its footer.

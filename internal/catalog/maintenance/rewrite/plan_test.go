@@ -101,6 +101,20 @@ func TestPlanRefusals(t *testing.T) {
 	}
 }
 
+func TestPlanLeavesOutFileWithRefusedFooter(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 2)
+	l.appendFiles(0, 5)
+	f := l.newFile(0, 0, 10)
+	l.store.files[f.Path] = make([]byte, f.Size)
+	l.write([]file{f})
+	groups, err := l.plan()
+	wantRefusal(t, err, f.Path)
+	if len(groups) != 1 || groups[0].Before.Files != 5 {
+		t.Errorf("the groups are %+v", groups)
+	}
+}
+
 // Scans allow for wrong partitions before 1970 only in files of format version 1, so those must stay as they are.
 func TestPlanKeepsOldPartitionsBefore1970(t *testing.T) {
 	t.Parallel()
