@@ -62,20 +62,19 @@ func (n *node) absentFields(fields []iceberg.Field, identities map[int][]byte) (
 		written++
 	}
 	if written == 0 && len(absent) > 0 {
-		return nil, refuse("all columns that the file has in %s were dropped, and Parquet can't store an empty struct", n.Name)
+		return nil, refuse("the file has neither the column %s nor another current one beside it", fields[0].Name)
 	}
 	return absent, nil
 }
 
-// mayBeAbsent is false for a required field without a default, and for the source of an identity partition, which the
-// specification wants in each new file.
+// mayBeAbsent is false for a required field without a default, and for one that has a value from an identity partition.
+// The specification wants that value in each new file.
 func mayBeAbsent(f *iceberg.Field, identities map[int][]byte) bool {
 	return (!f.Required || !isNull(f.InitialDefault)) && !hasIdentity(*f, identities)
 }
 
 func hasIdentity(f iceberg.Field, identities map[int][]byte) bool {
-	_, ok := identities[f.ID]
-	return ok || slices.ContainsFunc(f.Type.Fields, func(inner iceberg.Field) bool { return hasIdentity(inner, identities) })
+	return !isNull(identities[f.ID]) || slices.ContainsFunc(f.Type.Fields, func(inner iceberg.Field) bool { return hasIdentity(inner, identities) })
 }
 
 // requireAbsent returns an error if n has one of some fields, whose values a new file would lose.

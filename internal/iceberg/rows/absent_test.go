@@ -33,6 +33,12 @@ func TestAbsentColumnsStayAbsent(t *testing.T) {
 		t.Errorf("the new file has the fields %v and the statistics %v", stored, out.Stats)
 	}
 
+	f.inputs[0].Task.File.Partition = []byte("[null]")
+	if absent, err := f.absentFields(); !slices.Contains(absent, 7) {
+		t.Errorf("in the null partition, the absent fields are %v: %v", absent, err)
+	}
+
+	f.inputs = nil
 	f.add(f.fields[:2], []row{{2: row{4: int64(1)}}})
 	f.expectRefusal("has the column new")
 }

@@ -104,6 +104,10 @@ func (c *column) footerStatistics(s *summary) format.Statistics {
 	if lower == nil || upper == nil {
 		return out
 	}
+	// PyArrow takes equal bounds for the only value. With -0.0 and 0.0, it would skip the chunk for x IN (0, 1).
+	if c.field.Type.IsFloat() && readFloat(lower) == 0 && readFloat(upper) == 0 {
+		return out
+	}
 	// Parquet requires that a bound of zero includes both signs.
 	if c.field.Type.IsFloat() && readFloat(lower) == 0 {
 		lower[len(lower)-1] = 0x80

@@ -74,15 +74,15 @@ func TestBounds(t *testing.T) {
 
 func TestStatisticsInFooter(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t, optional(1, "nan", "double"), optional(2, "zero", "float"), optional(3, "text", "string"))
-	data := []row{{1: 1.0, 2: float32(0), 3: ""}, {1: math.NaN(), 3: strings.Repeat("a", 100)}}
+	f := newFixture(t, optional(1, "nan", "double"), optional(2, "zero", "float"), optional(3, "text", "string"), optional(4, "wider", "float"))
+	data := []row{{1: 1.0, 2: float32(0), 3: "", 4: float32(0)}, {1: math.NaN(), 3: strings.Repeat("a", 100), 4: float32(2)}}
 	f.add(f.fields, data)
 	var got []string
 	for _, c := range openParquet(t, f.store.files[f.expect(data).Files[0].Path]).Metadata().RowGroups[0].Columns {
 		s := c.MetaData.Statistics
 		got = append(got, fmt.Sprint(boundText(s.MinValue), "|", boundText(s.MaxValue), "|", s.NullCount, s.IsMaxValueExact.V))
 	}
-	if want := []string{"none|none|0 false", "\x00\x00\x00\x80|\x00\x00\x00\x00|1 true", "|" + strings.Repeat("a", 63) + "b|0 false"}; !slices.Equal(got, want) {
+	if want := []string{"none|none|0 false", "none|none|1 false", "|" + strings.Repeat("a", 63) + "b|0 false", "\x00\x00\x00\x80|\x00\x00\x00\x40|0 true"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -1,7 +1,6 @@
 package rows
 
 import (
-	"math"
 	"math/bits"
 	"slices"
 
@@ -116,19 +115,19 @@ func (w *chunkWriter) endPage(header *format.PageHeader) ([]byte, error) {
 	return page, err
 }
 
-// addPositiveZero adds 0.0 to a dictionary that has only -0.0. Java would otherwise skip the row group for x = 0, which selects
-// both in Spark.
-func addPositiveZero(entries *values) {
-	negative := false
+// addOtherZero adds the other zero to a dictionary that has only 0.0 or -0.0. Java would otherwise skip the row group in a
+// search for that one, though Spark's = selects both.
+func addOtherZero(entries *values) {
+	var zeros []int
 	for i := range entries.count() {
-		if f := readFloat(entries.at(i)); f == 0 {
-			if negative = math.Signbit(f); !negative {
-				return
-			}
+		if readFloat(entries.at(i)) == 0 {
+			zeros = append(zeros, i)
 		}
 	}
-	if negative {
-		entries.add(make([]byte, entries.width))
+	if len(zeros) == 1 {
+		other := slices.Clone(entries.at(zeros[0]))
+		other[len(other)-1] ^= 0x80 // the sign
+		entries.add(other)
 	}
 }
 
@@ -143,7 +142,7 @@ func (w *chunkWriter) finish(offset int64) (format.ColumnMetaData, error) {
 	// Readers skip a row group by its dictionary if the encodings say that no page is plain.
 	if entries := &w.dictionary.entries; w.indexedPages > 0 {
 		if c.field.Type.IsFloat() {
-			addPositiveZero(entries)
+			addOtherZero(entries)
 		}
 		w.encoder.begin()
 		w.encoder.addPlain(entries, meta.Type)

@@ -15,6 +15,7 @@ def check_cases(lake) -> None:
         append_late(lake, merge)
     filter_added_column(lake)
     filter_nan(lake)
+    filter_only_zeros(lake)
     filter_negative_zero(lake)
     publish_branch(lake)
     for case in (resume_writer, resume_reader):
@@ -30,11 +31,18 @@ def five_files(lake, name: str, rows: pa.Table):
 
 
 def filter_negative_zero(lake) -> None:
-    """Neither the bounds nor the dictionary of the new file may hide -0.0 from Spark's "x = 0"."""
-    table = five_files(lake, "lake.zero", pa.table({"x": [-1.0, -0.0]}))
+    """Neither the bounds nor the dictionary of the new file may hide one zero from Spark's search for the other."""
+    table = five_files(lake, "lake.zero", pa.table({"x": [-1.0, -0.0], "y": [-1.0, 0.0]}))
     lake.command("table", "maintain", "lake.zero")
     assert data_files(table.refresh()) == 1
-    assert [str(row.x) for row in lake.spark.table("floeberg.lake.zero").where("x = 0").collect()] == ["-0.0"] * 5
+    assert [str(row.x) for row in lake.spark.table("floeberg.lake.zero").where("x = 0 AND y = -0.0D").collect()] == ["-0.0"] * 5
+
+
+def filter_only_zeros(lake) -> None:
+    """PyIceberg's "x in (0, 2)" would skip a row group with the bounds -0.0 and 0.0."""
+    table = five_files(lake, "lake.zeros", pa.table({"x": [0.0]}))
+    lake.command("table", "maintain", "lake.zeros")
+    assert table.refresh().scan("x in (0, 2)").to_arrow().num_rows == 5
 
 
 def publish_branch(lake) -> None:
