@@ -54,7 +54,7 @@ func (p *planner) groupByColumns(ctx context.Context, files []liveFile) (groups 
 	return groups, cmp.Or(refusals...)
 }
 
-// showsAllFields reports whether the statistics of file i prove that it has some fields. That saves reading its footer.
+// showsAllFields reports whether the statistics of file i prove that it has some fields, so that its footer need not be read.
 func showsAllFields(m *manifest.Manifest, i int, fields []iceberg.Field) bool {
 	return !slices.ContainsFunc(fields, func(f iceberg.Field) bool {
 		if len(f.Type.Fields) > 0 {
