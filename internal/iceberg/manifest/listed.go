@@ -24,6 +24,16 @@ type storedSummary struct{ hasNull, hasNaN, lower, upper []byte }
 // Files returns the number of files in the manifest, without removed ones.
 func (l *Listed) Files() int64 { return l.AddedFiles + l.ExistingFiles }
 
+// NullFields returns the positions of the partition fields whose summaries have a null and no bounds.
+func (l *Listed) NullFields() (positions []int) {
+	for i, s := range l.summaries {
+		if s.hasNull[0] != 0 && s.lower == nil {
+			positions = append(positions, i)
+		}
+	}
+	return positions
+}
+
 // Renumber changes the entry of a new manifest for a snapshot that gets another sequence number and other row ids.
 func (l *Listed) Renumber(sequence int64) {
 	if l.MinSequenceNumber == l.SequenceNumber {

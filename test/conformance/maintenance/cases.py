@@ -14,6 +14,7 @@ def check_cases(lake) -> None:
     for merge in (False, True):
         append_late(lake, merge)
     filter_added_column(lake)
+    filter_null_partition(lake)
     filter_nan(lake)
     filter_only_zeros(lake)
     filter_negative_zero(lake)
@@ -36,6 +37,18 @@ def filter_negative_zero(lake) -> None:
     lake.command("table", "maintain", "lake.zero")
     assert data_files(table.refresh()) == 1
     assert [str(row.x) for row in lake.spark.table("floeberg.lake.zero").where("x = 0 AND y = -0.0D").collect()] == ["-0.0"] * 5
+
+
+def filter_null_partition(lake) -> None:
+    """Without statistics, Spark's "p < 2" selects a null partition that shares its manifest with p = 1."""
+    name, rows = "lake.nulls", pa.table({"p": [None, 1], "q": [1, 1]})
+    table = lake.catalog.create_table(name, rows.schema, properties={"write.metadata.metrics.default": "none"})
+    table.update_spec().add_identity("p").add_identity("q").commit()
+    for i in range(10):
+        table.append(rows.slice(i % 2, 1))
+    for part, result in (("manifests", "merged 10"), ("compact", "compacted 10")):
+        assert result in lake.command("table", "maintain", name, "--only", part)
+        assert [row.p for row in lake.spark.table("floeberg." + name).where("p < 2 OR q = 7").collect()] == [1] * 5
 
 
 def filter_only_zeros(lake) -> None:

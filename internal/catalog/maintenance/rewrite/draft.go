@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -22,16 +23,39 @@ import (
 type manifestKind struct {
 	specID  int
 	deletes bool
+	nulls   string // see nullsOf
 }
 
-func kindOf(l *manifest.Listed) manifestKind { return manifestKind{l.SpecID, l.Deletes} }
+func kindOf(l *manifest.Listed) manifestKind {
+	kind := manifestKind{specID: l.SpecID, deletes: l.Deletes}
+	if !l.Deletes {
+		kind.nulls = fmt.Sprint(l.NullFields())
+	}
+	return kind
+}
+
+// nullsOf names the partition fields in which a data file has a null. Only files with the same ones share a new manifest.
+// Java takes null for the lowest value: without statistics, "p < 2" selects such a file if its manifest also has p = 1.
+// Delete files stay together, because a scan that selects the data file must not skip them.
+func nullsOf(r *manifest.Record) string {
+	var positions []int
+	for i, v := range r.Partition {
+		if !v.Valid && r.Content == contentData {
+			positions = append(positions, i)
+		}
+	}
+	return fmt.Sprint(positions)
+}
 
 // byKind groups manifests by kind, and keeps their order.
 func byKind(manifests []*manifest.Listed) (groups [][]*manifest.Listed) {
+	indexes := map[manifestKind]int{}
 	for _, l := range manifests {
-		i := slices.IndexFunc(groups, func(g []*manifest.Listed) bool { return kindOf(g[0]) == kindOf(l) })
-		if i < 0 {
-			i, groups = len(groups), append(groups, nil)
+		kind := kindOf(l)
+		i, ok := indexes[kind]
+		if !ok {
+			i = len(groups)
+			indexes[kind], groups = i, append(groups, nil)
 		}
 		groups[i] = append(groups[i], l)
 	}
@@ -46,7 +70,6 @@ type draft struct {
 	unique string // in the names of the new files
 	dryRun bool
 
-	writer   *manifest.Writer // of the open manifest, or nil
 	created  []manifest.Listed
 	replaced map[*manifest.Listed]bool
 	written  []string
@@ -62,46 +85,51 @@ func newDraft(s *source, folder string) *draft {
 }
 
 // rewrite replaces manifests of one kind. For each of their files, the function edit returns the entries of the new
-// manifests. It gets an entry with the status of an existing file.
+// manifests, which are of the same partition. It gets an entry with the status of an existing file.
 func (d *draft) rewrite(ctx context.Context, manifests []*manifest.Listed, edit func(*manifest.Record) []*manifest.Record) error {
-	target := manifestTarget(d.table)
+	target, open := manifestTarget(d.table), map[string]*manifest.Writer{}
 	err := d.fetch(ctx, manifests, func(l *manifest.Listed, body []byte) error {
 		d.replaced[l] = true
 		return d.readRecords(l, body, func(r *manifest.Record) error {
 			r.Status = manifest.FileExisting
+			nulls := nullsOf(r)
+			if open[nulls] == nil {
+				open[nulls] = d.layouts[l.SpecID].NewWriter(l.Deletes, d.header.SnapshotID, d.header.SequenceNumber)
+			}
+			w := open[nulls]
 			for _, r := range edit(r) {
-				if d.writer == nil {
-					d.writer = d.layouts[l.SpecID].NewWriter(l.Deletes, d.header.SnapshotID, d.header.SequenceNumber)
-				}
-				if err := d.writer.Add(r); err != nil {
+				if err := w.Add(r); err != nil {
 					return err
 				}
 			}
-			if d.writer.Reached(target) {
-				return d.endManifest(ctx)
+			if !w.Reached(target) {
+				return nil
 			}
-			return nil
+			delete(open, nulls)
+			return d.endManifest(ctx, w)
 		})
 	})
 	if err != nil {
 		return err
 	}
-	return refusal(d.endManifest(ctx), "new manifest")
+	for _, nulls := range slices.Sorted(maps.Keys(open)) {
+		if err := d.endManifest(ctx, open[nulls]); err != nil {
+			return refusal(err, "new manifest")
+		}
+	}
+	return nil
 }
 
-// endManifest stores the open manifest, if there is one.
-func (d *draft) endManifest(ctx context.Context) error {
-	if d.writer == nil {
-		return nil
-	}
-	body, l, err := d.writer.Finish(fmt.Sprintf("%s/%s-m%d.avro", d.folder, d.unique, len(d.created)))
+// endManifest stores a new manifest.
+func (d *draft) endManifest(ctx context.Context, w *manifest.Writer) error {
+	body, l, err := w.Finish(fmt.Sprintf("%s/%s-m%d.avro", d.folder, d.unique, len(d.created)))
 	if err == nil {
 		_, err = readManifest(&l, body)
 	}
 	if err != nil {
 		return err
 	}
-	d.writer, d.created = nil, append(d.created, l)
+	d.created = append(d.created, l)
 	return d.put(ctx, l.Path, body)
 }
 

@@ -68,6 +68,29 @@ func TestMergeAssignsRowIDsAfterUpgrade(t *testing.T) {
 	}
 }
 
+func TestMergeKeepsNullPartitionsApart(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 3)
+	for part := range 5 {
+		null := l.data(0, 10)
+		null.Partition = []manifest.PartitionValue{{}}
+		l.write([]file{l.data(part, 10), null, l.vector("a", null, 1), l.equalityDeletes(part, 1)})
+	}
+	before := l.files()
+	l.commit(succeeded(l.merge()).Snapshot)
+	got := map[string]int64{}
+	for _, m := range l.manifests() {
+		got[fmt.Sprint(m.Deletes, m.NullFields())] = m.Files()
+	}
+	if !reflect.DeepEqual(got, map[string]int64{"false []": 5, "false [0]": 5, "true []": 10}) || !reflect.DeepEqual(l.files(), before) {
+		t.Errorf("the manifests have %v files", got)
+	}
+	l.appendFiles(0, 3)
+	if again, err := l.merge(); again != nil || err != nil {
+		t.Errorf("the manifest of nulls counts among the others: %+v, %v", again, err)
+	}
+}
+
 func TestMergeObeysTargetSize(t *testing.T) {
 	t.Parallel()
 	const target = 100_000
