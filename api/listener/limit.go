@@ -64,7 +64,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 			_ = conn.Close() // nothing was sent
 			continue
 		}
-		return &limitedConn{TCPConn: conn, release: sync.OnceFunc(func() { l.release(client) })}, nil
+		return &limitedConn{joiningConn: joiningConn{TCPConn: conn}, release: sync.OnceFunc(func() { l.release(client) })}, nil
 	}
 }
 
@@ -109,7 +109,7 @@ func (l *limitedListener) release(client netip.Prefix) {
 
 // limitedConn is a connection that counts until it is closed.
 type limitedConn struct {
-	*net.TCPConn
+	joiningConn
 	release func()
 }
 

@@ -96,6 +96,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	s.http = &http.Server{
 		Handler:           s.starting,
 		BaseContext:       func(net.Listener) context.Context { return requests },
+		ConnContext:       withConn,
 		ReadHeaderTimeout: headerTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,

@@ -1,11 +1,9 @@
 package serve
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"strconv"
 	"time"
@@ -222,25 +220,9 @@ func (s *server) writeBody(g *gin.Context, c *Call, rep *Reply) {
 	g.Writer.WriteHeader(rep.Status)
 	start := time.Now()
 	trace.Of(g.Request.Context()).Answering(start)
-	if err := send(g.Writer, body); err != nil {
+	if err := s.send(g, c, body, size); err != nil {
 		s.logWriteError(g.Request.Context(), start, err)
 	}
-}
-
-// send writes a body. It joins many small pieces, such as those of a compressed document, because
-// each write is a system call.
-func send(w io.Writer, body [][]byte) error {
-	flush := func() error { return nil }
-	if len(body) > 16 {
-		joined := bufio.NewWriterSize(w, 32<<10)
-		w, flush = joined, joined.Flush
-	}
-	for _, piece := range body {
-		if _, err := w.Write(piece); err != nil {
-			return err
-		}
-	}
-	return flush()
 }
 
 func (s *server) writeHeaders(g *gin.Context, rep *Reply, e encoding) {

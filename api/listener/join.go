@@ -1,0 +1,77 @@
+package listener
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/http"
+	"sync"
+)
+
+// JoinWrites calls write, and passes all that it wrote to the operating system at once. The caller limits the size.
+// Otherwise net/http sends the first 4 KiB ahead. A node that is killed then leaves half an answer, and a load balancer
+// can no longer repeat the request. HTTP/2 is not joined, because its requests share a connection.
+func JoinWrites(w http.ResponseWriter, r *http.Request, write func() error) (err error) {
+	c, ok := r.Context().Value(connKey{}).(*joiningConn)
+	if !ok || r.ProtoMajor != 1 {
+		return write()
+	}
+	c.hold()
+	defer func() { err = errors.Join(err, c.send()) }()
+	if err := write(); err != nil {
+		return err
+	}
+	return http.NewResponseController(w).Flush()
+}
+
+type connKey struct{}
+
+// withConn lets JoinWrites find the connection of a request.
+func withConn(ctx context.Context, c net.Conn) context.Context {
+	if secure, ok := c.(*tls.Conn); ok {
+		c = secure.NetConn()
+	}
+	return context.WithValue(ctx, connKey{}, &c.(*limitedConn).joiningConn)
+}
+
+var joinBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+// joiningConn collects the writes between hold and send.
+type joiningConn struct {
+	*net.TCPConn
+
+	mu   sync.Mutex // TLS also writes while it reads or closes
+	held *bytes.Buffer
+}
+
+// Write implements net.Conn.
+func (c *joiningConn) Write(p []byte) (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.held != nil {
+		return c.held.Write(p)
+	}
+	return c.TCPConn.Write(p)
+}
+
+func (c *joiningConn) hold() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.held = joinBuffers.Get().(*bytes.Buffer)
+	c.held.Reset()
+}
+
+// send closes the connection if it fails. The server takes the answer for sent, and would append the next one to a part of it.
+func (c *joiningConn) send() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, err := c.TCPConn.Write(c.held.Bytes())
+	joinBuffers.Put(c.held)
+	c.held = nil
+	if err != nil {
+		return errors.Join(err, c.Close())
+	}
+	return nil
+}
