@@ -67,7 +67,7 @@ func (h hanging) hangLeader(t testing.TB, name, only, named string) (took hangTi
 	var slowest time.Duration
 	go func() {
 		var err error
-		slowest, err = askUntilDone(asking, h.At(i), tr.Load)
+		slowest, err = askUntilDone(asking, h.At(i), tr.Load, true)
 		asked <- err
 	}()
 	tr.Inject(func() error { h.disks[i].Set(disk.Faults{Hangs: true, Only: only}); return nil })

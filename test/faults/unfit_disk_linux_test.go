@@ -83,7 +83,7 @@ func (u unfitDisk) run(t testing.TB) (took reactions) {
 	asked := make(chan error, 1)
 	go func() {
 		var err error
-		slowest, err = askUntilDone(asking, c.At(i), tr.Load)
+		slowest, err = askUntilDone(asking, c.At(i), tr.Load, false)
 		asked <- err
 	}()
 	// On a busy machine it may even keep up with a burst, so it gets slower until the node falls behind.
@@ -139,9 +139,9 @@ func warned(ctx context.Context, c *client.Client, id, text string) error {
 }
 
 // askUntilDone reads a table and creates namespaces until ctx ends, and returns the longest time until an
-// answer. It returns an error if an answer is neither a success nor a refusal with Retry-After. Until the first
-// write is refused, a write may have an unknown outcome: a leader can propose it before it notices its disk.
-func askUntilDone(ctx context.Context, c *client.Client, l *load.Load) (slowest time.Duration, err error) {
+// answer. It returns an error if an answer is neither a success nor a refusal with Retry-After. If the disk hangs,
+// a write may have an unknown outcome until the first one is refused: a leader can propose it before it notices its disk.
+func askUntilDone(ctx context.Context, c *client.Client, l *load.Load, hangs bool) (slowest time.Duration, err error) {
 	table := c.TablePath(l.Namespace(), l.Tables()[0])
 	refusesWrites := false
 	for i := 0; ctx.Err() == nil; i++ {
@@ -160,7 +160,7 @@ func askUntilDone(ctx context.Context, c *client.Client, l *load.Load) (slowest 
 		refused := res.Status == http.StatusServiceUnavailable && res.Header.Get("Retry-After") != ""
 		isWrite := request.Method != http.MethodGet
 		refusesWrites = refusesWrites || isWrite && refused
-		inFlight := isWrite && !refusesWrites && res.Status == http.StatusInternalServerError && res.Error().Type == "CommitStateUnknownException"
+		inFlight := hangs && isWrite && !refusesWrites && res.Status == http.StatusInternalServerError && res.Error().Type == "CommitStateUnknownException"
 		if res.Status != http.StatusOK && !refused && !inFlight {
 			return 0, fmt.Errorf("%s %s: %s", request.Method, request.Path, res)
 		}
