@@ -25,7 +25,10 @@ var cipherSuites = []uint16{
 
 // base returns the settings that don't depend on the files.
 func (t *TLS) base() *tls.Config {
-	return &tls.Config{MinVersion: t.MinVersion, CipherSuites: cipherSuites, NextProtos: []string{"h2", "http/1.1"}}
+	return &tls.Config{
+		MinVersion: t.MinVersion, CipherSuites: cipherSuites, NextProtos: []string{"h2", "http/1.1"},
+		DynamicRecordSizingDisabled: true, // Short records would split a small answer: see JoinWrites.
+	}
 }
 
 func (t *TLS) parse(files tlsfiles.Files) (*tls.Config, error) {
