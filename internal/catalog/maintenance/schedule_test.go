@@ -113,6 +113,34 @@ func TestScheduleFollowsRenamesAndDrops(t *testing.T) {
 	})
 }
 
+// The table returns in the same transaction as the namespace that has its setting.
+func TestScheduleFollowsUndoOfNamespace(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.schedule()
+		l.setNamespace("expire")
+		old, current := l.overwrite(""), l.overwrite("")
+		l.live(4)
+		_, err := l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("t"), false)
+		l.check(err)
+		_, err = l.cat.DropNamespace(t.Context(), ledger.Change{}, "", catalog.Namespace{"ns"})
+		l.check(err)
+		l.live(2)
+		l.wantData(old.files(), current.files())
+
+		plan, err := l.cat.PlanUndo(t.Context(), "", catalog.Undo{
+			Path: catalog.Path{"ns"}, To: "3d",
+			Sees:   func(catalog.Sighting) (bool, error) { return true, nil },
+			Denied: func(*catalog.UndoStep) (string, error) { return "", nil },
+		}, false)
+		l.check(err)
+		_, err = l.cat.Undo(t.Context(), ledger.Change{}, plan, plan.Revision, false)
+		l.check(err)
+		l.live(10)
+		l.wantData(current.files())
+	})
+}
+
 func TestPausedScheduleHasABacklog(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
