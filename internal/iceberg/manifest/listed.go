@@ -24,15 +24,18 @@ type storedSummary struct{ hasNull, hasNaN, lower, upper []byte }
 // Files returns the number of files in the manifest, without removed ones.
 func (l *Listed) Files() int64 { return l.AddedFiles + l.ExistingFiles }
 
-// NullFields returns the positions of the partition fields whose summaries have a null and no bounds.
-func (l *Listed) NullFields() (positions []int) {
-	for i, s := range l.summaries {
-		if s.hasNull[0] != 0 && s.lower == nil {
-			positions = append(positions, i)
-		}
-	}
-	return positions
+// MayHaveNull is false if the summaries rule out a null in the partition field at a position.
+func (l *Listed) MayHaveNull(position int) bool {
+	return position >= len(l.summaries) || l.summaries[position].hasNull[0] != 0
 }
+
+// HasNaN reports whether the summaries say that a partition value is NaN.
+func (l *Listed) HasNaN() bool {
+	return slices.ContainsFunc(l.summaries, func(s storedSummary) bool { return s.hasNaN != nil && s.hasNaN[0] != 0 })
+}
+
+// SummariesKey returns a text that is the same only for manifests with the same summaries.
+func (l *Listed) SummariesKey() string { return fmt.Sprintf("%#v", l.summaries) }
 
 // Renumber changes the entry of a new manifest for a snapshot that gets another sequence number and other row ids.
 func (l *Listed) Renumber(sequence int64) {

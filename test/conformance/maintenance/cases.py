@@ -14,7 +14,9 @@ def check_cases(lake) -> None:
     for merge in (False, True):
         append_late(lake, merge)
     filter_added_column(lake)
-    filter_null_partition(lake)
+    for part in ("manifests", "compact"):
+        filter_null_partition(lake, part)
+    filter_nan_partition(lake)
     filter_nan(lake)
     filter_only_zeros(lake)
     filter_negative_zero(lake)
@@ -39,16 +41,32 @@ def filter_negative_zero(lake) -> None:
     assert [str(row.x) for row in lake.spark.table("floeberg.lake.zero").where("x = 0 AND y = -0.0D").collect()] == ["-0.0"] * 5
 
 
-def filter_null_partition(lake) -> None:
-    """Without statistics, Spark's "p < 2" selects a null partition that shares its manifest with p = 1."""
-    name, rows = "lake.nulls", pa.table({"p": [None, 1], "q": [1, 1]})
+def partitioned_without_statistics(lake, name: str, rows: pa.Table):
     table = lake.catalog.create_table(name, rows.schema, properties={"write.metadata.metrics.default": "none"})
     table.update_spec().add_identity("p").add_identity("q").commit()
-    for i in range(10):
-        table.append(rows.slice(i % 2, 1))
-    for part, result in (("manifests", "merged 10"), ("compact", "compacted 10")):
-        assert result in lake.command("table", "maintain", name, "--only", part)
-        assert [row.p for row in lake.spark.table("floeberg." + name).where("p < 2 OR q = 7").collect()] == [1] * 5
+    return table
+
+
+def filter_null_partition(lake, part: str) -> None:
+    """Spark's "p < 2 OR q = 7" selects and deletes the partition (null, 8) if its manifest also has p = 1 or q = 7."""
+    name, rows = "lake.nulls_" + part, pa.table({"p": [None, None, 1], "q": [8, 7, 1]})
+    table = partitioned_without_statistics(lake, name, rows)
+    for i in range(15):
+        table.append(rows.slice(i % 3, 1))
+    assert "ed 15 " in lake.command("table", "maintain", name, "--only", part)
+    assert sorted(row.q for row in lake.spark.table("floeberg." + name).where("p < 2 OR q = 7").collect()) == [1] * 5 + [7] * 5
+    lake.spark.sql(f"DELETE FROM floeberg.{name} WHERE p < 2 OR q = 7")
+    assert table.refresh().scan().to_arrow()["q"].to_pylist() == [8] * 5
+
+
+def filter_nan_partition(lake) -> None:
+    """Spark's "p > 3" selects the partition NaN only while its manifest also has a greater value than 3."""
+    name = "lake.nan_partition"
+    partitioned_without_statistics(lake, name, pa.table({"p": [0.0], "q": [0]}))
+    for _ in range(5):
+        lake.spark.sql(f"INSERT INTO floeberg.{name} VALUES (5, NULL), (double('NaN'), NULL)")
+    assert "the partition NaN" in lake.command("table", "maintain", name)
+    assert len(lake.spark.table("floeberg." + name).where("p > 3").collect()) == 10
 
 
 def filter_only_zeros(lake) -> None:

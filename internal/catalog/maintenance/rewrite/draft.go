@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -19,57 +18,17 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
-// manifestKind says which files can share a manifest.
-type manifestKind struct {
-	specID  int
-	deletes bool
-	nulls   string // see nullsOf
-}
-
-func kindOf(l *manifest.Listed) manifestKind {
-	kind := manifestKind{specID: l.SpecID, deletes: l.Deletes}
-	if !l.Deletes {
-		kind.nulls = fmt.Sprint(l.NullFields())
-	}
-	return kind
-}
-
-// nullsOf names the partition fields in which a data file has a null. Only files with the same ones share a new manifest.
-// Java takes null for the lowest value: without statistics, "p < 2" selects such a file if its manifest also has p = 1.
-// Delete files stay together, because a scan that selects the data file must not skip them.
-func nullsOf(r *manifest.Record) string {
-	var positions []int
-	for i, v := range r.Partition {
-		if !v.Valid && r.Content == contentData {
-			positions = append(positions, i)
-		}
-	}
-	return fmt.Sprint(positions)
-}
-
-// byKind groups manifests by kind, and keeps their order.
-func byKind(manifests []*manifest.Listed) (groups [][]*manifest.Listed) {
-	indexes := map[manifestKind]int{}
-	for _, l := range manifests {
-		kind := kindOf(l)
-		i, ok := indexes[kind]
-		if !ok {
-			i = len(groups)
-			indexes[kind], groups = i, append(groups, nil)
-		}
-		groups[i] = append(groups[i], l)
-	}
-	return groups
-}
-
 // draft is a new snapshot that replaces some manifests of its source.
 type draft struct {
 	*source
 	header manifest.ListHeader
 	folder string
 	unique string // in the names of the new files
+	target int64  // size of a manifest
 	dryRun bool
 
+	open     map[manifestKind]*manifest.Writer
+	opened   []manifestKind // in order
 	created  []manifest.Listed
 	replaced map[*manifest.Listed]bool
 	written  []string
@@ -77,6 +36,7 @@ type draft struct {
 
 func newDraft(s *source, folder string) *draft {
 	d := &draft{source: s, folder: strings.TrimSuffix(folder, "/"), unique: uuid.NewString(), replaced: map[*manifest.Listed]bool{}}
+	d.target, d.open = manifestTarget(s.table), map[manifestKind]*manifest.Writer{}
 	random := uuid.New()
 	id := (binary.BigEndian.Uint64(random[:8]) ^ binary.BigEndian.Uint64(random[8:])) & math.MaxInt64
 	d.header = manifest.ListHeader{Version: s.table.FormatVersion(), SnapshotID: int64(id), ParentID: s.snapshot.ID}
@@ -84,44 +44,59 @@ func newDraft(s *source, folder string) *draft {
 	return d
 }
 
-// rewrite replaces manifests of one kind. For each of their files, the function edit returns the entries of the new
-// manifests, which are of the same partition. It gets an entry with the status of an existing file.
-func (d *draft) rewrite(ctx context.Context, manifests []*manifest.Listed, edit func(*manifest.Record) []*manifest.Record) error {
-	target, open := manifestTarget(d.table), map[string]*manifest.Writer{}
-	err := d.fetch(ctx, manifests, func(l *manifest.Listed, body []byte) error {
+// rewrite replaces manifests that are grouped by kind. For each of their files, the function edit returns the entries of the
+// new manifests, which are of the same partition. It gets an entry with the status of an existing file.
+func (d *draft) rewrite(ctx context.Context, groups [][]*manifest.Listed, edit func(*manifest.Record) []*manifest.Record) error {
+	var kind manifestKind
+	err := d.fetch(ctx, slices.Concat(groups...), func(l *manifest.Listed, body []byte) error {
+		previous := kind
+		if kind = d.kindOf(l); kind != previous && previous.nulls != "" { // There can be too many such kinds to keep them open.
+			if err := d.endManifest(ctx, previous); err != nil {
+				return err
+			}
+		}
 		d.replaced[l] = true
 		return d.readRecords(l, body, func(r *manifest.Record) error {
 			r.Status = manifest.FileExisting
-			nulls := nullsOf(r)
-			if open[nulls] == nil {
-				open[nulls] = d.layouts[l.SpecID].NewWriter(l.Deletes, d.header.SnapshotID, d.header.SequenceNumber)
-			}
-			w := open[nulls]
 			for _, r := range edit(r) {
-				if err := w.Add(r); err != nil {
+				if err := d.add(ctx, d.destination(kind, r), r); err != nil {
 					return err
 				}
 			}
-			if !w.Reached(target) {
-				return nil
-			}
-			delete(open, nulls)
-			return d.endManifest(ctx, w)
+			return d.endManifest(ctx, manifestKind{specID: l.SpecID, nulls: addedNulls})
 		})
 	})
 	if err != nil {
 		return err
 	}
-	for _, nulls := range slices.Sorted(maps.Keys(open)) {
-		if err := d.endManifest(ctx, open[nulls]); err != nil {
+	for _, kind := range d.opened {
+		if err := d.endManifest(ctx, kind); err != nil {
 			return refusal(err, "new manifest")
 		}
 	}
 	return nil
 }
 
-// endManifest stores a new manifest.
-func (d *draft) endManifest(ctx context.Context, w *manifest.Writer) error {
+// add writes an entry to the open manifest of a kind.
+func (d *draft) add(ctx context.Context, kind manifestKind, r *manifest.Record) error {
+	w := d.open[kind]
+	if w == nil {
+		w = d.layouts[kind.specID].NewWriter(kind.deletes, d.header.SnapshotID, d.header.SequenceNumber)
+		d.open[kind], d.opened = w, append(d.opened, kind)
+	}
+	if err := w.Add(r); err != nil || !w.Reached(d.target) {
+		return err
+	}
+	return d.endManifest(ctx, kind)
+}
+
+// endManifest stores the open manifest of a kind, if there is one.
+func (d *draft) endManifest(ctx context.Context, kind manifestKind) error {
+	w := d.open[kind]
+	if w == nil {
+		return nil
+	}
+	delete(d.open, kind)
 	body, l, err := w.Finish(fmt.Sprintf("%s/%s-m%d.avro", d.folder, d.unique, len(d.created)))
 	if err == nil {
 		_, err = readManifest(&l, body)

@@ -28,7 +28,8 @@ func MergeManifests(ctx context.Context, store Store, t *iceberg.Table, folder s
 	d := newDraft(s, folder)
 	d.dryRun = dryRun
 	var skipped error
-	for _, manifests := range byKind(small) {
+	var groups [][]*manifest.Listed
+	for _, manifests := range s.byKind(small) {
 		if len(manifests) < minSmallFiles {
 			continue
 		}
@@ -36,12 +37,13 @@ func MergeManifests(ctx context.Context, store Store, t *iceberg.Table, folder s
 			skipped = cmp.Or(skipped, err)
 			continue
 		}
-		if err := d.rewrite(ctx, manifests, func(r *manifest.Record) []*manifest.Record { return []*manifest.Record{r} }); err != nil {
-			return nil, err
-		}
+		groups = append(groups, manifests)
 	}
-	if len(d.replaced) == 0 {
+	if len(groups) == 0 {
 		return nil, skipped
+	}
+	if err := d.rewrite(ctx, groups, func(r *manifest.Record) []*manifest.Record { return []*manifest.Record{r} }); err != nil {
+		return nil, err
 	}
 	c := &Change{}
 	for l := range d.replaced {

@@ -68,26 +68,39 @@ func TestMergeAssignsRowIDsAfterUpgrade(t *testing.T) {
 	}
 }
 
-func TestMergeKeepsNullPartitionsApart(t *testing.T) {
+func TestNullPartitionsGetNoWiderSummaries(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 3)
-	for part := range 5 {
+	for i := range 11 {
 		null := l.data(0, 10)
 		null.Partition = []manifest.PartitionValue{{}}
-		l.write([]file{l.data(part, 10), null, l.vector("a", null, 1), l.equalityDeletes(part, 1)})
+		vector := l.vector("a", null, 1)
+		vector.Partition = null.Partition
+		l.write([]file{l.data(i/5, 10), null, vector, l.equalityDeletes(i/5, 1)})
 	}
-	before := l.files()
+	summaries := func() map[string]string {
+		byFile := map[string]string{}
+		for _, m := range l.manifests() {
+			for _, f := range l.filesOf(&m) {
+				byFile[f.id()] = m.SummariesKey()
+			}
+		}
+		return byFile
+	}
+	before := summaries()
 	l.commit(succeeded(l.merge()).Snapshot)
-	got := map[string]int64{}
+	if got := summaries(); !reflect.DeepEqual(got, before) || len(l.manifests()) != 6 {
+		t.Errorf("%d manifests have the summaries %v, want %v", len(l.manifests()), got, before)
+	}
+	l.commit(succeeded(l.replace(l.compact())).Snapshot)
+	var withNull []int64
 	for _, m := range l.manifests() {
-		got[fmt.Sprint(m.Deletes, m.NullFields())] = m.Files()
+		if m.MayHaveNull(0) && m.Files() > 0 {
+			withNull = append(withNull, m.Files())
+		}
 	}
-	if !reflect.DeepEqual(got, map[string]int64{"false []": 5, "false [0]": 5, "true []": 10}) || !reflect.DeepEqual(l.files(), before) {
-		t.Errorf("the manifests have %v files", got)
-	}
-	l.appendFiles(0, 3)
-	if again, err := l.merge(); again != nil || err != nil {
-		t.Errorf("the manifest of nulls counts among the others: %+v, %v", again, err)
+	if !reflect.DeepEqual(withNull, []int64{1}) {
+		t.Errorf("the manifests with null have %v files, want only the new one", withNull)
 	}
 }
 

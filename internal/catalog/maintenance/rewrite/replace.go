@@ -43,10 +43,8 @@ func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compact
 		return nil, err
 	}
 	touched := slices.DeleteFunc(slices.Clone(s.manifests), func(l *manifest.Listed) bool { return !v.touched[l] })
-	for _, manifests := range byKind(touched) {
-		if err := r.draft.rewrite(ctx, manifests, r.edit); err != nil {
-			return nil, err
-		}
+	if err := r.draft.rewrite(ctx, s.byKind(touched), r.edit); err != nil {
+		return nil, err
 	}
 	if err := r.draft.finish(ctx, &r.change, compactWork, v.totals); err != nil {
 		return nil, err

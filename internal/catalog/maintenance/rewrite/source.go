@@ -27,6 +27,7 @@ type source struct {
 	// manifests leaves out those that only record removed files.
 	manifests []*manifest.Listed
 	layouts   map[int]*manifest.Layout
+	withNaN   map[int]bool // by spec
 }
 
 // openSource reads the manifest list of main. It returns nil if the table has no snapshot there.
@@ -40,7 +41,7 @@ func openSource(ctx context.Context, store Store, t *iceberg.Table) (*source, er
 
 func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) (*source, error) {
 	snapshot, ok := t.Snapshot(id)
-	s := &source{store: store, table: t, snapshot: snapshot, layouts: map[int]*manifest.Layout{}}
+	s := &source{store: store, table: t, snapshot: snapshot, layouts: map[int]*manifest.Layout{}, withNaN: map[int]bool{}}
 	switch {
 	case !ok || s.snapshot.ManifestList == "":
 		return nil, refused("snapshot %d has no manifest list", id)
@@ -59,6 +60,7 @@ func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) 
 	for i := range list {
 		if l := &list[i]; l.Files() > 0 {
 			s.manifests = append(s.manifests, l)
+			s.withNaN[l.SpecID] = s.withNaN[l.SpecID] || l.HasNaN()
 		} else {
 			emptied = append(emptied, l)
 		}
@@ -78,6 +80,9 @@ func (s *source) layout(specID int) (*manifest.Layout, error) {
 	spec := s.spec(specID)
 	if spec == nil {
 		return nil, refused("a manifest has the partition spec %d, which the table lacks", specID)
+	}
+	if s.withNaN[specID] {
+		return nil, refused("partition spec %d has the partition NaN, which Spark finds or misses by the other partitions in its manifest", specID)
 	}
 	l, err := manifest.NewLayout(s.table, spec)
 	if err != nil {
