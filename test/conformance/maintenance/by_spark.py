@@ -39,6 +39,7 @@ class SparkTable:
         self.drawn = Crowded(self.rng, 2 + seed % 2)
         # PyIceberg can't read equality deletes, so half of the tables have none.
         self.has_equality_deletes = seed % 4 >= 2
+        self.has_like_manifests = seed % 5 >= 2
         self.log: list[str] = []
 
     def sql(self, statement: str) -> None:
@@ -68,7 +69,16 @@ class SparkTable:
                 self.sql("ALTER TABLE @ CREATE TAG middle")
             for _ in range(rng.randint(1 - last, 2)):
                 self.alter()
-        return [drawn.condition(drawn.columns).replace("%.system", "floeberg.system") for _ in range(4)]
+        filters = [drawn.condition(drawn.columns).replace("%.system", "floeberg.system") for _ in range(4)]
+        if self.has_like_manifests:
+            self.repeat_rows()
+        return filters
+
+    def repeat_rows(self) -> None:
+        """Appends two rows five times, because manifests with a null partition are merged only if their summaries are the same."""
+        statement = self.drawn.insert(2)
+        for _ in range(5):
+            self.sql(statement)
 
     def insert(self) -> None:
         self.sql(self.drawn.insert(12))
