@@ -23,6 +23,9 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table) ([]Group
 	if s == nil || err != nil {
 		return nil, err
 	}
+	if err := s.checkVectors(); err != nil {
+		return nil, err
+	}
 	p := &planner{
 		source: s, target: sizeProperty(t, "write.target-file-size-bytes", 512<<20), partitions: map[partitionKey]int{},
 		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{},

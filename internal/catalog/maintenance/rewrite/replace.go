@@ -38,6 +38,9 @@ func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compact
 	if err := v.conflict(); err != nil {
 		return nil, cmp.Or(v.findCommitted(ctx, store, t), err)
 	}
+	if err := s.checkVectors(); err != nil {
+		return nil, err
+	}
 	r := &replacement{validation: v, draft: newDraft(s, folder), begun: make([]bool, len(done))}
 	if err := r.touchUnneededDeletes(); err != nil {
 		return nil, err

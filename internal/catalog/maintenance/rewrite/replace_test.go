@@ -238,3 +238,21 @@ func TestCompactionKeepsRows(t *testing.T) {
 		t.Error("the draws test too little")
 	}
 }
+
+// PyIceberg finds the vector in the spec with a dropped column only through the other vector of its Puffin file.
+func TestVectorsOfARefusedSpecStopAllCompaction(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 3)
+	small, other := l.appendFiles(unpartitioned, 5), l.appendFiles(0, 1)
+	l.write([]file{l.vector("shared", small[0], 1), l.vector("shared", other[0], 1)})
+	done := l.compact()
+	l.update(`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"key","required":true,"type":"long"}]}},
+		{"action":"set-current-schema","schema-id":-1}`)
+	groups, err := l.plan()
+	if len(groups) > 0 {
+		t.Errorf("the plan has %d groups", len(groups))
+	}
+	wantRefusal(t, err, "was dropped")
+	_, err = l.replace(done)
+	wantRefusal(t, err, "was dropped")
+}

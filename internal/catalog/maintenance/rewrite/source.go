@@ -92,6 +92,19 @@ func (s *source) layout(specID int) (*manifest.Layout, error) {
 	return l, nil
 }
 
+// checkVectors refuses a compaction of any spec if a refused one may have deletion vectors. PyIceberg can't match those with their
+// partitions. It applies them only while another vector leads it to their Puffin file, and a compaction would remove that one.
+func (s *source) checkVectors() error {
+	for _, l := range s.manifests {
+		if l.Deletes && s.table.FormatVersion() > 2 {
+			if _, err := s.layout(l.SpecID); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 func (s *source) spec(id int) *iceberg.PartitionSpec {
 	specs := s.table.PartitionSpecs()
 	if i := slices.IndexFunc(specs, func(p *iceberg.PartitionSpec) bool { return p.ID == id }); i >= 0 {
