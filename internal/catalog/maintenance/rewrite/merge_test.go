@@ -87,10 +87,17 @@ func TestNullPartitionsGetNoWiderSummaries(t *testing.T) {
 		}
 		return byFile
 	}
-	before := summaries()
+	before, files := summaries(), l.files()
 	l.commit(succeeded(l.merge()).Snapshot)
 	if got := summaries(); !reflect.DeepEqual(got, before) || len(l.manifests()) != 6 {
 		t.Errorf("%d manifests have the summaries %v, want %v", len(l.manifests()), got, before)
+	}
+	if !reflect.DeepEqual(l.files(), files) {
+		t.Error("the merge has changed entries")
+	}
+	l.appendFiles(0, 3)
+	if again, err := l.merge(); again != nil || err != nil {
+		t.Errorf("the manifests with null count among the others: %+v, %v", again, err)
 	}
 	l.commit(succeeded(l.replace(l.compact())).Snapshot)
 	var withNull []int64
