@@ -61,6 +61,12 @@ func parseMetricsMode(text string) (metricsMode, bool) {
 	return metricsMode{counts: true, boundLength: length}, begins && ends && err == nil && length > 0
 }
 
+// hasBounds is false if a client would skip rows by the right bounds. Engines order NaN above all numbers. Java compares UUIDs as
+// signed numbers, and so finds none between 00… and ff….
+func (c *column) hasBounds(s *summary) bool {
+	return s.bounded && s.nans == 0 && c.field.Type.Kind != iceberg.KindUUID
+}
+
 // stats returns the statistics for the manifest, or false if the column has none. A column in a
 // list or map has only its size, because its counts are not those of rows.
 func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
@@ -74,7 +80,7 @@ func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
 	if c.field.Type.IsFloat() && s.nans < s.entries {
 		out.NaNs = s.nans
 	}
-	if s.bounded && s.nans == 0 && c.metrics.boundLength > 0 {
+	if c.hasBounds(s) && c.metrics.boundLength > 0 {
 		out.Lower, out.Upper = s.truncateBounds(c, c.metrics.boundLength)
 		if c.field.Type.IsFloat() && readFloat(out.Upper) == 0 { // Spark's x = 0 selects -0.0, but Java's pruning does not.
 			clear(out.Upper)
@@ -93,11 +99,10 @@ func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
 // footerBoundLength limits the bounds in a footer, in characters or bytes.
 const footerBoundLength = 64
 
-// footerStatistics returns the statistics of a chunk. A chunk with a NaN has no bounds: engines
-// order NaN above all numbers, and would skip the chunk wrongly.
+// footerStatistics returns the statistics of a chunk.
 func (c *column) footerStatistics(s *summary) format.Statistics {
 	out := format.Statistics{NullCount: s.nulls}
-	if !s.bounded || s.nans > 0 || c.width > footerBoundLength {
+	if !c.hasBounds(s) || c.width > footerBoundLength {
 		return out
 	}
 	lower, upper := s.truncateBounds(c, footerBoundLength)
