@@ -231,6 +231,11 @@ func (a *lateAppend) copyAdded(ctx context.Context, merged *manifest.Listed, spe
 	if body, l, err = w.Finish(location); err != nil || l.AddedFiles != merged.AddedFiles {
 		return l, errNotRebased
 	}
+	for i := range spec.Fields {
+		if layout.HasDisputedOrder(i) { // The client must find its rows by the summaries.
+			l.CopySummaries(merged)
+		}
+	}
 	return l, a.write(ctx, location, body)
 }
 

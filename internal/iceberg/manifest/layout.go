@@ -50,6 +50,11 @@ func NewLayout(t *iceberg.Table, spec *iceberg.PartitionSpec) (*Layout, error) {
 	return l, err
 }
 
+// HasDisputedOrder reports whether clients order the values of the partition field at a position differently.
+func (l *Layout) HasDisputedOrder(position int) bool {
+	return l.types[position].IsFloat() || l.types[position].Kind == iceberg.KindUUID
+}
+
 func isVoid(f *iceberg.PartitionField) bool { return strings.EqualFold(f.Transform, "void") }
 
 // partitionType returns the type of a field's values. Readers bind the spec in a manifest's header to the schema there, so

@@ -28,7 +28,8 @@ type draft struct {
 	dryRun bool
 
 	open     map[manifestKind]*manifest.Writer
-	opened   []manifestKind // in order
+	opened   []manifestKind                    // in order
+	origins  map[manifestKind]*manifest.Listed // a replaced manifest of each kind
 	created  []manifest.Listed
 	replaced map[*manifest.Listed]bool
 	written  []string
@@ -36,7 +37,7 @@ type draft struct {
 
 func newDraft(s *source, folder string) *draft {
 	d := &draft{source: s, folder: strings.TrimSuffix(folder, "/"), unique: uuid.NewString(), replaced: map[*manifest.Listed]bool{}}
-	d.target, d.open = manifestTarget(s.table), map[manifestKind]*manifest.Writer{}
+	d.target, d.open, d.origins = manifestTarget(s.table), map[manifestKind]*manifest.Writer{}, map[manifestKind]*manifest.Listed{}
 	random := uuid.New()
 	id := (binary.BigEndian.Uint64(random[:8]) ^ binary.BigEndian.Uint64(random[8:])) & math.MaxInt64
 	d.header = manifest.ListHeader{Version: s.table.FormatVersion(), SnapshotID: int64(id), ParentID: s.snapshot.ID}
@@ -50,12 +51,12 @@ func (d *draft) rewrite(ctx context.Context, groups [][]*manifest.Listed, edit f
 	var kind manifestKind
 	err := d.fetch(ctx, slices.Concat(groups...), func(l *manifest.Listed, body []byte) error {
 		previous := kind
-		if kind = d.kindOf(l); kind != previous && previous.nulls != "" { // There can be too many such kinds to keep them open.
+		if kind = d.kindOf(l); kind != previous && previous.apart != "" { // There can be too many such kinds to keep them open.
 			if err := d.endManifest(ctx, previous); err != nil {
 				return err
 			}
 		}
-		d.replaced[l] = true
+		d.replaced[l], d.origins[kind] = true, l
 		return d.readRecords(l, body, func(r *manifest.Record) error {
 			r.Status = manifest.FileExisting
 			for _, r := range edit(r) {
@@ -63,7 +64,7 @@ func (d *draft) rewrite(ctx context.Context, groups [][]*manifest.Listed, edit f
 					return err
 				}
 			}
-			return d.endManifest(ctx, manifestKind{specID: l.SpecID, nulls: addedNulls})
+			return d.endManifest(ctx, manifestKind{specID: l.SpecID, apart: addedApart})
 		})
 	})
 	if err != nil {
@@ -103,6 +104,9 @@ func (d *draft) endManifest(ctx context.Context, kind manifestKind) error {
 	}
 	if err != nil {
 		return err
+	}
+	if origin := d.origins[kind]; origin != nil && kind.apart != "" && d.needsSummaries(l.SpecID, l.MayHaveNull) {
+		l.CopySummaries(origin)
 	}
 	d.created = append(d.created, l)
 	return d.put(ctx, l.Path, body)

@@ -10,21 +10,28 @@ import (
 //
 // Java takes a null partition for the lowest value, unless the summaries of its manifest rule the filter out. So
 // "DELETE WHERE p < 2 OR q = 7" also removes the partition (null, 8) if its manifest has p = 1 or q = 7. The rows and deletes
-// of a null partition must therefore never get into a manifest with wider summaries.
+// of a null partition therefore keep the summaries that they have. So do partitions of UUIDs and floating-point numbers:
+// Java orders UUIDs as signed numbers and -0.0 below 0.0, and others don't, so that no range is right for all clients.
 type manifestKind struct {
 	specID  int
 	deletes bool
-	nulls   string // is "" without a null partition
+	apart   string // is "" if any summaries will do
 }
 
-// addedNulls marks the new files of one group in a null partition. They have the rows of several manifests, so they get their own.
-const addedNulls = "added"
+// addedApart marks the new files of one group in such a partition. They have the rows of several manifests, so they get their own.
+const addedApart = "added"
 
-// kindOf lets a manifest with a null partition merge only with those that have the same summaries.
+// needsSummaries reports whether some partitions of a spec must keep their summaries.
+func (s *source) needsSummaries(specID int, mayBeNull func(position int) bool) bool {
+	layout, _ := s.layout(specID) // No manifest is written without one.
+	return s.anyPartitionField(specID, func(i int) bool { return mayBeNull(i) || layout != nil && layout.HasDisputedOrder(i) })
+}
+
+// kindOf lets a manifest that needs its summaries merge only with those that have the same ones.
 func (s *source) kindOf(l *manifest.Listed) manifestKind {
 	kind := manifestKind{specID: l.SpecID, deletes: l.Deletes}
-	if s.anyPartitionField(l.SpecID, l.MayHaveNull) {
-		kind.nulls = "summaries " + l.SummariesKey()
+	if s.needsSummaries(l.SpecID, l.MayHaveNull) {
+		kind.apart = "summaries " + l.SummariesKey()
 	}
 	return kind
 }
@@ -32,13 +39,13 @@ func (s *source) kindOf(l *manifest.Listed) manifestKind {
 // destination returns the kind of the new manifest for an entry that comes from a manifest of some kind.
 func (s *source) destination(kind manifestKind, r *manifest.Record) manifestKind {
 	switch {
-	case kind.nulls == "" || r.Status == manifest.FileExisting:
+	case kind.apart == "" || r.Status == manifest.FileExisting:
 	case r.Status == manifest.FileDeleted:
-		kind.nulls = "removed"
-	case s.anyPartitionField(kind.specID, func(i int) bool { return !r.Partition[i].Valid }):
-		kind.nulls = addedNulls
+		kind.apart = "removed"
+	case s.needsSummaries(kind.specID, func(i int) bool { return !r.Partition[i].Valid }):
+		kind.apart = addedApart
 	default:
-		kind.nulls = ""
+		kind.apart = ""
 	}
 	return kind
 }
