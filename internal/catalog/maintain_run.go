@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -174,15 +175,22 @@ func (r *Run) admit(p *plan, m *maintained, changes bool) (*iceberg.Table, error
 // order returns the jobs of the run. A scheduled run searches for orphan files only when that is due.
 func (r *Run) order(p *plan, m *maintained) (*worker.Order, error) {
 	order := &worker.Order{DryRun: r.input.DryRun, Force: r.input.Force, Engine: p.wh.MaintenanceEngine}
+	if r.task.Scheduled {
+		r.jobs = worker.AllJobs()
+	}
+	t, err := p.cache.table(p.View, m.table)
+	if err != nil {
+		return nil, err
+	}
+	allowed, err := p.nearestProperty(m.name.Namespace, t, worker.PropAllowFilterChanges, "false")
+	if err != nil {
+		return nil, err
+	}
+	order.AllowFilterChanges = strings.EqualFold(strings.TrimSpace(allowed), "true")
 	if !r.task.Scheduled {
 		order.Jobs = slices.Clone(r.jobs)
 		_, err := r.admit(p, m, false)
 		return order, err
-	}
-	r.jobs = worker.AllJobs()
-	t, err := p.cache.table(p.View, m.table)
-	if err != nil {
-		return nil, err
 	}
 	due, err := p.dueTimes(m, t)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -110,7 +111,12 @@ func sweepAll(p *ledger.Plan) error {
 
 // jobsSetting returns the scheduled jobs of a table as text: its own, or those of the nearest namespace, or the warehouse's.
 func (p *plan) jobsSetting(namespace Namespace, t *iceberg.Table) (string, error) {
-	if text, given := t.Property(propMaintenance); given {
+	return p.nearestProperty(namespace, t, propMaintenance, cmp.Or(p.wh.Maintenance, "off"))
+}
+
+// nearestProperty returns a property of a table, or else of the nearest namespace that has it.
+func (p *plan) nearestProperty(namespace Namespace, t *iceberg.Table, name, byDefault string) (string, error) {
+	if text, given := t.Property(name); given {
 		return text, nil
 	}
 	for depth := len(namespace); depth > 0; depth-- {
@@ -118,11 +124,14 @@ func (p *plan) jobsSetting(namespace Namespace, t *iceberg.Table) (string, error
 		if err != nil {
 			return "", ledger.Unreadable(err)
 		}
-		if text, given := rec.GetProperties()[propMaintenance]; given {
+		if rec == nil { // An undo restores a namespace and its tables in one plan.
+			rec = p.restored[string(state.NamespaceKey(p.wh.Name, namespace[:depth]))]
+		}
+		if text, given := rec.GetProperties()[name]; given {
 			return text, nil
 		}
 	}
-	return cmp.Or(p.wh.Maintenance, "off"), nil
+	return byDefault, nil
 }
 
 // isMaintained reports whether a table is scheduled. One with an invalid setting is, so that its runs report that.
@@ -151,9 +160,10 @@ func (p *plan) markStored(name Identifier, tableID []byte) error {
 	return p.markChanged(name, tableID, t)
 }
 
-// sweepIfChanged has the warehouse's tables checked if the jobs of a namespace change.
+// sweepIfChanged has the warehouse's tables checked if the maintenance of a namespace changes.
 func (p *plan) sweepIfChanged(before, after map[string]string) {
-	if before[propMaintenance] != after[propMaintenance] && p.keepsHistory() {
+	changed := func(name string) bool { return before[name] != after[name] }
+	if (changed(propMaintenance) || changed(worker.PropAllowFilterChanges)) && p.keepsHistory() {
 		p.Write(command.PutValue(state.MaintenanceSweepKey(p.wh.Name), nil))
 	}
 }

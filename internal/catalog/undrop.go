@@ -76,7 +76,6 @@ func (p *plan) restoreNamespace(path Path, earlier *state.Namespace) error {
 		p.restored = map[string]*state.Namespace{}
 	}
 	p.restored[string(key)] = rec
-	p.sweepIfChanged(nil, rec.Properties) // An undo restores its tables in the same plan, where they do not see this setting.
 	p.Event(&state.Event{Kind: "namespace.undrop", Warehouse: p.wh.Name, Namespace: path})
 	return p.Put(key, rec)
 }

@@ -1,6 +1,8 @@
 package conformance_test
 
 import (
+	"cmp"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -23,6 +25,7 @@ func TestMaintenance(t *testing.T) {
 	config := map[string]any{
 		"uri": url, "token": cluster.Key, "program": program, "seed": numberOf(t, "MAINTENANCE_SEED", 1), "tables": tables,
 		"attach": snippet(t, "DuckDB", url, cluster.Key), "duckdb_tables": 2 + tables/10, "rows": filepath.Join(t.TempDir(), "rows.json"),
+		"types": cmp.Or(os.Getenv("MAINTENANCE_TYPES"), "uuid"),
 	}
 	runJob(t, duckdb, "duckdb/small_files.py", config)
 	conf := properties(t, snippet(t, "Spark", url, cluster.Key))

@@ -5,8 +5,12 @@ import tempfile
 from pathlib import Path
 
 import pyarrow as pa
+from pyiceberg.schema import Schema
+from pyiceberg.types import NestedField, UUIDType
 from readers import Readers
+from statements import KINDS
 
+ALLOW = "floeberg.maintenance.allow-filter-changes"
 SHORT_AGE = {"history.expire.max-snapshot-age-ms": 1}
 
 
@@ -17,6 +21,7 @@ def check_cases(lake) -> None:
     for part in ("manifests", "compact"):
         filter_null_partition(lake, part)
     filter_nan_partition(lake)
+    filter_uuid_partition(lake)
     filter_nan(lake)
     filter_only_zeros(lake)
     filter_negative_zero(lake)
@@ -36,7 +41,7 @@ def five_files(lake, name: str, rows: pa.Table):
 def filter_negative_zero(lake) -> None:
     """Neither the bounds nor the dictionary of the new file may hide one zero from Spark's search for the other."""
     table = five_files(lake, "lake.zero", pa.table({"x": [-1.0, -0.0], "y": [-1.0, 0.0]}))
-    lake.command("table", "maintain", "lake.zero")
+    lake.command("table", "maintain", "lake.zero", "--force")
     assert data_files(table.refresh()) == 1
     assert [str(row.x) for row in lake.spark.table("floeberg.lake.zero").where("x = 0 AND y = -0.0D").collect()] == ["-0.0"] * 5
 
@@ -65,14 +70,26 @@ def filter_nan_partition(lake) -> None:
     partitioned_without_statistics(lake, name, pa.table({"p": [0.0], "q": [0]}))
     for _ in range(5):
         lake.spark.sql(f"INSERT INTO floeberg.{name} VALUES (5, NULL), (double('NaN'), NULL)")
-    assert "the partition NaN" in lake.command("table", "maintain", name)
+    printed = lake.command("table", "maintain", name, "--force")
+    assert "the partition NaN" in printed and "--maintenance-engine" not in printed, printed
     assert len(lake.spark.table("floeberg." + name).where("p > 3").collect()) == 10
+
+
+def filter_uuid_partition(lake) -> None:
+    """Java compares UUIDs as signed numbers, so Spark finds no partition in a manifest with the summaries 00… to f0…."""
+    name, keys = "lake.uuid_partition", KINDS["uuid"].values[::3]
+    lake.catalog.create_table(name, Schema(NestedField(1, "p", UUIDType()))).update_spec().add_identity("p").commit()
+    for key in keys * 5:
+        lake.spark.sql(f"INSERT INTO floeberg.{name} VALUES ({key})")
+    for part in ("manifests", "compact"):
+        assert "ed 10 " in lake.command("table", "maintain", name, "--only", part, "--force")
+        assert [len(lake.spark.table("floeberg." + name).where("p = " + key).collect()) for key in keys] == [5, 5], part
 
 
 def filter_only_zeros(lake) -> None:
     """PyIceberg's "x in (0, 2)" would skip a row group with the bounds -0.0 and 0.0."""
     table = five_files(lake, "lake.zeros", pa.table({"x": [0.0]}))
-    lake.command("table", "maintain", "lake.zeros")
+    assert "compacted 5" in lake.command("table", "maintain", "lake.zeros", "--force")
     assert table.refresh().scan("x in (0, 2)").to_arrow().num_rows == 5
 
 
@@ -130,7 +147,8 @@ def filter_added_column(lake) -> None:
 
 def filter_nan(lake) -> None:
     """Spark's "x > 3" selects NaN, but skips files whose other values are lower. So each merge changes the result, also Spark's own."""
-    name = "lake.nan"
+    name = "allowing.nan"
+    lake.catalog.create_namespace("allowing")
     table = lake.catalog.create_table(name, pa.schema([("x", pa.float64())]))
     for x in range(5):
         table.append(pa.table({"x": [float(x), float("nan")]}))
@@ -142,7 +160,14 @@ def filter_nan(lake) -> None:
     lake.spark.sql(f"CALL floeberg.system.rewrite_data_files('{name}')").collect()
     assert selected() == 6
     table.refresh().manage_snapshots().set_current_snapshot(original).commit()
-    assert selected() == 2, "Spark is mended: remove finds_pruned_floats, and its note in docs/maintenance.md"
+    assert selected() == 2, "Spark is mended: remove NaN from rows.FilterCheck and from docs/maintenance.md"
+    printed = lake.command("table", "maintain", name)
+    assert "column x has NaN" in printed and "--maintenance-engine" not in printed, printed
+    assert selected() == 2
+    lake.catalog.update_namespace_properties("allowing", updates={ALLOW: "true"})
+    table.refresh().transaction().set_properties({ALLOW: "false"}).commit_transaction()
+    assert ALLOW in lake.command("table", "maintain", name, "--dry-run")
+    table.transaction().remove_properties(ALLOW).commit_transaction()
     lake.command("table", "maintain", name)
     assert selected() == 6
 

@@ -4,12 +4,12 @@ usage: job.py CONFIG
 
 CONFIG is a JSON file: "session" has the arguments for session.py, "uri" and "token" lead to the catalog, and "program" is
 the path of floeberg. "tables" tables are drawn from "seed" on. The namespace "duck" has the tables of duckdb/small_files.py.
+"types" is a regular expression for the types that each_filter.py tries.
 """
 
 import json
 import os
 import random
-import re
 import subprocess
 import sys
 import time
@@ -17,7 +17,9 @@ from collections import Counter
 
 from by_pyiceberg import PyIcebergTable
 from by_spark import SparkTable
-from cases import check_cases, data_files
+from cases import ALLOW, check_cases, data_files
+from each_filter import tables_of_each_type
+from forced import is_allowed_change
 from pyiceberg.catalog import load_catalog
 from readers import Readers, Readings
 from session import start
@@ -39,41 +41,48 @@ class Lake:
         return done.stdout
 
     def check(self, name: str, filters: list[str], log: list[str]) -> None:
-        """Maintains a table in three runs. The last one expires the snapshots that had the replaced files."""
+        """Maintains a table in three runs, after which no reading may differ. The last one expires the snapshots that had the replaced files.
+
+        If files were kept for the sake of filters, two forced runs follow.
+        """
         began, readers, keep = time.monotonic(), Readers(self.spark, self.catalog, name), random.Random(name).choice([1, 1, 3])
         table = self.catalog.load_table(name)
         table.transaction().set_properties({"history.expire.max-snapshot-age-ms": 1, "history.expire.min-snapshots-to-keep": keep}).commit_transaction()
         old = [s.snapshot_id for s in sorted(table.snapshots(), key=lambda s: s.sequence_number)]
         before = readers.read([None, *{*old[-keep:], *(ref.snapshot_id for ref in table.refs().values())}], filters)
-        files, work, printed = data_files(table), set(), ""
-        for only in (["--only", "manifests"], [], []):
-            printed += self.command("table", "maintain", name, *only)
-            work |= {s.summary[MARK] for s in table.refresh().snapshots() if s.summary[MARK]}
-        kept = [s.snapshot_id for s in table.snapshots()]
-        faults = self.compare(readers, before, readers.read([None, *(s for s in kept if s != table.metadata.current_snapshot_id or s in old)], filters), old)
-        if old[0] in kept:
-            faults.append("the first snapshot has not expired")
+        files, work, printed, faults = data_files(table), set(), "", []
+        for mode, runs in (("default", [["--only", "manifests"], [], []]), ("forced", [["--force"]] * 2)):
+            for flags in runs:
+                printed += self.command("table", "maintain", name, *flags)
+                work |= {s.summary[MARK] for s in table.refresh().snapshots() if s.summary[MARK]}
+            kept = [s.snapshot_id for s in table.snapshots() if s.snapshot_id != table.metadata.current_snapshot_id or s.snapshot_id in old]
+            faults += self.compare(readers, before, readers.read([None, *kept], filters), old, mode)
+            if old[0] in kept:
+                faults.append("the first snapshot has not expired")
+            self.counts[f"{mode}: compacted"] += "compact" in work
+            if ALLOW not in printed:
+                break
         faults += self.write_again(name, before)
         self.counts.update(["tables", *work])
-        print(f"{name}: {files} files became {data_files(table)} by {sorted(work)} in {time.monotonic() - began:.0f} s", flush=True)
+        print(f"{name}: {files} files became {data_files(table)} by {sorted(work)}, {mode}, in {time.monotonic() - began:.0f} s", flush=True)
         if "compact" not in work:
             print(printed)
         self.faults += [f"{name}: {fault}" for fault in faults] + (["\n".join([*log, printed])] if faults else [])
 
-    def compare(self, readers: Readers, before: Readings, after: Readings, old: list[int]) -> list[str]:
+    def compare(self, readers: Readers, before: Readings, after: Readings, old: list[int], mode: str) -> list[str]:
         faults = []
         for (engine, snapshot, where), got in after.items():
             want = before[engine, snapshot if snapshot in old else None, where]
             if isinstance(want, Exception):
-                self.counts[f"{engine} could not read ({type(want).__name__})"] += 1
+                self.counts[f"{mode}: {engine} could not read ({type(want).__name__})"] += 1
             elif got == want:
-                self.counts[f"{engine} read"] += 1
-            elif (engine, snapshot) == ("Spark", None) and isinstance(got, list) and finds_pruned_floats(got, want, readers.without_pruning(where), where):
-                print(f"{readers.name}: Spark had missed rows before, where {where}")
-                self.counts["Spark was corrected"] += 1
+                self.counts[f"{mode}: {engine} read"] += 1
+            elif mode == "forced" and snapshot is None and isinstance(got, list) and is_allowed_change(readers, engine, where, want, got):
+                print(f"{readers.name}: --force has changed the rows of {engine} where {where}")
+                self.counts[f"forced: {engine} read other rows"] += 1
             else:
                 difference = got if isinstance(got, Exception) else f"lost {Counter(want) - Counter(got)}, gained {Counter(got) - Counter(want)}"
-                faults.append(f"{engine}, snapshot {snapshot}, where {where}: {str(difference)[:2000]}")
+                faults.append(f"{mode}, {engine}, snapshot {snapshot}, where {where}: {str(difference)[:2000]}")
         return faults
 
     def write_again(self, name: str, before: Readings) -> list[str]:
@@ -86,13 +95,6 @@ class Lake:
         self.spark.sql(f"DELETE FROM floeberg.{name} WHERE id % 2 = 0")
         got = sorted(Readers(self.spark, self.catalog, name).with_spark(table, None, "true"))
         return [] if got == [row for row in rows if json.loads(row)["id"] % 2] else ["a later DELETE left other rows"]
-
-
-def finds_pruned_floats(got: list[str], before: list[str], right: list[str], where: str) -> bool:
-    """Spark may find rows that its pruning had lost: see cases.filter_nan. They must have a NaN or a zero in a column of the filter."""
-    named = set(re.findall(r"\w+", where))
-    found = [json.dumps([value for name, value in json.loads(row).items() if name in named]) for row in Counter(got) - Counter(before)]
-    return Counter(before) <= Counter(got) <= Counter(right) and all(re.search(r"NaN|\b0\.0\b", values) for values in found)
 
 
 def main() -> None:
@@ -117,12 +119,16 @@ def main() -> None:
             continue
         lake.check(writer.name, filters, writer.log)
     counts = lake.counts
-    print(dict(counts))
     # Manifests are merged only within a spec, and Java can't carry out all drawn statements.
     if counts["compact"] < 0.8 * counts["tables"] or counts["manifests"] < 0.5 * counts["tables"] or counts["not written"] > 0.25 * config["tables"]:
         lake.faults.append("too few tables were written, merged or compacted")
-    if min(counts["Spark read"], counts["PyIceberg read"]) < counts["tables"]:
+    if min(counts["default: Spark read"], counts["default: PyIceberg read"]) < counts["tables"]:
         lake.faults.append("too few readings were compared")
+    if counts["default: compacted"] < 0.3 * counts["tables"]:
+        lake.faults.append("too few tables were compacted without --force")
+    for name, filters in tables_of_each_type(lake, config["types"]):
+        lake.check(name, filters, [])
+    print(dict(counts))
     if lake.faults:
         sys.exit("\n".join(lake.faults[:20]))
 

@@ -24,7 +24,7 @@ uri, key = os.environ["FLOEBERG_ADDR"], os.environ["FLOEBERG_KEY"]
 catalog = load_catalog("python", type="rest", uri=uri, token=key)
 table = catalog.load_table(name)
 original = table.metadata.current_snapshot_id
-COMPACT = [program, "table", "maintain", name, "--only", "compact"]
+COMPACT = [program, "table", "maintain", name, "--only", "compact", "--force"]  # Spark also merges the files with NaN.
 
 
 def read(path: Path | str) -> str:

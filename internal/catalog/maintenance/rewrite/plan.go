@@ -1,7 +1,6 @@
 package rewrite
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"hash/maphash"
@@ -14,8 +13,8 @@ import (
 )
 
 // PlanCompaction returns the groups of data files in main that are worth rewriting. It leaves out groups that can't be
-// rewritten, and returns the first such error together with the other groups.
-func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table) ([]Group, error) {
+// rewritten, and returns the gravest such error together with the other groups.
+func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, allowFilterChanges bool) ([]Group, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
 	}
@@ -33,6 +32,11 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table) ([]Group
 	if p.fields, err = t.Schema(nil).TopFields(); err != nil {
 		return nil, err
 	}
+	if !allowFilterChanges {
+		if p.filters, err = rows.NewFilterCheck(store, t); err != nil {
+			return nil, err
+		}
+	}
 	if err := s.walk(ctx, p.visit); err != nil {
 		return nil, err
 	}
@@ -41,11 +45,12 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table) ([]Group
 	for _, files := range p.candidates {
 		for _, files := range p.choose(files) {
 			if err := p.check(files); err != nil {
-				skipped = cmp.Or(skipped, err)
+				skipped = Graver(skipped, err)
 				continue
 			}
-			alike, err := p.groupByColumns(ctx, files)
-			groups, skipped = append(groups, alike...), cmp.Or(skipped, err)
+			safe, kept := p.withoutFilterChanges(ctx, files)
+			alike, err := p.groupByColumns(ctx, safe)
+			groups, skipped = append(groups, alike...), Graver(skipped, Graver(kept, err))
 		}
 	}
 	return groups, skipped
@@ -71,6 +76,7 @@ type planner struct {
 	*source
 	target     int64 // size of a data file
 	fields     []iceberg.Field
+	filters    *rows.FilterCheck // nil if filter changes are allowed
 	candidates [][]liveFile
 	partitions map[partitionKey]int // index in candidates
 	// covered has the rows of all data files to which a delete file applies.
@@ -94,7 +100,7 @@ func (p *planner) visit(v *visited) error {
 		if !p.isSmall(&f) && len(f.Deletes) == 0 {
 			continue
 		}
-		f.hasAllColumns = showsAllFields(v.manifest, at, p.fields)
+		f.hasAllColumns, f.nullPartition = showsAllFields(v.manifest, at, p.fields), p.checkNullPartition(v, at)
 		key := partitionKey{f.File.SpecID, string(f.File.Partition)}
 		i, ok := p.partitions[key]
 		if !ok {

@@ -249,8 +249,8 @@ func TestVectorsOfARefusedSpecStopAllCompaction(t *testing.T) {
 	l.update(`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"key","required":true,"type":"long"}]}},
 		{"action":"set-current-schema","schema-id":-1}`)
 	groups, err := l.plan()
-	if len(groups) > 0 {
-		t.Errorf("the plan has %d groups", len(groups))
+	if len(groups) > 0 || !errors.Is(err, rewrite.ErrUnsafe) {
+		t.Errorf("the plan has %d groups and the error %v", len(groups), err)
 	}
 	wantRefusal(t, err, "was dropped")
 	_, err = l.replace(done)

@@ -26,6 +26,10 @@ type Store interface {
 var (
 	// ErrRefused is wrapped by each error that says why the work can't be done for a table.
 	ErrRefused = rows.ErrRefused
+	// ErrUnsafe is wrapped by the refusals that also hold for the compaction of an engine.
+	ErrUnsafe = errors.New("clients could read other rows")
+	// ErrFilterChange is wrapped by the reason to keep files that are compacted only if filter changes are allowed.
+	ErrFilterChange = rows.ErrFilterChange
 	// ErrConflict is returned if the table has changed so that a compaction is void. No snapshot has its new files.
 	ErrConflict = errors.New("the table has changed during the compaction")
 	// ErrCommitted is returned if a snapshot already has new files of a compaction, because an earlier commit with an unknown
@@ -55,6 +59,26 @@ func (e reasonError) Error() string { return string(e) }
 func (reasonError) Unwrap() error   { return ErrRefused }
 
 func refused(format string, args ...any) error { return reasonError(fmt.Sprintf(format, args...)) }
+
+// Graver returns the error of two that decides how a compaction ends, or else the first. A failure comes before a risk for the
+// rows, and that before a mere refusal, after which an engine would get the whole table.
+func Graver(first, second error) error {
+	rank := func(err error) int {
+		switch {
+		case err == nil:
+			return 0
+		case errors.Is(err, ErrUnsafe), errors.Is(err, ErrFilterChange):
+			return 2
+		case errors.Is(err, ErrRefused):
+			return 1
+		}
+		return 3
+	}
+	if rank(second) > rank(first) {
+		return second
+	}
+	return first
+}
 
 // refusal turns an error about the content of a file into a refusal, because a retry would fail again.
 func refusal(err error, file string) error {

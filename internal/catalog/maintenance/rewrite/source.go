@@ -3,6 +3,7 @@ package rewrite
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -82,7 +83,7 @@ func (s *source) layout(specID int) (*manifest.Layout, error) {
 		return nil, refused("a manifest has the partition spec %d, which the table lacks", specID)
 	}
 	if s.withNaN[specID] {
-		return nil, refused("partition spec %d has the partition NaN, which Spark finds or misses by the other partitions in its manifest", specID)
+		return nil, fmt.Errorf("%w: %w", ErrUnsafe, refused("partition spec %d has the partition NaN, which Spark finds or misses by the others in its manifest", specID))
 	}
 	l, err := manifest.NewLayout(s.table, spec)
 	if err != nil {
@@ -97,8 +98,10 @@ func (s *source) layout(specID int) (*manifest.Layout, error) {
 func (s *source) checkVectors() error {
 	for _, l := range s.manifests {
 		if l.Deletes && s.table.FormatVersion() > 2 {
-			if _, err := s.layout(l.SpecID); err != nil {
+			if _, err := s.layout(l.SpecID); errors.Is(err, ErrUnsafe) {
 				return err
+			} else if err != nil {
+				return fmt.Errorf("%w, because of delete files in %w", ErrUnsafe, err)
 			}
 		}
 	}

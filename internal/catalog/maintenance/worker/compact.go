@@ -38,7 +38,10 @@ func (r *run) compact(ctx context.Context, result *state.JobResult) error {
 			return err
 		}
 	}
-	if err = r.planAndCompact(ctx, t.meta, result); r.Engine == "" && needsEngine(err) { // The result would recommend an engine.
+	switch err = r.planAndCompact(ctx, t.meta, result); {
+	case errors.Is(err, rewrite.ErrFilterChange):
+		return doubtf("%v; to compact such files too, set the property %s to true, or run table maintain --force", err, PropAllowFilterChanges)
+	case r.Engine == "" && needsEngine(err): // The result would recommend an engine.
 		return cmp.Or(r.requireFitForEngine(ctx, t.meta), err)
 	}
 	return err
@@ -66,7 +69,7 @@ func (r *run) requireFitForEngine(ctx context.Context, t *iceberg.Table) error {
 }
 
 func (r *run) planAndCompact(ctx context.Context, t *iceberg.Table, result *state.JobResult) error {
-	groups, err := rewrite.PlanCompaction(ctx, r.store, t)
+	groups, err := rewrite.PlanCompaction(ctx, r.store, t, r.AllowFilterChanges || r.Force)
 	var input int64
 	for _, g := range groups {
 		input += g.Before.Bytes
@@ -74,7 +77,7 @@ func (r *run) planAndCompact(ctx context.Context, t *iceberg.Table, result *stat
 	switch {
 	case err != nil && len(groups) == 0:
 		return err
-	case r.Engine != "" && input>>30 >= engineGB:
+	case r.Engine != "" && input>>30 >= engineGB && (err == nil || needsEngine(err)):
 		return fmt.Errorf("%w: the files to compact have more than %d GB", rewrite.ErrRefused, engineGB)
 	case len(groups) == 0:
 		report(result, "nothing to compact")
@@ -84,7 +87,7 @@ func (r *run) planAndCompact(ctx context.Context, t *iceberg.Table, result *stat
 			addCounts(result, g.Before, rewrite.Count{})
 		}
 	default:
-		err = cmp.Or(r.compactGroups(ctx, t, groups, result), err)
+		err = rewrite.Graver(r.compactGroups(ctx, t, groups, result), err)
 	}
 	if result.FilesBefore > 0 {
 		report(result, "%s %s", r.did("compacted", "compact"), counted(result.FilesBefore, "data file"))

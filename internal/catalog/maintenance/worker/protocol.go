@@ -61,11 +61,16 @@ type Reply struct {
 	Table    *Table `json:",omitempty"`
 }
 
+// PropAllowFilterChanges is the property of a table or namespace that sets Order.AllowFilterChanges.
+const PropAllowFilterChanges = "floeberg.maintenance.allow-filter-changes"
+
 // Order describes a run.
 type Order struct {
 	Jobs []Job
 	// DryRun changes nothing. Force goes on in spite of the doubts that only an operator can settle.
 	DryRun, Force bool
+	// AllowFilterChanges also compacts the files in which faults of clients decide what a filter selects. So does Force.
+	AllowFilterChanges bool
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string
 	// Root and Storage open the warehouse's store.

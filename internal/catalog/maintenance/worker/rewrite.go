@@ -25,7 +25,7 @@ func isDoubt(err error) bool {
 // needsEngine reports whether an error is a limit of the worker, and no doubt about the table.
 func needsEngine(err error) bool {
 	var d *doubt
-	return errors.Is(err, rewrite.ErrRefused) && !errors.As(err, &d)
+	return errors.Is(err, rewrite.ErrRefused) && !errors.Is(err, rewrite.ErrUnsafe) && !errors.As(err, &d)
 }
 
 // folderFor returns the folder of new files: that of the first property that is set, or a default below the table's location.

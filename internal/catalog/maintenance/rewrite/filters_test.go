@@ -1,0 +1,88 @@
+package rewrite_test
+
+import (
+	"bytes"
+	"errors"
+	"testing"
+
+	"github.com/parquet-go/parquet-go"
+
+	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+)
+
+// stored returns real files of one row. They store the column key as an int.
+func (l *lake) stored(count, part int, key int32) (files []file) {
+	type row struct {
+		Key int32 `parquet:"key,id(1)"`
+	}
+	var body bytes.Buffer
+	noError(parquet.Write(&body, []row{{key}}))
+	for range count {
+		f := l.data(part, 1)
+		l.store.files[f.Path], f.Size = body.Bytes(), int64(body.Len())
+		files = append(files, f)
+	}
+	return files
+}
+
+func inNullPartition(files []file, counts ...manifest.Pair[int64]) []file {
+	for _, f := range files {
+		f.Partition, f.Counts[manifest.ValueCount], f.Counts[manifest.NullCount] = []manifest.PartitionValue{{}}, counts, counts
+	}
+	return files
+}
+
+func TestPlanKeepsFilesThatFiltersWouldNotice(t *testing.T) {
+	t.Parallel()
+	const maxInt = 1<<31 - 1
+	for name, c := range map[string]struct {
+		files   func(*lake) []file
+		planned int64
+		want    error
+	}{
+		"none":             {func(l *lake) []file { return l.stored(1, 0, 1) }, 6, nil},
+		"100 in a group":   {func(l *lake) []file { return l.stored(100, 0, maxInt) }, 5, rewrite.ErrFilterChange},
+		"101 in a group":   {func(l *lake) []file { return l.stored(101, 0, maxInt) }, 0, rewrite.ErrFilterChange},
+		"101 in another":   {func(l *lake) []file { return l.stored(101, 1, maxInt) }, 5, rewrite.ErrFilterChange},
+		"null, alone":      {func(l *lake) []file { return inNullPartition(l.stored(5, 0, 1)) }, 10, nil},
+		"null, with other": {func(l *lake) []file { return append(inNullPartition(l.stored(5, 0, 1)), l.stored(1, 0, 1)...) }, 6, rewrite.ErrFilterChange},
+		"null, with counts": {func(l *lake) []file {
+			return append(inNullPartition(l.stored(5, 0, 1), manifest.Pair[int64]{ID: 2, Value: 1}), l.stored(1, 0, 1)...)
+		}, 11, nil},
+		"after a refusal that an engine would take": {func(l *lake) []file {
+			files := append(l.stored(5, 1, 1), l.stored(5, 2, maxInt)...)
+			files[0].Format = "ORC"
+			return files
+		}, 5, rewrite.ErrFilterChange},
+	} {
+		l := newLake(t, 2)
+		l.write(l.stored(5, 0, 1))
+		l.write(c.files(l))
+		groups, err := rewrite.PlanCompaction(t.Context(), l.store, l.table, false)
+		var planned int64
+		for _, g := range groups {
+			planned += g.Before.Files
+		}
+		if planned != c.planned || !errors.Is(err, c.want) {
+			t.Errorf("%s: %d files and %v, want %d and %v", name, planned, err, c.planned, c.want)
+		}
+	}
+}
+
+func TestNullPartitionKeepsItsSummariesWhenOthersLeave(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 2)
+	null := inNullPartition(l.stored(1, 0, 1))
+	l.write(append(l.stored(5, 0, 1), null...))
+	before, after := l.manifests()[0].SummariesKey(), ""
+	l.commit(succeeded(l.replace(l.compact())).Snapshot)
+	for _, m := range l.manifests() {
+		if m.MayHaveNull(0) && m.ExistingFiles == 1 {
+			after = m.SummariesKey()
+		}
+	}
+	if after != before {
+		t.Errorf("the summaries are %s, want %s", after, before)
+	}
+}
