@@ -124,9 +124,8 @@ func (p *plan) nearestProperty(namespace Namespace, t *iceberg.Table, name, byDe
 		if err != nil {
 			return "", ledger.Unreadable(err)
 		}
-		if rec == nil { // An undo restores a namespace and its tables in one plan.
-			rec = p.restored[string(state.NamespaceKey(p.wh.Name, namespace[:depth]))]
-		}
+		// An undo restores a namespace and its tables in one plan.
+		rec = cmp.Or(p.restored[string(state.NamespaceKey(p.wh.Name, namespace[:depth]))], rec)
 		if text, given := rec.GetProperties()[name]; given {
 			return text, nil
 		}
