@@ -20,9 +20,6 @@ func (t *Table) LastColumnID() int { return t.lastColumnID }
 // NextRowID is the row id that the next snapshot begins with, in version 3.
 func (t *Table) NextRowID() int64 { return t.nextRowID }
 
-// Schemas returns all schemas, oldest first.
-func (t *Table) Schemas() []*Schema { return slices.Clone(t.schemas) }
-
 // CurrentSchema is the schema that new data is written with.
 func (t *Table) CurrentSchema() *Schema { return t.currentSchema() }
 

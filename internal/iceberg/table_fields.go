@@ -40,6 +40,9 @@ func HasRowLineage(document [][]byte) bool {
 	return len(document) > 0 && bytes.HasPrefix(document[0], []byte(`{"format-version":3,`))
 }
 
+// Schemas returns all schemas, the oldest first. They must not be modified.
+func (t *Table) Schemas() []*Schema { return t.schemas }
+
 // PartitionSpecs returns all partition specs. They must not be modified.
 func (t *Table) PartitionSpecs() []*PartitionSpec { return t.specs }
 

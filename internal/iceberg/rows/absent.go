@@ -11,23 +11,19 @@ import (
 
 // AbsentFields returns the ids of the table's fields that a data file lacks, and that its rewritten rows must lack too.
 // Clients filter an absent column differently than stored nulls or defaults. It reads only the footer.
-func AbsentFields(ctx context.Context, store Store, t *iceberg.Table, data *scan.File) ([]int, error) {
+func (in *Inspector) AbsentFields(ctx context.Context, data *scan.File) ([]int, error) {
 	if err := checkFormat(data); err != nil {
 		return nil, err
 	}
-	fields, err := t.Schema(nil).TopFields()
+	fields, err := in.table.Schema(nil).TopFields()
 	if err != nil {
 		return nil, err
 	}
-	mapping, err := parseNameMapping(t.Properties())
+	identities, err := identityValues(in.table, data)
 	if err != nil {
 		return nil, err
 	}
-	identities, err := identityValues(t, data)
-	if err != nil {
-		return nil, err
-	}
-	f, err := openFile(newRangeSource(ctx, store, data.Path, data.Size), data.Records, mapping)
+	f, err := openFile(newRangeSource(ctx, in.store, data.Path, data.Size), data.Records, in.mapping)
 	var absent []int
 	if err == nil {
 		absent, err = f.root.absentFields(fields, identities)

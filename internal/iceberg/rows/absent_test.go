@@ -8,8 +8,17 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 )
 
+func (f *fixture) inspector() *rows.Inspector {
+	f.t.Helper()
+	in, err := rows.NewInspector(f.store, f.table())
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	return in
+}
+
 func (f *fixture) absentFields() ([]int, error) {
-	return rows.AbsentFields(f.t.Context(), f.store, f.table(), &f.inputs[0].Task.File)
+	return f.inspector().AbsentFields(f.t.Context(), &f.inputs[0].Task.File)
 }
 
 func TestAbsentColumnsStayAbsent(t *testing.T) {

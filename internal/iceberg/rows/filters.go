@@ -14,56 +14,61 @@ import (
 // ErrFilterChange is wrapped by the error about a file whose rows a client's filter selects or misses by the other rows around them.
 var ErrFilterChange = errors.New("a compaction could change the results of filters")
 
-// FilterCheck finds the data files that no rewrite leaves the same for all filters. Clients prune files by other rules than they
-// filter rows, and docs/maintenance.md lists where the rules differ. It is safe for concurrent use.
-type FilterCheck struct {
-	store   Store
-	table   *iceberg.Table
-	mapping nameMapping
-	columns []*column // that a filter can name
-}
-
-// NewFilterCheck returns the check for the current schema of a table.
-func NewFilterCheck(store Store, t *iceberg.Table) (*FilterCheck, error) {
-	l, err := newLayout(t, nil)
-	if err != nil {
-		return nil, err
-	}
-	columns := slices.DeleteFunc(l.columns, func(c *column) bool { return c.maxRep > 0 || c.isLineage() })
-	return &FilterCheck{store: store, table: t, mapping: l.mapping, columns: columns}, nil
-}
-
-// File returns ErrFilterChange or another error, or nil if a file is safe to rewrite. It reads the footer and the suspect columns,
-// with their deleted rows.
-func (k *FilterCheck) File(ctx context.Context, data *scan.File) error {
-	err := k.read(ctx, data)
+// CheckFilters returns ErrFilterChange for a data file that no rewrite leaves the same for all filters. Clients prune files by other
+// rules than they filter rows, and docs/maintenance.md lists where. It reads the footer and the suspect columns, with their deleted rows.
+func (in *Inspector) CheckFilters(ctx context.Context, task *scan.Task) error {
+	err := in.checkFilters(ctx, &task.File, task.Deletes)
 	if err != nil && !errors.Is(err, ErrFilterChange) {
-		return fmt.Errorf("data file %s: %w", data.Path, err)
+		return fmt.Errorf("data file %s: %w", task.File.Path, err)
 	}
 	return err
 }
 
-func (k *FilterCheck) read(ctx context.Context, data *scan.File) error {
-	identities, err := identityValues(k.table, data)
+func (in *Inspector) checkFilters(ctx context.Context, data *scan.File, deletes []*scan.File) error {
+	identities, err := identityValues(in.table, data)
 	if err != nil {
 		return err
 	}
-	src := newRangeSource(ctx, k.store, data.Path, data.Size)
-	if slices.ContainsFunc(k.columns, (*column).hasSuspectType) { // This saves a call for each column of a small file.
-		if src, err = newSource(ctx, k.store, data.Path, data.Size); err != nil {
+	src := newRangeSource(ctx, in.store, data.Path, data.Size)
+	if slices.ContainsFunc(in.columns, (*column).hasSuspectType) { // This saves a call for each column of a small file.
+		if src, err = newSource(ctx, in.store, data.Path, data.Size); err != nil {
 			return err
 		}
 	}
-	f, err := openFile(src, data.Records, k.mapping)
+	f, err := openFile(src, data.Records, in.mapping)
 	if err != nil {
 		return err
 	}
-	for _, c := range k.columns {
-		// An absent column stays absent, unless a partition has its value.
-		if f.root.hasPath(c.path) || !isNull(identities[c.field.ID]) {
-			if err := f.checkFilters(ctx, c, identities); err != nil {
+	for _, c := range in.columns {
+		switch {
+		case f.root.hasPath(c.path):
+			if err := f.checkColumn(ctx, c); err != nil {
 				return err
 			}
+		case !isNull(identities[c.field.ID]): // Other absent columns stay absent.
+			return fmt.Errorf("%w, because files lack the partition column %.100s", ErrFilterChange, c.name)
+		}
+	}
+	return in.checkEqualityKeys(f, deletes)
+}
+
+// checkEqualityKeys finds the equality deletes that a client applies wrongly: Spark those by a UUID or a field of a struct, and DuckDB
+// those by a column that the file lacks.
+func (in *Inspector) checkEqualityKeys(f *file, deletes []*scan.File) error {
+	var checked []int64
+	for _, d := range deletes {
+		for _, id := range d.EqualityIDs {
+			if slices.Contains(checked, id) {
+				continue
+			}
+			path, err := in.table.FieldPath(int(id))
+			if err != nil {
+				return err
+			}
+			if len(path) > 1 || len(path) == 1 && (path[0].Type.Kind == iceberg.KindUUID || !f.root.hasPath(path)) {
+				return fmt.Errorf("%w and deletes, because equality deletes use the column %.100s", ErrFilterChange, path[0].Name)
+			}
+			checked = append(checked, id)
 		}
 	}
 	return nil
@@ -73,9 +78,9 @@ func (c *column) hasSuspectType() bool {
 	return c.field.Type.IsFloat() || c.field.Type.Kind == iceberg.KindUUID
 }
 
-// checkFilters reads a column if it is suspect, by its type or because the file stores another one.
-func (f *file) checkFilters(ctx context.Context, c *column, identities map[int][]byte) error {
-	r, err := f.newReader([]*column{c}, identities)
+// checkColumn reads a column if it is suspect, by its type or because the file stores another one.
+func (f *file) checkColumn(ctx context.Context, c *column) error {
+	r, err := f.newReader([]*column{c}, nil)
 	if err != nil {
 		return err
 	}

@@ -10,15 +10,13 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
 // expectFilterChange checks the first input. It is safe to rewrite if the reason is "".
 func (f *fixture) expectFilterChange(reason string) {
 	f.t.Helper()
-	check, err := rows.NewFilterCheck(f.store, f.table())
-	if err == nil {
-		err = check.File(f.t.Context(), &f.inputs[0].Task.File)
-	}
+	err := f.inspector().CheckFilters(f.t.Context(), &f.inputs[0].Task)
 	if reason == "" && err != nil || reason != "" && (!errors.Is(err, rows.ErrFilterChange) || !strings.Contains(err.Error(), reason)) {
 		f.t.Errorf("got %v, want the reason %q", err, reason)
 	}
@@ -70,7 +68,17 @@ func TestFilterCheckByPlace(t *testing.T) {
 	f.add(f.fields[:2], []row{{3: row{4: 0.0}}})
 	f.expectFilterChange("column s.x")
 
-	f.inputs, f.identity, f.partition = nil, 5, "0.0"
+	f.inputs, f.identity, f.partition = nil, 5, "1.0"
 	f.add(f.fields[:2], []row{{}})
-	f.expectFilterChange("column added")
+	f.expectFilterChange("partition column added")
+}
+
+func TestFilterCheckByEqualityKeys(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, optional(1, "id", "long"), optional(2, "s", "struct", optional(3, "x", "long")), optional(4, "key", "uuid"), optional(5, "added", "long"))
+	in := f.add(f.fields[:3], []row{{}})
+	for id, reason := range map[int64]string{1: "", 3: "column s", 4: "column key", 5: "column added"} {
+		in.Task.Deletes = []*scan.File{{Content: scan.EqualityDeletes, EqualityIDs: []int64{1, id}}}
+		f.expectFilterChange(reason)
+	}
 }

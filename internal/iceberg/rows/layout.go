@@ -66,7 +66,7 @@ func newLayout(t *iceberg.Table, absent []int) (*layout, error) {
 	if l.codec, err = newCodec(properties); err != nil {
 		return nil, err
 	}
-	if l.mapping, err = parseNameMapping(properties); err != nil {
+	if l.mapping, err = parseNameMapping(t); err != nil {
 		return nil, err
 	}
 	if err := l.setSchema(t); err != nil {

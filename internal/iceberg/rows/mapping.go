@@ -2,6 +2,7 @@ package rows
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -16,15 +17,47 @@ type mappedField struct {
 	ID     int32       `json:"field-id"`
 	Names  []string    `json:"names"`
 	Fields nameMapping `json:"fields"`
+	// reused is true for those of the names that another field had first.
+	reused map[string]bool
 }
 
-func parseNameMapping(properties map[string]string) (m nameMapping, err error) {
-	if text, ok := properties[mappingProperty]; ok {
-		if err := json.Unmarshal([]byte(text), &m); err != nil {
-			return nil, refuse("the table's %s is invalid: %v", mappingProperty, err)
+func parseNameMapping(t *iceberg.Table) (m nameMapping, err error) {
+	text, ok := t.Property(mappingProperty)
+	if !ok {
+		return nil, nil
+	}
+	if err := json.Unmarshal([]byte(text), &m); err != nil {
+		return nil, refuse("the table's %s is invalid: %v", mappingProperty, err)
+	}
+	for _, schema := range slices.Backward(t.Schemas()) {
+		fields, err := schema.TopFields()
+		if err != nil {
+			return nil, err
 		}
+		m.markReused(fields)
 	}
 	return m, nil
+}
+
+// markReused compares the mapping with the fields of the next older schema. Clients move a name to the column that gets it, and then read the
+// values of older files as those of the wrong column.
+func (m nameMapping) markReused(fields []iceberg.Field) {
+	ids, inner := map[string]int{}, map[int][]iceberg.Field{}
+	for _, f := range fields {
+		ids[f.Name], inner[f.ID] = f.ID, f.Type.Fields
+	}
+	for i := range m {
+		f := &m[i]
+		if f.reused == nil {
+			f.reused = map[string]bool{}
+		}
+		for _, name := range f.Names {
+			if id, ok := ids[name]; ok {
+				f.reused[name] = id != int(f.ID)
+			}
+		}
+		f.Fields.markReused(inner[int(f.ID)])
+	}
 }
 
 // apply sets the ids of the fields within a group. It refuses a column that the mapping lacks: a
@@ -51,6 +84,9 @@ func (m nameMapping) apply(group *node) (err error) {
 		}
 		if slices.ContainsFunc(m[at+1:], named) {
 			return refuse("the table's %s has the name %s twice", mappingProperty, name)
+		}
+		if m[at].reused[name] {
+			return fmt.Errorf("%w: %w", ErrUnsafe, refuse("the file has no field ids, and another column had the name %s first; check the table's %s", name, mappingProperty))
 		}
 		child.FieldID = m[at].ID
 		if err := m[at].Fields.apply(child); err != nil {

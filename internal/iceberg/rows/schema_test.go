@@ -160,6 +160,7 @@ func TestNameMapping(t *testing.T) {
 	f := newFixture(t, optional(1, "b", "string"), optional(2, "a", "string"), list, optional(6, "part", "string"))
 	f.identity, f.partition = 6, `"p"`
 	stored := []field{optional(1, "a", "string"), optional(2, "b", "string"), list}
+	f.earlier = stored
 	data := []row{{1: "one", 2: "two", 3: []row{{4: row{5: "x"}}, {}}}}
 	f.addFile(encode(t, stored, data, false), 1)
 	f.expectRefusal("no field ids")
@@ -172,8 +173,12 @@ func TestNameMapping(t *testing.T) {
 
 	f.properties[property] = `[{"field-id":1,"names":["a"]},` + nested + "]"
 	f.expectRefusal("lacks its column b")
-	f.properties[property] = `[{"field-id":1,"names":["a","b"]},` + nested + "]"
+	f.earlier, f.properties[property] = stored[:1], `[{"field-id":1,"names":["a","b"]},`+nested+"]"
 	f.expectRefusal("same field id")
+
+	// This is what clients make of the mapping when they swap the names.
+	f.earlier, f.properties[property] = stored, `[{"field-id":1,"names":["b"]},{"field-id":2,"names":["a"]},`+nested+"]"
+	f.expectRefusal("another column had the name a first")
 }
 
 func TestRefusedSchemas(t *testing.T) {

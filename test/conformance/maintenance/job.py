@@ -17,7 +17,7 @@ from collections import Counter
 
 from by_pyiceberg import PyIcebergTable
 from by_spark import SparkTable
-from cases import ALLOW, check_cases, data_files
+from cases import ALLOW, SHORT_AGE, check_cases, data_files
 from each_filter import tables_of_each_type
 from forced import is_allowed_change
 from pyiceberg.catalog import load_catalog
@@ -25,6 +25,8 @@ from readers import Readers, Readings
 from session import start
 
 MARK = "floeberg.maintenance"
+# Spark would start a task for each tiny file.
+FEW_TASKS = {"read.split.adaptive-size.enabled": "false", "read.split.open-file-cost": 1}
 
 
 class Lake:
@@ -47,7 +49,7 @@ class Lake:
         """
         began, readers, keep = time.monotonic(), Readers(self.spark, self.catalog, name), random.Random(name).choice([1, 1, 3])
         table = self.catalog.load_table(name)
-        table.transaction().set_properties({"history.expire.max-snapshot-age-ms": 1, "history.expire.min-snapshots-to-keep": keep}).commit_transaction()
+        table.transaction().set_properties(SHORT_AGE | FEW_TASKS | {"history.expire.min-snapshots-to-keep": keep}).commit_transaction()
         old = [s.snapshot_id for s in sorted(table.snapshots(), key=lambda s: s.sequence_number)]
         before = readers.read([None, *{*old[-keep:], *(ref.snapshot_id for ref in table.refs().values())}], filters)
         files, work, printed, faults = data_files(table), set(), "", []

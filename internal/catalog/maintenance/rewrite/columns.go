@@ -1,7 +1,6 @@
 package rewrite
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,11 +10,10 @@ import (
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
-	"github.com/floeberg/floeberg/internal/iceberg/rows"
 )
 
-// groupByColumns divides chosen files into groups that lack the same columns. See rows.AbsentFields for the reason.
-// It leaves out refused files, and returns the first refusal together with the groups.
+// groupByColumns divides chosen files into groups that lack the same columns. See AbsentFields for the reason.
+// It leaves out refused files, and returns the gravest refusal together with the groups.
 func (p *planner) groupByColumns(ctx context.Context, files []liveFile) (groups []Group, err error) {
 	absent, refusals := make([][]int, len(files)), make([]error, len(files))
 	reading, ctx := errgroup.WithContext(ctx)
@@ -23,7 +21,7 @@ func (p *planner) groupByColumns(ctx context.Context, files []liveFile) (groups 
 	for i := range files {
 		if !files[i].hasAllColumns {
 			reading.Go(func() (err error) {
-				absent[i], err = rows.AbsentFields(ctx, p.store, p.table, &files[i].File)
+				absent[i], err = p.inspector.AbsentFields(ctx, &files[i].File)
 				if errors.Is(err, ErrRefused) {
 					refusals[i], err = err, nil
 				}
@@ -51,7 +49,7 @@ func (p *planner) groupByColumns(ctx context.Context, files []liveFile) (groups 
 			groups = append(groups, newGroup(p.snapshot, alike, set))
 		}
 	}
-	return groups, cmp.Or(refusals...)
+	return groups, Gravest(refusals...)
 }
 
 // showsAllFields reports whether the statistics of file i prove that it has some fields, so that its footer need not be read.

@@ -6,20 +6,23 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
+	"strings"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
 // maxKeptFiles limits the files of a group that each run reads in vain. With more of them, the whole group stays.
 const maxKeptFiles = 100
 
-// withoutFilterChanges returns the files whose rewrite no filter notices, together with the first reason to keep another one.
+// withoutFilterChanges returns the files whose rewrite no filter notices, together with the gravest reason to keep another one.
 func (p *planner) withoutFilterChanges(ctx context.Context, files []liveFile) (safe []liveFile, err error) {
-	if p.filters == nil {
-		return files, nil
+	if hasOverflow(p.spec(files[0].File.SpecID), files[0].File.Partition) {
+		return nil, fmt.Errorf("%w, because truncate has put the lowest numbers into the partition %.100s", ErrFilterChange, files[0].File.Partition)
 	}
 	var kept atomic.Int32
 	reasons := make([]error, len(files))
@@ -29,7 +32,7 @@ func (p *planner) withoutFilterChanges(ctx context.Context, files []liveFile) (s
 		reading.Go(func() error {
 			err := cmp.Or(ctx.Err(), files[i].nullPartition)
 			if err == nil {
-				err = p.filters.File(ctx, &files[i].File)
+				err = p.inspector.CheckFilters(ctx, &files[i].Task)
 			}
 			if errors.Is(err, ErrRefused) || errors.Is(err, ErrFilterChange) && kept.Add(1) <= maxKeptFiles {
 				reasons[i], err = err, nil
@@ -41,11 +44,11 @@ func (p *planner) withoutFilterChanges(ctx context.Context, files []liveFile) (s
 		return nil, err
 	}
 	for i, reason := range reasons {
-		if err = Graver(err, reason); reason == nil {
+		if reason == nil {
 			safe = append(safe, files[i])
 		}
 	}
-	return safe, err
+	return safe, Gravest(reasons...)
 }
 
 // checkNullPartition returns ErrFilterChange if only the summaries of its manifest decide whether Spark's "p < 2" selects file i.
@@ -56,7 +59,7 @@ func (s *source) checkNullPartition(v *visited, i int) error {
 	}
 	m, spec := v.manifest, s.spec(v.listed.SpecID)
 	if s.anyPartitionField(v.listed.SpecID, func(position int) bool {
-		if !v.listed.MayHaveNull(position) || !isNullAt(v.files[i].File.Partition, position) {
+		if !v.listed.MayHaveNull(position) || partitionValue(v.files[i].File.Partition, position) != "null" {
 			return false
 		}
 		c := m.Column(spec.Fields[position].SourceIDs[0])
@@ -67,7 +70,25 @@ func (s *source) checkNullPartition(v *visited, i int) error {
 	return nil
 }
 
-func isNullAt(partition []byte, position int) bool {
+// hasOverflow reports whether truncate has wrapped around, as from -2147483648 to 2147483646. Clients then prune by a wrong range.
+func hasOverflow(spec *iceberg.PartitionSpec, partition []byte) bool {
+	for i, f := range spec.Fields {
+		var width int64
+		if _, err := fmt.Sscanf(strings.ToLower(f.Transform), "truncate[%d]", &width); err != nil || width <= 0 {
+			continue
+		}
+		if n, err := strconv.ParseInt(partitionValue(partition, i), 10, 64); err == nil && n%width != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// partitionValue returns the JSON of the value at a position.
+func partitionValue(partition []byte, position int) string {
 	var values []json.RawMessage
-	return json.Unmarshal(partition, &values) != nil || position >= len(values) || string(values[position]) == "null"
+	if json.Unmarshal(partition, &values) != nil || position >= len(values) {
+		return "null"
+	}
+	return string(values[position])
 }

@@ -50,6 +50,14 @@ func TestPlanKeepsFilesThatFiltersWouldNotice(t *testing.T) {
 		"null, with counts": {func(l *lake) []file {
 			return append(inNullPartition(l.stored(5, 0, 1), manifest.Pair[int64]{ID: 2, Value: 1}), l.stored(1, 0, 1)...)
 		}, 11, nil},
+		"overflow of truncate": {func(l *lake) []file {
+			l.update(`{"action":"add-spec","spec":{"spec-id":2,"fields":[{"source-id":2,"field-id":1001,"name":"tens","transform":"truncate[10]"}]}}`)
+			files := append(l.stored(6, -10, 1), l.stored(5, maxInt-1, 1)...)
+			for i := range files {
+				files[i].spec = 2
+			}
+			return files
+		}, 11, rewrite.ErrFilterChange},
 		"after a refusal that an engine would take": {func(l *lake) []file {
 			files := append(l.stored(5, 1, 1), l.stored(5, 2, maxInt)...)
 			files[0].Format = "ORC"

@@ -32,10 +32,8 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, allowFil
 	if p.fields, err = t.Schema(nil).TopFields(); err != nil {
 		return nil, err
 	}
-	if !allowFilterChanges {
-		if p.filters, err = rows.NewFilterCheck(store, t); err != nil {
-			return nil, err
-		}
+	if p.inspector, err = rows.NewInspector(store, t); err != nil {
+		return nil, err
 	}
 	if err := s.walk(ctx, p.visit); err != nil {
 		return nil, err
@@ -45,12 +43,15 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, allowFil
 	for _, files := range p.candidates {
 		for _, files := range p.choose(files) {
 			if err := p.check(files); err != nil {
-				skipped = Graver(skipped, err)
+				skipped = Gravest(skipped, err)
 				continue
 			}
-			safe, kept := p.withoutFilterChanges(ctx, files)
-			alike, err := p.groupByColumns(ctx, safe)
-			groups, skipped = append(groups, alike...), Graver(skipped, Graver(kept, err))
+			var kept error
+			if !allowFilterChanges {
+				files, kept = p.withoutFilterChanges(ctx, files)
+			}
+			alike, err := p.groupByColumns(ctx, files)
+			groups, skipped = append(groups, alike...), Gravest(skipped, kept, err)
 		}
 	}
 	return groups, skipped
@@ -76,7 +77,7 @@ type planner struct {
 	*source
 	target     int64 // size of a data file
 	fields     []iceberg.Field
-	filters    *rows.FilterCheck // nil if filter changes are allowed
+	inspector  *rows.Inspector
 	candidates [][]liveFile
 	partitions map[partitionKey]int // index in candidates
 	// covered has the rows of all data files to which a delete file applies.

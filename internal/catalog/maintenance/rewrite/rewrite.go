@@ -27,7 +27,7 @@ var (
 	// ErrRefused is wrapped by each error that says why the work can't be done for a table.
 	ErrRefused = rows.ErrRefused
 	// ErrUnsafe is wrapped by the refusals that also hold for the compaction of an engine.
-	ErrUnsafe = errors.New("clients could read other rows")
+	ErrUnsafe = rows.ErrUnsafe
 	// ErrFilterChange is wrapped by the reason to keep files that are compacted only if filter changes are allowed.
 	ErrFilterChange = rows.ErrFilterChange
 	// ErrConflict is returned if the table has changed so that a compaction is void. No snapshot has its new files.
@@ -60,9 +60,9 @@ func (reasonError) Unwrap() error   { return ErrRefused }
 
 func refused(format string, args ...any) error { return reasonError(fmt.Sprintf(format, args...)) }
 
-// Graver returns the error of two that decides how a compaction ends, or else the first. A failure comes before a risk for the
+// Gravest returns the first of the errors that decide how a compaction ends. A failure comes before a risk for the
 // rows, and that before a mere refusal, after which an engine would get the whole table.
-func Graver(first, second error) error {
+func Gravest(errs ...error) (gravest error) {
 	rank := func(err error) int {
 		switch {
 		case err == nil:
@@ -74,10 +74,12 @@ func Graver(first, second error) error {
 		}
 		return 3
 	}
-	if rank(second) > rank(first) {
-		return second
+	for _, err := range errs {
+		if rank(err) > rank(gravest) {
+			gravest = err
+		}
 	}
-	return first
+	return gravest
 }
 
 // refusal turns an error about the content of a file into a refusal, because a retry would fail again.

@@ -87,7 +87,7 @@ func (r *run) planAndCompact(ctx context.Context, t *iceberg.Table, result *stat
 			addCounts(result, g.Before, rewrite.Count{})
 		}
 	default:
-		err = rewrite.Graver(r.compactGroups(ctx, t, groups, result), err)
+		err = rewrite.Gravest(r.compactGroups(ctx, t, groups, result), err)
 	}
 	if result.FilesBefore > 0 {
 		report(result, "%s %s", r.did("compacted", "compact"), counted(result.FilesBefore, "data file"))
@@ -95,8 +95,8 @@ func (r *run) planAndCompact(ctx context.Context, t *iceberg.Table, result *stat
 	return err
 }
 
-// compactGroups goes on after a group that is refused or void, and returns the first such reason.
-func (r *run) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, result *state.JobResult) (first error) {
+// compactGroups goes on after a group that is refused or void, and returns the gravest such reason.
+func (r *run) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, result *state.JobResult) (gravest error) {
 	var done []*rewrite.Compacted
 	var bytes int64
 	for i, g := range groups {
@@ -104,7 +104,7 @@ func (r *run) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewr
 		r.store.uploaded = nil
 		made, err := rewrite.Compact(ctx, r.store, t, g, dataFolder(t))
 		if err != nil {
-			if first = cmp.Or(first, err); r.discard(ctx, r.store.uploaded) != nil || !isDoubt(err) {
+			if gravest = rewrite.Gravest(gravest, err); r.discard(ctx, r.store.uploaded) != nil || !isDoubt(err) {
 				return cmp.Or(r.replace(ctx, done, result), err)
 			}
 		} else {
@@ -117,9 +117,9 @@ func (r *run) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewr
 		if err != nil && !errors.Is(err, rewrite.ErrConflict) {
 			return err
 		}
-		first, done, bytes = cmp.Or(first, err), nil, 0
+		gravest, done, bytes = rewrite.Gravest(gravest, err), nil, 0
 	}
-	return first
+	return gravest
 }
 
 // replace commits the groups that are still valid, and deletes the new files of the others.
