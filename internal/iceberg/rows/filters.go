@@ -40,13 +40,16 @@ func (in *Inspector) checkFilters(ctx context.Context, data *scan.File, deletes 
 		return err
 	}
 	for _, c := range in.columns {
-		switch {
+		switch value, partitioned := identities[c.field.ID]; {
 		case f.root.hasPath(c.path):
-			if err := f.checkColumn(ctx, c); err != nil {
-				return err
+			if err = f.checkColumn(ctx, c); err == nil && partitioned && f.mapped {
+				err = f.checkIdentity(ctx, c, value)
 			}
-		case !isNull(identities[c.field.ID]): // Other absent columns stay absent.
-			return fmt.Errorf("%w, because files lack the partition column %.100s", ErrFilterChange, c.name)
+		case !isNull(value): // Other absent columns stay absent.
+			err = fmt.Errorf("%w, because files lack the partition column %.100s", ErrFilterChange, c.name)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return in.checkEqualityKeys(f, deletes)
@@ -88,13 +91,36 @@ func (f *file) checkColumn(ctx context.Context, c *column) error {
 	if !c.hasSuspectType() && (p.convert == nil || c.field.Type.Kind == iceberg.KindDecimal) {
 		return nil
 	}
+	return r.search(ctx, p.suspectValues)
+}
+
+// checkIdentity compares a column of an imported file with its partition, which an import does not do.
+func (f *file) checkIdentity(ctx context.Context, c *column, partition []byte) error {
+	var want []byte
+	r, err := f.newReader([]*column{c}, nil)
+	if err == nil && !isNull(partition) {
+		want, err = c.parseConstant(partition)
+	}
+	if err != nil {
+		return err
+	}
+	return r.search(ctx, func(v *vector) string {
+		if isNull(partition) && v.count() == 0 || !isNull(partition) && v.count() == len(v.def) && !v.contains(func(b []byte) bool { return !slices.Equal(b, want) }) {
+			return ""
+		}
+		return "values that differ from their partition"
+	})
+}
+
+// search returns ErrFilterChange if find names some values of the reader's only column.
+func (r *reader) search(ctx context.Context, find func(*vector) string) error {
 	return r.batches(ctx, func(int64, int) error {
 		v, err := r.read(0)
 		if err != nil {
 			return err
 		}
-		if found := p.suspectValues(v); found != "" {
-			return fmt.Errorf("%w, because column %.100s has %s", ErrFilterChange, c.name, found)
+		if found := find(v); found != "" {
+			return fmt.Errorf("%w, because column %.100s has %s", ErrFilterChange, r.columns[0].column.name, found)
 		}
 		return nil
 	})

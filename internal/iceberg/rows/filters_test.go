@@ -82,3 +82,24 @@ func TestFilterCheckByEqualityKeys(t *testing.T) {
 		f.expectFilterChange(reason)
 	}
 }
+
+func TestImportedValuesAreNotReplacedByTheirPartition(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		partition string
+		values    []any
+		reason    string
+	}{
+		{`"DE"`, []any{"DE"}, ""},
+		{`"DE"`, []any{"DE", nil}, "differ"},
+		{`"DE"`, []any{"DE", "FR"}, "differ"},
+		{"null", []any{nil}, ""},
+		{"null", []any{""}, "differ"},
+	} {
+		f := newFixture(t, optional(1, "p", "string"))
+		f.identity, f.partition, f.properties["schema.name-mapping.default"] = 1, c.partition, `[{"field-id":1,"names":["p"]}]`
+		f.addFile(encode(t, f.fields, column(c.values...), false), len(c.values))
+		f.expectFilterChange(c.reason)
+		f.expect(column(c.values...))
+	}
+}

@@ -32,7 +32,6 @@ type projection struct {
 // project finds a column in the file. identities has the values of the file's identity partitions.
 func (f *file) project(c *column, identities map[int][]byte) (*projection, error) {
 	p := &projection{column: c, levels: []byte{0}}
-	_, partitioned := identities[c.field.ID]
 	n := f.root
 	for i, field := range c.path {
 		var child *node
@@ -41,8 +40,8 @@ func (f *file) project(c *column, identities map[int][]byte) (*projection, error
 			if child, err = n.field(field.ID); err != nil {
 				return nil, err
 			}
-			// The specification prefers the partition value to the name mapping.
-			if child == nil || f.mapped && partitioned && field == c.field {
+			// The specification prefers the partition value to the name mapping, but PyIceberg reads the stored values.
+			if child == nil {
 				if i > 0 {
 					p.leaf = n.anyLeaf()
 				}

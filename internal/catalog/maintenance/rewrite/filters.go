@@ -30,7 +30,7 @@ func (p *planner) withoutFilterChanges(ctx context.Context, files []liveFile) (s
 	reading.SetLimit(readAtOnce)
 	for i := range files {
 		reading.Go(func() error {
-			err := cmp.Or(ctx.Err(), files[i].nullPartition)
+			err := cmp.Or(ctx.Err(), files[i].keptForNulls)
 			if err == nil {
 				err = p.inspector.CheckFilters(ctx, &files[i].Task)
 			}
@@ -51,23 +51,24 @@ func (p *planner) withoutFilterChanges(ctx context.Context, files []liveFile) (s
 	return safe, Gravest(reasons...)
 }
 
-// checkNullPartition returns ErrFilterChange if only the summaries of its manifest decide whether Spark's "p < 2" selects file i.
-// See manifestKind. The counts of a column that has only nulls would rule the file out.
-func (s *source) checkNullPartition(v *visited, i int) error {
-	if v.listed.HasOnePartition() {
-		return nil
-	}
+// checkNulls compares the partition of file i with its counts of nulls. Without counts, only the summaries of the manifest decide
+// whether Spark's "p < 2" selects a null partition: see manifestKind. PyIceberg imports nulls into the partition of the other values.
+func (s *source) checkNulls(v *visited, i int) (err error) {
 	m, spec := v.manifest, s.spec(v.listed.SpecID)
-	if s.anyPartitionField(v.listed.SpecID, func(position int) bool {
-		if !v.listed.MayHaveNull(position) || partitionValue(v.files[i].File.Partition, position) != "null" {
-			return false
+	s.anyPartitionField(v.listed.SpecID, func(position int) bool {
+		field, nulls, values := &spec.Fields[position], int64(-1), int64(0)
+		if c := m.Column(field.SourceIDs[0]); c != nil {
+			nulls, values = m.Count(c, manifest.NullCount, i), m.Count(c, manifest.ValueCount, i)
 		}
-		c := m.Column(spec.Fields[position].SourceIDs[0])
-		return c == nil || m.Count(c, manifest.NullCount, i) < 0 || m.Count(c, manifest.NullCount, i) != m.Count(c, manifest.ValueCount, i)
-	}) {
-		return fmt.Errorf("%w, because a null partition has no statistics of its column", ErrFilterChange)
-	}
-	return nil
+		switch isNull := v.listed.MayHaveNull(position) && partitionValue(v.files[i].File.Partition, position) == "null"; {
+		case isNull && (nulls < 0 || nulls != values) && !v.listed.HasOnePartition():
+			err = fmt.Errorf("%w, because the null partition of %.100s has no statistics of its column", ErrFilterChange, field.Name)
+		case !isNull && nulls > 0:
+			err = fmt.Errorf("%w, because files have nulls outside of the null partition of %.100s", ErrFilterChange, field.Name)
+		}
+		return err != nil
+	})
+	return err
 }
 
 // hasOverflow reports whether truncate has wrapped around, as from -2147483648 to 2147483646. Clients then prune by a wrong range.

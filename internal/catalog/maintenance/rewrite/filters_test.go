@@ -14,10 +14,11 @@ import (
 // stored returns real files of one row. They store the column key as an int.
 func (l *lake) stored(count, part int, key int32) (files []file) {
 	type row struct {
-		Key int32 `parquet:"key,id(1)"`
+		Key  int32 `parquet:"key,id(1)"`
+		Part int32 `parquet:"part,id(2)"`
 	}
 	var body bytes.Buffer
-	noError(parquet.Write(&body, []row{{key}}))
+	noError(parquet.Write(&body, []row{{key, int32(part)}}))
 	for range count {
 		f := l.data(part, 1)
 		l.store.files[f.Path], f.Size = body.Bytes(), int64(body.Len())
@@ -50,6 +51,11 @@ func TestPlanKeepsFilesThatFiltersWouldNotice(t *testing.T) {
 		"null, with counts": {func(l *lake) []file {
 			return append(inNullPartition(l.stored(5, 0, 1), manifest.Pair[int64]{ID: 2, Value: 1}), l.stored(1, 0, 1)...)
 		}, 11, nil},
+		"null in another partition": {func(l *lake) []file {
+			files := l.stored(1, 0, 1)
+			files[0].Counts[manifest.NullCount] = []manifest.Pair[int64]{{ID: 2, Value: 1}}
+			return files
+		}, 5, rewrite.ErrFilterChange},
 		"overflow of truncate": {func(l *lake) []file {
 			l.update(`{"action":"add-spec","spec":{"spec-id":2,"fields":[{"source-id":2,"field-id":1001,"name":"tens","transform":"truncate[10]"}]}}`)
 			files := append(l.stored(6, -10, 1), l.stored(5, maxInt-1, 1)...)

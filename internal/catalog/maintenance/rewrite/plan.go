@@ -101,7 +101,7 @@ func (p *planner) visit(v *visited) error {
 		if !p.isSmall(&f) && len(f.Deletes) == 0 {
 			continue
 		}
-		f.hasAllColumns, f.nullPartition = showsAllFields(v.manifest, at, p.fields), p.checkNullPartition(v, at)
+		f.hasAllColumns, f.keptForNulls = showsAllFields(v.manifest, at, p.fields), p.checkNulls(v, at)
 		key := partitionKey{f.File.SpecID, string(f.File.Partition)}
 		i, ok := p.partitions[key]
 		if !ok {

@@ -27,8 +27,8 @@ type liveFile struct {
 	sequence int64 // of the data
 	// hasAllColumns is true if the planner has found statistics of each column.
 	hasAllColumns bool
-	// nullPartition is the planner's result of checkNullPartition.
-	nullPartition error
+	// keptForNulls is the planner's result of checkNulls.
+	keptForNulls error
 }
 
 // visited is a manifest of the snapshot.
