@@ -52,6 +52,9 @@ func (r *Range) above(v Value) bool {
 
 func (r *Range) below(v Value) bool { return r.HasLower && r.Lower.Compare(v) > 0 }
 
+// Excludes reports whether v is outside of the range.
+func (r *Range) Excludes(v Value) bool { return r.above(v) || r.below(v) }
+
 // single reports whether all values are equal.
 func (r *Range) single() bool {
 	return r.HasLower && r.HasUpper && !r.Prefix && r.Lower == r.Upper

@@ -9,20 +9,25 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// identityValues returns the JSON values of a file's identity partitions, by the id of the source column.
-func identityValues(t *iceberg.Table, f *scan.File) (map[int][]byte, error) {
+// partitionOf returns the fields of a file's partition spec, and their values.
+func partitionOf(t *iceberg.Table, f *scan.File) (fields []iceberg.PartitionField, values []json.RawMessage, err error) {
 	specs := t.PartitionSpecs()
 	at := slices.IndexFunc(specs, func(s *iceberg.PartitionSpec) bool { return s.ID == f.SpecID })
 	if at < 0 {
-		return nil, refuse("data file %s has the partition spec %d, which the table lacks", f.Path, f.SpecID)
+		return nil, nil, refuse("data file %s has the partition spec %d, which the table lacks", f.Path, f.SpecID)
 	}
-	fields := specs[at].Fields
-	if len(fields) == 0 {
-		return nil, nil
+	fields = specs[at].Fields
+	if len(fields) > 0 && (json.Unmarshal(f.Partition, &values) != nil || len(values) != len(fields)) {
+		return nil, nil, refuse("data file %s has the partition %s, which does not match its spec", f.Path, f.Partition)
 	}
-	var partition []json.RawMessage
-	if err := json.Unmarshal(f.Partition, &partition); err != nil || len(partition) != len(fields) {
-		return nil, refuse("data file %s has the partition %s, which does not match its spec", f.Path, f.Partition)
+	return fields, values, nil
+}
+
+// identityValues returns the JSON values of a file's identity partitions, by the id of the source column.
+func identityValues(t *iceberg.Table, f *scan.File) (map[int][]byte, error) {
+	fields, partition, err := partitionOf(t, f)
+	if err != nil {
+		return nil, err
 	}
 	identities := map[int][]byte{}
 	for i, field := range fields {

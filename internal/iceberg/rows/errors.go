@@ -20,6 +20,10 @@ func (refusal) Unwrap() error   { return ErrRefused }
 
 func refuse(format string, args ...any) error { return refusal(fmt.Sprintf(format, args...)) }
 
+func unsafely(format string, args ...any) error {
+	return fmt.Errorf("%w: %w", ErrUnsafe, refuse(format, args...))
+}
+
 func damaged(format string, args ...any) error {
 	return refuse("the file is damaged: "+format, args...)
 }

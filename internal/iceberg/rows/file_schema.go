@@ -108,13 +108,23 @@ func (n *node) field(id int) (*node, error) {
 				return nil, refuse("column %s has no field id, but other columns have one", c.Name)
 			}
 			if other := byID[int(c.FieldID)]; other != nil {
-				return nil, refuse("the columns %s and %s have the same field id", other.Name, c.Name)
+				return nil, unsafely("the columns %s and %s have the same field id", other.Name, c.Name)
 			}
 			byID[int(c.FieldID)] = c
 		}
 		n.byID = byID
 	}
 	return n.byID[id], nil
+}
+
+// hasPath reports whether n has a field within some structs. AbsentFields and Rewrite refuse a struct with invalid ids.
+func (n *node) hasPath(path []*iceberg.Field) bool {
+	for _, f := range path {
+		if n, _ = n.field(f.ID); n == nil {
+			return false
+		}
+	}
+	return true
 }
 
 // anyLeaf returns a leaf within n.

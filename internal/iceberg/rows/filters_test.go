@@ -16,7 +16,7 @@ import (
 // expectFilterChange checks the first input. It is safe to rewrite if the reason is "".
 func (f *fixture) expectFilterChange(reason string) {
 	f.t.Helper()
-	err := f.inspector().CheckFilters(f.t.Context(), &f.inputs[0].Task)
+	err := f.inspector().Check(f.t.Context(), &f.inputs[0].Task, false)
 	if reason == "" && err != nil || reason != "" && (!errors.Is(err, rows.ErrFilterChange) || !strings.Contains(err.Error(), reason)) {
 		f.t.Errorf("got %v, want the reason %q", err, reason)
 	}
@@ -80,26 +80,5 @@ func TestFilterCheckByEqualityKeys(t *testing.T) {
 	for id, reason := range map[int64]string{1: "", 3: "column s", 4: "column key", 5: "column added"} {
 		in.Task.Deletes = []*scan.File{{Content: scan.EqualityDeletes, EqualityIDs: []int64{1, id}}}
 		f.expectFilterChange(reason)
-	}
-}
-
-func TestImportedValuesAreNotReplacedByTheirPartition(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		partition string
-		values    []any
-		reason    string
-	}{
-		{`"DE"`, []any{"DE"}, ""},
-		{`"DE"`, []any{"DE", nil}, "differ"},
-		{`"DE"`, []any{"DE", "FR"}, "differ"},
-		{"null", []any{nil}, ""},
-		{"null", []any{""}, "differ"},
-	} {
-		f := newFixture(t, optional(1, "p", "string"))
-		f.identity, f.partition, f.properties["schema.name-mapping.default"] = 1, c.partition, `[{"field-id":1,"names":["p"]}]`
-		f.addFile(encode(t, f.fields, column(c.values...), false), len(c.values))
-		f.expectFilterChange(c.reason)
-		f.expect(column(c.values...))
 	}
 }

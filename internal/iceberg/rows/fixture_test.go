@@ -1,6 +1,7 @@
 package rows_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -85,6 +86,7 @@ type fixture struct {
 	// identity is the column by which the table is partitioned, or 0. partition is its value in JSON.
 	identity   int
 	partition  string
+	transform  string // replaces the identity
 	properties map[string]string
 	inputs     []rows.Input
 	absent     []int
@@ -106,7 +108,7 @@ func (f *fixture) table() *iceberg.Table {
 	}
 	spec := ""
 	if f.identity != 0 {
-		spec = fmt.Sprintf(`{"source-id":%d,"field-id":1000,"name":"part","transform":"identity"}`, f.identity)
+		spec = fmt.Sprintf(`{"source-id":%d,"field-id":1000,"name":"part","transform":%q}`, f.identity, cmp.Or(f.transform, "identity"))
 	}
 	schemasText, _ := json.Marshal(schemas)
 	properties, _ := json.Marshal(f.properties)

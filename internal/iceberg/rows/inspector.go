@@ -1,9 +1,13 @@
 package rows
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
 // Inspector says which data files of a table can be rewritten, and which together. It is safe for concurrent use.
@@ -22,4 +26,50 @@ func NewInspector(store Store, t *iceberg.Table) (*Inspector, error) {
 	}
 	columns := slices.DeleteFunc(l.columns, func(c *column) bool { return c.maxRep > 0 || c.isLineage() })
 	return &Inspector{store: store, table: t, mapping: l.mapping, columns: columns}, nil
+}
+
+// StatsFields returns the ids of the fields whose statistics Check needs. Only a table with a name mapping has any.
+func (in *Inspector) StatsFields() (ids []int) {
+	if in.mapping != nil {
+		for _, c := range in.columns {
+			ids = append(ids, c.field.ID)
+		}
+	}
+	return ids
+}
+
+// Check returns a refusal or ErrFilterChange if a data file must stay as it is.
+func (in *Inspector) Check(ctx context.Context, task *scan.Task, allowFilterChanges bool) error {
+	if allowFilterChanges && in.mapping == nil {
+		return nil
+	}
+	f, err := in.open(ctx, &task.File)
+	if err == nil && !allowFilterChanges {
+		err = in.checkFilters(ctx, f, task)
+	}
+	for _, stats := range task.File.Stats {
+		at := slices.IndexFunc(in.columns, func(c *column) bool { return c.field.ID == stats.FieldID })
+		if err == nil && f.mapped && at >= 0 {
+			err = f.checkStats(ctx, in.columns[at], stats)
+		}
+	}
+	if err != nil && !errors.Is(err, ErrFilterChange) {
+		return fmt.Errorf("data file %s: %w", task.File.Path, err)
+	}
+	return err
+}
+
+// open fetches a small file with one call if Check is likely to read columns, and otherwise only the footer.
+func (in *Inspector) open(ctx context.Context, data *scan.File) (f *file, err error) {
+	src := newRangeSource(ctx, in.store, data.Path, data.Size)
+	if in.mapping != nil || slices.ContainsFunc(in.columns, (*column).hasSuspectType) {
+		if src, err = newSource(ctx, in.store, data.Path, data.Size); err != nil {
+			return nil, err
+		}
+	}
+	if f, err = openFile(src, data.Records, in.mapping); err != nil {
+		return nil, err
+	}
+	_, err = f.root.field(0) // This checks the ids, so that no column seems absent because of them.
+	return f, err
 }

@@ -2,7 +2,6 @@ package rows
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -80,13 +79,13 @@ func (m nameMapping) apply(group *node) (err error) {
 		named := func(f mappedField) bool { return slices.Contains(f.Names, name) }
 		at := slices.IndexFunc(m, named)
 		if at < 0 || m[at].ID == 0 {
-			return refuse("the file has no field ids, and the table's %s lacks its column %s", mappingProperty, name)
+			return unsafely("the file has no field ids, and the table's %s lacks its column %s", mappingProperty, name)
 		}
 		if slices.ContainsFunc(m[at+1:], named) {
 			return refuse("the table's %s has the name %s twice", mappingProperty, name)
 		}
 		if m[at].reused[name] {
-			return fmt.Errorf("%w: %w", ErrUnsafe, refuse("the file has no field ids, and another column had the name %s first; check the table's %s", name, mappingProperty))
+			return unsafely("the file has no field ids, and another column had the name %s first; check the table's %s", name, mappingProperty)
 		}
 		child.FieldID = m[at].ID
 		if err := m[at].Fields.apply(child); err != nil {

@@ -113,6 +113,17 @@ func (r *reader) read(i int) (*vector, error) {
 	return v, nil
 }
 
+// eachVector calls visit for each batch of the reader's only column.
+func (r *reader) eachVector(ctx context.Context, visit func(*vector) error) error {
+	return r.batches(ctx, func(int64, int) error {
+		v, err := r.read(0)
+		if err != nil {
+			return err
+		}
+		return visit(v)
+	})
+}
+
 func (r *reader) closeChunks() {
 	for i := range r.chunks {
 		r.chunks[i].close()

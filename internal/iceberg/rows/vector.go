@@ -36,6 +36,15 @@ func (v *values) at(i int) []byte {
 	return v.data[i*v.width : (i+1)*v.width]
 }
 
+func (v *values) contains(matches func([]byte) bool) bool {
+	for i := range v.count() {
+		if matches(v.at(i)) {
+			return true
+		}
+	}
+	return false
+}
+
 func (v *values) add(value []byte) {
 	v.data = append(v.data, value...)
 	if v.width == 0 {

@@ -111,12 +111,18 @@ func (p *plan) describe(i int, stats []int) *File {
 	if key, ok := m.Text(manifest.KeyMetadata, i); ok {
 		f.KeyMetadata = []byte(key)
 	}
-	for _, id := range stats {
+	f.Stats = StatsOf(m, i, stats)
+	return f
+}
+
+// StatsOf returns the statistics that file i of a manifest has of some fields.
+func StatsOf(m *manifest.Manifest, i int, fieldIDs []int) (stats []Stats) {
+	for _, id := range fieldIDs {
 		if c := m.Column(id); c != nil {
-			f.Stats = append(f.Stats, readStats(m, c, i))
+			stats = append(stats, readStats(m, c, i))
 		}
 	}
-	return f
+	return stats
 }
 
 func readStats(m *manifest.Manifest, c *manifest.Column, i int) Stats {

@@ -160,7 +160,7 @@ def filter_nan(lake) -> None:
     lake.spark.sql(f"CALL floeberg.system.rewrite_data_files('{name}')").collect()
     assert selected() == 6
     table.refresh().manage_snapshots().set_current_snapshot(original).commit()
-    assert selected() == 2, "Spark is mended: remove NaN from CheckFilters and from docs/maintenance.md"
+    assert selected() == 2, "Spark is mended: remove NaN from rows/filters.go and from docs/maintenance.md"
     printed = lake.command("table", "maintain", name)
     assert "column x has NaN" in printed and "--maintenance-engine" not in printed, printed
     assert selected() == 2

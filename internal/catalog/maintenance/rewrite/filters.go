@@ -19,20 +19,26 @@ import (
 // maxKeptFiles limits the files of a group that each run reads in vain. With more of them, the whole group stays.
 const maxKeptFiles = 100
 
-// withoutFilterChanges returns the files whose rewrite no filter notices, together with the gravest reason to keep another one.
-func (p *planner) withoutFilterChanges(ctx context.Context, files []liveFile) (safe []liveFile, err error) {
-	if hasOverflow(p.spec(files[0].File.SpecID), files[0].File.Partition) {
+// inspect returns the files of a partition that are safe to rewrite, together with the gravest reason to keep another one.
+func (p *planner) inspect(ctx context.Context, files []liveFile, allowFilterChanges bool) (safe []liveFile, err error) {
+	if !allowFilterChanges && hasOverflow(p.spec(files[0].File.SpecID), files[0].File.Partition) {
 		return nil, fmt.Errorf("%w, because truncate has put the lowest numbers into the partition %.100s", ErrFilterChange, files[0].File.Partition)
 	}
 	var kept atomic.Int32
 	reasons := make([]error, len(files))
 	reading, ctx := errgroup.WithContext(ctx)
 	reading.SetLimit(readAtOnce)
-	for i := range files {
+	for i, f := range files {
 		reading.Go(func() error {
-			err := cmp.Or(ctx.Err(), files[i].keptForNulls)
+			if f.stats != nil {
+				f.File.Stats = f.stats()
+			}
+			err := ctx.Err()
+			if !allowFilterChanges {
+				err = cmp.Or(err, f.keptForNulls)
+			}
 			if err == nil {
-				err = p.inspector.CheckFilters(ctx, &files[i].Task)
+				err = p.inspector.Check(ctx, &f.Task, allowFilterChanges)
 			}
 			if errors.Is(err, ErrRefused) || errors.Is(err, ErrFilterChange) && kept.Add(1) <= maxKeptFiles {
 				reasons[i], err = err, nil

@@ -14,11 +14,15 @@ import (
 // stored returns real files of one row. They store the column key as an int.
 func (l *lake) stored(count, part int, key int32) (files []file) {
 	type row struct {
-		Key  int32 `parquet:"key,id(1)"`
-		Part int32 `parquet:"part,id(2)"`
+		Key  int32  `parquet:"key,id(1)"`
+		Part *int32 `parquet:"part,id(2)"`
+	}
+	only := row{Key: key}
+	if part != unpartitioned {
+		only.Part = new(int32(part))
 	}
 	var body bytes.Buffer
-	noError(parquet.Write(&body, []row{{key, int32(part)}}))
+	noError(parquet.Write(&body, []row{only}))
 	for range count {
 		f := l.data(part, 1)
 		l.store.files[f.Path], f.Size = body.Bytes(), int64(body.Len())
@@ -27,8 +31,10 @@ func (l *lake) stored(count, part int, key int32) (files []file) {
 	return files
 }
 
-func inNullPartition(files []file, counts ...manifest.Pair[int64]) []file {
-	for _, f := range files {
+func (l *lake) storedNulls(count int, counts ...manifest.Pair[int64]) []file {
+	files := l.stored(count, unpartitioned, 1)
+	for i, f := range files {
+		files[i].spec = 1
 		f.Partition, f.Counts[manifest.ValueCount], f.Counts[manifest.NullCount] = []manifest.PartitionValue{{}}, counts, counts
 	}
 	return files
@@ -46,10 +52,10 @@ func TestPlanKeepsFilesThatFiltersWouldNotice(t *testing.T) {
 		"100 in a group":   {func(l *lake) []file { return l.stored(100, 0, maxInt) }, 5, rewrite.ErrFilterChange},
 		"101 in a group":   {func(l *lake) []file { return l.stored(101, 0, maxInt) }, 0, rewrite.ErrFilterChange},
 		"101 in another":   {func(l *lake) []file { return l.stored(101, 1, maxInt) }, 5, rewrite.ErrFilterChange},
-		"null, alone":      {func(l *lake) []file { return inNullPartition(l.stored(5, 0, 1)) }, 10, nil},
-		"null, with other": {func(l *lake) []file { return append(inNullPartition(l.stored(5, 0, 1)), l.stored(1, 0, 1)...) }, 6, rewrite.ErrFilterChange},
+		"null, alone":      {func(l *lake) []file { return l.storedNulls(5) }, 10, nil},
+		"null, with other": {func(l *lake) []file { return append(l.storedNulls(5), l.stored(1, 0, 1)...) }, 6, rewrite.ErrFilterChange},
 		"null, with counts": {func(l *lake) []file {
-			return append(inNullPartition(l.stored(5, 0, 1), manifest.Pair[int64]{ID: 2, Value: 1}), l.stored(1, 0, 1)...)
+			return append(l.storedNulls(5, manifest.Pair[int64]{ID: 2, Value: 1}), l.stored(1, 0, 1)...)
 		}, 11, nil},
 		"null in another partition": {func(l *lake) []file {
 			files := l.stored(1, 0, 1)
@@ -87,7 +93,7 @@ func TestPlanKeepsFilesThatFiltersWouldNotice(t *testing.T) {
 func TestNullPartitionKeepsItsSummariesWhenOthersLeave(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 2)
-	null := inNullPartition(l.stored(1, 0, 1))
+	null := l.storedNulls(1)
 	l.write(append(l.stored(5, 0, 1), null...))
 	before, after := l.manifests()[0].SummariesKey(), ""
 	l.commit(succeeded(l.replace(l.compact())).Snapshot)

@@ -46,11 +46,8 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, allowFil
 				skipped = Gravest(skipped, err)
 				continue
 			}
-			var kept error
-			if !allowFilterChanges {
-				files, kept = p.withoutFilterChanges(ctx, files)
-			}
-			alike, err := p.groupByColumns(ctx, files)
+			safe, kept := p.inspect(ctx, files, allowFilterChanges)
+			alike, err := p.groupByColumns(ctx, safe)
 			groups, skipped = append(groups, alike...), Gravest(skipped, kept, err)
 		}
 	}
@@ -90,7 +87,7 @@ type planner struct {
 func (p *planner) isSmall(f *liveFile) bool { return f.File.Size < p.target-p.target/4 }
 
 func (p *planner) visit(v *visited) error {
-	rewritten := v.listed.Deletes
+	rewritten, m, statsFields := v.listed.Deletes, v.manifest, p.inspector.StatsFields()
 	for at, f := range v.files {
 		hash := maphash.String(p.seed, f.File.Path)
 		_, seen := p.repeated[hash]
@@ -102,6 +99,9 @@ func (p *planner) visit(v *visited) error {
 			continue
 		}
 		f.hasAllColumns, f.keptForNulls = showsAllFields(v.manifest, at, p.fields), p.checkNulls(v, at)
+		if statsFields != nil {
+			f.stats = func() []scan.Stats { return scan.StatsOf(m, at, statsFields) }
+		}
 		key := partitionKey{f.File.SpecID, string(f.File.Partition)}
 		i, ok := p.partitions[key]
 		if !ok {

@@ -29,6 +29,8 @@ type liveFile struct {
 	hasAllColumns bool
 	// keptForNulls is the planner's result of checkNulls.
 	keptForNulls error
+	// stats is nil unless the planner needs the statistics. They take less memory in their manifest.
+	stats func() []scan.Stats
 }
 
 // visited is a manifest of the snapshot.
