@@ -1,31 +1,21 @@
 package rewrite_test
 
 import (
-	"bytes"
 	"errors"
+	"fmt"
+	"os"
 	"testing"
-
-	"github.com/parquet-go/parquet-go"
 
 	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
-// stored returns real files of one row. They store the column key as an int.
+// stored returns real files of one row. They store the column key as an int, and part as null: the planner reads that only in the null partition.
 func (l *lake) stored(count, part int, key int32) (files []file) {
-	type row struct {
-		Key  int32  `parquet:"key,id(1)"`
-		Part *int32 `parquet:"part,id(2)"`
-	}
-	only := row{Key: key}
-	if part != unpartitioned {
-		only.Part = new(int32(part))
-	}
-	var body bytes.Buffer
-	noError(parquet.Write(&body, []row{only}))
+	body := succeeded(os.ReadFile(fmt.Sprintf("testdata/key-%d.parquet", key)))
 	for range count {
 		f := l.data(part, 1)
-		l.store.files[f.Path], f.Size = body.Bytes(), int64(body.Len())
+		l.store.files[f.Path], f.Size = body, int64(len(body))
 		files = append(files, f)
 	}
 	return files
