@@ -9,7 +9,7 @@ import (
 // fails the same way.
 var ErrRefused = errors.New("can't be rewritten")
 
-// ErrUnsafe is also wrapped by the refusals that hold for the compaction of an engine too.
+// ErrUnsafe marks a refusal after which no engine may get the table.
 var ErrUnsafe = errors.New("clients could read other rows")
 
 // refusal is an ErrRefused whose text is only the reason.

@@ -25,7 +25,7 @@ def tables_of_each_type(lake, pattern: str) -> Iterator[tuple[str, list[str]]]:
 
 
 def write(lake, name: str, kind: str) -> None:
-    """Spark and PyIceberg each write a file for each value alone, with a null, and with the next value."""
+    """Spark and PyIceberg each write a file for each value alone, with a null, and with the previous value."""
     table = lake.catalog.create_table(name, Schema(NestedField(1, "id", IntegerType()), NestedField(2, "x", _ICEBERG.get(kind, kind))))
     values = KINDS[kind].values
     files = [("NULL", "NULL")] + [(one, other) for i, one in enumerate(values) for other in (one, "NULL", values[i - 1])]

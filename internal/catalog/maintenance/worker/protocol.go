@@ -69,7 +69,7 @@ type Order struct {
 	Jobs []Job
 	// DryRun changes nothing. Force goes on in spite of the doubts that only an operator can settle.
 	DryRun, Force bool
-	// AllowFilterChanges also compacts the files in which faults of clients decide what a filter selects. So does Force.
+	// AllowFilterChanges lets a compaction change the results of filters. Force implies it.
 	AllowFilterChanges bool
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string
