@@ -82,7 +82,7 @@ func (m nameMapping) apply(group *node) (err error) {
 			return unsafely("the file has no field ids, and the table's %s lacks its column %s", mappingProperty, name)
 		}
 		if slices.ContainsFunc(m[at+1:], named) {
-			return refuse("the table's %s has the name %s twice", mappingProperty, name)
+			return unsafely("the table's %s has the name %s twice", mappingProperty, name)
 		}
 		if m[at].reused[name] {
 			return unsafely("the file has no field ids, and another column had the name %s first; check the table's %s", name, mappingProperty)
