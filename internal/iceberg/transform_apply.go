@@ -35,6 +35,14 @@ func (f *PartitionField) ResultWithoutSource() *Type {
 	return nil
 }
 
+// TruncateWidth returns the width of the transform truncate, and 0 for other transforms.
+func (f *PartitionField) TruncateWidth() int64 {
+	if name, width, _ := parseTransform(f.Transform); name == "truncate" {
+		return width
+	}
+	return 0
+}
+
 func newTransform(transform string, source *Type) (Transform, bool) {
 	name, width, err := parseTransform(transform)
 	if err != nil || !transformable(name, source.Kind) {

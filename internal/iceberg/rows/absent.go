@@ -1,38 +1,10 @@
 package rows
 
 import (
-	"context"
-	"fmt"
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
-
-// AbsentFields returns the ids of the table's fields that a data file lacks, and that its rewritten rows must lack too.
-// Clients filter an absent column differently than stored nulls or defaults. It reads only the footer.
-func (in *Inspector) AbsentFields(ctx context.Context, data *scan.File) ([]int, error) {
-	if err := checkFormat(data); err != nil {
-		return nil, err
-	}
-	fields, err := in.table.Schema(nil).TopFields()
-	if err != nil {
-		return nil, err
-	}
-	identities, err := identityValues(in.table, data)
-	if err != nil {
-		return nil, err
-	}
-	f, err := openFile(newRangeSource(ctx, in.store, data.Path, data.Size), data.Records, in.mapping)
-	var absent []int
-	if err == nil {
-		absent, err = f.root.absentFields(fields, identities)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("data file %s: %w", data.Path, err)
-	}
-	return absent, nil
-}
 
 // absentFields searches a struct and the structs within it. Filters can't name the fields in lists and maps.
 func (n *node) absentFields(fields []iceberg.Field, identities map[int][]byte) (absent []int, err error) {

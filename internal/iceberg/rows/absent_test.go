@@ -18,7 +18,7 @@ func (f *fixture) inspector() *rows.Inspector {
 }
 
 func (f *fixture) absentFields() ([]int, error) {
-	return f.inspector().AbsentFields(f.t.Context(), &f.inputs[0].Task.File)
+	return f.inspector().Inspect(f.t.Context(), &f.inputs[0].Task, true)
 }
 
 func TestAbsentColumnsStayAbsent(t *testing.T) {

@@ -117,7 +117,7 @@ func (n *node) field(id int) (*node, error) {
 	return n.byID[id], nil
 }
 
-// hasPath reports whether n has a field within some structs. AbsentFields and Rewrite refuse a struct with invalid ids.
+// hasPath reports whether n has a field within some structs. Inspect and Rewrite refuse a struct with invalid ids.
 func (n *node) hasPath(path []*iceberg.Field) bool {
 	for _, f := range path {
 		if n, _ = n.field(f.ID); n == nil {

@@ -16,7 +16,7 @@ import (
 // expectFilterChange checks the first input. It is safe to rewrite if the reason is "".
 func (f *fixture) expectFilterChange(reason string) {
 	f.t.Helper()
-	err := f.inspector().Check(f.t.Context(), &f.inputs[0].Task, false)
+	_, err := f.inspector().Inspect(f.t.Context(), &f.inputs[0].Task, false)
 	if reason == "" && err != nil || reason != "" && (!errors.Is(err, rows.ErrFilterChange) || !strings.Contains(err.Error(), reason)) {
 		f.t.Errorf("got %v, want the reason %q", err, reason)
 	}

@@ -58,8 +58,18 @@ func TestImportedFileMustMatchItsStatistics(t *testing.T) {
 		{scan.Stats{FieldID: 2, Size: 9, Values: 3, Nulls: 1}, rows.ErrUnsafe},
 	} {
 		f.inputs[0].Task.File.Stats = []scan.Stats{c.stats}
-		if err := f.inspector().Check(t.Context(), &f.inputs[0].Task, true); !errors.Is(err, c.want) {
+		if _, err := f.inspector().Inspect(t.Context(), &f.inputs[0].Task, true); !errors.Is(err, c.want) {
 			t.Errorf("case %d: got %v, want %v", i, err, c.want)
 		}
+	}
+}
+
+// An engine would store the values under one of the two ids for good.
+func TestNameWithTwoIDsIsUnsafe(t *testing.T) {
+	t.Parallel()
+	f := imported(t, "string", "a")
+	f.properties["schema.name-mapping.default"] = `[{"field-id":1,"names":["p"]},{"field-id":2,"names":["other","p"]}]`
+	if _, err := f.absentFields(); !errors.Is(err, rows.ErrUnsafe) {
+		t.Errorf("got %v, want ErrUnsafe", err)
 	}
 }

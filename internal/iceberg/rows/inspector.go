@@ -15,6 +15,7 @@ type Inspector struct {
 	store   Store
 	table   *iceberg.Table
 	mapping nameMapping
+	fields  []iceberg.Field
 	columns []*column // that a filter can name
 }
 
@@ -24,11 +25,15 @@ func NewInspector(store Store, t *iceberg.Table) (*Inspector, error) {
 	if err != nil {
 		return nil, err
 	}
+	fields, err := t.Schema(nil).TopFields()
+	if err != nil {
+		return nil, err
+	}
 	columns := slices.DeleteFunc(l.columns, func(c *column) bool { return c.maxRep > 0 || c.isLineage() })
-	return &Inspector{store: store, table: t, mapping: l.mapping, columns: columns}, nil
+	return &Inspector{store: store, table: t, mapping: l.mapping, fields: fields, columns: columns}, nil
 }
 
-// StatsFields returns the ids of the fields whose statistics Check needs. Only a table with a name mapping has any.
+// StatsFields returns the ids of the fields whose statistics Inspect needs. Only a table with a name mapping has any.
 func (in *Inspector) StatsFields() (ids []int) {
 	if in.mapping != nil {
 		for _, c := range in.columns {
@@ -38,12 +43,17 @@ func (in *Inspector) StatsFields() (ids []int) {
 	return ids
 }
 
-// Check returns a refusal or ErrFilterChange if a data file must stay as it is.
-func (in *Inspector) Check(ctx context.Context, task *scan.Task, allowFilterChanges bool) error {
-	if allowFilterChanges && in.mapping == nil {
-		return nil
+// Inspect returns a refusal or ErrFilterChange if a data file must stay as it is. Otherwise it returns the ids of the table's fields that
+// the file lacks. Its rewritten rows must lack them too, because clients filter an absent column differently than stored nulls or defaults.
+func (in *Inspector) Inspect(ctx context.Context, task *scan.Task, allowFilterChanges bool) (absent []int, err error) {
+	if err := checkFormat(&task.File); err != nil {
+		return nil, err
 	}
-	f, err := in.open(ctx, &task.File)
+	identities, err := identityValues(in.table, &task.File)
+	if err != nil {
+		return nil, err
+	}
+	f, err := in.open(ctx, &task.File, allowFilterChanges)
 	if err == nil && !allowFilterChanges {
 		err = in.checkFilters(ctx, f, task)
 	}
@@ -53,16 +63,19 @@ func (in *Inspector) Check(ctx context.Context, task *scan.Task, allowFilterChan
 			err = f.checkStats(ctx, in.columns[at], stats)
 		}
 	}
-	if err != nil && !errors.Is(err, ErrFilterChange) {
-		return fmt.Errorf("data file %s: %w", task.File.Path, err)
+	if err == nil {
+		absent, err = f.root.absentFields(in.fields, identities)
 	}
-	return err
+	if err != nil && !errors.Is(err, ErrFilterChange) {
+		return nil, fmt.Errorf("data file %s: %w", task.File.Path, err)
+	}
+	return absent, err
 }
 
-// open fetches a small file with one call if Check is likely to read columns, and otherwise only the footer.
-func (in *Inspector) open(ctx context.Context, data *scan.File) (f *file, err error) {
+// open fetches a small file with one call if Inspect is likely to read columns, and otherwise only the footer.
+func (in *Inspector) open(ctx context.Context, data *scan.File, allowFilterChanges bool) (f *file, err error) {
 	src := newRangeSource(ctx, in.store, data.Path, data.Size)
-	if in.mapping != nil || slices.ContainsFunc(in.columns, (*column).hasSuspectType) {
+	if in.mapping != nil || !allowFilterChanges && slices.ContainsFunc(in.columns, (*column).hasSuspectType) {
 		if src, err = newSource(ctx, in.store, data.Path, data.Size); err != nil {
 			return nil, err
 		}

@@ -48,7 +48,7 @@ func Check(t *iceberg.Table) error {
 // Rewrite merges data files of one partition of one spec, in order, into files of the table's
 // current schema of about write.target-file-size-bytes, without deleted rows. newPath returns the
 // location of the next new file. Each new file has been read back and compared when Rewrite returns.
-// The new files lack the fields of absent, which is the result of AbsentFields for each input.
+// The new files lack the fields of absent, which is the result of Inspect for each input.
 //
 // Rewrite deletes nothing: after an error, files may exist at the locations that newPath returned.
 func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input, absent []int, newPath func() string) (*Result, error) {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
@@ -20,8 +19,8 @@ import (
 const maxKeptFiles = 100
 
 // inspect returns the files of a partition that are safe to rewrite, together with the gravest reason to keep another one.
-func (p *planner) inspect(ctx context.Context, files []liveFile, allowFilterChanges bool) (safe []liveFile, err error) {
-	if !allowFilterChanges && hasOverflow(p.spec(files[0].File.SpecID), files[0].File.Partition) {
+func (p *planner) inspect(ctx context.Context, files []liveFile) (safe []liveFile, err error) {
+	if !p.allowFilterChanges && hasOverflow(p.spec(files[0].File.SpecID), files[0].File.Partition) {
 		return nil, fmt.Errorf("%w, because truncate has put the lowest numbers into the partition %.100s", ErrFilterChange, files[0].File.Partition)
 	}
 	var kept atomic.Int32
@@ -29,16 +28,16 @@ func (p *planner) inspect(ctx context.Context, files []liveFile, allowFilterChan
 	reading, ctx := errgroup.WithContext(ctx)
 	reading.SetLimit(readAtOnce)
 	for i, f := range files {
+		if p.allowFilterChanges && f.hasAllColumns && f.stats == nil {
+			continue // The manifest has told all that matters.
+		}
 		reading.Go(func() error {
 			if f.stats != nil {
 				f.File.Stats = f.stats()
 			}
-			err := ctx.Err()
-			if !allowFilterChanges {
-				err = cmp.Or(err, f.keptForNulls)
-			}
+			err := cmp.Or(ctx.Err(), f.keptForNulls)
 			if err == nil {
-				err = p.inspector.Check(ctx, &f.Task, allowFilterChanges)
+				files[i].absent, err = p.inspector.Inspect(ctx, &f.Task, p.allowFilterChanges)
 			}
 			if errors.Is(err, ErrRefused) || errors.Is(err, ErrFilterChange) && kept.Add(1) <= maxKeptFiles {
 				reasons[i], err = err, nil
@@ -80,8 +79,8 @@ func (s *source) checkNulls(v *visited, i int) (err error) {
 // hasOverflow reports whether truncate has wrapped around, as from -2147483648 to 2147483646. Clients then prune by a wrong range.
 func hasOverflow(spec *iceberg.PartitionSpec, partition []byte) bool {
 	for i, f := range spec.Fields {
-		var width int64
-		if _, err := fmt.Sscanf(strings.ToLower(f.Transform), "truncate[%d]", &width); err != nil || width <= 0 {
+		width := f.TruncateWidth()
+		if width == 0 {
 			continue
 		}
 		if n, err := strconv.ParseInt(partitionValue(partition, i), 10, 64); err == nil && n%width != 0 {

@@ -27,7 +27,7 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, allowFil
 	}
 	p := &planner{
 		source: s, target: sizeProperty(t, "write.target-file-size-bytes", 512<<20), partitions: map[partitionKey]int{},
-		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{},
+		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{}, allowFilterChanges: allowFilterChanges,
 	}
 	if p.fields, err = t.Schema(nil).TopFields(); err != nil {
 		return nil, err
@@ -46,9 +46,8 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, allowFil
 				skipped = Gravest(skipped, err)
 				continue
 			}
-			safe, kept := p.inspect(ctx, files, allowFilterChanges)
-			alike, err := p.groupByColumns(ctx, safe)
-			groups, skipped = append(groups, alike...), Gravest(skipped, kept, err)
+			safe, kept := p.inspect(ctx, files)
+			groups, skipped = append(groups, p.groupByColumns(safe)...), Gravest(skipped, kept)
 		}
 	}
 	return groups, skipped
@@ -72,6 +71,8 @@ type partitionKey struct {
 // planner collects the data files that are small or have deletes.
 type planner struct {
 	*source
+	allowFilterChanges bool
+
 	target     int64 // size of a data file
 	fields     []iceberg.Field
 	inspector  *rows.Inspector
@@ -98,7 +99,10 @@ func (p *planner) visit(v *visited) error {
 		if !p.isSmall(&f) && len(f.Deletes) == 0 {
 			continue
 		}
-		f.hasAllColumns, f.keptForNulls = showsAllFields(v.manifest, at, p.fields), p.checkNulls(v, at)
+		f.hasAllColumns = showsAllFields(m, at, p.fields)
+		if !p.allowFilterChanges {
+			f.keptForNulls = p.checkNulls(v, at)
+		}
 		if statsFields != nil {
 			f.stats = func() []scan.Stats { return scan.StatsOf(m, at, statsFields) }
 		}

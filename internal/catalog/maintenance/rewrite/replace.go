@@ -73,7 +73,7 @@ func (r *replacement) touchUnneededDeletes() error {
 		for _, l := range d.manifests {
 			if _, err := r.draft.layout(l.SpecID); err == nil {
 				r.touched[l] = true
-			} else if d.orphaned {
+			} else if d.isInputVector {
 				return err
 			}
 		}

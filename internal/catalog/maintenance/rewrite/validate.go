@@ -48,8 +48,8 @@ type replacedFile struct {
 type liveDelete struct {
 	manifests []*manifest.Listed // that list it
 	sequence  int64              // the highest one of its entries
-	// needed is true if the file can apply to rows that remain. Orphaned is true for the deletion vector of an input.
-	needed, orphaned bool
+	// needed is true if the file can apply to rows that remain. isInputVector is true for the deletion vector of an input.
+	needed, isInputVector bool
 }
 
 func newValidation(t *iceberg.Table, done []*Compacted) (*validation, error) {
@@ -153,7 +153,7 @@ func (v *validation) compare(in *replacedFile, now *liveFile) {
 		case !known:
 			v.reject(in.group, "rows of %s were deleted by %s", was.Path, d.Path)
 		case d.Format == "puffin":
-			live.orphaned = true
+			live.isInputVector = true
 		}
 	}
 	for key, missing := range applied {

@@ -31,6 +31,8 @@ type liveFile struct {
 	keptForNulls error
 	// stats is nil unless the planner needs the statistics. They take less memory in their manifest.
 	stats func() []scan.Stats
+	// absent has the ids of the fields that an inspected file lacks.
+	absent []int
 }
 
 // visited is a manifest of the snapshot.
