@@ -22,16 +22,22 @@ type maintainedTable struct {
 	*site
 	c  *Catalog
 	id Identifier
+	// partition is that of the next append.
+	partition []manifest.PartitionValue
 }
 
 func newMaintainedTable(t *testing.T, version int) *maintainedTable {
 	t.Helper()
-	m := &maintainedTable{site: newSite(t), id: ident("ns", "t")}
+	return newMaintainedTableOf(t, CreateTable{Schema: json.RawMessage(testSchema), Properties: map[string]string{"format-version": fmt.Sprint(version)}})
+}
+
+func newMaintainedTableOf(t *testing.T, create CreateTable, partition ...manifest.PartitionValue) *maintainedTable {
+	t.Helper()
+	m := &maintainedTable{site: newSite(t), id: ident("ns", "t"), partition: partition}
 	m.c = m.node()
 	mustNamespace(t, m.c, "ns")
-	succeeded(m.c.CreateTable(t.Context(), ledger.Change{}, "", CreateTable{
-		Identifier: m.id, Schema: json.RawMessage(testSchema), Properties: map[string]string{"format-version": fmt.Sprint(version)},
-	}))
+	create.Identifier = m.id
+	succeeded(m.c.CreateTable(t.Context(), ledger.Change{}, "", create))
 	for id := range int64(5) {
 		succeeded(m.commit(t.Context(), m.prepare(id+1, "main", false)))
 	}
@@ -97,6 +103,7 @@ func (m *maintainedTable) prepareOn(t *iceberg.Table, id int64, branch string, m
 	w := succeeded(manifest.NewLayout(t, t.PartitionSpecs()[0])).NewWriter(false, id, h.SequenceNumber)
 	r := manifest.NewRecord()
 	r.Path, r.Format, r.Records, r.Size = fmt.Sprintf("%s/data/%d.parquet", t.Location(), id), "PARQUET", 10, 100
+	r.Partition = m.partition
 	noError(w.Add(r))
 	list, records := m.records(t, h.ParentID)
 	if merge {

@@ -47,6 +47,28 @@ func TestAppendFollowsMaintenance(t *testing.T) {
 	}
 }
 
+// Clients order UUIDs differently, so the writer would not find its rows by the catalog's summaries.
+func TestAppendKeepsItsSummariesOfUUIDs(t *testing.T) {
+	t.Parallel()
+	uuidOf := func(each string) manifest.PartitionValue {
+		v, ok := (&iceberg.Type{Kind: iceberg.KindUUID}).ReadValue(strings.Repeat(each, 16))
+		return manifest.PartitionValue{Value: v, Valid: ok}
+	}
+	m := newMaintainedTableOf(t, CreateTable{
+		Schema:        []byte(`{"type":"struct","fields":[{"id":1,"name":"u","type":"uuid","required":true}]}`),
+		PartitionSpec: []byte(`{"fields":[{"source-id":1,"field-id":1000,"name":"u","transform":"identity"}]}`),
+	}, uuidOf("\x01"))
+	m.partition[0] = uuidOf("\xff")
+	late := m.prepare(6, "main", true)
+	written := succeeded(manifest.ReadListed(m.read(m.load().Location() + "/metadata/snap-6-x.avro")))[0]
+	succeeded(m.commit(t.Context(), m.merging()))
+	succeeded(m.commit(t.Context(), late))
+	m.checkFiles(6, 1, 2, 3, 4, 5, 6)
+	if list, _ := m.records(m.load(), 6); list[0].Files() != 1 || list[0].SummariesKey() != written.SummariesKey() {
+		t.Errorf("the manifest %+v has become %+v", written, list[0])
+	}
+}
+
 // A transaction with several inserts follows maintenance too, and succeeds once.
 func TestSeveralAppendsFollowMaintenance(t *testing.T) {
 	t.Parallel()
