@@ -145,7 +145,10 @@ func (p *plan) maintain(req MaintainTable, input *state.MaintenanceInput) ([]byt
 		return nil, ledger.Refuse(ledger.KindAlreadyExists, "Table %s is being maintained by task %s; wait for it or cancel it", req.Identifier, idText(other.Id))
 	}
 	s.schedule.Name, s.schedule.TaskId = &state.KnownName{Warehouse: p.wh.Name, Path: req.path()}, task.Id
-	s.schedule.Adopted = s.schedule.Adopted || req.Adopt
+	if req.Adopt {
+		s.schedule.Adopted = true
+		s.schedule.Results = slices.DeleteFunc(s.schedule.Results, func(r *state.JobResult) bool { return r.Message == notAdopted })
+	}
 	if err := p.markStored(req.Identifier, s.id); err != nil { // the run may have only some of the table's jobs
 		return nil, err
 	}

@@ -167,6 +167,8 @@ func (p *plan) sweepIfChanged(before, after map[string]string) {
 	}
 }
 
+const notAdopted = "the table was registered or imported, so another catalog may still use its files; if none does, run floeberg table maintain --adopt"
+
 // exemption returns why no job may change a table, or "".
 func (p *plan) exemption(m *maintained, t *iceberg.Table) string {
 	switch {
@@ -175,7 +177,7 @@ func (p *plan) exemption(m *maintained, t *iceberg.Table) string {
 	case t.UsesEncryption():
 		return "the table is encrypted"
 	case !m.schedule.Adopted && wasRegistered(m.table.record, t):
-		return "the table was registered or imported, so another catalog may still use its files; if none does, run floeberg table maintain --adopt"
+		return notAdopted
 	}
 	return ""
 }

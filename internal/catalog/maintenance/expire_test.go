@@ -324,6 +324,9 @@ func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
 				if name == "registered" || name == "other catalog" || name == "cut list" {
 					l.contains(l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Expire}, Adopt: true, Force: true}), "expired 1 snapshot")
 				}
+				if s := l.status(); name == "registered" && s.SkippedCount != 0 {
+					t.Errorf("the status still asks to adopt the table: %+v", s)
+				}
 			})
 		})
 	}
