@@ -5,6 +5,7 @@ usage: measure.py PROGRAM PID TABLE JARS
 FLOEBERG_ADDR and FLOEBERG_KEY lead to a cluster whose processes all descend from PID, as those of "floeberg dev" do. JARS is
 the folder that test/tools/maven.sh prints for test/conformance/spark/pom.xml; "-" leaves Spark out. After each turn the table
 is rolled back. The last turn measures the commits to another table before and during a compaction.
+A table with NaN or zeros needs the property floeberg.maintenance.allow-filter-changes.
 """
 
 import http.client
@@ -24,7 +25,7 @@ uri, key = os.environ["FLOEBERG_ADDR"], os.environ["FLOEBERG_KEY"]
 catalog = load_catalog("python", type="rest", uri=uri, token=key)
 table = catalog.load_table(name)
 original = table.metadata.current_snapshot_id
-COMPACT = [program, "table", "maintain", name, "--only", "compact", "--force"]  # Spark also merges the files with NaN.
+COMPACT = [program, "table", "maintain", name, "--only", "compact"]
 
 
 def read(path: Path | str) -> str:
@@ -50,6 +51,7 @@ def peak_mib(pid: int) -> int:
 
 def report(who: str, cpu: float, mib: int, began: float) -> None:
     summary = table.refresh().current_snapshot().summary
+    assert table.metadata.current_snapshot_id != original, f"{who} has not compacted the table"
     size = int(summary["total-files-size"]) / 1e6
     print(f"{who}: {cpu:.1f} s of CPU, {mib} MiB, {time.monotonic() - began:.0f} s; {summary['total-data-files']} files, {size:.1f} MB", flush=True)
     table.manage_snapshots().set_current_snapshot(original).commit()
