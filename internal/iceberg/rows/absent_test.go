@@ -8,9 +8,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 )
 
-func (f *fixture) inspector() *rows.Inspector {
+func (f *fixture) inspector(allowFilterChanges bool) *rows.Inspector {
 	f.t.Helper()
-	in, err := rows.NewInspector(f.store, f.table())
+	in, err := rows.NewInspector(f.store, f.table(), allowFilterChanges)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -18,7 +18,7 @@ func (f *fixture) inspector() *rows.Inspector {
 }
 
 func (f *fixture) absentFields() ([]int, error) {
-	return f.inspector().Inspect(f.t.Context(), &f.inputs[0].Task, true)
+	return f.inspector(true).Inspect(f.t.Context(), &f.inputs[0].Task)
 }
 
 func TestAbsentColumnsStayAbsent(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 // expectFilterChange checks the first input. It is safe to rewrite if the reason is "".
 func (f *fixture) expectFilterChange(reason string) {
 	f.t.Helper()
-	_, err := f.inspector().Inspect(f.t.Context(), &f.inputs[0].Task, false)
+	_, err := f.inspector(false).Inspect(f.t.Context(), &f.inputs[0].Task)
 	if reason == "" && err != nil || reason != "" && (!errors.Is(err, rows.ErrFilterChange) || !strings.Contains(err.Error(), reason)) {
 		f.t.Errorf("got %v, want the reason %q", err, reason)
 	}
@@ -80,5 +80,22 @@ func TestFilterCheckByEqualityKeys(t *testing.T) {
 	for id, reason := range map[int64]string{1: "", 3: "column s", 4: "column key", 5: "column added"} {
 		in.Task.Deletes = []*scan.File{{Content: scan.EqualityDeletes, EqualityIDs: []int64{1, id}}}
 		f.expectFilterChange(reason)
+	}
+}
+
+func TestFilterCheckByBoundsOfNanoseconds(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, optional(1, "at", "timestamp_ns"), optional(2, "other", "long"))
+	f.version = 3
+	f.add(f.fields, column(int64(5), int64(7)))
+	if checked, allowed := f.inspector(false).StatsFields(), f.inspector(true).StatsFields(); len(checked) != 1 || checked[0] != 1 || allowed != nil {
+		t.Errorf("the inspector needs the statistics of %v, and with filter changes allowed of %v", checked, allowed)
+	}
+	for lower, reason := range map[byte]string{5: "", 6: "wrong statistics"} {
+		f.inputs[0].Task.File.Stats = []scan.Stats{{FieldID: 1, Lower: []byte{lower, 7: 0}}}
+		f.expectFilterChange(reason)
+		if _, err := f.absentFields(); err != nil {
+			t.Errorf("with filter changes allowed: %v", err)
+		}
 	}
 }

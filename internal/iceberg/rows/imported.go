@@ -9,10 +9,13 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// checkStats compares a column of a file without field ids with the statistics from its import. They differ if the name mapping now
+// checkStats compares a column with the statistics in the manifest. In a file without field ids, they differ if the name mapping now
 // leads to another column. A corrected mapping repairs that, but not after a rewrite.
 func (f *file) checkStats(ctx context.Context, c *column, stats scan.Stats) error {
-	contradiction := unsafely("the file has no field ids, and column %s contradicts its statistics; check the table's %s", c.name, mappingProperty)
+	contradiction := filterChange("column %.100s has wrong statistics", c.name)
+	if f.mapped {
+		contradiction = unsafely("the file has no field ids, and column %s contradicts its statistics; check the table's %s", c.name, mappingProperty)
+	}
 	if !f.root.hasPath(c.path) {
 		if stats.Size > 0 && stats.Nulls != stats.Values {
 			return contradiction

@@ -58,7 +58,7 @@ func TestImportedFileMustMatchItsStatistics(t *testing.T) {
 		{scan.Stats{FieldID: 2, Size: 9, Values: 3, Nulls: 1}, rows.ErrUnsafe},
 	} {
 		f.inputs[0].Task.File.Stats = []scan.Stats{c.stats}
-		if _, err := f.inspector().Inspect(t.Context(), &f.inputs[0].Task, true); !errors.Is(err, c.want) {
+		if _, err := f.inspector(true).Inspect(t.Context(), &f.inputs[0].Task); !errors.Is(err, c.want) {
 			t.Errorf("case %d: got %v, want %v", i, err, c.want)
 		}
 	}

@@ -87,7 +87,8 @@ func (f field) node(ids bool) parquet.Node {
 			"boolean": parquet.Leaf(parquet.BooleanType), "int": parquet.Int(32), "long": parquet.Int(64),
 			"float": parquet.Leaf(parquet.FloatType), "double": parquet.Leaf(parquet.DoubleType),
 			"date": parquet.Date(), "time": parquet.Time(parquet.Microsecond), "timestamp": parquet.Timestamp(parquet.Microsecond),
-			"string": parquet.String(), "binary": parquet.Leaf(parquet.ByteArrayType), "uuid": parquet.UUID(),
+			"timestamp_ns": parquet.Timestamp(parquet.Nanosecond),
+			"string":       parquet.String(), "binary": parquet.Leaf(parquet.ByteArrayType), "uuid": parquet.UUID(),
 			"fixed[3]": parquet.Leaf(parquet.FixedLenByteArrayType(3)),
 		}[f.typ]
 	}

@@ -37,7 +37,7 @@ func (p *planner) inspect(ctx context.Context, files []liveFile) (safe []liveFil
 			}
 			err := cmp.Or(ctx.Err(), f.keptForNulls)
 			if err == nil {
-				files[i].absent, err = p.inspector.Inspect(ctx, &f.Task, p.allowFilterChanges)
+				files[i].absent, err = p.inspector.Inspect(ctx, &f.Task)
 			}
 			if errors.Is(err, ErrRefused) || errors.Is(err, ErrFilterChange) && kept.Add(1) <= maxKeptFiles {
 				reasons[i], err = err, nil

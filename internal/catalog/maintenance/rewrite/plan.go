@@ -32,7 +32,7 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, allowFil
 	if p.fields, err = t.Schema(nil).TopFields(); err != nil {
 		return nil, err
 	}
-	if p.inspector, err = rows.NewInspector(store, t); err != nil {
+	if p.inspector, err = rows.NewInspector(store, t, allowFilterChanges); err != nil {
 		return nil, err
 	}
 	if err := s.walk(ctx, p.visit); err != nil {
