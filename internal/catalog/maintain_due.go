@@ -21,8 +21,12 @@ const (
 	overdueIntervals = 24
 )
 
-// dueTimes returns the scheduled jobs of a table, each with the time at which it has work even without a commit.
-func (p *plan) dueTimes(m *maintained, t *iceberg.Table) (map[worker.Job]uint64, error) {
+// scheduledJobs returns the jobs that are switched on for a table.
+func (p *plan) scheduledJobs(m *maintained) ([]worker.Job, error) {
+	t, err := p.cache.table(p.View, m.table)
+	if err != nil {
+		return nil, err
+	}
 	text, err := p.jobsSetting(m.name.Namespace, t)
 	if err != nil {
 		return nil, err
@@ -30,6 +34,15 @@ func (p *plan) dueTimes(m *maintained, t *iceberg.Table) (map[worker.Job]uint64,
 	jobs, err := worker.ParseJobs(text)
 	if err != nil {
 		return nil, skip("the property %s is invalid: %v", propMaintenance, err)
+	}
+	return jobs, nil
+}
+
+// dueTimes returns the scheduled jobs of a table, each with the time at which it has work even without a commit.
+func (p *plan) dueTimes(m *maintained, t *iceberg.Table) (map[worker.Job]uint64, error) {
+	jobs, err := p.scheduledJobs(m)
+	if err != nil {
+		return nil, err
 	}
 	unused, err := readUnused(p.View, m.id)
 	if err != nil {
@@ -73,7 +86,7 @@ func orphansDue(t *iceberg.Table, unused *unusedFiles, searchedMs uint64) uint64
 }
 
 // nextRun returns the time of a table's next run after one with some results, or 0 if only a change can make it due.
-func (p *plan) nextRun(m *maintained, results []*state.JobResult) (uint64, error) {
+func (p *plan) nextRun(m *maintained, results []*state.JobResult, interrupted bool) (uint64, error) {
 	settings, err := readMaintenanceSettings(p.View)
 	if err != nil {
 		return 0, err
@@ -97,7 +110,7 @@ func (p *plan) nextRun(m *maintained, results []*state.JobResult) (uint64, error
 	if m.schedule.ChangedMs != 0 && m.schedule.DueMs != 0 {
 		soon = min(soon, m.schedule.DueMs)
 	}
-	if settings.paused != "" || slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Outcome == worker.Failed }) {
+	if interrupted || slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Outcome == worker.Failed }) {
 		return soon, nil
 	}
 	next := notDue

@@ -22,8 +22,9 @@ type Run struct {
 	task    *state.Task
 	input   *state.MaintenanceInput
 	name    Identifier // as last seen
-	// jobs holds the table's jobs at the start of the run.
-	jobs []worker.Job
+	jobs    []worker.Job
+	// interrupted is true if a pause or a change of the schedule has stopped a job.
+	interrupted bool
 	// orphansDue is true if the recorded orphan files were due for deletion at the last load.
 	orphansDue bool
 }
@@ -38,7 +39,7 @@ func (c *Catalog) RunOf(task *state.Task) (*Run, error) {
 	return r, err
 }
 
-// Jobs returns the jobs of the request, or after worker.OpBegin those of the table's settings.
+// Jobs returns the jobs of the request, or after worker.OpBegin those that the schedule demands.
 func (r *Run) Jobs() []worker.Job { return r.jobs }
 
 // Do carries out a worker's call as far as it concerns the catalog. It only checks the files of a deletion. The order of
@@ -162,14 +163,36 @@ func (r *Run) admit(p *plan, m *maintained, changes bool) (*iceberg.Table, error
 	case r.input.DryRun && !t.UsesEncryption():
 		return t, nil
 	}
-	settings, err := readMaintenanceSettings(p.View)
+	interruption, err := r.interruption(p, m)
 	if err != nil {
 		return nil, err
 	}
-	if reason := cmp.Or(settings.paused, p.exemption(m, t)); reason != "" {
+	r.interrupted = r.interrupted || interruption != ""
+	if reason := cmp.Or(interruption, p.exemption(m, t)); reason != "" {
 		return nil, skip("%s", reason)
 	}
 	return t, nil
+}
+
+// interruption returns a reason if maintenance is paused, or if a job of a scheduled run has been switched off.
+func (r *Run) interruption(p *plan, m *maintained) (string, error) {
+	settings, err := readMaintenanceSettings(p.View)
+	if err != nil {
+		return "", err
+	}
+	if settings.paused != "" || !r.task.Scheduled {
+		return settings.paused, nil
+	}
+	on, err := p.scheduledJobs(m)
+	if err != nil {
+		return "", err
+	}
+	for _, job := range r.jobs {
+		if !slices.Contains(on, job) {
+			return fmt.Sprintf("%s was switched off during the run", job), nil
+		}
+	}
+	return "", nil
 }
 
 // order returns the jobs of the run. A scheduled run searches for orphan files only when that is due.
@@ -187,19 +210,17 @@ func (r *Run) order(p *plan, m *maintained) (*worker.Order, error) {
 		return nil, err
 	}
 	order.AllowFilterChanges = strings.EqualFold(strings.TrimSpace(allowed), "true")
-	if !r.task.Scheduled {
-		order.Jobs = slices.Clone(r.jobs)
-		_, err := r.admit(p, m, false)
-		return order, err
+	if r.task.Scheduled {
+		due, err := p.dueTimes(m, t)
+		if err != nil {
+			return nil, err
+		}
+		r.jobs = slices.DeleteFunc(r.jobs, func(job worker.Job) bool {
+			at, on := due[job]
+			return !on || job == worker.Orphans && at > p.nowMs() && t.OwnsFiles()
+		})
 	}
-	due, err := p.dueTimes(m, t)
-	if err != nil {
-		return nil, err
-	}
-	r.jobs = slices.DeleteFunc(r.jobs, func(job worker.Job) bool { _, on := due[job]; return !on })
-	order.Jobs = slices.DeleteFunc(slices.Clone(r.jobs), func(job worker.Job) bool {
-		return job == worker.Orphans && due[job] > p.nowMs() && t.OwnsFiles()
-	})
+	order.Jobs = slices.Clone(r.jobs)
 	_, err = r.admit(p, m, false)
 	return order, err
 }
@@ -291,10 +312,11 @@ func (r *Run) Finish(ctx context.Context, results []*state.JobResult) error {
 		p.Require(command.KeyPresent(m.table.key))
 		m.schedule.Name = &state.KnownName{Warehouse: p.wh.Name, Path: m.name.path()}
 		m.schedule.RanMs, m.schedule.Results = p.nowMs(), mergeResults(m.schedule.Results, results)
-		if r.task.Scheduled { // The reasons of jobs that are off no longer matter.
-			m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(old *state.JobResult) bool { return !slices.Contains(r.jobs, worker.Job(old.Job)) })
+		// The reasons of jobs that are off no longer matter. nextRun deals with the error.
+		if on, err := p.scheduledJobs(m); err == nil && r.task.Scheduled {
+			m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(old *state.JobResult) bool { return !slices.Contains(on, worker.Job(old.Job)) })
 		}
-		next, err := p.nextRun(m, results)
+		next, err := p.nextRun(m, results, r.interrupted)
 		return errors.Join(err, m.save(p.Plan, next))
 	})
 	if kind := ledger.KindOf(err); err == nil || kind == ledger.KindNoSuchTable || kind == ledger.KindNoSuchWarehouse {

@@ -28,6 +28,7 @@ const day = 24 * time.Hour
 type lake struct {
 	*site
 	node     *node
+	runner   *tasks.Runner
 	location string
 	lastID   int64
 	// before is called ahead of each call of a worker. Its error kills the worker.
@@ -40,7 +41,7 @@ func inLake(t *testing.T, test func(*testing.T, *lake)) {
 	inSite(t, func(t *testing.T, s *site) {
 		l := &lake{site: s, location: s.create("t", nil)}
 		l.node = &node{name: "a", work: l.work}
-		s.start(l.node)
+		l.runner = s.start(l.node)
 		test(t, l)
 	})
 }

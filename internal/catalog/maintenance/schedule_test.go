@@ -165,6 +165,68 @@ func TestPausedScheduleHasABacklog(t *testing.T) {
 	})
 }
 
+func TestSwitchingOffEndsAScheduledRun(t *testing.T) {
+	t.Parallel()
+	for _, jobs := range []string{"off", "orphans"} {
+		inLake(t, func(t *testing.T, l *lake) {
+			l.withoutDelay()
+			old, current := l.twoOldSnapshots()
+			l.once(func(c *worker.Call) bool { return c.Op == worker.OpExpire }, func() error { l.setNamespace(jobs); return nil })
+			l.schedule()
+			l.setNamespace("expire,orphans")
+			l.live(1)
+			l.wantSnapshots(old.id, current.id)
+			if s := l.status(); l.runs.Load() == 0 || s.SkippedCount != 0 {
+				t.Errorf("with %s, the status is %+v", jobs, s)
+			}
+		})
+	}
+}
+
+func TestRunIsRepeatedAfterAShortPause(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		_, current := l.twoOldSnapshots()
+		l.once(func(c *worker.Call) bool { return c.Op == worker.OpExpire }, func() error {
+			l.configure(catalog.SetMaintenance{Paused: new(true)})
+			l.once(func(c *worker.Call) bool { return c.Op == worker.OpResult }, func() error { l.configure(catalog.SetMaintenance{Paused: new(false)}); return nil })
+			return nil
+		})
+		l.schedule()
+		l.setNamespace("expire")
+		for range 4 {
+			settle()
+			l.pass(time.Hour)
+		}
+		l.wantSnapshots(current.id)
+	})
+}
+
+// The search for orphan files is not due in the paused run, so no run would soon replace its reason.
+func TestPauseLeavesNoReasonBehind(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.schedule()
+		l.setNamespace("expire,orphans")
+		l.overwrite("")
+		l.live(1)
+		l.check(l.runner.Stop(t.Context()))
+		l.overwrite("")
+		l.live(1)
+		l.configure(catalog.SetMaintenance{Paused: new(true)})
+		l.start(l.node)
+		settle()
+		if s := l.status(); s.SkippedCount != 1 {
+			t.Fatalf("during the pause, the status is %+v", s)
+		}
+		l.configure(catalog.SetMaintenance{Paused: new(false)})
+		l.live(1)
+		if s := l.status(); s.SkippedCount != 0 {
+			t.Errorf("the status is %+v", s)
+		}
+	})
+}
+
 func TestRunWithoutAWorkerIsBacklog(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
