@@ -214,6 +214,24 @@ func TestKilledNodeIsReplaced(t *testing.T) {
 	})
 }
 
+func TestNextAttemptKeepsTheJobsThatAreDone(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.withoutDelay()
+		orphan := l.write(l.location+"/data/orphan.parquet", nil)
+		l.twoOldSnapshots()
+		l.expect(worker.Orphans, "found 1 orphan file")
+		var failed atomic.Bool
+		l.node.deleting = func(_ *node, locations []string) error {
+			if locations[0] == orphan && !failed.Swap(true) {
+				return errors.New("the store is down")
+			}
+			return nil
+		}
+		l.contains(l.maintain(catalog.MaintainTable{Jobs: []worker.Job{worker.Expire, worker.Orphans}}), "expired 1 snapshot", "orphans done: deleted 1 file")
+	})
+}
+
 func TestPurgeDeletesWaitingFiles(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -81,13 +81,16 @@ func (m Maintain) run(ctx context.Context, job *tasks.Job) (err error) {
 	if a.run, err = m.Runs(job.Task); err != nil {
 		return err
 	}
-	job.Progress(func(p *state.TaskProgress) { p.Results = nil }) // of an earlier attempt
+	job.Progress(func(p *state.TaskProgress) { // The jobs that an earlier attempt has done are not repeated.
+		p.Results = slices.DeleteFunc(p.Results, func(r *state.JobResult) bool { return r.Outcome != worker.Done })
+		a.results = slices.Clone(p.Results)
+	})
 	begun, err := a.run.Do(ctx, &worker.Call{Op: worker.OpBegin})
 	if err != nil {
 		return err
 	}
 	if begun.Refused != "" {
-		for _, name := range a.run.Jobs() {
+		for _, name := range a.withoutResult(a.run.Jobs()) {
 			a.end(&state.JobResult{Job: string(name), Outcome: worker.Skipped, Message: begun.Refused})
 		}
 	} else if err := a.work(ctx, begun.Order); err != nil {
@@ -99,9 +102,16 @@ func (m Maintain) run(ctx context.Context, job *tasks.Job) (err error) {
 	return job.Guard(ctx, func(ctx context.Context) error { return a.run.Finish(ctx, a.results) })
 }
 
+func (a *attempt) withoutResult(jobs []worker.Job) []worker.Job {
+	return slices.DeleteFunc(slices.Clone(jobs), func(job worker.Job) bool {
+		return slices.ContainsFunc(a.results, func(r *state.JobResult) bool { return r.Job == string(job) })
+	})
+}
+
 // work has workers do the jobs of an order. The death of one fails its job, and the next worker does the others.
 func (a *attempt) work(ctx context.Context, order *worker.Order) (err error) {
-	if a.order = *order; len(a.order.Jobs) == 0 {
+	a.order = *order
+	if a.order.Jobs = a.withoutResult(order.Jobs); len(a.order.Jobs) == 0 {
 		return nil
 	}
 	if a.access, err = a.Stores(ctx, a.job.Task.Warehouse); err != nil {
@@ -216,7 +226,7 @@ func (a *attempt) accept(c *worker.Call) {
 func (a *attempt) end(result *state.JobResult) {
 	result.Message = tasks.Shorten(result.Message, maxMessageBytes)
 	a.results = append(a.results, result)
-	a.order.Jobs = slices.DeleteFunc(a.order.Jobs, func(job worker.Job) bool { return string(job) == result.Job })
+	a.order.Jobs = a.withoutResult(a.order.Jobs)
 	a.job.Progress(func(p *state.TaskProgress) { p.Step, p.Results = "", slices.Clone(a.results) })
 	log := a.job.Logger.Info
 	if result.Outcome != worker.Done {
