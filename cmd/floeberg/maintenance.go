@@ -35,7 +35,7 @@ namespace or table switches it on.`)
 			return getAndPrint(cmd, r, maintenancePath, writeMaintenance)
 		}),
 	},
-		pause("pause", "Stop all maintenance; runs end before their next commit or deletion", true),
+		pause("pause", "Stop all maintenance; runs end at their next commit or batch of deletions", true),
 		pause("resume", "End a pause, also the one after a restore or a recovery", false),
 		maintenanceSetCommand(connect))
 	return cmd
