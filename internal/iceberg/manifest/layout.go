@@ -55,6 +55,22 @@ func (l *Layout) HasDisputedOrder(position int) bool {
 	return l.types[position].IsFloat() || l.types[position].Kind == iceberg.KindUUID
 }
 
+// HidingField returns the name of a partition field whose summary in a manifest list rules out a file of that manifest, or "".
+// Clients take missing bounds to mean that all values are null.
+func (l *Layout) HidingField(listed *Listed, r *Record) string {
+	for i, s := range listed.summaries[:min(len(listed.summaries), len(r.Partition))] {
+		hides := !listed.MayHaveNull(i)
+		if v := r.Partition[i]; v.Valid {
+			bounds := l.types[i].ReadRange(string(s.lower), string(s.upper), true, true)
+			hides = s.lower == nil || s.upper == nil || !l.HasDisputedOrder(i) && bounds.Excludes(v.Value)
+		}
+		if f := &l.spec.Fields[i]; hides && !isVoid(f) {
+			return f.Name
+		}
+	}
+	return ""
+}
+
 func isVoid(f *iceberg.PartitionField) bool { return strings.EqualFold(f.Transform, "void") }
 
 // partitionType returns the type of a field's values. Readers bind the spec in a manifest's header to the schema there, so

@@ -96,3 +96,30 @@ func TestNullPartitionKeepsItsSummariesWhenOthersLeave(t *testing.T) {
 		t.Errorf("the summaries are %s, want %s", after, before)
 	}
 }
+
+func TestSummariesThatHideFilesAreNotRepaired(t *testing.T) {
+	t.Parallel()
+	part := func(n int) func(*lake) []file { return func(l *lake) []file { return l.stored(1, n, 1) } }
+	null := func(l *lake) []file { return l.storedNulls(1) }
+	for name, c := range map[string]struct{ real, summarized func(*lake) []file }{
+		"no bounds": {part(1), null}, "wrong bounds": {part(1), part(2)}, "no null": {null, part(1)},
+	} {
+		l := newLake(t, 2)
+		l.write(c.summarized(l))
+		for range 5 {
+			l.write(c.real(l))
+		}
+		l.editList(func(list []manifest.Listed) []manifest.Listed {
+			for i := range list {
+				list[i].CopySummaries(&list[0])
+			}
+			return list
+		})
+		if groups, err := l.plan(); len(groups) > 0 || !errors.Is(err, rewrite.ErrUnsafe) {
+			t.Errorf("%s: the plan has %d groups: %v", name, len(groups), err)
+		}
+		if _, err := l.merge(); !errors.Is(err, rewrite.ErrUnsafe) {
+			t.Errorf("%s: the merge has ended with %v", name, err)
+		}
+	}
+}

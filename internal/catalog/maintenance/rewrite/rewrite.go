@@ -60,6 +60,10 @@ func (reasonError) Unwrap() error   { return ErrRefused }
 
 func refused(format string, args ...any) error { return reasonError(fmt.Sprintf(format, args...)) }
 
+func unsafely(format string, args ...any) error {
+	return fmt.Errorf("%w: %w", ErrUnsafe, refused(format, args...))
+}
+
 // Gravest returns the first of the errors that decide how a compaction ends. A failure comes before a risk for the
 // rows, and that before a mere refusal, after which an engine would get the whole table.
 func Gravest(errs ...error) (gravest error) {

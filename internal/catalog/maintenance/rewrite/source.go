@@ -83,7 +83,7 @@ func (s *source) layout(specID int) (*manifest.Layout, error) {
 		return nil, refused("a manifest has the partition spec %d, which the table lacks", specID)
 	}
 	if s.withNaN[specID] {
-		return nil, fmt.Errorf("%w: %w", ErrUnsafe, refused("partition spec %d has the partition NaN, which Spark finds or misses by the others in its manifest", specID))
+		return nil, unsafely("partition spec %d has the partition NaN, which Spark finds or misses by the others in its manifest", specID)
 	}
 	l, err := manifest.NewLayout(s.table, spec)
 	if err != nil {
@@ -166,6 +166,10 @@ func (s *source) readRecords(l *manifest.Listed, body []byte, visit func(*manife
 		}
 		if len(r.KeyMetadata) > 0 {
 			return refused("%s is encrypted", r.Path)
+		}
+		// Right summaries for only some manifests would show data files to filters, but not their deletes.
+		if field := layout.HidingField(l, r); field != "" {
+			return unsafely("the manifest list has a wrong range of the partition field %.100s, so filters miss files; copy the rows to a new table", field)
 		}
 		if err := visit(r); err != nil {
 			return err
