@@ -24,7 +24,7 @@ func TestMaintenance(t *testing.T) {
 	url, tables := c.Nodes[0].URL, numberOf(t, "MAINTENANCE_TABLES", 3)
 	config := map[string]any{
 		"uri": url, "token": cluster.Key, "program": program, "seed": numberOf(t, "MAINTENANCE_SEED", 1), "tables": tables,
-		"attach": snippet(t, "DuckDB", url, cluster.Key), "duckdb_tables": 2 + tables/10, "rows": filepath.Join(t.TempDir(), "rows.json"),
+		"attach": snippet(t, "DuckDB", url, cluster.Key), "duckdb_tables": numberOf(t, "MAINTENANCE_DUCKDB_TABLES", 2+tables/10), "rows": filepath.Join(t.TempDir(), "rows.json"),
 		"types": cmp.Or(os.Getenv("MAINTENANCE_TYPES"), "uuid"),
 	}
 	runJob(t, duckdb, "duckdb/small_files.py", config)

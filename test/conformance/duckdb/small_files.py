@@ -3,8 +3,8 @@
 usage: small_files.py CONFIG
 
 CONFIG is a JSON file: "attach" is the program that attaches the catalog floeberg, "duckdb_tables" tables are drawn from
-"seed" on, and "rows" is the file in which the first run leaves their rows. "program" is the path of floeberg, and "uri"
-and "token" lead to the catalog.
+"seed" on, and "rows" is the file in which the first run leaves their filters and rows. "program" is the path of floeberg,
+and "uri" and "token" lead to the catalog.
 """
 
 import json
@@ -13,40 +13,80 @@ import random
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 from job import connect
 
-# The type of each column, and its value in the row with the number i.
+# The type of each column, its value in the row with the number i, and a literal that all three clients parse.
 COLUMNS = {
-    "id": ("INT", "i"),
-    "part": ("INT", "i % 2"),
-    "name": ("VARCHAR", "'n' || i % 7"),
-    "flag": ("BOOLEAN", "i % 3 = 0"),
-    "big": ("BIGINT", "-i * 10000000000"),
-    "ratio": ("DOUBLE", "i / 8"),
-    "price": ("DECIMAL(9, 2)", "i / 4"),
-    "wide": ("DECIMAL(30, 3)", "-i / 8"),
-    "day": ("DATE", "DATE '1969-12-30' + (i % 5)::INT"),
-    "seen": ("TIMESTAMP", "TIMESTAMP '1969-12-31 23:00:00' + INTERVAL (i) MINUTE"),
-    "raw": ("BLOB", "encode(i::VARCHAR)"),
-    "items": ("INT[]", "[i, NULL, 1][:i % 4]"),
-    "place": ("STRUCT(city VARCHAR, zip INT)", "{'city': 'c' || i % 2, 'zip': nullif(i % 3, 0)}"),
-    "dict": ("MAP(VARCHAR, INT)", "MAP {'a': i}"),
+    "id": ("INT", "i", "33"),
+    "part": ("INT", "i % 2", "1"),
+    "name": ("VARCHAR", "'n' || i % 7", "'n3'"),
+    "flag": ("BOOLEAN", "i % 3 = 0", "true"),
+    "big": ("BIGINT", "-(i % 4) * 10000000001", "-10000000001"),
+    "ratio": ("DOUBLE", "(i - 0.5) / 8", "2.0625"),
+    "price": ("DECIMAL(9, 2)", "i % 4 / 4", "0.25"),  # DuckDB crashes on its own partitions of negative decimals.
+    "wide": ("DECIMAL(30, 3)", "-i / 8", "-2.125"),
+    "day": ("DATE", "DATE '1969-12-30' + (i % 4)::INT", "'1969-12-31'"),
+    "seen": ("TIMESTAMP", "TIMESTAMP '1969-12-31 23:00:00' + INTERVAL (i % 4 * 30) MINUTE", "'1969-12-31T23:30:00'"),
+    "zoned": ("TIMESTAMPTZ", "to_timestamp(1798759800 + i % 4 * 1800)", "'2027-01-01T00:00:00+00:00'"),
+    "raw": ("BLOB", "encode(i::VARCHAR)", None),
+    "items": ("INT[]", "[i, NULL, 1][:i % 4]", None),
+    "place": ("STRUCT(city VARCHAR, zip INT)", "{'city': 'c' || i % 2, 'zip': nullif(i % 3, 0)}", None),
+    "dict": ("MAP(VARCHAR, INT)", "MAP {'a': i}", None),
 }
+# Half of the tables have one of these as the column "rare". Spark can't read them, or their files stay by default.
+RARE = [
+    ("FLOAT", "i / 10", "2.1"),
+    ("DOUBLE", "[0, 1, 'NaN'::DOUBLE][1 + i % 3]", "1"),
+    ("UUID", "repeat(hex(i % 16), 32)::UUID", "'88888888-8888-8888-8888-888888888888'"),
+    ("TIME", "TIME '00:00:00' + INTERVAL (i) MINUTE", "'00:30:00'"),
+    ("TIMESTAMP_NS", "make_timestamp_ns(i * 1000000000 + i % 2)", "'1970-01-01T00:00:30'"),
+]
+PARTITIONS = ["part", "flag", "price", "day", "seen", "bucket(2, id)", "bucket(2, name)", "bucket(2, price)", "truncate(1, name)", "truncate(10, big)"]
+PARTITIONS += ["truncate(50, price)", "year(day)", "month(day)", "day(seen)", "hour(seen)", "month(zoned)", "hour(zoned)"]
 
 
-def write(con, table: str, seed: int) -> None:
-    draw = random.Random(seed)
-    partitions = draw.choice(["", "PARTITIONED BY (part)", "PARTITIONED BY (part)"])
-    columns = ", ".join(f"{name} {kind}" for name, (kind, _) in COLUMNS.items())
-    con.execute(f"CREATE TABLE {table} ({columns}) {partitions} WITH ('format-version' = {2 + seed % 2})")
+def alter(con, table: str, columns: dict, draw: random.Random) -> None:
+    match draw.randrange(5):
+        case 0:
+            change, columns["added"] = "ADD COLUMN added INT", COLUMNS["part"]
+        case 1:
+            change, columns["renamed"] = "RENAME COLUMN wide TO renamed", columns.pop("wide")
+        case 2:
+            change = "DROP COLUMN ratio"
+            del columns["ratio"]
+        case 3:
+            change = "ALTER COLUMN wide TYPE DECIMAL(38, 3)"
+        case _:
+            change = f"SET PARTITIONED BY ({draw.choice(PARTITIONS)})"
+    con.execute(f"ALTER TABLE {table} {change}")
+
+
+def write(con, table: str, seed: int) -> list[str]:
+    """Returns filters for the table."""
+    draw, version = random.Random(seed), 2 + seed % 2
+    columns = COLUMNS | draw.choice([{}, {"rare": draw.choice(RARE if version > 2 else RARE[:-1])}])
+    partitions = f"PARTITIONED BY ({draw.choice(PARTITIONS)})" if draw.randrange(5) else ""
+    declared = ", ".join(f"{name} {kind}" for name, (kind, _, _) in columns.items())
+    con.execute(f"CREATE TABLE {table} ({declared}) {partitions} WITH ('format-version' = {version})")
     for batch in range(7):
-        values = [value if name in ("id", "part") else f"if(i % 5 = {draw.randrange(5)}, NULL, {value})" for name, (_, value) in COLUMNS.items()]
-        con.execute(f"INSERT INTO {table} SELECT {', '.join(values)} FROM range({10 * batch}, {10 * batch + 10}) t(i)")
+        values = [f"if(i % 5 = {5 if name == 'id' else draw.randrange(5)}, NULL, {value}) AS {name}" for name, (_, value, _) in columns.items()]
+        con.execute(f"INSERT INTO {table} BY NAME SELECT {', '.join(values)} FROM range({10 * batch}, {10 * batch + 10}) t(i)")
         if batch in (2, 5):
             con.execute(f"DELETE FROM {table} WHERE id % 7 = {draw.randrange(7)}")
         if batch == 4:
             con.execute(f"UPDATE {table} SET name = 'updated' WHERE id % 9 = {draw.randrange(9)}")
+        if batch == 5:
+            alter(con, table, columns, draw)
+    literals = {name: literal for name, (_, _, literal) in columns.items() if literal}
+    filters = [f"{name} {draw.choice(['=', '!=', '<', '>='])} {literals[name]}" for name in draw.sample(list(literals), 2)]
+    special = [name for name in literals if name not in COLUMNS or name + ")" in partitions]
+    return filters + [f"{name} {operator} {literals[name]}" for name in special for operator in ("=", "!=", "<", ">=")]
+
+
+def read(con, table: str, filters: list[str]) -> dict[str, str]:
+    return {where: repr(con.execute(f"SELECT t::VARCHAR FROM {table} t WHERE {where} ORDER BY id").fetchall()) for where in ["true", *filters]}
 
 
 def insert_late(con, config: dict, version: int) -> None:
@@ -67,24 +107,22 @@ def insert_late(con, config: dict, version: int) -> None:
 def main() -> None:
     with open(sys.argv[1]) as f:
         config = json.load(f)
-    tables = {f"floeberg.duck.t{seed}": seed for seed in range(config["seed"], config["seed"] + config["duckdb_tables"])}
+    seeds, rows = range(config["seed"], config["seed"] + config["duckdb_tables"]), Path(config["rows"])
     with tempfile.TemporaryDirectory() as folder:
         con = connect(folder).execute(config["attach"])
-        if first := not os.path.exists(config["rows"]):
+        if not rows.exists():
             con.execute("CREATE SCHEMA floeberg.duck")
-            for table, seed in tables.items():
-                write(con, table, seed)
-        else:
-            for version in (2, 3):
-                insert_late(con, config, version)
-        queries = [f"SELECT * FROM {table} WHERE {where} ORDER BY id" for table in tables for where in ("true", "part = 1", "price > 5 AND name < 'n3'")]
-        rows = {query: repr(con.execute(query).fetchall()) for query in queries}
-    with open(config["rows"], "w" if first else "r") as f:
-        if first:
-            json.dump(rows, f)
+            drawn = {f"duck.t{seed}": write(con, f"floeberg.duck.t{seed}", seed) for seed in seeds}
+            rows.write_text(json.dumps({name: read(con, "floeberg." + name, filters) for name, filters in drawn.items()}))
             return
-        for query, want in json.load(f).items():
-            assert rows[query] == want, (query, rows[query], want)
+        for version in (2, 3):
+            insert_late(con, config, version)
+        faults = []
+        for name, before in json.loads(rows.read_text()).items():
+            # A run with --force has come between, which may change the filters on that column.
+            after = read(con, "floeberg." + name, [where for where in before if not where.startswith("rare")])
+            faults += [f"{name} where {where}: {got[:2000]}, not {before[where][:2000]}" for where, got in after.items() if got != before[where]]
+        assert not faults, "\n".join(faults)
 
 
 if __name__ == "__main__":

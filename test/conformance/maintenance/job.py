@@ -3,7 +3,7 @@
 usage: job.py CONFIG
 
 CONFIG is a JSON file: "session" has the arguments for session.py, "uri" and "token" lead to the catalog, and "program" is
-the path of floeberg. "tables" tables are drawn from "seed" on. The namespace "duck" has the tables of duckdb/small_files.py.
+the path of floeberg. "tables" tables are drawn from "seed" on. The file "rows" names the tables of duckdb/small_files.py.
 "types" is a regular expression for the types that each_filter.py tries.
 """
 
@@ -67,7 +67,7 @@ class Lake:
         faults += self.write_again(name, before)
         self.counts.update(["tables", *work])
         print(f"{name}: {files} files became {data_files(table)} by {sorted(work)}, {mode}, in {time.monotonic() - began:.0f} s", flush=True)
-        if "compact" not in work:
+        if "compact" not in work or "clients could read other rows" in printed:
             print(printed)
         self.faults += [f"{name}: {fault}" for fault in faults] + (["\n".join([*log, printed])] if faults else [])
 
@@ -106,8 +106,9 @@ def main() -> None:
     lake.command("maintenance", "set", "--delete-delay", "0s")
     lake.catalog.create_namespace("lake")
     check_cases(lake)
-    for name in lake.catalog.list_tables("duck"):
-        lake.check(".".join(name), ["part = 1", "name < 'n3'"], [])
+    with open(config["rows"]) as f:
+        for name, readings in json.load(f).items():
+            lake.check(name, [where for where in readings if where != "true"], [])
     for seed in range(config["seed"], config["seed"] + config["tables"]):
         if seed % 3:
             writer = SparkTable(lake.spark, lake.catalog, f"lake.spark{seed}", seed)
