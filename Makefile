@@ -30,7 +30,7 @@ ENGINES := ./test/conformance ./test/console
 PROCESSES := ./test/cluster ./test/failover ./test/icebergo ./test/scale ./test/release
 UNIT       = $$(go list ./... | grep -vxFf <(go list $(FAULTS) $(ENGINES) $(PROCESSES)))
 # Packages in which goroutines share data. The packages that take longest come first.
-RACE := ./internal/app/... ./cluster/... ./internal/catalog/... ./api/... ./internal/storage/... ./fsm/... ./internal/tasks/... \
+RACE := ./internal/app/... ./cluster/... ./internal/catalog/... ./internal/maintenance/... ./api/... ./internal/storage/... ./fsm/... ./internal/tasks/... \
 	./authz/identity/... ./internal/secret/... ./ops/...
 
 # Most tests wait more than they compute, so more of them run at a time than two processors would allow.

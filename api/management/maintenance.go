@@ -11,9 +11,9 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
-	"github.com/floeberg/floeberg/internal/engine"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/engine"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/catalog/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 

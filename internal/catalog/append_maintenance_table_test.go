@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
 // maintainedTable does not allow rebasing. It has five appends, each with a manifest that can be merged.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 

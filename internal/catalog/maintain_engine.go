@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/engine"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/engine"
 )
 
 // HandOver calls compact with the table's current name. It then adds the files replaced by the new snapshots to

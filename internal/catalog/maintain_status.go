@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
 // maxRecentRuns and maxSkippedRuns bound the lists of a MaintenanceStatus.

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
-	"github.com/floeberg/floeberg/internal/engine"
+	"github.com/floeberg/floeberg/internal/maintenance/engine"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
 // The merged manifests have every field, with the ids and sequence numbers that the files had inherited.

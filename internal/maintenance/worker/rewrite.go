@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
 // maxCommits bounds the attempts at one commit while writers come first.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
 // A compaction follows appends and equality deletes. The new file is as old as the snapshot that was read, so the deletes

@@ -11,8 +11,8 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
 func (l *lake) setNamespace(jobs string) {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
-	"github.com/floeberg/floeberg/internal/engine"
+	"github.com/floeberg/floeberg/internal/maintenance/engine"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
 // handOver has the warehouse's engine compact the table, and completes the result of the worker that could not.

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/test/manifesttest"
 )
 

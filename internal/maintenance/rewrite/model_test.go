@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
 // content has the rows of data files and delete files, which are not in the store. Rows are identified by their unique keys.

@@ -17,9 +17,9 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
 func noError(err error) {

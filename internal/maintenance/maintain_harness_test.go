@@ -15,9 +15,9 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/test/manifesttest"
 )

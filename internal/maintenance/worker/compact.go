@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
 const (

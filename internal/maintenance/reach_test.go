@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance"
 )
 
 // walk returns the files that the table t reaches.

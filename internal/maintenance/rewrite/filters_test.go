@@ -6,8 +6,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/rewrite"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
 // stored returns real files of one row. They store the column key as an int, and part as null: the planner reads that only in the null partition.

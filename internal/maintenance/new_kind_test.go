@@ -11,8 +11,8 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 

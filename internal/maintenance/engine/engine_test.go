@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/internal/engine"
+	"github.com/floeberg/floeberg/internal/maintenance/engine"
 )
 
 // TestHandOver in test/conformance runs the real engines.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/test/manifesttest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/catalog/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/test/manifesttest"
 	"github.com/floeberg/floeberg/test/process"
 )
