@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 )
 
 // verification is the comparison of a table with its metadata file.
@@ -184,12 +184,10 @@ func (r *remote) verifyAll(ctx context.Context, names []client.Name) ([]*verific
 
 // verifyTogether returns nil for each table whose comparison has failed. The node may have the memory for it alone.
 func (r *remote) verifyTogether(ctx context.Context, names []client.Name) []*verification {
-	found := make([]*verification, len(names))
-	var verifying sync.WaitGroup
-	for i, name := range names {
-		verifying.Go(func() { found[i], _ = r.verify(ctx, name) })
-	}
-	verifying.Wait()
+	found, _ := parallel.Map(ctx, parallel.AtOnce(len(names)), names, func(ctx context.Context, name client.Name) (*verification, error) {
+		v, _ := r.verify(ctx, name)
+		return v, nil
+	})
 	return found
 }
 

@@ -6,9 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"golang.org/x/sync/errgroup"
-
-	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -129,17 +127,8 @@ func (a *appendPlan) knownList(ctx context.Context, id, parent int64) (list *man
 
 // replay returns the list after some snapshots, which follow it in this order.
 func (a *appendPlan) replay(ctx context.Context, list *manifest.List, snapshots []iceberg.Snapshot) (*manifest.List, error) {
-	added := make([]*manifest.Appended, len(snapshots))
-	reading, ctx := errgroup.WithContext(ctx)
-	reading.SetLimit(replayedAtOnce)
-	for i, s := range snapshots {
-		reading.Go(func() (err error) {
-			defer background.Recover(a.logger, &err)
-			added[i], err = a.files.appended(ctx, s)
-			return err
-		})
-	}
-	if err := reading.Wait(); err != nil {
+	added, err := parallel.Map(ctx, parallel.AtOnce(replayedAtOnce), snapshots, a.files.appended)
+	if err != nil {
 		return nil, err
 	}
 	for i, s := range snapshots {

@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/floeberg/floeberg/internal/base/budget"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -101,22 +100,18 @@ func (f *files) pathsInLog(
 ) (versions [][]earlierPath, oldest *iceberg.Table, err error) {
 	log := t.MetadataLog()
 	step := 1 + max(len(log)*fileBytes/maxBytesOfLog, (len(log)-1)/maxFilesOfLog)
-	versions = make([][]earlierPath, (len(log)+step-1)/step)
-	reading, ctx := errgroup.WithContext(ctx)
-	reading.SetLimit(earlierAtOnce)
-	for i := range versions {
-		reading.Go(func() error {
-			old, err := f.readEarlier(ctx, wh, log[i*step].MetadataFile, current.UUID())
-			if old != nil {
-				versions[i] = pathsOfVersion(old, current)
-			}
-			if i == 0 {
-				oldest = old
-			}
-			return err
-		})
-	}
-	err = reading.Wait()
+	sampled := slices.Collect(slices.Chunk(log, step))
+	versions = make([][]earlierPath, len(sampled))
+	err = parallel.Each(ctx, parallel.AtOnce(earlierAtOnce), sampled, func(ctx context.Context, i int, entries []iceberg.MetadataLogEntry) error {
+		old, err := f.readEarlier(ctx, wh, entries[0].MetadataFile, current.UUID())
+		if old != nil {
+			versions[i] = pathsOfVersion(old, current)
+		}
+		if i == 0 {
+			oldest = old
+		}
+		return err
+	})
 	return versions, oldest, err
 }
 

@@ -2,17 +2,17 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -106,16 +106,13 @@ func (c *Catalog) recordUpgrade(ctx context.Context, revision uint64, finished b
 // upgradeAll goes through the tables once and returns how many lacked their folders. It goes on
 // after an error, because only the store of one warehouse may be down.
 func (c *Catalog) upgradeAll(ctx context.Context) (found int, err error) {
-	var upgrading errgroup.Group
-	upgrading.SetLimit(upgradesAtOnce)
+	var failed error
 	for rest := state.SpaceRange(state.SpaceTable); ; {
 		keys, err := c.incompleteTables(ctx, rest)
 		if err != nil || len(keys) == 0 {
-			return found, errors.Join(err, upgrading.Wait())
+			return found, errors.Join(err, failed)
 		}
-		for _, key := range keys {
-			upgrading.Go(func() error { return c.upgradeTable(ctx, key) })
-		}
+		failed = cmp.Or(failed, parallel.All(ctx, parallel.AtOnce(upgradesAtOnce), keys, c.upgradeTable))
 		found += len(keys)
 		rest.Start = append(bytes.Clone(keys[len(keys)-1]), 0)
 	}

@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"log/slog"
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/floeberg/floeberg/internal/base/budget"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -49,6 +47,10 @@ const (
 	codecGzip = "gzip"
 )
 
+// maxHelpers bounds the calls to stores that all transactions of a node make beside their own one. It leaves a quarter of
+// the calls that a store runs at a time to other requests.
+const maxHelpers = 48
+
 // maxLargeDocuments bounds the requests that wait to read a large metadata file.
 const maxLargeDocuments = 256
 
@@ -60,15 +62,14 @@ type files struct {
 	janitor  *janitor
 	// large serializes the reading of large metadata files, to bound memory.
 	large *ledger.Queues
-	// helpers bounds the goroutines of sideBySide.
-	helpers *semaphore.Weighted
-	logger  *slog.Logger
+	// calls is shared by the requests that work on the files of many tables.
+	calls parallel.Limit
 }
 
 func newFiles(opts *Options) *files {
 	f := &files{
 		stores: opts.Stores, newUUID: opts.NewUUID, maxBytes: opts.MaxMetadataBytes, large: ledger.NewQueues(maxLargeDocuments),
-		helpers: semaphore.NewWeighted(maxHelpers), logger: opts.Logger,
+		calls: parallel.AtOnce(1 + maxHelpers),
 	}
 	f.janitor = &janitor{deleteFile: f.deleteNow, logger: opts.Logger, kept: opts.Observer.OrphanKept}
 	f.janitor.start()

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -58,7 +59,8 @@ func (p *plan) storeAll(ctx context.Context, drafts []*draft) error {
 			return inTable(d.id, err)
 		}
 	}
-	err := p.files.sideBySide(len(drafts), func(i int) error { return inTable(drafts[i].id, p.write(ctx, drafts[i])) })
+	// An error cancels no other write, because that could land after its file was deleted.
+	err := parallel.Each(ctx, p.files.calls, drafts, func(_ context.Context, _ int, d *draft) error { return inTable(d.id, p.write(ctx, d)) })
 	// Also after an error: the plan must know each file that it has to delete.
 	for _, d := range drafts {
 		if d.doc != nil {

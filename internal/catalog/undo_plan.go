@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -130,8 +131,7 @@ func (p *UndoPlan) keepReplacements() (found bool) {
 // checkUndroppedFiles marks the tables that can't come back because of their files.
 func (c *Catalog) checkUndroppedFiles(ctx context.Context, v *state.View, wh *WarehouseInfo, plan *UndoPlan) error {
 	steps := slices.DeleteFunc(plan.possible(), func(s *UndoStep) bool { return s.Kind != TableObject || !s.Undrops() })
-	return c.files.sideBySide(len(steps), func(i int) error {
-		s := steps[i]
+	return parallel.Each(ctx, c.files.calls, steps, func(ctx context.Context, _ int, s *UndoStep) error {
 		t, err := c.cache.table(v, s.today.asTable())
 		if err != nil {
 			return err

@@ -3,11 +3,11 @@ package catalog
 import (
 	"context"
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -55,32 +55,21 @@ func (u *upload) run(ctx context.Context, parts []iceberg.Part, id []byte) error
 
 // send uploads several chunks at once. Their order does not matter.
 func (u *upload) send(ctx context.Context, parts []iceberg.Part) error {
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	slots := make(chan struct{}, uploadsAtOnce)
-	var sending sync.WaitGroup
-	for len(parts) > 0 && ctx.Err() == nil {
-		slots <- struct{}{}
+	var chunks []*command.Transaction
+	for len(parts) > 0 {
 		tx := &command.Transaction{Preconditions: []*command.Precondition{command.KeyPresent(state.UploadLeaseKey(u.id))}}
 		for size := 0; len(parts) > 0 && size < uploadChunk; parts = parts[1:] {
 			tx.Writes = append(tx.Writes, command.PutValue(state.PartKey(u.id, uint8(parts[0].List), parts[0].Ordinal), parts[0].JSON))
 			size += len(parts[0].JSON)
 		}
-		sending.Go(func() {
-			defer func() { <-slots }()
-			if err := u.propose(ctx, tx); err != nil {
-				stop(err)
-			}
-		})
+		chunks = append(chunks, tx)
 	}
-	sending.Wait()
-	if ctx.Err() == nil {
-		return nil
-	}
-	if err := context.Cause(ctx); ledger.KindOf(err) != "" {
-		return err
-	}
-	return ledger.RefuseBecause(ledger.KindUnavailable, ctx.Err(), "The table can't be written to the log in time; nothing was changed, try again")
+	return parallel.Each(ctx, parallel.AtOnce(uploadsAtOnce), chunks, func(ctx context.Context, _ int, tx *command.Transaction) error {
+		if err := ctx.Err(); err != nil {
+			return ledger.RefuseBecause(ledger.KindUnavailable, err, "The table can't be written to the log in time; nothing was changed, try again")
+		}
+		return u.propose(ctx, tx)
+	})
 }
 
 // propose proposes one transaction of the upload. Readers don't see uploaded parts, so even

@@ -2,10 +2,10 @@ package maintenance
 
 import (
 	"context"
-	"errors"
-	"sync"
+	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
@@ -52,20 +52,15 @@ func (d *deleter) flush(ctx context.Context) error {
 
 // deleteAll deletes files with several calls at once.
 func (d *deleter) deleteAll(ctx context.Context, locations []string) error {
-	var calls sync.WaitGroup
-	errs := make([]error, (len(locations)+callFiles-1)/callFiles)
-	for i := range errs {
-		chunk := locations[i*callFiles : min((i+1)*callFiles, len(locations))]
-		calls.Go(func() {
-			if errs[i] = d.store.DeleteMany(ctx, chunk); errs[i] != nil {
-				return
-			}
-			d.job.Progress(func(p *state.TaskProgress) { p.FilesDeleted += uint64(len(chunk)) })
-			if d.deleted != nil {
-				d.deleted(len(chunk))
-			}
-		})
-	}
-	calls.Wait()
-	return errors.Join(errs...)
+	chunks := slices.Collect(slices.Chunk(locations, callFiles))
+	return parallel.All(ctx, parallel.AtOnce(len(chunks)), chunks, func(ctx context.Context, chunk []string) error {
+		if err := d.store.DeleteMany(ctx, chunk); err != nil {
+			return err
+		}
+		d.job.Progress(func(p *state.TaskProgress) { p.FilesDeleted += uint64(len(chunk)) })
+		if d.deleted != nil {
+			d.deleted(len(chunk))
+		}
+		return nil
+	})
 }

@@ -11,9 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
@@ -81,14 +80,10 @@ func (m *Monitor) poll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var checks errgroup.Group
-	checks.SetLimit(checksAtOnce)
-	for name, record := range records {
-		if m.isDue(name, record) {
-			checks.Go(func() error { return m.check(ctx, name, record) })
-		}
-	}
-	return checks.Wait()
+	maps.DeleteFunc(records, func(name, record string) bool { return !m.isDue(name, record) })
+	return parallel.All(ctx, parallel.AtOnce(checksAtOnce), slices.Collect(maps.Keys(records)), func(ctx context.Context, name string) error {
+		return m.check(ctx, name, records[name])
+	})
 }
 
 // records returns the encoded records of all warehouses by name, and forgets deleted ones.

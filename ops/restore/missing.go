@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 
-	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 )
 
 const (
@@ -61,7 +61,9 @@ func (r *Restorer) checkFiles(ctx context.Context, rec *record) error {
 			}
 			rest.Start = next
 			if failures < maxFailures {
-				r.check(ctx, page)
+				if err := parallel.Each(ctx, parallel.AtOnce(parallelChecks), page, r.check); err != nil {
+					return err
+				}
 			}
 			if err := ctx.Err(); err != nil {
 				return err
@@ -127,15 +129,9 @@ func (r *Restorer) readPage(e entries, in state.KeyRange) (page []*checkedFile, 
 	return page, next, errors.Join(err, failed)
 }
 
-func (r *Restorer) check(ctx context.Context, page []*checkedFile) {
-	var checks errgroup.Group
-	checks.SetLimit(parallelChecks)
-	for _, f := range page {
-		checks.Go(func() error {
-			exists, err := r.opts.Exists(ctx, f.GetWarehouse(), f.GetMetadataLocation())
-			f.missing, f.err = err == nil && !exists, err
-			return nil
-		})
-	}
-	_ = checks.Wait() // never fails
+// check records in a file whether it is missing, or why that is unknown.
+func (r *Restorer) check(ctx context.Context, _ int, f *checkedFile) error {
+	exists, err := r.opts.Exists(ctx, f.GetWarehouse(), f.GetMetadataLocation())
+	f.missing, f.err = err == nil && !exists, err
+	return nil
 }

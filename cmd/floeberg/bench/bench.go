@@ -15,9 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
@@ -181,10 +180,5 @@ func (r *run) prepare(ctx context.Context, workers int) error {
 		return err
 	}
 	r.shared = shared.name
-	var g errgroup.Group
-	g.SetLimit(setupRequests)
-	for _, w := range r.workers {
-		g.Go(func() error { return w.ensureTables(ctx) })
-	}
-	return g.Wait()
+	return parallel.Each(ctx, parallel.AtOnce(setupRequests), r.workers, func(ctx context.Context, _ int, w *worker) error { return w.ensureTables(ctx) })
 }

@@ -12,10 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 )
 
 // cleanupTime limits the removal, which must outlast the election of a leader.
@@ -31,12 +30,7 @@ func (r *run) cleanUp(ctx context.Context) error {
 		if err == nil && len(names) == 0 {
 			return nil
 		}
-		var g errgroup.Group
-		g.SetLimit(setupRequests)
-		for _, name := range names {
-			g.Go(func() error { return r.remove(ctx, name) })
-		}
-		if err = cmp.Or(err, g.Wait()); err == nil {
+		if err = cmp.Or(err, parallel.All(ctx, parallel.AtOnce(setupRequests), names, r.remove)); err == nil {
 			continue
 		}
 		if code := status(err); ctx.Err() != nil || code == http.StatusUnauthorized || code == http.StatusForbidden {

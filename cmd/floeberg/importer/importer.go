@@ -11,13 +11,12 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 )
 
-// parallel is the number of tables that are imported at the same time.
-const parallel = 8
+// tablesAtOnce is the number of tables that are imported at the same time.
+const tablesAtOnce = 8
 
 // Status is the result for an item.
 type Status string
@@ -74,12 +73,12 @@ func (i *Import) Run(ctx context.Context) ([]*Item, error) {
 	if err != nil {
 		return nil, errors.New(explain(err))
 	}
-	if err := each(ctx, namespaces, i.list); err != nil {
+	if err := parallel.Each(ctx, parallel.AtOnce(tablesAtOnce), namespaces, i.list); err != nil {
 		return nil, err
 	}
 	slices.SortFunc(i.items, func(a, b *Item) int { return slices.Compare(a.Name, b.Name) })
 	done := 0
-	err = each(ctx, i.items, func(ctx context.Context, it *Item) error {
+	err = parallel.Each(ctx, parallel.AtOnce(tablesAtOnce), i.items, func(ctx context.Context, _ int, it *Item) error {
 		if it.Status == "" {
 			if err := i.importItem(ctx, it); err != nil {
 				return err
@@ -140,16 +139,6 @@ func (i *Import) listAgain(ctx context.Context, kind client.Kind, parent client.
 	return listed, nil
 }
 
-// each calls do for all items of a list, several at a time, until one call fails.
-func each[T any](ctx context.Context, list []T, do func(context.Context, T) error) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(parallel)
-	for _, item := range list {
-		group.Go(func() error { return do(ctx, item) })
-	}
-	return group.Wait()
-}
-
 // listNamespaces returns the namespaces of the source.
 func (i *Import) listNamespaces(ctx context.Context) (all []client.Name, err error) {
 	tops := i.Namespaces
@@ -178,7 +167,7 @@ func (i *Import) listNamespaces(ctx context.Context) (all []client.Name, err err
 }
 
 // list creates a namespace if it is missing, and adds its tables and views to the items.
-func (i *Import) list(ctx context.Context, namespace client.Name) error {
+func (i *Import) list(ctx context.Context, _ int, namespace client.Name) error {
 	if err := i.createNamespace(ctx, namespace); err != nil {
 		return i.skip(ctx, i.add(client.KindNamespace, namespace), i.Target, err)
 	}

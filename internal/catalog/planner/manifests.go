@@ -10,10 +10,9 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/base/budget"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -68,7 +67,7 @@ const listEntryBytes = 300
 
 // manifests returns the content of manifests in the same order.
 func (r *reader) manifests(ctx context.Context, files []listed) ([]*manifest.Manifest, error) {
-	return parallel(ctx, files, func(ctx context.Context, f listed) (*manifest.Manifest, error) {
+	return parallel.Map(ctx, parallel.AtOnce(maxReads), files, func(ctx context.Context, f listed) (*manifest.Manifest, error) {
 		return read(ctx, r, f.Path, inherited(f.File), f.Encrypted, func(in io.Reader) (*manifest.Manifest, int, error) {
 			var refusal error // the reader may wrap it as a fault of the file
 			m, err := manifest.ReadWithin(in, f.File, func(bytes int) error {
@@ -81,20 +80,6 @@ func (r *reader) manifests(ctx context.Context, files []listed) ([]*manifest.Man
 			return m, m.Bytes(), nil
 		})
 	})
-}
-
-// parallel calls f for several items at a time and returns the results in the order of the items.
-func parallel[I, O any](ctx context.Context, items []I, f func(context.Context, I) (O, error)) ([]O, error) {
-	out := make([]O, len(items))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(maxReads)
-	for i, item := range items {
-		group.Go(func() (err error) {
-			out[i], err = f(ctx, item)
-			return err
-		})
-	}
-	return out, group.Wait()
 }
 
 // inherited identifies the values that the files of a manifest get from its entry in the manifest

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/floeberg/floeberg/internal/base/budget"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -180,7 +181,7 @@ type listed struct {
 // with delete files.
 func (r *reader) choose(ctx context.Context, s *scan.Scan, part Part) (data, deletes []listed, err error) {
 	snapshots := s.Snapshots()
-	lists, err := parallel(ctx, snapshots, r.list)
+	lists, err := parallel.Map(ctx, parallel.AtOnce(maxReads), snapshots, r.list)
 	if err != nil {
 		return nil, nil, err
 	}

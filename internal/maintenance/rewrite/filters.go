@@ -9,8 +9,7 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
@@ -25,27 +24,23 @@ func (p *planner) inspect(ctx context.Context, files []liveFile) (safe []liveFil
 	}
 	var kept atomic.Int32
 	reasons := make([]error, len(files))
-	reading, ctx := errgroup.WithContext(ctx)
-	reading.SetLimit(readAtOnce)
-	for i, f := range files {
+	err = parallel.Each(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, i int, f liveFile) error {
 		if p.allowFilterChanges && f.hasAllColumns && f.stats == nil {
-			continue // The manifest has told all that matters.
+			return nil // The manifest has told all that matters.
 		}
-		reading.Go(func() error {
-			if f.stats != nil {
-				f.File.Stats = f.stats()
-			}
-			err := cmp.Or(ctx.Err(), f.keptForNulls)
-			if err == nil {
-				files[i].absent, err = p.inspector.Inspect(ctx, &f.Task)
-			}
-			if errors.Is(err, ErrRefused) || errors.Is(err, ErrFilterChange) && kept.Add(1) <= maxKeptFiles {
-				reasons[i], err = err, nil
-			}
-			return err
-		})
-	}
-	if err := reading.Wait(); err != nil {
+		if f.stats != nil {
+			f.File.Stats = f.stats()
+		}
+		err := cmp.Or(ctx.Err(), f.keptForNulls)
+		if err == nil {
+			files[i].absent, err = p.inspector.Inspect(ctx, &f.Task)
+		}
+		if errors.Is(err, ErrRefused) || errors.Is(err, ErrFilterChange) && kept.Add(1) <= maxKeptFiles {
+			reasons[i], err = err, nil
+		}
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
 	for i, reason := range reasons {

@@ -7,8 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
@@ -123,15 +122,10 @@ func (s *source) fetch(ctx context.Context, manifests []*manifest.Listed, visit 
 		for ; n < min(len(manifests), readAtOnce) && size+manifests[n].Length <= readAtOnceBytes; n++ {
 			size += manifests[n].Length
 		}
-		bodies := make([][]byte, n)
-		reading, ctx := errgroup.WithContext(ctx)
-		for i, l := range manifests[:n] {
-			reading.Go(func() (err error) {
-				bodies[i], err = s.store.Get(ctx, l.Path, maxFileBytes)
-				return err
-			})
-		}
-		if err := reading.Wait(); err != nil {
+		bodies, err := parallel.Map(ctx, parallel.AtOnce(n), manifests[:n], func(ctx context.Context, l *manifest.Listed) ([]byte, error) {
+			return s.store.Get(ctx, l.Path, maxFileBytes)
+		})
+		if err != nil {
 			return fmt.Errorf("read a manifest: %w", err)
 		}
 		for i, l := range manifests[:n] {

@@ -1,0 +1,67 @@
+// Package parallel has the loop for work on several items at a time.
+package parallel
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/floeberg/floeberg/internal/base/background"
+)
+
+// Limit bounds the goroutines that work beside the caller of Each. Several loops can share one.
+type Limit struct{ helpers *semaphore.Weighted }
+
+// AtOnce returns a limit with which a loop makes up to n calls at a time.
+func AtOnce(n int) Limit { return Limit{semaphore.NewWeighted(int64(max(n, 1) - 1))} }
+
+// Each calls do for each item, and returns when all calls have ended. The caller works too, so it never waits for a shared
+// limit. The first error is the result: it cancels the context of the running calls, and no more begin. A panic is an error.
+func Each[T any](ctx context.Context, limit Limit, items []T, do func(ctx context.Context, i int, item T) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var next atomic.Int64
+	var first atomic.Pointer[error]
+	call := func(i int) (err error) {
+		defer background.Recover(nil, &err)
+		return do(ctx, i, items[i])
+	}
+	work := func() {
+		for i := int(next.Add(1)) - 1; i < len(items) && first.Load() == nil; i = int(next.Add(1)) - 1 {
+			if err := call(i); err != nil && first.CompareAndSwap(nil, &err) {
+				cancel()
+			}
+		}
+	}
+	var helpers sync.WaitGroup
+	for started := 1; started < len(items) && limit.helpers.TryAcquire(1); started++ {
+		helpers.Go(func() {
+			defer limit.helpers.Release(1)
+			work()
+		})
+	}
+	work()
+	helpers.Wait()
+	if err := first.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// Map is Each for calls that have a result. The results are in the order of the items.
+func Map[T, R any](ctx context.Context, limit Limit, items []T, do func(context.Context, T) (R, error)) ([]R, error) {
+	results := make([]R, len(items))
+	return results, Each(ctx, limit, items, func(ctx context.Context, i int, item T) (err error) {
+		results[i], err = do(ctx, item)
+		return err
+	})
+}
+
+// All is Each for calls that go on after the error of another one. It returns the error of the first item that has one.
+func All[T any](ctx context.Context, limit Limit, items []T, do func(context.Context, T) error) error {
+	errs, panicked := Map(ctx, limit, items, func(ctx context.Context, item T) (error, error) { return do(ctx, item), nil })
+	return cmp.Or(panicked, cmp.Or(errs...))
+}
