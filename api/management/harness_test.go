@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/test/apitest"
@@ -74,11 +75,11 @@ func slowNode(s *apitest.Site, id string, places int, wait func()) http.Handler 
 }
 
 type slowStore struct {
-	catalog.Store
+	metadata.Store
 	wait func()
 }
 
-func (s slowStore) of(context.Context, string) (catalog.Store, error) { return s, nil }
+func (s slowStore) of(context.Context, string) (metadata.Store, error) { return s, nil }
 
 func (s slowStore) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
 	s.wait()

@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -33,10 +34,10 @@ type Catalog interface {
 	// LoadTable returns a table.
 	LoadTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
 	// VerifyTable compares a table's metadata with its metadata file.
-	VerifyTable(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*catalog.Verification, error)
+	VerifyTable(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*metadata.Verification, error)
 	// RebuildTable restores a table's metadata from its metadata file, and returns how
 	// they differed.
-	RebuildTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (*catalog.Verification, error)
+	RebuildTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (*metadata.Verification, error)
 	// Folders returns the folders of a table's files.
 	Folders(ctx context.Context, read ledger.Read, t *catalog.Table) (catalog.Folders, error)
 	// ReleaseFolder takes an earlier folder from a table.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 )
 
 // Verification compares a table's metadata in the catalog with its metadata file.
@@ -47,7 +47,7 @@ func (a *api) rebuildTable(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	return verification(before)
 }
 
-func verification(found *catalog.Verification) (*serve.Reply, error) {
+func verification(found *metadata.Verification) (*serve.Reply, error) {
 	out := Verification{
 		MetadataLocation: found.MetadataLocation, Matches: found.Matches,
 		Differences: make([]Difference, len(found.Differences)), More: found.More,

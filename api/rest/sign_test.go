@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/access"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -61,7 +62,7 @@ func withLake(t testing.TB, s *site) (signs func(*nodeOptions), l lake) {
 	return func(o *nodeOptions) {
 		o.Access = files
 		o.Catalog = s.Catalog(func(o *catalog.Options) {
-			o.Stores = func(context.Context, string) (catalog.Store, error) { return l.store, nil }
+			o.Stores = func(context.Context, string) (metadata.Store, error) { return l.store, nil }
 		})
 	}, l
 }

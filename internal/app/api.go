@@ -21,6 +21,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/operator"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/access"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/catalog/planner"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/config"
@@ -46,7 +47,7 @@ func (a *App) serveAPI(context.Context) error {
 	cat, err := catalog.New(catalog.Options{
 		Ledger:           a.ledger,
 		Tasks:            a.tasks,
-		Stores:           func(ctx context.Context, name string) (catalog.Store, error) { return a.stores.Of(ctx, name) },
+		Stores:           func(ctx context.Context, name string) (metadata.Store, error) { return a.stores.Of(ctx, name) },
 		Logger:           a.logger.With("component", "catalog"),
 		NewUUID:          uuid.NewString,
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,

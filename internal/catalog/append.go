@@ -84,7 +84,7 @@ func (c *Catalog) findRebasable(ctx context.Context, warehouse string, id Identi
 	if err != nil || v.CommandVersion < command.AppendsVersion {
 		return rebasable{}, false
 	}
-	t, err := c.cache.table(v, e)
+	t, err := c.cache.Table(v, e.record.Id, e.revision)
 	if err != nil || !rebase.allows(t) {
 		return rebasable{}, false
 	}
@@ -134,7 +134,7 @@ func (c *Catalog) combine(ctx context.Context, one *pendingAppend) *cluster.Verd
 		return declined()
 	}
 	var err error
-	if t.files.store, err = c.files.store(ctx, one.warehouse); err == nil {
+	if t.files.store, err = c.files.Store(ctx, one.warehouse); err == nil {
 		one.added, err = t.files.appended(ctx, one.Snapshot)
 	}
 	if err != nil {

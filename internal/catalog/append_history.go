@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -22,7 +23,7 @@ const (
 
 // snapshotFiles reads the manifest lists and manifests of a table.
 type snapshotFiles struct {
-	store   Store
+	store   metadata.Store
 	tableID []byte
 	folders Folders // that the table has alone
 	version int     // of the table's format
@@ -57,18 +58,11 @@ func (f snapshotFiles) appended(ctx context.Context, s iceberg.Snapshot) (*manif
 	if err != nil {
 		return nil, err
 	}
-	added, err := manifest.ReadAppended(body, f.version, s.ID, s.SequenceNumber, firstRowID(s))
+	added, err := manifest.ReadAppended(body, f.version, s.ID, s.SequenceNumber, s.RowIDsFrom())
 	if err != nil {
 		return nil, err
 	}
 	return added, added.ReadFiles(func(location string) ([]byte, error) { return f.read(ctx, location) })
-}
-
-func firstRowID(s iceberg.Snapshot) int64 {
-	if s.FirstRowID == nil {
-		return 0
-	}
-	return *s.FirstRowID
 }
 
 // listName is the name of the table's manifest list in the cache. Its format changes with the table's.
@@ -133,7 +127,7 @@ func (a *appendPlan) replay(ctx context.Context, list *manifest.List, snapshots 
 	}
 	for i, s := range snapshots {
 		var ok bool
-		if list, ok = list.Append(added[i], s.Parent(), s.ID, s.SequenceNumber, firstRowID(s)); !ok {
+		if list, ok = list.Append(added[i], s.Parent(), s.ID, s.SequenceNumber, s.RowIDsFrom()); !ok {
 			return nil, errNotCombined
 		}
 	}

@@ -31,7 +31,7 @@ func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableE
 	}
 	// Not all clients delete a manifest list that they wrote for nothing.
 	for _, a := range appends {
-		p.OnApplied(func(ledger.Result) { p.files.janitor.delete(p.wh.Name, a.ManifestList) })
+		p.OnApplied(func(ledger.Result) { p.files.Discard(p.wh.Name, a.ManifestList) })
 	}
 	return reqs, ups
 }
@@ -79,7 +79,7 @@ func (a *lateAppend) writeList(ctx context.Context, e *tableEntry, parent iceber
 	if a.files, err = a.plan.snapshotFiles(e, a.table); err != nil {
 		return err
 	}
-	if a.files.store, err = a.plan.files.store(ctx, a.plan.wh.Name); err != nil {
+	if a.files.store, err = a.plan.files.Store(ctx, a.plan.wh.Name); err != nil {
 		return err
 	}
 	h := manifest.ListHeader{Version: a.files.version, SnapshotID: a.ID, ParentID: a.Head(a.table)}
@@ -168,7 +168,7 @@ func (a *lateAppend) checkKeepsParent(ctx context.Context, parent iceberg.Snapsh
 	if err != nil {
 		return err
 	}
-	if _, ok := list.Append(added, parent.ID, a.ID, a.SequenceNumber, firstRowID(a.Snapshot)); !ok {
+	if _, ok := list.Append(added, parent.ID, a.ID, a.SequenceNumber, a.RowIDsFrom()); !ok {
 		return errNotRebased
 	}
 	return nil
@@ -245,6 +245,6 @@ func (a *lateAppend) write(ctx context.Context, location string, body []byte) er
 	if err != nil {
 		return err
 	}
-	a.plan.OnAbandoned(func() { a.plan.files.janitor.delete(a.plan.wh.Name, location) })
+	a.plan.OnAbandoned(func() { a.plan.files.Discard(a.plan.wh.Name, location) })
 	return a.files.store.Put(ctx, path, body)
 }

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -32,13 +33,13 @@ func (p *plan) appendAll(ctx context.Context, id Identifier, batch iter.Seq[*pen
 	if err != nil {
 		return nil, err
 	}
-	base, err := p.cache.table(p.View, e)
+	base, err := p.cache.Table(p.View, e.record.Id, e.revision)
 	if err != nil {
 		return nil, err
 	}
 	files, err := p.snapshotFiles(e, base)
 	if err == nil {
-		files.store, err = p.files.store(ctx, p.wh.Name)
+		files.store, err = p.files.Store(ctx, p.wh.Name)
 	}
 	if err != nil || checkInside(p.wh, id, e.record.Location) != nil {
 		return nil, errNotCombined
@@ -72,7 +73,7 @@ func (p *plan) appendAll(ctx context.Context, id Identifier, batch iter.Seq[*pen
 	d.changes.Put, d.changes.Delete = iceberg.Difference(base, a.table)
 	_, err = p.storeOne(ctx, d)
 	if failed := a.writing.Wait(); err == nil && failed != nil {
-		err = storeFailed(failed, "The manifest list can't be written")
+		err = metadata.StoreFailed(failed, "The manifest list can't be written")
 	}
 	if err != nil {
 		return nil, err
@@ -108,7 +109,7 @@ func (a *appendPlan) append(ctx context.Context, env iceberg.Env, one *pendingAp
 		return none, err
 	}
 	reqs, ups, location := one.Requirements, one.Updates, ""
-	sequence, firstRowID := one.SequenceNumber, firstRowID(one.Snapshot)
+	sequence, firstRowID := one.SequenceNumber, one.RowIDsFrom()
 	// A commit to another branch also takes the sequence number.
 	if nextSequence, nextRowID := a.table.Numbers(); head != one.Parent() || sequence < nextSequence {
 		location, sequence, firstRowID = one.RebasedList(a.newUUID()), nextSequence, nextRowID
@@ -127,9 +128,9 @@ func (a *appendPlan) append(ctx context.Context, env iceberg.Env, one *pendingAp
 	delete(a.lists, head)
 	a.table, a.lists[one.ID] = t, next
 	if location != "" {
-		a.OnAbandoned(func() { a.plan.files.janitor.delete(a.wh.Name, location) })
+		a.OnAbandoned(func() { a.plan.files.Discard(a.wh.Name, location) })
 		// Not all clients delete a manifest list that they wrote for nothing.
-		a.OnApplied(func(ledger.Result) { a.plan.files.janitor.delete(a.wh.Name, one.ManifestList) })
+		a.OnApplied(func(ledger.Result) { a.plan.files.Discard(a.wh.Name, one.ManifestList) })
 		a.writing.Go(func() error {
 			path, err := a.files.path(location)
 			if err != nil {

@@ -8,6 +8,8 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
@@ -30,7 +32,7 @@ type Options struct {
 	// Tasks gets the purges of dropped tables and the runs of maintenance. Required.
 	Tasks *tasks.Queue
 	// Stores is required.
-	Stores StoreOf
+	Stores metadata.StoreOf
 	Logger *slog.Logger
 	// NewUUID makes random UUIDs in text form. Required.
 	NewUUID func() string
@@ -72,8 +74,9 @@ func (o *Options) setDefaults() {
 type Catalog struct {
 	opts    Options
 	ledger  *ledger.Ledger
-	files   *files
-	cache   *tableCache
+	files   *metadata.Files
+	cache   *metadata.Cache
+	calls   parallel.Limit
 	appends *appends
 	reports reports
 }
@@ -91,7 +94,7 @@ func New(opts Options) (*Catalog, error) {
 	case opts.NewUUID == nil:
 		return nil, errors.New("catalog: NewUUID is missing")
 	}
-	cache, err := newTableCache(opts.CacheBytes, opts.Observer.CacheLookup)
+	cache, err := metadata.NewCache(opts.CacheBytes, opts.Observer.CacheLookup)
 	if err != nil {
 		return nil, err
 	}
@@ -100,14 +103,16 @@ func New(opts Options) (*Catalog, error) {
 		return nil, err
 	}
 	c := &Catalog{
-		opts: opts, ledger: opts.Ledger, files: newFiles(&opts), cache: cache, appends: appends,
+		opts: opts, ledger: opts.Ledger, cache: cache, calls: parallel.AtOnce(1 + maxHelpers),
+		files:   metadata.NewFiles(metadata.Options{Stores: opts.Stores, NewUUID: opts.NewUUID, MaxBytes: opts.MaxMetadataBytes, Logger: opts.Logger, OrphanKept: opts.Observer.OrphanKept}),
+		appends: appends,
 	}
 	return c, nil
 }
 
 // Close waits briefly for files that are being deleted. Call it once. Requests may
 // still be running; the files that they abandon stay.
-func (c *Catalog) Close() { c.files.janitor.close() }
+func (c *Catalog) Close() { c.files.Close() }
 
 // view returns a read's state and a warehouse in it. The caller closes the state.
 func (c *Catalog) view(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
@@ -198,8 +203,9 @@ type plan struct {
 	// principal and principalName are the caller.
 	principal, principalName string
 
-	files   *files
-	cache   *tableCache
+	files   *metadata.Files
+	cache   *metadata.Cache
+	calls   parallel.Limit
 	appends *appends
 	tasks   *tasks.Queue
 	nowMs   func() uint64
@@ -221,7 +227,7 @@ func (c *Catalog) plan(p *ledger.Plan, warehouse string) (*plan, error) {
 func (c *Catalog) newPlan(p *ledger.Plan, wh *WarehouseInfo) *plan {
 	return &plan{
 		Plan: p, wh: wh,
-		files: c.files, cache: c.cache, appends: c.appends, tasks: c.opts.Tasks, nowMs: c.ledger.NowMs, newUUID: c.opts.NewUUID, logger: c.opts.Logger,
+		files: c.files, cache: c.cache, calls: c.calls, appends: c.appends, tasks: c.opts.Tasks, nowMs: c.ledger.NowMs, newUUID: c.opts.NewUUID, logger: c.opts.Logger,
 	}
 }
 
@@ -249,3 +255,7 @@ func withoutConflict(id Identifier, err error) error {
 	}
 	return ledger.RefuseBecause(ledger.KindUnavailable, err, "Other changes of %s came first too often; nothing was changed, try again", id)
 }
+
+// maxHelpers bounds the calls to stores that all transactions of a node make beside their own one. It leaves a quarter of
+// the calls that a store runs at a time to other requests.
+const maxHelpers = 48

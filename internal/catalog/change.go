@@ -13,6 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -227,7 +228,7 @@ func (c *Change) describeView(before, after *state.View) error {
 func (c *Change) describeTable(before, after *state.View) error {
 	id := c.event.Id
 	var old *iceberg.Table
-	t, err := readOutline(after, id, nil)
+	t, err := metadata.ReadOutline(after, id, nil)
 	if err != nil {
 		return err
 	}
@@ -238,13 +239,13 @@ func (c *Change) describeTable(before, after *state.View) error {
 		for _, key := range slices.SortedFunc(slices.Values(c.expired), bytes.Compare) {
 			expired = append(expired, state.KeyRange{Start: key, End: append(slices.Clip(key), 0)})
 		}
-		if old, err = readOutline(before, id, expired); err != nil {
+		if old, err = metadata.ReadOutline(before, id, expired); err != nil {
 			return err
 		}
 		added.Start = state.PartKey(id, uint8(iceberg.Snapshots), old.NextSnapshotOrdinal())
 	}
 	if bytes.Compare(added.Start, added.End) < 0 {
-		t, err = readOutline(after, id, []state.KeyRange{added})
+		t, err = metadata.ReadOutline(after, id, []state.KeyRange{added})
 	}
 	switch {
 	case err != nil:
@@ -255,27 +256,4 @@ func (c *Change) describeTable(before, after *state.View) error {
 		c.Delta = iceberg.TableDelta(old, t)
 	}
 	return nil
-}
-
-// readOutline decodes a table without its logs, and with only some ranges of its snapshots. Its cost does not depend on the
-// length of the table's history.
-func readOutline(v *state.View, id []byte, snapshots []state.KeyRange) (*iceberg.Table, error) {
-	head, err := readHead(v, id)
-	if err != nil {
-		return nil, err
-	}
-	rest := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Statistics), 0), End: state.PartsOf(id).End}
-	var failed error
-	t, err := iceberg.TableFromParts(head, func(yield func(iceberg.Part) bool) {
-		more := true
-		for _, keys := range append(snapshots, rest) {
-			if more && failed == nil {
-				failed = eachPartIn(v, keys, func(part iceberg.Part) bool { more = yield(part); return more })
-			}
-		}
-	})
-	if err != nil {
-		err = ledger.Unreadable(err)
-	}
-	return t, cmp.Or(failed, err)
 }

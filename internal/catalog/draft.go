@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -53,11 +54,15 @@ func (p *plan) check(d *draft) (err error) {
 // write writes a draft's metadata file. It does not change the plan, so several drafts can be written at once.
 func (p *plan) write(ctx context.Context, d *draft) error {
 	if d.emptied != nil {
-		if err := p.files.writeEmptyList(ctx, p.wh, d.table, d.emptied); err != nil {
+		if err := p.files.WriteEmptyList(ctx, p.wh.Name, d.table, d.emptied); err != nil {
 			return err
 		}
 	}
-	location, doc, err := p.files.writeTable(ctx, p.wh, d.table, d.before)
+	folder, err := metadataFolder(p.wh, d.table)
+	if err != nil {
+		return err
+	}
+	location, doc, err := p.files.WriteTable(ctx, p.wh.Name, d.table, folder, d.before)
 	if err == nil {
 		d.record.MetadataLocation, d.doc = location, doc
 	}
@@ -66,10 +71,10 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 
 // add plans a written draft as the table's next generation.
 func (p *plan) add(d *draft) error {
-	p.OnAbandoned(func() { p.files.janitor.delete(p.wh.Name, d.record.MetadataLocation) })
-	writeParts(p.Plan, d.record.Id, d.table, d.changes)
+	p.OnAbandoned(func() { p.files.Discard(p.wh.Name, d.record.MetadataLocation) })
+	metadata.WriteParts(p.Plan, d.record.Id, d.table, d.changes)
 	if len(d.dropped) > 0 {
-		p.OnApplied(func(ledger.Result) { p.files.janitor.delete(p.wh.Name, d.dropped...) })
+		p.OnApplied(func(ledger.Result) { p.files.Discard(p.wh.Name, d.dropped...) })
 	}
 	return p.putTable(d)
 }
@@ -86,7 +91,7 @@ func checkFormatVersion(wh *WarehouseInfo, d *draft) error {
 // checkMetadataFolder keeps a table's metadata files out of the locations of others. Older programs
 // have registered tables with such a path.
 func (p *plan) checkMetadataFolder(d *draft) error {
-	path, _ := d.table.Property(propMetadataPath)
+	path, _ := d.table.Property(metadata.PropPath)
 	if path == "" {
 		return nil
 	}
@@ -95,7 +100,7 @@ func (p *plan) checkMetadataFolder(d *draft) error {
 		err = p.requireUnclaimed(folder+"/file", d.record.Id, func(string, Identifier) bool { return true })
 	}
 	if err != nil {
-		return inField(propMetadataPath, err)
+		return inField(metadata.PropPath, err)
 	}
 	return nil
 }
@@ -103,7 +108,7 @@ func (p *plan) checkMetadataFolder(d *draft) error {
 // superseded returns the old metadata files to delete once they left the table's metadata log:
 // none unless a property asks for it, and only files in the table's own folders.
 func (p *plan) superseded(d *draft) ([]string, error) {
-	text, _ := d.table.Property(propDeleteOld)
+	text, _ := d.table.Property(metadata.PropDeleteOld)
 	if on, _ := strconv.ParseBool(text); !on || len(d.changes.DroppedMetadata) == 0 {
 		return nil, nil
 	}
@@ -133,7 +138,7 @@ func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 func (p *plan) putTable(d *draft) error {
 	rec := d.record
 	p.Event(eventOf(d.event, p.wh, d.id, rec))
-	p.OnApplied(func(res ledger.Result) { p.cache.putTable(rec.Id, res.Revision, d.table, size(d.doc)) })
+	p.OnApplied(func(res ledger.Result) { p.cache.PutTable(rec.Id, res.Revision, d.table, metadata.Size(d.doc)) })
 	if err := p.markChanged(d.id, rec.Id, d.table); err != nil {
 		return err
 	}
@@ -147,7 +152,7 @@ func (p *plan) result(d *draft) *Table {
 	t.Metadata = d.doc
 	p.OnApplied(func(res ledger.Result) {
 		t.Revision, t.Index = res.Revision, res.Index
-		p.cache.putDocument(t.ID, t.Revision, false, d.doc)
+		p.cache.PutDocument(t.ID, t.Revision, d.doc)
 	})
 	return t
 }

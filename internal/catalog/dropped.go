@@ -159,11 +159,7 @@ func (c *Catalog) changeDropped(
 // PurgeDropped ends a dropped table of FindDropped, and has its files deleted now. It returns the log index of that.
 func (c *Catalog) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped) (uint64, error) {
 	return c.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) error {
-		store, err := p.files.store(ctx, p.wh.Name)
-		if err != nil {
-			return err
-		}
-		switch newer, err := p.files.newerVersion(ctx, p.wh, store, o.record.GetMetadataLocation(), o.record.GetUuid()); {
+		switch newer, err := p.files.NewerVersion(ctx, p.wh.Name, o.record.GetMetadataLocation(), o.record.GetUuid()); {
 		case err != nil:
 			return err
 		case newer != "":

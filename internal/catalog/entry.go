@@ -78,7 +78,7 @@ type kind[R record] struct {
 
 var (
 	tables = &kind[*state.Table]{heldByTable, state.TableKey, (*state.View).Table, NoSuchTable, func(p *plan, e *tableEntry) (*iceberg.Schema, error) {
-		t, err := p.cache.table(p.View, e)
+		t, err := p.cache.Table(p.View, e.record.Id, e.revision)
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -140,7 +141,7 @@ func (s *folderSet) check(f *state.Folder) (err error) {
 		return err
 	}
 	if f.Common && !s.registered {
-		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the new tables of a namespace are created in it; choose a folder for this table alone", shorten(f.Location))
+		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the new tables of a namespace are created in it; choose a folder for this table alone", usertext.Excerpt(f.Location))
 	}
 	return s.plan.eachNeighbour(f.Location, s.own, func(n neighbour) error {
 		switch {
@@ -149,7 +150,7 @@ func (s *folderSet) check(f *state.Folder) (err error) {
 			return occupied(f.Location, n)
 		case !s.mayWrite.allows(n):
 			return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: another table has files at %q, below it or around it, "+
-				"and only a principal who may write both tables can make them share a folder", shorten(f.Location))
+				"and only a principal who may write both tables can make them share a folder", usertext.Excerpt(f.Location))
 		}
 		return nil
 	})

@@ -2,14 +2,12 @@ package catalog
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
@@ -26,7 +24,7 @@ const (
 // earlierPaths returns the paths that a table has named for its files and has not released since,
 // the oldest first. They are those of its older metadata files, and the folders that go with its
 // manifest lists. The files that manifests name don't count: they may belong to another table.
-func (f *files) earlierPaths(ctx context.Context, wh *WarehouseInfo, t *iceberg.Table) ([]iceberg.NamedLocation, error) {
+func earlierPaths(ctx context.Context, f *metadata.Files, wh *WarehouseInfo, t *iceberg.Table) ([]iceberg.NamedLocation, error) {
 	var found []iceberg.NamedLocation
 	var known Folders // also the released ones
 	add := func(n iceberg.NamedLocation, released bool) {
@@ -43,8 +41,8 @@ func (f *files) earlierPaths(ctx context.Context, wh *WarehouseInfo, t *iceberg.
 		add(n, false)
 	}
 	for oldest, files, bytes := t, 0, 0; oldest != nil && files < maxEarlierFiles && bytes < maxEarlierBytes; {
-		each := size(oldest.Pieces(false))
-		versions, next, err := f.pathsInLog(ctx, wh, oldest, each, t)
+		each := metadata.Size(oldest.Pieces(false))
+		versions, next, err := pathsInLog(ctx, f, wh, oldest, each, t)
 		if err != nil {
 			return nil, err
 		}
@@ -57,7 +55,7 @@ func (f *files) earlierPaths(ctx context.Context, wh *WarehouseInfo, t *iceberg.
 	}
 	named, err := t.Locations()
 	if err != nil {
-		return nil, badMetadata(err)
+		return nil, metadata.Refusal(err)
 	}
 	// The metadata files of an earlier location may be gone. Its default folders have the files then.
 	for _, n := range slices.Backward(named) {
@@ -95,15 +93,18 @@ func pathsOfVersion(old, current *iceberg.Table) (paths []earlierPath) {
 
 // pathsInLog returns the paths of the files in the metadata log of t, which have about fileBytes
 // each, and the table in the oldest file, which is nil if that can't be used.
-func (f *files) pathsInLog(
-	ctx context.Context, wh *WarehouseInfo, t *iceberg.Table, fileBytes int, current *iceberg.Table,
+func pathsInLog(
+	ctx context.Context, f *metadata.Files, wh *WarehouseInfo, t *iceberg.Table, fileBytes int, current *iceberg.Table,
 ) (versions [][]earlierPath, oldest *iceberg.Table, err error) {
 	log := t.MetadataLog()
 	step := 1 + max(len(log)*fileBytes/maxBytesOfLog, (len(log)-1)/maxFilesOfLog)
 	sampled := slices.Collect(slices.Chunk(log, step))
 	versions = make([][]earlierPath, len(sampled))
 	err = parallel.Each(ctx, parallel.AtOnce(earlierAtOnce), sampled, func(ctx context.Context, i int, entries []iceberg.MetadataLogEntry) error {
-		old, err := f.readEarlier(ctx, wh, entries[0].MetadataFile, current.UUID())
+		if _, err := confineFile(wh, entries[0].MetadataFile); err != nil {
+			return nil //nolint:nilerr // a file out of reach is like one that is gone
+		}
+		old, err := f.ReadEarlier(ctx, wh.Name, entries[0].MetadataFile, current.UUID())
 		if old != nil {
 			versions[i] = pathsOfVersion(old, current)
 		}
@@ -113,29 +114,4 @@ func (f *files) pathsInLog(
 		return err
 	})
 	return versions, oldest, err
-}
-
-// readEarlier reads an older metadata file of a table. It returns nil if the file is gone, large,
-// out of reach, damaged or of another table, and an error if another attempt may read it.
-func (f *files) readEarlier(ctx context.Context, wh *WarehouseInfo, location, uuid string) (*iceberg.Table, error) {
-	var doc []byte
-	_, err := confineFile(wh, location)
-	if err == nil {
-		doc, err = f.read(ctx, wh, location, smallDocument)
-	}
-	if ledger.KindOf(err) == ledger.KindUnavailable && !errors.Is(err, storage.ErrDenied) {
-		return nil, err
-	}
-	cost := iceberg.FileCost(doc)
-	if cost > budget.Of(ctx).Limit() {
-		return nil, nil
-	}
-	if err := reserveStored(ctx, cost); err != nil {
-		return nil, err
-	}
-	defer budget.Of(ctx).Shrink(cost)
-	if old, err := iceberg.ParseTable(doc); err == nil && old.WithUUID(uuid).UUID() == uuid {
-		return old.WithUUID(uuid), nil
-	}
-	return nil, nil
 }

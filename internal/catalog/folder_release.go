@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -20,7 +22,7 @@ const propReleased = "floeberg.released."
 func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, folder string) (uint64, error) {
 	location, err := storage.CanonicalFile(folder)
 	if err != nil {
-		return 0, ledger.RefuseBecause(ledger.KindInvalid, err, "Invalid folder %q: %s", shorten(folder), err)
+		return 0, ledger.RefuseBecause(ledger.KindInvalid, err, "Invalid folder %q: %s", usertext.Excerpt(folder), err)
 	}
 	res, err := tables.change(ctx, c, ch, warehouse, id, "", func(ctx context.Context, p *plan) error {
 		return p.releaseFolder(ctx, id, location)
@@ -32,7 +34,7 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 	now := state.Time(p.nowMs()).Format(time.RFC3339Nano)
 	updates, err := iceberg.OwnUpdates(ctx, map[string]any{"action": "set-properties", "updates": map[string]string{propReleased + location: now}})
 	if err != nil {
-		return badMetadata(err)
+		return metadata.Refusal(err)
 	}
 	d, _, err := p.draft(ctx, CommitTable{Identifier: id, Updates: updates})
 	if err != nil {
@@ -43,12 +45,12 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 		i = slices.IndexFunc(d.record.Folders, func(f *state.Folder) bool { return f.Location == location })
 		for _, n := range d.table.Paths() {
 			if current, _ := storage.CanonicalFile(n.Location); current == location {
-				return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: table %s writes new files there; change its %s first", shorten(location), id, n.Field)
+				return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: table %s writes new files there; change its %s first", usertext.Excerpt(location), id, n.Field)
 			}
 		}
 	}
 	if i < 0 {
-		return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: it is none of the earlier folders of table %s; floeberg table folders lists them", shorten(location), id)
+		return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: it is none of the earlier folders of table %s; floeberg table folders lists them", usertext.Excerpt(location), id)
 	}
 	p.unindexFolders(d.record.Id, d.record.Folders[i])
 	d.record.Folders = slices.Delete(d.record.Folders, i, i+1)

@@ -6,13 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -171,7 +171,7 @@ func (c *Catalog) pathsEver(ctx context.Context, warehouse string, id Identifier
 	var t *iceberg.Table
 	e, err := tables.find(v, wh, id)
 	if err == nil {
-		t, _, err = readStored(v, e.record.Id, math.MaxInt, iceberg.TableFromParts) // past the cache, which is for the tables in use
+		t, err = metadata.ReadWhole(v, e.record.Id) // past the cache, which is for the tables in use
 	}
 	v.Close() // a slow store must not hold the state
 	if err != nil {
@@ -179,11 +179,11 @@ func (c *Catalog) pathsEver(ctx context.Context, warehouse string, id Identifier
 	}
 	// The search skips files that the store refuses. With wrong credentials it would find nothing, for good.
 	if len(t.MetadataLog()) > 0 && checkInside(wh, id, e.record.Location) == nil {
-		if err := c.files.checkExists(ctx, wh.Name, e.record.MetadataLocation); ledger.KindOf(err) == ledger.KindUnavailable {
+		if err := c.files.CheckExists(ctx, wh.Name, e.record.MetadataLocation); ledger.KindOf(err) == ledger.KindUnavailable {
 			return nil, nil, err
 		}
 	}
-	paths, err := c.files.earlierPaths(ctx, wh, t)
+	paths, err := earlierPaths(ctx, c.files, wh, t)
 	return e.record.Id, paths, err
 }
 

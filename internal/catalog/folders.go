@@ -53,10 +53,12 @@ func (all Folders) Locations() []string {
 }
 
 // Folders returns the folders of a table, which must have its metadata or be from StagedTable.
-func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table) (Folders, error) {
-	paths, err := c.cache.paths(t)
-	if err != nil {
-		return nil, err
+func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table) (_ Folders, err error) {
+	paths := t.StagedPaths
+	if t.Metadata != nil {
+		if paths, err = c.cache.Paths(t.ID, t.Revision, t.Metadata); err != nil {
+			return nil, err
+		}
 	}
 	if len(paths) == 1 && len(t.RecordedFolders) == 0 && t.Revision != 0 && t.Moment == 0 {
 		return Folders{locationFolder(t.Location, paths)}, nil
@@ -129,26 +131,4 @@ func (p *plan) folders(rec *state.Table, paths []iceberg.NamedLocation) (Folders
 func (p *plan) ownFolders(rec *state.Table) (Folders, error) {
 	all, err := p.folders(rec, []iceberg.NamedLocation{{Location: rec.Location}})
 	return all.Own(), err
-}
-
-// paths returns the current paths of a table, as iceberg.Table.Paths does.
-func (c *tableCache) paths(t *Table) ([]iceberg.NamedLocation, error) {
-	if t.Metadata == nil {
-		return t.StagedPaths, nil
-	}
-	if kept, ok := c.named.Get(string(t.ID), t.Revision); ok && t.Revision != 0 {
-		return kept, nil
-	}
-	named, err := iceberg.ReadPaths(t.Metadata...)
-	if err != nil {
-		return nil, ledger.Unreadable(err)
-	}
-	if t.Revision != 0 { // a staged table has no generation
-		size := 0
-		for _, n := range named {
-			size += len(n.Location)
-		}
-		c.named.Keep(string(t.ID), t.Revision, named, size)
-	}
-	return named, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -370,7 +371,7 @@ func TestRegisterRemembersReleases(t *testing.T) {
 func TestOldMetadataIsDeletedInOwnFoldersOnly(t *testing.T) {
 	f := newFoldersTest(t)
 	f.must(f.create("a", "a", ""), f.create("b", "b", "shared"), f.set("a", "write.metadata.path", "shared"), f.set("a", "write.metadata.path", "meta"))
-	for _, property := range [][2]string{{propDeleteOld, "true"}, {"write.metadata.previous-versions-max", "1"}, {"k", "v"}} {
+	for _, property := range [][2]string{{metadata.PropDeleteOld, "true"}, {"write.metadata.previous-versions-max", "1"}, {"k", "v"}} {
 		f.must(f.commit(setProperty(t, ident("ns", "a"), property[0], property[1])))
 	}
 	f.c.janitorIdle(t)

@@ -19,6 +19,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
@@ -165,8 +166,8 @@ func newSite(t testing.TB) *site {
 }
 
 // oneStore is the store of every warehouse.
-func oneStore(store Store) StoreOf {
-	return func(context.Context, string) (Store, error) { return store, nil }
+func oneStore(store metadata.Store) metadata.StoreOf {
+	return func(context.Context, string) (metadata.Store, error) { return store, nil }
 }
 
 // tasks returns a queue of tasks that no runner serves.

@@ -12,6 +12,8 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -132,7 +134,7 @@ func (ch LabelsChange) apply(old *state.Labels, schema *iceberg.Schema) (*state.
 	for id, changed := range ch.Fields {
 		known, err := schema.HasField(int(id))
 		if err != nil {
-			return nil, badMetadata(err)
+			return nil, metadata.Refusal(err)
 		}
 		labels, err := merge(maps.Clone(out.Fields[id].GetLabels()), changed)
 		switch {
@@ -174,7 +176,7 @@ func merge(labels map[string]string, change map[string]*string) (map[string]stri
 		}
 		if !labelKey.MatchString(key) || len(key) > maxLabelKeyBytes {
 			return nil, ledger.Refuse(ledger.KindInvalid, "Invalid label %q: a key has up to %d letters, digits, dots, dashes, underscores and slashes, "+
-				"and begins and ends with a letter or digit", shorten(key), maxLabelKeyBytes)
+				"and begins and ends with a letter or digit", usertext.Excerpt(key), maxLabelKeyBytes)
 		}
 		if len(*value) > maxLabelValueBytes || !utf8.ValidString(*value) || strings.ContainsFunc(*value, unicode.IsControl) {
 			return nil, ledger.Refuse(ledger.KindInvalid, "Invalid label %s: a value has up to %d bytes without control characters", key, maxLabelValueBytes)

@@ -1,6 +1,10 @@
 package catalog
 
 import (
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -21,10 +25,10 @@ func confineFile(wh *WarehouseInfo, location string) (string, error) {
 
 func confined(wh *WarehouseInfo, location, canonical string, err error) (string, error) {
 	if err != nil {
-		return "", ledger.RefuseBecause(ledger.KindInvalid, err, "Invalid location %q: %s", shorten(location), err)
+		return "", ledger.RefuseBecause(ledger.KindInvalid, err, "Invalid location %q: %s", usertext.Excerpt(location), err)
 	}
 	if _, ok := rootOf(wh, canonical); !ok {
-		return "", ledger.Refuse(ledger.KindForbiddenLocation, "Invalid location %q: it is not below the warehouse's root %s or another allowed location", shorten(location), wh.Root)
+		return "", ledger.Refuse(ledger.KindForbiddenLocation, "Invalid location %q: it is not below the warehouse's root %s or another allowed location", usertext.Excerpt(location), wh.Root)
 	}
 	return canonical, nil
 }
@@ -51,7 +55,7 @@ func checkInside(wh *WarehouseInfo, id Identifier, canonical string) error {
 	if _, ok := rootOf(wh, canonical); ok {
 		return nil
 	}
-	return ledger.Refuse(ledger.KindForbiddenLocation, "%s lies at %q, which the locations of the warehouse do not include any more", id, shorten(canonical))
+	return ledger.Refuse(ledger.KindForbiddenLocation, "%s lies at %q, which the locations of the warehouse do not include any more", id, usertext.Excerpt(canonical))
 }
 
 // rootOf returns the outermost of the warehouse's roots that a canonical location is
@@ -68,10 +72,36 @@ func rootOf(wh *WarehouseInfo, canonical string) (outermost string, ok bool) {
 	return outermost, ok
 }
 
-func shorten(text string) string {
-	const most = 256
-	if len(text) > most {
-		return text[:most] + "…"
+// version is a version of a table or a view.
+type version interface {
+	// Location is the root of its files.
+	Location() string
+	// Property returns one of its properties.
+	Property(name string) (string, bool)
+}
+
+// metadataFolder returns the folder for metadata files: the one that the properties
+// name, or the default.
+func metadataFolder(wh *WarehouseInfo, m version) (string, error) {
+	path, _ := m.Property(metadata.PropPath)
+	if path == "" {
+		return m.Location() + "/metadata", nil
 	}
-	return text
+	_, err := confine(wh, path)
+	return strings.TrimSuffix(path, "/"), err
+}
+
+// viewFolder is metadataFolder for a view, which has no folders beside its location. It refuses a
+// path that is not below that, and returns the default for a view that was registered with one.
+func viewFolder(wh *WarehouseInfo, base, view *iceberg.View) (string, error) {
+	folder, err := metadataFolder(wh, view)
+	own, _ := storage.Canonical(view.Location())
+	if canonical, _ := storage.Canonical(folder); err != nil || storage.Within(own, canonical) {
+		return folder, err
+	}
+	path, _ := view.Property(metadata.PropPath)
+	if base != nil && base.Properties()[metadata.PropPath] == path {
+		return view.Location() + "/metadata", nil
+	}
+	return "", ledger.Refuse(ledger.KindForbiddenLocation, "Invalid %s %q: it is not below %s, the location of its view", metadata.PropPath, usertext.Excerpt(path), view.Location())
 }

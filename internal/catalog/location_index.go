@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -116,10 +117,10 @@ func (c *Catalog) trial(v *state.View, wh *WarehouseInfo) *plan {
 // be hidden from the caller.
 func occupied(location string, n neighbour) error {
 	if n.isLocation {
-		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: another table or view lives at it, below it or around it", shorten(location))
+		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: another table or view lives at it, below it or around it", usertext.Excerpt(location))
 	}
 	return ledger.Refuse(ledger.KindAlreadyExists,
-		"Invalid location %q: another table has files at it, below it or around it; choose another one, or let that table release its folder (floeberg table folders)", shorten(location))
+		"Invalid location %q: another table has files at it, below it or around it; choose another one, or let that table release its folder (floeberg table folders)", usertext.Excerpt(location))
 }
 
 // claim assigns a canonical location to the entry id. It may have no neighbours, now or when the
@@ -142,7 +143,7 @@ func (p *plan) claimInPlan(folder string, id []byte, isLocation bool) (shared bo
 		switch {
 		case bytes.Equal(other.Id, id) || !contains(folder, other.folder) && !contains(other.folder, folder):
 		case isLocation || other.isLocation:
-			return false, ledger.Refuse(ledger.KindInvalid, "Invalid location %q: another table of the same request lives at it, below it or around it", shorten(folder))
+			return false, ledger.Refuse(ledger.KindInvalid, "Invalid location %q: another table of the same request lives at it, below it or around it", usertext.Excerpt(folder))
 		default:
 			shared = true
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -176,7 +177,7 @@ func (c *Catalog) MaintenanceTask(ctx context.Context, read ledger.Read, warehou
 	}
 	input := &state.MaintenanceInput{}
 	if info.Kind != state.TaskKindMaintain || info.Warehouse != wh.Name || state.Decode(state.Value{Data: info.Input}, input) != nil || !bytes.Equal(input.TableId, e.record.Id) {
-		return nil, ledger.Refuse(ledger.KindNoSuchTask, "Task does not exist: %s", shorten(task))
+		return nil, ledger.Refuse(ledger.KindNoSuchTask, "Task does not exist: %s", usertext.Excerpt(task))
 	}
 	return info, nil
 }

@@ -23,7 +23,7 @@ const (
 
 // scheduledJobs returns the jobs that are switched on for a table.
 func (p *plan) scheduledJobs(m *maintained) ([]worker.Job, error) {
-	t, err := p.cache.table(p.View, m.table)
+	t, err := p.cache.Table(p.View, m.table.record.Id, m.table.revision)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func (p *plan) nextRun(m *maintained, results []*state.JobResult, interrupted bo
 	if err != nil {
 		return 0, err
 	}
-	t, err := p.cache.table(p.View, m.table)
+	t, err := p.cache.Table(p.View, m.table.record.Id, m.table.revision)
 	if errors.Is(err, iceberg.ErrCorrupt) {
 		return 0, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/engine"
 )
@@ -18,20 +19,23 @@ func (r *Run) HandOver(ctx context.Context, result *state.JobResult, compact fun
 		return refusalOf(err)
 	}
 	compact(engine.Table{Namespace: r.name.Namespace, Name: r.name.Name, Sorted: before.HasSortOrder()})
-	err = r.read(ctx, func(p *plan, m *maintained) (err error) { after, err = p.cache.table(p.View, m.table); return err })
+	err = r.read(ctx, func(p *plan, m *maintained) (err error) {
+		after, err = p.cache.Table(p.View, m.table.record.Id, m.table.revision)
+		return err
+	})
 	if err != nil {
 		return refusalOf(err)
 	}
 	earlier := map[int64]bool{}
 	for s, err := range before.AllSnapshots() {
 		if err != nil {
-			return refusalOf(badMetadata(err))
+			return refusalOf(metadata.Refusal(err))
 		}
 		earlier[s.ID] = true
 	}
 	for s, err := range after.AllSnapshots() {
 		if err != nil {
-			return refusalOf(badMetadata(err))
+			return refusalOf(metadata.Refusal(err))
 		}
 		if earlier[s.ID] || s.Operation != "replace" {
 			continue

@@ -10,6 +10,8 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -154,7 +156,7 @@ func (r *Run) admit(p *plan, m *maintained, changes bool) (*iceberg.Table, error
 	if err := checkInside(p.wh, m.name, m.table.record.Location); err != nil {
 		return nil, err
 	}
-	t, err := p.cache.table(p.View, m.table)
+	t, err := p.cache.Table(p.View, m.table.record.Id, m.table.revision)
 	switch {
 	case err != nil:
 		return nil, err
@@ -201,7 +203,7 @@ func (r *Run) order(p *plan, m *maintained) (*worker.Order, error) {
 	if r.task.Scheduled {
 		r.jobs = worker.AllJobs()
 	}
-	t, err := p.cache.table(p.View, m.table)
+	t, err := p.cache.Table(p.View, m.table.record.Id, m.table.revision)
 	if err != nil {
 		return nil, err
 	}
@@ -273,7 +275,7 @@ func (r *Run) checkDeletion(p *plan, m *maintained, files []string) error {
 	current, _ := storage.CanonicalObject(m.table.record.MetadataLocation)
 	for _, location := range files {
 		if canonical, err := storage.CanonicalObject(location); err != nil || canonical != location || !worker.Inside(folders, location) || location == current {
-			return skip("%q is not a file that maintenance may delete", shorten(location))
+			return skip("%q is not a file that maintenance may delete", usertext.Excerpt(location))
 		}
 	}
 	return nil
@@ -284,7 +286,7 @@ func (r *Run) commit(ctx context.Context, snapshot []byte) (conflict bool, err e
 	err = r.change(ctx, "", func(ctx context.Context, p *plan, m *maintained, t *iceberg.Table) error {
 		requirements, updates, err := t.ReplaceCommit(ctx, snapshot)
 		if err != nil {
-			return badMetadata(err)
+			return metadata.Refusal(err)
 		}
 		_, err = p.commitTable(ctx, CommitTable{Identifier: m.name, Requirements: requirements, Updates: updates})
 		return err

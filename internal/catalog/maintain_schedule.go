@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -225,7 +226,7 @@ func (p *plan) startRun(m *maintained, settings *maintenanceSettings) error {
 		return cmp.Or(err, m.save(p.Plan, now+settings.intervalMs))
 	}
 	// The run of a damaged table reports the damage.
-	if t, err := readOutline(p.View, m.id, nil); err == nil {
+	if t, err := metadata.ReadOutline(p.View, m.id, nil); err == nil {
 		if maintained, err := p.isMaintained(m.name.Namespace, t); err != nil || !maintained {
 			m.schedule.ChangedMs = 0
 			return cmp.Or(err, m.save(p.Plan, 0))

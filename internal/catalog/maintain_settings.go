@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -152,7 +153,7 @@ func (p *plan) markChanged(name Identifier, tableID []byte, t *iceberg.Table) er
 
 // markStored is markChanged for a table that the plan does not change.
 func (p *plan) markStored(name Identifier, tableID []byte) error {
-	t, err := readOutline(p.View, tableID, nil)
+	t, err := metadata.ReadOutline(p.View, tableID, nil)
 	if err != nil {
 		return nil //nolint:nilerr // a damaged table can still be renamed, and must not stop a sweep; its repair marks it
 	}

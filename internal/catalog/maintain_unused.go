@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -24,7 +25,7 @@ func (p *plan) expire(ctx context.Context, m *maintained, t *iceberg.Table) (int
 	}
 	expiry, err := t.Expiry(int64(p.nowMs()))
 	if err != nil {
-		return 0, badMetadata(err)
+		return 0, metadata.Refusal(err)
 	}
 	snapshots := expiry.Snapshots[:min(len(expiry.Snapshots), maxExpired)]
 	rec := &state.ExpiredFiles{ExpiredMs: p.nowMs(), MetadataVersion: int32(t.OldestMetadataVersion(m.table.record.MetadataLocation))}
@@ -36,7 +37,7 @@ func (p *plan) expire(ctx context.Context, m *maintained, t *iceberg.Table) (int
 	}
 	updates, err := iceberg.Removals(ctx, snapshots, expiry.Refs[:min(len(expiry.Refs), maxExpiredRefs)])
 	if err != nil {
-		return 0, badMetadata(err)
+		return 0, metadata.Refusal(err)
 	}
 	d, err := p.draftCommit(ctx, CommitTable{Identifier: m.name, Updates: updates}, m.table)
 	if err != nil {
@@ -61,11 +62,11 @@ func (p *plan) expire(ctx context.Context, m *maintained, t *iceberg.Table) (int
 func removedStatistics(before, after *iceberg.Table) ([]string, error) {
 	removed, err := before.StatisticsFiles()
 	if err != nil {
-		return nil, badMetadata(err)
+		return nil, metadata.Refusal(err)
 	}
 	kept, err := after.StatisticsFiles()
 	if err != nil {
-		return nil, badMetadata(err)
+		return nil, metadata.Refusal(err)
 	}
 	slices.Sort(kept)
 	return slices.DeleteFunc(removed, func(location string) bool { _, found := slices.BinarySearch(kept, location); return found }), nil

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -116,6 +117,10 @@ func TestVerifyAndRebuildWithLittleMemory(t *testing.T) {
 
 func TestCommitToALongHistoryBesideAGreedyClient(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, commitBesideAGreedyClient)
+}
+
+func commitBesideAGreedyClient(t *testing.T) {
 	s := newSite(t)
 	c := s.node(func(o *Options) { o.CacheBytes = 400 << 10 })
 	mustNamespace(t, c, "ns")
@@ -127,20 +132,19 @@ func TestCommitToALongHistoryBesideAGreedyClient(t *testing.T) {
 	request := func() (context.Context, context.CancelFunc) {
 		return context.WithCancel(context.WithValue(t.Context(), budget.ContextKey{}, memory.Open(budget.Owner{})))
 	}
-	ctx, end := request()
-	_, err := c.CommitTable(ctx, ledger.Change{}, "", setProperty(t, a, "k", "1"))
-	if end(); err != nil {
-		t.Fatal(err)
+	// The end of a request returns what it has borrowed.
+	for _, id := range []Identifier{a, b} {
+		ctx, end := request()
+		_, err := c.CommitTable(ctx, ledger.Change{}, "", setProperty(t, id, "k", "1"))
+		if end(); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
 	}
-	// The end of the request returns what it has borrowed.
-	if err := c.cache.lent.Acquire(t.Context(), 600<<10); err != nil {
-		t.Fatal(err)
-	}
-	c.cache.lent.Release(600 << 10)
 	// The cache has no room for both tables.
-	ctx, end = request()
+	ctx, end := request()
 	defer end()
-	_, err = c.CommitTransaction(ctx, ledger.Change{}, "", []CommitTable{setProperty(t, a, "k", "2"), setProperty(t, b, "k", "2")})
+	_, err := c.CommitTransaction(ctx, ledger.Change{}, "", []CommitTable{setProperty(t, a, "k", "2"), setProperty(t, b, "k", "2")})
 	wantKind(t, err, ledger.KindBusy)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -100,7 +101,7 @@ func (c *Catalog) historyView(ctx context.Context, read ledger.Read, warehouse s
 }
 
 // requireSnapshot refuses a past generation of a table whose files may be deleted: history keeps none alive.
-func (c *tableCache) requireSnapshot(then *state.View, warehouse string, id Identifier, e *tableEntry) error {
+func (c *Catalog) requireSnapshot(then *state.View, warehouse string, id Identifier, e *tableEntry) error {
 	today, err := locate(then.Present(), warehouse, TableObject, e.record.Id, id.path())
 	switch {
 	case err != nil:
@@ -110,7 +111,7 @@ func (c *tableCache) requireSnapshot(then *state.View, warehouse string, id Iden
 	case today.revision == e.revision:
 		return nil
 	}
-	old, err := readOutline(then, e.record.Id, nil)
+	old, err := metadata.ReadOutline(then, e.record.Id, nil)
 	if err != nil {
 		return err
 	}
@@ -118,7 +119,7 @@ func (c *tableCache) requireSnapshot(then *state.View, warehouse string, id Iden
 	if !ok {
 		return nil
 	}
-	t, err := c.table(then.Present(), today.asTable())
+	t, err := c.cache.Table(then.Present(), today.record.GetId(), today.revision)
 	if err != nil {
 		return err
 	}

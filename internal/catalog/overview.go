@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -55,7 +56,7 @@ func describeView(_ *state.View, rec *state.ViewEntry, out *Overview) error {
 }
 
 func describeTable(v *state.View, rec *state.Table, out *Overview) error {
-	raw, err := readHead(v, rec.Id)
+	raw, err := metadata.ReadHead(v, rec.Id)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -22,7 +23,7 @@ func (p *plan) purgedFolders(id Identifier, rec *state.Table) (Folders, error) {
 		return nil, err
 	case first != nil:
 		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid purge: another table has files in %q, the location of table %s, and may need those of this one; "+
-			"drop it without a purge, or let the other table release the folder (floeberg cluster status names it)", shorten(rec.Location), id)
+			"drop it without a purge, or let the other table release the folder (floeberg cluster status names it)", usertext.Excerpt(rec.Location), id)
 	}
 	return p.ownFolders(rec)
 }
@@ -100,7 +101,7 @@ func (p *plan) requireNoPurge(purges state.KeyRange, location string) error {
 		return ledger.Unreadable(err)
 	}
 	if !empty {
-		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the files of a dropped table are being deleted there; wait for the task or cancel it", shorten(location))
+		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the files of a dropped table are being deleted there; wait for the task or cancel it", usertext.Excerpt(location))
 	}
 	p.Require(command.RangeEmpty(purges.Start, purges.End))
 	if p.keepsHistory() {

@@ -11,13 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
 // weather is a store whose calls go to hooks where they are set.
 type weather struct {
-	Store
+	metadata.Store
 	once         sync.Once
 	put          func(ctx context.Context, location string, body ...[]byte) error
 	remove       func(ctx context.Context, location string) error
@@ -64,7 +65,7 @@ func (w *weather) EnsureFolder(ctx context.Context, location string) error {
 func under(w *weather) func(*Options) {
 	return func(o *Options) {
 		below := o.Stores
-		o.Stores = func(ctx context.Context, warehouse string) (Store, error) {
+		o.Stores = func(ctx context.Context, warehouse string) (metadata.Store, error) {
 			store, err := below(ctx, warehouse)
 			w.once.Do(func() { w.Store = store })
 			return w, err
@@ -183,10 +184,10 @@ func TestCloseDoesNotWaitForADeadStore(t *testing.T) {
 	for i := range 50 {
 		want = append(want, fmt.Sprintf("f%02d", i))
 	}
-	c.files.janitor.delete("default", want...)
+	c.files.Discard("default", want...)
 	soon(t, "close", func() error { c.Close(); return nil })
 	// A request that outlived the stop.
-	c.files.janitor.delete("default", "late")
+	c.files.Discard("default", "late")
 	slices.Sort(kept)
 	if want = append(want, "late"); !slices.Equal(kept, want) {
 		t.Errorf("told of %v", kept)

@@ -34,7 +34,7 @@ func (c *Catalog) LoadTable(ctx context.Context, warehouse string, id Identifier
 		return t, err
 	}
 	// The state is closed by now: a slow store must not hold it.
-	if err := c.files.checkExists(ctx, c.warehouseName(warehouse), t.MetadataLocation); err != nil {
+	if err := c.files.CheckExists(ctx, c.warehouseName(warehouse), t.MetadataLocation); err != nil {
 		return nil, err
 	}
 	return t, nil
@@ -81,18 +81,18 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 	}
 	t := e.generation(wh, v.Index)
 	if t.Moment = opts.Revision; v.IsPast() {
-		if err := c.cache.requireSnapshot(v, wh.Name, id, e); err != nil {
+		if err := c.requireSnapshot(v, wh.Name, id, e); err != nil {
 			return nil, err
 		}
 	}
 	if opts.Unless != nil && opts.Unless(t) {
 		return t, nil
 	}
-	if t.Metadata, err = c.cache.document(v, e, opts.RefsOnly); err != nil {
+	if t.Metadata, err = c.cache.Document(v, e.record.Id, e.revision, opts.RefsOnly); err != nil {
 		return nil, err
 	}
 	if opts.Decode {
-		t.Decoded, err = c.cache.table(v, e)
+		t.Decoded, err = c.cache.Table(v, e.record.Id, e.revision)
 	}
 	return t, err
 }
@@ -129,7 +129,7 @@ func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehou
 			return nil, err
 		}
 		last := e.generation(p.wh, 0)
-		if last.Metadata, err = c.cache.document(p.View, e, false); err != nil {
+		if last.Metadata, err = c.cache.Document(p.View, e.record.Id, e.revision, false); err != nil {
 			return nil, err
 		}
 		p.Answer = tableAnswer(e.record)
@@ -195,11 +195,11 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 	e, findErr := tables.find(v, wh, id)
 	if findErr == nil && string(e.record.Id) == string(answer.Id) {
 		t = e.generation(wh, v.Index)
-		t.Metadata, err = c.cache.document(v, e, false)
+		t.Metadata, err = c.cache.Document(v, e.record.Id, e.revision, false)
 		return t, err
 	}
 	// The table was dropped or renamed since, but its metadata file may still exist.
-	doc, err := c.files.readOld(ctx, wh, answer.MetadataLocation, c.opts.MaxMetadataBytes)
+	doc, err := c.files.ReadOld(ctx, wh.Name, answer.MetadataLocation, c.opts.MaxMetadataBytes)
 	t.Metadata = [][]byte{doc}
 	return t, err
 }

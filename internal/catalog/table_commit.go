@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/internal/base/budget"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -57,14 +59,14 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	if err := checkInside(p.wh, req.Identifier, e.record.Location); err != nil {
 		return nil, err
 	}
-	base, err := p.cache.table(p.View, e)
+	base, err := p.cache.Table(p.View, e.record.Id, e.revision)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.reserve(ctx, base.ChangeCost(req.Updates)); err != nil {
+	if err := metadata.ReserveFor(ctx, p.Plan, base.ChangeCost(req.Updates)); err != nil {
 		return nil, err
 	}
-	if err := p.reserveText(ctx, base.TextBytes()); err != nil {
+	if err := p.cache.ReserveText(ctx, p.Plan, base.TextBytes()); err != nil {
 		return nil, err
 	}
 	p.Require(command.KeyUnchanged(e.key, e.revision))
@@ -74,7 +76,7 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	case err != nil && iceberg.AlreadyApplied(base, req.Requirements, req.Updates):
 		return nil, errAlreadyCommitted
 	case err != nil:
-		return nil, badMetadata(err)
+		return nil, metadata.Refusal(err)
 	case changes.Empty:
 		return nil, nil
 	}
@@ -95,7 +97,7 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 func (p *plan) keepTable(e *tableEntry) (*Table, error) {
 	t := e.generation(p.wh, p.View.Index)
 	var err error
-	if t.Metadata, err = p.cache.document(p.View, e, false); err != nil {
+	if t.Metadata, err = p.cache.Document(p.View, e.record.Id, e.revision, false); err != nil {
 		return nil, err
 	}
 	p.Nothing = true
@@ -121,13 +123,23 @@ func (p *plan) draftStaged(ctx context.Context, req CommitTable) (*draft, error)
 		}
 		set, err := iceberg.OwnUpdates(ctx, map[string]any{"action": "set-location", "location": location})
 		if err != nil {
-			return nil, badMetadata(err)
+			return nil, metadata.Refusal(err)
 		}
 		updates = slices.Concat(set, updates)
 	}
 	t, _, err := iceberg.Apply(ctx, p.env(""), nil, req.Requirements, updates)
 	if err != nil {
-		return nil, badMetadata(err)
+		return nil, metadata.Refusal(err)
 	}
 	return p.draftCreate(req.Identifier, t, req.MayWrite)
+}
+
+// checkGrowth keeps many commits from making a table that is too large to be changed. Snapshots do not count,
+// so a table of any size takes appends. Old schemas count in full only for changes of the schema.
+func checkGrowth(ctx context.Context, base, t *iceberg.Table, ups []iceberg.Update) error {
+	if cost := t.ChangeCost(ups); budget.Of(ctx).Check(cost) != nil && cost > base.ChangeCost(ups) {
+		return ledger.Refuse(ledger.KindTooLarge, "The table would have too many schemas, properties or references: a change of it would need %d MB, and --memory-mb leaves %d MB "+
+			"for one request; raise that setting, or first remove old schemas (the update remove-schemas), properties or references", (cost+1<<20-1)>>20, budget.Of(ctx).Limit()>>20)
+	}
+	return nil
 }

@@ -2,11 +2,11 @@ package catalog
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -42,7 +42,7 @@ func (p *plan) createTable(ctx context.Context, req CreateTable, suffix string) 
 		SortOrder: req.SortOrder, Properties: req.Properties,
 	})
 	if err != nil {
-		return nil, badMetadata(err)
+		return nil, metadata.Refusal(err)
 	}
 	if req.Stage {
 		return p.stage(ctx, req, t)
@@ -83,7 +83,7 @@ func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*T
 	if err != nil {
 		return nil, err
 	}
-	if err := p.files.ensureFolder(ctx, p.wh, folder); err != nil {
+	if err := p.files.EnsureFolder(ctx, p.wh.Name, folder); err != nil {
 		return nil, err
 	}
 	doc, id, location := t.Document(), d.record.Id, d.record.Location
@@ -122,19 +122,3 @@ func (p *plan) env(metadataLocation string) iceberg.Env {
 
 // smallHeads reports whether all members of the cluster can read small heads.
 func (p *plan) smallHeads() bool { return p.View.CommandVersion >= command.SmallHeadsVersion }
-
-// badMetadata turns an error of package iceberg into a refusal.
-func badMetadata(err error) error {
-	switch {
-	case errors.Is(err, iceberg.ErrRequirementFailed), errors.Is(err, iceberg.ErrStale):
-		return &ledger.Error{Kind: ledger.KindCommitFailed, Message: err.Error()}
-	case errors.Is(err, iceberg.ErrCorrupt):
-		return ledger.Unreadable(err)
-	case errors.Is(err, iceberg.ErrUnsupported):
-		return &ledger.Error{Kind: ledger.KindUnsupported, Message: err.Error()}
-	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return err
-	default:
-		return &ledger.Error{Kind: ledger.KindInvalid, Message: err.Error()}
-	}
-}

@@ -1,12 +1,12 @@
 package catalog
 
 import (
-	"bytes"
 	"context"
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -15,11 +15,11 @@ import (
 // not rewritten, and not deleted if the request fails. If the table replaces another
 // one, all files of that one stay too.
 func (c *Catalog) RegisterTable(ctx context.Context, ch ledger.Change, warehouse string, req RegisterTable) (*Table, error) {
-	r := registration{req: req, upload: upload{ledger: c.ledger, logger: c.opts.Logger, guards: ch.Guards}}
+	r := registration{req: req, upload: metadata.NewUpload(c.ledger, c.opts.Logger, ch.Guards)}
 	defer r.end(ctx)
 	made, err := c.changeTable(ctx, ch, warehouse, req.Identifier, "", r.attempt)
 	if ledger.KindOf(err) == ledger.KindCommitUnknown {
-		r.upload.pending = false // the parts may belong to the table
+		r.upload.Keep()
 	}
 	return made, withoutConflict(req.Identifier, err)
 }
@@ -31,13 +31,13 @@ type registration struct {
 	doc   [][]byte
 	// earlier are the paths that the table had before; nil until they are needed.
 	earlier []iceberg.NamedLocation
-	ended   uint64 // see requireNoPurgeEnds; from when the file was read
-	leave   func() // ends the turn to hold a large document
-	upload  upload // of a large table's parts
+	ended   uint64           // see requireNoPurgeEnds; from when the file was read
+	leave   func()           // ends the turn to hold a large document
+	upload  *metadata.Upload // of a large table's parts
 }
 
 func (r *registration) end(ctx context.Context) {
-	r.upload.discard(ctx)
+	r.upload.Discard(ctx)
 	if r.leave != nil {
 		r.leave()
 	}
@@ -67,13 +67,13 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 	}
 	named, err := r.table.Locations()
 	if err != nil {
-		return nil, badMetadata(err)
+		return nil, metadata.Refusal(err)
 	}
 	if err := confineAll(p.wh, named); err != nil {
 		return nil, err
 	}
 	if _, err := metadataFolder(p.wh, r.table); err != nil {
-		return nil, inField(propMetadataPath, err) // the table could take no commit
+		return nil, inField(metadata.PropPath, err) // the table could take no commit
 	}
 	parts := r.table.Parts()
 	for _, part := range parts {
@@ -81,11 +81,11 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 			return nil, ledger.Refuse(ledger.KindTooLarge, "A part of the table's %s is too large: %d bytes, at most %d are possible", part.List, len(part.JSON), command.MaxValueBytes)
 		}
 		// A part passes through the log in one piece.
-		if err := checkMemory(ctx, "A part of the table is too large", iceberg.BodyCopies*int64(len(part.JSON))); err != nil {
+		if err := metadata.CheckMemory(ctx, "A part of the table is too large", iceberg.BodyCopies*int64(len(part.JSON))); err != nil {
 			return nil, err
 		}
 	}
-	id := r.upload.id
+	id := r.upload.ID()
 	if id == nil {
 		if id, err = p.newID(); err != nil {
 			return nil, err
@@ -133,7 +133,7 @@ func (r *registration) claimFolders(ctx context.Context, p *plan, rec *state.Tab
 // claimEarlier gives the table the folders that it had before its current ones.
 func (r *registration) claimEarlier(ctx context.Context, p *plan, folders *folderSet) (err error) {
 	if r.earlier == nil {
-		if r.earlier, err = p.files.earlierPaths(ctx, p.wh, r.table); err != nil {
+		if r.earlier, err = earlierPaths(ctx, p.files, p.wh, r.table); err != nil {
 			return err
 		}
 		r.earlier = slices.DeleteFunc(r.earlier, func(n iceberg.NamedLocation) bool { return slices.Contains(r.table.Paths(), n) })
@@ -175,9 +175,9 @@ func (r *registration) read(ctx context.Context, p *plan) error {
 		if ended == before {
 			return nil
 		}
-		return p.files.checkExists(ctx, p.wh.Name, r.req.MetadataLocation)
+		return p.files.CheckExists(ctx, p.wh.Name, r.req.MetadataLocation)
 	}
-	r.table, r.leave, err = p.files.readTable(ctx, p.wh, r.req.MetadataLocation, p.newUUID())
+	r.table, r.leave, err = p.files.ReadTable(ctx, p.wh.Name, r.req.MetadataLocation, p.newUUID())
 	if err != nil {
 		return err
 	}
@@ -190,17 +190,10 @@ func (r *registration) read(ctx context.Context, p *plan) error {
 
 // store plans the entry, and uploads the parts of a large table first.
 func (r *registration) store(ctx context.Context, p *plan, rec *state.Table, parts []iceberg.Part, old *tableEntry) (*Table, error) {
-	d, id := &draft{id: r.req.Identifier, event: "table.register", table: r.table, record: rec, doc: r.doc}, rec.Id
-	if partsSize(parts) > maxPartsAtOnce {
-		if r.upload.id == nil {
-			if err := r.upload.run(ctx, parts, id); err != nil {
-				return nil, err
-			}
-		}
-		r.upload.finish(p.Plan)
-		parts = nil
+	d := &draft{id: r.req.Identifier, event: "table.register", table: r.table, record: rec, doc: r.doc}
+	if err := r.upload.WriteParts(ctx, p.Plan, rec.Id, r.table, parts); err != nil {
+		return nil, err
 	}
-	writeParts(p.Plan, id, r.table, iceberg.Changes{Put: parts})
 	if err := p.putTable(d); err != nil {
 		return nil, err
 	}
@@ -209,35 +202,4 @@ func (r *registration) store(ctx context.Context, p *plan, rec *state.Table, par
 		made.Labels = labelsOf(old.labels, old.labelsRevision)
 	}
 	return made, nil
-}
-
-// readTable reads and parses a metadata file; see readInSteps for leave. Old files of version 1 have no UUID:
-// their tables get the given one, because clients name it in each commit.
-func (f *files) readTable(ctx context.Context, wh *WarehouseInfo, location, uuid string) (t *iceberg.Table, leave func(), err error) {
-	doc, leave, err := f.readInSteps(ctx, wh, location, f.maxBytes)
-	if err != nil {
-		return nil, nil, err
-	}
-	if err = reserve(ctx, "The metadata file is too large", iceberg.FileCost(doc)); err == nil {
-		t, err = parseTable(location, doc)
-	}
-	if err != nil {
-		leave()
-		return nil, nil, err
-	}
-	return t.WithUUID(uuid), leave, nil
-}
-
-func parseTable(location string, doc []byte) (*iceberg.Table, error) {
-	t, err := iceberg.ParseTable(doc)
-	if err == nil {
-		return t, nil
-	}
-	if len(doc) <= smallDocument && bytes.Contains(doc, []byte(`"view-uuid"`)) {
-		if _, viewErr := iceberg.ParseView(doc); viewErr == nil {
-			return nil, ledger.Refuse(ledger.KindInvalid, "Invalid table metadata file %q: it is the metadata of a view", shorten(location))
-		}
-	}
-	refusal := badMetadata(err)
-	return nil, ledger.RefuseBecause(ledger.KindOf(refusal), err, "Invalid table metadata file %q: %s", shorten(location), ledger.MessageOf(refusal))
 }

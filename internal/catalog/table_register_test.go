@@ -373,7 +373,7 @@ func TestRegisterOfALargeTable(t *testing.T) {
 	s := newSite(t)
 	a, b := s.node(), s.node()
 	mustNamespace(t, a, "ns")
-	doc := s.manySnapshots(t, "big", maxPartsAtOnce+2*uploadChunk)
+	doc := s.manySnapshots(t, "big", 6<<20) // two chunks more than one transaction takes
 	req := register(ident("ns", "big"), s.write(t, "big/metadata/1.metadata.json", doc))
 	// A node that is lost in the middle.
 	n := atomic.Int32{}
@@ -394,7 +394,7 @@ func TestRegisterOfALargeTable(t *testing.T) {
 		t.Errorf("half a table is there: %v", err)
 	}
 	// Its upload is nobody's once its time is over, and the next upload deletes it.
-	s.log.aheadMs.Store(uint64(uploadLease.Milliseconds()) + 1000)
+	s.log.aheadMs.Store(uint64((30 * time.Minute).Milliseconds()) + 1000)
 	mustNamespace(t, b, "later")
 	// Another change comes first, and the upload is good all the same.
 	overtaken := atomic.Bool{}

@@ -113,7 +113,7 @@ func TestOneNameOneTable(t *testing.T) {
 // janitorIdle waits until the node's files to be deleted are.
 func (c *Catalog) janitorIdle(t *testing.T) {
 	t.Helper()
-	await.True(t, "the janitor to delete its files", func() bool { return c.files.janitor.waiting.Load() == 0 })
+	await.True(t, "the janitor to delete its files", func() bool { return c.files.Discarding() == 0 })
 }
 
 func TestCommitsThatDoNotContradictAllLand(t *testing.T) {
@@ -440,7 +440,7 @@ func TestGzippedMetadata(t *testing.T) {
 	if !strings.HasSuffix(made.MetadataLocation, ".gz.metadata.json") {
 		t.Errorf("the file is called %s", made.MetadataLocation)
 	}
-	doc, err := c.files.read(t.Context(), &WarehouseInfo{Name: "default"}, made.MetadataLocation, c.opts.MaxMetadataBytes)
+	doc, err := c.files.ReadOld(t.Context(), "default", made.MetadataLocation, c.opts.MaxMetadataBytes)
 	if err != nil {
 		t.Fatal(err)
 	}

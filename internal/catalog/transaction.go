@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -60,7 +61,7 @@ func (p *plan) storeAll(ctx context.Context, drafts []*draft) error {
 		}
 	}
 	// An error cancels no other write, because that could land after its file was deleted.
-	err := parallel.Each(ctx, p.files.calls, drafts, func(_ context.Context, _ int, d *draft) error { return inTable(d.id, p.write(ctx, d)) })
+	err := parallel.Each(ctx, p.calls, drafts, func(_ context.Context, _ int, d *draft) error { return inTable(d.id, p.write(ctx, d)) })
 	// Also after an error: the plan must know each file that it has to delete.
 	for _, d := range drafts {
 		if d.doc != nil {
@@ -88,7 +89,7 @@ func (p *plan) draftAll(ctx context.Context, reqs []CommitTable) ([]*draft, erro
 				held += d.base.TextBytes() + d.base.ChangeCost(reqs[i].Updates)
 			}
 			if len(drafts) > 1 {
-				refusal = checkMemory(ctx, "The tables of the transaction are too large together", held)
+				refusal = metadata.CheckMemory(ctx, "The tables of the transaction are too large together", held)
 			}
 		}
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -180,17 +180,17 @@ func (p *plan) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 	if e.record.MetadataLocation == s.then.record.GetMetadataLocation() {
 		return nil, nil
 	}
-	base, err := p.cache.table(p.View, e)
+	base, err := p.cache.Table(p.View, e.record.Id, e.revision)
 	if err != nil {
 		return nil, err
 	}
-	earlier, err := readOutline(then, e.record.Id, nil)
+	earlier, err := metadata.ReadOutline(then, e.record.Id, nil)
 	if err != nil {
 		return nil, err
 	}
 	t, changes, err := iceberg.Revert(p.env(e.record.MetadataLocation), base, earlier, propReleased)
 	if err != nil {
-		return nil, badMetadata(err)
+		return nil, metadata.Refusal(err)
 	}
 	if changes.Empty {
 		return nil, nil
@@ -203,19 +203,6 @@ func (p *plan) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 		d.emptied = &emptied
 	}
 	return d, nil
-}
-
-// writeEmptyList writes the manifest list of a snapshot without files.
-func (f *files) writeEmptyList(ctx context.Context, wh *WarehouseInfo, t *iceberg.Table, s *iceberg.Snapshot) error {
-	store, err := f.store(ctx, wh.Name)
-	if err != nil {
-		return err
-	}
-	list := manifest.NewList(max(t.FormatVersion(), 2), s.ID).File(-1, s.SequenceNumber, firstRowID(*s))
-	if err := store.Put(ctx, s.ManifestList, list); err != nil {
-		return storeFailed(err, "The manifest list can't be written")
-	}
-	return nil
 }
 
 // revertedView returns a view as it is, and with the content of then. The second is nil if it has that content.
@@ -231,7 +218,7 @@ func (p *plan) revertedView(s *UndoStep) (base, view *iceberg.View, err error) {
 	}
 	view, changed, err := iceberg.RevertView(p.env(rec.MetadataLocation), base, earlier)
 	if err != nil {
-		return nil, nil, badMetadata(err)
+		return nil, nil, metadata.Refusal(err)
 	}
 	if !changed {
 		return base, nil, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -131,14 +132,14 @@ func (p *UndoPlan) keepReplacements() (found bool) {
 // checkUndroppedFiles marks the tables that can't come back because of their files.
 func (c *Catalog) checkUndroppedFiles(ctx context.Context, v *state.View, wh *WarehouseInfo, plan *UndoPlan) error {
 	steps := slices.DeleteFunc(plan.possible(), func(s *UndoStep) bool { return s.Kind != TableObject || !s.Undrops() })
-	return parallel.Each(ctx, c.files.calls, steps, func(ctx context.Context, _ int, s *UndoStep) error {
-		t, err := c.cache.table(v, s.today.asTable())
+	return parallel.Each(ctx, c.calls, steps, func(ctx context.Context, _ int, s *UndoStep) error {
+		t, err := c.cache.Table(v, s.today.record.GetId(), s.today.revision)
 		if err != nil {
 			return err
 		}
-		wanted, err := readOutline(v.At(plan.To), s.then.record.GetId(), nil)
+		wanted, err := metadata.ReadOutline(v.At(plan.To), s.then.record.GetId(), nil)
 		if err == nil {
-			err = c.files.checkComplete(ctx, wh, s.today.record.GetMetadataLocation(), t, wanted)
+			err = c.files.CheckComplete(ctx, wh.Name, s.today.record.GetMetadataLocation(), t, wanted)
 		}
 		if isProblem(err) {
 			s.Problem, err = ledger.MessageOf(err), nil

@@ -1,10 +1,7 @@
 package catalog
 
 import (
-	"bytes"
 	"context"
-	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -42,9 +39,9 @@ func (c *Catalog) Undrop(ctx context.Context, ch ledger.Change, warehouse string
 		if err != nil || req.Force || o.kind != TableObject {
 			return err
 		}
-		t, err := p.cache.table(p.View, back.asTable())
+		t, err := p.cache.Table(p.View, back.record.GetId(), back.revision)
 		if err == nil {
-			err = p.files.checkComplete(ctx, p.wh, back.record.GetMetadataLocation(), t, t)
+			err = p.files.CheckComplete(ctx, p.wh.Name, back.record.GetMetadataLocation(), t, t)
 		}
 		if ledger.KindOf(err) == ledger.KindUnprocessable {
 			return ledger.Refuse(ledger.KindUnprocessable, "Table %s stays dropped. %s. With --force it comes back as it is", o.path, ledger.MessageOf(err))
@@ -126,76 +123,4 @@ func (p *plan) reclaimFolders(as Identifier, dropped *state.Table, mayWrite MayW
 		return nil, err
 	}
 	return rec, p.requireNoPurges(rec, nil)
-}
-
-// checkComplete refuses a dropped table whose files have changed, with KindUnprocessable. Engines may delete the files of a
-// table themselves, or go on with it in another catalog. The current snapshot is that of the version wanted.
-func (f *files) checkComplete(ctx context.Context, wh *WarehouseInfo, metadataFile string, t, wanted *iceberg.Table) error {
-	store, err := f.store(ctx, wh.Name)
-	if err != nil {
-		return err
-	}
-	needed := []string{metadataFile}
-	if id, ok := wanted.CurrentSnapshotID(); ok {
-		if s, _ := t.Snapshot(id); s.ManifestList != "" {
-			needed = append(needed, s.ManifestList)
-		}
-	}
-	var missing []string
-	for _, location := range needed {
-		exists, err := store.Exists(ctx, location)
-		if err != nil {
-			return storeFailed(err, "The object store can't tell whether the table's files exist")
-		}
-		if !exists {
-			missing = append(missing, location)
-		}
-	}
-	if missing != nil {
-		return ledger.Refuse(ledger.KindUnprocessable, "Files of the table are gone, and probably its data too: %s", strings.Join(missing, ", "))
-	}
-	newer, err := f.newerVersion(ctx, wh, store, metadataFile, t.UUID())
-	if err == nil && newer != "" {
-		err = ledger.Refuse(ledger.KindUnprocessable, "The table has a newer metadata file, so it may have been registered in this or another catalog: %s", newer)
-	}
-	return err
-}
-
-// comparedFiles bounds the metadata files that are read to find a newer version of a table.
-const comparedFiles = 16
-
-// newerVersion returns a metadata file of a table with a higher number than the given one beside it, or "". Other tables may
-// have used the folder too, so it reads those with the next numbers, and the highest.
-func (f *files) newerVersion(ctx context.Context, wh *WarehouseInfo, store Store, metadataFile, uuid string) (string, error) {
-	version := iceberg.MetadataVersion(metadataFile)
-	if version < 0 {
-		return "", nil
-	}
-	var newer []string
-	for file, err := range store.List(ctx, metadataFile[:strings.LastIndexByte(metadataFile, '/')]) {
-		if err != nil {
-			return "", storeFailed(err, "The table's metadata files can't be listed")
-		}
-		if iceberg.MetadataVersion(file.Location) > version {
-			newer = append(newer, file.Location)
-		}
-	}
-	slices.SortFunc(newer, func(a, b string) int { return iceberg.MetadataVersion(a) - iceberg.MetadataVersion(b) })
-	if len(newer) > comparedFiles {
-		newer = append(newer[:comparedFiles-1], newer[len(newer)-1])
-	}
-	for _, location := range newer {
-		switch doc, err := f.read(ctx, wh, location, smallDocument); ledger.KindOf(err) {
-		case "":
-			if bytes.Contains(doc, []byte(uuid)) {
-				return location, nil
-			}
-		case ledger.KindTooLarge:
-			return location, nil
-		case ledger.KindNotFound, ledger.KindInvalid:
-		default:
-			return "", err
-		}
-	}
-	return "", nil
 }

@@ -5,19 +5,10 @@ import (
 	"context"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
-
-// maxViewBytes bounds a view's document, which is stored as one value.
-const maxViewBytes = 16 << 20
-
-func checkViewSize(doc []byte) error {
-	if len(doc) > maxViewBytes {
-		return ledger.Refuse(ledger.KindTooLarge, "The view's metadata is too large: %d bytes, at most %d are possible; keep fewer versions (version.history.num-entries)", len(doc), maxViewBytes)
-	}
-	return nil
-}
 
 // ViewExists returns the log index that the answer reflects, or a refusal.
 func (c *Catalog) ViewExists(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
@@ -74,11 +65,15 @@ func (c *Catalog) changeView(ctx context.Context, ch ledger.Change, warehouse st
 // writeView writes the metadata file of a view's next generation into its record. The
 // file is numbered after the version before it; -1 is none.
 func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *iceberg.View, before int) error {
-	location, doc, err := p.files.writeView(ctx, p.wh, base, view, before)
+	folder, err := viewFolder(p.wh, base, view)
 	if err != nil {
 		return err
 	}
-	p.OnAbandoned(func() { p.files.janitor.delete(p.wh.Name, location) })
+	location, doc, err := p.files.WriteView(ctx, p.wh.Name, view, folder, before)
+	if err != nil {
+		return err
+	}
+	p.OnAbandoned(func() { p.files.Discard(p.wh.Name, location) })
 	rec.MetadataLocation, rec.Metadata = location, doc
 	return nil
 }
@@ -113,7 +108,7 @@ func (c *Catalog) repeatView(ctx context.Context, warehouse string, id Identifie
 		return viewGeneration(wh, e, v.Index), nil
 	}
 	// The view was dropped or renamed since, but its metadata file may still exist.
-	doc, err := c.files.readOld(ctx, wh, answer.MetadataLocation, maxViewBytes)
+	doc, err := c.files.ReadOld(ctx, wh.Name, answer.MetadataLocation, metadata.MaxViewBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -33,7 +34,7 @@ func (c *Catalog) CreateView(ctx context.Context, ch ledger.Change, warehouse st
 			Location: location, Schema: req.Schema, Version: req.Version, Properties: req.Properties,
 		})
 		if err != nil {
-			return nil, badMetadata(err)
+			return nil, metadata.Refusal(err)
 		}
 		rec, err := p.newViewRecord(view)
 		if err != nil {
@@ -78,7 +79,7 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 			return nil, err
 		}
 		if view == nil {
-			if view, err = c.readView(ctx, p.wh, req.MetadataLocation); err != nil {
+			if view, err = p.files.ReadView(ctx, p.wh.Name, req.MetadataLocation); err != nil {
 				return nil, err
 			}
 		}
@@ -86,7 +87,7 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 			return nil, err
 		}
 		doc := view.Document()
-		if err := checkViewSize(doc); err != nil {
+		if err := metadata.CheckViewSize(doc); err != nil {
 			return nil, err
 		}
 		rec, err := p.newViewRecord(view)
@@ -96,23 +97,6 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 		rec.MetadataLocation, rec.Metadata = req.MetadataLocation, doc
 		return p.putView(req.Identifier, "view.register", rec)
 	})
-}
-
-// readView reads and parses a view's metadata file.
-func (c *Catalog) readView(ctx context.Context, wh *WarehouseInfo, location string) (*iceberg.View, error) {
-	doc, leave, err := c.files.readInSteps(ctx, wh, location, maxViewBytes)
-	if err != nil {
-		return nil, err
-	}
-	defer leave()
-	if err := reserve(ctx, "The view's metadata file is too large", iceberg.BodyCost(doc)); err != nil {
-		return nil, err
-	}
-	view, err := iceberg.ParseView(doc)
-	if err != nil {
-		return nil, ledger.RefuseBecause(ledger.KindInvalid, err, "Invalid view metadata file %q: %s", shorten(location), err)
-	}
-	return view, nil
 }
 
 // ReplaceView changes a view. A request names the view and not the version that it was
@@ -131,7 +115,7 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 			return nil, err
 		}
 		baseCost := iceberg.BodyCost(e.record.Metadata)
-		if err := p.reserve(ctx, baseCost); err != nil {
+		if err := metadata.ReserveFor(ctx, p.Plan, baseCost); err != nil {
 			return nil, err
 		}
 		base, err := iceberg.ParseView(e.record.Metadata)
@@ -140,7 +124,7 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 		}
 		view, changed, err := iceberg.ApplyView(ctx, p.env(e.record.MetadataLocation), base, req.Requirements, req.Updates)
 		if err != nil {
-			return nil, badMetadata(err)
+			return nil, metadata.Refusal(err)
 		}
 		p.Require(command.KeyUnchanged(e.key, e.revision))
 		if !changed {
@@ -149,7 +133,7 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 			return p.keepView(e), nil
 		}
 		if cost := iceberg.BodyCost(view.Document()); cost > baseCost {
-			if err := checkMemory(ctx, "The view's metadata would be too large; keep fewer versions (version.history.num-entries)", cost); err != nil {
+			if err := metadata.CheckMemory(ctx, "The view's metadata would be too large; keep fewer versions (version.history.num-entries)", cost); err != nil {
 				return nil, err
 			}
 		}

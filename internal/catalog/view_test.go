@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -143,7 +144,7 @@ func TestViewLifecycle(t *testing.T) {
 	if !strings.Contains(changed.MetadataLocation, "/metadata/00001-") {
 		t.Errorf("the second metadata file is %s", changed.MetadataLocation)
 	}
-	onDisk, err := a.files.read(t.Context(), &WarehouseInfo{Name: "default"}, changed.MetadataLocation, maxViewBytes)
+	onDisk, err := a.files.ReadOld(t.Context(), "default", changed.MetadataLocation, metadata.MaxViewBytes)
 	if err != nil {
 		t.Fatalf("an acknowledged pointer leads nowhere: %v", err)
 	}
@@ -437,7 +438,7 @@ func TestReplaceView(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused("another view", other, ledger.KindCommitFailed, "Requirement failed: view UUID does not match")
-	refused("a size", setViewProperty(t, id, "big", strings.Repeat("x", maxViewBytes)), ledger.KindTooLarge, "too large")
+	refused("a size", setViewProperty(t, id, "big", strings.Repeat("x", metadata.MaxViewBytes)), ledger.KindTooLarge, "too large")
 	if now := mustLoadView(t, c, "ns", "v"); now.Revision != made.Revision || len(s.files()) != 1 {
 		t.Fatalf("refusals left something behind: %+v, %v", now, s.files())
 	}

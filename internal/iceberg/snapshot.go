@@ -108,3 +108,11 @@ func sameSnapshot(a, b Snapshot) bool {
 	return a.ID == b.ID && (a.ManifestList == b.ManifestList ||
 		strings.HasPrefix(a.ManifestList, strings.TrimSuffix(b.ManifestList, ".avro")+rebasedMark))
 }
+
+// RowIDsFrom returns the snapshot's first row id, or 0 if it has none.
+func (s Snapshot) RowIDsFrom() int64 {
+	if s.FirstRowID == nil {
+		return 0
+	}
+	return *s.FirstRowID
+}

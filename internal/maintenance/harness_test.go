@@ -22,6 +22,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
@@ -128,7 +129,7 @@ func newSite(t *testing.T) *site {
 	l := ledger.New(s.log, ledger.Options{})
 	s.queue = tasks.NewQueue(l, "", maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind())
 	s.cat, err = catalog.New(catalog.Options{
-		Ledger: l, Tasks: s.queue, Stores: func(context.Context, string) (catalog.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" },
+		Ledger: l, Tasks: s.queue, Stores: func(context.Context, string) (metadata.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" },
 		OldestBackup: func(context.Context) (time.Time, error) { return state.Time(s.oldestBackup.Load()), nil },
 	})
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/authz/judge"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -76,7 +77,7 @@ func (s *Site) RevokeKey(name string) {
 }
 
 // Stores returns the store that all warehouses share.
-func (s *Site) Stores(context.Context, string) (catalog.Store, error) { return s.Store, nil }
+func (s *Site) Stores(context.Context, string) (metadata.Store, error) { return s.Store, nil }
 
 // Ledger returns the ledger of one more node.
 func (s *Site) Ledger() *ledger.Ledger { return ledger.New(s.Log, ledger.Options{}) }

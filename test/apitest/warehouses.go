@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
@@ -39,7 +40,7 @@ func (s *Site) state(context.Context) (*state.View, error) { return s.Log.State(
 func (s *Site) OwnStores() func(*catalog.Options) {
 	stores := s.WarehouseStores()
 	return func(o *catalog.Options) {
-		o.Stores = func(ctx context.Context, name string) (catalog.Store, error) { return stores.Of(ctx, name) }
+		o.Stores = func(ctx context.Context, name string) (metadata.Store, error) { return stores.Of(ctx, name) }
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
@@ -69,7 +70,7 @@ func newNode(t *testing.T) *node {
 	n.runner = tasks.NewQueue(l, "n1", n.alone(kinds[0]), n.alone(kinds[1]))
 	cat = n.site.Catalog(func(o *catalog.Options) {
 		o.Ledger, o.Tasks, o.Logger, o.NewUUID = l, queue, quiet, n.newUUID
-		o.Stores = func(context.Context, string) (catalog.Store, error) { return n.recorder, nil }
+		o.Stores = func(context.Context, string) (metadata.Store, error) { return n.recorder, nil }
 	})
 	n.loops, n.warnings = []func(context.Context){cat.KeepUpgrading, cat.KeepTrimming, cat.KeepScheduling}, cat.SharedFolders
 

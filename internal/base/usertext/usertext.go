@@ -34,3 +34,12 @@ func ReadFile(path string) ([]byte, error) {
 	}
 	return text, err
 }
+
+// Excerpt returns the beginning of a text that a message quotes.
+func Excerpt(text string) string {
+	const most = 256
+	if len(text) > most {
+		return text[:most] + "…"
+	}
+	return text
+}

@@ -1,4 +1,4 @@
-package catalog
+package metadata
 
 import (
 	"context"
@@ -26,10 +26,10 @@ const (
 	uploadLease = 30 * time.Minute
 )
 
-// upload writes the parts of a large table into the state before the transaction that
+// Upload writes the parts of a large table into the state before the transaction that
 // creates the table. Until then nothing refers to them: one key marks that they exist,
 // and another one, which expires, that the upload is still running.
-type upload struct {
+type Upload struct {
 	ledger *ledger.Ledger
 	logger *slog.Logger
 	guards []ledger.Guard // of the request
@@ -38,8 +38,34 @@ type upload struct {
 	pending bool   // the state may contain parts that belong to no table
 }
 
+// NewUpload returns the upload of one request.
+func NewUpload(l *ledger.Ledger, logger *slog.Logger, guards []ledger.Guard) *Upload {
+	return &Upload{ledger: l, logger: logger, guards: guards}
+}
+
+// ID returns the identity under which parts were uploaded, or nil. Each later attempt must use it.
+func (u *Upload) ID() []byte { return u.id }
+
+// WriteParts plans the metadata of a new table. It uploads the parts of a large one first, once for all attempts.
+func (u *Upload) WriteParts(ctx context.Context, p *ledger.Plan, id []byte, t *iceberg.Table, parts []iceberg.Part) error {
+	if partsSize(parts) > maxPartsAtOnce {
+		if u.id == nil {
+			if err := u.run(ctx, parts, id); err != nil {
+				return err
+			}
+		}
+		u.finish(p)
+		parts = nil
+	}
+	WriteParts(p, id, t, iceberg.Changes{Put: parts})
+	return nil
+}
+
+// Keep makes Discard do nothing, because the parts may belong to the table.
+func (u *Upload) Keep() { u.pending = false }
+
 // run uploads the parts under the identity that the table will have.
-func (u *upload) run(ctx context.Context, parts []iceberg.Part, id []byte) error {
+func (u *Upload) run(ctx context.Context, parts []iceberg.Part, id []byte) error {
 	u.deleteAbandoned(ctx)
 	u.id, u.pending = id, true
 	expires := u.ledger.NowMs() + uint64(uploadLease.Milliseconds())
@@ -54,7 +80,7 @@ func (u *upload) run(ctx context.Context, parts []iceberg.Part, id []byte) error
 }
 
 // send uploads several chunks at once. Their order does not matter.
-func (u *upload) send(ctx context.Context, parts []iceberg.Part) error {
+func (u *Upload) send(ctx context.Context, parts []iceberg.Part) error {
 	var chunks []*command.Transaction
 	for len(parts) > 0 {
 		tx := &command.Transaction{Preconditions: []*command.Precondition{command.KeyPresent(state.UploadLeaseKey(u.id))}}
@@ -74,7 +100,7 @@ func (u *upload) send(ctx context.Context, parts []iceberg.Part) error {
 
 // propose proposes one transaction of the upload. Readers don't see uploaded parts, so even
 // an unknown outcome means that nothing was changed.
-func (u *upload) propose(ctx context.Context, tx *command.Transaction) error {
+func (u *Upload) propose(ctx context.Context, tx *command.Transaction) error {
 	for _, g := range u.guards {
 		tx.Preconditions = append(tx.Preconditions, g.Precondition())
 	}
@@ -86,14 +112,14 @@ func (u *upload) propose(ctx context.Context, tx *command.Transaction) error {
 }
 
 // finish adds what makes the uploaded parts those of the table.
-func (u *upload) finish(p *ledger.Plan) {
+func (u *Upload) finish(p *ledger.Plan) {
 	p.Require(command.KeyPresent(state.UploadLeaseKey(u.id)))
 	p.Write(command.DeleteKey(state.UploadKey(u.id)), command.DeleteKey(state.UploadLeaseKey(u.id)))
 	p.OnApplied(func(ledger.Result) { u.pending = false })
 }
 
-// discard deletes the parts if the table was certainly not created.
-func (u *upload) discard(ctx context.Context) {
+// Discard deletes the parts if the table was certainly not created.
+func (u *Upload) Discard(ctx context.Context) {
 	if u.pending {
 		// The request's context may have ended.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
@@ -103,7 +129,7 @@ func (u *upload) discard(ctx context.Context) {
 }
 
 // deleteAbandoned deletes uploads whose node stopped or lost the leader.
-func (u *upload) deleteAbandoned(ctx context.Context) {
+func (u *Upload) deleteAbandoned(ctx context.Context) {
 	abandoned, err := u.findAbandoned(ctx)
 	if err != nil {
 		u.logger.WarnContext(ctx, "can't look for abandoned uploads; the next upload will", "error", err)
@@ -114,7 +140,7 @@ func (u *upload) deleteAbandoned(ctx context.Context) {
 	}
 }
 
-func (u *upload) findAbandoned(ctx context.Context) (abandoned [][]byte, err error) {
+func (u *Upload) findAbandoned(ctx context.Context) (abandoned [][]byte, err error) {
 	v, err := u.ledger.View(ctx, ledger.Read{})
 	if err != nil {
 		return nil, err
@@ -143,7 +169,7 @@ func (u *upload) findAbandoned(ctx context.Context) (abandoned [][]byte, err err
 }
 
 // delete deletes an upload. If that fails, the next upload does it.
-func (u *upload) delete(ctx context.Context, id []byte, conditions ...*command.Precondition) {
+func (u *Upload) delete(ctx context.Context, id []byte, conditions ...*command.Precondition) {
 	parts := state.PartsOf(id)
 	_, err := u.ledger.Propose(ctx, &command.Transaction{
 		Preconditions: append(conditions, command.KeyPresent(state.UploadKey(id))),

@@ -1,0 +1,223 @@
+package metadata
+
+import (
+	"encoding/binary"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/semaphore"
+	"golang.org/x/sync/singleflight"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/newest"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Cache reads tables' metadata from the state and caches the newest generations:
+// documents for loads, decoded metadata for commits, and their paths.
+type Cache struct {
+	documents *newest.Cache[[][]byte]
+	tables    *newest.Cache[*iceberg.Table]
+	named     *newest.Cache[[]iceberg.NamedLocation]
+	lookup    func(hit bool) // may be nil
+
+	// A table may be too large for the cache. So that each request does not make a copy of its own, those that come
+	// together share one, and only one large table is decoded at a time.
+	shared   singleflight.Group
+	decoding sync.Mutex
+	// joining limits the documents that are read from the state at once.
+	joining chan struct{}
+	// lent limits the text of tables that commits hold outside of their accounts; see ReserveText.
+	lent *semaphore.Weighted
+}
+
+// joinsAtOnce is enough to keep a disk busy.
+const joinsAtOnce = 16
+
+// NewCache returns a cache for twice as many bytes, and an eighth more. It calls lookup, if set, for each lookup of a document.
+func NewCache(bytes int64, lookup func(hit bool)) (*Cache, error) {
+	documents, err := newest.New[[][]byte](bytes / 2)
+	if err != nil {
+		return nil, fmt.Errorf("catalog: document cache: %w", err)
+	}
+	// Large documents need no other memory than that of their table.
+	tableBytes := bytes + bytes/2
+	tables, err := newest.New[*iceberg.Table](tableBytes)
+	if err != nil {
+		return nil, fmt.Errorf("catalog: table cache: %w", err)
+	}
+	named, err := newest.New[[]iceberg.NamedLocation](bytes / 8) // 8 MiB are enough for some 30,000 tables
+	if err != nil {
+		return nil, fmt.Errorf("catalog: cache of locations: %w", err)
+	}
+	return &Cache{
+		documents: documents, tables: tables, named: named, lookup: lookup,
+		joining: make(chan struct{}, joinsAtOnce), lent: semaphore.NewWeighted(tableBytes),
+	}, nil
+}
+
+// documentName names a table's document, with all snapshots or only referenced ones.
+func documentName(id []byte, refsOnly bool) string {
+	if refsOnly {
+		return string(id) + "refs"
+	}
+	return string(id)
+}
+
+// cachedAs returns the id under which a generation is cached. Each one of the past has its own, so that it does not compete
+// with the newest.
+func cachedAs(v *state.View, id []byte, revision uint64) []byte {
+	if v.IsPast() {
+		return binary.BigEndian.AppendUint64(slices.Clip(id), revision)
+	}
+	return id
+}
+
+// Document returns the metadata document of a generation.
+func (c *Cache) Document(v *state.View, id []byte, revision uint64, refsOnly bool) ([][]byte, error) {
+	cached := cachedAs(v, id, revision)
+	doc, hit := c.documents.Get(documentName(cached, refsOnly), revision)
+	if !hit {
+		_, hit = c.tables.Get(string(cached), revision)
+	}
+	if c.lookup != nil {
+		c.lookup(hit)
+	}
+	if doc != nil {
+		return doc, nil
+	}
+	joined, err, _ := c.shared.Do(fmt.Sprint("document ", revision, documentName(cached, refsOnly)), func() (any, error) {
+		doc, err := c.join(v, id, revision, refsOnly, hit)
+		if err == nil {
+			c.keepDocument(documentName(cached, refsOnly), revision, doc)
+		}
+		return doc, err
+	})
+	doc, _ = joined.([][]byte)
+	return slices.Clip(doc), err
+}
+
+// join makes a document: a small one from the state, unless its table is decoded already.
+func (c *Cache) join(v *state.View, id []byte, revision uint64, refsOnly, decoded bool) ([][]byte, error) {
+	if !decoded && !refsOnly {
+		joined, n, err := c.joinStored(v, id)
+		if err != nil || n <= maxCachedDocument {
+			return [][]byte{joined}, err
+		}
+	}
+	t, err := c.Table(v, id, revision)
+	if err != nil {
+		return nil, err
+	}
+	return t.Pieces(refsOnly), nil
+}
+
+func (c *Cache) joinStored(v *state.View, id []byte) (joined []byte, size int, err error) {
+	c.joining <- struct{}{}
+	defer func() { <-c.joining }()
+	return readStored(v, id, maxCachedDocument, iceberg.JoinParts)
+}
+
+// maxCachedDocument limits the documents that are cached. Larger ones take little time to join
+// from the table, whose memory they share.
+const maxCachedDocument = 1 << 20
+
+// PutDocument caches the whole document of a new generation.
+func (c *Cache) PutDocument(id []byte, revision uint64, doc [][]byte) {
+	c.keepDocument(documentName(id, false), revision, doc)
+}
+
+func (c *Cache) keepDocument(name string, revision uint64, doc [][]byte) {
+	if n := Size(doc); n <= maxCachedDocument {
+		c.documents.Keep(name, revision, doc, n)
+	}
+}
+
+// Table returns the decoded metadata of a generation.
+func (c *Cache) Table(v *state.View, id []byte, revision uint64) (*iceberg.Table, error) {
+	cached := string(cachedAs(v, id, revision))
+	if t, _ := c.tables.Get(cached, revision); t != nil {
+		return t, nil
+	}
+	decoded, err, _ := c.shared.Do(fmt.Sprint("table ", revision, cached), func() (any, error) {
+		return c.decode(v, id, revision)
+	})
+	t, _ := decoded.(*iceberg.Table)
+	return t, err
+}
+
+// decode reads a generation from the state and caches it.
+func (c *Cache) decode(v *state.View, id []byte, revision uint64) (*iceberg.Table, error) {
+	large := false
+	t, n, err := readStored(v, id, math.MaxInt, func(head []byte, parts iter.Seq[iceberg.Part]) (*iceberg.Table, error) {
+		defer func() {
+			if large {
+				c.decoding.Unlock()
+			}
+		}()
+		return iceberg.TableFromParts(head, func(yield func(iceberg.Part) bool) {
+			read := len(head)
+			for part := range parts {
+				if read += len(part.JSON); read > maxCachedDocument && !large {
+					large = true
+					c.decoding.Lock()
+				}
+				if !yield(part) {
+					return
+				}
+			}
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	c.PutTable(cachedAs(v, id, revision), revision, t, n)
+	return t, nil
+}
+
+// PutTable caches decoded metadata; bytes is the size of its document. Decoded metadata
+// takes an eighth more memory, a fixed amount for each table, and its properties and parsed schemas.
+func (c *Cache) PutTable(id []byte, revision uint64, t *iceberg.Table, bytes int) {
+	const fixed = 2 << 10
+	c.tables.Keep(string(id), revision, t, fixed+bytes+bytes/8+int(t.DecodedBytes()))
+}
+
+// Size returns the size of a document in pieces.
+func Size(doc [][]byte) int {
+	n := 0
+	for _, piece := range doc {
+		n += len(piece)
+	}
+	return n
+}
+
+// Remove removes all that is cached of a dropped table.
+func (c *Cache) Remove(id []byte) {
+	c.documents.Remove(documentName(id, false))
+	c.documents.Remove(documentName(id, true))
+	c.tables.Remove(string(id))
+	c.named.Remove(string(id))
+}
+
+// Paths returns the current paths in the document of a generation, as iceberg.Table.Paths does.
+func (c *Cache) Paths(id []byte, revision uint64, doc [][]byte) ([]iceberg.NamedLocation, error) {
+	if kept, ok := c.named.Get(string(id), revision); ok && revision != 0 {
+		return kept, nil
+	}
+	named, err := iceberg.ReadPaths(doc...)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if revision != 0 { // a staged table has no generation
+		size := 0
+		for _, n := range named {
+			size += len(n.Location)
+		}
+		c.named.Keep(string(id), revision, named, size)
+	}
+	return named, nil
+}

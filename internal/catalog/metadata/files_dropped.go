@@ -1,0 +1,87 @@
+package metadata
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// CheckComplete refuses a dropped table whose files have changed, with KindUnprocessable. Engines may delete the files of a
+// table themselves, or go on with it in another catalog. The current snapshot is that of the version wanted.
+func (f *Files) CheckComplete(ctx context.Context, warehouse string, metadataFile string, t, wanted *iceberg.Table) error {
+	store, err := f.Store(ctx, warehouse)
+	if err != nil {
+		return err
+	}
+	needed := []string{metadataFile}
+	if id, ok := wanted.CurrentSnapshotID(); ok {
+		if s, _ := t.Snapshot(id); s.ManifestList != "" {
+			needed = append(needed, s.ManifestList)
+		}
+	}
+	var missing []string
+	for _, location := range needed {
+		exists, err := store.Exists(ctx, location)
+		if err != nil {
+			return StoreFailed(err, "The object store can't tell whether the table's files exist")
+		}
+		if !exists {
+			missing = append(missing, location)
+		}
+	}
+	if missing != nil {
+		return ledger.Refuse(ledger.KindUnprocessable, "Files of the table are gone, and probably its data too: %s", strings.Join(missing, ", "))
+	}
+	newer, err := f.NewerVersion(ctx, warehouse, metadataFile, t.UUID())
+	if err == nil && newer != "" {
+		err = ledger.Refuse(ledger.KindUnprocessable, "The table has a newer metadata file, so it may have been registered in this or another catalog: %s", newer)
+	}
+	return err
+}
+
+// comparedFiles bounds the metadata files that are read to find a newer version of a table.
+const comparedFiles = 16
+
+// NewerVersion returns a metadata file of a table with a higher number than the given one beside it, or "". Other tables may
+// have used the folder too, so it reads those with the next numbers, and the highest.
+func (f *Files) NewerVersion(ctx context.Context, warehouse string, metadataFile, uuid string) (string, error) {
+	version := iceberg.MetadataVersion(metadataFile)
+	if version < 0 {
+		return "", nil
+	}
+	store, err := f.Store(ctx, warehouse)
+	if err != nil {
+		return "", err
+	}
+	var newer []string
+	for file, err := range store.List(ctx, metadataFile[:strings.LastIndexByte(metadataFile, '/')]) {
+		if err != nil {
+			return "", StoreFailed(err, "The table's metadata files can't be listed")
+		}
+		if iceberg.MetadataVersion(file.Location) > version {
+			newer = append(newer, file.Location)
+		}
+	}
+	slices.SortFunc(newer, func(a, b string) int { return iceberg.MetadataVersion(a) - iceberg.MetadataVersion(b) })
+	if len(newer) > comparedFiles {
+		newer = append(newer[:comparedFiles-1], newer[len(newer)-1])
+	}
+	for _, location := range newer {
+		switch doc, err := f.read(ctx, warehouse, location, smallDocument); ledger.KindOf(err) {
+		case "":
+			if bytes.Contains(doc, []byte(uuid)) {
+				return location, nil
+			}
+		case ledger.KindTooLarge:
+			return location, nil
+		case ledger.KindNotFound, ledger.KindInvalid:
+		default:
+			return "", err
+		}
+	}
+	return "", nil
+}

@@ -1,0 +1,124 @@
+package metadata
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"iter"
+	"math"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// readStored makes something of a table's head and parts, and returns their size. It stops
+// reading beyond a limit.
+func readStored[T any](
+	v *state.View, id []byte, limit int, read func(head []byte, parts iter.Seq[iceberg.Part]) (T, error),
+) (value T, size int, err error) {
+	head, err := ReadHead(v, id)
+	if err != nil {
+		return value, 0, err
+	}
+	size = len(head)
+	var failed error
+	value, err = read(head, func(yield func(iceberg.Part) bool) {
+		failed = eachPart(v, id, func(part iceberg.Part) bool {
+			size += len(part.JSON)
+			return size <= limit && yield(part)
+		})
+	})
+	if err != nil {
+		err = ledger.Unreadable(err)
+	}
+	return value, size, cmp.Or(failed, err)
+}
+
+var errHeadMissing = errors.New("the table's metadata has no head")
+
+// ReadHead returns a copy of a table's head.
+func ReadHead(v *state.View, id []byte) ([]byte, error) {
+	value, ok, err := v.Get(state.HeadKey(id))
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if !ok {
+		return nil, ledger.Unreadable(errHeadMissing)
+	}
+	return bytes.Clone(value.Data), nil
+}
+
+// eachPart calls fn for each part of a table in order, until it returns false. The bytes
+// are valid only during the call.
+func eachPart(v *state.View, id []byte, fn func(iceberg.Part) bool) error {
+	return eachPartIn(v, state.PartsOf(id), fn)
+}
+
+func eachPartIn(v *state.View, keys state.KeyRange, fn func(iceberg.Part) bool) error {
+	var failed error
+	err := v.Scan(keys, func(key []byte, value state.Value) bool {
+		var list uint8
+		var ordinal uint64
+		if list, ordinal, failed = state.PartOf(key); failed != nil {
+			return false
+		}
+		return fn(iceberg.Part{PartKey: iceberg.PartKey{List: iceberg.List(list), Ordinal: ordinal}, JSON: value.Data})
+	})
+	if err == nil {
+		err = failed
+	}
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	return nil
+}
+
+func partsSize(parts []iceberg.Part) int {
+	size := 0
+	for _, part := range parts {
+		size += len(part.JSON)
+	}
+	return size
+}
+
+// WriteParts adds the writes that a change of a table's metadata stores.
+func WriteParts(p *ledger.Plan, id []byte, t *iceberg.Table, ch iceberg.Changes) {
+	p.Write(command.PutValue(state.HeadKey(id), t.Head()))
+	for _, key := range ch.Delete {
+		p.Write(command.DeleteKey(state.PartKey(id, uint8(key.List), key.Ordinal)))
+	}
+	for _, part := range ch.Put {
+		p.Write(command.PutValue(state.PartKey(id, uint8(part.List), part.Ordinal), part.JSON))
+	}
+}
+
+// ReadOutline decodes a table without its logs, and with only some ranges of its snapshots. Its cost does not depend on the
+// length of the table's history.
+func ReadOutline(v *state.View, id []byte, snapshots []state.KeyRange) (*iceberg.Table, error) {
+	head, err := ReadHead(v, id)
+	if err != nil {
+		return nil, err
+	}
+	rest := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Statistics), 0), End: state.PartsOf(id).End}
+	var failed error
+	t, err := iceberg.TableFromParts(head, func(yield func(iceberg.Part) bool) {
+		more := true
+		for _, keys := range append(snapshots, rest) {
+			if more && failed == nil {
+				failed = eachPartIn(v, keys, func(part iceberg.Part) bool { more = yield(part); return more })
+			}
+		}
+	})
+	if err != nil {
+		err = ledger.Unreadable(err)
+	}
+	return t, cmp.Or(failed, err)
+}
+
+// ReadWhole decodes a table without the cache.
+func ReadWhole(v *state.View, id []byte) (*iceberg.Table, error) {
+	t, _, err := readStored(v, id, math.MaxInt, iceberg.TableFromParts)
+	return t, err
+}
