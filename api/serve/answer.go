@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/base/trace"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -153,9 +154,9 @@ func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Princi
 func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	now := time.Now()
 	trace.Of(ctx).Authorized(now)
-	limit := &lazyTimeout{Context: ctx, end: now.Add(max(s.opts.RequestTimeout, c.Route.Timeout)), account: &c.account}
-	defer limit.cancel()
-	ctx = limit
+	ctx, cancel := context.WithDeadline(ctx, now.Add(max(s.opts.RequestTimeout, c.Route.Timeout)))
+	defer cancel()
+	ctx = context.WithValue(ctx, budget.ContextKey{}, &c.account)
 	if err := s.renewProof(ctx, c); err != nil {
 		return nil, err
 	}
