@@ -173,6 +173,15 @@ func unescape(b []byte) []byte {
 	return out
 }
 
+// hex4 parses the four hexadecimal digits at the start of b.
+func hex4(b []byte) (rune, bool) {
+	if len(b) < 4 {
+		return 0, false
+	}
+	n, err := strconv.ParseUint(string(b[:4]), 16, 16)
+	return rune(n), err == nil
+}
+
 func isNull(raw []byte) bool { return string(raw) == "null" }
 
 func decodeString(raw []byte) (string, bool) {

@@ -106,6 +106,7 @@ func TestHomes(t *testing.T) {
 		"github.com/cedar-policy":          {"authz/cedar"},
 		"github.com/Azure":                 {"internal/storage"},
 		"github.com/parquet-go":            {"internal/iceberg/rows"},
+		"github.com/go-json-experiment":    {"internal/iceberg"},
 		"github.com/openbao":               {"internal/secret"},
 		"github.com/minio/minio-go":        {"internal/storage"},
 		"golang.org/x/crypto":              {"internal/secret"},
@@ -147,7 +148,7 @@ func TestClient(t *testing.T) {
 }
 
 // TestFormat checks that internal/iceberg needs the standard library only, and
-// the libraries for Parquet and for the compression of Avro files.
+// the libraries for JSON, Parquet and the compression of Avro files.
 func TestFormat(t *testing.T) {
 	t.Parallel()
 	all := packages(t)
@@ -158,7 +159,8 @@ func TestFormat(t *testing.T) {
 		for _, imported := range p.Imports {
 			codec := path == module+"/internal/iceberg/manifest" && below(imported, "github.com/klauspost/compress")
 			parquet := below(imported, "github.com/parquet-go") // TestHomes limits it to one package
-			if !all[imported].Standard && !codec && !parquet && roomOf(imported) != "internal/iceberg" {
+			jsontext := imported == "github.com/go-json-experiment/json/jsontext"
+			if !all[imported].Standard && !codec && !parquet && !jsontext && roomOf(imported) != "internal/iceberg" {
 				t.Errorf("%s imports %s: the format needs the standard library only", path, imported)
 			}
 		}
