@@ -106,6 +106,7 @@ func TestHomes(t *testing.T) {
 		"github.com/cedar-policy":          {"authz/cedar"},
 		"github.com/Azure":                 {"internal/storage"},
 		"github.com/parquet-go":            {"internal/iceberg/rows"},
+		"github.com/RoaringBitmap":         {"internal/iceberg/rows"},
 		"github.com/go-json-experiment":    {"internal/iceberg"},
 		"github.com/openbao":               {"internal/secret"},
 		"github.com/minio/minio-go":        {"internal/storage"},
@@ -148,7 +149,7 @@ func TestClient(t *testing.T) {
 }
 
 // TestFormat checks that internal/iceberg needs the standard library only, and
-// the libraries for JSON, Parquet and the compression of Avro files.
+// the libraries for JSON, Parquet, Roaring bitmaps and the compression of Avro files.
 func TestFormat(t *testing.T) {
 	t.Parallel()
 	all := packages(t)
@@ -158,9 +159,9 @@ func TestFormat(t *testing.T) {
 		}
 		for _, imported := range p.Imports {
 			codec := path == module+"/internal/iceberg/manifest" && below(imported, "github.com/klauspost/compress")
-			parquet := below(imported, "github.com/parquet-go") // TestHomes limits it to one package
+			forRows := belowAny(imported, []string{"github.com/parquet-go", "github.com/RoaringBitmap"}) // TestHomes limits them to one package
 			jsontext := imported == "github.com/go-json-experiment/json/jsontext"
-			if !all[imported].Standard && !codec && !parquet && !jsontext && roomOf(imported) != "internal/iceberg" {
+			if !all[imported].Standard && !codec && !forRows && !jsontext && roomOf(imported) != "internal/iceberg" {
 				t.Errorf("%s imports %s: the format needs the standard library only", path, imported)
 			}
 		}

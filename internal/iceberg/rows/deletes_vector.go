@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"hash/crc32"
-	"math/bits"
+	"io"
+
+	"github.com/RoaringBitmap/roaring/v2"
 
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
@@ -41,116 +44,62 @@ func readDeletionVector(ctx context.Context, store Store, f *scan.File, dataPath
 	case crc32.ChecksumIEEE(body) != checksum:
 		return damaged("the deletion vector has a wrong checksum")
 	}
-	r := &roaringReader{data: bitmap, mask: mask}
-	for buckets := r.number(8); buckets > 0 && r.err == nil; buckets-- {
-		r.readBucket(int64(r.number(4) << 32))
+	positions, rest, err := readBitmaps(bitmap, mask)
+	if err == nil && (len(rest) > 0 || positions != f.Records) {
+		return damaged("the deletion vector has %d positions and %d more bytes, but %d positions by the manifest", positions, len(rest), f.Records)
 	}
-	if r.err == nil && (len(r.data) > 0 || r.count != f.Records) {
-		return damaged("the deletion vector has %d positions and %d more bytes, but %d positions by the manifest", r.count, len(r.data), f.Records)
-	}
-	return r.err
+	return err
 }
 
-// roaringReader reads the portable format of Roaring bitmaps into a mask. It does nothing after its first error.
-type roaringReader struct {
-	data []byte
-	mask *rowMask
-	// count is the number of positions so far, and next is higher than all of them.
-	count, next int64
-	err         error
-}
-
-func (r *roaringReader) fail() {
-	if r.err == nil {
-		r.err = damaged("the deletion vector has an invalid bitmap")
+// readBitmaps sets the positions of a 64-bit Roaring bitmap in mask. It returns their number, and the bytes after the bitmap.
+// The bitmap is a list of 32-bit bitmaps, each after the upper half of its positions. They are read one at a time:
+// package roaring64 would hold them all, in many times the memory of their bytes.
+func readBitmaps(data []byte, mask *rowMask) (positions int64, rest []byte, err error) {
+	if len(data) < 8 {
+		return 0, nil, invalidBitmap(io.ErrUnexpectedEOF)
 	}
-}
-
-func (r *roaringReader) bytes(n int) []byte {
-	if r.err != nil || n > len(r.data) {
-		r.fail()
-		return nil
-	}
-	taken := r.data[:n]
-	r.data = r.data[n:]
-	return taken
-}
-
-// number reads a little-endian number of n bytes.
-func (r *roaringReader) number(n int) uint64 {
-	var number [8]byte
-	copy(number[:], r.bytes(n))
-	return binary.LittleEndian.Uint64(number[:])
-}
-
-func (r *roaringReader) add(position int64) {
-	if position < r.next {
-		r.fail()
-	}
-	if r.err == nil {
-		r.err = r.mask.set(position)
-		r.count, r.next = r.count+1, position+1
-	}
-}
-
-// readBucket reads a bitmap of 32 bits, whose positions begin at base.
-func (r *roaringReader) readBucket(base int64) {
-	const (
-		cookieWithoutRuns, cookieWithRuns = 12346, 12347
-		maxContainers                     = 1 << 16
-		// With runs, fewer containers than this have no offsets.
-		offsetsFrom = 4
-	)
-	var containers uint64
-	var runs []byte
-	switch cookie := r.number(4); {
-	case cookie&0xFFFF == cookieWithRuns:
-		containers = cookie>>16 + 1
-		runs = r.bytes(int(containers+7) / 8)
-	case cookie == cookieWithoutRuns:
-		if containers = r.number(4); containers > maxContainers {
-			r.fail()
+	rest, last := data[8:], int64(-1)
+	for range binary.LittleEndian.Uint64(data) {
+		if len(rest) < 4 {
+			return 0, nil, invalidBitmap(io.ErrUnexpectedEOF)
 		}
-	default:
-		r.fail()
-	}
-	headers := r.bytes(4 * int(containers))
-	if runs == nil || containers >= offsetsFrom {
-		r.bytes(4 * int(containers))
-	}
-	for i := 0; i < int(containers) && r.err == nil; i++ {
-		key, cardinality := binary.LittleEndian.Uint16(headers[4*i:]), int64(binary.LittleEndian.Uint16(headers[4*i+2:]))+1
-		before := r.count
-		r.readContainer(base+int64(key)<<16, cardinality, runs != nil && runs[i/8]>>(i%8)&1 != 0)
-		if r.count-before != cardinality {
-			r.fail()
+		upper := int64(binary.LittleEndian.Uint32(rest)) << 32
+		bitmap, size, err := readBitmap(rest[4:])
+		if err != nil {
+			return 0, nil, invalidBitmap(err)
 		}
-	}
-}
-
-// readContainer reads up to 65,536 positions from base on: runs, an array or a bit set.
-func (r *roaringReader) readContainer(base, cardinality int64, hasRuns bool) {
-	const maxArray, words = 4096, 1024
-	switch {
-	case hasRuns:
-		for range r.number(2) {
-			start, more := int64(r.number(2)), int64(r.number(2))
-			if start+more > 0xFFFF {
-				r.fail()
+		for lower := range roaring.Values(bitmap) {
+			position := upper + int64(lower)
+			if position <= last {
+				return 0, nil, invalidBitmap(errors.New("its positions are not sorted"))
 			}
-			for i := start; i <= start+more && r.err == nil; i++ {
-				r.add(base + i)
+			if err := mask.set(position); err != nil {
+				return 0, nil, err
 			}
+			positions, last = positions+1, position
 		}
-	case cardinality <= maxArray:
-		for range cardinality {
-			r.add(base + int64(r.number(2)))
-		}
-	default:
-		for i := range int64(words) {
-			for word := r.number(8); word != 0; word &= word - 1 {
-				r.add(base + 64*i + int64(bits.TrailingZeros64(word)))
-			}
+		rest = rest[4+size:]
+	}
+	return positions, rest, nil
+}
+
+// readBitmap returns the 32-bit Roaring bitmap at the start of data, and its size in bytes.
+func readBitmap(data []byte) (*roaring.Bitmap, int64, error) {
+	bitmap := roaring.New()
+	size, err := bitmap.FromBuffer(data)
+	if err == nil {
+		err = bitmap.Validate()
+	}
+	if err == nil && bitmap.HasRunCompression() {
+		// Validate does not compare the runs with their number of positions in the header.
+		var written []byte
+		if written, err = bitmap.ToBytes(); err == nil && !bytes.Equal(written, data[:size]) {
+			err = errors.New("its header does not match its runs")
 		}
 	}
+	return bitmap, size, err
+}
+
+func invalidBitmap(cause error) error {
+	return damaged("the deletion vector has an invalid bitmap: %v", cause)
 }
