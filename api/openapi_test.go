@@ -257,7 +257,7 @@ func TestTheDescriptionIsServed(t *testing.T) {
 	if w.Code != 200 || w.Header().Get("Content-Type") != "application/json" || w.Body.String() != string(raw) {
 		t.Errorf("%d %v", w.Code, w.Header())
 	}
-	if !strings.HasPrefix(string(api.DescriptionYAML()), "openapi: 3.1") {
-		t.Errorf("%.40s", api.DescriptionYAML())
+	if text, err := api.DescriptionYAML(); !strings.HasPrefix(string(text), "openapi: 3.1") {
+		t.Errorf("%.40s, %v", text, err)
 	}
 }

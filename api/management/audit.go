@@ -29,14 +29,11 @@ type AuditRecord = audit.Record
 
 // AuditList is a page of the audit log.
 type AuditList struct {
-	Records []AuditRecord `json:"records"`
-	// Missing are nodes that did not answer.
-	Missing []audit.MissingNode `json:"missing"`
-	// DefaultWarehouse is the name of the default warehouse, if a record of the page is about it.
-	DefaultWarehouse string `json:"default_warehouse,omitempty"`
-	// Warnings of the first page name former nodes, and possible mistakes in the filter if the page has no records.
-	Warnings      []string `json:"warnings,omitempty"`
-	NextPageToken string   `json:"next_page_token,omitempty"`
+	Records          []AuditRecord       `json:"records"`
+	Missing          []audit.MissingNode `json:"missing" doc:"Nodes that did not answer. Their records are missing."`
+	DefaultWarehouse string              `json:"default_warehouse,omitempty" doc:"The name of the default warehouse, if a record of the page is about it."`
+	Warnings         []string            `json:"warnings,omitempty" doc:"On the first page: former nodes, which are not searched, and possible mistakes in the filter if the page has no records."`
+	NextPageToken    string              `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 const (
@@ -134,7 +131,7 @@ func (a *api) listAuditHeads(ctx context.Context, _ *serve.Call) (*serve.Reply, 
 
 // AuditVerification has the result of each node's check.
 type AuditVerification struct {
-	OK    bool                     `json:"ok"`
+	OK    bool                     `json:"ok" doc:"All nodes verified their logs and found no problem."`
 	Nodes []audit.NodeVerification `json:"nodes"`
 }
 

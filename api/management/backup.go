@@ -36,10 +36,9 @@ type DamagedBackup struct {
 
 // BackupList is a page of snapshots.
 type BackupList struct {
-	Backups []*Backup `json:"backups"`
-	// Damaged is only set on the first page.
-	Damaged       []DamagedBackup `json:"damaged"`
-	NextPageToken string          `json:"next_page_token,omitempty"`
+	Backups       []*Backup       `json:"backups"`
+	Damaged       []DamagedBackup `json:"damaged" doc:"Backups that can't be restored. Only on the first page."`
+	NextPageToken string          `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 // BackupOperation is a long operation on a snapshot.

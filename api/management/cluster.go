@@ -49,51 +49,38 @@ type Cluster interface {
 
 // ClusterStatus is the state of a cluster.
 type ClusterStatus struct {
-	// ClusterID is null until the first election.
-	ClusterID *string `json:"cluster_id"`
-	// Leader is null if there is none.
-	Leader      *string `json:"leader"`
-	Term        uint64  `json:"term"`
-	CommitIndex uint64  `json:"commit_index"`
-	// FailureTolerance is how many more voters can fail before writes stop.
-	FailureTolerance int `json:"failure_tolerance"`
-	// SnapshotAgeSeconds is null if no snapshot is known.
-	SnapshotAgeSeconds *float64 `json:"snapshot_age_seconds"`
-	Warnings           []string `json:"warnings"`
-	Members            []Member `json:"members"`
-	// Leaders are the last ones that the answering node has known since its start, the latest first.
-	Leaders []Leadership `json:"leaders"`
-	// History is as the answering node knows it; null until all members keep history.
-	History *History `json:"history"`
+	ClusterID          *string      `json:"cluster_id" doc:"Null until the first election."`
+	Leader             *string      `json:"leader" doc:"The leader's id. Null if there is none."`
+	Term               uint64       `json:"term"`
+	CommitIndex        uint64       `json:"commit_index"`
+	FailureTolerance   int          `json:"failure_tolerance" schema:"minimum: 0" doc:"Number of voters that can still fail before writes stop."`
+	SnapshotAgeSeconds *float64     `json:"snapshot_age_seconds" doc:"Age of the newest backup. Null if none is known."`
+	Warnings           []string     `json:"warnings" doc:"Problems that an operator should fix, one line each."`
+	Members            []Member     `json:"members"`
+	Leaders            []Leadership `json:"leaders" doc:"The last leaders that the answering node has known since its start, the latest first."`
+	History            *History     `json:"history" doc:"As the answering node knows it. Null until all members keep history."`
 }
 
 // Leadership is the time from which on a node knew a leader.
 type Leadership struct {
-	// Leader is null if it knew none.
-	Leader *string   `json:"leader"`
+	Leader *string   `json:"leader" doc:"Null if the node knew none."`
 	Term   uint64    `json:"term"`
 	Since  time.Time `json:"since"`
 }
 
 // Member is a node of the cluster.
 type Member struct {
-	ID string `json:"id"`
-	// Role is leader, voter or nonvoter.
-	Role string `json:"role"`
-	// Health is healthy, unhealthy or unreachable.
-	Health  string `json:"health"`
-	HTTP    string `json:"http"`
-	Cluster string `json:"cluster"`
-	Gossip  string `json:"gossip"`
-	Version string `json:"version"`
-	// AppliedIndex and Lag are null if the node does not answer.
-	AppliedIndex *uint64 `json:"applied_index"`
-	Lag          *uint64 `json:"lag"`
-	// LastContactMs is the time since the leader last heard from the node, or null if
-	// it never did.
-	LastContactMs *int64 `json:"last_contact_ms"`
-	// DiskFreeBytes is the space that is left for the node's data, or null if unknown.
-	DiskFreeBytes *uint64 `json:"disk_free_bytes"`
+	ID            string  `json:"id"`
+	Role          string  `json:"role" schema:"enum: [leader, voter, nonvoter]"`
+	Health        string  `json:"health" schema:"enum: [healthy, unhealthy, unreachable]" doc:"An unhealthy node answers, but is behind or has no contact to the leader. The warnings have the reason."`
+	HTTP          string  `json:"http" doc:"Address for clients."`
+	Cluster       string  `json:"cluster" doc:"Address for other nodes."`
+	Gossip        string  `json:"gossip"`
+	Version       string  `json:"version" doc:"Version of the program."`
+	AppliedIndex  *uint64 `json:"applied_index" doc:"Null if the node does not answer."`
+	Lag           *uint64 `json:"lag" doc:"Number of committed log entries that the node has not applied."`
+	LastContactMs *int64  `json:"last_contact_ms" doc:"Time since the last contact with the leader. Null if there was none."`
+	DiskFreeBytes *uint64 `json:"disk_free_bytes" doc:"Space that is left for the node's data. Null if unknown."`
 }
 
 // MemberList has the nodes of a cluster.
@@ -103,24 +90,23 @@ type MemberList struct {
 
 // MembershipChange is the result of a membership change.
 type MembershipChange struct {
-	ID string `json:"id"`
-	// Result is joined, left, removed, promoted, demoted or leads.
-	Result string `json:"result"`
+	ID     string `json:"id" doc:"The id of the changed node."`
+	Result string `json:"result" schema:"enum: [joined, left, removed, promoted, demoted, leads]"`
 }
 
 // FinishedUpgrade is the result of finishing an upgrade.
 type FinishedUpgrade struct {
-	CommandVersion uint32 `json:"command_version"`
+	CommandVersion uint32 `json:"command_version" schema:"minimum: 1" doc:"The command version in use."`
 }
 
 // JoinRequest has gossip addresses of a cluster.
 type JoinRequest struct {
-	Addresses []string `json:"addresses"`
+	Addresses []string `json:"addresses" schema:"items: {examples: ['10.0.0.1:8183']}, minItems: 1" doc:"Gossip addresses of nodes of the cluster."`
 }
 
 // TransferRequest names the new leader; "" is any voter.
 type TransferRequest struct {
-	To string `json:"to,omitempty"`
+	To string `json:"to,omitempty" doc:"The id of the new leader. Default any voter."`
 }
 
 func (a *api) clusterRoutes() []serve.Route {

@@ -9,27 +9,20 @@ import (
 
 // ClusterVerification compares the states of all nodes at one log index.
 type ClusterVerification struct {
-	// OK is true if every node answered and all have the same state.
-	OK bool `json:"ok"`
-	// Index is the log index at which the states were compared.
-	Index uint64 `json:"index"`
-	// Checksum is the one that most nodes have, or null if no two agree.
-	Checksum *string `json:"checksum"`
-	// Deep is true if the nodes also read their disks.
-	Deep  bool           `json:"deep"`
-	Nodes []VerifiedNode `json:"nodes"`
+	OK       bool           `json:"ok" doc:"Every node answered and all have the same state."`
+	Index    uint64         `json:"index" doc:"The log index at which the states were compared."`
+	Checksum *string        `json:"checksum" doc:"The checksum of most nodes, in hexadecimal. Null if no two agree."`
+	Deep     bool           `json:"deep" doc:"The nodes also read their disks."`
+	Nodes    []VerifiedNode `json:"nodes"`
 }
 
 // VerifiedNode is the result of one node.
 type VerifiedNode struct {
-	ID string `json:"id"`
-	// Index and Checksum are null if the node did not answer.
-	Index    *uint64 `json:"index"`
-	Checksum *string `json:"checksum"`
-	// Result is ok, different, damaged or unreachable.
-	Result string `json:"result"`
-	// Reason explains a result other than ok.
-	Reason *string `json:"reason"`
+	ID       string  `json:"id"`
+	Index    *uint64 `json:"index" doc:"Null if the node did not answer."`
+	Checksum *string `json:"checksum" doc:"Checksum of the state at that index."`
+	Result   string  `json:"result" schema:"enum: [ok, different, damaged, unreachable]" doc:"A damaged node has other data on disk than it wrote."`
+	Reason   *string `json:"reason" doc:"The reason for a result other than ok."`
 }
 
 // verifyTimeout allows for reading whole disks. It is below the time limit for writing

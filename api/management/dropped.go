@@ -20,23 +20,21 @@ import (
 // DroppedList is one page of the dropped objects that can come back.
 type DroppedList struct {
 	Dropped       []Dropped `json:"dropped"`
-	NextPageToken string    `json:"next_page_token,omitempty"`
+	NextPageToken string    `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 // Dropped is a namespace, table or view that can come back.
 type Dropped struct {
-	Kind string   `json:"kind"`
-	Path []string `json:"path"`
-	// ID tells it from others of its name. UUID is the one in its metadata; null for a namespace.
-	ID        string            `json:"id"`
-	UUID      *string           `json:"uuid"`
+	Kind      string            `json:"kind" schema:"enum: [namespace, table, view]"`
+	Path      []string          `json:"path"`
+	ID        string            `json:"id" doc:"Tells it from others of its name."`
+	UUID      *string           `json:"uuid" doc:"The one in its metadata. Null for a namespace."`
 	Location  string            `json:"location"`
 	Labels    map[string]string `json:"labels"`
 	DroppedAt time.Time         `json:"dropped_at"`
 	By        Author            `json:"by"`
-	Until     time.Time         `json:"until"`
-	// Purge is none, waiting if the files are deleted at Until, or held.
-	Purge string `json:"purge"`
+	Until     time.Time         `json:"until" doc:"It can come back until then."`
+	Purge     string            `json:"purge" schema:"enum: [none, waiting, held]" doc:"Whether its files are deleted then."`
 }
 
 // Author is the principal that made a change.
@@ -50,18 +48,18 @@ func (a Author) String() string { return cmp.Or(a.Name, a.ID) }
 
 // Undrop brings the newest dropped object of a name back, or the one with an id.
 type Undrop struct {
-	Kind  string   `json:"kind"`
-	Path  []string `json:"path"`
-	ID    string   `json:"id,omitempty"`
-	As    []string `json:"as,omitempty"`
-	Force bool     `json:"force,omitempty"`
+	Kind  string   `json:"kind" schema:"enum: [namespace, table, view]"`
+	Path  []string `json:"path" schema:"minItems: 1"`
+	ID    string   `json:"id,omitempty" doc:"Its id or UUID. Default the newest one."`
+	As    []string `json:"as,omitempty" doc:"Its new name."`
+	Force bool     `json:"force,omitempty" doc:"Skips the checks of a table's files."`
 }
 
 // PurgeNow deletes the files of a table without a delay. Without an id, that is the table with the name or, if there is none,
 // the newest dropped one.
 type PurgeNow struct {
-	Path []string `json:"path"`
-	ID   string   `json:"id,omitempty"`
+	Path []string `json:"path" schema:"minItems: 2"`
+	ID   string   `json:"id,omitempty" doc:"The id or UUID of a dropped table."`
 }
 
 func (a *api) droppedRoutes() []serve.Route {

@@ -15,12 +15,9 @@ type Folders struct {
 // Folder is one of them. It does not name the tables that share it, which may be hidden.
 type Folder struct {
 	Location string `json:"location"`
-	// Current is true if the table names the folder for new files.
-	Current bool `json:"current"`
-	// Shared is true if other tables have files in the folder, and Outside if the warehouse does not
-	// include it. The catalog gives no access to such folders.
-	Shared  bool `json:"shared"`
-	Outside bool `json:"outside"`
+	Current  bool   `json:"current" doc:"The table names the folder for new files."`
+	Shared   bool   `json:"shared" doc:"Other tables have files in the folder. The catalog gives no access to it."`
+	Outside  bool   `json:"outside" doc:"The warehouse does not include the folder. The catalog gives no access to it."`
 }
 
 // listFolders shows parts of the metadata, so it requires the same rights as a load.

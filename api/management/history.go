@@ -18,7 +18,7 @@ import (
 // ChangeList is one page of a table's history, the newest change first.
 type ChangeList struct {
 	Changes       []Change `json:"changes"`
-	NextPageToken string   `json:"next_page_token,omitempty"`
+	NextPageToken string   `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 // Change is a change of a namespace, a table or a view.
@@ -26,12 +26,11 @@ type Change struct {
 	Revision uint64    `json:"revision"`
 	Time     time.Time `json:"time"`
 	By       Author    `json:"by"`
-	Kind     string    `json:"kind"`
+	Kind     string    `json:"kind" schema:"enum: [namespace, table, view]"`
 	Path     []string  `json:"path"`
 	// Operation is create, register, commit, replace, rebuild, properties, label, rename, drop, unregister, undrop or undo.
-	Operation string `json:"operation"`
-	// Summary is for people.
-	Summary string `json:"summary"`
+	Operation string `json:"operation" doc:"Such as create, commit, rename, label, drop, undrop or undo."`
+	Summary   string `json:"summary" doc:"For people."`
 }
 
 // History is the extent of the cluster's history, and its limits.
@@ -41,21 +40,20 @@ type History struct {
 	NewestRevision uint64    `json:"newest_revision"`
 	Bytes          uint64    `json:"bytes"`
 	MaxBytes       uint64    `json:"max_bytes"`
-	MaxAgeSeconds  int64     `json:"max_age_seconds"`
-	// PurgesOnHold is true after a restore or a recovery, until an operator releases them.
-	PurgesOnHold bool `json:"purges_on_hold"`
+	MaxAgeSeconds  int64     `json:"max_age_seconds" schema:"minimum: 0"`
+	PurgesOnHold   bool      `json:"purges_on_hold" doc:"True after a restore or a recovery, until they are released."`
 }
 
 // SetHistory changes the limits that it has, and may release the purges that are on hold.
 type SetHistory struct {
-	MaxAgeSeconds *jsonbody.Integer `json:"max_age_seconds,omitempty"`
-	MaxBytes      *jsonbody.Integer `json:"max_bytes,omitempty"`
+	MaxAgeSeconds *jsonbody.Integer `json:"max_age_seconds,omitempty" schema:"minimum: 1"`
+	MaxBytes      *jsonbody.Integer `json:"max_bytes,omitempty" schema:"minimum: 1048576"`
 	ReleasePurges bool              `json:"release_purges,omitempty"`
 }
 
 // ForgetHistory erases the history before a moment, or all of it.
 type ForgetHistory struct {
-	Before string `json:"before,omitempty"`
+	Before string `json:"before,omitempty" nullable:"true" doc:"A moment. Default all."`
 }
 
 // Histories has the use cases of history.

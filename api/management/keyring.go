@@ -23,14 +23,11 @@ type Keyring interface {
 
 // NodeKeys has the IDs of one node's gossip keys, never the keys.
 type NodeKeys struct {
-	Node string `json:"node"`
-	// Primary is the key that encrypts; null if the node does not answer or does not
-	// encrypt.
-	Primary *string `json:"primary"`
-	// Keys are all keys that can decrypt.
-	Keys []string `json:"keys"`
-	// Error explains why the node failed or did not answer; null if it succeeded.
-	Error *string `json:"error"`
+	Node string `json:"node" doc:"The id."`
+	// Primary is null if the node does not answer or does not encrypt.
+	Primary *string  `json:"primary" doc:"The id of the key that encrypts."`
+	Keys    []string `json:"keys" doc:"The ids of all keys that can decrypt."`
+	Error   *string  `json:"error" doc:"Why the node failed or does not answer."`
 }
 
 // KeyringState has the gossip keys of all nodes.
@@ -40,7 +37,7 @@ type KeyringState struct {
 
 // KeyringChange names a key: in full to install it, otherwise by its ID or in full.
 type KeyringChange struct {
-	Key string `json:"key"`
+	Key string `json:"key" schema:"minLength: 1" doc:"A key, base64 of 16, 24 or 32 bytes. Its id is enough to use or remove it."`
 }
 
 func (a *api) keyringRoutes() []serve.Route {

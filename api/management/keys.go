@@ -17,68 +17,56 @@ import (
 type NewKey struct {
 	ID     string   `json:"id"`
 	Name   string   `json:"name"`
-	Key    string   `json:"key"`
+	Key    string   `json:"key" doc:"The secret. The cluster does not store it."`
 	Groups []string `json:"groups"`
 	// Tenant is null if the key belongs to no tenant.
 	Tenant *string `json:"tenant"`
 	// ExpiresAt is null if the key never expires.
 	ExpiresAt *time.Time `json:"expires_at"`
-	// Principal is the key's principal if that is not its own ID.
-	Principal string `json:"principal,omitempty"`
+	Principal string     `json:"principal,omitempty" doc:"The principal of the key, if that is not the key's id."`
 	// Replaces is the key that it replaces.
-	Replaces *Key `json:"replaces,omitempty"`
-	// Warnings are for the person who created the key.
-	Warnings []string `json:"warnings,omitempty"`
+	Replaces *Key     `json:"replaces,omitempty"`
+	Warnings []string `json:"warnings,omitempty" doc:"Warnings for the person who creates the key."`
 }
 
 // Key is an API key without its secret.
 type Key struct {
-	ID        string   `json:"id"`
-	Name      string   `json:"name"`
-	Principal string   `json:"principal"`
-	Groups    []string `json:"groups"`
-	Tenant    *string  `json:"tenant"`
-	// Status is active, rotated, expired or revoked.
-	Status     string     `json:"status"`
-	CreatedAt  time.Time  `json:"created_at"`
-	ExpiresAt  *time.Time `json:"expires_at"`
-	RevokedAt  *time.Time `json:"revoked_at"`
-	LastUsedAt *time.Time `json:"last_used_at"`
-	// CreatedBy and CreatedByName are the id and the name of the principal that created the key, or
-	// that rotated the key before it. They are null if that is not recorded, or if the caller has a
-	// tenant and the creator has none.
-	CreatedBy     *string `json:"created_by"`
-	CreatedByName *string `json:"created_by_name"`
-	// CreatedWith is the API key that the creator used, if any.
-	CreatedWith string `json:"created_with,omitempty"`
+	ID            string     `json:"id"`
+	Name          string     `json:"name" doc:"A name for people."`
+	Principal     string     `json:"principal" doc:"The principal of the key. A rotation does not change it."`
+	Groups        []string   `json:"groups"`
+	Tenant        *string    `json:"tenant"`
+	Status        string     `json:"status" schema:"enum: [active, rotated, expired, revoked]" doc:"A rotated key is valid until it expires."`
+	CreatedAt     time.Time  `json:"created_at"`
+	ExpiresAt     *time.Time `json:"expires_at"`
+	RevokedAt     *time.Time `json:"revoked_at"`
+	LastUsedAt    *time.Time `json:"last_used_at" doc:"Updated at most once an hour, up to a minute after the use."`
+	CreatedBy     *string    `json:"created_by" doc:"The principal that created the key, or that rotated the key before it. Null for the first key, for keys of older versions, and if the caller has a tenant and the creator has none."`
+	CreatedByName *string    `json:"created_by_name" doc:"The name of that principal."`
+	CreatedWith   string     `json:"created_with,omitempty" doc:"The API key that this principal used, if any."`
 }
 
 // KeyList is a page of keys.
 type KeyList struct {
-	Keys []Key `json:"keys"`
-	// Warnings say why a list of one creator's keys may be incomplete.
-	Warnings      []string `json:"warnings,omitempty"`
-	NextPageToken string   `json:"next_page_token,omitempty"`
+	Keys          []Key    `json:"keys"`
+	Warnings      []string `json:"warnings,omitempty" doc:"Why the keys of one creator may be incomplete."`
+	NextPageToken string   `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 // CreateKey is a request for a new key.
 type CreateKey struct {
-	Name   string   `json:"name"`
-	Groups []string `json:"groups"`
-	Tenant *string  `json:"tenant,omitempty"`
-	// ExpiresInSeconds is the key's lifetime; null never expires.
-	ExpiresInSeconds *int64 `json:"expires_in_seconds,omitempty"`
-	// Force accepts group names that look like a typing error.
-	Force bool `json:"force,omitempty"`
+	Name             string   `json:"name" schema:"maxLength: 128, minLength: 1"`
+	Groups           []string `json:"groups" schema:"items: {maxLength: 128, minLength: 1}, maxItems: 32, minItems: 1"`
+	Tenant           *string  `json:"tenant,omitempty"`
+	ExpiresInSeconds *int64   `json:"expires_in_seconds,omitempty" schema:"minimum: 1" doc:"Lifetime of the key. Null is unlimited."`
+	Force            bool     `json:"force,omitempty" doc:"Accept names of groups that look misspelled."`
 }
 
 // RotateKey is a request to replace a key.
 type RotateKey struct {
-	// OverlapSeconds is how long the old key stays valid; null is a day.
-	OverlapSeconds *int64 `json:"overlap_seconds,omitempty"`
-	// ExpiresInSeconds is the new key's lifetime; null is the same as the old key's.
-	ExpiresInSeconds *int64 `json:"expires_in_seconds,omitempty"`
-	Force            bool   `json:"force,omitempty"`
+	OverlapSeconds   *int64 `json:"overlap_seconds,omitempty" schema:"maximum: 7776000, minimum: 0" doc:"How long the old key stays valid. Null is a day."`
+	ExpiresInSeconds *int64 `json:"expires_in_seconds,omitempty" schema:"minimum: 1" doc:"Lifetime of the new key. Null is that of the old one."`
+	Force            bool   `json:"force,omitempty" doc:"Rotate even if this shortens the time for which an admin has a key."`
 }
 
 func (a *api) keyRoutes() []serve.Route {

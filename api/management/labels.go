@@ -15,8 +15,8 @@ import (
 
 // Labels are the labels of a table or view and of its columns.
 type Labels struct {
-	Labels map[string]string `json:"labels"`
-	Fields []FieldLabels     `json:"fields"`
+	Labels map[string]string `json:"labels" doc:"Of the table or view."`
+	Fields []FieldLabels     `json:"fields" doc:"The columns that have labels."`
 }
 
 // FieldLabels are the labels of a column.
@@ -27,14 +27,14 @@ type FieldLabels struct {
 
 // ChangeLabels sets labels and removes those that are null. The others stay.
 type ChangeLabels struct {
-	Labels map[string]*string  `json:"labels,omitempty"`
+	Labels map[string]*string  `json:"labels,omitempty" schema:"additionalProperties: {maxLength: 256, type: [string, 'null']}" doc:"Of the table or view. Null removes a label. Keys have up to 128 letters, digits, dots, dashes, underscores and slashes."`
 	Fields []ChangeFieldLabels `json:"fields,omitempty"`
 }
 
 // ChangeFieldLabels changes the labels of a column.
 type ChangeFieldLabels struct {
-	FieldID int32              `json:"field_id"`
-	Labels  map[string]*string `json:"labels"`
+	FieldID int32              `json:"field_id" doc:"The id of a column in the current schema."`
+	Labels  map[string]*string `json:"labels" schema:"additionalProperties: {maxLength: 256, type: [string, 'null']}"`
 }
 
 // labelRoutes have one path for tables and views, whose names are parameters.

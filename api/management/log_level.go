@@ -18,19 +18,15 @@ type LogLevels interface {
 
 // LogLevelChange sets the log level of some nodes until they restart.
 type LogLevelChange struct {
-	// Level is debug, info, warn or error.
-	Level string `json:"level"`
-	// Nodes are the ids of the nodes; none means all.
-	Nodes []string `json:"nodes"`
+	Level string   `json:"level" schema:"enum: [debug, info, warn, error]"`
+	Nodes []string `json:"nodes" required:"false" nullable:"true" doc:"The ids of the nodes to change. None means all."`
 }
 
 // NodeLogLevel is the log level of one node.
 type NodeLogLevel struct {
-	Node string `json:"node"`
-	// Level is null if the node did not answer.
-	Level *string `json:"level"`
-	// Error explains why the node failed or did not answer; null if it succeeded.
-	Error *string `json:"error"`
+	Node  string  `json:"node" doc:"The id."`
+	Level *string `json:"level" doc:"debug"`
+	Error *string `json:"error" doc:"Why the node failed or does not answer."`
 }
 
 // LogLevelState has the log levels of nodes.

@@ -29,53 +29,46 @@ type Maintainer interface {
 
 // MaintainTable is a request for a run.
 type MaintainTable struct {
-	// Only has some of compact, manifests, expire and orphans. Empty is all.
-	Only   []string `json:"only,omitempty"`
-	DryRun bool     `json:"dry_run,omitempty"`
-	Force  bool     `json:"force,omitempty"`
-	Adopt  bool     `json:"adopt,omitempty"`
+	Only   []string `json:"only,omitempty" nullable:"true" schema:"items: {$ref: '#/components/schemas/MaintenancePart'}" doc:"Default is all."`
+	DryRun bool     `json:"dry_run,omitempty" nullable:"true"`
+	Force  bool     `json:"force,omitempty" nullable:"true" doc:"Go on in spite of a doubt whose message offers that."`
+	Adopt  bool     `json:"adopt,omitempty" nullable:"true" doc:"Confirm for good that no other catalog uses a registered table."`
 }
 
 // MaintenanceResult is the result of one job of a run.
 type MaintenanceResult struct {
-	Name string `json:"name"`
-	// Outcome is done, skipped or failed.
-	Outcome string `json:"outcome"`
-	Message string `json:"message"`
-	// The files that were replaced or deleted, and those that were written for them.
-	FilesBefore int64 `json:"files_before"`
-	BytesBefore int64 `json:"bytes_before"`
-	FilesAfter  int64 `json:"files_after"`
-	BytesAfter  int64 `json:"bytes_after"`
+	Name        string `json:"name" ref:"MaintenancePart"`
+	Outcome     string `json:"outcome" schema:"enum: [done, skipped, failed]"`
+	Message     string `json:"message" doc:"What was done, or why not, for people."`
+	FilesBefore int64  `json:"files_before" doc:"Files that were replaced or deleted."`
+	BytesBefore int64  `json:"bytes_before"`
+	FilesAfter  int64  `json:"files_after" doc:"Files that were written for them."`
+	BytesAfter  int64  `json:"bytes_after"`
 }
 
 // Maintenance is the status of maintenance in the cluster.
 type Maintenance struct {
-	// Paused is the reason why nothing runs, or null.
-	Paused             *string `json:"paused"`
+	Paused             *string `json:"paused" doc:"The reason why nothing runs."`
 	IntervalSeconds    int64   `json:"interval_seconds"`
 	DeleteDelaySeconds int64   `json:"delete_delay_seconds"`
-	// DefaultDelay is true if the delay is the age of history, and backups hold files too.
-	DefaultDelay bool `json:"default_delay"`
-	// Scheduled counts the tables with a next run, Backlog those that wait although their time has come, and Running the others with a task.
-	Scheduled int `json:"scheduled"`
-	Backlog   int `json:"backlog"`
-	Running   int `json:"running"`
+	DefaultDelay       bool    `json:"default_delay" doc:"The delay is the age of history, and backups hold files too."`
+	Scheduled          int     `json:"scheduled" doc:"Tables with a next run."`
+	Backlog            int     `json:"backlog" doc:"Tables that are due and have no task yet."`
+	Running            int     `json:"running" doc:"Unfinished tasks."`
 	// LastRuns are the newest runs. Skipped has the newest of the SkippedCount tables with a result that is not done.
 	LastRuns     []MaintenanceRun `json:"last_runs"`
-	Skipped      []MaintenanceRun `json:"skipped"`
+	Skipped      []MaintenanceRun `json:"skipped" doc:"Tables with a part that is not done: the newest 1,000."`
 	SkippedCount int              `json:"skipped_count"`
 }
 
 // MaintenanceRun has the last results of a table.
 type MaintenanceRun struct {
-	Warehouse string    `json:"warehouse"`
-	Namespace []string  `json:"namespace"`
-	Name      string    `json:"name"`
-	At        time.Time `json:"at"`
-	// NextAt is null if only a change makes the table due.
-	NextAt  *time.Time          `json:"next_at"`
-	Results []MaintenanceResult `json:"results"`
+	Warehouse string              `json:"warehouse"`
+	Namespace []string            `json:"namespace"`
+	Name      string              `json:"name"`
+	At        time.Time           `json:"at"`
+	NextAt    *time.Time          `json:"next_at" doc:"Null if only a change makes the table due."`
+	Results   []MaintenanceResult `json:"results" doc:"The last result of each part."`
 }
 
 // SkipReason is why some jobs of a run are not done. Parts has their names.
@@ -98,9 +91,9 @@ func (run *MaintenanceRun) Reasons() (reasons []SkipReason) {
 // SetMaintenance changes the settings that it has.
 type SetMaintenance struct {
 	Paused             *bool             `json:"paused,omitempty"`
-	IntervalSeconds    *jsonbody.Integer `json:"interval_seconds,omitempty"`
-	DeleteDelaySeconds *jsonbody.Integer `json:"delete_delay_seconds,omitempty"`
-	DefaultDelay       bool              `json:"default_delay,omitempty"`
+	IntervalSeconds    *jsonbody.Integer `json:"interval_seconds,omitempty" schema:"maximum: 8589934592, minimum: 1"`
+	DeleteDelaySeconds *jsonbody.Integer `json:"delete_delay_seconds,omitempty" schema:"maximum: 8589934592, minimum: 0"`
+	DefaultDelay       bool              `json:"default_delay,omitempty" nullable:"true"`
 }
 
 const pathMaintenance = pathRoot + "/maintenance"

@@ -83,6 +83,15 @@ func Routes(opts Options) ([]serve.Route, error) {
 	if opts.Catalog == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Warehouses == nil || opts.Tasks == nil || opts.Search == nil {
 		return nil, errors.New("management: Catalog, Cluster, Keys, Policies, Warehouses, Tasks and Search are required")
 	}
+	return declare(opts), nil
+}
+
+// Declared returns the routes for the OpenAPI description. Their handlers must not be called.
+func Declared() []serve.Route {
+	return declare(Options{Cluster: struct{ Cluster }{}}) // some routes take its method values
+}
+
+func declare(opts Options) []serve.Route {
 	a := &api{opts}
 	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
 		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), []serve.Route{
@@ -116,7 +125,7 @@ func Routes(opts Options) ([]serve.Route, error) {
 			routes[i].Handle = a.recheckRights(r.Handle)
 		}
 	}
-	return routes, nil
+	return routes
 }
 
 const (

@@ -14,18 +14,16 @@ import (
 // OverviewList is one page of the tables or of the views in a namespace.
 type OverviewList struct {
 	Entries       []Overview `json:"entries"`
-	NextPageToken string     `json:"next_page_token,omitempty"`
+	NextPageToken string     `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 // Overview is a table or a view in a list.
 type Overview struct {
-	Name   string            `json:"name"`
-	Labels map[string]string `json:"labels"`
-	// Restricted is true if policies hide rows or columns from the caller. The fields below are then null.
-	Restricted bool       `json:"restricted"`
-	UpdatedAt  *time.Time `json:"updated_at"`
-	// Counts are the totals and additions in the summary of a table's current snapshot; null if it has none.
-	Counts map[string]string `json:"counts"`
+	Name       string            `json:"name"`
+	Labels     map[string]string `json:"labels"`
+	Restricted bool              `json:"restricted" doc:"True if policies hide rows or columns from the caller. The fields below are then null."`
+	UpdatedAt  *time.Time        `json:"updated_at" doc:"The last change of the metadata."`
+	Counts     map[string]string `json:"counts" nullable:"true" doc:"The numbers whose names begin with total- or added- in the summary of a table's current snapshot. Null if it has none."`
 }
 
 func (a *api) overviewRoutes() []serve.Route {

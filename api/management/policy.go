@@ -14,53 +14,47 @@ import (
 
 // PolicyVersion is a version of a policy set.
 type PolicyVersion struct {
-	// Warehouse is null for the cluster's set.
-	Warehouse *string `json:"warehouse"`
-	Version   uint64  `json:"version"`
-	// Text is left out in lists.
-	Text    *string `json:"text,omitempty"`
-	SHA256  string  `json:"sha256"`
-	InForce bool    `json:"in_force"`
-	// CreatedAt and the author are null for version 0, the built-in policies.
-	CreatedAt  *time.Time `json:"created_at"`
-	Author     *string    `json:"author"`
-	AuthorName *string    `json:"author_name"`
-	Comment    string     `json:"comment"`
-	// RolledBackTo is the earlier version that this one restored.
-	RolledBackTo *uint64 `json:"rolled_back_to"`
-	Forced       bool    `json:"forced"`
+	Warehouse    *string    `json:"warehouse" doc:"Null for the cluster's policies."`
+	Version      uint64     `json:"version"`
+	Text         *string    `json:"text,omitempty" doc:"The policies, in Cedar. Missing in lists."`
+	SHA256       string     `json:"sha256" doc:"Checksum of the text."`
+	InForce      bool       `json:"in_force"`
+	CreatedAt    *time.Time `json:"created_at" doc:"Null for version 0, the initial one."`
+	Author       *string    `json:"author" doc:"The id of the author."`
+	AuthorName   *string    `json:"author_name"`
+	Comment      string     `json:"comment"`
+	RolledBackTo *uint64    `json:"rolled_back_to" doc:"The earlier version that this one restored."`
+	Forced       bool       `json:"forced" doc:"The change was forced."`
 }
 
 // PolicySets is a page of policy sets, each with its active version.
 type PolicySets struct {
 	Sets          []PolicyVersion `json:"sets"`
-	NextPageToken string          `json:"next_page_token,omitempty"`
+	NextPageToken string          `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 // PolicyHistory is a page of a set's versions, newest first.
 type PolicyHistory struct {
 	Versions      []PolicyVersion `json:"versions"`
-	NextPageToken string          `json:"next_page_token,omitempty"`
+	NextPageToken string          `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 // PutPolicies is a request to activate a text.
 type PutPolicies struct {
-	Text string `json:"text"`
+	Text string `json:"text" doc:"The policies, in Cedar; at most 4 MiB."`
 	PolicyTerms
 }
 
 // RollbackPolicies is a request to activate the text of an earlier version.
 type RollbackPolicies struct {
-	Version *uint64 `json:"version"`
+	Version *uint64 `json:"version" nullable:"false"`
 	PolicyTerms
 }
 
 // PolicyTerms are the conditions of a change.
 type PolicyTerms struct {
-	// ExpectedVersion must be the active version, or the change fails. Null accepts
-	// any.
-	ExpectedVersion *uint64 `json:"expected_version,omitempty"`
-	Comment         string  `json:"comment,omitempty"`
+	ExpectedVersion *uint64 `json:"expected_version,omitempty" doc:"This version must be active before the change. Null accepts any."`
+	Comment         string  `json:"comment,omitempty" schema:"maxLength: 1024"`
 	// Force makes the change even if its author then lacks the right to undo it.
 	Force bool `json:"force,omitempty"`
 }
@@ -72,12 +66,10 @@ type ValidatePolicies struct {
 
 // PolicyVerdict is the result of a check.
 type PolicyVerdict struct {
-	Valid bool `json:"valid"`
-	// Policies is the number of policies, or 0 if the text is invalid.
-	Policies int             `json:"policies"`
+	Valid    bool            `json:"valid"`
+	Policies int             `json:"policies" doc:"Number of policies. 0 if the text is invalid."`
 	Problems []PolicyProblem `json:"problems"`
-	// More is the number of further problems.
-	More int `json:"more"`
+	More     int             `json:"more" doc:"Number of further problems."`
 	PolicyWarnings
 }
 
@@ -89,15 +81,13 @@ type PolicyChange struct {
 
 // PolicyWarnings are about the ids of a valid text that match nothing.
 type PolicyWarnings struct {
-	Warnings []PolicyProblem `json:"warnings"`
-	// Unchecked is the number of ids that the caller may not look up, or that are too many.
-	Unchecked int `json:"unchecked"`
+	Warnings  []PolicyProblem `json:"warnings" doc:"The ids of a valid text that match nothing that the caller may see, with what was probably meant. At most 100."`
+	Unchecked int             `json:"unchecked" doc:"Number of ids that the caller may not look up, or that are too many."`
 }
 
 // PolicyProblem is an error or a warning in a text.
 type PolicyProblem struct {
-	// Policy is null if the problem concerns the whole text, Line and Column if they are unknown.
-	Policy  *string `json:"policy"`
+	Policy  *string `json:"policy" doc:"Null if the problem concerns the whole text."`
 	Line    *int    `json:"line"`
 	Column  *int    `json:"column"`
 	Message string  `json:"message"`
@@ -107,8 +97,7 @@ type PolicyProblem struct {
 type PolicyDiff struct {
 	From uint64 `json:"from"`
 	To   uint64 `json:"to"`
-	// Diff has the format of `diff -u`. It is empty if the versions are equal.
-	Diff string `json:"diff"`
+	Diff string `json:"diff" doc:"In the format of 'diff -u'. Empty if the versions are equal."`
 }
 
 // policyRoutes returns the operations on policy sets. The parameter warehouse selects a

@@ -16,85 +16,66 @@ import (
 // ExplainPolicies is a request to explain a decision by the active policies.
 type ExplainPolicies struct {
 	Principal PolicyPrincipal `json:"principal"`
-	Action    string          `json:"action"`
+	Action    string          `json:"action" schema:"example: LoadTable"`
 	Resource  PolicyResource  `json:"resource"`
-	Context   PolicyContext   `json:"context"`
+	Context   PolicyContext   `json:"context" required:"false" doc:"Missing values are unknown."`
 }
 
 // PolicyPrincipal is the principal of the request to explain.
 type PolicyPrincipal struct {
-	ID     string `json:"id"`
-	Name   string `json:"name,omitempty"`
-	Tenant string `json:"tenant,omitempty"`
-	// Groups, name and tenant are those of the principal's API key if groups is null.
-	Groups []*string `json:"groups"`
-	// Type is user or service. Default user if people authenticate in this way,
-	// otherwise service.
-	Type string `json:"type,omitempty"`
+	ID     string    `json:"id" schema:"minLength: 1"`
+	Name   string    `json:"name,omitempty"`
+	Tenant string    `json:"tenant,omitempty"`
+	Groups []*string `json:"groups" required:"false" nullable:"true" doc:"Null takes the groups, the name and the tenant of the principal's API key."`
+	Type   string    `json:"type,omitempty" schema:"enum: ['', user, service]" doc:"Default 'user' if people authenticate in this way, otherwise 'service'."`
 }
 
 // PolicyResource is the resource of the request to explain.
 type PolicyResource struct {
-	// Type is a type of the schema: Cluster, Warehouse, Namespace, Table, View,
-	// PolicySet.
-	Type      string    `json:"type"`
-	Warehouse string    `json:"warehouse"`
-	Namespace []*string `json:"namespace"`
-	Name      string    `json:"name"`
+	Type      string    `json:"type" schema:"enum: [Cluster, Warehouse, Namespace, Table, View, PolicySet]"`
+	Warehouse string    `json:"warehouse" required:"false"`
+	Namespace []*string `json:"namespace" required:"false" nullable:"true"`
+	Name      string    `json:"name" required:"false"`
 }
 
 // PolicyContext has the circumstances of the request to explain. Missing ones are
 // unknown.
 type PolicyContext struct {
-	Time     *time.Time `json:"time"`
-	SourceIP string     `json:"source_ip"`
-	// Authentication is how the principal authenticated.
-	Authentication string `json:"authentication"`
-	// Access is the requested access to files: none, read or write.
-	Access string `json:"access"`
+	Time           *time.Time `json:"time" required:"false" doc:"Default now."`
+	SourceIP       string     `json:"source_ip" required:"false"`
+	Authentication string     `json:"authentication" required:"false" schema:"enum: ['', key, token, oidc, certificate, none]" doc:"How the principal authenticates. Default 'key'."`
+	Access         string     `json:"access" required:"false" schema:"enum: ['', none, read, write]"`
 }
 
 // PolicyExplanation explains a decision.
 type PolicyExplanation struct {
 	Allowed bool `json:"allowed"`
 	// Reason is a sentence for people.
-	Reason string `json:"reason"`
-	// Policies decided the request. Empty if no policy permits it.
-	Policies []PolicyRef `json:"policies"`
-	// Considered are the policies that match the principal, action and resource.
-	Considered []ConsideredPolicy `json:"considered"`
-	// Total is the number of policies.
-	Total int `json:"total"`
+	Reason     string             `json:"reason"`
+	Policies   []PolicyRef        `json:"policies" doc:"The policies that decided. Empty if no policy permits the request."`
+	Considered []ConsideredPolicy `json:"considered" doc:"The policies that match the principal, the action and the resource."`
+	Total      int                `json:"total" doc:"Number of all policies."`
 	// ClusterVersion and WarehouseVersion are the versions of the policy sets.
-	ClusterVersion   *uint64 `json:"cluster_version"`
-	WarehouseVersion *uint64 `json:"warehouse_version"`
-	// Restrictions are the row filters and column masks of an allowed table.
-	Restrictions []PolicyRestriction `json:"restrictions"`
-	// ReadRestrictions are the ones that readers of the table must apply. Null if there
-	// are none or the caller may not load the table.
-	ReadRestrictions *json.RawMessage `json:"read_restrictions"`
-	// RestrictionProblem explains why the restricted principals can't load the table.
-	RestrictionProblem *string `json:"restriction_problem"`
+	ClusterVersion     *uint64             `json:"cluster_version"`
+	WarehouseVersion   *uint64             `json:"warehouse_version" doc:"Null if the request concerns no warehouse."`
+	Restrictions       []PolicyRestriction `json:"restrictions" doc:"Restrictions for readers of an allowed table. If --read-restrictions is off, restricted principals can't load the table."`
+	ReadRestrictions   *json.RawMessage    `json:"read_restrictions" doc:"The restrictions that readers must apply, in the format of the Iceberg REST protocol. Null if there are none or the caller may not load the table."`
+	RestrictionProblem *string             `json:"restriction_problem" doc:"Why restricted principals can't load the table."`
 }
 
 // PolicyRef names a policy.
 type PolicyRef struct {
-	// Warehouse is null for the cluster's set.
-	Warehouse *string `json:"warehouse"`
-	// Policy is its @id, or "policy-N" for the N-th policy of its set.
-	Policy string `json:"policy"`
-	Line   int    `json:"line"`
-	// Effect is permit or forbid.
-	Effect string `json:"effect"`
+	Warehouse *string `json:"warehouse" doc:"Null for the cluster's set."`
+	Policy    string  `json:"policy" doc:"The policy's @id, or policy-N for the N-th policy of its set."`
+	Line      int     `json:"line"`
+	Effect    string  `json:"effect" schema:"enum: [permit, forbid]"`
 }
 
 // ConsideredPolicy is a policy that was evaluated.
 type ConsideredPolicy struct {
 	PolicyRef
-	// Outcome is the result of the evaluation.
-	Outcome string `json:"outcome"`
-	// Message is the error if the evaluation failed.
-	Message *string `json:"message"`
+	Outcome string  `json:"outcome" doc:"The result of the evaluation."`
+	Message *string `json:"message" doc:"The error, if the evaluation failed."`
 }
 
 var policyKinds = map[string]authz.Kind{

@@ -17,12 +17,9 @@ import (
 // PolicyRestriction is a read restriction by one policy.
 type PolicyRestriction struct {
 	PolicyRef
-	// RowFilter is the condition that visible rows fulfil; null shows all.
-	RowFilter *json.RawMessage `json:"row_filter"`
-	// ColumnMask has the mask of each masked column.
-	ColumnMask map[string]string `json:"column_mask"`
-	// LabelMask has the masks of columns by their labels.
-	LabelMask map[string]string `json:"label_mask,omitempty"`
+	RowFilter  *json.RawMessage  `json:"row_filter" schema:"type: [object, boolean]" doc:"The condition for visible rows, an expression of the Iceberg REST protocol. Null shows all rows."`
+	ColumnMask map[string]string `json:"column_mask" doc:"The mask of each masked column."`
+	LabelMask  map[string]string `json:"label_mask,omitempty" doc:"The masks of columns by their labels."`
 }
 
 // explainRestrictions adds the read restrictions of the policies. It adds their result

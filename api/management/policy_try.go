@@ -27,24 +27,17 @@ const (
 // TryPolicies is a request to try a text on recent decisions.
 type TryPolicies struct {
 	Text string `json:"text"`
-	// Last is the number of recent decisions to look at.
-	Last int `json:"last,omitempty"`
+	Last int    `json:"last,omitempty" nullable:"true" schema:"maximum: 10000, minimum: 0" doc:"Number of recent decisions to test. Default 1000."`
 }
 
 // PolicyTrial shows how a text would have changed recent decisions.
 type PolicyTrial struct {
-	// Decisions is the number of decisions, and Since the time of the oldest one.
-	Decisions int        `json:"decisions"`
-	Since     *time.Time `json:"since"`
-	// Changed are the decisions that would differ, newest first.
-	Changed []ChangedDecision `json:"changed"`
-	// More is the number of further ones.
-	More int `json:"more"`
-	// Incomplete is the number of decisions that were skipped, because their
-	// circumstances were too long for the audit log.
-	Incomplete int `json:"incomplete"`
-	// Missing are nodes whose audit logs could not be read.
-	Missing []audit.MissingNode `json:"missing"`
+	Decisions  int                 `json:"decisions" doc:"Number of tested decisions."`
+	Since      *time.Time          `json:"since" doc:"Time of the oldest tested decision."`
+	Changed    []ChangedDecision   `json:"changed" doc:"The decisions that would change, the newest first."`
+	More       int                 `json:"more" doc:"Number of further decisions that would change."`
+	Incomplete int                 `json:"incomplete" doc:"Number of skipped decisions, because the audit log has shortened their circumstances."`
+	Missing    []audit.MissingNode `json:"missing" doc:"Nodes whose records are missing."`
 }
 
 // ChangedDecision is a request that the text would decide differently.
@@ -55,12 +48,9 @@ type ChangedDecision struct {
 	PrincipalName string          `json:"principal_name"`
 	Action        string          `json:"action"`
 	Resource      *audit.Resource `json:"resource"`
-	// Allowed is the new decision; the current one is the opposite.
-	Allowed bool `json:"allowed"`
-	// Policies are those that would decide, Now those that decide today. Empty if no
-	// policy permits the request.
-	Policies []PolicyRef `json:"policies"`
-	Now      []PolicyRef `json:"now"`
+	Allowed       bool            `json:"allowed" doc:"The new decision. The current one is the opposite."`
+	Policies      []PolicyRef     `json:"policies" doc:"The policies that would decide. Empty if none permits the request."`
+	Now           []PolicyRef     `json:"now" doc:"The policies that decide now."`
 }
 
 func (a *api) tryPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

@@ -10,16 +10,13 @@ import (
 
 // Report is a client's report about a scan or a commit.
 type Report struct {
-	// Kind is scan-report or commit-report.
-	Kind       string    `json:"kind"`
-	ReceivedAt time.Time `json:"received_at"`
-	SnapshotID int64     `json:"snapshot_id"`
-	// Operation is the kind of commit, or "" for a scan.
-	Operation string           `json:"operation"`
-	Counters  map[string]int64 `json:"counters"`
-	Timers    map[string]Timer `json:"timers"`
-	// Sent is the original report.
-	Sent json.RawMessage `json:"sent"`
+	Kind       string           `json:"kind" schema:"enum: [scan-report, commit-report]"`
+	ReceivedAt time.Time        `json:"received_at"`
+	SnapshotID int64            `json:"snapshot_id"`
+	Operation  string           `json:"operation" doc:"The kind of commit. Empty for scans."`
+	Counters   map[string]int64 `json:"counters"`
+	Timers     map[string]Timer `json:"timers"`
+	Sent       json.RawMessage  `json:"sent" doc:"The original report."`
 }
 
 // Timer counts an operation and sums up its time.

@@ -16,48 +16,40 @@ import (
 
 // RestoreRequest is a request for a restore.
 type RestoreRequest struct {
-	// ID makes the request idempotent. Default is the Idempotency-Key, or a new ID.
-	ID string `json:"id"`
-	// From is the URL of the snapshot store; default is the cluster's own.
-	From string `json:"from"`
-	// ClusterID is the cluster that made the snapshot; default is this cluster.
-	ClusterID string `json:"cluster_id"`
-	// Snapshot is a snapshot's ID; default is the newest suitable one.
-	Snapshot string `json:"snapshot"`
-	// At most one of these selects a later point than the snapshot's.
-	ToIndex uint64     `json:"to_index"`
-	ToTime  *time.Time `json:"to_time"`
-	ToEnd   bool       `json:"to_end"`
+	ID        string     `json:"id" required:"false" doc:"The id of the restore. Default the Idempotency-Key, or a new id."`
+	From      string     `json:"from" required:"false" doc:"URL of the backup store. Default the cluster's own."`
+	ClusterID string     `json:"cluster_id" required:"false" doc:"The cluster that created the backups. Default this cluster, or one from which it was recovered."`
+	Snapshot  string     `json:"snapshot" required:"false" doc:"The id of a backup, or 'newest'. Default the newest suitable one."`
+	ToIndex   uint64     `json:"to_index" required:"false" doc:"Restore the state after this log entry. At most one of the three fields is possible."`
+	ToTime    *time.Time `json:"to_time" required:"false" doc:"Restore the state at this time."`
+	ToEnd     bool       `json:"to_end" required:"false" doc:"Restore everything that is archived."`
 }
 
 // Restore is the progress or the result of a restore.
 type Restore struct {
-	ID         string     `json:"id"`
-	Status     string     `json:"status"`
-	Node       string     `json:"node"`
-	StartedAt  time.Time  `json:"started_at"`
-	FinishedAt *time.Time `json:"finished_at"`
-	Store      string     `json:"store"`
-	ClusterID  string     `json:"cluster_id"`
-	Backup     string     `json:"backup"`
-	// Index, Term and Time are of the last restored log entry. StateChecksum is the
-	// checksum of the lost cluster's state at that entry; null until known.
-	Index         uint64     `json:"index"`
-	Term          uint64     `json:"term"`
-	Time          *time.Time `json:"time"`
-	StateChecksum *string    `json:"state_checksum"`
-	BytesDone     uint64     `json:"bytes_done"`
-	BytesTotal    uint64     `json:"bytes_total"`
-	BytesWritten  uint64     `json:"bytes_written"`
-	Entries       uint64     `json:"entries"`
-	// Tables counts views too.
-	Tables          uint64        `json:"tables"`
-	Checked         uint64        `json:"checked"`
+	ID              string        `json:"id"`
+	Status          string        `json:"status" schema:"enum: [copying, checking, done, failed, interrupted]" doc:"Before 'checking' and after 'failed' the cluster is unchanged. No node works on an 'interrupted' restore; another request with the same id continues it."`
+	Node            string        `json:"node" doc:"The node that works on it."`
+	StartedAt       time.Time     `json:"started_at"`
+	FinishedAt      *time.Time    `json:"finished_at"`
+	Store           string        `json:"store"`
+	ClusterID       string        `json:"cluster_id" doc:"The cluster that created the backup."`
+	Backup          string        `json:"backup" doc:"The id of the backup."`
+	Index           uint64        `json:"index" doc:"The last log entry in the restored state."`
+	Term            uint64        `json:"term"`
+	Time            *time.Time    `json:"time" doc:"The replicated time at that entry."`
+	StateChecksum   *string       `json:"state_checksum" doc:"The checksum of the lost cluster's state at that entry, which each node has compared."`
+	BytesDone       uint64        `json:"bytes_done" doc:"Bytes of the backup that were read."`
+	BytesTotal      uint64        `json:"bytes_total"`
+	BytesWritten    uint64        `json:"bytes_written" doc:"Bytes written to the log."`
+	Entries         uint64        `json:"entries" doc:"Number of archived log entries that were applied."`
+	Tables          uint64        `json:"tables" doc:"Tables and views."`
+	Checked         uint64        `json:"checked" doc:"Number of tables and views whose metadata file was checked."`
 	MissingCount    uint64        `json:"missing_count"`
-	Missing         []MissingFile `json:"missing"`
-	Unchecked       uint64        `json:"unchecked"`
+	Missing         []MissingFile `json:"missing" doc:"The first thousand tables and views without a metadata file."`
+	Unchecked       uint64        `json:"unchecked" doc:"Number of tables and views whose metadata file could not be checked."`
 	UncheckedReason *string       `json:"unchecked_reason"`
-	Error           *string       `json:"error"`
+	Error           *string       `json:"error" doc:"The reason for a failure."`
 }
 
 // MissingFile is a table or a view whose metadata file is missing.

@@ -11,30 +11,26 @@ import (
 
 // SearchResult is one page of hits. Those whose names have the words come first.
 type SearchResult struct {
-	Hits []SearchHit `json:"hits"`
-	// OnlyNames is true if only names were searched, because the catalog is too large for this node's memory.
-	OnlyNames     bool   `json:"only_names"`
-	NextPageToken string `json:"next_page_token,omitempty"`
+	Hits          []SearchHit `json:"hits"`
+	OnlyNames     bool        `json:"only_names" doc:"True if only names were searched, because the catalog is too large for the node's memory."`
+	NextPageToken string      `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 // SearchHit is a namespace, a table or a view. Namespace has the levels above its name.
 type SearchHit struct {
-	Kind      string        `json:"kind"`
-	Warehouse string        `json:"warehouse"`
-	Namespace []string      `json:"namespace"`
-	Name      string        `json:"name"`
-	Matches   []SearchMatch `json:"matches"`
-	// Restricted is true if policies hide rows or columns of a table from the caller.
-	Restricted bool `json:"restricted,omitempty"`
+	Kind       string        `json:"kind" schema:"enum: [namespace, table, view]"`
+	Warehouse  string        `json:"warehouse"`
+	Namespace  []string      `json:"namespace" doc:"The levels above the name."`
+	Name       string        `json:"name"`
+	Matches    []SearchMatch `json:"matches" doc:"The first five texts besides the name that have a word of the query."`
+	Restricted bool          `json:"restricted,omitempty" doc:"True if policies hide rows or columns of the table from the caller."`
 }
 
 // SearchMatch is a text besides the name that has a word of the query.
 type SearchMatch struct {
-	// In is column, comment, property, label, location or uuid.
-	In string `json:"in"`
-	// Column is the column that a comment or a label belongs to.
-	Column string `json:"column,omitempty"`
-	Text   string `json:"text"`
+	In     string `json:"in" schema:"enum: [column, comment, property, label, location, uuid]"`
+	Column string `json:"column,omitempty" doc:"The column that the comment or the label belongs to."`
+	Text   string `json:"text" doc:"A long comment is cut to the part with the word."`
 }
 
 // String describes the match for people.

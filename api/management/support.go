@@ -16,10 +16,9 @@ type Support interface {
 
 // NodeSupport is the data of one node.
 type NodeSupport struct {
-	Node  string        `json:"node"`
-	Files []SupportFile `json:"files"`
-	// Missing is what could not be collected, with the reasons.
-	Missing []MissingSupport `json:"missing"`
+	Node    string           `json:"node" doc:"The id."`
+	Files   []SupportFile    `json:"files"`
+	Missing []MissingSupport `json:"missing" doc:"Files that could not be collected, with the reasons."`
 }
 
 // SupportFile is one file of a node's data.
@@ -31,8 +30,7 @@ type SupportFile struct {
 
 // MissingSupport is a file that could not be collected.
 type MissingSupport struct {
-	// Name is the file's name, or "" if all of the node's data is missing.
-	Name   string `json:"name"`
+	Name   string `json:"name" doc:"The name of the file. Empty if all data of the node is missing."`
 	Reason string `json:"reason"`
 }
 

@@ -9,21 +9,19 @@ import (
 
 // Verification compares a table's metadata in the catalog with its metadata file.
 type Verification struct {
-	MetadataLocation string `json:"metadata_location"`
-	Matches          bool   `json:"matches"`
-	// Problem explains why they could not be compared; null if they were.
-	Problem *string `json:"problem"`
-	// Differences are the first ones; More is true if there are others.
-	Differences []Difference `json:"differences"`
-	More        bool         `json:"more"`
+	MetadataLocation string       `json:"metadata_location" doc:"The metadata file of the table."`
+	Matches          bool         `json:"matches"`
+	Problem          *string      `json:"problem" doc:"Why the comparison was impossible. Null if it was possible."`
+	Differences      []Difference `json:"differences" doc:"The first differences."`
+	More             bool         `json:"more" doc:"There are further differences."`
 }
 
 // Difference is a path in the document at which catalog and file differ. Missing values
 // are empty, long ones are cut.
 type Difference struct {
-	Path    string `json:"path"`
-	Catalog string `json:"catalog"`
-	File    string `json:"file"`
+	Path    string `json:"path" doc:"The path in the document."`
+	Catalog string `json:"catalog" doc:"JSON, shortened if it is long. Empty if the value is missing."`
+	File    string `json:"file" doc:"JSON, shortened if it is long. Empty if the value is missing."`
 }
 
 // verifyTable shows parts of the metadata, so it requires the same rights as a load.

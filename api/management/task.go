@@ -21,31 +21,29 @@ type Tasks interface {
 
 // Task is a background job.
 type Task struct {
-	ID        string    `json:"id"`
-	Kind      string    `json:"kind"`
-	Status    string    `json:"status"`
-	CreatedAt time.Time `json:"created_at"`
-	Principal string    `json:"principal"`
-	Warehouse string    `json:"warehouse"`
-	Namespace []string  `json:"namespace"`
-	Name      string    `json:"name"`
-	// Node is null if no node works on it.
-	Node         *string    `json:"node"`
-	Failures     int        `json:"failures"`
-	LastError    *string    `json:"last_error"`
-	RetryAt      *time.Time `json:"retry_at"`
-	FilesDeleted uint64     `json:"files_deleted"`
-	FilesKept    uint64     `json:"files_kept"`
-	FinishedAt   *time.Time `json:"finished_at"`
-	// Step and Results are the progress of a maintenance run.
-	Step    string              `json:"step,omitempty"`
-	Results []MaintenanceResult `json:"results,omitempty"`
+	ID           string              `json:"id"`
+	Kind         string              `json:"kind" schema:"enum: [purge, maintain]"`
+	Status       string              `json:"status" schema:"enum: [waiting, running, done, cancelled]"`
+	CreatedAt    time.Time           `json:"created_at"`
+	Principal    string              `json:"principal" doc:"The principal that requested the task."`
+	Warehouse    string              `json:"warehouse"`
+	Namespace    []string            `json:"namespace"`
+	Name         string              `json:"name" doc:"The former name of the table."`
+	Node         *string             `json:"node" doc:"The node that works on it."`
+	Failures     int                 `json:"failures" doc:"Number of failed attempts."`
+	LastError    *string             `json:"last_error" doc:"The error of the last failed attempt."`
+	RetryAt      *time.Time          `json:"retry_at" doc:"Time of the next attempt."`
+	FilesDeleted uint64              `json:"files_deleted"`
+	FilesKept    uint64              `json:"files_kept" doc:"Number of files outside of the table's own folders, which are not deleted."`
+	FinishedAt   *time.Time          `json:"finished_at"`
+	Step         string              `json:"step,omitempty" doc:"What a maintenance run does now, for people."`
+	Results      []MaintenanceResult `json:"results,omitempty"`
 }
 
 // TaskList is a page of background jobs.
 type TaskList struct {
 	Tasks         []Task `json:"tasks"`
-	NextPageToken string `json:"next_page_token,omitempty"`
+	NextPageToken string `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 func taskOf(t *tasks.Info) Task {

@@ -12,25 +12,20 @@ import (
 
 // Traffic has the requests to the Iceberg API of all nodes in the last hour.
 type Traffic struct {
-	// StepSeconds is the length of an interval.
-	StepSeconds int `json:"step_seconds"`
-	// Intervals are in the order of time. The last one is still running.
-	Intervals []TrafficInterval `json:"intervals"`
-	// Missing are nodes that did not answer.
-	Missing []traffic.MissingNode `json:"missing"`
+	StepSeconds int                   `json:"step_seconds" doc:"The length of an interval."`
+	Intervals   []TrafficInterval     `json:"intervals" doc:"The oldest is first, and the last is still running. Intervals that no node has are left out."`
+	Missing     []traffic.MissingNode `json:"missing" doc:"Nodes that did not answer."`
 }
 
 // TrafficInterval has the requests that were answered in one interval.
 type TrafficInterval struct {
-	Start time.Time `json:"start"`
-	// Nodes is the number of nodes whose requests are counted.
-	Nodes        int    `json:"nodes"`
-	Requests     uint64 `json:"requests"`
-	ClientErrors uint64 `json:"client_errors"`
-	ServerErrors uint64 `json:"server_errors"`
-	// P50Seconds and P99Seconds are estimates of the latency; null without requests.
-	P50Seconds *float64 `json:"p50_seconds"`
-	P99Seconds *float64 `json:"p99_seconds"`
+	Start        time.Time `json:"start"`
+	Nodes        int       `json:"nodes" schema:"minimum: 1" doc:"The number of nodes whose requests are counted."`
+	Requests     uint64    `json:"requests"`
+	ClientErrors uint64    `json:"client_errors" doc:"Answers with a status from 400 to 499."`
+	ServerErrors uint64    `json:"server_errors" doc:"Answers with a status from 500."`
+	P50Seconds   *float64  `json:"p50_seconds" doc:"An estimate of the median latency. Null without requests."`
+	P99Seconds   *float64  `json:"p99_seconds" doc:"An estimate of the 99th percentile. Null without requests."`
 }
 
 func (a *api) trafficRoute() serve.Route {

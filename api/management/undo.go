@@ -15,39 +15,32 @@ import (
 
 // UndoRequest brings a table, a view, or a namespace with all below it back to a moment.
 type UndoRequest struct {
-	Path []string `json:"path"`
-	To   string   `json:"to"`
-	By   string   `json:"by,omitempty"`
-	// UnchangedSince is the revision of the preview. Required.
-	UnchangedSince uint64 `json:"unchanged_since"`
-	// Partial leaves out the steps that have a problem.
-	Partial bool `json:"partial,omitempty"`
+	Path           []string `json:"path" schema:"minItems: 1"`
+	To             string   `json:"to" doc:"An age, a time with its zone, or a revision such as r1234."`
+	By             string   `json:"by,omitempty"`
+	UnchangedSince uint64   `json:"unchanged_since" schema:"minimum: 1" doc:"The revision of the preview. The undo fails if one of its objects has changed since."`
+	Partial        bool     `json:"partial,omitempty" doc:"Leaves out the steps that have a problem."`
 }
 
 // UndoPreview is what an undo would do.
 type UndoPreview struct {
-	// To is the revision of the moment, and Revision the one that the preview shows.
-	To       uint64     `json:"to"`
-	Revision uint64     `json:"revision"`
-	Steps    []UndoStep `json:"steps"`
-	// Changes are those of the steps' objects since the moment, the oldest first. MoreChanges is true if some are left out.
-	Changes     []Change `json:"changes"`
-	MoreChanges bool     `json:"more_changes"`
+	To          uint64     `json:"to" doc:"The revision of the moment."`
+	Revision    uint64     `json:"revision" doc:"The revision that the preview shows."`
+	Steps       []UndoStep `json:"steps"`
+	Changes     []Change   `json:"changes" doc:"Those of the objects since the moment, the oldest first."`
+	MoreChanges bool       `json:"more_changes" doc:"Later changes are left out."`
 }
 
 // UndoStep is what an undo does to one object.
 type UndoStep struct {
-	Kind string `json:"kind"`
-	// Then and Today are its names; null if it is not in the catalog at that time.
-	Then  []string `json:"then"`
-	Today []string `json:"today"`
-	// Actions are drop, undrop, rename and revert.
-	Actions []string `json:"actions"`
-	// Problem is why the step is impossible, and Skipped why it is left out; both are null if it is made.
-	Problem *string `json:"problem"`
-	Skipped *string `json:"skipped"`
-	// Warnings are consequences that users may not expect.
-	Warnings []string `json:"warnings"`
+	Kind string `json:"kind" schema:"enum: [namespace, table, view]"`
+	// Then and Today are null if the object is not in the catalog at that time.
+	Then     []string `json:"then" nullable:"true" doc:"Its name at the moment."`
+	Today    []string `json:"today" nullable:"true" doc:"Its name now."`
+	Actions  []string `json:"actions" schema:"items: {enum: [drop, undrop, rename, revert]}"`
+	Problem  *string  `json:"problem" doc:"Why the step is impossible."`
+	Skipped  *string  `json:"skipped" doc:"Why the step is left out."`
+	Warnings []string `json:"warnings" doc:"Consequences that users may not expect."`
 }
 
 // Path returns the name of then, or else that of today.
@@ -60,11 +53,9 @@ func (s *UndoStep) Path() []string {
 
 // UndoResult is the result of one transaction of an undo.
 type UndoResult struct {
-	// Revision is that of the transaction; 0 if nothing was left to do.
-	Revision uint64 `json:"revision"`
-	Done     int    `json:"done"`
-	// Left is the number of steps that need the same request again.
-	Left int `json:"left"`
+	Revision uint64 `json:"revision" doc:"That of the transaction. 0 if none was made."`
+	Done     int    `json:"done" schema:"minimum: 0"`
+	Left     int    `json:"left" schema:"minimum: 0" doc:"Steps that need the same request again."`
 }
 
 // undoTimeout allows for the files of a thousand tables in a distant store.

@@ -17,54 +17,35 @@ import (
 
 // Warehouse is a warehouse without its secrets.
 type Warehouse struct {
-	Name         string   `json:"name"`
-	Root         string   `json:"root"`
-	AllowedRoots []string `json:"allowed_roots"`
-	// Generation changes with each change of the warehouse.
-	Generation uint64 `json:"generation"`
-	// FromSettings is true if the nodes' settings define the warehouse and its store.
-	FromSettings bool `json:"from_settings"`
-	// Endpoint and Region are null if they are not set.
-	Endpoint *string `json:"endpoint"`
-	Region   *string `json:"region"`
-	// PathStyle puts the bucket into the path, HostStyle into the host name. If both are false,
-	// the endpoint or the nodes' settings decide.
-	PathStyle bool `json:"path_style"`
-	HostStyle bool `json:"host_style"`
-	// STSEndpoint, STSRole and STSExternalID are null if they are not set. They say where and
-	// as which role temporary credentials for clients are made.
-	STSEndpoint   *string `json:"sts_endpoint"`
-	STSRole       *string `json:"sts_role"`
-	STSExternalID *string `json:"sts_external_id"`
+	Name          string   `json:"name"`
+	Root          string   `json:"root" doc:"Default storage location of tables."`
+	AllowedRoots  []string `json:"allowed_roots" doc:"Further storage prefixes where tables may be placed."`
+	Generation    uint64   `json:"generation" doc:"Changes with each change of the warehouse."`
+	FromSettings  bool     `json:"from_settings" doc:"The nodes' settings define the warehouse and the access to its store."`
+	Endpoint      *string  `json:"endpoint" doc:"URL of the store. Null is the cloud provider's, or without own credentials the one in the nodes' settings."`
+	Region        *string  `json:"region"`
+	PathStyle     bool     `json:"path_style" doc:"The bucket is in the path."`
+	HostStyle     bool     `json:"host_style" doc:"The bucket is in the host name. If both are false, the endpoint or the nodes' settings decide."`
+	STSEndpoint   *string  `json:"sts_endpoint" doc:"URL of the Security Token Service that makes temporary credentials for clients."`
+	STSRole       *string  `json:"sts_role" doc:"ARN of the role whose temporary credentials clients get."`
+	STSExternalID *string  `json:"sts_external_id"`
 	// Delegation is the preferred access to files for clients that request none.
-	Delegation warehouse.Delegation `json:"delegation"`
-	// ClientAccess is what those clients really get, and ClientAccessNote has the cause and the
-	// mend. Lists have neither, because the node must open the store to know.
-	ClientAccess     warehouse.ClientAccess `json:"client_access,omitempty"`
-	ClientAccessNote string                 `json:"client_access_note,omitempty"`
-	// ShareCredentials is true if clients may get the store's own credentials.
-	ShareCredentials bool `json:"share_credentials"`
+	Delegation warehouse.Delegation `json:"delegation" ref:"Delegation"`
+	// Lists have no ClientAccess and no note, because the node must open the store to know them.
+	ClientAccess     warehouse.ClientAccess `json:"client_access,omitempty" schema:"enum: [temporary-credentials, store-credentials, signed-requests, none]" doc:"What this node gives to a client that requests no particular access to files. Lists leave it out."`
+	ClientAccessNote string                 `json:"client_access_note,omitempty" doc:"The cause of that access and how to change it, for people."`
+	ShareCredentials bool                   `json:"share_credentials" doc:"Clients may get the store's own credentials if it can't make temporary ones."`
 	// ClientDefaults and ClientOverrides are settings for clients.
-	ClientDefaults  map[string]string `json:"client_defaults"`
-	ClientOverrides map[string]string `json:"client_overrides"`
-	// ServerPlanning is true if clients are told to let the nodes plan their scans.
-	ServerPlanning bool `json:"server_planning"`
-	// ReadOnly refuses changes of namespaces, tables and views.
-	ReadOnly bool `json:"read_only"`
-	// MaxFormatVersion is the highest format version that tables may get; 0 is any.
-	MaxFormatVersion uint32 `json:"max_format_version"`
-	// PurgeDelaySeconds is how long a drop with purge can be undone.
-	PurgeDelaySeconds int64 `json:"purge_delay_seconds"`
-	// Maintenance has the scheduled jobs of its tables: all, off or a list with commas.
-	Maintenance string `json:"maintenance"`
-	// MaintenanceEngine is the URL of a Spark or Trino server. It compacts the tables that a worker refuses.
-	MaintenanceEngine *string `json:"maintenance_engine"`
-	// OwnCredentials is true if the warehouse has credentials of its own, which are
-	// never shown.
-	OwnCredentials bool `json:"own_credentials"`
-	// Credentials is the public part of them, such as an access key's ID. It is null if
-	// there are none or the caller may not manage the warehouse.
-	Credentials *string `json:"credentials"`
+	ClientDefaults    map[string]string `json:"client_defaults" ref:"ClientSettings"`
+	ClientOverrides   map[string]string `json:"client_overrides" ref:"ClientSettings"`
+	ServerPlanning    bool              `json:"server_planning" doc:"Clients are told to let the nodes plan their scans."`
+	ReadOnly          bool              `json:"read_only" doc:"Changes of namespaces, tables and views are refused."`
+	MaxFormatVersion  uint32            `json:"max_format_version" doc:"The highest format version that tables may get. 0 is any."`
+	PurgeDelaySeconds int64             `json:"purge_delay_seconds" doc:"How long a drop with purge can be undone."`
+	Maintenance       string            `json:"maintenance" doc:"The scheduled maintenance of its tables: all, off, or a list of parts with commas."`
+	MaintenanceEngine *string           `json:"maintenance_engine" doc:"The URL of the Spark or Trino that compacts what a worker can't."`
+	OwnCredentials    bool              `json:"own_credentials" doc:"The warehouse has credentials of its own, which are never shown. Otherwise nodes use theirs."`
+	Credentials       *string           `json:"credentials" doc:"The public part of the credentials, such as an access key's id. Null if there are none or the caller may not manage the warehouse."`
 	// CreatedAt is null if it is unknown, ChangedAt if the warehouse never changed.
 	CreatedAt *time.Time `json:"created_at"`
 	ChangedAt *time.Time `json:"changed_at"`
@@ -98,77 +79,72 @@ func (wh *Warehouse) ClientsGet() string {
 // WarehouseList is a page of warehouses.
 type WarehouseList struct {
 	Warehouses    []Warehouse `json:"warehouses"`
-	NextPageToken string      `json:"next_page_token,omitempty"`
+	NextPageToken string      `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
 // WarehouseStatus is the use of a warehouse, and the state of its store.
 type WarehouseStatus struct {
-	Namespaces int `json:"namespaces"`
-	Tables     int `json:"tables"`
-	Views      int `json:"views"`
-	// Problems has the reason for each node that can't use the store.
-	Problems map[string]string `json:"problems"`
+	Namespaces int               `json:"namespaces" doc:"Their number, at any depth."`
+	Tables     int               `json:"tables"`
+	Views      int               `json:"views"`
+	Problems   map[string]string `json:"problems" doc:"The reason for each node that can't use the store."`
 }
 
 // WarehouseCredentials are a warehouse's own credentials for its kind of store.
 type WarehouseCredentials struct {
-	AccessKeyID     string `json:"access_key_id,omitempty"`
-	SecretAccessKey string `json:"secret_access_key,omitempty"`
-	// ServiceAccountKey is the content of a service account's key file.
-	ServiceAccountKey json.RawMessage `json:"service_account_key,omitempty"`
+	AccessKeyID       string          `json:"access_key_id,omitempty"`
+	SecretAccessKey   string          `json:"secret_access_key,omitempty"`
+	ServiceAccountKey json.RawMessage `json:"service_account_key,omitempty" doc:"The content of the key file."`
 	AccountKey        string          `json:"account_key,omitempty"`
 	SASToken          string          `json:"sas_token,omitempty"`
 }
 
 // CreateWarehouse is a request for a new warehouse.
 type CreateWarehouse struct {
-	Name         string                `json:"name"`
-	Root         string                `json:"root"`
-	AllowedRoots []string              `json:"allowed_roots,omitempty"`
-	Endpoint     string                `json:"endpoint,omitempty"`
+	Name         string                `json:"name" schema:"maxLength: 128, pattern: '^[A-Za-z0-9][A-Za-z0-9._-]*$'"`
+	Root         string                `json:"root" schema:"minLength: 1" doc:"An absolute path, file://, s3://, gs:// or abfss://"`
+	AllowedRoots []string              `json:"allowed_roots,omitempty" schema:"maxItems: 32"`
+	Endpoint     string                `json:"endpoint,omitempty" doc:"URL of the store. Requires credentials."`
 	Region       string                `json:"region,omitempty"`
-	PathStyle    *bool                 `json:"path_style,omitempty"`
-	Credentials  *WarehouseCredentials `json:"credentials,omitempty"`
+	PathStyle    *bool                 `json:"path_style,omitempty" doc:"True puts the bucket into the path, false into the host name."`
+	Credentials  *WarehouseCredentials `json:"credentials,omitempty" nullable:"false"`
 
-	STSEndpoint   string `json:"sts_endpoint,omitempty"`
-	STSRole       string `json:"sts_role,omitempty"`
-	STSExternalID string `json:"sts_external_id,omitempty"`
+	STSEndpoint   string `json:"sts_endpoint,omitempty" doc:"Requires credentials."`
+	STSRole       string `json:"sts_role,omitempty" doc:"Requires credentials."`
+	STSExternalID string `json:"sts_external_id,omitempty" doc:"Requires credentials."`
 
-	Delegation       warehouse.Delegation `json:"delegation,omitempty"`
+	Delegation       warehouse.Delegation `json:"delegation,omitempty" ref:"Delegation"`
 	ShareCredentials bool                 `json:"share_credentials,omitempty"`
-	ClientDefaults   map[string]string    `json:"client_defaults,omitempty"`
-	ClientOverrides  map[string]string    `json:"client_overrides,omitempty"`
+	ClientDefaults   map[string]string    `json:"client_defaults,omitempty" ref:"ClientSettings"`
+	ClientOverrides  map[string]string    `json:"client_overrides,omitempty" ref:"ClientSettings"`
 	ServerPlanning   bool                 `json:"server_planning,omitempty"`
 	MaxFormatVersion uint32               `json:"max_format_version,omitempty"`
 }
 
 // UpdateWarehouse is a request to change a warehouse. Missing fields stay unchanged.
 type UpdateWarehouse struct {
-	// ExpectedGeneration must be the current generation, or the change fails. Null
-	// accepts any.
-	ExpectedGeneration *uint64               `json:"expected_generation,omitempty"`
-	AllowedRoots       *[]string             `json:"allowed_roots,omitempty"`
-	Endpoint           *string               `json:"endpoint,omitempty"`
+	ExpectedGeneration *uint64               `json:"expected_generation,omitempty" doc:"The warehouse must have this generation. Null accepts any."`
+	AllowedRoots       *[]string             `json:"allowed_roots,omitempty" schema:"maxItems: 32"`
+	Endpoint           *string               `json:"endpoint,omitempty" doc:"URL of the store. A change requires the credentials again."`
 	Region             *string               `json:"region,omitempty"`
-	PathStyle          *bool                 `json:"path_style,omitempty"`
-	Credentials        *WarehouseCredentials `json:"credentials,omitempty"`
-	// NodeCredentials replaces the warehouse's own credentials by the nodes'.
-	NodeCredentials bool `json:"node_credentials,omitempty"`
+	PathStyle          *bool                 `json:"path_style,omitempty" doc:"True puts the bucket into the path, false into the host name."`
+	Credentials        *WarehouseCredentials `json:"credentials,omitempty" nullable:"false"`
+	NodeCredentials    bool                  `json:"node_credentials,omitempty" doc:"Delete the warehouse's own credentials and endpoint. Nodes use theirs."`
 
 	STSEndpoint   *string `json:"sts_endpoint,omitempty"`
 	STSRole       *string `json:"sts_role,omitempty"`
 	STSExternalID *string `json:"sts_external_id,omitempty"`
 
-	Delegation        *warehouse.Delegation `json:"delegation,omitempty"`
+	Delegation        *warehouse.Delegation `json:"delegation,omitempty" ref:"Delegation"`
 	ShareCredentials  *bool                 `json:"share_credentials,omitempty"`
-	ClientDefaults    *map[string]string    `json:"client_defaults,omitempty"`
-	ClientOverrides   *map[string]string    `json:"client_overrides,omitempty"`
+	ClientDefaults    *map[string]string    `json:"client_defaults,omitempty" ref:"ClientSettings"`
+	ClientOverrides   *map[string]string    `json:"client_overrides,omitempty" ref:"ClientSettings"`
 	ServerPlanning    *bool                 `json:"server_planning,omitempty"`
 	ReadOnly          *bool                 `json:"read_only,omitempty"`
 	MaxFormatVersion  *uint32               `json:"max_format_version,omitempty"`
-	PurgeDelaySeconds *jsonbody.Integer     `json:"purge_delay_seconds,omitempty"`
-	Maintenance       *string               `json:"maintenance,omitempty"`
-	MaintenanceEngine *string               `json:"maintenance_engine,omitempty"`
+	PurgeDelaySeconds *jsonbody.Integer     `json:"purge_delay_seconds,omitempty" schema:"minimum: 0"`
+	Maintenance       *string               `json:"maintenance,omitempty" schema:"examples: [all, 'off', 'expire,orphans']"`
+	MaintenanceEngine *string               `json:"maintenance_engine,omitempty" schema:"examples: ['sc://spark.example.com']" doc:"Needs the right ManageCluster too. An empty text removes it."`
 }
 
 const generationQuery = "expected_generation"

@@ -15,18 +15,15 @@ import (
 
 // Caller is the principal of a request, with the actions that it may do.
 type Caller struct {
-	ID             string   `json:"id"`
-	Name           string   `json:"name"`
-	Tenant         string   `json:"tenant,omitempty"`
-	Groups         []string `json:"groups"`
-	Authentication string   `json:"authentication"`
-	// Warehouse is the one that the query names, or the default one. It is "" if the caller may not see it.
-	Warehouse string `json:"warehouse,omitempty"`
-	// OnCluster and OnWarehouse include the actions on their policies.
-	OnCluster   []authz.Action `json:"on_cluster"`
-	OnWarehouse []authz.Action `json:"on_warehouse"`
-	// OnLevels has an entry for each level of the query's name: the actions on the namespace, table or view there.
-	OnLevels [][]authz.Action `json:"on_levels"`
+	ID             string           `json:"id" doc:"The id by which policies name the caller."`
+	Name           string           `json:"name"`
+	Tenant         string           `json:"tenant,omitempty" doc:"Missing if the caller has none."`
+	Groups         []string         `json:"groups"`
+	Authentication string           `json:"authentication" schema:"enum: [none, key, token, oidc, certificate]"`
+	Warehouse      string           `json:"warehouse,omitempty" doc:"Missing if it does not exist or the caller may not see it."`
+	OnCluster      []authz.Action   `json:"on_cluster" doc:"The allowed actions on the cluster and its policies."`
+	OnWarehouse    []authz.Action   `json:"on_warehouse" doc:"The allowed actions on the warehouse and its policies."`
+	OnLevels       [][]authz.Action `json:"on_levels" doc:"For each level of the parameter name, the allowed actions on the namespace, table or view there. LoadTable is missing if policies hide rows or columns of the table."`
 }
 
 // maxLevels limits the decisions of one request. Names in a catalog have fewer levels.

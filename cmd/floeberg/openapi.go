@@ -20,7 +20,11 @@ func openapiCommand() *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch *format {
 		case outputYAML:
-			_, err := cmd.OutOrStdout().Write(api.DescriptionYAML())
+			doc, err := api.DescriptionYAML()
+			if err != nil {
+				return err
+			}
+			_, err = cmd.OutOrStdout().Write(doc)
 			return err
 		case outputJSON:
 			doc, err := api.DescriptionJSON()

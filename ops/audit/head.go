@@ -4,24 +4,19 @@ import "time"
 
 // Head is the position that the chains of a node's sink have reached for certain, as remembered by the cluster.
 type Head struct {
-	Node string `json:"node"`
-	Sink string `json:"sink"`
-	// Kept is the number of the oldest record that the settings don't allow to delete; 0 if it is unknown.
-	Kept uint64 `json:"kept"`
-	// Began is when the log began in an empty data folder, if that is known.
-	Began *time.Time `json:"began,omitempty"`
-	Runs  []RunHead  `json:"runs"`
+	Node  string     `json:"node"`
+	Sink  string     `json:"sink" schema:"enum: [file, stdout, syslog]"`
+	Kept  uint64     `json:"kept" doc:"The oldest record that the settings do not allow to delete. 0 if unknown."`
+	Began *time.Time `json:"began,omitempty" doc:"When the log began in an empty data folder, if that is known."`
+	Runs  []RunHead  `json:"runs" doc:"The processes that wrote the log."`
 }
 
 // RunHead is the position of the records of one process.
 type RunHead struct {
-	Run string `json:"run"`
-	// First is its first record, Seq the last one that the cluster remembers.
-	First uint64 `json:"first"`
-	Seq   uint64 `json:"seq"`
-	// Hash is the hash of that record's line.
-	Hash string    `json:"hash"`
-	Time time.Time `json:"time"`
-	// Emptied means that the node's data folder was emptied after these records, and a new log began.
-	Emptied bool `json:"emptied,omitempty"`
+	Run     string    `json:"run"`
+	First   uint64    `json:"first" doc:"The number of its first record."`
+	Seq     uint64    `json:"seq" doc:"The number of the last known record."`
+	Hash    string    `json:"hash" doc:"SHA-256 of that record's line."`
+	Time    time.Time `json:"time"`
+	Emptied bool      `json:"emptied,omitempty" doc:"The data folder was emptied after these records, and a new log began."`
 }

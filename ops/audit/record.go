@@ -56,52 +56,43 @@ const (
 // only the names of objects.
 type Record struct {
 	// Time is set by the log. It increases with each record of a node, even if the clock goes back.
-	Time time.Time `json:"time"`
+	Time time.Time `json:"time" doc:"Unique among the records of a node."`
 	// Node is set by the log.
 	Node  string `json:"node"`
-	Event Event  `json:"event"`
+	Event Event  `json:"event" schema:"enum: [authentication, decision, outcome, credentials, begin, end, lost]"`
 	// RequestID is the same in all records and log lines of a request.
-	RequestID string `json:"request_id,omitempty"`
+	RequestID string `json:"request_id,omitempty" doc:"The id of the request."`
 
 	// Principal is the caller's id. The other fields are its properties at that time.
-	Principal     string   `json:"principal,omitempty"`
+	Principal     string   `json:"principal,omitempty" doc:"The id."`
 	PrincipalName string   `json:"principal_name,omitempty"`
-	PrincipalType string   `json:"principal_type,omitempty"`
+	PrincipalType string   `json:"principal_type,omitempty" schema:"enum: [user, service]"`
 	Tenant        string   `json:"tenant,omitempty"`
 	Groups        []string `json:"groups,omitempty"`
-	// KeyID is the API key that the caller used, itself or through a token. Older programs did not write it.
-	KeyID string `json:"key_id,omitempty"`
-	// Source is the address that the request came from.
-	Source string `json:"source,omitempty"`
+	KeyID         string   `json:"key_id,omitempty" doc:"The API key that was used, itself or through a token. Records of older versions have none."`
+	Source        string   `json:"source,omitempty" doc:"The client's address."`
 
-	// Operation is the verb of a change, one of Operations, and Object is its object. To is the object after a rename,
-	// or the key that replaces a rotated one. Older programs wrote none of them.
-	Operation string    `json:"operation,omitempty"`
-	Mode      Mode      `json:"mode,omitempty"`
-	Object    *Resource `json:"object,omitempty"`
-	To        *Resource `json:"to,omitempty"`
+	// Operation is one of Operations. Older programs wrote neither it nor Object and To.
+	Operation string    `json:"operation,omitempty" doc:"The verb of a change, such as CreateKey. Records of older versions have none."`
+	Mode      Mode      `json:"mode,omitempty" schema:"enum: [purge, overwrite, staged]" doc:"The form of a DropTable, RegisterTable or CreateTable, unless it is the plain one."`
+	Object    *Resource `json:"object,omitempty" doc:"The object of a change. A transaction has an outcome for each table."`
+	To        *Resource `json:"to,omitempty" doc:"The object after a rename, or the key that replaces a rotated one."`
 
-	// Action and Resource are the right that the request needs.
-	Action   string    `json:"action,omitempty"`
-	Resource *Resource `json:"resource,omitempty"`
-	Decision Verdict   `json:"decision,omitempty"`
-	// Reason is the cause of a failure, one of a few fixed words.
-	Reason string `json:"reason,omitempty"`
-	// Policies are the ids of the policies that determined the decision. PolicyVersion is the version of their set.
-	Policies      []string `json:"policies,omitempty"`
-	PolicyVersion string   `json:"policy_version,omitempty"`
-	// Restrictions are the ids of the policies that hide rows or columns of the table.
-	Restrictions []string `json:"restrictions,omitempty"`
-	// Context is a JSON object with further inputs; for a decision, its Circumstances.
-	Context json.RawMessage `json:"context,omitempty"`
+	Action   string    `json:"action,omitempty" doc:"The action that the policies decide."`
+	Resource *Resource `json:"resource,omitempty" doc:"The resource of the action."`
+	Decision Verdict   `json:"decision,omitempty" schema:"enum: [allow, deny]"`
+	// Reason is one of a few fixed words.
+	Reason        string   `json:"reason,omitempty" doc:"The cause of a failure, or the kind of credentials."`
+	Policies      []string `json:"policies,omitempty" doc:"The policies that determined the decision."`
+	PolicyVersion string   `json:"policy_version,omitempty" doc:"The versions of the policy sets."`
+	Restrictions  []string `json:"restrictions,omitempty" doc:"The policies that restrict which rows and columns are read."`
+	// Context is a JSON object; for a decision, its Circumstances.
+	Context json.RawMessage `json:"context,omitempty" doc:"Other circumstances that policies can depend on."`
 
-	// Status is the HTTP status of the answer, Error the type of the error.
-	Status int    `json:"status,omitempty"`
-	Error  string `json:"error,omitempty"`
-	// Index is the log index of a change.
-	Index uint64 `json:"index,omitempty"`
-	// Count is the number of events that the record stands for, if there are several.
-	Count uint64 `json:"count,omitempty"`
+	Status int    `json:"status,omitempty" doc:"The HTTP status of the answer."`
+	Error  string `json:"error,omitempty" doc:"The type of the error."`
+	Index  uint64 `json:"index,omitempty" doc:"The log index of a change."`
+	Count  uint64 `json:"count,omitempty" doc:"Number of events that the record stands for, if more than one."`
 }
 
 // Verb returns the operation with its mode for people, or the action if the record has no operation.

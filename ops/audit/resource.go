@@ -8,13 +8,11 @@ import (
 
 // Resource is the resource of an action or the object of a change, with its names kept separate.
 type Resource struct {
-	// Kind is a kind of resource that policies know, such as Table, or one of the constants below.
-	Kind      string   `json:"kind"`
+	Kind      string   `json:"kind" doc:"Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, DataKey, Backup or Task."`
 	Warehouse string   `json:"warehouse,omitempty"`
 	Namespace []string `json:"namespace,omitempty"`
 	Name      string   `json:"name,omitempty"`
-	// ID identifies an object that has no unique name, such as an API key.
-	ID string `json:"id,omitempty"`
+	ID        string   `json:"id,omitempty" doc:"The id of a key. For a backup, the id of the operation or restore."`
 }
 
 // The kinds of objects that policies don't know.

@@ -35,20 +35,18 @@ type VerifiedNode struct {
 	// confirms, or 0.
 	First    uint64 `json:"first"`
 	Last     uint64 `json:"last"`
-	ProvenTo uint64 `json:"proven_to"`
+	ProvenTo uint64 `json:"proven_to" doc:"The last record that matches the cluster's own copy of its hash."`
 }
 
 // Verification is the result of a verification.
 type Verification struct {
-	OK       bool           `json:"ok"`
-	Files    []string       `json:"files"`
-	Records  uint64         `json:"records"`
-	Nodes    []VerifiedNode `json:"nodes"`
-	Findings []Finding      `json:"findings"`
-	// MoreFindings is the number of findings that are not listed.
-	MoreFindings uint64 `json:"more_findings"`
-	// Notes explain what could not be proven.
-	Notes []string `json:"notes"`
+	OK           bool           `json:"ok"`
+	Files        []string       `json:"files"`
+	Records      uint64         `json:"records"`
+	Nodes        []VerifiedNode `json:"nodes"`
+	Findings     []Finding      `json:"findings" doc:"Records that were removed, altered or moved."`
+	MoreFindings uint64         `json:"more_findings" doc:"Number of further findings."`
+	Notes        []string       `json:"notes" doc:"Parts of the log that could not be verified, with the reasons."`
 }
 
 // Verify reads files of audit logs, in any order, and finds removed, altered, inserted and moved records. heads are

@@ -8,10 +8,9 @@ import (
 
 // NodeVerification is the result of a node that checked its own files.
 type NodeVerification struct {
-	Node string `json:"node"`
-	// Verification is nil if there is none; then Reason explains it.
-	Verification *Verification `json:"verification"`
-	Reason       string        `json:"reason,omitempty"`
+	Node         string        `json:"node"`
+	Verification *Verification `json:"verification" doc:"The result. Null if the node could not verify its log."`
+	Reason       string        `json:"reason,omitempty" doc:"Why the node could not verify its log."`
 }
 
 var (

@@ -20,36 +20,29 @@ type Manifest struct {
 	ID        string `json:"id"`
 	ClusterID string `json:"cluster_id"`
 
-	// Index and Term are those of the last log entry in the snapshot, Time is the replicated time at that entry,
-	// Revision that of the last change.
-	Index    uint64    `json:"index"`
-	Term     uint64    `json:"term"`
-	Time     time.Time `json:"time"`
-	Revision uint64    `json:"revision"`
-	// StateChecksum is the checksum of the whole state in hexadecimal. It is the same on all nodes at that index.
-	StateChecksum string `json:"state_checksum"`
+	// Index and Term are those of the last log entry in the snapshot, Revision that of the last change.
+	Index         uint64    `json:"index" doc:"The last log entry in the backup."`
+	Term          uint64    `json:"term"`
+	Time          time.Time `json:"time" doc:"The replicated time at that entry."`
+	Revision      uint64    `json:"revision"`
+	StateChecksum string    `json:"state_checksum" doc:"The checksum of every node's state at that index."`
 	// Members are the nodes of the cluster at the time of the snapshot.
-	Members []Member `json:"members"`
-	// Predecessors are the clusters from which this one was recovered, the latest first.
-	Predecessors []string `json:"predecessors,omitempty"`
-	// RestoredFrom is the cluster whose backup was last restored into this one; "" if there is none.
-	RestoredFrom string `json:"restored_from,omitempty"`
+	Members      []Member `json:"members"`
+	Predecessors []string `json:"predecessors,omitempty" doc:"The clusters from which this one was recovered, the latest first. Missing if there are none."`
+	RestoredFrom string   `json:"restored_from,omitempty" doc:"The cluster whose backup was last restored into this one. Missing if there is none."`
 
-	// Object is the name of the object beside the manifest. Bytes and SHA256 are its size and hash as stored:
-	// compressed and possibly encrypted.
-	Object string `json:"object"`
-	Bytes  int64  `json:"bytes"`
-	SHA256 string `json:"sha256"`
-	// Compression is the compression of the stream.
-	Compression string `json:"compression"`
+	// Object is beside the manifest. Bytes and SHA256 are its size and hash as stored: compressed and possibly encrypted.
+	Object      string `json:"object" doc:"The name of the object in the store."`
+	Bytes       int64  `json:"bytes"`
+	SHA256      string `json:"sha256" doc:"Checksum of the stored object."`
+	Compression string `json:"compression" schema:"enum: [zstd]"`
 	// Encryption is nil if the object is not encrypted.
 	Encryption *Encryption `json:"encryption"`
 
 	// CreatedAt is the time at which the snapshot was started, by the clock of its node.
 	CreatedAt time.Time `json:"created_at"`
-	// Node wrote the snapshot with this Version of the program.
-	Node    string `json:"node"`
-	Version string `json:"version"`
+	Node      string    `json:"node" doc:"The node that wrote the backup."`
+	Version   string    `json:"version" doc:"Version of the program that wrote the backup."`
 }
 
 // Origin names the clusters that this one came from, as a suffix for its id. It is "" for a cluster that began empty.
@@ -85,7 +78,7 @@ type Member struct {
 
 // Encryption describes how an object is encrypted and which keys open it.
 type Encryption struct {
-	Method     string   `json:"method"`
+	Method     string   `json:"method" schema:"enum: [age]"`
 	Recipients []string `json:"recipients"`
 }
 

@@ -17,25 +17,20 @@ import (
 // broken connection does not end it.
 type Operation struct {
 	// ID ends in "@" and the node that does the work.
-	ID   string `json:"id"`
-	Kind Kind   `json:"kind"`
-	// Status is waiting, running, done or failed.
-	Status OperationStatus `json:"status"`
-	Node   string          `json:"node"`
-	// Backup is the id of the created or verified snapshot.
-	Backup string `json:"backup"`
-	// Phase is the current step, BytesDone its progress. BytesTotal is 0 if it is unknown.
-	Phase      Phase      `json:"phase"`
-	BytesDone  int64      `json:"bytes_done"`
-	BytesTotal int64      `json:"bytes_total"`
-	StartedAt  time.Time  `json:"started_at"`
-	FinishedAt *time.Time `json:"finished_at"`
-	// Error is the reason for a failure.
-	Error *string `json:"error"`
+	ID         string          `json:"id"`
+	Kind       Kind            `json:"kind" schema:"enum: [create, verify]"`
+	Status     OperationStatus `json:"status" schema:"enum: [waiting, running, done, failed]"`
+	Node       string          `json:"node" doc:"The node that works on it."`
+	Backup     string          `json:"backup" doc:"The id of the backup. Empty until it exists."`
+	Phase      Phase           `json:"phase" schema:"enum: ['', writing, checking, restoring]"`
+	BytesDone  int64           `json:"bytes_done"`
+	BytesTotal int64           `json:"bytes_total" doc:"0 if unknown."`
+	StartedAt  time.Time       `json:"started_at"`
+	FinishedAt *time.Time      `json:"finished_at"`
+	Error      *string         `json:"error" doc:"The reason for a failure."`
 	// Manifest is the created or verified snapshot's; nil before it is known.
-	Manifest *Manifest `json:"manifest"`
-	// StateChecksum is the checksum of a test-restored state.
-	StateChecksum string `json:"state_checksum,omitempty"`
+	Manifest      *Manifest `json:"manifest"`
+	StateChecksum string    `json:"state_checksum,omitempty" doc:"Checksum of the restored state."`
 }
 
 // Kind is the type of an operation.
