@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -39,7 +40,7 @@ type Catalog interface {
 	// they differed.
 	RebuildTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (*metadata.Verification, error)
 	// Folders returns the folders of a table's files.
-	Folders(ctx context.Context, read ledger.Read, t *catalog.Table) (catalog.Folders, error)
+	Folders(ctx context.Context, read ledger.Read, t *catalog.Table) (folders.Folders, error)
 	// ReleaseFolder takes an earlier folder from a table.
 	ReleaseFolder(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, folder string) (uint64, error)
 	// TableReports returns the last reports about a table that this node received.

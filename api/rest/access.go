@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/access"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
@@ -86,7 +87,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	}
 	// A credential is for one kind of store.
 	scheme, _, _ := strings.Cut(t.Location, ":")
-	folders := slices.DeleteFunc(all.Own(), func(f catalog.Folder) bool { return !strings.HasPrefix(f.Location, scheme+":") })
+	folders := slices.DeleteFunc(all.Own(), func(f folders.Folder) bool { return !strings.HasPrefix(f.Location, scheme+":") })
 	current := 0
 	for current < len(folders) && folders[current].Current {
 		current++

@@ -65,7 +65,7 @@ func (a *App) serveAPI(context.Context) error {
 	}
 	a.catalog = cat
 	a.cleanup.add("closing the catalog", func(context.Context) error { cat.Close(); return nil })
-	a.cleanup.background("recording the folders of older tables", a.logger, cat.KeepUpgrading)
+	a.cleanup.background("recording the folders of older tables", a.logger, cat.FolderUpgrade().Keep)
 	a.cleanup.background("limiting history", a.logger, cat.KeepTrimming)
 	a.cleanup.background("scheduling maintenance", a.logger, cat.KeepScheduling)
 	a.node.HandleService(appendService, cat.AnswerAppend)

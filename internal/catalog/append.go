@@ -80,7 +80,7 @@ func (c *Catalog) findRebasable(ctx context.Context, warehouse string, id Identi
 		return rebasable{}, false
 	}
 	defer v.Close()
-	e, err := tables.find(v, wh, id)
+	e, err := tables.find(v, wh.Name, id)
 	if err != nil || v.CommandVersion < command.AppendsVersion {
 		return rebasable{}, false
 	}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
@@ -25,20 +26,20 @@ const (
 type snapshotFiles struct {
 	store   metadata.Store
 	tableID []byte
-	folders Folders // that the table has alone
-	version int     // of the table's format
+	folders folders.Folders // that the table has alone
+	version int             // of the table's format
 }
 
 // snapshotFiles returns the reader of a table's files. It still needs the store.
 func (p *plan) snapshotFiles(e *tableEntry, t *iceberg.Table) (snapshotFiles, error) {
-	folders, err := p.ownFolders(e.record)
+	folders, err := p.folders.Own(e.record)
 	return snapshotFiles{tableID: e.record.Id, folders: folders, version: t.FormatVersion()}, err
 }
 
 // path returns the canonical location of a file, which must be in one of the table's folders.
 func (f snapshotFiles) path(location string) (string, error) {
 	path, err := storage.CanonicalFile(location)
-	if err == nil && !f.folders.have(path) {
+	if err == nil && !f.folders.Contain(path) {
 		err = storage.ErrOutside
 	}
 	return path, err

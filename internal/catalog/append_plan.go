@@ -29,7 +29,7 @@ type appendPlan struct {
 
 // appendAll plans a table's generation with all appends that are possible, and returns these.
 func (p *plan) appendAll(ctx context.Context, id Identifier, batch iter.Seq[*pendingAppend]) ([]*pendingAppend, error) {
-	e, err := tables.find(p.View, p.wh, id)
+	e, err := tables.find(p.View, p.wh.Name, id)
 	if err != nil {
 		return nil, err
 	}
@@ -41,7 +41,7 @@ func (p *plan) appendAll(ctx context.Context, id Identifier, batch iter.Seq[*pen
 	if err == nil {
 		files.store, err = p.files.Store(ctx, p.wh.Name)
 	}
-	if err != nil || checkInside(p.wh, id, e.record.Location) != nil {
+	if err != nil || p.wh.CheckInside(id, e.record.Location) != nil {
 		return nil, errNotCombined
 	}
 	a := &appendPlan{plan: p, files: files, table: base, lists: make(map[int64]*manifest.List)}

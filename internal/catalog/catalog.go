@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -114,6 +115,11 @@ func New(opts Options) (*Catalog, error) {
 // still be running; the files that they abandon stay.
 func (c *Catalog) Close() { c.files.Close() }
 
+// FolderUpgrade returns the upgrade of the tables that older programs have created.
+func (c *Catalog) FolderUpgrade() *folders.Upgrade {
+	return &folders.Upgrade{Ledger: c.ledger, Files: c.files, Leads: c.opts.Leads, Logger: c.opts.Logger}
+}
+
 // view returns a read's state and a warehouse in it. The caller closes the state.
 func (c *Catalog) view(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
 	v, err := c.ledger.View(ctx, read)
@@ -130,9 +136,7 @@ func (c *Catalog) view(ctx context.Context, read ledger.Read, warehouse string) 
 
 // WarehouseInfo is a warehouse as clients see it.
 type WarehouseInfo struct {
-	Name         string
-	Root         string
-	AllowedRoots []string
+	folders.Warehouse
 	// Defaults and Overrides are settings for clients.
 	Defaults, Overrides map[string]string
 	// ServerPlanning is true if clients are to let the nodes plan their scans.
@@ -172,8 +176,8 @@ func (c *Catalog) warehouse(v *state.View, name string) (*WarehouseInfo, error) 
 		return nil, ledger.Unreadable(err)
 	}
 	return &WarehouseInfo{
-		Name: rec.Name, Root: rec.Root, AllowedRoots: rec.AllowedRoots,
-		Defaults: rec.GetClients().GetDefaults(), Overrides: rec.GetClients().GetOverrides(),
+		Warehouse: folders.Warehouse{Name: rec.Name, Root: rec.Root, AllowedRoots: rec.AllowedRoots},
+		Defaults:  rec.GetClients().GetDefaults(), Overrides: rec.GetClients().GetOverrides(),
 		// During an upgrade, a client's next request may reach a node that can't plan.
 		ServerPlanning: rec.GetClients().GetServerPlanning() && v.CommandVersion >= command.ScanPlanningVersion,
 		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), PurgeDelayMs: rec.GetPurgeDelayMs(),
@@ -191,13 +195,12 @@ func (c *Catalog) warehouseName(name string) string {
 // plan is one attempt at a change in a warehouse.
 type plan struct {
 	*ledger.Plan
-	wh *WarehouseInfo
-	// claimed has the locations and folders that this plan assigns.
-	claimed []neighbour
-	// An undo changes objects that depend on each other. vacated has the keys of the names that the plan frees, leaving the
-	// ids of the tables and views that it drops, and restored the namespaces that it brings back, by key.
-	vacated, leaving map[string]bool
-	restored         map[string]*state.Namespace
+	wh      *WarehouseInfo
+	folders *folders.Index
+	// An undo changes objects that depend on each other. vacated has the keys of the names that the plan frees, and restored the
+	// namespaces that it brings back, by key.
+	vacated  map[string]bool
+	restored map[string]*state.Namespace
 	// isTrial is true if the plan is never proposed.
 	isTrial bool
 	// principal and principalName are the caller.
@@ -226,7 +229,7 @@ func (c *Catalog) plan(p *ledger.Plan, warehouse string) (*plan, error) {
 
 func (c *Catalog) newPlan(p *ledger.Plan, wh *WarehouseInfo) *plan {
 	return &plan{
-		Plan: p, wh: wh,
+		Plan: p, wh: wh, folders: folders.NewIndex(p, &wh.Warehouse),
 		files: c.files, cache: c.cache, calls: c.calls, appends: c.appends, tasks: c.opts.Tasks, nowMs: c.ledger.NowMs, newUUID: c.opts.NewUUID, logger: c.opts.Logger,
 	}
 }
@@ -259,3 +262,10 @@ func withoutConflict(id Identifier, err error) error {
 // maxHelpers bounds the calls to stores that all transactions of a node make beside their own one. It leaves a quarter of
 // the calls that a store runs at a time to other requests.
 const maxHelpers = 48
+
+// trial returns a plan that is never proposed, to check locations in a state.
+func (c *Catalog) trial(v *state.View, wh *WarehouseInfo) *plan {
+	p := c.newPlan(&ledger.Plan{View: v}, wh)
+	p.isTrial = true
+	return p
+}

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -58,7 +59,7 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 			return err
 		}
 	}
-	folder, err := metadataFolder(p.wh, d.table)
+	folder, err := p.wh.MetadataFolder(d.table)
 	if err != nil {
 		return err
 	}
@@ -95,12 +96,12 @@ func (p *plan) checkMetadataFolder(d *draft) error {
 	if path == "" {
 		return nil
 	}
-	folder, err := confine(p.wh, path)
-	if err == nil && !contains(d.record.Location, folder) {
-		err = p.requireUnclaimed(folder+"/file", d.record.Id, func(string, Identifier) bool { return true })
+	folder, err := p.wh.Confine(path)
+	if err == nil && !folders.Contains(d.record.Location, folder) {
+		err = p.folders.RequireUnclaimed(folder+"/file", d.record.Id, func(*state.LocationOwner) bool { return true })
 	}
 	if err != nil {
-		return inField(metadata.PropPath, err)
+		return folders.InField(metadata.PropPath, err)
 	}
 	return nil
 }
@@ -112,10 +113,10 @@ func (p *plan) superseded(d *draft) ([]string, error) {
 	if on, _ := strconv.ParseBool(text); !on || len(d.changes.DroppedMetadata) == 0 {
 		return nil, nil
 	}
-	own, err := p.ownFolders(d.record)
+	own, err := p.folders.Own(d.record)
 	return slices.DeleteFunc(slices.Clone(d.changes.DroppedMetadata), func(location string) bool {
 		canonical, err := storage.CanonicalFile(location)
-		return err != nil || !own.have(canonical)
+		return err != nil || !own.Contain(canonical)
 	}), err
 }
 

@@ -36,8 +36,8 @@ func (p *plan) drop(o *object, purge bool, purgeDelayMs uint64) error {
 func (p *plan) release(o *object) {
 	id := o.record.GetId()
 	p.Require(command.KeyUnchanged(o.key, o.revision))
-	p.Write(command.DeleteKey(o.key), releaseLocation(o.record.GetLocation()))
-	p.unindexFolders(id, o.folders()...)
+	p.Write(command.DeleteKey(o.key))
+	p.folders.Release(id, o.record.GetLocation(), o.folders())
 	p.OnApplied(func(ledger.Result) { p.cache.Remove(id) })
 }
 

@@ -86,9 +86,9 @@ func (c *Catalog) ListDropped(ctx context.Context, read ledger.Read, warehouse s
 			d, failed = visibleDropped(v, key, value, sees)
 		}
 		if d != nil && d.Purge {
-			var owner *neighbour
-			owner, failed = c.trial(v, wh).firstNeighbour(d.Location, nil)
-			d.Purge = owner == nil
+			var taken bool
+			taken, failed = c.trial(v, wh).folders.IsShared(d.Location, nil)
+			d.Purge = !taken
 		}
 		if d == nil || failed != nil {
 			return nil, failed

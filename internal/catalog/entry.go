@@ -112,26 +112,26 @@ func CheckIdentifier(id Identifier) error {
 }
 
 // find finds an entry by name.
-func (k *kind[R]) find(v *state.View, wh *WarehouseInfo, id Identifier) (*entry[R], error) {
-	rec, revision, ok, err := k.read(v, wh.Name, id.Namespace, id.Name)
+func (k *kind[R]) find(v *state.View, warehouse string, id Identifier) (*entry[R], error) {
+	rec, revision, ok, err := k.read(v, warehouse, id.Namespace, id.Name)
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
 	if !ok {
 		return nil, k.missing(id)
 	}
-	labels, labelsRevision, err := v.Labels(wh.Name, id.Namespace, id.Name)
+	labels, labelsRevision, err := v.Labels(warehouse, id.Namespace, id.Name)
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
 	return &entry[R]{
-		key: k.keyOf(wh.Name, id.Namespace, id.Name), record: rec, revision: revision, labels: labels, labelsRevision: labelsRevision,
+		key: k.keyOf(warehouse, id.Namespace, id.Name), record: rec, revision: revision, labels: labels, labelsRevision: labelsRevision,
 	}, nil
 }
 
 // findExpected is find for a change. It refuses an entry that has another UUID than the caller expects.
 func (k *kind[R]) findExpected(p *plan, ch ledger.Change, id Identifier) (*entry[R], error) {
-	e, err := k.find(p.View, p.wh, id)
+	e, err := k.find(p.View, p.wh.Name, id)
 	if err == nil && ch.ExpectedUUID != "" && !strings.EqualFold(ch.ExpectedUUID, e.record.GetUuid()) {
 		return nil, ledger.Refuse(ledger.KindOf(k.missing(id)), "%s does not exist: %s has another UUID than the expected one; nothing was changed, load it again", k.holder, id)
 	}
@@ -167,7 +167,7 @@ func (k *kind[R]) lookup(ctx context.Context, c *Catalog, read ledger.Read, ware
 		return nil, nil, 0, err
 	}
 	defer v.Close()
-	e, err := k.find(v, wh, id)
+	e, err := k.find(v, wh.Name, id)
 	if err != nil {
 		return nil, nil, 0, err
 	}
@@ -241,7 +241,7 @@ func (p *plan) rename(o *object, to Identifier) error {
 	event := eventOf(string(o.kind)+".rename", p.wh, to, o.record)
 	event.FromNamespace, event.FromName = from.Namespace, from.Name
 	p.Event(event)
-	if err := p.indexFolders(to, o.record.GetId(), o.folders()...); err != nil {
+	if err := p.folders.Name(to.Namespace, to.Name, o.record.GetId(), o.folders()...); err != nil {
 		return err
 	}
 	return p.settle(o, to)

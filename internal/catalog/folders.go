@@ -2,58 +2,19 @@ package catalog
 
 import (
 	"context"
-	"slices"
-	"strings"
+	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Folder is a folder in which a table has files.
-type Folder struct {
-	// Location is canonical. Spelling is the same as the metadata has it, for the table's location only.
-	Location, Spelling string
-	// Current is true if the table names the folder for new files.
-	Current bool
-	// Shared is true if files of other tables are, or will be, in the folder.
-	Shared bool
-	// Outside is true if the warehouse does not include the folder any more.
-	Outside bool
-}
-
-// Folders are the folders of a table: its location, then the other current ones, then the earlier
-// ones, the newest first.
-type Folders []Folder
-
-// Own returns the folders that have files of this table alone, without those that lie in one before
-// them. Credentials, signatures, plans and purges reach only these.
-func (all Folders) Own() (own Folders) {
-	for _, f := range all {
-		if !f.Shared && !f.Outside && !own.have(f.Location) {
-			own = append(own, f)
-		}
-	}
-	return own
-}
-
-// have reports whether a canonical location is in one of the folders.
-func (all Folders) have(location string) bool {
-	return slices.ContainsFunc(all, func(f Folder) bool { return contains(f.Location, location) })
-}
-
-// Locations returns the canonical locations of the folders.
-func (all Folders) Locations() []string {
-	locations := make([]string, len(all))
-	for i, f := range all {
-		locations[i] = f.Location
-	}
-	return locations
-}
-
 // Folders returns the folders of a table, which must have its metadata or be from StagedTable.
-func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table) (_ Folders, err error) {
+func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table) (_ folders.Folders, err error) {
 	paths := t.StagedPaths
 	if t.Metadata != nil {
 		if paths, err = c.cache.Paths(t.ID, t.Revision, t.Metadata); err != nil {
@@ -61,74 +22,87 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table) (_ Fo
 		}
 	}
 	if len(paths) == 1 && len(t.RecordedFolders) == 0 && t.Revision != 0 && t.Moment == 0 {
-		return Folders{locationFolder(t.Location, paths)}, nil
+		return folders.Folders{folders.Location(t.Location, paths)}, nil
 	}
 	v, wh, err := c.view(ctx, read, t.Warehouse)
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
-	p := c.trial(v.Present(), wh)
+	index := c.trial(v.Present(), wh).folders
 	if t.Revision == 0 {
 		// The index does not protect the location of a table that is staged, or was dropped since.
-		if err := p.claim(t.Location, t.ID, t.ID); err != nil {
+		if err := index.Claim(t.Location, t.ID); err != nil {
 			return nil, err
 		}
 	}
-	all, err := p.folders(&state.Table{Id: t.ID, Location: t.Location, Folders: t.RecordedFolders}, paths)
+	all, err := index.Of(&state.Table{Id: t.ID, Location: t.Location, Folders: t.RecordedFolders}, paths)
 	if err != nil || t.Moment == 0 {
 		return all, err
 	}
 	// The location of then may belong to another table now.
-	first, err := p.firstNeighbour(t.Location, t.ID)
-	all[0].Shared = first != nil
+	all[0].Shared, err = index.IsShared(t.Location, t.ID)
 	return all, err
 }
 
-func locationFolder(canonical string, paths []iceberg.NamedLocation) Folder {
-	return Folder{Location: canonical, Spelling: strings.TrimSuffix(paths[0].Location, "/"), Current: true}
+// SharedFolders returns a warning for each folder that tables share, by this node's state.
+func (c *Catalog) SharedFolders(ctx context.Context) []string {
+	v, err := c.ledger.Local()
+	if err != nil {
+		return nil // the status of the cluster reports an unreadable state by itself
+	}
+	defer v.Close()
+	return folders.Warnings(ctx, v)
 }
 
-// folders returns the folders in a table's record and in its current paths. The record lacks these
-// if the table is staged, or during an upgrade.
-func (p *plan) folders(rec *state.Table, paths []iceberg.NamedLocation) (Folders, error) {
-	all := Folders{locationFolder(rec.Location, paths)}
-	add := func(f *state.Folder, current bool) error {
-		if contains(rec.Location, f.Location) || slices.Contains(all.Locations(), f.Location) {
-			return nil
-		}
-		_, inside := rootOf(p.wh, f.Location)
-		first, err := p.firstNeighbour(f.Location, rec.Id)
-		all = append(all, Folder{Location: f.Location, Current: current, Shared: f.Common || first != nil, Outside: !inside})
+// ReleaseFolder takes an earlier folder from a table and returns the log index of that. The files
+// there stay, and any table may claim the folder.
+func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, folder string) (uint64, error) {
+	location, err := storage.CanonicalFile(folder)
+	if err != nil {
+		return 0, ledger.RefuseBecause(ledger.KindInvalid, err, "Invalid folder %q: %s", usertext.Excerpt(folder), err)
+	}
+	res, err := tables.change(ctx, c, ch, warehouse, id, "", func(ctx context.Context, p *plan) error {
+		return p.releaseFolder(ctx, id, location)
+	})
+	return res.Index, withoutConflict(id, err)
+}
+
+func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string) error {
+	now := state.Time(p.nowMs()).Format(time.RFC3339Nano)
+	updates, err := iceberg.OwnUpdates(ctx, map[string]any{"action": "set-properties", "updates": map[string]string{folders.PropReleased + location: now}})
+	if err != nil {
+		return metadata.Refusal(err)
+	}
+	d, _, err := p.draft(ctx, CommitTable{Identifier: id, Updates: updates})
+	if err != nil {
 		return err
 	}
-	for _, n := range paths[1:] {
-		location, err := storage.CanonicalFile(n.Location)
-		if err != nil {
-			continue
-		}
-		f := &state.Folder{Location: location}
-		if i := slices.IndexFunc(rec.Folders, func(f *state.Folder) bool { return f.Location == location }); i >= 0 {
-			f.Common = rec.Folders[i].Common
-		} else if !contains(rec.Location, location) {
-			if f.Common, err = p.containsNamespace(location); err != nil {
-				return nil, err
+	removed := false
+	if d != nil { // else it was released in this millisecond
+		for _, n := range d.table.Paths() {
+			if current, _ := storage.CanonicalFile(n.Location); current == location {
+				return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: table %s writes new files there; change its %s first", usertext.Excerpt(location), id, n.Field)
 			}
 		}
-		if err := add(f, true); err != nil {
-			return nil, err
+		if removed, err = p.foldersOf(id, d.record, nil).Remove(location); err != nil {
+			return err
 		}
 	}
-	for _, f := range slices.Backward(rec.Folders) {
-		if err := add(f, false); err != nil {
-			return nil, err
-		}
+	if !removed {
+		return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: it is none of the earlier folders of table %s; floeberg table folders lists them", usertext.Excerpt(location), id)
 	}
-	return all, nil
+	_, err = p.storeOne(ctx, d)
+	return err
 }
 
-// ownFolders returns the folders in a table's record in which files may be deleted.
-func (p *plan) ownFolders(rec *state.Table) (Folders, error) {
-	all, err := p.folders(rec, []iceberg.NamedLocation{{Location: rec.Location}})
-	return all.Own(), err
+// MayWrite reports whether the caller may commit to a table. A nil function allows nothing.
+type MayWrite func(warehouse string, table Identifier) bool
+
+func (m MayWrite) allows(owner *state.LocationOwner) bool {
+	return m != nil && m(owner.Warehouse, Identifier{owner.Namespace, owner.Name})
+}
+
+func (p *plan) foldersOf(table Identifier, rec *state.Table, mayWrite MayWrite) *folders.Set {
+	return p.folders.SetOf(table.Namespace, table.Name, rec, mayWrite.allows)
 }

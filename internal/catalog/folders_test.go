@@ -150,7 +150,7 @@ func TestTableKeepsItsEarlierFolders(t *testing.T) {
 func TestFoldersAreLimited(t *testing.T) {
 	f := newFoldersTest(t)
 	f.must(f.create("a", "a", ""))
-	for i := range maxFolders {
+	for i := range 100 {
 		f.must(f.set("a", "write.data.path", fmt.Sprint("data", i)))
 	}
 	wantKind(t, f.set("a", "write.data.path", "more"), ledger.KindInvalid)
@@ -390,7 +390,7 @@ func TestUpgradeFolders(t *testing.T) {
 		f.create("a", "a", "shared"), f.create("b", "b", "shared"), f.create("wide", "wide", "later"),
 		f.create("under", "old", ""), f.move("under", "new"), f.create("over", "old", ""), f.create("busy", "busy1", "busy-data"))
 	mustNamespace(t, f.c, "later")
-	f.must(f.c.UpgradeFolders(t.Context()))
+	f.must(f.c.FolderUpgrade().Run(t.Context()))
 	f.wantOwn("moved", "two", "data2")
 	f.wantOwn("wide", "wide")
 	f.wantWarnings()
@@ -404,11 +404,11 @@ func TestUpgradeFolders(t *testing.T) {
 			get: func(context.Context) ([]byte, error) { return nil, storage.ErrDenied },
 		})
 	})
-	if err := lockedOut.UpgradeFolders(t.Context()); !errors.Is(err, storage.ErrDenied) {
+	if err := lockedOut.FolderUpgrade().Run(t.Context()); !errors.Is(err, storage.ErrDenied) {
 		t.Errorf("an upgrade that can't read the store: %v", err)
 	}
 	f.log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: f.root, ReadOnly: true})
-	f.must(f.c.UpgradeFolders(t.Context()))
+	f.must(f.c.FolderUpgrade().Run(t.Context()))
 	f.log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: f.root})
 	if after := mustLoad(t, f.c, "ns", "moved"); after.MetadataLocation != before.MetadataLocation || string(docOf(after)) != string(docOf(before)) {
 		t.Errorf("the upgrade has changed the metadata to %s", docOf(after))

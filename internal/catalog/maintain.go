@@ -118,7 +118,7 @@ func (p *plan) maintain(req MaintainTable, input *state.MaintenanceInput) ([]byt
 	if err := requireMaintenance(p.View); err != nil {
 		return nil, err
 	}
-	e, err := tables.find(p.View, p.wh, req.Identifier)
+	e, err := tables.find(p.View, p.wh.Name, req.Identifier)
 	if err != nil {
 		return nil, err
 	}

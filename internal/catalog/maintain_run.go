@@ -153,7 +153,7 @@ func (r *Run) change(ctx context.Context, queue string, attempt func(context.Con
 
 // admit returns the table's metadata, or the reason why the run must not go on. A dry run may read what others may not change.
 func (r *Run) admit(p *plan, m *maintained, changes bool) (*iceberg.Table, error) {
-	if err := checkInside(p.wh, m.name, m.table.record.Location); err != nil {
+	if err := p.wh.CheckInside(m.name, m.table.record.Location); err != nil {
 		return nil, err
 	}
 	t, err := p.cache.Table(p.View, m.table.record.Id, m.table.revision)
@@ -230,13 +230,13 @@ func (r *Run) order(p *plan, m *maintained) (*worker.Order, error) {
 // soleFolders returns the folders in which maintenance reads, writes and deletes.
 func (p *plan) soleFolders(m *maintained) ([]string, error) {
 	rec := m.table.record
-	switch first, err := p.firstNeighbour(rec.Location, rec.Id); {
+	switch shared, err := p.folders.IsShared(rec.Location, rec.Id); {
 	case err != nil:
 		return nil, err
-	case first != nil:
+	case shared:
 		return nil, skip("another table has files in the table's location; floeberg cluster status names it")
 	}
-	own, err := p.ownFolders(rec)
+	own, err := p.folders.Own(rec)
 	return own.Locations(), err
 }
 

@@ -181,7 +181,7 @@ func (p *plan) createNamespace(path Namespace, properties map[string]string) (*s
 	delete(rec.Properties, locationProperty)
 	var err error
 	if requested := properties[locationProperty]; requested != "" {
-		rec.Location, err = confine(p.wh, requested)
+		rec.Location, err = p.wh.Confine(requested)
 	} else {
 		rec.Location, err = p.defaultNamespaceLocation(path)
 	}
@@ -298,7 +298,7 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 			rec.Properties[key] = updates[key]
 			continue
 		}
-		if rec.Location, err = confine(p.wh, updates[key]); err != nil {
+		if rec.Location, err = p.wh.Confine(updates[key]); err != nil {
 			return nil, err
 		}
 	}

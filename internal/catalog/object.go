@@ -119,7 +119,7 @@ func findObject(v *state.View, warehouse string, kind ObjectKind, path Path) (*o
 }
 
 func (k *kind[R]) findObject(v *state.View, warehouse string, id Identifier) (*object, error) {
-	switch e, err := k.find(v, &WarehouseInfo{Name: warehouse}, id); ledger.KindOf(err) {
+	switch e, err := k.find(v, warehouse, id); ledger.KindOf(err) {
 	case "":
 		return e.asObject(id), nil
 	case ledger.KindNoSuchTable, ledger.KindNoSuchView:

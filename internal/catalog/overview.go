@@ -37,7 +37,7 @@ func overviewsOf[R record](k *kind[R], name entryName, describe func(*state.View
 		if err != nil {
 			return Overview{}, err
 		}
-		e, err := k.find(v, &WarehouseInfo{Name: warehouse}, Identifier{Namespace: namespace, Name: last})
+		e, err := k.find(v, warehouse, Identifier{Namespace: namespace, Name: last})
 		if err != nil {
 			return Overview{}, err
 		}

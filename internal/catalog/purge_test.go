@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -132,7 +133,7 @@ func TestClearOfPurges(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	c := s.node()
-	wh := &WarehouseInfo{Name: "default", Root: s.root}
+	wh := &WarehouseInfo{Warehouse: folders.Warehouse{Name: "default", Root: s.root}}
 	plans := func(location string, named ...string) (*plan, error) {
 		v, err := s.log.State()
 		if err != nil {
@@ -144,7 +145,7 @@ func TestClearOfPurges(t *testing.T) {
 		for _, n := range named {
 			places = append(places, iceberg.NamedLocation{Field: "manifest-list", Location: n})
 		}
-		return p, p.requireNoPurges(&state.Table{Location: location}, places)
+		return p, p.folders.RequireNoPurges(&state.Table{Location: location}, places)
 	}
 	try := func(p *plan) command.Outcome {
 		res, err := s.log.Propose(t.Context(), &command.Transaction{Preconditions: p.Preconditions})

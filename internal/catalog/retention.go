@@ -167,7 +167,7 @@ func (c *Catalog) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 				return err
 			}
 		}
-		p := c.newPlan(lp, nil)
+		p := c.newPlan(lp, &WarehouseInfo{}) // the warehouse may be gone
 		p.deleteDropped(o)
 		return p.erase(o, purged)
 	})

@@ -62,7 +62,7 @@ func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse s
 	for _, path := range paths {
 		t.StagedPaths = append(t.StagedPaths, iceberg.NamedLocation{Location: path})
 	}
-	t.Location, err = confine(wh, paths[0])
+	t.Location, err = wh.Confine(paths[0])
 	return t, err
 }
 
@@ -72,11 +72,11 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 		return nil, err
 	}
 	defer v.Close()
-	e, err := tables.find(v, wh, id)
+	e, err := tables.find(v, wh.Name, id)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkInside(wh, id, e.record.Location); err != nil {
+	if err := wh.CheckInside(id, e.record.Location); err != nil {
 		return nil, err
 	}
 	t := e.generation(wh, v.Index)
@@ -192,7 +192,7 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 		t.Metadata = [][]byte{answer.StagedMetadata}
 		return t, nil
 	}
-	e, findErr := tables.find(v, wh, id)
+	e, findErr := tables.find(v, wh.Name, id)
 	if findErr == nil && string(e.record.Id) == string(answer.Id) {
 		t = e.generation(wh, v.Index)
 		t.Metadata, err = c.cache.Document(v, e.record.Id, e.revision, false)

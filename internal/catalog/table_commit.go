@@ -42,10 +42,10 @@ var errAlreadyCommitted = errors.New("the table already contains the commit")
 // draft evaluates a commit. It returns no draft if there is nothing to change; the plan
 // requires the generation that it found, e, in any case.
 func (p *plan) draft(ctx context.Context, req CommitTable) (d *draft, e *tableEntry, err error) {
-	if err := confineAll(p.wh, iceberg.Locations(req.Updates)); err != nil {
+	if err := p.wh.ConfineAll(iceberg.Locations(req.Updates)); err != nil {
 		return nil, nil, err
 	}
-	e, err = tables.find(p.View, p.wh, req.Identifier)
+	e, err = tables.find(p.View, p.wh.Name, req.Identifier)
 	switch {
 	case err == nil:
 		d, err = p.draftCommit(ctx, req, e)
@@ -56,7 +56,7 @@ func (p *plan) draft(ctx context.Context, req CommitTable) (d *draft, e *tableEn
 }
 
 func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) (*draft, error) {
-	if err := checkInside(p.wh, req.Identifier, e.record.Location); err != nil {
+	if err := p.wh.CheckInside(req.Identifier, e.record.Location); err != nil {
 		return nil, err
 	}
 	base, err := p.cache.Table(p.View, e.record.Id, e.revision)
@@ -84,7 +84,7 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 		return nil, err
 	}
 	rec := nextRecord(e, t)
-	if err := p.foldersOf(req.Identifier, rec, req.MayWrite).change(base.Paths(), t); err != nil {
+	if err := p.foldersOf(req.Identifier, rec, req.MayWrite).Change(base.Paths(), t); err != nil {
 		return nil, err
 	}
 	return &draft{

@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -26,7 +27,7 @@ func (c *Catalog) CreateTable(ctx context.Context, ch ledger.Change, warehouse s
 }
 
 func (p *plan) createTable(ctx context.Context, req CreateTable, suffix string) (*Table, error) {
-	if err := confineAll(p.wh, iceberg.PropertyLocations(req.Properties)); err != nil {
+	if err := p.wh.ConfineAll(iceberg.PropertyLocations(req.Properties)); err != nil {
 		return nil, err
 	}
 	ns, err := p.requireFree(req.Identifier, takenFor(heldByTable, req.Identifier))
@@ -59,7 +60,7 @@ func (p *plan) createTable(ctx context.Context, req CreateTable, suffix string) 
 // table of the same name.
 func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested string) (string, error) {
 	if requested != "" {
-		if _, err := confine(wh, requested); err != nil {
+		if _, err := wh.Confine(requested); err != nil {
 			return "", err
 		}
 		// Clients compare the location with the requested one, so its spelling stays.
@@ -74,12 +75,13 @@ func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested
 // the answer of a request with an Idempotency-Key.
 func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*Table, error) {
 	trial := *p
-	trial.Plan, trial.claimed = &ledger.Plan{View: p.View}, nil // never proposed
+	trial.Plan = &ledger.Plan{View: p.View} // never proposed
+	trial.folders = folders.NewIndex(trial.Plan, &p.wh.Warehouse)
 	d, err := trial.draftCreate(req.Identifier, t, req.MayWrite)
 	if err != nil {
 		return nil, err
 	}
-	folder, err := metadataFolder(p.wh, t)
+	folder, err := p.wh.MetadataFolder(t)
 	if err != nil {
 		return nil, err
 	}
@@ -103,11 +105,7 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table, mayWrite MayWrite) (
 		return nil, err
 	}
 	rec := &state.Table{Id: entryID, Uuid: t.UUID(), CreatedMs: p.nowMs(), Origin: state.TableOrigin_TABLE_ORIGIN_CREATED}
-	folders := p.foldersOf(id, rec, mayWrite)
-	if err := folders.create(t); err != nil {
-		return nil, err
-	}
-	if err := folders.claim(t.Paths()[1:]); err != nil {
+	if err := p.foldersOf(id, rec, mayWrite).Create(t); err != nil {
 		return nil, err
 	}
 	return &draft{id: id, event: "table.create", table: t, changes: iceberg.Changes{Put: t.Parts()}, before: -1, record: rec}, nil

@@ -2,10 +2,10 @@ package catalog
 
 import (
 	"context"
-	"slices"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -31,7 +31,7 @@ type registration struct {
 	doc   [][]byte
 	// earlier are the paths that the table had before; nil until they are needed.
 	earlier []iceberg.NamedLocation
-	ended   uint64           // see requireNoPurgeEnds; from when the file was read
+	ended   uint64           // see RequireNoPurgeEnds; from when the file was read
 	leave   func()           // ends the turn to hold a large document
 	upload  *metadata.Upload // of a large table's parts
 }
@@ -44,7 +44,7 @@ func (r *registration) end(ctx context.Context) {
 }
 
 func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
-	file, err := confineFile(p.wh, r.req.MetadataLocation)
+	file, err := p.wh.ConfineFile(r.req.MetadataLocation)
 	if err != nil {
 		return nil, err
 	}
@@ -52,11 +52,11 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	var oldID []byte
+	var oldRecord *state.Table
 	if old != nil {
-		oldID = old.record.Id
+		oldRecord = old.record
 	}
-	if err := p.requireUnclaimed(file, oldID, r.req.MayWrite); err != nil {
+	if err := p.folders.RequireUnclaimed(file, oldRecord.GetId(), r.req.MayWrite.allows); err != nil {
 		return nil, err
 	}
 	if old != nil && old.record.MetadataLocation == r.req.MetadataLocation {
@@ -69,11 +69,11 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 	if err != nil {
 		return nil, metadata.Refusal(err)
 	}
-	if err := confineAll(p.wh, named); err != nil {
+	if err := p.wh.ConfineAll(named); err != nil {
 		return nil, err
 	}
-	if _, err := metadataFolder(p.wh, r.table); err != nil {
-		return nil, inField(metadata.PropPath, err) // the table could take no commit
+	if _, err := p.wh.MetadataFolder(r.table); err != nil {
+		return nil, folders.InField(metadata.PropPath, err) // the table could take no commit
 	}
 	parts := r.table.Parts()
 	for _, part := range parts {
@@ -99,58 +99,31 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 		}
 		p.Event(eventOf("table.unregister", p.wh, r.req.Identifier, old.record))
 	}
-	if err := r.claimFolders(ctx, p, rec, old); err != nil {
+	if err := r.claimFolders(ctx, p, rec, oldRecord); err != nil {
 		return nil, err
 	}
 	named = append(named, iceberg.NamedLocation{Field: "metadata-location", Location: r.req.MetadataLocation})
-	if err := p.requireNoPurges(rec, named); err != nil {
+	if err := p.folders.RequireNoPurges(rec, named); err != nil {
 		return nil, err
 	}
 	return r.store(ctx, p, rec, parts, old)
 }
 
-// claimFolders gives the table its folders. Another version of the replaced table keeps those of that one.
-func (r *registration) claimFolders(ctx context.Context, p *plan, rec *state.Table, old *tableEntry) error {
-	folders := p.foldersOf(r.req.Identifier, rec, r.req.MayWrite)
-	folders.registered = true
-	if old != nil {
-		folders.own = old.record.Id
-	}
-	if err := folders.create(r.table); err != nil {
-		return err
-	}
-	if old != nil && old.record.Uuid == rec.Uuid {
-		if err := folders.inherit(old.record); err != nil {
-			return err
+// claimFolders gives the table its folders, also those that it had before its current ones.
+func (r *registration) claimFolders(ctx context.Context, p *plan, rec, old *state.Table) error {
+	return p.foldersOf(r.req.Identifier, rec, r.req.MayWrite).Register(r.table, old, func() (_ []iceberg.NamedLocation, err error) {
+		if r.earlier == nil {
+			r.earlier, err = folders.EarlierPaths(ctx, p.files, &p.wh.Warehouse, r.table)
 		}
-	}
-	if err := r.claimEarlier(ctx, p, folders); err != nil {
-		return err
-	}
-	return folders.claim(r.table.Paths()[1:])
-}
-
-// claimEarlier gives the table the folders that it had before its current ones.
-func (r *registration) claimEarlier(ctx context.Context, p *plan, folders *folderSet) (err error) {
-	if r.earlier == nil {
-		if r.earlier, err = earlierPaths(ctx, p.files, p.wh, r.table); err != nil {
-			return err
-		}
-		r.earlier = slices.DeleteFunc(r.earlier, func(n iceberg.NamedLocation) bool { return slices.Contains(r.table.Paths(), n) })
-	}
-	err = folders.claim(r.earlier)
-	if kind := ledger.KindOf(err); kind == ledger.KindAlreadyExists || kind == ledger.KindForbiddenLocation {
-		return ledger.RefuseBecause(kind, err, "The table had this folder earlier, and may still have files there. %s. If it has none: "+
-			"unregister the other table, register this one, release the folder (floeberg table folders), and register the other one again", ledger.MessageOf(err))
-	}
-	return err
+		return r.earlier, err
+	})
 }
 
 // replaced returns the table that the request replaces, or nil after requiring that the
 // name is free.
 func (r *registration) replaced(p *plan) (*tableEntry, error) {
 	if r.req.Overwrite {
-		e, err := tables.find(p.View, p.wh, r.req.Identifier)
+		e, err := tables.find(p.View, p.wh.Name, r.req.Identifier)
 		if err == nil {
 			return e, nil
 		}
@@ -165,7 +138,7 @@ func (r *registration) replaced(p *plan) (*tableEntry, error) {
 // read reads the metadata file once for all attempts. If a purge has ended since, it may
 // have deleted the file.
 func (r *registration) read(ctx context.Context, p *plan) error {
-	ended, err := p.requireNoPurgeEnds()
+	ended, err := p.folders.RequireNoPurgeEnds()
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func (c *Catalog) VerifyTable(ctx context.Context, read ledger.Read, warehouse s
 		return nil, err
 	}
 	defer v.Close()
-	e, err := tables.find(v, wh, id)
+	e, err := tables.find(v, wh.Name, id)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (c *Catalog) RebuildTable(ctx context.Context, ch ledger.Change, warehouse 
 }
 
 func (p *plan) rebuild(ctx context.Context, id Identifier) (*metadata.Verification, error) {
-	e, err := tables.find(p.View, p.wh, id)
+	e, err := tables.find(p.View, p.wh.Name, id)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func (p *plan) replaceMetadata(id Identifier, e *tableEntry, file *iceberg.Table
 	if err != nil {
 		return metadata.Refusal(err)
 	}
-	if err := confineAll(p.wh, named); err != nil {
+	if err := p.wh.ConfineAll(named); err != nil {
 		return err
 	}
 	if p.smallHeads() {
@@ -105,7 +105,7 @@ func (p *plan) replaceMetadata(id Identifier, e *tableEntry, file *iceberg.Table
 	p.Answer = tableAnswer(e.record)
 	p.Require(command.KeyUnchanged(e.key, e.revision))
 	// The stored metadata may be damaged, so only the record says which paths the table had.
-	if err := p.foldersOf(id, e.record, nil).change([]iceberg.NamedLocation{{Field: "location", Location: e.record.Location}}, file); err != nil {
+	if err := p.foldersOf(id, e.record, nil).Change([]iceberg.NamedLocation{{Field: "location", Location: e.record.Location}}, file); err != nil {
 		return err
 	}
 	old := state.PartsOf(e.record.Id)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -76,7 +77,7 @@ type revertedView struct {
 
 // undo plans steps without writing files. It calls problem for each step that is impossible, and goes on if that returns nil.
 func (p *plan) undo(undo *UndoPlan, steps []*UndoStep, problem func(*UndoStep, error) error) (*reverted, error) {
-	p.vacated, p.leaving = map[string]bool{}, map[string]bool{}
+	p.vacated = map[string]bool{}
 	for _, s := range steps {
 		if s.Drops() || s.Renames() {
 			p.vacated[string(s.today.key)] = true
@@ -85,7 +86,7 @@ func (p *plan) undo(undo *UndoPlan, steps []*UndoStep, problem func(*UndoStep, e
 			p.vacate(s.today)
 		}
 		if s.phase() == dropping {
-			p.leaving[string(s.today.record.GetId())] = true
+			p.folders.Leaves(s.today.record.GetId())
 		}
 	}
 	out := &reverted{}
@@ -144,7 +145,7 @@ func (p *plan) undoEntry(s *UndoStep, undo *UndoPlan, out *reverted) (err error)
 		p.Require(command.KeyUnchanged(o.key, o.revision))
 	}
 	if err == nil && s.Reverts {
-		err = checkInside(p.wh, id, o.record.GetLocation())
+		err = p.wh.CheckInside(id, o.record.GetLocation())
 	}
 	if err != nil || !s.Reverts {
 		return err
@@ -152,7 +153,7 @@ func (p *plan) undoEntry(s *UndoStep, undo *UndoPlan, out *reverted) (err error)
 	if s.Kind == ViewObject {
 		v := revertedView{id: id, record: proto.CloneOf(o.asView().record)}
 		if v.base, v.view, err = p.revertedView(s); err == nil && v.view.Location() != v.base.Location() {
-			v.record.Location, err = p.move(o.record, v.view.Location())
+			v.record.Location, err = p.folders.Move(o.record.GetId(), o.record.GetLocation(), v.view.Location())
 		}
 		out.views = append(out.views, v)
 		return err
@@ -162,10 +163,10 @@ func (p *plan) undoEntry(s *UndoStep, undo *UndoPlan, out *reverted) (err error)
 		return err
 	}
 	d.record = nextRecord(o.asTable(), d.table)
-	if err := confineAll(p.wh, d.table.Paths()); err != nil {
+	if err := p.wh.ConfineAll(d.table.Paths()); err != nil {
 		return err
 	}
-	if err := p.foldersOf(id, d.record, undo.mayWrite).change(d.base.Paths(), d.table); err != nil {
+	if err := p.foldersOf(id, d.record, undo.mayWrite).Change(d.base.Paths(), d.table); err != nil {
 		return err
 	}
 	if !p.isTrial { // which may have more tables than fit into memory
@@ -188,7 +189,7 @@ func (p *plan) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, changes, err := iceberg.Revert(p.env(e.record.MetadataLocation), base, earlier, propReleased)
+	t, changes, err := iceberg.Revert(p.env(e.record.MetadataLocation), base, earlier, folders.PropReleased)
 	if err != nil {
 		return nil, metadata.Refusal(err)
 	}

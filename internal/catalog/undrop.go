@@ -5,9 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -84,43 +82,21 @@ func (p *plan) undrop(o *object, as Identifier, mayWrite MayWrite) (*object, err
 	}); err != nil {
 		return nil, err
 	}
-	if err := checkInside(p.wh, as, o.record.GetLocation()); err != nil {
+	if err := p.wh.CheckInside(as, o.record.GetLocation()); err != nil {
 		return nil, err
 	}
 	p.deleteDropped(o)
-	back, id := *o, o.record.GetId()
-	if err := p.claim(o.record.GetLocation(), id, id); err != nil {
-		return nil, err
-	}
+	back := *o
+	var err error
 	if o.kind == TableObject {
-		rec, err := p.reclaimFolders(as, o.asTable().record, mayWrite)
-		if err != nil {
-			return nil, err
-		}
-		back.record = rec
+		rec := proto.CloneOf(o.asTable().record)
+		back.record, err = rec, p.foldersOf(as, rec, mayWrite).Reclaim()
+	} else {
+		err = p.folders.Claim(o.record.GetLocation(), o.record.GetId())
+	}
+	if err != nil {
+		return nil, err
 	}
 	p.Event(eventOf(string(o.kind)+".undrop", p.wh, as, back.record))
 	return &back, p.settle(&back, as)
-}
-
-// reclaimFolders returns the record of a table that comes back, with the folders that it can have again.
-func (p *plan) reclaimFolders(as Identifier, dropped *state.Table, mayWrite MayWrite) (*state.Table, error) {
-	rec := proto.CloneOf(dropped)
-	rec.Folders = nil
-	var paths []iceberg.NamedLocation
-	for _, f := range dropped.Folders {
-		paths = append(paths, iceberg.NamedLocation{Field: "folder", Location: f.Location})
-	}
-	folders := p.foldersOf(as, rec, mayWrite)
-	folders.registered = true
-	if err := folders.claim(paths); err != nil {
-		return nil, err
-	}
-	if !rec.FoldersComplete {
-		p.Write(command.DeleteKey(state.FolderUpgradeKey())) // The upgrade has missed the table, and starts again.
-	}
-	if _, err := p.requireNoPurgeEnds(); err != nil {
-		return nil, err
-	}
-	return rec, p.requireNoPurges(rec, nil)
 }

@@ -21,7 +21,7 @@ func (c *Catalog) LoadView(ctx context.Context, read ledger.Read, warehouse stri
 	if err != nil {
 		return nil, err
 	}
-	if err := checkInside(wh, id, e.record.Location); err != nil {
+	if err := wh.CheckInside(id, e.record.Location); err != nil {
 		return nil, err
 	}
 	return viewGeneration(wh, e, index), nil
@@ -65,7 +65,7 @@ func (c *Catalog) changeView(ctx context.Context, ch ledger.Change, warehouse st
 // writeView writes the metadata file of a view's next generation into its record. The
 // file is numbered after the version before it; -1 is none.
 func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *iceberg.View, before int) error {
-	folder, err := viewFolder(p.wh, base, view)
+	folder, err := p.wh.ViewFolder(base, view)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (c *Catalog) repeatView(ctx context.Context, warehouse string, id Identifie
 		return nil, err
 	}
 	defer v.Close()
-	e, findErr := views.find(v, wh, id)
+	e, findErr := views.find(v, wh.Name, id)
 	if findErr == nil && bytes.Equal(e.record.Id, answer.Id) {
 		return viewGeneration(wh, e, v.Index), nil
 	}

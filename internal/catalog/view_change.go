@@ -19,7 +19,7 @@ func (c *Catalog) CreateView(ctx context.Context, ch ledger.Change, warehouse st
 		return nil, err
 	}
 	return c.changeView(ctx, ch, warehouse, req.Identifier, func(ctx context.Context, p *plan) (*View, error) {
-		if err := confineAll(p.wh, iceberg.PropertyLocations(req.Properties)); err != nil {
+		if err := p.wh.ConfineAll(iceberg.PropertyLocations(req.Properties)); err != nil {
 			return nil, err
 		}
 		ns, err := p.requireFree(req.Identifier, takenFor(heldByView, req.Identifier))
@@ -49,7 +49,7 @@ func (c *Catalog) CreateView(ctx context.Context, ch ledger.Change, warehouse st
 
 // newViewRecord makes the record of a new view and claims its location.
 func (p *plan) newViewRecord(view *iceberg.View) (*state.ViewEntry, error) {
-	canonical, err := confine(p.wh, view.Location())
+	canonical, err := p.wh.Confine(view.Location())
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (p *plan) newViewRecord(view *iceberg.View) (*state.ViewEntry, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := p.claim(canonical, id, id); err != nil {
+	if err := p.folders.Claim(canonical, id); err != nil {
 		return nil, err
 	}
 	return &state.ViewEntry{Id: id, Location: canonical, Uuid: view.UUID(), CreatedMs: p.nowMs()}, nil
@@ -68,14 +68,14 @@ func (p *plan) newViewRecord(view *iceberg.View) (*state.ViewEntry, error) {
 func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse string, req RegisterView) (*View, error) {
 	var view *iceberg.View // read once for all attempts: metadata files never change
 	return c.changeView(ctx, ch, warehouse, req.Identifier, func(ctx context.Context, p *plan) (*View, error) {
-		file, err := confineFile(p.wh, req.MetadataLocation)
+		file, err := p.wh.ConfineFile(req.MetadataLocation)
 		if err != nil {
 			return nil, err
 		}
 		if _, err := p.requireFree(req.Identifier, takenFor(heldByView, req.Identifier)); err != nil {
 			return nil, err
 		}
-		if err := p.requireUnclaimed(file, nil, nil); err != nil {
+		if err := p.folders.RequireUnclaimed(file, nil, MayWrite(nil).allows); err != nil {
 			return nil, err
 		}
 		if view == nil {
@@ -83,7 +83,7 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 				return nil, err
 			}
 		}
-		if err := confineAll(p.wh, iceberg.PropertyLocations(view.Properties())); err != nil {
+		if err := p.wh.ConfineAll(iceberg.PropertyLocations(view.Properties())); err != nil {
 			return nil, err
 		}
 		doc := view.Document()
@@ -104,14 +104,14 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 // numbers the versions.
 func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse string, req ReplaceView) (*View, error) {
 	return c.changeView(ctx, ch, warehouse, req.Identifier, func(ctx context.Context, p *plan) (*View, error) {
-		if err := confineAll(p.wh, iceberg.Locations(req.Updates)); err != nil {
+		if err := p.wh.ConfineAll(iceberg.Locations(req.Updates)); err != nil {
 			return nil, err
 		}
-		e, err := views.find(p.View, p.wh, req.Identifier)
+		e, err := views.find(p.View, p.wh.Name, req.Identifier)
 		if err != nil {
 			return nil, err
 		}
-		if err := checkInside(p.wh, req.Identifier, e.record.Location); err != nil {
+		if err := p.wh.CheckInside(req.Identifier, e.record.Location); err != nil {
 			return nil, err
 		}
 		baseCost := iceberg.BodyCost(e.record.Metadata)
@@ -139,7 +139,7 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 		}
 		rec := &state.ViewEntry{Id: e.record.Id, Location: e.record.Location, Uuid: view.UUID(), CreatedMs: e.record.CreatedMs}
 		if view.Location() != base.Location() {
-			if rec.Location, err = p.move(e.record, view.Location()); err != nil {
+			if rec.Location, err = p.folders.Move(e.record.Id, e.record.Location, view.Location()); err != nil {
 				return nil, err
 			}
 		}

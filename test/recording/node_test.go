@@ -72,7 +72,7 @@ func newNode(t *testing.T) *node {
 		o.Ledger, o.Tasks, o.Logger, o.NewUUID = l, queue, quiet, n.newUUID
 		o.Stores = func(context.Context, string) (metadata.Store, error) { return n.recorder, nil }
 	})
-	n.loops, n.warnings = []func(context.Context){cat.KeepUpgrading, cat.KeepTrimming, cat.KeepScheduling}, cat.SharedFolders
+	n.loops, n.warnings = []func(context.Context){cat.FolderUpgrade().Keep, cat.KeepTrimming, cat.KeepScheduling}, cat.SharedFolders
 
 	routes := append(succeeded(rest.Routes(rest.Options{Catalog: cat})), succeeded(management.Routes(management.Options{
 		Catalog: cat, Tasks: queue, Cluster: struct{ management.Cluster }{}, Warehouses: n.site.Warehouses(), Search: search.New(l, 1<<20),

@@ -1,4 +1,4 @@
-package catalog
+package folders
 
 import (
 	"context"
@@ -21,10 +21,10 @@ const (
 	earlierAtOnce = 8
 )
 
-// earlierPaths returns the paths that a table has named for its files and has not released since,
+// EarlierPaths returns the paths that a table has named for its files and has not released since,
 // the oldest first. They are those of its older metadata files, and the folders that go with its
 // manifest lists. The files that manifests name don't count: they may belong to another table.
-func earlierPaths(ctx context.Context, f *metadata.Files, wh *WarehouseInfo, t *iceberg.Table) ([]iceberg.NamedLocation, error) {
+func EarlierPaths(ctx context.Context, f *metadata.Files, wh *Warehouse, t *iceberg.Table) ([]iceberg.NamedLocation, error) {
 	var found []iceberg.NamedLocation
 	var known Folders // also the released ones
 	add := func(n iceberg.NamedLocation, released bool) {
@@ -62,11 +62,11 @@ func earlierPaths(ctx context.Context, f *metadata.Files, wh *WarehouseInfo, t *
 		list, _ := storage.CanonicalFile(n.Location)
 		folder := list[:max(0, strings.LastIndexByte(list, '/'))]
 		location, ok := strings.CutSuffix(folder, "/metadata")
-		if !ok || n.Field != "manifest-list" || known.have(folder) {
+		if !ok || n.Field != "manifest-list" || known.Contain(folder) {
 			continue
 		}
 		for _, folder := range []string{location + "/metadata", location + "/data"} {
-			_, released := t.Property(propReleased + folder)
+			_, released := t.Property(PropReleased + folder)
 			add(iceberg.NamedLocation{Field: n.Field, Location: folder}, released)
 		}
 	}
@@ -84,8 +84,8 @@ type earlierPath struct {
 func pathsOfVersion(old, current *iceberg.Table) (paths []earlierPath) {
 	for _, n := range outermost(old.Paths()) {
 		folder, _ := storage.CanonicalFile(n.Location)
-		then, _ := old.Property(propReleased + folder)
-		now, released := current.Property(propReleased + folder)
+		then, _ := old.Property(PropReleased + folder)
+		now, released := current.Property(PropReleased + folder)
 		paths = append(paths, earlierPath{n, released && now != then})
 	}
 	return paths
@@ -94,14 +94,14 @@ func pathsOfVersion(old, current *iceberg.Table) (paths []earlierPath) {
 // pathsInLog returns the paths of the files in the metadata log of t, which have about fileBytes
 // each, and the table in the oldest file, which is nil if that can't be used.
 func pathsInLog(
-	ctx context.Context, f *metadata.Files, wh *WarehouseInfo, t *iceberg.Table, fileBytes int, current *iceberg.Table,
+	ctx context.Context, f *metadata.Files, wh *Warehouse, t *iceberg.Table, fileBytes int, current *iceberg.Table,
 ) (versions [][]earlierPath, oldest *iceberg.Table, err error) {
 	log := t.MetadataLog()
 	step := 1 + max(len(log)*fileBytes/maxBytesOfLog, (len(log)-1)/maxFilesOfLog)
 	sampled := slices.Collect(slices.Chunk(log, step))
 	versions = make([][]earlierPath, len(sampled))
 	err = parallel.Each(ctx, parallel.AtOnce(earlierAtOnce), sampled, func(ctx context.Context, i int, entries []iceberg.MetadataLogEntry) error {
-		if _, err := confineFile(wh, entries[0].MetadataFile); err != nil {
+		if _, err := wh.ConfineFile(entries[0].MetadataFile); err != nil {
 			return nil //nolint:nilerr // a file out of reach is like one that is gone
 		}
 		old, err := f.ReadEarlier(ctx, wh.Name, entries[0].MetadataFile, current.UUID())

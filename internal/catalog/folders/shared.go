@@ -1,4 +1,4 @@
-package catalog
+package folders
 
 import (
 	"context"
@@ -12,23 +12,18 @@ import (
 // maxSharedFolders bounds the warnings about shared folders.
 const maxSharedFolders = 10
 
-// SharedFolders returns a warning for each folder that tables share, by this node's state.
-func (c *Catalog) SharedFolders(ctx context.Context) []string {
-	v, err := c.ledger.Local()
-	if err != nil {
-		return nil // the status of the cluster reports an unreadable state by itself
-	}
-	defer v.Close()
+// Warnings returns a warning for each folder that tables share in a state.
+func Warnings(ctx context.Context, v *state.View) []string {
 	var warnings []string
 	var failed error
 	reported := ""
-	err = v.Scan(state.SpaceRange(state.SpaceSharedFolder), func(key []byte, _ state.Value) bool {
+	err := v.Scan(state.SpaceRange(state.SpaceSharedFolder), func(key []byte, _ state.Value) bool {
 		folder, tableID := state.LocationIn(key)
 		if folder == reported {
 			return true
 		}
 		var warning string
-		switch warning, failed = c.sharedFolder(v, folder, tableID); {
+		switch warning, failed = sharedFolder(v, folder, tableID); {
 		case warning == "":
 		case len(warnings) == maxSharedFolders:
 			warnings = append(warnings, "tables share more folders than these")
@@ -45,22 +40,22 @@ func (c *Catalog) SharedFolders(ctx context.Context) []string {
 }
 
 // sharedFolder returns the warning about a folder of a table, or "" if it is not shared any more.
-func (c *Catalog) sharedFolder(v *state.View, folder string, tableID []byte) (string, error) {
-	owner := neighbour{LocationOwner: &state.LocationOwner{}}
+func sharedFolder(v *state.View, folder string, tableID []byte) (string, error) {
+	owner := &state.LocationOwner{}
 	value, ok, err := v.Get(state.FolderKey(folder, tableID))
-	if err = errors.Join(err, state.Decode(value, owner.LocationOwner)); err != nil || !ok {
+	if err = errors.Join(err, state.Decode(value, owner)); err != nil || !ok {
 		return "", err
 	}
-	wh, err := c.warehouse(v, owner.Warehouse)
+	wh, _, err := readWarehouse(v, owner.Warehouse)
 	if err != nil {
 		return "", err
 	}
 	var other string
-	switch first, err := c.trial(v, wh).firstNeighbour(folder, tableID); {
+	switch first, err := NewIndex(&ledger.Plan{View: v}, wh).firstNeighbour(folder, tableID); {
 	case err != nil:
 		return "", err
 	case first != nil && !first.isLocation:
-		other = fmt.Sprintf("table %q", first.identifier())
+		other = fmt.Sprintf("table %q", tableName(first.Namespace, first.Name))
 	case owner.Common:
 		other = "the tables of a namespace"
 	case first != nil:
@@ -69,5 +64,5 @@ func (c *Catalog) sharedFolder(v *state.View, folder string, tableID []byte) (st
 		return "", nil
 	}
 	return fmt.Sprintf("table %q in warehouse %s shares the folder %q with %s, so its clients get no access to that folder from the catalog: "+
-		"give each table a folder of its own (floeberg table folders)", owner.identifier(), wh.Name, folder, other), nil
+		"give each table a folder of its own (floeberg table folders)", tableName(owner.Namespace, owner.Name), wh.Name, folder, other), nil
 }

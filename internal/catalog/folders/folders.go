@@ -1,0 +1,100 @@
+package folders
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// Folder is a folder in which a table has files.
+type Folder struct {
+	// Location is canonical. Spelling is the same as the metadata has it, for the table's location only.
+	Location, Spelling string
+	// Current is true if the table names the folder for new files.
+	Current bool
+	// Shared is true if files of other tables are, or will be, in the folder.
+	Shared bool
+	// Outside is true if the warehouse does not include the folder any more.
+	Outside bool
+}
+
+// Folders are the folders of a table: its location, then the other current ones, then the earlier
+// ones, the newest first.
+type Folders []Folder
+
+// Own returns the folders that have files of this table alone, without those that lie in one before
+// them. Credentials, signatures, plans and purges reach only these.
+func (all Folders) Own() (own Folders) {
+	for _, f := range all {
+		if !f.Shared && !f.Outside && !own.Contain(f.Location) {
+			own = append(own, f)
+		}
+	}
+	return own
+}
+
+// Contain reports whether a canonical location is in one of the folders.
+func (all Folders) Contain(location string) bool {
+	return slices.ContainsFunc(all, func(f Folder) bool { return Contains(f.Location, location) })
+}
+
+// Locations returns the canonical locations of the folders.
+func (all Folders) Locations() []string {
+	locations := make([]string, len(all))
+	for i, f := range all {
+		locations[i] = f.Location
+	}
+	return locations
+}
+
+// Location returns the folder of a table's location. paths are the table's current ones.
+func Location(canonical string, paths []iceberg.NamedLocation) Folder {
+	return Folder{Location: canonical, Spelling: strings.TrimSuffix(paths[0].Location, "/"), Current: true}
+}
+
+// Of returns the folders in a table's record and in its current paths. The record lacks these
+// if the table is staged, or during an upgrade.
+func (x *Index) Of(rec *state.Table, paths []iceberg.NamedLocation) (Folders, error) {
+	all := Folders{Location(rec.Location, paths)}
+	add := func(f *state.Folder, current bool) error {
+		if Contains(rec.Location, f.Location) || slices.Contains(all.Locations(), f.Location) {
+			return nil
+		}
+		_, inside := x.wh.rootOf(f.Location)
+		shared, err := x.IsShared(f.Location, rec.Id)
+		all = append(all, Folder{Location: f.Location, Current: current, Shared: f.Common || shared, Outside: !inside})
+		return err
+	}
+	for _, n := range paths[1:] {
+		location, err := storage.CanonicalFile(n.Location)
+		if err != nil {
+			continue
+		}
+		f := &state.Folder{Location: location}
+		if i := slices.IndexFunc(rec.Folders, func(f *state.Folder) bool { return f.Location == location }); i >= 0 {
+			f.Common = rec.Folders[i].Common
+		} else if !Contains(rec.Location, location) {
+			if f.Common, err = x.containsNamespace(location); err != nil {
+				return nil, err
+			}
+		}
+		if err := add(f, true); err != nil {
+			return nil, err
+		}
+	}
+	for _, f := range slices.Backward(rec.Folders) {
+		if err := add(f, false); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// Own returns the folders in a table's record in which files may be deleted.
+func (x *Index) Own(rec *state.Table) (Folders, error) {
+	all, err := x.Of(rec, []iceberg.NamedLocation{{Location: rec.Location}})
+	return all.Own(), err
+}

@@ -1,0 +1,249 @@
+// Package folders decides in which folders of a warehouse a table or a view may have files. An index in the state maps each
+// location, and each other folder of a table, to its owner.
+package folders
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// Index reads and changes the index of locations within one plan. The plan applies only if the entries that were read are
+// unchanged.
+type Index struct {
+	plan *ledger.Plan
+	wh   *Warehouse
+	// claimed has the locations and folders that the plan assigns.
+	claimed []neighbour
+	// leaving has the ids of Leaves.
+	leaving map[string]bool
+}
+
+// NewIndex returns the index as a plan in a warehouse sees it.
+func NewIndex(p *ledger.Plan, wh *Warehouse) *Index { return &Index{plan: p, wh: wh} }
+
+// Leaves lets other entries of the plan have the folders of a table or a view that the plan drops.
+func (x *Index) Leaves(id []byte) {
+	if x.leaving == nil {
+		x.leaving = map[string]bool{}
+	}
+	x.leaving[string(id)] = true
+}
+
+// neighbour is an entry of the index of locations that overlaps a folder and belongs to another
+// table or view.
+type neighbour struct {
+	*state.LocationOwner
+	folder string
+	// isLocation is true for a current location, and false for another folder of a table.
+	isLocation bool
+}
+
+// tableName returns a table's name for messages.
+func tableName(namespace []string, name string) string {
+	return strings.Join(namespace, ".") + "." + name
+}
+
+// indexed returns the name of a canonical folder in the index. Some stores read a doubled slash as
+// one, so the index does.
+func indexed(folder string) string {
+	start := strings.Index(folder, "://") + len("://")
+	for strings.Contains(folder[start:], "//") {
+		folder = folder[:start] + strings.ReplaceAll(folder[start:], "//", "/")
+	}
+	return folder
+}
+
+// eachNeighbour calls visit for each entry above, at and below a canonical folder, except those of
+// the table or view own, until visit returns an error. The plan applies only if no such entry is
+// added meanwhile. The cost grows with the folder's depth and its neighbours, not with the number
+// of tables.
+func (x *Index) eachNeighbour(folder string, own []byte, visit func(neighbour) error) error {
+	folder = indexed(folder)
+	root, _ := x.wh.rootOf(folder)
+	for _, above := range storage.Ancestors(root, folder) {
+		err := x.eachOwner(state.LocationsAt(above), own, func(n neighbour) error {
+			if n.Common {
+				return nil
+			}
+			return visit(n)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return x.eachOwner(state.LocationsBelow(folder), own, visit)
+}
+
+// eachOwner is eachNeighbour for one range of the index.
+func (x *Index) eachOwner(r state.KeyRange, own []byte, visit func(neighbour) error) error {
+	var failed error
+	gap, taken := r.Start, ""
+	requireEmptyUpTo := func(end []byte) {
+		if !bytes.Equal(gap, end) {
+			x.plan.Require(command.RangeEmpty(gap, end))
+		}
+	}
+	err := x.plan.View.Scan(r, func(key []byte, value state.Value) bool {
+		key = bytes.Clone(key)
+		folder, tableID := state.LocationIn(key)
+		n := neighbour{LocationOwner: &state.LocationOwner{}, folder: folder, isLocation: tableID == nil}
+		if err := state.Decode(value, n.LocationOwner); err != nil {
+			failed = ledger.Unreadable(err)
+			return false
+		}
+		// Thousands of tables may share a folder. One more of them changes no decision.
+		if folder != taken {
+			requireEmptyUpTo(key)
+			x.plan.Require(command.KeyUnchanged(key, value.Revision))
+		}
+		gap = append(bytes.Clone(key), 0)
+		if !bytes.Equal(n.Id, own) && !x.leaving[string(n.Id)] {
+			taken, failed = folder, visit(n)
+		}
+		return failed == nil
+	})
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if failed == nil {
+		requireEmptyUpTo(r.End)
+	}
+	return failed
+}
+
+// errEnough ends a search for neighbours early.
+var errEnough = errors.New("no more neighbours are needed")
+
+// firstNeighbour returns one neighbour of a folder, or nil if there is none.
+func (x *Index) firstNeighbour(folder string, own []byte) (first *neighbour, err error) {
+	err = x.eachNeighbour(folder, own, func(n neighbour) error {
+		first = &n
+		return errEnough
+	})
+	if first != nil {
+		return first, nil
+	}
+	return nil, err
+}
+
+// IsShared reports whether another entry than own has a folder at, above or below a canonical one.
+func (x *Index) IsShared(folder string, own []byte) (bool, error) {
+	first, err := x.firstNeighbour(folder, own)
+	return first != nil, err
+}
+
+// occupied is the refusal of a location that has a neighbour. It does not name that one, which may
+// be hidden from the caller.
+func occupied(location string, n neighbour) error {
+	if n.isLocation {
+		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: another table or view lives at it, below it or around it", usertext.Excerpt(location))
+	}
+	return ledger.Refuse(ledger.KindAlreadyExists,
+		"Invalid location %q: another table has files at it, below it or around it; choose another one, or let that table release its folder (floeberg table folders)", usertext.Excerpt(location))
+}
+
+// Claim assigns a canonical location to the entry id. It may have no neighbours, now or when the plan applies.
+func (x *Index) Claim(canonical string, id []byte) error { return x.claim(canonical, id, id) }
+
+// claim is Claim for an entry that replaces the entry old.
+func (x *Index) claim(canonical string, id, old []byte) error {
+	if _, err := x.claimInPlan(canonical, id, true); err != nil {
+		return err
+	}
+	if err := x.eachNeighbour(canonical, old, func(n neighbour) error { return occupied(canonical, n) }); err != nil {
+		return err
+	}
+	return x.plan.Put(state.LocationKey(canonical), &state.LocationOwner{Id: id})
+}
+
+// claimInPlan records a folder that the plan assigns, because the state does not have it yet. It
+// refuses an overlap with another entry of the plan, unless neither is a current location.
+func (x *Index) claimInPlan(folder string, id []byte, isLocation bool) (shared bool, err error) {
+	folder = indexed(folder)
+	for _, other := range x.claimed {
+		switch {
+		case bytes.Equal(other.Id, id) || !Contains(folder, other.folder) && !Contains(other.folder, folder):
+		case isLocation || other.isLocation:
+			return false, ledger.Refuse(ledger.KindInvalid, "Invalid location %q: another table of the same request lives at it, below it or around it", usertext.Excerpt(folder))
+		default:
+			shared = true
+		}
+	}
+	x.claimed = append(x.claimed, neighbour{LocationOwner: &state.LocationOwner{Id: id}, folder: folder, isLocation: isLocation})
+	return shared, nil
+}
+
+// Contains is storage.Within for locations that are known to be canonical.
+func Contains(folder, location string) bool {
+	rest, ok := strings.CutPrefix(location, folder)
+	return ok && (rest == "" || rest[0] == '/')
+}
+
+// RequireUnclaimed refuses a canonical file in a folder of another entry than own, whatever the file
+// says of itself. It accepts the folder of a table that the caller may write, but no current location.
+func (x *Index) RequireUnclaimed(file string, own []byte, mayWrite MayWrite) error {
+	return x.eachNeighbour(file, own, func(n neighbour) error {
+		if n.isLocation || !mayWrite(n.LocationOwner) {
+			return occupied(file, n)
+		}
+		return nil
+	})
+}
+
+// Release removes the location and the other folders of an entry from the index.
+func (x *Index) Release(id []byte, location string, others []*state.Folder) {
+	x.plan.Write(command.DeleteKey(state.LocationKey(location)))
+	x.unindexFolders(id, others...)
+}
+
+// Move changes the location of an entry, and returns the canonical form of the new one.
+func (x *Index) Move(id []byte, from, location string) (string, error) {
+	canonical, err := x.wh.Confine(location)
+	if err != nil {
+		return "", err
+	}
+	if canonical == from {
+		return canonical, nil
+	}
+	x.Release(id, from, nil)
+	return canonical, x.Claim(canonical, id)
+}
+
+// Name writes the entries of a table's folders, which have its name.
+func (x *Index) Name(namespace []string, name string, id []byte, folders ...*state.Folder) error {
+	for _, f := range folders {
+		owner := &state.LocationOwner{Id: id, Warehouse: x.wh.Name, Namespace: namespace, Name: name, Common: f.Common}
+		if err := x.plan.Put(state.FolderKey(indexed(f.Location), id), owner); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unindexFolders removes the entries of a table's folders.
+func (x *Index) unindexFolders(id []byte, folders ...*state.Folder) {
+	for _, f := range folders {
+		x.plan.Write(command.DeleteKey(state.FolderKey(indexed(f.Location), id)), command.DeleteKey(state.SharedFolderKey(indexed(f.Location), id)))
+	}
+}
+
+// containsNamespace reports whether a namespace has its location at or below a folder.
+func (x *Index) containsNamespace(folder string) (bool, error) {
+	folder = indexed(folder)
+	for e, err := range state.All[state.Namespace](x.plan.View, state.NamespacesOf(x.wh.Name)) {
+		if err != nil {
+			return false, ledger.Unreadable(err)
+		}
+		if Contains(folder, e.Record.Location) {
+			return true, nil
+		}
+	}
+	return false, nil
+}

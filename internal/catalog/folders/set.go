@@ -1,0 +1,282 @@
+package folders
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// maxFolders bounds the folders of a table beside its location. Each commit writes their list.
+const maxFolders = 100
+
+// PropReleased begins the table property that records the release of a folder, so that a later
+// register does not find the folder again. The folder follows, and the value is the time.
+const PropReleased = "floeberg.released."
+
+// MayWrite reports whether the caller may commit to the table of an entry of the index.
+type MayWrite func(*state.LocationOwner) bool
+
+// Set changes the folders of one table, in its record and in the index of locations.
+type Set struct {
+	index     *Index
+	namespace []string
+	name      string
+	record    *state.Table
+	// own is the id under which the state has the table: its own, or that of the table that it replaces.
+	own      []byte
+	mayWrite MayWrite
+	// registered is true if the table has its files already, so that it can't choose other folders.
+	registered bool
+}
+
+// SetOf returns the folders of a table with a name.
+func (x *Index) SetOf(namespace []string, name string, rec *state.Table, mayWrite MayWrite) *Set {
+	return &Set{index: x, namespace: namespace, name: name, record: rec, own: rec.Id, mayWrite: mayWrite}
+}
+
+// keepsFolders reports whether all members of the cluster keep the folders of tables. Until then a
+// change is checked against the index, but adds no folder to it.
+func (x *Index) keepsFolders() bool { return x.plan.View.CommandVersion >= command.FoldersVersion }
+
+// Create claims the folders of a new table.
+func (s *Set) Create(t *iceberg.Table) error {
+	if err := s.claimLocation(t); err != nil {
+		return err
+	}
+	return s.claim(t.Paths()[1:])
+}
+
+// Register claims the folders of a table that has its files already, and replaces old unless that is nil. Another version of
+// the replaced table keeps the folders of that one. earlier returns the result of EarlierPaths.
+func (s *Set) Register(t *iceberg.Table, old *state.Table, earlier func() ([]iceberg.NamedLocation, error)) error {
+	if s.registered = true; old != nil {
+		s.own = old.Id
+	}
+	if err := s.claimLocation(t); err != nil {
+		return err
+	}
+	if old != nil && old.Uuid == s.record.Uuid {
+		if err := s.inherit(old); err != nil {
+			return err
+		}
+	}
+	paths, err := earlier()
+	if err != nil {
+		return err
+	}
+	current := t.Paths()
+	err = s.claim(slices.DeleteFunc(slices.Clone(paths), func(n iceberg.NamedLocation) bool { return slices.Contains(current, n) }))
+	if kind := ledger.KindOf(err); kind == ledger.KindAlreadyExists || kind == ledger.KindForbiddenLocation {
+		return ledger.RefuseBecause(kind, err, "The table had this folder earlier, and may still have files there. %s. If it has none: "+
+			"unregister the other table, register this one, release the folder (floeberg table folders), and register the other one again", ledger.MessageOf(err))
+	}
+	if err != nil {
+		return err
+	}
+	return s.claim(current[1:])
+}
+
+// Reclaim claims the location and the folders in the record of a dropped table again.
+func (s *Set) Reclaim() error {
+	x, rec := s.index, s.record
+	if err := x.Claim(rec.Location, rec.Id); err != nil {
+		return err
+	}
+	var paths []iceberg.NamedLocation
+	for _, f := range rec.Folders {
+		paths = append(paths, iceberg.NamedLocation{Field: "folder", Location: f.Location})
+	}
+	rec.Folders, s.registered = nil, true
+	if err := s.claim(paths); err != nil {
+		return err
+	}
+	if !rec.FoldersComplete {
+		x.plan.Write(command.DeleteKey(state.FolderUpgradeKey())) // The upgrade has missed the table, and starts again.
+	}
+	if _, err := x.RequireNoPurgeEnds(); err != nil {
+		return err
+	}
+	return x.RequireNoPurges(rec, nil)
+}
+
+// Remove takes a canonical folder from the table. It returns false if that is none of the folders beside its location.
+func (s *Set) Remove(folder string) (bool, error) {
+	i := slices.IndexFunc(s.record.Folders, func(f *state.Folder) bool { return f.Location == folder })
+	if i < 0 {
+		return false, nil
+	}
+	s.index.unindexFolders(s.record.Id, s.record.Folders[i])
+	s.record.Folders = slices.Delete(s.record.Folders, i, i+1)
+	// Folders that differ by a doubled slash have one entry in the index.
+	return true, s.index.Name(s.namespace, s.name, s.record.Id, s.record.Folders...)
+}
+
+// claimLocation claims the location of a new table.
+func (s *Set) claimLocation(t *iceberg.Table) (err error) {
+	x := s.index
+	if s.record.Location, err = x.wh.Confine(t.Location()); err != nil {
+		return err
+	}
+	if err := x.claim(s.record.Location, s.record.Id, s.own); err != nil {
+		return err
+	}
+	s.record.FoldersComplete = x.keepsFolders()
+	if !s.record.FoldersComplete {
+		// The upgrade could miss a table that comes after it has begun.
+		x.plan.Require(command.KeyAbsent(state.FolderUpgradeKey()))
+	}
+	return nil
+}
+
+// Change follows a commit. No files move, so the table keeps the paths that it had before.
+func (s *Set) Change(before []iceberg.NamedLocation, t *iceberg.Table) (err error) {
+	after := t.Paths()
+	if slices.Equal(before, after) {
+		return nil
+	}
+	had, left := len(s.record.Folders), s.record.Location
+	if s.record.Location, err = s.index.Move(s.record.Id, left, t.Location()); err != nil {
+		return err
+	}
+	if f := s.missing(before[0].Location); f != nil && f.Location == left {
+		if err := s.add(f); err != nil {
+			return err
+		}
+	}
+	var kept, added []iceberg.NamedLocation
+	for _, n := range after[1:] {
+		if slices.Contains(before, n) {
+			kept = append(kept, n)
+		} else {
+			added = append(added, n)
+		}
+	}
+	if err := s.adopt(append(outermost(before)[1:], kept...)); err != nil {
+		return err
+	}
+	if err := s.claim(added); err != nil {
+		return err
+	}
+	if n := len(s.record.Folders); n > max(had, maxFolders) {
+		return ledger.Refuse(ledger.KindInvalid, "Invalid location: the table would have files in %d folders beside its location, at most %d are possible; "+
+			"release those that it needs no more (floeberg table folders)", n, maxFolders)
+	}
+	return nil
+}
+
+// outermost returns a table's paths without those that lie in its location, which is the first.
+func outermost(paths []iceberg.NamedLocation) []iceberg.NamedLocation {
+	location, _ := storage.Canonical(paths[0].Location)
+	return slices.DeleteFunc(slices.Clone(paths), func(n iceberg.NamedLocation) bool {
+		folder, _ := storage.CanonicalFile(n.Location)
+		return n != paths[0] && storage.Within(location, folder)
+	})
+}
+
+// missing returns the folder of a path, or nil if the table has it or the warehouse does not.
+func (s *Set) missing(path string) *state.Folder {
+	folder, err := s.index.wh.ConfineFile(path)
+	if err != nil || Contains(s.record.Location, folder) || hasFolder(s.record.Folders, folder) {
+		return nil
+	}
+	return &state.Folder{Location: folder}
+}
+
+func hasFolder(folders []*state.Folder, location string) bool {
+	return slices.ContainsFunc(folders, func(f *state.Folder) bool { return f.Location == location })
+}
+
+// claim adds paths that are new to the table. It refuses those that check refuses.
+func (s *Set) claim(paths []iceberg.NamedLocation) error {
+	for _, n := range paths {
+		f := s.missing(n.Location)
+		if f == nil {
+			continue
+		}
+		err := s.check(f)
+		if err == nil {
+			err = s.add(f)
+		}
+		if err != nil {
+			return InField(n.Field, err)
+		}
+	}
+	return nil
+}
+
+// check refuses a folder that overlaps the location of another table or view. If it overlaps other
+// folders, the caller must be allowed to write their tables, because their clients lose their access
+// to these folders. Only a registered table may have a folder that contains a namespace: check
+// marks that as common.
+func (s *Set) check(f *state.Folder) (err error) {
+	if f.Common, err = s.index.containsNamespace(f.Location); err != nil {
+		return err
+	}
+	if f.Common && !s.registered {
+		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the new tables of a namespace are created in it; choose a folder for this table alone", usertext.Excerpt(f.Location))
+	}
+	return s.index.eachNeighbour(f.Location, s.own, func(n neighbour) error {
+		switch {
+		case f.Common && !Contains(n.folder, indexed(f.Location)): // it takes nothing from those below it
+		case n.isLocation:
+			return occupied(f.Location, n)
+		case !s.mayWrite(n.LocationOwner):
+			return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: another table has files at %q, below it or around it, "+
+				"and only a principal who may write both tables can make them share a folder", usertext.Excerpt(f.Location))
+		}
+		return nil
+	})
+}
+
+// adopt adds paths that the table had already, whatever they overlap.
+func (s *Set) adopt(paths []iceberg.NamedLocation) (err error) {
+	for _, n := range paths {
+		f := s.missing(n.Location)
+		if f == nil {
+			continue
+		}
+		if f.Common, err = s.index.containsNamespace(f.Location); err != nil {
+			return err
+		}
+		if err := s.add(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inherit adds the location and the folders of a record that this one replaces.
+func (s *Set) inherit(old *state.Table) error {
+	for _, f := range append(slices.Clone(old.Folders), &state.Folder{Location: old.Location}) {
+		if Contains(s.record.Location, f.Location) || hasFolder(s.record.Folders, f.Location) {
+			continue
+		}
+		if err := s.add(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// add adds a folder to the record and the index.
+func (s *Set) add(f *state.Folder) error {
+	x, id := s.index, s.record.Id
+	shared, err := x.claimInPlan(f.Location, id, false)
+	if err != nil || !x.keepsFolders() {
+		return err
+	}
+	first, err := x.firstNeighbour(f.Location, s.own)
+	if err != nil {
+		return err
+	}
+	if shared || first != nil || f.Common {
+		x.plan.Write(command.PutValue(state.SharedFolderKey(indexed(f.Location), id), nil))
+	}
+	s.record.Folders = append(s.record.Folders, f)
+	return x.Name(s.namespace, s.name, id, f)
+}

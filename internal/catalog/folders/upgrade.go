@@ -1,0 +1,226 @@
+package folders
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// upgradePoll is how often a node checks whether it can upgrade the tables. After the upgrade it
+	// checks every upgradedPoll, because a restore can bring older tables at any time.
+	upgradePoll, upgradedPoll = 250 * time.Millisecond, 2 * time.Second
+	// upgradeRetry is the pause after an attempt that has failed.
+	upgradeRetry = 30 * time.Second
+	// upgradePage is how many tables are found by one scan, and upgradesAtOnce how many are changed at a time.
+	upgradePage    = 1000
+	upgradesAtOnce = 4
+)
+
+// Upgrade records the folders of the tables that older programs have created. All fields are required.
+type Upgrade struct {
+	Ledger *ledger.Ledger
+	Files  *metadata.Files
+	// Leads reports whether this node is the leader.
+	Leads  func() bool
+	Logger *slog.Logger
+}
+
+// Keep calls Run while this node leads, until the context ends.
+func (u *Upgrade) Keep(ctx context.Context) {
+	for pause := upgradePoll; backoff.Sleep(ctx, pause); {
+		if upgrade, err := u.upgradeState(); err == nil && upgrade.finished {
+			pause = upgradedPoll
+			continue
+		}
+		pause = upgradePoll
+		if !u.Leads() {
+			continue
+		}
+		if err := u.Run(ctx); err != nil && ctx.Err() == nil && u.Leads() {
+			u.Logger.Warn("failed to record the folders of some tables; retrying", "error", err)
+			pause = upgradeRetry
+		}
+	}
+}
+
+// Run upgrades the tables once all members of the cluster keep folders. It can be interrupted and repeated, also on another node.
+func (u *Upgrade) Run(ctx context.Context) error {
+	upgrade, err := u.upgradeState()
+	if err != nil || !upgrade.possible || upgrade.finished {
+		return err
+	}
+	begun, err := u.recordUpgrade(ctx, upgrade.revision, false)
+	if err != nil || begun == 0 {
+		return err
+	}
+	// A rename can move a table behind the scan, so only a scan that finds none ends the upgrade.
+	for {
+		found, err := u.upgradeAll(ctx)
+		if err != nil {
+			return err
+		}
+		if found == 0 {
+			break
+		}
+		u.Logger.Info("recorded the folders of tables from before the upgrade", "tables", found)
+	}
+	_, err = u.recordUpgrade(ctx, begun, true)
+	return err
+}
+
+// upgradeState is the state of the upgrade on this node.
+type upgradeState struct {
+	possible, finished bool
+	revision           uint64
+}
+
+func (u *Upgrade) upgradeState() (upgradeState, error) {
+	v, err := u.Ledger.Local()
+	if err != nil {
+		return upgradeState{}, err
+	}
+	defer v.Close()
+	rec := &state.FolderUpgrade{}
+	value, _, err := v.Get(state.FolderUpgradeKey())
+	err = errors.Join(err, state.Decode(value, rec))
+	return upgradeState{possible: v.CommandVersion >= command.FoldersVersion, finished: rec.Finished, revision: value.Revision}, err
+}
+
+// recordUpgrade writes the state of the upgrade and returns its revision, or 0 if another node or a
+// restore has changed it.
+func (u *Upgrade) recordUpgrade(ctx context.Context, revision uint64, finished bool) (uint64, error) {
+	data, err := state.Encode(&state.FolderUpgrade{Finished: finished})
+	if err != nil {
+		return 0, err
+	}
+	return u.Ledger.Apply(ctx, &command.Transaction{
+		Preconditions: []*command.Precondition{command.KeyUnchanged(state.FolderUpgradeKey(), revision)},
+		Writes:        []*command.Write{command.PutValue(state.FolderUpgradeKey(), data)},
+	})
+}
+
+// upgradeAll goes through the tables once and returns how many lacked their folders. It goes on
+// after an error, because only the store of one warehouse may be down.
+func (u *Upgrade) upgradeAll(ctx context.Context) (found int, err error) {
+	var failed error
+	for rest := state.SpaceRange(state.SpaceTable); ; {
+		keys, err := u.incompleteTables(ctx, rest)
+		if err != nil || len(keys) == 0 {
+			return found, errors.Join(err, failed)
+		}
+		failed = cmp.Or(failed, parallel.All(ctx, parallel.AtOnce(upgradesAtOnce), keys, u.upgradeTable))
+		found += len(keys)
+		rest.Start = append(bytes.Clone(keys[len(keys)-1]), 0)
+	}
+}
+
+// incompleteTables returns the keys of the first tables in a range that lack their folders.
+func (u *Upgrade) incompleteTables(ctx context.Context, r state.KeyRange) (keys [][]byte, err error) {
+	v, err := u.Ledger.View(ctx, ledger.Read{})
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	for e, err := range state.All[state.Table](v, r) {
+		if err = errors.Join(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		if !e.Record.FoldersComplete {
+			if keys = append(keys, e.Key); len(keys) == upgradePage {
+				break
+			}
+		}
+	}
+	return keys, nil
+}
+
+// olderTable is the name of a table whose record lacks its folders.
+type olderTable struct {
+	key             []byte
+	warehouse, name string
+	namespace       []string
+}
+
+// upgradeTable records the folders of one table, also in a warehouse that is read only. Its metadata and its files stay as they are.
+func (u *Upgrade) upgradeTable(ctx context.Context, key []byte) (err error) {
+	t := &olderTable{key: key}
+	if t.warehouse, t.namespace, t.name, err = state.TableName(key); err != nil {
+		return err
+	}
+	id, paths, err := u.pathsEver(ctx, t)
+	if err == nil && id != nil {
+		_, err = u.Ledger.Transact(ctx, ledger.Change{}.On(key), func(_ context.Context, p *ledger.Plan) error { return t.complete(p, id, paths) })
+	}
+	if err != nil {
+		return fmt.Errorf("table %s in warehouse %s: %w", tableName(t.namespace, t.name), t.warehouse, err)
+	}
+	return nil
+}
+
+// pathsEver returns the id of a table and all paths that it is known to have had. The id is nil if the table is gone.
+func (u *Upgrade) pathsEver(ctx context.Context, t *olderTable) ([]byte, []iceberg.NamedLocation, error) {
+	wh, rec, table, err := u.read(t) // a slow store must not hold the state
+	if err != nil || table == nil {
+		return nil, nil, err
+	}
+	// The search skips files that the store refuses. With wrong credentials it would find nothing, for good.
+	if _, inside := wh.rootOf(rec.Location); inside && len(table.MetadataLog()) > 0 {
+		if err := u.Files.CheckExists(ctx, wh.Name, rec.MetadataLocation); ledger.KindOf(err) == ledger.KindUnavailable {
+			return nil, nil, err
+		}
+	}
+	paths, err := EarlierPaths(ctx, u.Files, wh, table)
+	return rec.Id, paths, err
+}
+
+// read returns a table of this node's state, or nil. It reads past the cache, which is for the tables in use.
+func (u *Upgrade) read(t *olderTable) (wh *Warehouse, rec *state.Table, table *iceberg.Table, err error) {
+	v, err := u.Ledger.Local()
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	defer v.Close()
+	rec, _, ok, err := v.Table(t.warehouse, t.namespace, t.name)
+	if err != nil || !ok {
+		return nil, nil, nil, err
+	}
+	if wh, _, err = readWarehouse(v, t.warehouse); err == nil {
+		table, err = metadata.ReadWhole(v, rec.Id)
+	}
+	return wh, rec, table, err
+}
+
+// complete plans the folders of the table if it still has the id and lacks them.
+func (t *olderTable) complete(p *ledger.Plan, id []byte, paths []iceberg.NamedLocation) error {
+	rec, revision, ok, err := p.View.Table(t.warehouse, t.namespace, t.name)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if p.Nothing = !ok || rec.FoldersComplete || !bytes.Equal(rec.Id, id); p.Nothing {
+		return nil
+	}
+	wh, whRevision, err := readWarehouse(p.View, t.warehouse)
+	if err != nil {
+		return err
+	}
+	p.Require(command.KeyUnchanged(state.WarehouseKey(wh.Name), whRevision))
+	if err := NewIndex(p, wh).SetOf(t.namespace, t.name, rec, nil).adopt(paths); err != nil {
+		return err
+	}
+	rec.FoldersComplete = true
+	p.Require(command.KeyUnchanged(t.key, revision))
+	return p.Put(t.key, rec)
+}
