@@ -121,7 +121,7 @@ func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 	}
 	log := openLog(t)
 	managed, err := management.Routes(management.Options{
-		Catalog: c, Cluster: struct{ management.Cluster }{}, Policies: policies, Keys: keys, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20), Audit: onRecord{&audit.Trail{Peers: recorded{log}}},
+		Catalog: c, Maintenance: s.Maintenance(c), Cluster: struct{ management.Cluster }{}, Policies: policies, Keys: keys, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20), Audit: onRecord{&audit.Trail{Peers: recorded{log}}},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/engine"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -19,12 +20,12 @@ import (
 
 // Maintainer has the use cases of table maintenance.
 type Maintainer interface {
-	// MaintainTable starts a run, and MaintenanceTask returns it later.
-	MaintainTable(ctx context.Context, change ledger.Change, warehouse string, req catalog.MaintainTable) (*tasks.Info, error)
-	MaintenanceTask(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, task string) (*tasks.Info, error)
-	// MaintenanceStatus and SetMaintenance show and change the schedule of the cluster.
-	MaintenanceStatus(ctx context.Context, read ledger.Read) (*catalog.MaintenanceStatus, error)
-	SetMaintenance(ctx context.Context, change ledger.Change, req catalog.SetMaintenance) (uint64, error)
+	// Start starts a run, and Task returns it later.
+	Start(ctx context.Context, change ledger.Change, warehouse string, req maintenance.Request) (*tasks.Info, error)
+	Task(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, task string) (*tasks.Info, error)
+	// Status and Configure show and change the schedule of the cluster.
+	Status(ctx context.Context, read ledger.Read) (*maintenance.Status, error)
+	Configure(ctx context.Context, change ledger.Change, req maintenance.SettingsChange) (uint64, error)
 }
 
 // MaintainTable is a request for a run.
@@ -114,18 +115,18 @@ func (a *api) maintainTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
 		return nil, err
 	}
-	req := catalog.MaintainTable{Identifier: c.Identifier(), DryRun: body.DryRun, Force: body.Force, Adopt: body.Adopt}
+	req := maintenance.Request{Identifier: c.Identifier(), DryRun: body.DryRun, Force: body.Force, Adopt: body.Adopt}
 	if len(body.Only) > 0 {
 		var err error
 		if req.Jobs, err = worker.ParseJobs(strings.Join(body.Only, ",")); err != nil || req.Jobs == nil {
 			return nil, jsonbody.Fault("only", "must have some of compact, manifests, expire and orphans")
 		}
 	}
-	return taskReply(a.Catalog.MaintainTable(ctx, c.Change(), c.Param("warehouse"), req))
+	return taskReply(a.Maintenance.Start(ctx, c.Change(), c.Param("warehouse"), req))
 }
 
 func (a *api) showMaintenanceTask(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return taskReply(a.Catalog.MaintenanceTask(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.Param("task")))
+	return taskReply(a.Maintenance.Task(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.Param("task")))
 }
 
 // parseMaintenance checks the jobs of a warehouse, and returns their stored form.
@@ -168,7 +169,7 @@ func resultsOf(results []*state.JobResult) (out []MaintenanceResult) {
 	return out
 }
 
-func runsOf(runs []catalog.TableRun) []MaintenanceRun {
+func runsOf(runs []maintenance.TableRun) []MaintenanceRun {
 	out := make([]MaintenanceRun, len(runs))
 	for i, r := range runs {
 		out[i] = MaintenanceRun{
@@ -180,7 +181,7 @@ func runsOf(runs []catalog.TableRun) []MaintenanceRun {
 }
 
 func (a *api) showMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	s, err := a.Catalog.MaintenanceStatus(ctx, c.Read)
+	s, err := a.Maintenance.Status(ctx, c.Read)
 	if err != nil {
 		return nil, err
 	}
@@ -196,7 +197,7 @@ func (a *api) setMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
 		return nil, err
 	}
-	req := catalog.SetMaintenance{Paused: body.Paused, DefaultDelay: body.DefaultDelay}
+	req := maintenance.SettingsChange{Paused: body.Paused, DefaultDelay: body.DefaultDelay}
 	interval, err := parseSeconds("interval_seconds", body.IntervalSeconds, 1)
 	if err != nil {
 		return nil, err
@@ -210,7 +211,7 @@ func (a *api) setMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	if req.DeleteDelay != nil && req.DefaultDelay {
 		return nil, jsonbody.Fault("default_delay", "excludes delete_delay_seconds: send one of them")
 	}
-	return serve.NoContent(a.Catalog.SetMaintenance(ctx, c.Change(), req))
+	return serve.NoContent(a.Maintenance.Configure(ctx, c.Change(), req))
 }
 
 func (a *api) exchangeWithWorker(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

@@ -27,7 +27,6 @@ import (
 // Catalog has the use cases of the catalog that operators need.
 type Catalog interface {
 	Histories
-	Maintainer
 	// Warehouse returns a warehouse, or the default one for "".
 	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
 	// ListOverviews lists the tables, or the views, of a namespace.
@@ -53,13 +52,14 @@ type Catalog interface {
 
 // Options configure the operations. Those up to Search are required.
 type Options struct {
-	Catalog    Catalog
-	Cluster    Cluster
-	Keys       *identity.Keys
-	Policies   *policy.Policies
-	Warehouses *warehouse.Warehouses
-	Tasks      Tasks
-	Search     *search.Index
+	Catalog     Catalog
+	Maintenance Maintainer
+	Cluster     Cluster
+	Keys        *identity.Keys
+	Policies    *policy.Policies
+	Warehouses  *warehouse.Warehouses
+	Tasks       Tasks
+	Search      *search.Index
 	// Backups is nil without a snapshot store.
 	Backups Backups
 	// Restores is nil if restoring is not possible.
@@ -81,8 +81,8 @@ type api struct{ Options }
 
 // Routes returns the operations for operators.
 func Routes(opts Options) ([]serve.Route, error) {
-	if opts.Catalog == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Warehouses == nil || opts.Tasks == nil || opts.Search == nil {
-		return nil, errors.New("management: Catalog, Cluster, Keys, Policies, Warehouses, Tasks and Search are required")
+	if opts.Catalog == nil || opts.Maintenance == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Warehouses == nil || opts.Tasks == nil || opts.Search == nil {
+		return nil, errors.New("management: Catalog, Maintenance, Cluster, Keys, Policies, Warehouses, Tasks and Search are required")
 	}
 	return declare(opts), nil
 }

@@ -126,7 +126,7 @@ func auditedRoutes(t *testing.T) (http.Handler, []serve.Route, *audit.Log) {
 		t.Fatal(err)
 	}
 	managed, err := management.Routes(management.Options{
-		Catalog: c, Cluster: &fakeCluster{Keyring: &fakeKeyring{}, LogLevels: &fakeLogLevels{}}, Backups: &fakeBackups{op: backup.Operation{ID: "op@n1"}},
+		Catalog: c, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{Keyring: &fakeKeyring{}, LogLevels: &fakeLogLevels{}}, Backups: &fakeBackups{op: backup.Operation{ID: "op@n1"}},
 		Keys: keys, Policies: policies(s, policy.Options{}), Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: noSearch,
 	})
 	if err != nil {

@@ -21,7 +21,6 @@ import (
 	"github.com/floeberg/floeberg/internal/app/operator"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/access"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/catalog/planner"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/config"
@@ -35,41 +34,12 @@ import (
 // answerLifetime is how long an Idempotency-Key is remembered. No client retries for so long.
 const answerLifetime = 30 * time.Minute
 
-// appendService is the name of the service by which the leader combines the appends to a table. Programs that know command
-// versions up to 2 call oldAppendService.
-const appendService, oldAppendService = "append/2", "append"
-
 // turnService is the name of the service by which the leader hands out turns at busy tables.
 const turnService = "turn"
 
 // serveAPI gives the HTTP listener its routes.
 func (a *App) serveAPI(context.Context) error {
-	cat, err := catalog.New(catalog.Options{
-		Ledger:           a.ledger,
-		Tasks:            a.tasks,
-		Stores:           func(ctx context.Context, name string) (metadata.Store, error) { return a.stores.Of(ctx, name) },
-		Logger:           a.logger.With("component", "catalog"),
-		NewUUID:          uuid.NewString,
-		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
-		VerifyMetadata:   a.config.VerifyMetadata,
-		Leads:            a.node.Leads,
-		AskLeader: func(ctx context.Context, question []byte) ([]byte, error) {
-			return a.node.AskLeader(ctx, appendService, question)
-		},
-		OldestBackup: a.oldestBackup,
-		CacheBytes:   a.config.MemoryShare(16),
-		Observer:     metrics.CatalogObserver(a.metrics),
-	})
-	if err != nil {
-		return err
-	}
-	a.catalog = cat
-	a.cleanup.add("closing the catalog", func(context.Context) error { cat.Close(); return nil })
-	a.cleanup.background("recording the folders of older tables", a.logger, cat.FolderUpgrade().Keep)
-	a.cleanup.background("limiting history", a.logger, cat.KeepTrimming)
-	a.cleanup.background("scheduling maintenance", a.logger, cat.KeepScheduling)
-	a.node.HandleService(appendService, cat.AnswerAppend)
-	a.node.HandleService(oldAppendService, cat.AnswerOldAppend)
+	cat := a.catalog
 	authenticator, grants, err := a.newAuthenticator()
 	if err != nil {
 		return err
@@ -196,7 +166,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	}
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := management.Options{
-		Catalog: cat, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
+		Catalog: cat, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
 		Tasks: a.tasks, Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	requests := traffic.NewHistory(a.metrics.ClientRequests)

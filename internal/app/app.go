@@ -85,8 +85,9 @@ type App struct {
 	restorer *restore.Restorer
 	issuers  *oidc.Client // nil without identity providers
 	tasks    *tasks.Queue
-	workers  *maintenance.Workers
 	catalog  *catalog.Catalog
+	workers  *maintenance.Workers
+	schedule *maintenance.Schedule
 }
 
 // logTailBytes is how much of the log a node keeps in memory for support.
@@ -157,7 +158,8 @@ func (a *App) Start(ctx context.Context) (err error) {
 		a.openStores,
 		a.startSnapshots,
 		a.startRestorer,
-		a.openTasks,
+		a.openCatalog,
+		a.startMaintenance,
 		a.serveAPI,
 		// Last, so that it stops first: another node continues the tasks while this one
 		// completes its requests.

@@ -19,7 +19,23 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// maintain returns the kind of task that maintains tables. The catalog is opened later, but before any task runs.
+// startMaintenance registers the kinds of tasks, and starts the schedule.
+func (a *App) startMaintenance(context.Context) error {
+	purge := maintenance.Purge{
+		Stores: func(ctx context.Context, warehouse string) (maintenance.Store, error) {
+			return a.stores.Of(ctx, warehouse)
+		},
+		Deleted: a.metrics.FilesPurged,
+	}
+	a.tasks.Register(purge.Kind(), a.maintain().Kind())
+	a.schedule = &maintenance.Schedule{Catalog: a.catalog, Ledger: a.ledger, Tasks: a.tasks}
+	a.cleanup.background("scheduling maintenance", a.logger, func(ctx context.Context) {
+		a.schedule.Keep(ctx, a.node.Leads, a.logger.With("component", "catalog"))
+	})
+	return nil
+}
+
+// maintain returns the kind of task that maintains tables.
 func (a *App) maintain() maintenance.Maintain {
 	var local func(context.Context, worker.Node) error
 	switch {
@@ -33,7 +49,7 @@ func (a *App) maintain() maintenance.Maintain {
 		return a.node.Leads() && slices.ContainsFunc(a.node.Status().Peers, func(p cluster.Peer) bool { return p.Member && p.ID != a.config.NodeID })
 	})
 	return maintenance.Maintain{
-		Runs: func(task *state.Task) (maintenance.Run, error) { return a.catalog.RunOf(task) },
+		Catalog: a.catalog, Ledger: a.ledger, OldestBackup: a.oldestBackup,
 		Stores: func(ctx context.Context, warehouse string) (*maintenance.Access, error) {
 			store, err := a.stores.Of(ctx, warehouse)
 			if err != nil {
@@ -63,7 +79,7 @@ func (a *App) auditMaintenance(ctx context.Context, task *state.Task) (func(*sta
 	}, nil
 }
 
-// oldestBackup implements catalog.Options.OldestBackup.
+// oldestBackup implements maintenance.Maintain.OldestBackup.
 func (a *App) oldestBackup(ctx context.Context) (time.Time, error) {
 	if a.backups == nil {
 		return time.Time{}, nil
@@ -79,7 +95,7 @@ func (a *App) oldestBackup(ctx context.Context) (time.Time, error) {
 func (a *App) maintenanceFigures() func() ops.Figures {
 	var backlog disk.Figure[int]
 	return func() ops.Figures {
-		n, err := backlog.Get(time.Second, func() (int, error) { return a.catalog.MaintenanceBacklog(context.Background()) })
+		n, err := backlog.Get(time.Second, func() (int, error) { return a.schedule.Backlog(context.Background()) })
 		if err != nil {
 			return nil
 		}

@@ -1,10 +1,10 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
-	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -30,7 +30,7 @@ type Observer struct {
 type Options struct {
 	// Ledger is required.
 	Ledger *ledger.Ledger
-	// Tasks gets the purges of dropped tables and the runs of maintenance. Required.
+	// Tasks gets the purges of dropped tables. Required.
 	Tasks *tasks.Queue
 	// Stores is required.
 	Stores metadata.StoreOf
@@ -50,9 +50,7 @@ type Options struct {
 	Leads func() bool
 	// AskLeader sends a question to AnswerAppend on the leader. After cluster.ErrUnavailable it has not arrived.
 	AskLeader func(ctx context.Context, question []byte) (answer []byte, err error)
-	// OldestBackup returns the time of the oldest backup, or zero if there is none. Optional.
-	OldestBackup func(ctx context.Context) (time.Time, error)
-	Observer     Observer
+	Observer  Observer
 }
 
 func (o *Options) setDefaults() {
@@ -146,7 +144,7 @@ type WarehouseInfo struct {
 	MaxFormatVersion uint32
 	// PurgeDelayMs is how long a drop with purge can be undone.
 	PurgeDelayMs uint64
-	// Maintenance has the scheduled jobs of tables that name none, or is "". MaintenanceEngine is a URL for package engine, or "".
+	// Maintenance has the scheduled jobs of tables that name none, or is "off". MaintenanceEngine is a URL for package engine, or "".
 	Maintenance, MaintenanceEngine string
 	Revision                       uint64
 	Index                          uint64
@@ -181,7 +179,7 @@ func (c *Catalog) warehouse(v *state.View, name string) (*WarehouseInfo, error) 
 		// During an upgrade, a client's next request may reach a node that can't plan.
 		ServerPlanning: rec.GetClients().GetServerPlanning() && v.CommandVersion >= command.ScanPlanningVersion,
 		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), PurgeDelayMs: rec.GetPurgeDelayMs(),
-		Maintenance: rec.GetMaintenance(), MaintenanceEngine: rec.GetMaintenanceEngine(), Revision: value.Revision, Index: v.Index,
+		Maintenance: cmp.Or(rec.GetMaintenance(), "off"), MaintenanceEngine: rec.GetMaintenanceEngine(), Revision: value.Revision, Index: v.Index,
 	}, nil
 }
 
@@ -249,10 +247,10 @@ func (c *Catalog) transact(ctx context.Context, ch ledger.Change, warehouse stri
 	})
 }
 
-// withoutConflict changes the refusal of a request that has no requirements of its own,
+// WithoutConflict changes the refusal of a request that has no requirements of its own,
 // if other changes came first too often: clients of all requests but commits take a
 // conflict for a name that is taken.
-func withoutConflict(id Identifier, err error) error {
+func WithoutConflict(id Identifier, err error) error {
 	if ledger.KindOf(err) != ledger.KindCommitFailed {
 		return err
 	}

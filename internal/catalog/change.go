@@ -89,10 +89,10 @@ func changesIn(e *state.JournalEntry, warehouse string, needed []byte) (changes 
 			Principal: event.Principal, PrincipalName: event.PrincipalName, Purge: event.Purge, event: event,
 		}
 		if c.Kind != NamespaceObject {
-			c.Path = Identifier{event.Namespace, event.Name}.path()
+			c.Path = Identifier{event.Namespace, event.Name}.Path()
 		}
 		if event.FromName != "" {
-			c.From = Identifier{event.FromNamespace, event.FromName}.path()
+			c.From = Identifier{event.FromNamespace, event.FromName}.Path()
 		}
 		if snapshots == nil {
 			snapshots = snapshotKeys(e.Replaced)

@@ -68,7 +68,7 @@ func (p *plan) keepForMaxAge(o *object) error {
 	if !p.keepsHistory() {
 		return p.erase(o, false)
 	}
-	limits, _, err := historyLimits(p.View)
+	limits, _, err := HistoryLimits(p.View)
 	if err != nil {
 		return err
 	}

@@ -222,7 +222,7 @@ func (k *kind[R]) rename(ctx context.Context, c *Catalog, ch ledger.Change, ware
 		p.vacate(o)
 		return p.rename(o, to)
 	})
-	return res.Index, withoutConflict(from, err)
+	return res.Index, WithoutConflict(from, err)
 }
 
 // vacate frees the name of a table or a view that gets another one.
@@ -254,7 +254,7 @@ func (p *plan) settle(o *object, name Identifier) error {
 			return err
 		}
 	}
-	if p.keepsHistory() && !slices.Equal(o.path, name.path()) {
+	if p.keepsHistory() && !slices.Equal(o.path, name.Path()) {
 		if err := p.Put(state.WhereaboutsKey(o.record.GetId()), &state.Whereabouts{Namespace: name.Namespace, Name: name.Name}); err != nil {
 			return err
 		}
@@ -264,7 +264,7 @@ func (p *plan) settle(o *object, name Identifier) error {
 			return err
 		}
 	}
-	return p.Put(o.kind.key(p.wh.Name, name.path()), o.record)
+	return p.Put(o.kind.key(p.wh.Name, name.Path()), o.record)
 }
 
 func eventOf(kind string, wh *WarehouseInfo, id Identifier, rec record) *state.Event {

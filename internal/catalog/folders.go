@@ -65,7 +65,7 @@ func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse
 	res, err := tables.change(ctx, c, ch, warehouse, id, "", func(ctx context.Context, p *plan) error {
 		return p.releaseFolder(ctx, id, location)
 	})
-	return res.Index, withoutConflict(id, err)
+	return res.Index, WithoutConflict(id, err)
 }
 
 func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -22,7 +23,6 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/test/ledgertest"
@@ -172,7 +172,9 @@ func oneStore(store metadata.Store) metadata.StoreOf {
 
 // tasks returns a queue of tasks that no runner serves.
 func (s *site) tasks() *tasks.Queue {
-	return tasks.NewQueue(ledger.New(s.log, ledger.Options{}), "", maintenance.Purge{}.Kind())
+	queue := tasks.NewQueue(ledger.New(s.log, ledger.Options{}), "")
+	queue.Register(tasks.Kind{Name: state.TaskKindPurge, Release: ReleasePurge, Run: func(context.Context, *tasks.Job) error { return errors.ErrUnsupported }})
+	return queue
 }
 
 func (s *site) node(adjust ...func(*Options)) *Catalog {

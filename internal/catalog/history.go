@@ -53,10 +53,10 @@ func (c *Catalog) TableHistory(ctx context.Context, read ledger.Read, warehouse 
 }
 
 func tableOrDropped(v *state.View, warehouse string, id Identifier, sees Sees) (*object, error) {
-	if o, err := findObject(v, warehouse, TableObject, id.path()); err != nil || o != nil {
+	if o, err := findObject(v, warehouse, TableObject, id.Path()); err != nil || o != nil {
 		return o, err
 	}
-	d, err := newestDropped(v, state.DroppedAt(warehouse, state.SpaceTable, id.path()), "", sees)
+	d, err := newestDropped(v, state.DroppedAt(warehouse, state.SpaceTable, id.Path()), "", sees)
 	if err != nil || d == nil {
 		return nil, cmp.Or(err, NoSuchTable(id))
 	}

@@ -17,8 +17,8 @@ const (
 	defaultHistoryBytes = 256 << 20
 )
 
-// historyLimits returns the settings with their defaults, and their revision.
-func historyLimits(v *state.View) (*state.HistorySettings, uint64, error) {
+// HistoryLimits returns the settings with their defaults, and their revision.
+func HistoryLimits(v *state.View) (*state.HistorySettings, uint64, error) {
 	rec, revision, err := v.HistorySettings()
 	if err != nil {
 		return nil, 0, ledger.Unreadable(err)
@@ -49,7 +49,7 @@ func (c *Catalog) HistoryStatus(ctx context.Context, read ledger.Read) (*History
 	if err := ledger.RequireHistory(v); err != nil {
 		return nil, err
 	}
-	limits, _, err := historyLimits(v)
+	limits, _, err := HistoryLimits(v)
 	if err != nil {
 		return nil, err
 	}

@@ -117,7 +117,7 @@ func (k *kind[R]) changeLabels(ctx context.Context, c *Catalog, ch ledger.Change
 		}
 		return p.Put(key, labels)
 	})
-	return res.Index, withoutConflict(id, err)
+	return res.Index, WithoutConflict(id, err)
 }
 
 // apply returns the changed labels. Each column that gets one must be in the schema.

@@ -102,7 +102,7 @@ func (c *Catalog) historyView(ctx context.Context, read ledger.Read, warehouse s
 
 // requireSnapshot refuses a past generation of a table whose files may be deleted: history keeps none alive.
 func (c *Catalog) requireSnapshot(then *state.View, warehouse string, id Identifier, e *tableEntry) error {
-	today, err := locate(then.Present(), warehouse, TableObject, e.record.Id, id.path())
+	today, err := locate(then.Present(), warehouse, TableObject, e.record.Id, id.Path())
 	switch {
 	case err != nil:
 		return err

@@ -55,7 +55,8 @@ func (n Namespace) Within(top Path) bool {
 	return len(n) >= len(top) && slices.Equal(n[:len(top)], top)
 }
 
-func (i Identifier) path() Path { return append(slices.Clip(i.Namespace), i.Name) }
+// Path returns the names of a table or a view from the top level to its own.
+func (i Identifier) Path() Path { return append(slices.Clip(i.Namespace), i.Name) }
 
 // object is a namespace, table or view in one state, for code that treats them alike. It may be dropped: key and revision
 // are then those of the record dropped.
@@ -68,7 +69,7 @@ type object struct {
 }
 
 func (e *entry[R]) asObject(id Identifier) *object {
-	o := &object{entry: entry[record]{e.key, e.record, e.revision, e.labels, e.labelsRevision}, kind: ViewObject, path: id.path()}
+	o := &object{entry: entry[record]{e.key, e.record, e.revision, e.labels, e.labelsRevision}, kind: ViewObject, path: id.Path()}
 	if _, ok := o.record.(*state.Table); ok {
 		o.kind = TableObject
 	}
@@ -136,7 +137,7 @@ func locate(v *state.View, warehouse string, kind ObjectKind, id []byte, once Pa
 		return nil, ledger.Unreadable(err)
 	}
 	if moved {
-		once = Identifier{last.Namespace, last.Name}.path()
+		once = Identifier{last.Namespace, last.Name}.Path()
 	}
 	if o, err := findObject(v, warehouse, kind, once); err != nil || o != nil && bytes.Equal(o.record.GetId(), id) {
 		return o, err

@@ -46,9 +46,28 @@ func (p *plan) purge(principal string, id Identifier, rec *state.Table, atDrop [
 	if err := p.tasks.Add(p.Plan, task); err != nil {
 		return err
 	}
-	// The end of the task removes these records: see maintenance.Purge.
+	// The end of the task removes these records: see ReleasePurge.
 	for _, f := range own {
 		p.Write(command.PutValue(state.PurgeKey(f.Location, task.Id), nil))
 	}
 	return nil
+}
+
+// ReleasePurge implements tasks.Kind.Release. It removes the records that keep tables from being registered in the folders of a purge, and those of the
+// table's unused files.
+func ReleasePurge(task *state.Task, busyUntilMs uint64) []*command.Write {
+	writes := []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}
+	if id := task.GetPurge().GetTableId(); len(id) > 0 {
+		unused := state.UnusedFilesOf(id)
+		writes = append(writes, command.DeleteKeys(unused.Start, unused.End))
+	}
+	for _, folder := range task.GetPurge().AllFolders() {
+		key := state.PurgeKey(folder, task.Id)
+		if busyUntilMs == 0 {
+			writes = append(writes, command.DeleteKey(key))
+		} else {
+			writes = append(writes, command.PutExpiring(key, nil, busyUntilMs))
+		}
+	}
+	return writes
 }

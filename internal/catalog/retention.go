@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -17,7 +18,7 @@ const trimPage = 1000
 
 // KeepTrimming calls TrimHistory while this node leads, until the context ends.
 func (c *Catalog) KeepTrimming(ctx context.Context) {
-	c.whileLeading(ctx, c.TrimHistory, "failed to delete history beyond its limits; retrying")
+	background.WhileLeading(ctx, c.opts.Leads, c.opts.Logger, c.TrimHistory, "failed to delete history beyond its limits; retrying")
 }
 
 // TrimHistory deletes the history beyond the limits, and ends some of the dropped objects whose time is over.
@@ -46,7 +47,7 @@ func (c *Catalog) beyondLimits() (through uint64, err error) {
 	if v.History.Bytes == 0 {
 		return 0, nil
 	}
-	limits, _, err := historyLimits(v)
+	limits, _, err := HistoryLimits(v)
 	if err != nil {
 		return 0, err
 	}
@@ -132,7 +133,7 @@ func purgeOnHold(v *state.View, o *object) (bool, error) {
 	if waits, err := purgeWaits(v, o.dropped); err != nil || !waits {
 		return false, err
 	}
-	limits, _, err := historyLimits(v)
+	limits, _, err := HistoryLimits(v)
 	if err != nil {
 		return false, err
 	}

@@ -65,7 +65,7 @@ func sighting(v *state.View, warehouse string, then, today *object) (*Sighting, 
 			return nil, ledger.Unreadable(err)
 		}
 		if known {
-			s.Names = append(s.Names, LabelledName{Identifier{last.Namespace, last.Name}.path(), cmp.Or(last.Labels, &state.Labels{})})
+			s.Names = append(s.Names, LabelledName{Identifier{last.Namespace, last.Name}.Path(), cmp.Or(last.Labels, &state.Labels{})})
 		}
 	}
 	return s, nil

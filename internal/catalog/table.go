@@ -116,7 +116,7 @@ func (c *Catalog) dropTable(ctx context.Context, ch ledger.Change, warehouse str
 		}
 		return drop(p, e.asObject(id))
 	})
-	return res.Index, withoutConflict(id, err)
+	return res.Index, WithoutConflict(id, err)
 }
 
 // UnregisterTable removes a table from the catalog and returns its last generation,
@@ -141,7 +141,7 @@ func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehou
 		p.OnApplied(func(res ledger.Result) { last.Index = res.Index })
 		return last, nil
 	})
-	return last, withoutConflict(id, err)
+	return last, WithoutConflict(id, err)
 }
 
 // changeTable carries out a change that results in a table.

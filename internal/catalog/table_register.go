@@ -21,7 +21,7 @@ func (c *Catalog) RegisterTable(ctx context.Context, ch ledger.Change, warehouse
 	if ledger.KindOf(err) == ledger.KindCommitUnknown {
 		r.upload.Keep()
 	}
-	return made, withoutConflict(req.Identifier, err)
+	return made, WithoutConflict(req.Identifier, err)
 }
 
 // registration has the data that all attempts at one request share.

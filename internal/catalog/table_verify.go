@@ -60,7 +60,7 @@ func (c *Catalog) RebuildTable(ctx context.Context, ch ledger.Change, warehouse 
 			before.MetadataLocation, ledger.MessageOf(err))
 	}
 	if err != nil {
-		return nil, withoutConflict(id, err)
+		return nil, WithoutConflict(id, err)
 	}
 	if res.Answer != nil {
 		return c.VerifyTable(ctx, ledger.Read{}, warehouse, id)

@@ -43,7 +43,7 @@ func (c *Catalog) DropView(ctx context.Context, ch ledger.Change, warehouse stri
 		}
 		return p.drop(e.asObject(id), false, 0)
 	})
-	return res.Index, withoutConflict(id, err)
+	return res.Index, WithoutConflict(id, err)
 }
 
 // changeView carries out a change that results in a view.

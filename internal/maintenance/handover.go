@@ -3,30 +3,33 @@ package maintenance
 import (
 	"context"
 	"fmt"
+	"strconv"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/engine"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
 // handOver has the warehouse's engine compact the table, and completes the result of the worker that could not.
-func (a *attempt) handOver(ctx context.Context, result *state.JobResult) error {
-	e, err := engine.Parse(a.order.Engine)
+func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
+	e, err := engine.Parse(r.order.Engine)
 	if err != nil {
 		return err
 	}
-	e.Secret = a.EngineSecret
+	e.Secret = r.EngineSecret
 	reason := result.Message
-	if a.order.DryRun {
+	if r.order.DryRun {
 		result.Outcome, result.Message = worker.Done, fmt.Sprintf("would hand the table to %s: %s", e.Name(), reason)
 		return nil
 	}
-	if err := a.announce(ctx); err != nil {
+	if err := r.announce(ctx); err != nil {
 		return err
 	}
-	a.job.Progress(func(p *state.TaskProgress) { p.Step = "compact: waiting for " + e.Name() })
+	r.job.Progress(func(p *state.TaskProgress) { p.Step = "compact: waiting for " + e.Name() })
 	var failure error
-	refused, err := a.run.HandOver(ctx, result, func(t engine.Table) { failure = e.Compact(ctx, t) })
+	refused, err := refusalOf(r.countReplaced(ctx, result, func(t engine.Table) { failure = e.Compact(ctx, t) }))
 	switch {
 	case err != nil:
 		return err
@@ -36,6 +39,47 @@ func (a *attempt) handOver(ctx context.Context, result *state.JobResult) error {
 		result.Outcome, result.Message = worker.Failed, failure.Error()
 	default:
 		result.Outcome, result.Message = worker.Done, fmt.Sprintf("handed the table to %s: %s", e.Name(), reason)
+	}
+	return nil
+}
+
+// countReplaced calls compact with the table's current name. It then adds the files replaced by the new snapshots to
+// the result.
+func (r *run) countReplaced(ctx context.Context, result *state.JobResult, compact func(engine.Table)) error {
+	var before, after *iceberg.Table
+	err := r.read(ctx, func(m *maintained) (err error) { before, err = r.admit(m, true); return err })
+	if err != nil {
+		return err
+	}
+	compact(engine.Table{Namespace: r.name.Namespace, Name: r.name.Name, Sorted: before.HasSortOrder()})
+	err = r.read(ctx, func(m *maintained) (err error) {
+		after, err = m.metadata()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	earlier := map[int64]bool{}
+	for s, err := range before.AllSnapshots() {
+		if err != nil {
+			return metadata.Refusal(err)
+		}
+		earlier[s.ID] = true
+	}
+	for s, err := range after.AllSnapshots() {
+		if err != nil {
+			return metadata.Refusal(err)
+		}
+		if earlier[s.ID] || s.Operation != "replace" {
+			continue
+		}
+		summary := after.SnapshotSummary(s.ID)
+		for name, sum := range map[string]*int64{
+			"deleted-data-files": &result.FilesBefore, "removed-files-size": &result.BytesBefore, "added-data-files": &result.FilesAfter, "added-files-size": &result.BytesAfter,
+		} {
+			n, _ := strconv.ParseInt(summary[name], 10, 64) // a summary leaves out zeros
+			*sum += n
+		}
 	}
 	return nil
 }

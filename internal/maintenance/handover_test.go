@@ -8,7 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/test/manifesttest"
 )
@@ -46,7 +46,7 @@ func TestEngineGetsTableThatExceedsMemory(t *testing.T) {
 		l.check(err)
 		_, err = l.log.Propose(t.Context(), &command.Transaction{Writes: []*command.Write{command.PutValue(state.WarehouseKey("default"), warehouse)}})
 		l.check(err)
-		dryRun := catalog.MaintainTable{Jobs: []worker.Job{worker.Compact}, DryRun: true}
+		dryRun := maintenance.Request{Jobs: []worker.Job{worker.Compact}, DryRun: true}
 
 		l.overwrite("")
 		l.once(func(c *worker.Call) bool { return c.Op == worker.OpResult }, func() error { return errors.New("the table needs more memory than 1 MB") })

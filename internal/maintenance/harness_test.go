@@ -98,13 +98,14 @@ func (n *node) DeleteMany(ctx context.Context, locations []string) error {
 
 // site is a warehouse on a local folder.
 type site struct {
-	t     *testing.T
-	log   *sharedLog
-	dir   string
-	root  string
-	store storage.Store
-	cat   *catalog.Catalog
-	queue *tasks.Queue
+	t        *testing.T
+	log      *sharedLog
+	dir      string
+	root     string
+	store    storage.Store
+	cat      *catalog.Catalog
+	queue    *tasks.Queue
+	schedule *maintenance.Schedule
 	// oldestBackup is in milliseconds; 0 is none.
 	oldestBackup atomic.Uint64
 }
@@ -127,14 +128,15 @@ func newSite(t *testing.T) *site {
 		t.Fatal(err)
 	}
 	l := ledger.New(s.log, ledger.Options{})
-	s.queue = tasks.NewQueue(l, "", maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind())
+	s.queue = tasks.NewQueue(l, "")
+	s.queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind())
 	s.cat, err = catalog.New(catalog.Options{
 		Ledger: l, Tasks: s.queue, Stores: func(context.Context, string) (metadata.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" },
-		OldestBackup: func(context.Context) (time.Time, error) { return state.Time(s.oldestBackup.Load()), nil },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+	s.schedule = &maintenance.Schedule{Catalog: s.cat, Ledger: l, Tasks: s.queue}
 	t.Cleanup(func() {
 		s.cat.Close()
 		if err := s.store.Close(); err != nil {
@@ -160,12 +162,14 @@ func (s *site) start(n *node) *tasks.Runner {
 	purge := maintenance.Purge{Stores: func(context.Context, string) (maintenance.Store, error) { return n, nil }, Batch: n.batch}
 	n.workers = maintenance.NewWorkers(n.work, func() bool { return false })
 	maintain := maintenance.Maintain{
-		Runs: func(task *state.Task) (maintenance.Run, error) { return s.cat.RunOf(task) }, Workers: n.workers,
+		Catalog: s.cat, Ledger: s.schedule.Ledger, Workers: n.workers,
+		OldestBackup: func(context.Context) (time.Time, error) { return state.Time(s.oldestBackup.Load()), nil },
 		Stores: func(context.Context, string) (*maintenance.Access, error) {
 			return &maintenance.Access{Store: n, Root: s.root, Config: storage.Config{S3: storage.S3Config{AccessKeyID: "id", SecretAccessKey: "secret"}}}, nil
 		},
 	}
-	queue := tasks.NewQueue(ledger.New(n, ledger.Options{}), n.name, purge.Kind(), maintain.Kind())
+	queue := tasks.NewQueue(ledger.New(n, ledger.Options{}), n.name)
+	queue.Register(purge.Kind(), maintain.Kind())
 	r, err := queue.Start(tasks.Options{Logger: slog.New(slog.DiscardHandler), RunEnded: n.ended})
 	if err != nil {
 		s.t.Fatal(err)

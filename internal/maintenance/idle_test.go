@@ -24,7 +24,7 @@ func TestIdleTablesCostNothing(t *testing.T) {
 			l.addSnapshot(name, 1, l.write(l.create(name, nil)+"/metadata/snap-1.avro", manifesttest.List(1, nil)))
 		}
 		l.log.skip(10 * day)
-		l.schedule()
+		l.keepScheduling()
 		idleHour := func(when string) {
 			cpu, index, runs := process.ProcessorTime(t), l.log.Index(), l.runs.Load()
 			<-time.After(time.Hour)

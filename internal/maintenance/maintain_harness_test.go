@@ -3,6 +3,7 @@ package maintenance_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/test/manifesttest"
@@ -138,19 +140,21 @@ func (l *lake) set(property, value string) {
 	l.commit("t", fmt.Sprintf(`[{"action":"set-properties","updates":{%q:%q}}]`, property, value))
 }
 
-func (l *lake) configure(req catalog.SetMaintenance) {
+func (l *lake) configure(req maintenance.SettingsChange) {
 	l.t.Helper()
-	_, err := l.cat.SetMaintenance(l.t.Context(), ledger.Change{}, req)
+	_, err := l.schedule.Configure(l.t.Context(), ledger.Change{}, req)
 	l.check(err)
 }
 
-func (l *lake) withoutDelay() { l.configure(catalog.SetMaintenance{DeleteDelay: new(time.Duration)}) }
+func (l *lake) withoutDelay() {
+	l.configure(maintenance.SettingsChange{DeleteDelay: new(time.Duration)})
+}
 
 // maintain runs some jobs on t, and returns their results as text.
-func (l *lake) maintain(req catalog.MaintainTable) string {
+func (l *lake) maintain(req maintenance.Request) string {
 	l.t.Helper()
 	req.Identifier = ident("t")
-	task, err := l.cat.MaintainTable(l.t.Context(), ledger.Change{Principal: "operator"}, "", req)
+	task, err := l.schedule.Start(l.t.Context(), ledger.Change{Principal: "operator"}, "", req)
 	l.check(err)
 	var results []string
 	for _, r := range l.await("to be done", func(i tasks.Info) bool { return i.ID == task.ID && i.Status == tasks.Done }).Results {
@@ -159,7 +163,7 @@ func (l *lake) maintain(req catalog.MaintainTable) string {
 	return strings.Join(results, "\n")
 }
 
-func only(jobs ...worker.Job) catalog.MaintainTable { return catalog.MaintainTable{Jobs: jobs} }
+func only(jobs ...worker.Job) maintenance.Request { return maintenance.Request{Jobs: jobs} }
 
 // expect runs a job, whose result must have some texts.
 func (l *lake) expect(job worker.Job, texts ...string) {
@@ -204,20 +208,20 @@ func (l *lake) wantData(want ...[]string) {
 	l.wantFiles(slices.Collect(maps.Keys(all)))
 }
 
-// schedule runs the scheduler until the test ends.
-func (l *lake) schedule() {
+// keepScheduling runs the scheduler until the test ends.
+func (l *lake) keepScheduling() {
 	ctx, stop := context.WithCancel(context.Background())
 	stopped := make(chan struct{})
-	go func() { l.cat.KeepScheduling(ctx); close(stopped) }()
+	go func() { l.schedule.Keep(ctx, func() bool { return true }, slog.Default()); close(stopped) }()
 	l.t.Cleanup(func() { stop(); <-stopped })
 }
 
 // settle gives the scheduler and the node the virtual time that they need for all that is due.
 func settle() { <-time.After(70 * time.Second) }
 
-func (l *lake) status() *catalog.MaintenanceStatus {
+func (l *lake) status() *maintenance.Status {
 	l.t.Helper()
-	s, err := l.cat.MaintenanceStatus(l.t.Context(), ledger.Read{})
+	s, err := l.schedule.Status(l.t.Context(), ledger.Read{})
 	l.check(err)
 	return s
 }

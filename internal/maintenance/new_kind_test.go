@@ -65,7 +65,8 @@ func TestNewKindOfJob(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
 		l := ledger.New(s.log, ledger.Options{})
-		queue := tasks.NewQueue(l, "a", maintenance.Purge{}.Kind(), deleteLater(s.store)) // step 4
+		queue := tasks.NewQueue(l, "a")
+		queue.Register(maintenance.Purge{}.Kind(), deleteLater(s.store)) // step 4
 		runner, err := queue.Start(tasks.Options{Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)

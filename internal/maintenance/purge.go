@@ -1,4 +1,3 @@
-// Package maintenance has the background jobs that work on the files of tables. Package tasks runs them. DESIGN.md has the rules.
 package maintenance
 
 import (
@@ -6,8 +5,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
@@ -37,7 +36,7 @@ type Purge struct {
 
 // Kind returns the kind of task that a drop with purge creates.
 func (p Purge) Kind() tasks.Kind {
-	return tasks.Kind{Name: state.TaskKindPurge, Run: p.run, Release: releaseFolders}
+	return tasks.Kind{Name: state.TaskKindPurge, Run: p.run, Release: catalog.ReleasePurge}
 }
 
 func (p Purge) run(ctx context.Context, job *tasks.Job) error {
@@ -92,23 +91,4 @@ func expiredFiles(job *tasks.Job, tableID []byte) ([]*state.ExpiredFiles, error)
 	}
 	defer v.Close()
 	return v.ExpiredFiles(tableID)
-}
-
-// releaseFolders removes the records that keep tables from being registered in the folders of a purge, and those of the
-// table's unused files.
-func releaseFolders(task *state.Task, busyUntilMs uint64) []*command.Write {
-	writes := []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}
-	if id := task.GetPurge().GetTableId(); len(id) > 0 {
-		unused := state.UnusedFilesOf(id)
-		writes = append(writes, command.DeleteKeys(unused.Start, unused.End))
-	}
-	for _, folder := range task.GetPurge().AllFolders() {
-		key := state.PurgeKey(folder, task.Id)
-		if busyUntilMs == 0 {
-			writes = append(writes, command.DeleteKey(key))
-		} else {
-			writes = append(writes, command.PutExpiring(key, nil, busyUntilMs))
-		}
-	}
-	return writes
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
@@ -43,7 +44,7 @@ func (l *lake) wantNoRecords(t *testing.T) {
 func TestNothingRunsUntilItIsSwitchedOn(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
-		l.schedule()
+		l.keepScheduling()
 		l.twoOldSnapshots()
 		l.live(1)
 		l.wantNoRecords(t)
@@ -59,7 +60,7 @@ func TestNothingRunsUntilItIsSwitchedOn(t *testing.T) {
 func TestIdleTableIsCleanedAndLeavesTheSchedule(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
-		l.schedule()
+		l.keepScheduling()
 		l.overwrite("")
 		current := l.overwrite("")
 		l.write(l.location+"/data/orphan.parquet", nil)
@@ -87,7 +88,7 @@ func TestIdleTableIsCleanedAndLeavesTheSchedule(t *testing.T) {
 func TestScheduleFollowsRenamesAndDrops(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
-		l.schedule()
+		l.keepScheduling()
 		l.setNamespace("expire")
 		old, current := l.overwrite(""), l.overwrite("")
 		l.live(1)
@@ -117,7 +118,7 @@ func TestScheduleFollowsRenamesAndDrops(t *testing.T) {
 func TestScheduleFollowsUndoOfNamespace(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
-		l.schedule()
+		l.keepScheduling()
 		l.setNamespace("expire")
 		old, current := l.overwrite(""), l.overwrite("")
 		l.live(4)
@@ -144,15 +145,15 @@ func TestScheduleFollowsUndoOfNamespace(t *testing.T) {
 func TestPausedScheduleHasABacklog(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
-		l.schedule()
-		l.configure(catalog.SetMaintenance{Paused: new(true)})
+		l.keepScheduling()
+		l.configure(maintenance.SettingsChange{Paused: new(true)})
 		l.set("floeberg.maintenance", "expire,compaction")
 		l.overwrite("")
 		l.live(1)
 		if s := l.status(); s.Backlog != 1 || s.Running != 0 || s.Recent != nil {
 			t.Fatalf("the status is %+v", s)
 		}
-		l.configure(catalog.SetMaintenance{Paused: new(false)})
+		l.configure(maintenance.SettingsChange{Paused: new(false)})
 		settle()
 		if s := l.status(); s.Scheduled != 0 || s.SkippedCount != 1 || !strings.Contains(s.Skipped[0].Results[0].Message, `not "expire,compaction"`) {
 			t.Fatalf("the status is %+v", s)
@@ -172,7 +173,7 @@ func TestSwitchingOffEndsAScheduledRun(t *testing.T) {
 			l.withoutDelay()
 			old, current := l.twoOldSnapshots()
 			l.once(func(c *worker.Call) bool { return c.Op == worker.OpExpire }, func() error { l.setNamespace(jobs); return nil })
-			l.schedule()
+			l.keepScheduling()
 			l.setNamespace("expire,orphans")
 			l.live(1)
 			l.wantSnapshots(old.id, current.id)
@@ -188,11 +189,11 @@ func TestRunIsRepeatedAfterAShortPause(t *testing.T) {
 	inLake(t, func(_ *testing.T, l *lake) {
 		_, current := l.twoOldSnapshots()
 		l.once(func(c *worker.Call) bool { return c.Op == worker.OpExpire }, func() error {
-			l.configure(catalog.SetMaintenance{Paused: new(true)})
-			l.once(func(c *worker.Call) bool { return c.Op == worker.OpResult }, func() error { l.configure(catalog.SetMaintenance{Paused: new(false)}); return nil })
+			l.configure(maintenance.SettingsChange{Paused: new(true)})
+			l.once(func(c *worker.Call) bool { return c.Op == worker.OpResult }, func() error { l.configure(maintenance.SettingsChange{Paused: new(false)}); return nil })
 			return nil
 		})
-		l.schedule()
+		l.keepScheduling()
 		l.setNamespace("expire")
 		for range 4 {
 			settle()
@@ -206,20 +207,20 @@ func TestRunIsRepeatedAfterAShortPause(t *testing.T) {
 func TestPauseLeavesNoReasonBehind(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
-		l.schedule()
+		l.keepScheduling()
 		l.setNamespace("expire,orphans")
 		l.overwrite("")
 		l.live(1)
 		l.check(l.runner.Stop(t.Context()))
 		l.overwrite("")
 		l.live(1)
-		l.configure(catalog.SetMaintenance{Paused: new(true)})
+		l.configure(maintenance.SettingsChange{Paused: new(true)})
 		l.start(l.node)
 		settle()
 		if s := l.status(); s.SkippedCount != 1 {
 			t.Fatalf("during the pause, the status is %+v", s)
 		}
-		l.configure(catalog.SetMaintenance{Paused: new(false)})
+		l.configure(maintenance.SettingsChange{Paused: new(false)})
 		l.live(1)
 		if s := l.status(); s.SkippedCount != 0 {
 			t.Errorf("the status is %+v", s)
@@ -232,11 +233,11 @@ func TestRunWithoutAWorkerIsBacklog(t *testing.T) {
 	inSite(t, func(t *testing.T, s *site) {
 		l := &lake{site: s, location: s.create("t", nil), node: &node{name: "a"}}
 		s.start(l.node)
-		l.schedule()
+		l.keepScheduling()
 		l.setNamespace("all")
 		l.overwrite("")
 		l.live(1)
-		backlog, err := l.cat.MaintenanceBacklog(t.Context())
+		backlog, err := l.schedule.Backlog(t.Context())
 		if s := l.status(); s.Backlog != 1 || s.Running != 0 || backlog != 1 || err != nil {
 			t.Errorf("the status is %+v, and the metric %d: %v", s, backlog, err)
 		}
@@ -248,7 +249,7 @@ func TestSkippedTableIsRarelyTried(t *testing.T) {
 	inLake(t, func(t *testing.T, l *lake) {
 		_, current := l.twoOldSnapshots()
 		l.check(os.Remove(path(current.manifest)))
-		l.schedule()
+		l.keepScheduling()
 		l.setNamespace("expire")
 		for range 20 {
 			settle()
@@ -263,8 +264,8 @@ func TestSkippedTableIsRarelyTried(t *testing.T) {
 func TestBusyTableLevelsOff(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
-		l.schedule()
-		l.configure(catalog.SetMaintenance{Interval: 10 * time.Second, DeleteDelay: new(10 * time.Second)})
+		l.keepScheduling()
+		l.configure(maintenance.SettingsChange{Interval: 10 * time.Second, DeleteDelay: new(10 * time.Second)})
 		l.set("floeberg.maintenance", "expire")
 		l.set("history.expire.max-snapshot-age-ms", "10000")
 		l.set("write.metadata.previous-versions-max", "5")

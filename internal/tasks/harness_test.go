@@ -65,7 +65,8 @@ type node struct {
 // node returns a node whose runner is not started.
 func (s *site) node(name string, kinds ...tasks.Kind) *node {
 	n := &node{Log: s.log, t: s.t}
-	n.queue = tasks.NewQueue(ledger.New(n, ledger.Options{}), name, kinds...)
+	n.queue = tasks.NewQueue(ledger.New(n, ledger.Options{}), name)
+	n.queue.Register(kinds...)
 	return n
 }
 

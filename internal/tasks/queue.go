@@ -52,16 +52,19 @@ type Queue struct {
 	added  chan []byte // receives the ids of this node's new tasks
 }
 
-// NewQueue returns the queue of a node that knows some kinds of tasks. node is its id, or "" if it runs no tasks.
-func NewQueue(l *ledger.Ledger, node string, kinds ...Kind) *Queue {
-	q := &Queue{ledger: l, node: node, kinds: make(map[string]Kind), added: make(chan []byte, maxCandidates)}
+// NewQueue returns the queue of a node. node is its id, or "" if it runs no tasks.
+func NewQueue(l *ledger.Ledger, node string) *Queue {
+	return &Queue{ledger: l, node: node, kinds: make(map[string]Kind), added: make(chan []byte, maxCandidates)}
+}
+
+// Register adds kinds of tasks. It must be called before the queue is used.
+func (q *Queue) Register(kinds ...Kind) {
 	for _, kind := range kinds {
 		if _, taken := q.kinds[kind.Name]; taken || kind.Name == "" || kind.Run == nil {
 			panic(fmt.Sprintf("tasks: the kind %q needs a name of its own and a function Run", kind.Name))
 		}
 		q.kinds[kind.Name] = kind
 	}
-	return q
 }
 
 // Add adds the creation of a task to a plan, and sets the task's Id. The caller sets Kind, Principal, the

@@ -199,7 +199,8 @@ func TestEndedTasksVanish(t *testing.T) {
 
 func TestMistakesOfTheCaller(t *testing.T) {
 	t.Parallel()
-	queue := tasks.NewQueue(&ledger.Ledger{}, "", quick)
+	queue := tasks.NewQueue(&ledger.Ledger{}, "")
+	queue.Register(quick)
 	if _, err := queue.Start(tasks.Options{}); err == nil {
 		t.Error("a runner starts without a node")
 	}
@@ -211,5 +212,5 @@ func TestMistakesOfTheCaller(t *testing.T) {
 			t.Error("two kinds have one name")
 		}
 	}()
-	tasks.NewQueue(&ledger.Ledger{}, "", quick, quick)
+	queue.Register(quick)
 }

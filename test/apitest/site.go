@@ -84,7 +84,14 @@ func (s *Site) Ledger() *ledger.Ledger { return ledger.New(s.Log, ledger.Options
 
 // Tasks returns the queue of background jobs of one more node, which runs none of them.
 func (s *Site) Tasks() *tasks.Queue {
-	return tasks.NewQueue(s.Ledger(), "", maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind())
+	queue := tasks.NewQueue(s.Ledger(), "")
+	queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind())
+	return queue
+}
+
+// Maintenance returns the schedule of a node's catalog.
+func (s *Site) Maintenance(c *catalog.Catalog) *maintenance.Schedule {
+	return &maintenance.Schedule{Catalog: c, Ledger: s.Ledger(), Tasks: s.Tasks()}
 }
 
 // Catalog returns the catalog of one more node.

@@ -55,27 +55,27 @@ func newNode(t *testing.T) *node {
 	n.setWarehouse(&state.Warehouse{})
 
 	quiet, l := slog.New(slog.DiscardHandler), ledger.New(n.recorder, ledger.Options{})
-	var cat *catalog.Catalog
-	kinds := []tasks.Kind{
-		maintenance.Purge{Stores: func(context.Context, string) (maintenance.Store, error) { return n.recorder, nil }}.Kind(),
-		maintenance.Maintain{
-			Runs:    func(task *state.Task) (maintenance.Run, error) { return cat.RunOf(task) },
-			Workers: maintenance.NewWorkers(worker.Run, func() bool { return false }),
-			Stores: func(context.Context, string) (*maintenance.Access, error) {
-				return &maintenance.Access{Store: n.recorder, Root: n.root}, nil
-			},
-		}.Kind(),
-	}
-	queue := tasks.NewQueue(l, "", kinds...)
-	n.runner = tasks.NewQueue(l, "n1", n.alone(kinds[0]), n.alone(kinds[1]))
-	cat = n.site.Catalog(func(o *catalog.Options) {
+	queue := tasks.NewQueue(l, "")
+	cat := n.site.Catalog(func(o *catalog.Options) {
 		o.Ledger, o.Tasks, o.Logger, o.NewUUID = l, queue, quiet, n.newUUID
 		o.Stores = func(context.Context, string) (metadata.Store, error) { return n.recorder, nil }
 	})
-	n.loops, n.warnings = []func(context.Context){cat.FolderUpgrade().Keep, cat.KeepTrimming, cat.KeepScheduling}, cat.SharedFolders
+	purge := maintenance.Purge{Stores: func(context.Context, string) (maintenance.Store, error) { return n.recorder, nil }}.Kind()
+	maintain := maintenance.Maintain{
+		Catalog: cat, Ledger: l, Workers: maintenance.NewWorkers(worker.Run, func() bool { return false }),
+		Stores: func(context.Context, string) (*maintenance.Access, error) {
+			return &maintenance.Access{Store: n.recorder, Root: n.root}, nil
+		},
+	}.Kind()
+	queue.Register(purge, maintain)
+	n.runner = tasks.NewQueue(l, "n1")
+	n.runner.Register(n.alone(purge), n.alone(maintain))
+	schedule := &maintenance.Schedule{Catalog: cat, Ledger: l, Tasks: queue}
+	n.loops = []func(context.Context){cat.FolderUpgrade().Keep, cat.KeepTrimming, func(ctx context.Context) { schedule.Keep(ctx, func() bool { return true }, quiet) }}
+	n.warnings = cat.SharedFolders
 
 	routes := append(succeeded(rest.Routes(rest.Options{Catalog: cat})), succeeded(management.Routes(management.Options{
-		Catalog: cat, Tasks: queue, Cluster: struct{ management.Cluster }{}, Warehouses: n.site.Warehouses(), Search: search.New(l, 1<<20),
+		Catalog: cat, Maintenance: schedule, Tasks: queue, Cluster: struct{ management.Cluster }{}, Warehouses: n.site.Warehouses(), Search: search.New(l, 1<<20),
 		Policies: succeeded(policy.New(l, policy.Options{})), Keys: succeeded(identity.NewKeys(l, authn.MintKey)),
 	}))...)
 	opts := n.site.Options("n1")

@@ -56,3 +56,19 @@ func Recover(logger *slog.Logger, err *error) {
 		*err = fmt.Errorf("panic: %v", p)
 	}
 }
+
+// The leader looks for work every leaderPoll, and waits for leaderRetry after a failure.
+const leaderPoll, leaderRetry = time.Second, 30 * time.Second
+
+// WhileLeading repeats work while this node leads, until the context ends. It logs the warning if the work fails.
+func WhileLeading(ctx context.Context, leads func() bool, logger *slog.Logger, work func(context.Context) error, warning string) {
+	for pause := leaderPoll; backoff.Sleep(ctx, pause); {
+		if pause = leaderPoll; !leads() {
+			continue
+		}
+		if err := work(ctx); err != nil && ctx.Err() == nil && leads() {
+			logger.Warn(warning, "error", err)
+			pause = leaderRetry
+		}
+	}
+}

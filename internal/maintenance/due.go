@@ -1,4 +1,4 @@
-package catalog
+package maintenance
 
 import (
 	"errors"
@@ -21,30 +21,13 @@ const (
 	overdueIntervals = 24
 )
 
-// scheduledJobs returns the jobs that are switched on for a table.
-func (p *plan) scheduledJobs(m *maintained) ([]worker.Job, error) {
-	t, err := p.cache.Table(p.View, m.table.record.Id, m.table.revision)
-	if err != nil {
-		return nil, err
-	}
-	text, err := p.jobsSetting(m.name.Namespace, t)
-	if err != nil {
-		return nil, err
-	}
-	jobs, err := worker.ParseJobs(text)
-	if err != nil {
-		return nil, skip("the property %s is invalid: %v", propMaintenance, err)
-	}
-	return jobs, nil
-}
-
 // dueTimes returns the scheduled jobs of a table, each with the time at which it has work even without a commit.
-func (p *plan) dueTimes(m *maintained, t *iceberg.Table) (map[worker.Job]uint64, error) {
-	jobs, err := p.scheduledJobs(m)
+func (m *maintained) dueTimes(t *iceberg.Table) (map[worker.Job]uint64, error) {
+	jobs, err := m.scheduledJobs()
 	if err != nil {
 		return nil, err
 	}
-	unused, err := readUnused(p.View, m.id)
+	unused, err := readUnused(m.tx.View, m.id)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +36,7 @@ func (p *plan) dueTimes(m *maintained, t *iceberg.Table) (map[worker.Job]uint64,
 		switch due[job] = notDue; {
 		case !t.OwnsFiles():
 		case job == worker.Expire:
-			due[job] = expiryDue(t, unused, p.nowMs())
+			due[job] = expiryDue(t, unused, m.tx.NowMs())
 		case job == worker.Orphans:
 			due[job] = orphansDue(t, unused, m.schedule.OrphansMs)
 		}
@@ -86,26 +69,26 @@ func orphansDue(t *iceberg.Table, unused *unusedFiles, searchedMs uint64) uint64
 }
 
 // nextRun returns the time of a table's next run after one with some results, or 0 if only a change can make it due.
-func (p *plan) nextRun(m *maintained, results []*state.JobResult, interrupted bool) (uint64, error) {
-	settings, err := readMaintenanceSettings(p.View)
+func (m *maintained) nextRun(results []*state.JobResult, interrupted bool) (uint64, error) {
+	settings, err := readSettings(m.tx.View)
 	if err != nil {
 		return 0, err
 	}
-	t, err := p.cache.Table(p.View, m.table.record.Id, m.table.revision)
+	t, err := m.metadata()
 	if errors.Is(err, iceberg.ErrCorrupt) {
 		return 0, nil
 	}
 	if err != nil {
 		return 0, err
 	}
-	due, err := p.dueTimes(m, t)
-	if ledger.KindOf(err) == ledger.KindUnprocessable || err == nil && (len(due) == 0 || p.exemption(m, t) != "") {
+	due, err := m.dueTimes(t)
+	if ledger.KindOf(err) == ledger.KindUnprocessable || err == nil && (len(due) == 0 || m.exemption(t) != "") {
 		return 0, nil
 	}
 	if err != nil {
 		return 0, err
 	}
-	now := p.nowMs()
+	now := m.tx.NowMs()
 	soon := now + settings.intervalMs
 	if m.schedule.ChangedMs != 0 && m.schedule.DueMs != 0 {
 		soon = min(soon, m.schedule.DueMs)

@@ -1,13 +1,16 @@
-package catalog
+package maintenance
 
 import (
 	"bytes"
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -21,15 +24,17 @@ const (
 	markedShare = 60
 )
 
-// KeepScheduling schedules maintenance while this node leads, until the context ends.
-func (c *Catalog) KeepScheduling(ctx context.Context) {
-	s := &scheduler{Catalog: c}
-	c.whileLeading(ctx, s.schedule, "failed to schedule the maintenance of tables; retrying")
+// maintenancePrincipal is the author of scheduled runs and of their commits.
+const maintenancePrincipal = "maintenance"
+
+// Keep schedules maintenance while this node leads, until the context ends.
+func (s *Schedule) Keep(ctx context.Context, leads func() bool, logger *slog.Logger) {
+	background.WhileLeading(ctx, leads, logger, (&scheduler{Schedule: s}).poll, "failed to schedule the maintenance of tables; retrying")
 }
 
 // scheduler moves tables from sweeps to marks, from marks to the schedule, and from there to tasks.
 type scheduler struct {
-	*Catalog
+	*Schedule
 	// marksMs is when the marks are read next.
 	marksMs uint64
 	// index is the log index that the state had at the last poll.
@@ -37,18 +42,18 @@ type scheduler struct {
 }
 
 // A step plans a page of work, and reports whether there may be more.
-type step func(p *ledger.Plan, settings *maintenanceSettings) (more bool, err error)
+type step func(p *ledger.Plan, settings *clusterSettings) (more bool, err error)
 
-// schedule reads an unchanged state only when the marks are due, because each scan passes over the deleted entries that Pebble still has.
-func (s *scheduler) schedule(ctx context.Context) error {
-	v, err := s.ledger.Local()
+// poll reads an unchanged state only when the marks are due, because each scan passes over the deleted entries that Pebble still has.
+func (s *scheduler) poll(ctx context.Context) error {
+	v, err := s.Ledger.Local()
 	if err != nil {
 		return err
 	}
 	unchanged := v.Index == s.index
 	s.index = v.Index
 	v.Close()
-	if unchanged && s.ledger.NowMs() < s.marksMs {
+	if unchanged && s.Ledger.NowMs() < s.marksMs {
 		return nil
 	}
 	return errors.Join(s.repeat(ctx, s.sweep), s.repeat(ctx, s.takeMarks), s.repeat(ctx, s.startDue))
@@ -57,12 +62,12 @@ func (s *scheduler) schedule(ctx context.Context) error {
 // repeat proposes the plans of a step, which it makes from this node's state. The next poll repeats one that is rejected.
 func (s *scheduler) repeat(ctx context.Context, plan step) error {
 	for {
-		v, err := s.ledger.Local()
+		v, err := s.Ledger.Local()
 		if err != nil {
 			return err
 		}
 		p, more := &ledger.Plan{View: v}, false
-		settings, err := readMaintenanceSettings(v)
+		settings, err := readSettings(v)
 		if err == nil {
 			more, err = plan(p, settings)
 		}
@@ -70,15 +75,15 @@ func (s *scheduler) repeat(ctx context.Context, plan step) error {
 		if err != nil || len(p.Writes) == 0 {
 			return err
 		}
-		if revision, err := s.ledger.Apply(ctx, &command.Transaction{Preconditions: p.Preconditions, Writes: p.Writes}); revision == 0 || !more {
+		if revision, err := s.Ledger.Apply(ctx, &command.Transaction{Preconditions: p.Preconditions, Writes: p.Writes}); revision == 0 || !more {
 			return err
 		}
 	}
 }
 
 // sweep marks the maintained tables of a warehouse whose settings have changed.
-func (s *scheduler) sweep(lp *ledger.Plan, _ *maintenanceSettings) (bool, error) {
-	for e, err := range state.All[state.MaintenanceSweep](lp.View, state.MaintenanceSweeps()) {
+func (s *scheduler) sweep(p *ledger.Plan, _ *clusterSettings) (bool, error) {
+	for e, err := range state.All[state.MaintenanceSweep](p.View, state.MaintenanceSweeps()) {
 		if err != nil {
 			return false, err
 		}
@@ -86,40 +91,40 @@ func (s *scheduler) sweep(lp *ledger.Plan, _ *maintenanceSettings) (bool, error)
 		if err != nil {
 			return false, err
 		}
-		lp.Require(command.KeyUnchanged(e.Key, e.Revision))
+		p.Require(command.KeyUnchanged(e.Key, e.Revision))
 		s.marksMs = 0
-		if e.Record.Next, err = s.sweepPage(lp, name, e.Record.Next); err != nil {
+		if e.Record.Next, err = s.sweepPage(p, name, e.Record.Next); err != nil {
 			return false, err
 		}
 		if e.Record.Next == nil {
-			lp.Write(command.DeleteKey(e.Key))
+			p.Write(command.DeleteKey(e.Key))
 			return true, nil
 		}
-		return true, lp.Put(e.Key, e.Record)
+		return true, p.Put(e.Key, e.Record)
 	}
 	return false, nil
 }
 
 // sweepPage marks tables from a key on, and returns the key of the next one, or nil.
-func (s *scheduler) sweepPage(lp *ledger.Plan, warehouse string, from []byte) ([]byte, error) {
-	wh, err := s.warehouse(lp.View, warehouse)
+func (s *scheduler) sweepPage(p *ledger.Plan, warehouse string, from []byte) ([]byte, error) {
+	tx, err := s.Catalog.Begin(p, warehouse)
 	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	p, keys, n := s.newPlan(lp, wh), state.TablesIn(warehouse), 0
+	keys, n := state.TablesIn(warehouse), 0
 	if len(from) > 0 {
 		keys.Start = from
 	}
-	for e, err := range state.All[state.Table](lp.View, keys) {
+	for e, err := range state.All[state.Table](p.View, keys) {
 		if n++; err != nil || n > schedulePage {
 			return e.Key, err
 		}
 		_, namespace, name, err := state.TableName(e.Key)
 		if err == nil {
-			err = p.markStored(Identifier{namespace, name}, e.Record.Id)
+			err = tx.MarkChanged(catalog.Identifier{Namespace: namespace, Name: name}, e.Record.Id)
 		}
 		if err != nil {
 			return nil, err
@@ -130,8 +135,8 @@ func (s *scheduler) sweepPage(lp *ledger.Plan, warehouse string, from []byte) ([
 
 // takeMarks makes the marked tables due within the interval. A mark that is written meanwhile may be deleted unread: the run
 // comes after its commit in any case.
-func (s *scheduler) takeMarks(p *ledger.Plan, settings *maintenanceSettings) (bool, error) {
-	now, n := s.ledger.NowMs(), 0
+func (s *scheduler) takeMarks(p *ledger.Plan, settings *clusterSettings) (bool, error) {
+	now, n := s.Ledger.NowMs(), 0
 	if now < s.marksMs && s.marksMs <= now+settings.intervalMs/markedShare {
 		return false, nil
 	}
@@ -159,12 +164,12 @@ func (s *scheduler) takeMarks(p *ledger.Plan, settings *maintenanceSettings) (bo
 }
 
 // startDue creates the tasks of the tables that are due.
-func (s *scheduler) startDue(p *ledger.Plan, settings *maintenanceSettings) (more bool, err error) {
+func (s *scheduler) startDue(p *ledger.Plan, settings *clusterSettings) (more bool, err error) {
 	if settings.paused != "" {
 		return false, nil
 	}
 	var due [][]byte
-	err = p.View.Scan(state.MaintenanceDueBy(s.ledger.NowMs()), func(key []byte, _ state.Value) bool {
+	err = p.View.Scan(state.MaintenanceDueBy(s.Ledger.NowMs()), func(key []byte, _ state.Value) bool {
 		due = append(due, bytes.Clone(key))
 		return len(due) < maxRuns
 	})
@@ -184,59 +189,58 @@ func (s *scheduler) startDue(p *ledger.Plan, settings *maintenanceSettings) (mor
 }
 
 // start plans the run of the table in an entry of the schedule, or takes it out of the schedule.
-func (s *scheduler) start(lp *ledger.Plan, settings *maintenanceSettings, key []byte) error {
+func (s *scheduler) start(p *ledger.Plan, settings *clusterSettings, key []byte) error {
 	dueMs, id, err := state.MaintenanceDue(key)
 	if err != nil {
 		return err
 	}
-	table, err := readScheduled(lp.View, id)
+	table, err := readScheduled(p.View, id)
 	if err != nil {
 		return err
 	}
 	if table.schedule.DueMs != dueMs {
-		lp.Require(command.KeyUnchanged(state.MaintenanceKey(id), table.revision))
-		lp.Write(command.DeleteKey(key))
+		p.Require(command.KeyUnchanged(state.MaintenanceKey(id), table.revision))
+		p.Write(command.DeleteKey(key))
 		return nil
 	}
 	name := table.schedule.Name
-	wh, err := s.warehouse(lp.View, name.Warehouse)
+	tx, err := s.Catalog.Begin(p, name.Warehouse)
 	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
-		return table.save(lp, 0) // the table is dropped, and its end deletes the record
+		return table.save(p, 0) // the table is dropped, and its end deletes the record
 	}
 	if err != nil {
 		return err
 	}
-	p := s.newPlan(lp, wh)
-	o, err := locate(p.View, wh.Name, TableObject, id, name.Path)
+	stored, err := catalog.LocateTable(p.View, name.Warehouse, id, name.Path)
 	switch {
 	case err != nil:
 		return err
-	case o == nil:
-		return p.forgetMaintenance(id, false)
-	case o.dropped != nil:
-		lp.Require(command.KeyUnchanged(o.key, o.revision))
-		return table.save(lp, 0) // an undrop marks it
+	case stored == nil:
+		return tx.ForgetMaintenance(id)
+	case stored.Dropped:
+		p.Require(command.KeyUnchanged(stored.Key, stored.Revision))
+		return table.save(p, 0) // an undrop marks it
 	}
-	return p.startRun(&maintained{o.path.Identifier(), o.asTable(), table}, settings)
+	return s.startRun(&maintained{tx, stored, table}, settings)
 }
 
-func (p *plan) startRun(m *maintained, settings *maintenanceSettings) error {
-	now := p.nowMs()
-	if running, err := m.running(p.View); err != nil || running != nil {
-		return cmp.Or(err, m.save(p.Plan, now+settings.intervalMs))
+func (s *scheduler) startRun(m *maintained, settings *clusterSettings) error {
+	now := m.tx.NowMs()
+	if running, err := m.running(m.tx.View); err != nil || running != nil {
+		return cmp.Or(err, m.save(m.tx.Plan, now+settings.intervalMs))
 	}
 	// The run of a damaged table reports the damage.
-	if t, err := metadata.ReadOutline(p.View, m.id, nil); err == nil {
-		if maintained, err := p.isMaintained(m.name.Namespace, t); err != nil || !maintained {
+	if t, err := metadata.ReadOutline(m.tx.View, m.id, nil); err == nil {
+		if maintained, err := m.tx.IsMaintained(m.Name.Namespace, t); err != nil || !maintained {
 			m.schedule.ChangedMs = 0
-			return cmp.Or(err, m.save(p.Plan, 0))
+			return cmp.Or(err, m.save(m.tx.Plan, 0))
 		}
 	}
-	task := &state.Task{Principal: maintenancePrincipal, Scheduled: true, Warehouse: p.wh.Name, Namespace: m.name.Namespace, Name: m.name.Name}
-	if err := p.addRun(task, &state.MaintenanceInput{TableId: m.id}); err != nil {
+	task := &state.Task{Principal: maintenancePrincipal, Scheduled: true}
+	if err := s.addRun(m, task, &state.MaintenanceInput{}); err != nil {
 		return err
 	}
 	m.schedule.TaskId, m.schedule.StartedMs, m.schedule.ChangedMs = task.Id, now, 0
 	// The end of the run sets the next time. This one is for a task that is cancelled.
-	return m.save(p.Plan, now+overdueIntervals*settings.intervalMs)
+	return m.save(m.tx.Plan, now+overdueIntervals*settings.intervalMs)
 }

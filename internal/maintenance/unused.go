@@ -1,4 +1,4 @@
-package catalog
+package maintenance
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -19,16 +20,16 @@ const maxExpired, maxExpiredRefs = 5000, 1000
 
 // expire plans the removal of a table's expired snapshots and references, together with the record of their files. It
 // returns the number of snapshots.
-func (p *plan) expire(ctx context.Context, m *maintained, t *iceberg.Table) (int, error) {
+func (m *maintained) expire(ctx context.Context, t *iceberg.Table) (int, error) {
 	if !t.OwnsFiles() {
 		return 0, skip("the property gc.enabled is not true")
 	}
-	expiry, err := t.Expiry(int64(p.nowMs()))
+	expiry, err := t.Expiry(int64(m.tx.NowMs()))
 	if err != nil {
 		return 0, metadata.Refusal(err)
 	}
 	snapshots := expiry.Snapshots[:min(len(expiry.Snapshots), maxExpired)]
-	rec := &state.ExpiredFiles{ExpiredMs: p.nowMs(), MetadataVersion: int32(t.OldestMetadataVersion(m.table.record.MetadataLocation))}
+	rec := &state.ExpiredFiles{ExpiredMs: m.tx.NowMs(), MetadataVersion: int32(t.OldestMetadataVersion(m.Record.MetadataLocation))}
 	for _, s := range snapshots {
 		if s.ManifestList != "" {
 			rec.ManifestLists = append(rec.ManifestLists, s.ManifestList)
@@ -39,24 +40,21 @@ func (p *plan) expire(ctx context.Context, m *maintained, t *iceberg.Table) (int
 	if err != nil {
 		return 0, metadata.Refusal(err)
 	}
-	d, err := p.draftCommit(ctx, CommitTable{Identifier: m.name, Updates: updates}, m.table)
+	next, err := m.tx.Commit(ctx, catalog.CommitTable{Identifier: m.Name, Updates: updates})
 	if err != nil {
 		return 0, err
 	}
-	if d != nil {
-		if rec.Statistics, err = removedStatistics(t, d.table); err != nil {
-			return 0, err
-		}
-		if _, err := p.storeOne(ctx, d); err != nil {
+	if next != nil {
+		if rec.Statistics, err = removedStatistics(t, next); err != nil {
 			return 0, err
 		}
 	}
 	m.schedule.MetadataVersion = rec.MetadataVersion
-	if err := m.save(p.Plan, m.schedule.DueMs); err != nil {
+	if err := m.save(m.tx.Plan, m.schedule.DueMs); err != nil {
 		return 0, err
 	}
 	// The revision keeps apart the records of one millisecond.
-	return len(snapshots), p.Put(state.ExpiredFilesKey(m.id, rec.ExpiredMs, p.View.Revision), rec)
+	return len(snapshots), m.tx.Put(state.ExpiredFilesKey(m.id, rec.ExpiredMs, m.tx.View.Revision), rec)
 }
 
 func removedStatistics(before, after *iceberg.Table) ([]string, error) {
@@ -73,13 +71,13 @@ func removedStatistics(before, after *iceberg.Table) ([]string, error) {
 }
 
 // forgetExpired plans the deletion of the records of expired files up to a time.
-func (p *plan) forgetExpired(m *maintained, throughMs uint64) {
-	p.Write(command.DeleteKeys(state.ExpiredFilesOf(m.id).Start, state.ExpiredFilesKey(m.id, throughMs+1, 0)))
+func (m *maintained) forgetExpired(throughMs uint64) {
+	m.tx.Write(command.DeleteKeys(state.ExpiredFilesOf(m.id).Start, state.ExpiredFilesKey(m.id, throughMs+1, 0)))
 }
 
 // recordOrphans plans the record of a search for orphan files. An earlier record stays until its files were due.
-func (p *plan) recordOrphans(m *maintained, digests []byte, wereDue bool) error {
-	earlier, err := p.View.OrphanFiles(m.id)
+func (m *maintained) recordOrphans(digests []byte, wereDue bool) error {
+	earlier, err := m.tx.View.OrphanFiles(m.id)
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
@@ -88,21 +86,21 @@ func (p *plan) recordOrphans(m *maintained, digests []byte, wereDue bool) error 
 	case len(digests)%worker.DigestBytes != 0:
 		return skip("the digests of the orphan files are incomplete")
 	case len(digests) == 0:
-		p.Write(command.DeleteKey(key))
+		m.tx.Write(command.DeleteKey(key))
 	case wereDue || earlier.FoundMs == 0:
-		if err := p.Put(key, &state.OrphanFiles{FoundMs: p.nowMs(), Digests: digests}); err != nil {
+		if err := m.tx.Put(key, &state.OrphanFiles{FoundMs: m.tx.NowMs(), Digests: digests}); err != nil {
 			return err
 		}
 	}
-	m.schedule.OrphansMs = p.nowMs()
-	return m.save(p.Plan, m.schedule.DueMs)
+	m.schedule.OrphansMs = m.tx.NowMs()
+	return m.save(m.tx.Plan, m.schedule.DueMs)
 }
 
 // unusedFiles are the records of a table's files that wait for their deletion.
 type unusedFiles struct {
 	expired []*state.ExpiredFiles
 	orphans *state.OrphanFiles
-	*maintenanceSettings
+	*clusterSettings
 }
 
 func readUnused(v *state.View, tableID []byte) (u *unusedFiles, err error) {
@@ -113,12 +111,12 @@ func readUnused(v *state.View, tableID []byte) (u *unusedFiles, err error) {
 	if u.orphans, err = v.OrphanFiles(tableID); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	u.maintenanceSettings, err = readMaintenanceSettings(v)
+	u.clusterSettings, err = readSettings(v)
 	return u, err
 }
 
 // gatherMs is how long a scheduled run lets due files gather, because each deletion reads all manifests of the table.
-func (s *maintenanceSettings) gatherMs() uint64 { return s.delayMs / 7 }
+func (s *clusterSettings) gatherMs() uint64 { return s.delayMs / 7 }
 
 // horizon is the time up to which unused files may be deleted.
 type horizon struct {
@@ -128,13 +126,13 @@ type horizon struct {
 }
 
 // deletable returns the horizon for a table's unused files. It asks the backup store only if a delay is over.
-func (c *Catalog) deletable(ctx context.Context, u *unusedFiles, nowMs uint64) horizon {
+func (m Maintain) deletable(ctx context.Context, u *unusedFiles, nowMs uint64) horizon {
 	h := horizon{timeMs: nowMs - min(nowMs, u.delayMs)}
 	over := len(u.expired) > 0 && u.expired[0].ExpiredMs <= h.timeMs || u.orphans.FoundMs != 0 && u.orphans.FoundMs <= h.timeMs
-	if !over || u.fixedDelay || c.opts.OldestBackup == nil {
+	if !over || u.fixedDelay || m.OldestBackup == nil {
 		return h
 	}
-	switch oldest, err := c.opts.OldestBackup(ctx); {
+	switch oldest, err := m.OldestBackup(ctx); {
 	case err != nil:
 		return horizon{backups: fmt.Sprintf("until the backups can be listed (%v)", err)}
 	case !oldest.IsZero() && oldest.UnixMilli() <= int64(h.timeMs):

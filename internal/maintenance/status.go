@@ -1,4 +1,4 @@
-package catalog
+package maintenance
 
 import (
 	"cmp"
@@ -7,15 +7,16 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// maxRecentRuns and maxSkippedRuns bound the lists of a MaintenanceStatus.
+// maxRecentRuns and maxSkippedRuns bound the lists of a Status.
 const maxRecentRuns, maxSkippedRuns = 20, 1000
 
-// MaintenanceStatus describes the maintenance of all warehouses.
-type MaintenanceStatus struct {
+// Status describes the maintenance of all warehouses.
+type Status struct {
 	// Paused is the reason why nothing runs, or "".
 	Paused                string
 	Interval, DeleteDelay time.Duration
@@ -32,15 +33,15 @@ type MaintenanceStatus struct {
 // TableRun has the last result of each job of a table.
 type TableRun struct {
 	Warehouse string
-	Table     Identifier
+	Table     catalog.Identifier
 	// Next is zero if only a change makes the table due.
 	At, Next time.Time
 	Results  []*state.JobResult
 }
 
-// MaintenanceStatus reads the records of all maintained tables.
-func (c *Catalog) MaintenanceStatus(ctx context.Context, read ledger.Read) (*MaintenanceStatus, error) {
-	v, err := c.ledger.View(ctx, read)
+// Status reads the records of all maintained tables.
+func (s *Schedule) Status(ctx context.Context, read ledger.Read) (*Status, error) {
+	v, err := s.Ledger.View(ctx, read)
 	if err != nil {
 		return nil, err
 	}
@@ -48,30 +49,30 @@ func (c *Catalog) MaintenanceStatus(ctx context.Context, read ledger.Read) (*Mai
 	if err := requireMaintenance(v); err != nil {
 		return nil, err
 	}
-	settings, err := readMaintenanceSettings(v)
+	settings, err := readSettings(v)
 	if err != nil {
 		return nil, err
 	}
-	s := &MaintenanceStatus{
+	status := &Status{
 		Paused: settings.paused, Interval: time.Duration(settings.intervalMs) * time.Millisecond,
 		DeleteDelay: time.Duration(settings.delayMs) * time.Millisecond, FixedDelay: settings.fixedDelay, Index: v.Index,
 	}
-	if s.Running, s.Backlog, err = countRuns(v); err != nil {
+	if status.Running, status.Backlog, err = countRuns(v); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	now := c.ledger.NowMs()
+	now := s.Ledger.NowMs()
 	for e, err := range state.All[state.TableMaintenance](v, state.MaintainedTables()) {
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		if err := cmp.Or(ctx.Err(), s.add(v, state.TableIDIn(e.Key), e.Record, now)); err != nil {
+		if err := cmp.Or(ctx.Err(), status.add(v, state.TableIDIn(e.Key), e.Record, now)); err != nil {
 			return nil, err
 		}
 	}
-	return s, nil
+	return status, nil
 }
 
-func (s *MaintenanceStatus) add(v *state.View, id []byte, rec *state.TableMaintenance, nowMs uint64) error {
+func (s *Status) add(v *state.View, id []byte, rec *state.TableMaintenance, nowMs uint64) error {
 	if rec.DueMs != 0 {
 		if s.Scheduled++; rec.DueMs <= nowMs {
 			s.Backlog++
@@ -82,11 +83,11 @@ func (s *MaintenanceStatus) add(v *state.View, id []byte, rec *state.TableMainte
 	if rec.RanMs == 0 || !skipped && len(s.Recent) == maxRecentRuns && !at.After(s.Recent[maxRecentRuns-1].At) {
 		return nil
 	}
-	o, err := locate(v, rec.Name.Warehouse, TableObject, id, rec.Name.Path)
-	if err != nil || o == nil || o.dropped != nil {
+	o, err := catalog.LocateTable(v, rec.Name.Warehouse, id, rec.Name.Path)
+	if err != nil || o == nil || o.Dropped {
 		return err
 	}
-	run := TableRun{Warehouse: rec.Name.Warehouse, Table: o.path.Identifier(), At: at, Next: state.Time(rec.DueMs), Results: rec.Results}
+	run := TableRun{Warehouse: rec.Name.Warehouse, Table: o.Name, At: at, Next: state.Time(rec.DueMs), Results: rec.Results}
 	s.Recent = insertRun(s.Recent, run, maxRecentRuns)
 	if skipped {
 		s.Skipped, s.SkippedCount = insertRun(s.Skipped, run, maxSkippedRuns), s.SkippedCount+1
@@ -119,9 +120,9 @@ func countRuns(v *state.View) (running, waiting int, failed error) {
 	return running, waiting, cmp.Or(err, failed)
 }
 
-// MaintenanceBacklog counts the tables that are due in this node's state, and whose run has not begun.
-func (c *Catalog) MaintenanceBacklog(ctx context.Context) (int, error) {
-	v, err := c.ledger.Local()
+// Backlog counts the tables that are due in this node's state, and whose run has not begun.
+func (s *Schedule) Backlog(ctx context.Context) (int, error) {
+	v, err := s.Ledger.Local()
 	if err != nil {
 		return 0, err
 	}
@@ -130,6 +131,6 @@ func (c *Catalog) MaintenanceBacklog(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	due, err := v.Count(ctx, state.MaintenanceDueBy(c.ledger.NowMs()))
+	due, err := v.Count(ctx, state.MaintenanceDueBy(s.Ledger.NowMs()))
 	return due + waiting, err
 }

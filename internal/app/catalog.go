@@ -1,0 +1,59 @@
+package app
+
+import (
+	"context"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/floeberg/floeberg/internal/app/metrics"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// appendService is the name of the service by which the leader combines the appends to a table. Programs that know command
+// versions up to 2 call oldAppendService.
+const appendService, oldAppendService = "append/2", "append"
+
+// openCatalog opens the catalog, and the queue of its tasks.
+func (a *App) openCatalog(context.Context) error {
+	a.tasks = tasks.NewQueue(a.ledger, a.config.NodeID)
+	cat, err := catalog.New(catalog.Options{
+		Ledger:           a.ledger,
+		Tasks:            a.tasks,
+		Stores:           func(ctx context.Context, name string) (metadata.Store, error) { return a.stores.Of(ctx, name) },
+		Logger:           a.logger.With("component", "catalog"),
+		NewUUID:          uuid.NewString,
+		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
+		VerifyMetadata:   a.config.VerifyMetadata,
+		Leads:            a.node.Leads,
+		AskLeader: func(ctx context.Context, question []byte) ([]byte, error) {
+			return a.node.AskLeader(ctx, appendService, question)
+		},
+		CacheBytes: a.config.MemoryShare(16),
+		Observer:   metrics.CatalogObserver(a.metrics),
+	})
+	if err != nil {
+		return err
+	}
+	a.catalog = cat
+	a.cleanup.add("closing the catalog", func(context.Context) error { cat.Close(); return nil })
+	a.cleanup.background("recording the folders of older tables", a.logger, cat.FolderUpgrade().Keep)
+	a.cleanup.background("limiting history", a.logger, cat.KeepTrimming)
+	a.node.HandleService(appendService, cat.AnswerAppend)
+	a.node.HandleService(oldAppendService, cat.AnswerOldAppend)
+	return nil
+}
+
+func (a *App) startTasks(context.Context) error {
+	runner, err := a.tasks.Start(tasks.Options{
+		Logger:   a.logger.With("component", "tasks"),
+		RunEnded: func(result tasks.Result, took time.Duration) { a.metrics.TaskRun(string(result), took) },
+	})
+	if err != nil {
+		return err
+	}
+	a.cleanup.add("handing over background tasks", runner.Stop)
+	return nil
+}

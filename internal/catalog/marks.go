@@ -1,0 +1,89 @@
+package catalog
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// This file has the writes that a change makes for package maintenance: markChanged, markStored, sweepIfChanged and forgetMaintenance.
+
+// PropMaintenance names the scheduled jobs of a table, or of the tables below a namespace. The other properties of maintenance
+// begin with it.
+const PropMaintenance = "floeberg.maintenance"
+
+// nearestProperty returns a property of a table, or else of the nearest namespace that has it.
+func (p *plan) nearestProperty(namespace Namespace, t *iceberg.Table, name, byDefault string) (string, error) {
+	if text, given := t.Property(name); given {
+		return text, nil
+	}
+	for depth := len(namespace); depth > 0; depth-- {
+		rec, _, _, err := p.View.Namespace(p.wh.Name, namespace[:depth])
+		if err != nil {
+			return "", ledger.Unreadable(err)
+		}
+		// An undo restores a namespace and its tables in one plan.
+		rec = cmp.Or(p.restored[string(state.NamespaceKey(p.wh.Name, namespace[:depth]))], rec)
+		if text, given := rec.GetProperties()[name]; given {
+			return text, nil
+		}
+	}
+	return byDefault, nil
+}
+
+// isMaintained reports whether a table is scheduled. One with an invalid setting is, so that its runs report that.
+func (p *plan) isMaintained(namespace Namespace, t *iceberg.Table) (bool, error) {
+	if !p.keepsHistory() || t.NextSnapshotOrdinal() == 0 {
+		return false, nil
+	}
+	text, err := p.nearestProperty(namespace, t, PropMaintenance, p.wh.Maintenance)
+	return err == nil && !strings.EqualFold(strings.TrimSpace(text), "off"), err
+}
+
+// markChanged has a table scheduled if it is maintained. The write has no precondition, so it makes no commit fail.
+func (p *plan) markChanged(name Identifier, tableID []byte, t *iceberg.Table) error {
+	if maintained, err := p.isMaintained(name.Namespace, t); err != nil || !maintained {
+		return err
+	}
+	return p.Put(state.TableChangedKey(tableID), &state.KnownName{Warehouse: p.wh.Name, Path: name.Path()})
+}
+
+// markStored is markChanged for a table that the plan does not change.
+func (p *plan) markStored(name Identifier, tableID []byte) error {
+	t, err := metadata.ReadOutline(p.View, tableID, nil)
+	if err != nil {
+		return nil //nolint:nilerr // a damaged table can still be renamed, and must not stop a sweep; its repair marks it
+	}
+	return p.markChanged(name, tableID, t)
+}
+
+// sweepIfChanged has the warehouse's tables checked if the maintenance of a namespace changes.
+func (p *plan) sweepIfChanged(before, after map[string]string) {
+	set, removed := iceberg.ChangedProperties(before, after)
+	if slices.ContainsFunc(append(set, removed...), func(name string) bool { return strings.HasPrefix(name, PropMaintenance) }) && p.keepsHistory() {
+		p.Write(command.PutValue(state.MaintenanceSweepKey(p.wh.Name), nil))
+	}
+}
+
+// forgetMaintenance deletes the maintenance records of a table that ends. A purge needs its unused files, and deletes
+// their records itself.
+func (p *plan) forgetMaintenance(tableID []byte, purged bool) error {
+	rec, revision, err := p.View.TableMaintenance(tableID)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if revision == 0 {
+		return nil
+	}
+	p.Write(command.DeleteKey(state.MaintenanceKey(tableID)), command.DeleteKey(state.MaintenanceDueKey(rec.DueMs, tableID)), command.DeleteKey(state.TableChangedKey(tableID)))
+	if unused := state.UnusedFilesOf(tableID); !purged {
+		p.Write(command.DeleteKeys(unused.Start, unused.End))
+	}
+	return nil
+}

@@ -1,0 +1,109 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Tx is one attempt at a change in a warehouse, for packages above the catalog. It may also serve reads: a plan that is never
+// proposed changes nothing.
+type Tx struct {
+	*ledger.Plan
+	Warehouse *WarehouseInfo
+	Folders   *folders.Index
+
+	plan *plan
+}
+
+func (p *plan) tx() *Tx { return &Tx{Plan: p.Plan, Warehouse: p.wh, Folders: p.folders, plan: p} }
+
+// Begin continues a plan in a warehouse; "" is the default one. Unlike ChangeTable, it accepts a warehouse that is read only,
+// and does not require that the warehouse is unchanged.
+func (c *Catalog) Begin(p *ledger.Plan, warehouse string) (*Tx, error) {
+	wh, err := c.warehouse(p.View, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	return c.newPlan(p, wh).tx(), nil
+}
+
+// ChangeTable carries out a change of a table, as ledger.Ledger.Transact does. Changes of one name and one queue wait for each
+// other. Commits have the queue "".
+func (c *Catalog) ChangeTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, queue string, attempt func(context.Context, *Tx) error) (ledger.Result, error) {
+	return tables.change(ctx, c, ch, warehouse, id, queue, func(ctx context.Context, p *plan) error { return attempt(ctx, p.tx()) })
+}
+
+// StoredTable is a table in one state.
+type StoredTable struct {
+	Name   Identifier
+	Record *state.Table
+	// Key and Revision are those of the record, or of the record of its drop if the table is Dropped.
+	Key      []byte
+	Revision uint64
+	Dropped  bool
+}
+
+// LocateTable returns the table with an id, or nil if it has ended. It has had the given name.
+func LocateTable(v *state.View, warehouse string, id []byte, once Path) (*StoredTable, error) {
+	o, err := locate(v, warehouse, TableObject, id, once)
+	if err != nil || o == nil {
+		return nil, err
+	}
+	return &StoredTable{Name: o.path.Identifier(), Record: o.asTable().record, Key: o.key, Revision: o.revision, Dropped: o.dropped != nil}, nil
+}
+
+// Table returns the table with a name, or a refusal.
+func (tx *Tx) Table(name Identifier) (*StoredTable, error) {
+	e, err := tables.find(tx.View, tx.Warehouse.Name, name)
+	if err != nil {
+		return nil, err
+	}
+	return &StoredTable{Name: name, Record: e.record, Key: e.key, Revision: e.revision}, nil
+}
+
+// NowMs returns the replicated time.
+func (tx *Tx) NowMs() uint64 { return tx.plan.nowMs() }
+
+// Metadata returns the decoded metadata of a table.
+func (tx *Tx) Metadata(t *StoredTable) (*iceberg.Table, error) {
+	return tx.plan.cache.Table(tx.View, t.Record.Id, t.Revision)
+}
+
+// Commit writes the metadata file of a commit, and plans it as the table's next generation. It returns the new metadata, or nil
+// if the commit changes nothing.
+func (tx *Tx) Commit(ctx context.Context, req CommitTable) (*iceberg.Table, error) {
+	d, _, err := tx.plan.draft(ctx, req)
+	if d == nil {
+		if errors.Is(err, errAlreadyCommitted) {
+			err = nil
+		}
+		return nil, err
+	}
+	_, err = tx.plan.storeOne(ctx, d)
+	return d.table, err
+}
+
+// NearestProperty returns a property of a table, or else of the nearest namespace that has it.
+func (tx *Tx) NearestProperty(namespace Namespace, t *iceberg.Table, name, byDefault string) (string, error) {
+	return tx.plan.nearestProperty(namespace, t, name, byDefault)
+}
+
+// IsMaintained reports whether maintenance is switched on for a table that has had a snapshot.
+func (tx *Tx) IsMaintained(namespace Namespace, t *iceberg.Table) (bool, error) {
+	return tx.plan.isMaintained(namespace, t)
+}
+
+// MarkChanged has a table scheduled if it is maintained, as a commit does.
+func (tx *Tx) MarkChanged(name Identifier, tableID []byte) error {
+	return tx.plan.markStored(name, tableID)
+}
+
+// ForgetMaintenance deletes the maintenance records of a table that has ended without a purge.
+func (tx *Tx) ForgetMaintenance(tableID []byte) error {
+	return tx.plan.forgetMaintenance(tableID, false)
+}

@@ -1,0 +1,33 @@
+// Package maintenance compacts tables and deletes their unused files, and those of purged tables. It stands above the catalog,
+// which it reads and changes through catalog.Tx. DESIGN.md has the rules.
+package maintenance
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// Schedule starts the runs of tables, on request and when they are due, and has their settings and their status. Maintain
+// carries them out. All fields are required.
+type Schedule struct {
+	Catalog *catalog.Catalog
+	Ledger  *ledger.Ledger
+	Tasks   *tasks.Queue
+}
+
+// readIn calls fn with a state of a warehouse.
+func readIn(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, read ledger.Read, warehouse string, fn func(*catalog.Tx) error) error {
+	v, err := l.View(ctx, read)
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	tx, err := c.Begin(&ledger.Plan{View: v}, warehouse)
+	if err != nil {
+		return err
+	}
+	return fn(tx)
+}

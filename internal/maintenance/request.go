@@ -1,0 +1,126 @@
+package maintenance
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// Request is a request for a run.
+type Request struct {
+	catalog.Identifier
+	// Jobs are all jobs if it is empty.
+	Jobs []worker.Job
+	// DryRun and Force are those of worker.Order.
+	DryRun, Force bool
+	// Adopt confirms that no other catalog uses a registered table.
+	Adopt bool
+}
+
+// Start creates the task of a run, whatever the schedule is.
+func (s *Schedule) Start(ctx context.Context, ch ledger.Change, warehouse string, req Request) (*tasks.Info, error) {
+	if len(req.Jobs) == 0 {
+		req.Jobs = worker.AllJobs()
+	}
+	var task *state.Task
+	res, err := s.Catalog.ChangeTable(ctx, ch, warehouse, req.Identifier, "maintain", func(_ context.Context, tx *catalog.Tx) error {
+		task = &state.Task{Principal: ch.Principal, PrincipalName: ch.PrincipalName}
+		err := s.planRequest(tx, req, task)
+		tx.Answer = &state.Answer{Outcome: &state.Answer_TaskId{TaskId: task.Id}}
+		return err
+	})
+	if err != nil {
+		return nil, catalog.WithoutConflict(req.Identifier, err)
+	}
+	if res.Answer != nil {
+		task = &state.Task{Id: res.Answer.GetTaskId()}
+	}
+	return s.Tasks.Get(ctx, ledger.Read{}, tasks.IDOf(task))
+}
+
+// planRequest plans a run on request, and completes its task.
+func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) (err error) {
+	if err := requireMaintenance(tx.View); err != nil {
+		return err
+	}
+	m := &maintained{tx: tx}
+	if m.StoredTable, err = tx.Table(req.Identifier); err != nil {
+		return err
+	}
+	tx.Require(command.KeyPresent(m.Key))
+	if m.scheduled, err = readScheduled(tx.View, m.Record.Id); err != nil {
+		return err
+	}
+	input := &state.MaintenanceInput{DryRun: req.DryRun, Force: req.Force}
+	for _, job := range req.Jobs {
+		input.Jobs = append(input.Jobs, string(job))
+	}
+	if err := s.addRun(m, task, input); err != nil || req.DryRun {
+		return err
+	}
+	settings, err := readSettings(tx.View)
+	if err != nil {
+		return err
+	}
+	if settings.paused != "" {
+		return ledger.Refuse(ledger.KindUnprocessable, "Nothing was started: %s", settings.paused)
+	}
+	switch other, err := m.running(tx.View); {
+	case err != nil:
+		return err
+	case other != nil:
+		return ledger.Refuse(ledger.KindAlreadyExists, "Table %s is being maintained by task %s; wait for it or cancel it", req.Identifier, tasks.IDOf(other))
+	}
+	m.schedule.Name, m.schedule.TaskId = &state.KnownName{Warehouse: tx.Warehouse.Name, Path: req.Path()}, task.Id
+	if req.Adopt {
+		m.schedule.Adopted = true
+		m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return r.Message == notAdopted })
+	}
+	if err := tx.MarkChanged(req.Identifier, m.id); err != nil { // the run may have only some of the table's jobs
+		return err
+	}
+	return m.save(tx.Plan, m.schedule.DueMs)
+}
+
+// addRun completes the task of a run on a table and adds it to the plan.
+func (s *Schedule) addRun(m *maintained, task *state.Task, input *state.MaintenanceInput) (err error) {
+	task.Kind, task.Warehouse, task.Namespace, task.Name = state.TaskKindMaintain, m.tx.Warehouse.Name, m.Name.Namespace, m.Name.Name
+	input.TableId = m.id
+	if task.Input, err = state.Encode(input); err != nil {
+		return err
+	}
+	return s.Tasks.Add(m.tx.Plan, task)
+}
+
+// Task returns a task of Start. Those of other tables do not exist for the caller.
+func (s *Schedule) Task(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, task string) (*tasks.Info, error) {
+	if err := catalog.CheckIdentifier(id); err != nil {
+		return nil, err
+	}
+	var table *catalog.StoredTable
+	err := readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) (err error) {
+		table, err = tx.Table(id)
+		warehouse = tx.Warehouse.Name
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	info, err := s.Tasks.Get(ctx, read, task)
+	if err != nil {
+		return nil, err
+	}
+	input := &state.MaintenanceInput{}
+	if info.Kind != state.TaskKindMaintain || info.Warehouse != warehouse || state.Decode(state.Value{Data: info.Input}, input) != nil || !bytes.Equal(input.TableId, table.Record.Id) {
+		return nil, ledger.Refuse(ledger.KindNoSuchTask, "Task does not exist: %s", usertext.Excerpt(task))
+	}
+	return info, nil
+}

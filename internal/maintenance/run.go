@@ -1,0 +1,189 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// maxMessageBytes bounds the message of a result and of a step. They are stored.
+const maxMessageBytes = 1500
+
+// Access holds a warehouse's open store, and the settings with which a worker opens the same store.
+type Access struct {
+	Store  Store
+	Root   string
+	Config storage.Config
+	// OwnCredentials is true if the warehouse does not use the nodes' credentials. Its owner has chosen the endpoint then, so a
+	// remote worker must not send its own there.
+	OwnCredentials bool
+}
+
+// Maintain runs the maintenance jobs of a table: a worker decides, and this node commits and deletes.
+type Maintain struct {
+	// Catalog and Ledger are required.
+	Catalog *catalog.Catalog
+	Ledger  *ledger.Ledger
+	// Stores returns the store of a warehouse. Required.
+	Stores func(ctx context.Context, warehouse string) (*Access, error)
+	// Workers are those of this node. Required.
+	Workers *Workers
+	// OldestBackup returns the time of the oldest backup, or zero if there is none. Optional.
+	OldestBackup func(context.Context) (time.Time, error)
+	// EngineSecret is the token or password for the warehouses' engines. Optional.
+	EngineSecret string
+	// Announce records that a job is about to change a table or delete files. It must not if that fails. ended gets the
+	// job's result. Optional.
+	Announce func(context.Context, *state.Task) (ended func(*state.JobResult), err error)
+	// Ended is called with each result, and Deleted with the number of files after each deletion. Optional.
+	Ended   func(*state.JobResult)
+	Deleted func(n int)
+}
+
+// Kind returns the kind of task.
+func (m Maintain) Kind() tasks.Kind {
+	return tasks.Kind{Name: state.TaskKindMaintain, Run: m.run, Takes: m.Workers.takes}
+}
+
+// run is one attempt at a maintenance task.
+type run struct {
+	Maintain
+	job    *tasks.Job
+	input  *state.MaintenanceInput
+	name   catalog.Identifier // as last seen
+	access *Access
+	// jobs are those of the request, or those that the schedule demands. order has the ones without a result.
+	jobs    []worker.Job
+	order   worker.Order
+	results []*state.JobResult
+	// interrupted is true if a pause or a change of the schedule has stopped a job.
+	interrupted bool
+	// orphansDue is true if the recorded orphan files were due for deletion at the last load.
+	orphansDue bool
+	// forEngine is the result of a compaction that the engine is to complete.
+	forEngine *state.JobResult
+	// announced gets the result of the next job. It is nil until that job is announced.
+	announced func(*state.JobResult)
+}
+
+func (m Maintain) run(ctx context.Context, job *tasks.Job) error {
+	r := &run{Maintain: m, job: job, input: &state.MaintenanceInput{}, name: catalog.Identifier{Namespace: job.Task.Namespace, Name: job.Task.Name}}
+	if err := state.Decode(state.Value{Data: job.Task.Input}, r.input); err != nil {
+		return err
+	}
+	for _, name := range r.input.Jobs {
+		r.jobs = append(r.jobs, worker.Job(name))
+	}
+	job.Progress(func(p *state.TaskProgress) { // The jobs that an earlier attempt has done are not repeated.
+		p.Results = slices.DeleteFunc(p.Results, func(result *state.JobResult) bool { return result.Outcome != worker.Done })
+		r.results = slices.Clone(p.Results)
+	})
+	refused, err := refusalOf(r.read(ctx, r.prepare))
+	if err != nil {
+		return err
+	}
+	if r.order.Jobs = r.withoutResult(r.jobs); refused != "" {
+		for _, name := range r.order.Jobs {
+			r.end(&state.JobResult{Job: string(name), Outcome: worker.Skipped, Message: refused})
+		}
+	} else if err := r.work(ctx); err != nil {
+		if r.announced != nil {
+			r.announced(&state.JobResult{Job: string(r.order.Jobs[0]), Outcome: worker.Failed, Message: tasks.Shorten(err.Error(), maxMessageBytes)})
+		}
+		return err
+	}
+	return job.Guard(ctx, r.finish)
+}
+
+func (r *run) withoutResult(jobs []worker.Job) []worker.Job {
+	return slices.DeleteFunc(slices.Clone(jobs), func(job worker.Job) bool {
+		return slices.ContainsFunc(r.results, func(result *state.JobResult) bool { return result.Job == string(job) })
+	})
+}
+
+// work has workers do the jobs of the order. The death of one fails its job, and the next worker does the others.
+func (r *run) work(ctx context.Context) (err error) {
+	if len(r.order.Jobs) == 0 {
+		return nil
+	}
+	if r.access, err = r.Stores(ctx, r.job.Task.Warehouse); err != nil {
+		return err
+	}
+	r.order.Root, r.order.Storage = r.access.Root, r.access.Config
+	for len(r.order.Jobs) > 0 {
+		if err := r.startWorker(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mayHandOver reports whether the next job may go to an engine. Its worker gets no other job then.
+func (r *run) mayHandOver() bool {
+	return r.order.Engine != "" && r.order.Jobs[0] == worker.Compact
+}
+
+// startWorker returns when a worker has ended, and at least one more job has a result.
+func (r *run) startWorker(ctx context.Context) error {
+	remote, left, mayHandOver := r.doRemote, len(r.order.Jobs), r.mayHandOver()
+	if r.access.OwnCredentials {
+		remote = nil
+	}
+	err := r.Workers.work(ctx, r.do, remote)
+	if err != nil && !errors.Is(err, worker.ErrDied) {
+		return err
+	}
+	if len(r.order.Jobs) == 0 || mayHandOver && len(r.order.Jobs) < left {
+		return nil
+	}
+	result := cmp.Or(r.forEngine, &state.JobResult{Job: string(r.order.Jobs[0]), Outcome: worker.Failed, Message: cmp.Or(err, worker.ErrDied).Error()})
+	if mayHandOver && (r.forEngine != nil || worker.OutOfMemory(err)) {
+		if err := r.handOver(ctx, result); err != nil {
+			return err
+		}
+	}
+	r.forEngine = nil
+	r.end(result)
+	return nil
+}
+
+// announce precedes each change of the next job.
+func (r *run) announce(ctx context.Context) (err error) {
+	if len(r.order.Jobs) == 0 {
+		return errors.New("the worker has gone on after its last job")
+	}
+	if r.Announce != nil && r.announced == nil {
+		r.announced, err = r.Announce(ctx, r.job.Task)
+	}
+	return err
+}
+
+// end records the result of the next job.
+func (r *run) end(result *state.JobResult) {
+	result.Message = tasks.Shorten(result.Message, maxMessageBytes)
+	r.results = append(r.results, result)
+	r.order.Jobs = r.withoutResult(r.order.Jobs)
+	r.job.Progress(func(p *state.TaskProgress) { p.Step, p.Results = "", slices.Clone(r.results) })
+	log := r.job.Logger.Info
+	if result.Outcome != worker.Done {
+		log = r.job.Logger.Warn
+	}
+	log("maintenance job ended", "warehouse", r.job.Task.Warehouse, "namespace", r.job.Task.Namespace, "table", r.job.Task.Name,
+		"job", result.Job, "outcome", result.Outcome, "details", result.Message)
+	if r.announced != nil {
+		r.announced(result)
+		r.announced = nil
+	}
+	if r.Ended != nil && !r.order.DryRun {
+		r.Ended(result)
+	}
+}

@@ -1,0 +1,161 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// doRemote implements worker.Node for a worker on another machine.
+func (r *run) doRemote(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+	reply, err := r.do(ctx, c)
+	if err == nil && reply.Order != nil {
+		reply.Order.Storage = reply.Order.Storage.WithoutCredentials()
+		r.job.Logger.Info("a remote worker has taken the run")
+	}
+	return reply, err
+}
+
+// do implements worker.Node.
+func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+	reply := &worker.Reply{}
+	var err error
+	switch c.Op {
+	case worker.OpBegin:
+		order := r.order
+		if order.Jobs = slices.Clone(order.Jobs); len(order.Jobs) > 0 && r.mayHandOver() {
+			order.Jobs = order.Jobs[:1]
+		}
+		reply.Order = &order
+	case worker.OpStep:
+		r.job.Progress(func(p *state.TaskProgress) { p.Step = tasks.Shorten(c.Step, maxMessageBytes) })
+	case worker.OpResult:
+		err = r.accept(c)
+	case worker.OpLoad, worker.OpLoadUnused:
+		err = r.job.Guard(ctx, func(ctx context.Context) (err error) {
+			reply.Table, err = r.load(ctx, c.Op == worker.OpLoadUnused)
+			return err
+		})
+	case worker.OpDelete:
+		err = r.delete(ctx, c.Files)
+	case worker.OpCommit:
+		reply.Conflict, err = r.commit(ctx, c.Snapshot)
+	case worker.OpExpire:
+		err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) (err error) {
+			reply.Expired, err = m.expire(ctx, t)
+			return err
+		})
+	case worker.OpForget:
+		err = r.changeRecords(ctx, func(m *maintained) error { m.forgetExpired(c.ThroughMs); return nil })
+	case worker.OpOrphans:
+		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, r.orphansDue) })
+	default:
+		err = skip("this node does not know the operation %.40q; upgrade it", c.Op)
+	}
+	if err == nil {
+		return reply, nil
+	}
+	refused, err := refusalOf(err)
+	return &worker.Reply{Refused: refused}, err
+}
+
+// accept takes a worker's result of the next job.
+func (r *run) accept(c *worker.Call) error {
+	switch {
+	case len(r.order.Jobs) == 0 || c.Result.GetJob() != string(r.order.Jobs[0]):
+		return errors.New("the worker has sent the result of another job")
+	case c.HandOver && r.mayHandOver():
+		r.forEngine = c.Result
+		return nil
+	case c.HandOver:
+		c.Result.Message += "; warehouse update --maintenance-engine lets Spark or Trino compact it"
+	}
+	r.end(c.Result)
+	return nil
+}
+
+func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err error) {
+	var unused *unusedFiles
+	err = r.read(ctx, func(m *maintained) error {
+		t, err := r.admit(m, false)
+		if err != nil {
+			return err
+		}
+		out = &worker.Table{
+			Metadata: t.Document(), MetadataLocation: m.Record.MetadataLocation, NowMs: int64(m.tx.NowMs()), MetadataVersion: int(m.schedule.MetadataVersion),
+		}
+		if out.Folders, err = m.soleFolders(); err != nil || !withUnused {
+			return err
+		}
+		unused, err = readUnused(m.tx.View, m.id)
+		return err
+	})
+	if err == nil && withUnused { // The state is closed by now: a slow backup store must not hold it.
+		unused.describe(out, r.deletable(ctx, unused, uint64(out.NowMs)), r.job.Task.Scheduled)
+		r.orphansDue = out.OrphansDue
+	}
+	return out, err
+}
+
+// delete deletes the files that a worker has found unused.
+func (r *run) delete(ctx context.Context, files []string) error {
+	if err := r.announce(ctx); err != nil {
+		return err
+	}
+	err := r.job.Guard(ctx, func(ctx context.Context) error {
+		return r.read(ctx, func(m *maintained) error { return r.checkDeletion(m, files) })
+	})
+	if err != nil {
+		return err
+	}
+	err = (&deleter{job: r.job, store: r.access.Store, waiting: [][]string{files}, deleted: r.Deleted}).flush(ctx)
+	if errors.Is(err, storage.ErrDenied) {
+		return skip("%v", err)
+	}
+	return err
+}
+
+// checkDeletion refuses files that are not the table's alone, whatever a worker has concluded.
+func (r *run) checkDeletion(m *maintained, files []string) error {
+	if _, err := r.admit(m, true); err != nil {
+		return err
+	}
+	folders, err := m.soleFolders()
+	if err != nil {
+		return err
+	}
+	current, _ := storage.CanonicalObject(m.Record.MetadataLocation)
+	for _, location := range files {
+		if canonical, err := storage.CanonicalObject(location); err != nil || canonical != location || !worker.Inside(folders, location) || location == current {
+			return skip("%q is not a file that maintenance may delete", usertext.Excerpt(location))
+		}
+	}
+	return nil
+}
+
+// commit makes a snapshot that changes no rows the head of the main branch. conflict is true if it certainly was not applied.
+func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err error) {
+	err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) error {
+		requirements, updates, err := t.ReplaceCommit(ctx, snapshot)
+		if err != nil {
+			return metadata.Refusal(err)
+		}
+		next, err := m.tx.Commit(ctx, catalog.CommitTable{Identifier: m.Name, Requirements: requirements, Updates: updates})
+		m.tx.Nothing = next == nil
+		return err
+	})
+	if ledger.KindOf(err) == ledger.KindCommitFailed {
+		return true, nil
+	}
+	return false, err
+}

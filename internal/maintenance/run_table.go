@@ -1,0 +1,209 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+// refusalOf returns the reason why a table is skipped, or an error after which the task is retried.
+func refusalOf(err error) (string, error) {
+	if errors.Is(err, iceberg.ErrCorrupt) {
+		return "the table's metadata is damaged; run floeberg table verify", nil
+	}
+	switch ledger.KindOf(err) {
+	case ledger.KindUnprocessable, ledger.KindInvalid, ledger.KindForbiddenLocation, ledger.KindTooLarge, ledger.KindUnsupported,
+		ledger.KindNoSuchWarehouse, ledger.KindNoSuchTable, ledger.KindReadOnly:
+		return ledger.MessageOf(err), nil
+	}
+	return "", err
+}
+
+func skip(format string, args ...any) error {
+	return ledger.Refuse(ledger.KindUnprocessable, format, args...)
+}
+
+// find returns the run's table, unless it is dropped. It follows the table through renames.
+func (r *run) find(tx *catalog.Tx) (*maintained, error) {
+	stored, err := catalog.LocateTable(tx.View, tx.Warehouse.Name, r.input.TableId, r.name.Path())
+	if err != nil {
+		return nil, err
+	}
+	if stored == nil || stored.Dropped {
+		return nil, catalog.NoSuchTable(r.name)
+	}
+	r.name = stored.Name
+	s, err := readScheduled(tx.View, r.input.TableId)
+	return &maintained{tx, stored, s}, err
+}
+
+// read calls fn with the table in a state that is proven current.
+func (r *run) read(ctx context.Context, fn func(*maintained) error) error {
+	return readIn(ctx, r.Ledger, r.Catalog, ledger.Read{}, r.job.Task.Warehouse, func(tx *catalog.Tx) error {
+		m, err := r.find(tx)
+		if err != nil {
+			return err
+		}
+		return fn(m)
+	})
+}
+
+// changeTable is change for a commit. It is announced, and waits for the commits of clients.
+func (r *run) changeTable(ctx context.Context, attempt func(context.Context, *maintained, *iceberg.Table) error) error {
+	if err := r.announce(ctx); err != nil {
+		return err
+	}
+	return r.job.Guard(ctx, func(ctx context.Context) error { return r.change(ctx, "", attempt) })
+}
+
+// changeRecords is change for the table's maintenance records alone.
+func (r *run) changeRecords(ctx context.Context, attempt func(*maintained) error) error {
+	return r.job.Guard(ctx, func(ctx context.Context) error {
+		return r.change(ctx, "maintain", func(_ context.Context, m *maintained, _ *iceberg.Table) error { return attempt(m) })
+	})
+}
+
+// change changes the table or its records, if maintenance still may.
+func (r *run) change(ctx context.Context, queue string, attempt func(context.Context, *maintained, *iceberg.Table) error) error {
+	ch := ledger.Change{Principal: r.job.Task.Principal, PrincipalName: r.job.Task.PrincipalName}
+	_, err := r.Catalog.ChangeTable(ctx, ch, r.job.Task.Warehouse, r.name, queue, func(ctx context.Context, tx *catalog.Tx) error {
+		m, err := r.find(tx)
+		if err != nil {
+			return err
+		}
+		t, err := r.admit(m, true)
+		if err != nil {
+			return err
+		}
+		// A pause, a restore and the end of the table each make the plan fail.
+		for _, key := range [][]byte{state.MaintenanceSettingsKey(), state.ClusterKey(), state.MaintenanceKey(m.id)} {
+			if _, err := m.tx.RequireUnchanged(key); err != nil {
+				return err
+			}
+		}
+		return attempt(ctx, m, t)
+	})
+	return err
+}
+
+// admit returns the table's metadata, or the reason why the run must not go on. A dry run may read what others may not change.
+func (r *run) admit(m *maintained, changes bool) (*iceberg.Table, error) {
+	if err := m.tx.Warehouse.CheckInside(m.Name, m.Record.Location); err != nil {
+		return nil, err
+	}
+	t, err := m.metadata()
+	switch {
+	case err != nil:
+		return nil, err
+	case r.input.DryRun && changes:
+		return nil, skip("a dry run changes nothing")
+	case r.input.DryRun && !t.UsesEncryption():
+		return t, nil
+	}
+	interruption, err := r.interruption(m)
+	if err != nil {
+		return nil, err
+	}
+	r.interrupted = r.interrupted || interruption != ""
+	if reason := cmp.Or(interruption, m.exemption(t)); reason != "" {
+		return nil, skip("%s", reason)
+	}
+	return t, nil
+}
+
+// interruption returns a reason if maintenance is paused, or if a job of a scheduled run has been switched off.
+func (r *run) interruption(m *maintained) (string, error) {
+	settings, err := readSettings(m.tx.View)
+	if err != nil {
+		return "", err
+	}
+	if settings.paused != "" || !r.job.Task.Scheduled {
+		return settings.paused, nil
+	}
+	on, err := m.scheduledJobs()
+	if err != nil {
+		return "", err
+	}
+	for _, job := range r.jobs {
+		if !slices.Contains(on, job) {
+			return fmt.Sprintf("%s was switched off during the run", job), nil
+		}
+	}
+	return "", nil
+}
+
+// prepare sets the jobs and the order of the run. A scheduled run searches for orphan files only when that is due.
+func (r *run) prepare(m *maintained) error {
+	r.order = worker.Order{DryRun: r.input.DryRun, Force: r.input.Force, Engine: m.tx.Warehouse.MaintenanceEngine}
+	if r.job.Task.Scheduled {
+		r.jobs = worker.AllJobs()
+	}
+	t, err := m.metadata()
+	if err != nil {
+		return err
+	}
+	allowed, err := m.tx.NearestProperty(m.Name.Namespace, t, worker.PropAllowFilterChanges, "false")
+	if err != nil {
+		return err
+	}
+	r.order.AllowFilterChanges = strings.EqualFold(strings.TrimSpace(allowed), "true")
+	if r.job.Task.Scheduled {
+		due, err := m.dueTimes(t)
+		if err != nil {
+			return err
+		}
+		r.jobs = slices.DeleteFunc(r.jobs, func(job worker.Job) bool {
+			at, on := due[job]
+			return !on || job == worker.Orphans && at > m.tx.NowMs() && t.OwnsFiles()
+		})
+	}
+	_, err = r.admit(m, false)
+	return err
+}
+
+// finish records the results of a run, and schedules the next one.
+func (r *run) finish(ctx context.Context) error {
+	if r.input.DryRun {
+		return nil
+	}
+	_, err := r.Ledger.Transact(ctx, ledger.Change{}.On(state.MaintenanceKey(r.input.TableId)), func(_ context.Context, p *ledger.Plan) error {
+		tx, err := r.Catalog.Begin(p, r.job.Task.Warehouse)
+		if err != nil {
+			return err
+		}
+		m, err := r.find(tx)
+		if err != nil {
+			return err
+		}
+		p.Require(command.KeyUnchanged(state.WarehouseKey(tx.Warehouse.Name), tx.Warehouse.Revision), command.KeyPresent(m.Key))
+		m.schedule.Name = &state.KnownName{Warehouse: m.tx.Warehouse.Name, Path: m.Name.Path()}
+		m.schedule.RanMs, m.schedule.Results = m.tx.NowMs(), mergeResults(m.schedule.Results, r.results)
+		// The reasons of jobs that are off no longer matter. nextRun deals with the error.
+		if on, err := m.scheduledJobs(); err == nil && r.job.Task.Scheduled {
+			m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(old *state.JobResult) bool { return !slices.Contains(on, worker.Job(old.Job)) })
+		}
+		next, err := m.nextRun(r.results, r.interrupted)
+		return errors.Join(err, m.save(m.tx.Plan, next))
+	})
+	if kind := ledger.KindOf(err); err == nil || kind == ledger.KindNoSuchTable || kind == ledger.KindNoSuchWarehouse {
+		return nil
+	}
+	return fmt.Errorf("recording the result: %w", err)
+}
+
+// mergeResults replaces the results of some jobs.
+func mergeResults(earlier, results []*state.JobResult) []*state.JobResult {
+	return append(slices.DeleteFunc(earlier, func(old *state.JobResult) bool {
+		return slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Job == old.Job })
+	}), results...)
+}

@@ -1,0 +1,104 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// defaultInterval is the time from a commit to the run that follows it.
+const defaultInterval = time.Hour
+
+// clusterSettings are the settings of the cluster with their defaults.
+type clusterSettings struct {
+	// paused is the reason why nothing runs, or "".
+	paused     string
+	intervalMs uint64
+	// delayMs is how long unused files stay at least. Unless it is fixed, they also stay while a backup needs them.
+	delayMs    uint64
+	fixedDelay bool
+}
+
+func readSettings(v *state.View) (*clusterSettings, error) {
+	rec, _, err := v.MaintenanceSettings()
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	history, _, err := catalog.HistoryLimits(v)
+	if err != nil {
+		return nil, err
+	}
+	s := &clusterSettings{intervalMs: cmp.Or(rec.IntervalMs, uint64(defaultInterval.Milliseconds())), delayMs: history.MaxAgeMs}
+	if s.fixedDelay = rec.DeleteDelayMs != nil; s.fixedDelay {
+		s.delayMs = *rec.DeleteDelayMs
+	}
+	switch {
+	case rec.Resumed < v.History.Continued:
+		s.paused = "maintenance is paused since a restore or a recovery, because it would delete the files of later commits and those of the original cluster; " +
+			"if nobody needs them, run floeberg maintenance resume"
+	case rec.Paused:
+		s.paused = "maintenance is paused; run floeberg maintenance resume"
+	}
+	return s, nil
+}
+
+// requireMaintenance refuses a request if not all members of the cluster know maintenance.
+func requireMaintenance(v *state.View) error { return ledger.RequireRelease(v, "Maintenance") }
+
+// SettingsChange changes the settings of maintenance. Zero values change nothing.
+type SettingsChange struct {
+	Paused      *bool
+	Interval    time.Duration
+	DeleteDelay *time.Duration
+	// DefaultDelay lets history and backups decide again how long unused files stay.
+	DefaultDelay bool
+}
+
+// Configure changes the settings and returns the log index of that.
+func (s *Schedule) Configure(ctx context.Context, ch ledger.Change, req SettingsChange) (uint64, error) {
+	key := state.MaintenanceSettingsKey()
+	res, err := s.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {
+		if err := requireMaintenance(p.View); err != nil {
+			return err
+		}
+		rec, revision, err := p.View.MaintenanceSettings()
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if req.Paused != nil {
+			if rec.Paused = *req.Paused; !rec.Paused {
+				rec.Resumed = p.View.History.Continued
+			}
+		}
+		rec.IntervalMs = cmp.Or(uint64(req.Interval.Milliseconds()), rec.IntervalMs)
+		switch {
+		case req.DefaultDelay:
+			rec.DeleteDelayMs = nil
+		case req.DeleteDelay != nil:
+			rec.DeleteDelayMs = new(uint64(req.DeleteDelay.Milliseconds()))
+		}
+		if req.Interval != 0 || req.DefaultDelay || req.DeleteDelay != nil {
+			if err := sweepAll(p); err != nil { // tables may be due earlier now
+				return err
+			}
+		}
+		p.Require(command.KeyUnchanged(key, revision))
+		return p.Put(key, rec)
+	})
+	return res.Index, err
+}
+
+func sweepAll(p *ledger.Plan) error {
+	for e, err := range state.All[state.Warehouse](p.View, state.SpaceRange(state.SpaceWarehouse)) {
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		p.Write(command.PutValue(state.MaintenanceSweepKey(e.Record.Name), nil))
+	}
+	return nil
+}

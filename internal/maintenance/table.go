@@ -1,0 +1,120 @@
+package maintenance
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+// maintained is a table with its maintenance record, within one attempt at a change or one read.
+type maintained struct {
+	tx *catalog.Tx
+	*catalog.StoredTable
+	*scheduled
+}
+
+func (m *maintained) metadata() (*iceberg.Table, error) { return m.tx.Metadata(m.StoredTable) }
+
+// scheduled is a table's maintenance record in one state. Its revision is 0 if the table has none yet.
+type scheduled struct {
+	id       []byte
+	schedule *state.TableMaintenance
+	revision uint64
+}
+
+func readScheduled(v *state.View, id []byte) (*scheduled, error) {
+	rec, revision, err := v.TableMaintenance(id)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return &scheduled{id, rec, revision}, nil
+}
+
+// save writes the record with the time of the next run. A dueMs of 0 schedules no run.
+func (s *scheduled) save(p *ledger.Plan, dueMs uint64) error {
+	if s.schedule.DueMs != dueMs {
+		if s.schedule.DueMs != 0 {
+			p.Write(command.DeleteKey(state.MaintenanceDueKey(s.schedule.DueMs, s.id)))
+		}
+		if s.schedule.DueMs = dueMs; dueMs != 0 {
+			p.Write(command.PutValue(state.MaintenanceDueKey(dueMs, s.id), nil))
+		}
+	}
+	p.Require(command.KeyUnchanged(state.MaintenanceKey(s.id), s.revision))
+	return p.Put(state.MaintenanceKey(s.id), s.schedule)
+}
+
+// running returns the unfinished task of the table, or nil.
+func (s *scheduled) running(v *state.View) (*state.Task, error) {
+	task, _, ok, err := v.Task(s.schedule.TaskId)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if !ok || task.FinishedMs != 0 {
+		return nil, nil
+	}
+	return task, nil
+}
+
+// scheduledJobs returns the jobs that are switched on for a table.
+func (m *maintained) scheduledJobs() ([]worker.Job, error) {
+	t, err := m.metadata()
+	if err != nil {
+		return nil, err
+	}
+	text, err := m.tx.NearestProperty(m.Name.Namespace, t, catalog.PropMaintenance, m.tx.Warehouse.Maintenance)
+	if err != nil {
+		return nil, err
+	}
+	jobs, err := worker.ParseJobs(text)
+	if err != nil {
+		return nil, skip("the property %s is invalid: %v", catalog.PropMaintenance, err)
+	}
+	return jobs, nil
+}
+
+const notAdopted = "the table was registered or imported, so another catalog may still use its files; if none does, run floeberg table maintain --adopt"
+
+// exemption returns why no job may change a table, or "".
+func (m *maintained) exemption(t *iceberg.Table) string {
+	switch {
+	case m.tx.Warehouse.ReadOnly:
+		return fmt.Sprintf("warehouse %s is read only", m.tx.Warehouse.Name)
+	case t.UsesEncryption():
+		return "the table is encrypted"
+	case !m.schedule.Adopted && wasRegistered(m.Record, t):
+		return notAdopted
+	}
+	return ""
+}
+
+// wasRegistered reports whether a table has come from elsewhere. Of an older program's table, only snapshots from before
+// its entry show that.
+func wasRegistered(rec *state.Table, t *iceberg.Table) bool {
+	if rec.Origin != state.TableOrigin_TABLE_ORIGIN_UNSPECIFIED {
+		return rec.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED
+	}
+	for s, err := range t.AllSnapshots() {
+		return err != nil || s.TimestampMs < int64(rec.CreatedMs)-time.Minute.Milliseconds()
+	}
+	return false
+}
+
+// soleFolders returns the folders in which maintenance reads, writes and deletes.
+func (m *maintained) soleFolders() ([]string, error) {
+	rec := m.Record
+	switch shared, err := m.tx.Folders.IsShared(rec.Location, rec.Id); {
+	case err != nil:
+		return nil, err
+	case shared:
+		return nil, skip("another table has files in the table's location; floeberg cluster status names it")
+	}
+	own, err := m.tx.Folders.Own(rec)
+	return own.Locations(), err
+}
