@@ -197,7 +197,7 @@ func typesOf(events []wire.Event) (types []string) {
 func (l *lake) pass(d time.Duration) {
 	l.t.Helper()
 	l.ahead.Add(d.Milliseconds())
-	if err := l.catalog.TrimHistory(l.t.Context()); err != nil {
+	if err := l.catalog.History.Trim(l.t.Context()); err != nil {
 		l.t.Fatal(err)
 	}
 }

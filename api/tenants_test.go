@@ -107,7 +107,7 @@ func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 		s.Log.Put(t, state.WarehouseKey(warehouse), &state.Warehouse{Name: warehouse, Root: s.Root + "/" + warehouse})
 	}
 	c := s.Catalog()
-	protocol, err := rest.Routes(rest.Options{Catalog: c})
+	protocol, err := rest.Routes(rest.Options{Catalog: c, History: c.History})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 	}
 	log := openLog(t)
 	managed, err := management.Routes(management.Options{
-		Catalog: c, Maintenance: s.Maintenance(c), Cluster: struct{ management.Cluster }{}, Policies: policies, Keys: keys, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20), Audit: onRecord{&audit.Trail{Peers: recorded{log}}},
+		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: struct{ management.Cluster }{}, Policies: policies, Keys: keys, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20), Audit: onRecord{&audit.Trail{Peers: recorded{log}}},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -133,7 +133,7 @@ func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 	out := &tenants{Site: s, routes: append(protocol, managed...)}
 	opts := s.Options("n1")
 	opts.ReadRestrictions = true
-	opts.Audit, opts.Moments = log, c
+	opts.Audit, opts.Moments = log, c.History
 	opts.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "up 1") })
 	opts.Open = append(rest.Open(rest.OpenOptions{}), described...)
 	for _, a := range adjust {

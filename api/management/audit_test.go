@@ -73,7 +73,7 @@ func auditNode(t testing.TB, l logs) (*apitest.Site, http.Handler) {
 		t.Fatal(err)
 	}
 	routes, err := management.Routes(management.Options{
-		Catalog: s.Catalog(), Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: keys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
+		Catalog: s.Catalog(), History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: keys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
 	})
 	if err != nil {
 		t.Fatal(err)

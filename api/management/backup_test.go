@@ -62,7 +62,7 @@ func (f *fakeBackups) Operations(context.Context) []backup.Operation {
 // askBackups sends a request as a member of a group.
 func askBackups(t *testing.T, f management.Backups, group, method, path string, header ...string) (int, map[string]any) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Backups: f})
+	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Backups: f})
 	if err != nil {
 		t.Fatal(err)
 	}

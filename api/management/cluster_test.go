@@ -88,7 +88,7 @@ func (revoked) Recheck(context.Context, authz.Principal) error { return authn.Er
 
 func operate(t *testing.T, f *fakeCluster, who authn.Authenticator, method, path, body string) (int, string) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
+	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -259,7 +259,7 @@ func TestClusterVerification(t *testing.T) {
 func TestOperationsWithAKeyThatIsGone(t *testing.T) {
 	t.Parallel()
 	f := &fakeCluster{}
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
+	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -111,7 +111,7 @@ func (a *api) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	list, next, err := a.Catalog.ListDropped(ctx, c.Read, c.Param("warehouse"), kind, serve.SplitNamespace(c.Query.Get("path")), p, c.SeesPast(ctx))
+	list, next, err := a.History.ListDropped(ctx, c.Read, c.Param("warehouse"), kind, serve.SplitNamespace(c.Query.Get("path")), p, c.SeesPast(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +136,7 @@ func (a *api) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, err
 // answer does not depend on whether there is one.
 func (a *api) findDropped(ctx context.Context, c *serve.Call, kind catalog.ObjectKind, path catalog.Path, id string) (*catalog.Dropped, authz.Resource, error) {
 	name := catalog.LabelledName{Path: path, Labels: &state.Labels{}}
-	d, err := a.Catalog.FindDropped(ctx, c.Param("warehouse"), kind, path, id, c.SeesPast(ctx))
+	d, err := a.History.FindDropped(ctx, c.Param("warehouse"), kind, path, id, c.SeesPast(ctx))
 	if d != nil {
 		name = d.Names[0]
 	}
@@ -177,7 +177,7 @@ func (a *api) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 			return nil, err
 		}
 	}
-	return serve.NoContent(a.Catalog.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
+	return serve.NoContent(a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
 }
 
 // purgeNow needs ActionLoadDropped also for a table in the catalog: the delay protects from those who may only drop.
@@ -213,5 +213,5 @@ func (a *api) purgeNow(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 	case exists:
 		return serve.NoContent(a.Catalog.PurgeTable(ctx, c.Change(), warehouse, path.Identifier()))
 	}
-	return serve.NoContent(a.Catalog.PurgeDropped(ctx, c.Change(), warehouse, path, d))
+	return serve.NoContent(a.History.PurgeDropped(ctx, c.Change(), warehouse, path, d))
 }

@@ -34,7 +34,7 @@ func node(s *apitest.Site, id string) http.Handler {
 
 func handler(s *apitest.Site, opts serve.Options, c *catalog.Catalog, allowed policy.Options) http.Handler {
 	s.T.Helper()
-	protocol, err := rest.Routes(rest.Options{Catalog: c})
+	protocol, err := rest.Routes(rest.Options{Catalog: c, History: c.History})
 	if err != nil {
 		s.T.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func handler(s *apitest.Site, opts serve.Options, c *catalog.Catalog, allowed po
 	if err != nil {
 		s.T.Fatal(err)
 	}
-	routes, err := management.Routes(management.Options{Catalog: c, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Policies: policies(s, allowed), Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20)})
+	routes, err := management.Routes(management.Options{Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Policies: policies(s, allowed), Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20)})
 	if err != nil {
 		s.T.Fatal(err)
 	}

@@ -58,25 +58,22 @@ type ForgetHistory struct {
 
 // Histories has the use cases of history.
 type Histories interface {
-	// TableExists returns an error if the table does not exist.
-	TableExists(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (uint64, error)
 	// ListDropped lists the dropped objects of a kind, and FindDropped returns the newest one of a name, or nil.
 	ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, below catalog.Path, page ledger.Page, sees catalog.Sees) ([]*catalog.Dropped, string, error)
 	FindDropped(ctx context.Context, warehouse string, kind catalog.ObjectKind, path catalog.Path, id string, sees catalog.Sees) (*catalog.Dropped, error)
 	// Undrop brings a dropped object back.
 	Undrop(ctx context.Context, change ledger.Change, warehouse string, req catalog.Undrop) (uint64, error)
-	// PurgeTable and PurgeDropped have the files of a table deleted without a delay.
-	PurgeTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (uint64, error)
+	// PurgeDropped has the files of a dropped table deleted now.
 	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped) (uint64, error)
-	// TableHistory returns changes of a table, the newest first.
-	TableHistory(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, before uint64, size int, sees catalog.Sees) ([]*catalog.Change, bool, error)
+	// OfTable returns changes of a table, the newest first.
+	OfTable(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, before uint64, size int, sees catalog.Sees) ([]*catalog.Change, bool, error)
 	// PlanUndo returns what an undo would do, and Undo does it.
 	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
 	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)
-	// HistoryStatus, SetHistory and ForgetHistory show, limit and erase the history of the cluster.
-	HistoryStatus(ctx context.Context, read ledger.Read) (*catalog.HistoryStatus, error)
-	SetHistory(ctx context.Context, change ledger.Change, req catalog.SetHistory) (uint64, error)
-	ForgetHistory(ctx context.Context, change ledger.Change, before catalog.Moment) error
+	// Status, Configure and Forget show, limit and erase the history of the cluster.
+	Status(ctx context.Context, read ledger.Read) (*catalog.HistoryStatus, error)
+	Configure(ctx context.Context, change ledger.Change, req catalog.SetHistory) (uint64, error)
+	Forget(ctx context.Context, change ledger.Change, before catalog.Moment) error
 }
 
 const (
@@ -119,7 +116,7 @@ func (a *api) tableHistory(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	if c.Restricted(ctx, onTable(c)) {
 		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: the policies restrict what you may read of %s, and its history has no place for restrictions", onTable(c))
 	}
-	changes, more, err := a.Catalog.TableHistory(ctx, c.Read, c.Param("warehouse"), c.Identifier(), before, min(cmp.Or(p.Size, defaultChanges), maxChanges), c.SeesPast(ctx))
+	changes, more, err := a.History.OfTable(ctx, c.Read, c.Param("warehouse"), c.Identifier(), before, min(cmp.Or(p.Size, defaultChanges), maxChanges), c.SeesPast(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +128,7 @@ func (a *api) tableHistory(ctx context.Context, c *serve.Call) (*serve.Reply, er
 }
 
 func (a *api) showHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	s, err := a.Catalog.HistoryStatus(ctx, c.Read)
+	s, err := a.History.Status(ctx, c.Read)
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +161,7 @@ func (a *api) setHistory(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		}
 		req.MaxBytes = uint64(*body.MaxBytes)
 	}
-	return serve.NoContent(a.Catalog.SetHistory(ctx, c.Change(), req))
+	return serve.NoContent(a.History.Configure(ctx, c.Change(), req))
 }
 
 func (a *api) forgetHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -172,5 +169,5 @@ func (a *api) forgetHistory(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
 		return nil, err
 	}
-	return serve.NoContent(0, a.Catalog.ForgetHistory(ctx, c.Change(), catalog.Moment(body.Before)))
+	return serve.NoContent(0, a.History.Forget(ctx, c.Change(), catalog.Moment(body.Before)))
 }

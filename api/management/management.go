@@ -26,13 +26,16 @@ import (
 
 // Catalog has the use cases of the catalog that operators need.
 type Catalog interface {
-	Histories
 	// Warehouse returns a warehouse, or the default one for "".
 	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
 	// ListOverviews lists the tables, or the views, of a namespace.
 	ListOverviews(ctx context.Context, read ledger.Read, warehouse string, path catalog.Namespace, view bool, page ledger.Page) (*ledger.List[catalog.Overview], error)
 	// LoadTable returns a table.
 	LoadTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
+	// TableExists returns an error if the table does not exist.
+	TableExists(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (uint64, error)
+	// PurgeTable drops a table, and has its files deleted without a delay.
+	PurgeTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (uint64, error)
 	// VerifyTable compares a table's metadata with its metadata file.
 	VerifyTable(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*metadata.Verification, error)
 	// RebuildTable restores a table's metadata from its metadata file, and returns how
@@ -53,6 +56,7 @@ type Catalog interface {
 // Options configure the operations. Those up to Search are required.
 type Options struct {
 	Catalog     Catalog
+	History     Histories
 	Maintenance Maintainer
 	Cluster     Cluster
 	Keys        *identity.Keys
@@ -81,8 +85,8 @@ type api struct{ Options }
 
 // Routes returns the operations for operators.
 func Routes(opts Options) ([]serve.Route, error) {
-	if opts.Catalog == nil || opts.Maintenance == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Warehouses == nil || opts.Tasks == nil || opts.Search == nil {
-		return nil, errors.New("management: Catalog, Maintenance, Cluster, Keys, Policies, Warehouses, Tasks and Search are required")
+	if opts.Catalog == nil || opts.History == nil || opts.Maintenance == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Warehouses == nil || opts.Tasks == nil || opts.Search == nil {
+		return nil, errors.New("management: Catalog, History, Maintenance, Cluster, Keys, Policies, Warehouses, Tasks and Search are required")
 	}
 	return declare(opts), nil
 }

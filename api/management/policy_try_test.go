@@ -27,7 +27,7 @@ func TestTryPolicies(t *testing.T) {
 		t.Fatal(err)
 	}
 	routes, err := management.Routes(management.Options{
-		Catalog: c, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Policies: policies(s, policy.Options{}), Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
+		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Policies: policies(s, policy.Options{}), Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestTrialsGoByTheCircumstances(t *testing.T) {
 		t.Fatal(err)
 	}
 	routes, err := management.Routes(management.Options{
-		Catalog: c, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Policies: policies(s, policy.Options{}), Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
+		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Policies: policies(s, policy.Options{}), Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -46,7 +46,7 @@ func (f *fakeSecrets) Rotate(_ context.Context, force bool) (*secret.Rotation, e
 // askSecrets asks a node about its secrets; nil keeps none.
 func askSecrets(t *testing.T, s management.Secrets, who authn.Authenticator, method, path string) (int, string) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Secrets: s})
+	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Secrets: s})
 	if err != nil {
 		t.Fatal(err)
 	}

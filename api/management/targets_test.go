@@ -117,7 +117,7 @@ func auditedRoutes(t *testing.T) (http.Handler, []serve.Route, *audit.Log) {
 	s := apitest.NewSite(t)
 	s.Log.RaiseVersion(t)
 	c, log := s.Catalog(), openLog(t, "n1")
-	routes, err := rest.Routes(rest.Options{Catalog: c})
+	routes, err := rest.Routes(rest.Options{Catalog: c, History: c.History})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +126,7 @@ func auditedRoutes(t *testing.T) (http.Handler, []serve.Route, *audit.Log) {
 		t.Fatal(err)
 	}
 	managed, err := management.Routes(management.Options{
-		Catalog: c, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{Keyring: &fakeKeyring{}, LogLevels: &fakeLogLevels{}}, Backups: &fakeBackups{op: backup.Operation{ID: "op@n1"}},
+		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{Keyring: &fakeKeyring{}, LogLevels: &fakeLogLevels{}}, Backups: &fakeBackups{op: backup.Operation{ID: "op@n1"}},
 		Keys: keys, Policies: policies(s, policy.Options{}), Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: noSearch,
 	})
 	if err != nil {

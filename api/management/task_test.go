@@ -28,6 +28,7 @@ import (
 // spy answers with what a test gives it and remembers what it was asked.
 type spy struct {
 	management.Catalog
+	management.Histories
 	list   tasks.List
 	err    error
 	asked  string
@@ -36,7 +37,7 @@ type spy struct {
 	change ledger.Change
 }
 
-func (*spy) HistoryStatus(context.Context, ledger.Read) (*catalog.HistoryStatus, error) {
+func (*spy) Status(context.Context, ledger.Read) (*catalog.HistoryStatus, error) {
 	return &catalog.HistoryStatus{Oldest: 4, Newest: 8, OldestAt: time.Unix(0, 0).UTC(), Bytes: 1, MaxBytes: 2, MaxAge: time.Minute}, nil
 }
 
@@ -73,7 +74,7 @@ func (as) Recheck(context.Context, authz.Principal) error { return nil }
 
 func ask(t *testing.T, s *spy, group, method, target string, header ...string) (int, map[string]any) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: s, Maintenance: &maintenance.Schedule{}, Tasks: s, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Search: noSearch})
+	routes, err := management.Routes(management.Options{Catalog: s, History: s, Maintenance: &maintenance.Schedule{}, Tasks: s, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Search: noSearch})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -129,7 +129,7 @@ func (a *api) planUndo(ctx context.Context, c *serve.Call, req *UndoRequest, pre
 	if req.To == "" {
 		return nil, serve.BadRequest("Invalid undo: to must be a moment, such as 10m, 2026-01-31T12:00Z or r1234")
 	}
-	return a.Catalog.PlanUndo(ctx, c.Param("warehouse"), catalog.Undo{
+	return a.History.PlanUndo(ctx, c.Param("warehouse"), catalog.Undo{
 		Path: req.Path, To: catalog.Moment(req.To), By: req.By, Sees: c.SeesPast(ctx), MayWrite: c.MayWrite(ctx),
 		Denied: func(s *catalog.UndoStep) (string, error) {
 			for _, r := range rightsFor(c, s) {
@@ -178,7 +178,7 @@ func (a *api) undo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		targets = append(targets, serve.Target{Object: c.AuditResource(named(c, s.Kind, s.Path()))})
 	}
 	c.SetTargets(targets)
-	res, err := a.Catalog.Undo(ctx, c.Change(), plan, req.UnchangedSince, req.Partial)
+	res, err := a.History.Undo(ctx, c.Change(), plan, req.UnchangedSince, req.Partial)
 	if err != nil {
 		return nil, err
 	}

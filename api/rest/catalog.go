@@ -55,11 +55,6 @@ type Catalog interface {
 	// ReportMetrics stores a client's report about a scan or a commit.
 	ReportMetrics(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, report catalog.Report) (index uint64, err error)
 
-	// Feed returns one page of the changes of a warehouse.
-	Feed(ctx context.Context, read ledger.Read, warehouse string, q catalog.FeedQuery) (*catalog.FeedPage, error)
-	// AwaitChange returns when the node has applied a log entry after an index.
-	AwaitChange(ctx context.Context, index uint64) error
-
 	// ListViews returns the views of a namespace.
 	ListViews(ctx context.Context, read ledger.Read, warehouse string, path catalog.Namespace, page ledger.Page) (*ledger.List[catalog.Identifier], error)
 	// CreateView creates a view.
@@ -76,4 +71,12 @@ type Catalog interface {
 	DropView(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (index uint64, err error)
 	// RenameView renames a view.
 	RenameView(ctx context.Context, change ledger.Change, warehouse string, from, to catalog.Identifier) (index uint64, err error)
+}
+
+// History has the changes of the catalog.
+type History interface {
+	// Feed returns one page of the changes of a warehouse.
+	Feed(ctx context.Context, read ledger.Read, warehouse string, q catalog.FeedQuery) (*catalog.FeedPage, error)
+	// AwaitChange returns when the node has applied a log entry after an index.
+	AwaitChange(ctx context.Context, index uint64) error
 }

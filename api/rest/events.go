@@ -51,7 +51,7 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	defer cancel()
 	defer context.AfterFunc(a.Serving, cancel)()
 	for read := c.Read; ; {
-		page, err := a.Catalog.Feed(ctx, read, c.Warehouse, q)
+		page, err := a.History.Feed(ctx, read, c.Warehouse, q)
 		if err != nil {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 			return feedReply(c, page, filters)
 		}
 		if began := time.Now(); page.AtEnd {
-			err := a.Catalog.AwaitChange(waiting, page.Index)
+			err := a.History.AwaitChange(waiting, page.Index)
 			if middleware.Waited(ctx, time.Since(began)); err != nil {
 				return feedReply(c, page, filters)
 			}

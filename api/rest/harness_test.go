@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/planner"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/test/apitest"
@@ -89,7 +90,9 @@ func (s *site) node(id string, adjust ...func(*nodeOptions)) http.Handler {
 	for _, a := range adjust {
 		a(&opts)
 	}
-	opts.Moments, _ = opts.Catalog.(serve.Moments) // a spy has no past
+	if c, ok := opts.Catalog.(*catalog.Catalog); ok { // a spy has no past
+		opts.History, opts.Moments = c.History, c.History
+	}
 	opts.Events.RequestDone = noted(opts.Events.RequestDone)
 	routes, err := rest.Routes(opts.restOptions)
 	if err != nil {

@@ -17,8 +17,9 @@ import (
 
 // Options configure the protocol.
 type Options struct {
-	// Catalog is required.
+	// Catalog is required, and so is History for the feed.
 	Catalog Catalog
+	History History
 	// Access gives clients access to the files of tables. If it is nil, they have their own.
 	Access *access.Access
 	// Planner plans scans. If it is nil, clients must plan theirs.

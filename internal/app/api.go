@@ -60,7 +60,7 @@ func (a *App) serveAPI(context.Context) error {
 	serving, stop := context.WithCancel(context.Background())
 	// This step is added last, so it comes before the wait for requests.
 	defer a.cleanup.add("ending waits for events", func(context.Context) error { stop(); return nil })
-	routes, err := rest.Routes(rest.Options{Catalog: cat, Access: files, Planner: plans, IdempotencyLifetime: answerLifetime, Serving: serving})
+	routes, err := rest.Routes(rest.Options{Catalog: cat, History: cat.History, Access: files, Planner: plans, IdempotencyLifetime: answerLifetime, Serving: serving})
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (a *App) serveAPI(context.Context) error {
 		Ready:            a.Ready,
 		ReadyForReads:    a.readyForReads,
 		Ledger:           a.ledger,
-		Moments:          cat,
+		Moments:          cat.History,
 		ProvenAt:         a.node.ProvenAt,
 		Audit:            a.audit,
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
@@ -166,7 +166,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	}
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := management.Options{
-		Catalog: cat, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
+		Catalog: cat, History: cat.History, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
 		Tasks: a.tasks, Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	requests := traffic.NewHistory(a.metrics.ClientRequests)

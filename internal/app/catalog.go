@@ -40,9 +40,9 @@ func (a *App) openCatalog(context.Context) error {
 	a.catalog = cat
 	a.cleanup.add("closing the catalog", func(context.Context) error { cat.Close(); return nil })
 	a.cleanup.background("recording the folders of older tables", a.logger, cat.FolderUpgrade().Keep)
-	a.cleanup.background("limiting history", a.logger, cat.KeepTrimming)
-	a.node.HandleService(appendService, cat.AnswerAppend)
-	a.node.HandleService(oldAppendService, cat.AnswerOldAppend)
+	a.cleanup.background("limiting history", a.logger, cat.History.Keep)
+	a.node.HandleService(appendService, cat.Appends.Answer)
+	a.node.HandleService(oldAppendService, cat.Appends.AnswerOld)
 	return nil
 }
 

@@ -32,22 +32,23 @@ func (r Rebase) allows(t *iceberg.Table) bool {
 	return t.FormatVersion() > 1 && (r == RebaseAlways || r == RebaseByTable && t.RebasesAppends())
 }
 
-// appends combines the appends that wait for the same table into one change. Each gets its own
+// Appends combines the appends that wait for the same table into one change. Each gets its own
 // snapshot, but they share the metadata file and the log entry. Every node can do that. Normally the leader
 // does it for all, so that the others don't write files for changes that lose against each other.
-type appends struct {
+type Appends struct {
+	*core
 	lists *newest.Cache[*manifest.List] // of the last appended snapshots, by table and sequence number
 
 	mu      sync.Mutex
 	waiting map[string]chan *pendingAppend // by the table's key, while a goroutine carries them out
 }
 
-func newAppends(listBytes int64) (*appends, error) {
-	lists, err := newest.New[*manifest.List](listBytes)
+func newAppends(c *core) (*Appends, error) {
+	lists, err := newest.New[*manifest.List](c.opts.CacheBytes / 2)
 	if err != nil {
 		return nil, fmt.Errorf("catalog: cache of manifest lists: %w", err)
 	}
-	return &appends{lists: lists, waiting: make(map[string]chan *pendingAppend)}, nil
+	return &Appends{core: c, lists: lists, waiting: make(map[string]chan *pendingAppend)}, nil
 }
 
 // pendingAppend is an append that waits for its change.
@@ -74,8 +75,8 @@ type rebasable struct {
 	commandVersion uint32 // of the cluster
 }
 
-func (c *Catalog) findRebasable(ctx context.Context, warehouse string, id Identifier, rebase Rebase) (rebasable, bool) {
-	v, wh, err := c.view(ctx, local, warehouse)
+func (q *Appends) findRebasable(ctx context.Context, warehouse string, id Identifier, rebase Rebase) (rebasable, bool) {
+	v, wh, err := q.view(ctx, local, warehouse)
 	if err != nil {
 		return rebasable{}, false
 	}
@@ -84,31 +85,31 @@ func (c *Catalog) findRebasable(ctx context.Context, warehouse string, id Identi
 	if err != nil || v.CommandVersion < command.AppendsVersion {
 		return rebasable{}, false
 	}
-	t, err := c.cache.Table(v, e.record.Id, e.revision)
+	t, err := q.cache.Table(v, e.record.Id, e.revision)
 	if err != nil || !rebase.allows(t) {
 		return rebasable{}, false
 	}
-	files, err := c.trial(v, wh).snapshotFiles(e, t)
+	files, err := snapshotFilesOf(q.trial(v, wh), e, t)
 	return rebasable{files, v.CommandVersion}, err == nil
 }
 
-// commitAppend carries out a commit together with others if it is an append that may be rebased, and returns a log index
+// commit carries out a commit together with others if it is an append that may be rebased, and returns a log index
 // that has it. It returns 0 if the commit needs a change of its own, which decides whether it is refused.
-func (c *Catalog) commitAppend(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) (index uint64, err error) {
+func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) (index uint64, err error) {
 	a, ok := iceberg.NewAppend(req.Requirements, req.Updates)
 	if !ok || req.Body == nil {
 		return 0, nil
 	}
-	warehouse = c.warehouseName(warehouse)
-	t, ok := c.findRebasable(ctx, warehouse, req.Identifier, req.Rebase)
+	warehouse = q.warehouseName(warehouse)
+	t, ok := q.findRebasable(ctx, warehouse, req.Identifier, req.Rebase)
 	if !ok {
 		return 0, nil
 	}
 	// The leader of an older cluster may run a program that rebases what must not be rebased.
-	if !c.opts.Leads() && t.commandVersion >= command.AppendReceiptsVersion {
+	if !q.opts.Leads() && t.commandVersion >= command.AppendReceiptsVersion {
 		var verdict *cluster.Verdict
-		index, err = c.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.Verdict {
-			verdict = c.askLeader(ctx, ch, warehouse, req)
+		index, err = q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.Verdict {
+			verdict = q.askLeader(ctx, ch, warehouse, req)
 			return verdict
 		})
 		if index != 0 || err != nil || verdict.GetFate() == cluster.Verdict_FATE_DECIDED {
@@ -116,8 +117,8 @@ func (c *Catalog) commitAppend(ctx context.Context, ch ledger.Change, warehouse 
 		}
 		// This node does not wait for the next leader here: its own proposal does that.
 	}
-	return c.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.Verdict {
-		return c.combine(ctx, &pendingAppend{Append: a, warehouse: warehouse, table: req.Identifier, rebase: req.Rebase, change: ch})
+	return q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.Verdict {
+		return q.combine(ctx, &pendingAppend{Append: a, warehouse: warehouse, table: req.Identifier, rebase: req.Rebase, change: ch})
 	})
 }
 
@@ -128,13 +129,13 @@ func declined() *cluster.Verdict {
 
 // combine carries out an append together with others that wait on this node. It reads the append's manifests before it
 // waits for them.
-func (c *Catalog) combine(ctx context.Context, one *pendingAppend) *cluster.Verdict {
-	t, ok := c.findRebasable(ctx, one.warehouse, one.table, one.rebase)
+func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.Verdict {
+	t, ok := q.findRebasable(ctx, one.warehouse, one.table, one.rebase)
 	if !ok {
 		return declined()
 	}
 	var err error
-	if t.files.store, err = c.files.Store(ctx, one.warehouse); err == nil {
+	if t.files.store, err = q.files.Store(ctx, one.warehouse); err == nil {
 		one.added, err = t.files.appended(ctx, one.Snapshot)
 	}
 	if err != nil {
@@ -142,20 +143,9 @@ func (c *Catalog) combine(ctx context.Context, one *pendingAppend) *cluster.Verd
 	}
 	one.version = t.files.version
 	one.ctx, one.done, one.change = ctx, make(chan *cluster.Verdict, 1), one.change.In(one.warehouse)
-	if !c.enqueue(one) {
+	if !q.enqueue(one) {
 		return &cluster.Verdict{Fate: cluster.Verdict_FATE_BUSY}
 	}
 	// Only the batch knows whether it has proposed the append. It ends by the deadline of its oldest one.
 	return <-one.done
-}
-
-// loadAppended returns a table with the append that a log index has.
-func (c *Catalog) loadAppended(ctx context.Context, warehouse string, id Identifier, index uint64) (t *Table, err error) {
-	if err = c.ledger.WaitApplied(ctx, index); err == nil {
-		t, err = c.loadTable(ctx, warehouse, id, LoadOptions{Read: local})
-	}
-	if err != nil {
-		return nil, ledger.RefuseBecause(ledger.KindCommitUnknown, err, "The append was made, but the table can't be shown")
-	}
-	return t, nil
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // askLeader sends an append to the leader, once.
-func (c *Catalog) askLeader(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) *cluster.Verdict {
+func (q *Appends) askLeader(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) *cluster.Verdict {
 	out := &AppendRequest{
 		Warehouse: warehouse, Namespace: req.Namespace, Name: req.Name, Body: req.Body, Asked: req.Rebase == RebaseAlways,
 		Principal: ch.Principal, PrincipalName: ch.PrincipalName, IdempotencyKey: ch.Key, Fingerprint: ch.Fingerprint,
@@ -27,7 +27,7 @@ func (c *Catalog) askLeader(ctx context.Context, ch ledger.Change, warehouse str
 		return &cluster.Verdict{Fate: cluster.Verdict_FATE_NOT_PROPOSED}
 	}
 	verdict := &cluster.Verdict{}
-	switch raw, err = c.opts.AskLeader(ctx, raw); {
+	switch raw, err = q.opts.AskLeader(ctx, raw); {
 	case errors.Is(err, cluster.ErrUnavailable):
 		return &cluster.Verdict{Fate: cluster.Verdict_FATE_NOT_PROPOSED}
 	case err != nil || proto.Unmarshal(raw, verdict) != nil:
@@ -36,8 +36,8 @@ func (c *Catalog) askLeader(ctx context.Context, ch ledger.Change, warehouse str
 	return verdict
 }
 
-// AnswerAppend carries out an append of another node's client together with others.
-func (c *Catalog) AnswerAppend(ctx context.Context, question []byte) ([]byte, error) {
+// Answer carries out an append of another node's client together with others.
+func (q *Appends) Answer(ctx context.Context, question []byte) ([]byte, error) {
 	in := &AppendRequest{}
 	if err := proto.Unmarshal(question, in); err != nil {
 		return nil, err
@@ -52,11 +52,11 @@ func (c *Catalog) AnswerAppend(ctx context.Context, question []byte) ([]byte, er
 	if in.Asked {
 		one.rebase = RebaseAlways
 	}
-	return proto.Marshal(c.combineBody(ctx, one, in.Body))
+	return proto.Marshal(q.combineBody(ctx, one, in.Body))
 }
 
-// AnswerOldAppend is AnswerAppend for nodes that know command versions up to 2. They send JSON and no receipt.
-func (c *Catalog) AnswerOldAppend(ctx context.Context, question []byte) ([]byte, error) {
+// AnswerOld is Answer for nodes that know command versions up to 2. They send JSON and no receipt.
+func (q *Appends) AnswerOld(ctx context.Context, question []byte) ([]byte, error) {
 	var in struct {
 		Warehouse string
 		Table     Identifier
@@ -66,7 +66,7 @@ func (c *Catalog) AnswerOldAppend(ctx context.Context, question []byte) ([]byte,
 	if err := json.Unmarshal(question, &in); err != nil {
 		return nil, err
 	}
-	verdict := c.combineBody(ctx, &pendingAppend{warehouse: in.Warehouse, table: in.Table, change: in.Change}, in.Body)
+	verdict := q.combineBody(ctx, &pendingAppend{warehouse: in.Warehouse, table: in.Table, change: in.Change}, in.Body)
 	// Without index and refusal, the node makes a change of its own.
 	out := struct {
 		Index   uint64
@@ -82,7 +82,7 @@ func (c *Catalog) AnswerOldAppend(ctx context.Context, question []byte) ([]byte,
 }
 
 // combineBody is combine for an append whose commit is still JSON.
-func (c *Catalog) combineBody(ctx context.Context, one *pendingAppend, body []byte) *cluster.Verdict {
+func (q *Appends) combineBody(ctx context.Context, one *pendingAppend, body []byte) *cluster.Verdict {
 	var commit struct{ Requirements, Updates json.RawMessage }
 	if json.Unmarshal(body, &commit) != nil {
 		return declined()
@@ -99,5 +99,5 @@ func (c *Catalog) combineBody(ctx context.Context, one *pendingAppend, body []by
 	if one.Append, ok = iceberg.NewAppend(reqs, ups); !ok {
 		return declined()
 	}
-	return c.combine(ctx, one)
+	return q.combine(ctx, one)
 }

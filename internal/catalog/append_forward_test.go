@@ -39,7 +39,7 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 				}
 				var sent []byte
 				answer := func() {
-					if _, err := leader.AnswerAppend(t.Context(), sent); err != nil {
+					if _, err := leader.Appends.Answer(t.Context(), sent); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -118,7 +118,7 @@ func TestAppendAfterItsDeadline(t *testing.T) {
 	leader := s.node()
 	c := s.follower(func(ctx context.Context, question []byte) ([]byte, error) {
 		s.log.ahead(func(*command.Transaction) { s.log.aheadMs.Store(uint64(time.Hour.Milliseconds())) })
-		if _, err := leader.AnswerAppend(ctx, question); err != nil {
+		if _, err := leader.Appends.Answer(ctx, question); err != nil {
 			t.Error(err)
 		}
 		return nil, cluster.ErrUnknown
@@ -159,7 +159,7 @@ func TestAppendsDuringUpgrade(t *testing.T) {
 	a.append(c, empty, 2)
 	for i, want := range []bool{true, false} {
 		body := marked(t, a.onto(empty, int64(3+i)), `"published-wap-id":"a"`).Body
-		raw, err := c.AnswerOldAppend(t.Context(), fmt.Appendf(nil, `{"Warehouse":"default","Table":{"Namespace":["ns"],"Name":"t"},
+		raw, err := c.Appends.AnswerOld(t.Context(), fmt.Appendf(nil, `{"Warehouse":"default","Table":{"Namespace":["ns"],"Name":"t"},
 			"Change":{"Principal":"p","Key":"k%d","Guards":[{"Key":"YQ==","Revision":0}],"Fingerprint":"YQ=="},"Body":%s}`, i, body))
 		var answer struct {
 			Index   uint64

@@ -30,8 +30,8 @@ type snapshotFiles struct {
 	version int             // of the table's format
 }
 
-// snapshotFiles returns the reader of a table's files. It still needs the store.
-func (p *plan) snapshotFiles(e *tableEntry, t *iceberg.Table) (snapshotFiles, error) {
+// snapshotFilesOf returns the reader of a table's files. It still needs the store.
+func snapshotFilesOf(p *plan, e *tableEntry, t *iceberg.Table) (snapshotFiles, error) {
 	folders, err := p.folders.Own(e.record)
 	return snapshotFiles{tableID: e.record.Id, folders: folders, version: t.FormatVersion()}, err
 }
@@ -104,7 +104,7 @@ func (a *appendPlan) knownList(ctx context.Context, id, parent int64) (list *man
 	case !ok || s.ManifestList == "" || s.KeyID != "":
 		return nil, s, errNotCombined
 	}
-	if list, ok := a.appends.lists.Get(a.files.listName(), uint64(s.SequenceNumber)); ok && list.Snapshot() == id && list.Follows(parent) {
+	if list, ok := a.cached.Get(a.files.listName(), uint64(s.SequenceNumber)); ok && list.Snapshot() == id && list.Follows(parent) {
 		return list, s, nil
 	}
 	if id != parent {

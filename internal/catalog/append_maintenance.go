@@ -31,7 +31,7 @@ func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableE
 	}
 	// Not all clients delete a manifest list that they wrote for nothing.
 	for _, a := range appends {
-		p.OnApplied(func(ledger.Result) { p.files.Discard(p.wh.Name, a.ManifestList) })
+		p.OnApplied(func(ledger.Result) { p.core.files.Discard(p.wh.Name, a.ManifestList) })
 	}
 	return reqs, ups
 }
@@ -76,10 +76,10 @@ type lateAppend struct {
 // writeList writes a manifest list that makes the snapshot's change to the branch's current manifests. parent is the
 // snapshot that the writer has built on.
 func (a *lateAppend) writeList(ctx context.Context, e *tableEntry, parent iceberg.Snapshot) (err error) {
-	if a.files, err = a.plan.snapshotFiles(e, a.table); err != nil {
+	if a.files, err = snapshotFilesOf(a.plan, e, a.table); err != nil {
 		return err
 	}
-	if a.files.store, err = a.plan.files.Store(ctx, a.plan.wh.Name); err != nil {
+	if a.files.store, err = a.plan.core.files.Store(ctx, a.plan.wh.Name); err != nil {
 		return err
 	}
 	h := manifest.ListHeader{Version: a.files.version, SnapshotID: a.ID, ParentID: a.Head(a.table)}
@@ -245,6 +245,6 @@ func (a *lateAppend) write(ctx context.Context, location string, body []byte) er
 	if err != nil {
 		return err
 	}
-	a.plan.OnAbandoned(func() { a.plan.files.Discard(a.plan.wh.Name, location) })
+	a.plan.OnAbandoned(func() { a.plan.core.files.Discard(a.plan.wh.Name, location) })
 	return a.files.store.Put(ctx, path, body)
 }

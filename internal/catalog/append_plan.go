@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
@@ -22,29 +23,30 @@ var errNotCombined = ledger.Refuse(ledger.KindCommitFailed, "The append can't be
 type appendPlan struct {
 	*plan
 	files   snapshotFiles
-	table   *iceberg.Table           // with the appends so far
-	lists   map[int64]*manifest.List // of the branches, by snapshot
-	writing errgroup.Group           // new manifest lists
+	table   *iceberg.Table                // with the appends so far
+	lists   map[int64]*manifest.List      // of the branches, by snapshot
+	cached  *newest.Cache[*manifest.List] // of earlier changes
+	writing errgroup.Group                // new manifest lists
 }
 
-// appendAll plans a table's generation with all appends that are possible, and returns these.
-func (p *plan) appendAll(ctx context.Context, id Identifier, batch iter.Seq[*pendingAppend]) ([]*pendingAppend, error) {
+// planAll plans a table's generation with all appends that are possible, and returns these.
+func (q *Appends) planAll(ctx context.Context, p *plan, id Identifier, batch iter.Seq[*pendingAppend]) ([]*pendingAppend, error) {
 	e, err := tables.find(p.View, p.wh.Name, id)
 	if err != nil {
 		return nil, err
 	}
-	base, err := p.cache.Table(p.View, e.record.Id, e.revision)
+	base, err := p.core.cache.Table(p.View, e.record.Id, e.revision)
 	if err != nil {
 		return nil, err
 	}
-	files, err := p.snapshotFiles(e, base)
+	files, err := snapshotFilesOf(p, e, base)
 	if err == nil {
-		files.store, err = p.files.Store(ctx, p.wh.Name)
+		files.store, err = p.core.files.Store(ctx, p.wh.Name)
 	}
 	if err != nil || p.wh.CheckInside(id, e.record.Location) != nil {
 		return nil, errNotCombined
 	}
-	a := &appendPlan{plan: p, files: files, table: base, lists: make(map[int64]*manifest.List)}
+	a := &appendPlan{plan: p, cached: q.lists, files: files, table: base, lists: make(map[int64]*manifest.List)}
 	d := &draft{
 		id: id, event: "table.commit", base: base, before: iceberg.MetadataVersion(e.record.MetadataLocation),
 		record: nextRecord(e, base),
@@ -89,7 +91,7 @@ func (p *plan) appendAll(ctx context.Context, id Identifier, batch iter.Seq[*pen
 	}
 	if list := a.lists[combined[len(combined)-1].ID]; list != nil {
 		next, _ := a.table.Numbers()
-		p.OnApplied(func(ledger.Result) { p.appends.lists.Keep(a.files.listName(), uint64(next-1), list, list.Bytes()) })
+		p.OnApplied(func(ledger.Result) { q.lists.Keep(a.files.listName(), uint64(next-1), list, list.Bytes()) })
 	}
 	return combined, nil
 }
@@ -128,9 +130,9 @@ func (a *appendPlan) append(ctx context.Context, env iceberg.Env, one *pendingAp
 	delete(a.lists, head)
 	a.table, a.lists[one.ID] = t, next
 	if location != "" {
-		a.OnAbandoned(func() { a.plan.files.Discard(a.wh.Name, location) })
+		a.OnAbandoned(func() { a.plan.core.files.Discard(a.wh.Name, location) })
 		// Not all clients delete a manifest list that they wrote for nothing.
-		a.OnApplied(func(ledger.Result) { a.plan.files.Discard(a.wh.Name, one.ManifestList) })
+		a.OnApplied(func(ledger.Result) { a.plan.core.files.Discard(a.wh.Name, one.ManifestList) })
 		a.writing.Go(func() error {
 			path, err := a.files.path(location)
 			if err != nil {

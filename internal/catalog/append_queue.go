@@ -23,18 +23,18 @@ const (
 )
 
 // enqueue has an append carried out. It returns false if too many others wait for the table.
-func (c *Catalog) enqueue(one *pendingAppend) bool {
+func (q *Appends) enqueue(one *pendingAppend) bool {
 	key := string(state.TableKey(one.warehouse, one.table.Namespace, one.table.Name))
-	c.appends.mu.Lock()
-	defer c.appends.mu.Unlock()
-	queue, running := c.appends.waiting[key]
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	queue, running := q.waiting[key]
 	if !running {
 		queue = make(chan *pendingAppend, maxWaitingAppends)
-		c.appends.waiting[key] = queue
-		go background.Run(context.WithoutCancel(one.ctx), c.opts.Logger, func(ctx context.Context) {
-			for b := (&appendBatch{queue: queue}); b.take() || !c.appends.retire(key); {
+		q.waiting[key] = queue
+		go background.Run(context.WithoutCancel(one.ctx), q.opts.Logger, func(ctx context.Context) {
+			for b := (&appendBatch{queue: queue}); b.take() || !q.retire(key); {
 				if len(b.taken) > 0 {
-					b = c.commitBatch(ctx, b)
+					b = q.commitBatch(ctx, b)
 				}
 			}
 		})
@@ -48,13 +48,13 @@ func (c *Catalog) enqueue(one *pendingAppend) bool {
 }
 
 // retire removes a table's queue if it is empty. The next append then starts another goroutine.
-func (s *appends) retire(key string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.waiting[key]) > 0 {
+func (q *Appends) retire(key string) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting[key]) > 0 {
 		return false
 	}
-	delete(s.waiting, key)
+	delete(q.waiting, key)
 	return true
 }
 
@@ -115,7 +115,7 @@ func (b *appendBatch) all(yield func(*pendingAppend) bool) {
 }
 
 // commitBatch carries out a batch that has its first append, and returns the next batch.
-func (c *Catalog) commitBatch(ctx context.Context, b *appendBatch) *appendBatch {
+func (q *Appends) commitBatch(ctx context.Context, b *appendBatch) *appendBatch {
 	began, first := time.Now(), b.taken[0]
 	end := began.Add(appendTimeout)
 	if deadline, ok := first.ctx.Deadline(); ok && deadline.Before(end) {
@@ -130,8 +130,8 @@ func (c *Catalog) commitBatch(ctx context.Context, b *appendBatch) *appendBatch 
 	}()
 	b.waited = 0
 	var combined []*pendingAppend
-	res, err := tables.change(ctx, c, ledger.Change{}, first.warehouse, first.table, "", func(ctx context.Context, p *plan) (err error) {
-		combined, err = p.appendAll(ctx, first.table, b.all)
+	res, err := tables.change(ctx, q.core, ledger.Change{}, first.warehouse, first.table, "", func(ctx context.Context, p *plan) (err error) {
+		combined, err = q.planAll(ctx, p, first.table, b.all)
 		return err
 	})
 	next := &appendBatch{queue: b.queue}

@@ -67,10 +67,10 @@ func awaitWaiting(t *testing.T, c *Catalog, want int) {
 			t.Errorf("%d appends wait, want %d", waiting, want)
 			return
 		}
-		c.appends.mu.Lock()
-		for _, queue := range c.appends.waiting {
+		c.Appends.mu.Lock()
+		for _, queue := range c.Appends.waiting {
 			waiting = len(queue)
 		}
-		c.appends.mu.Unlock()
+		c.Appends.mu.Unlock()
 	}
 }

@@ -55,7 +55,7 @@ func (p *plan) check(d *draft) (err error) {
 // write writes a draft's metadata file. It does not change the plan, so several drafts can be written at once.
 func (p *plan) write(ctx context.Context, d *draft) error {
 	if d.emptied != nil {
-		if err := p.files.WriteEmptyList(ctx, p.wh.Name, d.table, d.emptied); err != nil {
+		if err := p.core.files.WriteEmptyList(ctx, p.wh.Name, d.table, d.emptied); err != nil {
 			return err
 		}
 	}
@@ -63,7 +63,7 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 	if err != nil {
 		return err
 	}
-	location, doc, err := p.files.WriteTable(ctx, p.wh.Name, d.table, folder, d.before)
+	location, doc, err := p.core.files.WriteTable(ctx, p.wh.Name, d.table, folder, d.before)
 	if err == nil {
 		d.record.MetadataLocation, d.doc = location, doc
 	}
@@ -72,10 +72,10 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 
 // add plans a written draft as the table's next generation.
 func (p *plan) add(d *draft) error {
-	p.OnAbandoned(func() { p.files.Discard(p.wh.Name, d.record.MetadataLocation) })
+	p.OnAbandoned(func() { p.core.files.Discard(p.wh.Name, d.record.MetadataLocation) })
 	metadata.WriteParts(p.Plan, d.record.Id, d.table, d.changes)
 	if len(d.dropped) > 0 {
-		p.OnApplied(func(ledger.Result) { p.files.Discard(p.wh.Name, d.dropped...) })
+		p.OnApplied(func(ledger.Result) { p.core.files.Discard(p.wh.Name, d.dropped...) })
 	}
 	return p.putTable(d)
 }
@@ -139,7 +139,7 @@ func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 func (p *plan) putTable(d *draft) error {
 	rec := d.record
 	p.Event(eventOf(d.event, p.wh, d.id, rec))
-	p.OnApplied(func(res ledger.Result) { p.cache.PutTable(rec.Id, res.Revision, d.table, metadata.Size(d.doc)) })
+	p.OnApplied(func(res ledger.Result) { p.core.cache.PutTable(rec.Id, res.Revision, d.table, metadata.Size(d.doc)) })
 	if err := p.markChanged(d.id, rec.Id, d.table); err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (p *plan) result(d *draft) *Table {
 	t.Metadata = d.doc
 	p.OnApplied(func(res ledger.Result) {
 		t.Revision, t.Index = res.Revision, res.Index
-		p.cache.PutDocument(t.ID, t.Revision, d.doc)
+		p.core.cache.PutDocument(t.ID, t.Revision, d.doc)
 	})
 	return t
 }

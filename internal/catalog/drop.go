@@ -38,7 +38,7 @@ func (p *plan) release(o *object) {
 	p.Require(command.KeyUnchanged(o.key, o.revision))
 	p.Write(command.DeleteKey(o.key))
 	p.folders.Release(id, o.record.GetLocation(), o.folders())
-	p.OnApplied(func(ledger.Result) { p.cache.Remove(id) })
+	p.OnApplied(func(ledger.Result) { p.core.cache.Remove(id) })
 }
 
 // erase deletes what the state has under the id of an object that has ended. Its last name and labels still decide who may

@@ -78,7 +78,7 @@ type kind[R record] struct {
 
 var (
 	tables = &kind[*state.Table]{heldByTable, state.TableKey, (*state.View).Table, NoSuchTable, func(p *plan, e *tableEntry) (*iceberg.Schema, error) {
-		t, err := p.cache.Table(p.View, e.record.Id, e.revision)
+		t, err := p.core.cache.Table(p.View, e.record.Id, e.revision)
 		if err != nil {
 			return nil, err
 		}
@@ -139,7 +139,7 @@ func (k *kind[R]) findExpected(p *plan, ch ledger.Change, id Identifier) (*entry
 }
 
 // exists returns the index of a state that has an entry, or a refusal. It decodes no record.
-func (k *kind[R]) exists(ctx context.Context, c *Catalog, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
+func (k *kind[R]) exists(ctx context.Context, c *core, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return 0, err
 	}
@@ -158,7 +158,7 @@ func (k *kind[R]) exists(ctx context.Context, c *Catalog, read ledger.Read, ware
 }
 
 // lookup finds an entry in a state that it closes again.
-func (k *kind[R]) lookup(ctx context.Context, c *Catalog, read ledger.Read, warehouse string, id Identifier) (*WarehouseInfo, *entry[R], uint64, error) {
+func (k *kind[R]) lookup(ctx context.Context, c *core, read ledger.Read, warehouse string, id Identifier) (*WarehouseInfo, *entry[R], uint64, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return nil, nil, 0, err
 	}
@@ -177,7 +177,7 @@ func (k *kind[R]) lookup(ctx context.Context, c *Catalog, read ledger.Read, ware
 // change changes the entry with a name. Changes of one name and one queue wait for each other:
 // commits wait for the object store, and drops and renames need not wait for that.
 func (k *kind[R]) change(
-	ctx context.Context, c *Catalog, ch ledger.Change, warehouse string, id Identifier, queue string, attempt func(context.Context, *plan) error,
+	ctx context.Context, c *core, ch ledger.Change, warehouse string, id Identifier, queue string, attempt func(context.Context, *plan) error,
 ) (ledger.Result, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return ledger.Result{}, err
@@ -190,16 +190,16 @@ func (k *kind[R]) change(
 // identity, files and location stay. A commit under the old name that is still running finds no
 // table.
 func (c *Catalog) RenameTable(ctx context.Context, ch ledger.Change, warehouse string, from, to Identifier) (uint64, error) {
-	return tables.rename(ctx, c, ch, warehouse, from, to)
+	return tables.rename(ctx, c.core, ch, warehouse, from, to)
 }
 
 // RenameView renames a view within its warehouse and returns the log index of that. Its location
 // stays.
 func (c *Catalog) RenameView(ctx context.Context, ch ledger.Change, warehouse string, from, to Identifier) (uint64, error) {
-	return views.rename(ctx, c, ch, warehouse, from, to)
+	return views.rename(ctx, c.core, ch, warehouse, from, to)
 }
 
-func (k *kind[R]) rename(ctx context.Context, c *Catalog, ch ledger.Change, warehouse string, from, to Identifier) (uint64, error) {
+func (k *kind[R]) rename(ctx context.Context, c *core, ch ledger.Change, warehouse string, from, to Identifier) (uint64, error) {
 	for _, id := range []Identifier{from, to} {
 		if err := CheckIdentifier(id); err != nil {
 			return 0, err

@@ -62,7 +62,7 @@ func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse
 	if err != nil {
 		return 0, ledger.RefuseBecause(ledger.KindInvalid, err, "Invalid folder %q: %s", usertext.Excerpt(folder), err)
 	}
-	res, err := tables.change(ctx, c, ch, warehouse, id, "", func(ctx context.Context, p *plan) error {
+	res, err := tables.change(ctx, c.core, ch, warehouse, id, "", func(ctx context.Context, p *plan) error {
 		return p.releaseFolder(ctx, id, location)
 	})
 	return res.Index, WithoutConflict(id, err)

@@ -73,8 +73,8 @@ func visibleDropped(v *state.View, key []byte, value state.Value, sees Sees) (*D
 }
 
 // ListDropped returns one page of the dropped objects of a kind whose paths begin with a path, in the order of their names.
-func (c *Catalog) ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind ObjectKind, below Path, page ledger.Page, sees Sees) (list []*Dropped, next string, err error) {
-	v, wh, err := c.historyView(ctx, read, warehouse)
+func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind ObjectKind, below Path, page ledger.Page, sees Sees) (list []*Dropped, next string, err error) {
+	v, wh, err := h.viewOf(ctx, read, warehouse)
 	if err != nil {
 		return nil, "", err
 	}
@@ -87,7 +87,7 @@ func (c *Catalog) ListDropped(ctx context.Context, read ledger.Read, warehouse s
 		}
 		if d != nil && d.Purge {
 			var taken bool
-			taken, failed = c.trial(v, wh).folders.IsShared(d.Location, nil)
+			taken, failed = h.trial(v, wh).folders.IsShared(d.Location, nil)
 			d.Purge = !taken
 		}
 		if d == nil || failed != nil {
@@ -103,8 +103,8 @@ func (c *Catalog) ListDropped(ctx context.Context, read ledger.Read, warehouse s
 
 // FindDropped returns the newest dropped object of a name that the caller may see, or nil. If id is not empty, the object
 // has that as its ID or its UUID.
-func (c *Catalog) FindDropped(ctx context.Context, warehouse string, kind ObjectKind, path Path, id string, sees Sees) (*Dropped, error) {
-	v, wh, err := c.historyView(ctx, ledger.Read{}, warehouse)
+func (h *History) FindDropped(ctx context.Context, warehouse string, kind ObjectKind, path Path, id string, sees Sees) (*Dropped, error) {
+	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {
 		return nil, err
 	}
@@ -137,10 +137,10 @@ func NoSuchDropped(kind ObjectKind, path Path) error {
 }
 
 // changeDropped carries out a change of a dropped object. With nil, it only answers the repeat of a request.
-func (c *Catalog) changeDropped(
+func (h *History) changeDropped(
 	ctx context.Context, ch ledger.Change, warehouse string, kind ObjectKind, path Path, d *Dropped, attempt func(context.Context, *plan, *object) error,
 ) (uint64, error) {
-	res, err := c.transact(ctx, ch, warehouse, func(ctx context.Context, p *plan) error {
+	res, err := h.transact(ctx, ch, warehouse, func(ctx context.Context, p *plan) error {
 		if d == nil {
 			return NoSuchDropped(kind, path)
 		}
@@ -157,9 +157,9 @@ func (c *Catalog) changeDropped(
 }
 
 // PurgeDropped ends a dropped table of FindDropped, and has its files deleted now. It returns the log index of that.
-func (c *Catalog) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped) (uint64, error) {
-	return c.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) error {
-		switch newer, err := p.files.NewerVersion(ctx, p.wh.Name, o.record.GetMetadataLocation(), o.record.GetUuid()); {
+func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped) (uint64, error) {
+	return h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) error {
+		switch newer, err := p.core.files.NewerVersion(ctx, p.wh.Name, o.record.GetMetadataLocation(), o.record.GetUuid()); {
 		case err != nil:
 			return err
 		case newer != "":

@@ -47,17 +47,17 @@ type FeedPage struct {
 }
 
 // Feed returns one page of the changes of a warehouse.
-func (c *Catalog) Feed(ctx context.Context, read ledger.Read, warehouse string, q FeedQuery) (*FeedPage, error) {
+func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, q FeedQuery) (*FeedPage, error) {
 	var known uint64
 	if q.After != nil {
 		known = q.After.Revision
 	}
-	v, err := c.ledger.ViewWith(ctx, read, known)
+	v, err := h.ledger.ViewWith(ctx, read, known)
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
-	wh, err := c.warehouse(v, warehouse)
+	wh, err := h.warehouse(v, warehouse)
 	if err != nil {
 		return nil, err
 	}
@@ -174,6 +174,6 @@ func (p Position) check(v *state.View) error {
 }
 
 // AwaitChange returns when this node has applied a log entry after an index, or with an error.
-func (c *Catalog) AwaitChange(ctx context.Context, index uint64) error {
-	return c.ledger.WaitApplied(ctx, index+1)
+func (h *History) AwaitChange(ctx context.Context, index uint64) error {
+	return h.ledger.WaitApplied(ctx, index+1)
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/timetext"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -54,17 +53,17 @@ func (m Moment) time(now time.Time) (time.Time, error) {
 }
 
 // Resolve returns the revision of a moment in the history of a warehouse. It is never 0.
-func (c *Catalog) Resolve(ctx context.Context, warehouse string, m Moment) (uint64, error) {
-	v, wh, err := c.historyView(ctx, ledger.Read{}, warehouse)
+func (h *History) Resolve(ctx context.Context, warehouse string, m Moment) (uint64, error) {
+	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {
 		return 0, err
 	}
 	defer v.Close()
-	return c.resolve(v, wh, m)
+	return h.resolve(v, wh, m)
 }
 
-func (c *Catalog) resolve(v *state.View, wh *WarehouseInfo, m Moment) (uint64, error) {
-	revision, err := m.revision(v, c.ledger.NowMs())
+func (h *History) resolve(v *state.View, wh *WarehouseInfo, m Moment) (uint64, error) {
+	revision, err := m.revision(v, h.ledger.NowMs())
 	if err == nil {
 		err = ledger.CheckRevision(v, revision)
 	}
@@ -85,46 +84,4 @@ func createdAt(v *state.View, warehouse string) (uint64, error) {
 		return 0, ledger.Unreadable(err)
 	}
 	return mark.Revision, nil
-}
-
-// historyView is view for a request that needs history.
-func (c *Catalog) historyView(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
-	v, wh, err := c.view(ctx, read, warehouse)
-	if err != nil {
-		return nil, nil, err
-	}
-	if err := ledger.RequireHistory(v); err != nil {
-		v.Close()
-		return nil, nil, err
-	}
-	return v, wh, nil
-}
-
-// requireSnapshot refuses a past generation of a table whose files may be deleted: history keeps none alive.
-func (c *Catalog) requireSnapshot(then *state.View, warehouse string, id Identifier, e *tableEntry) error {
-	today, err := locate(then.Present(), warehouse, TableObject, e.record.Id, id.Path())
-	switch {
-	case err != nil:
-		return err
-	case today == nil:
-		return ledger.Refuse(ledger.KindGone, "Table %s has been purged, unregistered or replaced since that moment, or was dropped too long ago", id)
-	case today.revision == e.revision:
-		return nil
-	}
-	old, err := metadata.ReadOutline(then, e.record.Id, nil)
-	if err != nil {
-		return err
-	}
-	snapshot, ok := old.CurrentSnapshotID()
-	if !ok {
-		return nil
-	}
-	t, err := c.cache.Table(then.Present(), today.record.GetId(), today.revision)
-	if err != nil {
-		return err
-	}
-	if _, ok := t.Snapshot(snapshot); !ok {
-		return ledger.Refuse(ledger.KindGone, "Snapshot %d of table %s has expired since that moment, and its files may be deleted", snapshot, id)
-	}
-	return nil
 }

@@ -16,30 +16,30 @@ import (
 // trimPage bounds the journal entries and the dropped objects that are read from one state.
 const trimPage = 1000
 
-// KeepTrimming calls TrimHistory while this node leads, until the context ends.
-func (c *Catalog) KeepTrimming(ctx context.Context) {
-	background.WhileLeading(ctx, c.opts.Leads, c.opts.Logger, c.TrimHistory, "failed to delete history beyond its limits; retrying")
+// Keep calls Trim while this node leads, until the context ends.
+func (h *History) Keep(ctx context.Context) {
+	background.WhileLeading(ctx, h.opts.Leads, h.opts.Logger, h.Trim, "failed to delete history beyond its limits; retrying")
 }
 
-// TrimHistory deletes the history beyond the limits, and ends some of the dropped objects whose time is over.
-func (c *Catalog) TrimHistory(ctx context.Context) error {
+// Trim deletes the history beyond the limits, and ends some of the dropped objects whose time is over.
+func (h *History) Trim(ctx context.Context) error {
 	for {
-		through, err := c.beyondLimits()
+		through, err := h.beyondLimits()
 		if err != nil {
 			return err
 		}
 		if through == 0 {
-			return errors.Join(c.endDue(ctx), c.forgetEnded(ctx))
+			return errors.Join(h.endDue(ctx), h.forgetEnded(ctx))
 		}
-		if _, err := c.ledger.Apply(ctx, &command.Transaction{ForgetThrough: through}); err != nil {
+		if _, err := h.ledger.Apply(ctx, &command.Transaction{ForgetThrough: through}); err != nil {
 			return err
 		}
 	}
 }
 
 // beyondLimits returns a revision up to which history must be deleted, or 0.
-func (c *Catalog) beyondLimits() (through uint64, err error) {
-	v, err := c.ledger.Local()
+func (h *History) beyondLimits() (through uint64, err error) {
+	v, err := h.ledger.Local()
 	if err != nil {
 		return 0, err
 	}
@@ -51,7 +51,7 @@ func (c *Catalog) beyondLimits() (through uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	left, now, read := v.History.Bytes, c.ledger.NowMs(), 0
+	left, now, read := v.History.Bytes, h.ledger.NowMs(), 0
 	err = v.Journal(0, func(e *state.JournalEntry) bool {
 		if left <= limits.MaxBytes && e.TimeMs+limits.MaxAgeMs >= now {
 			return false
@@ -63,9 +63,9 @@ func (c *Catalog) beyondLimits() (through uint64, err error) {
 }
 
 // forgetEnded deletes the last names of the tables and views that history no longer has.
-func (c *Catalog) forgetEnded(ctx context.Context) error {
+func (h *History) forgetEnded(ctx context.Context) error {
 	for {
-		v, err := c.ledger.Local()
+		v, err := h.ledger.Local()
 		if err != nil {
 			return err
 		}
@@ -83,29 +83,29 @@ func (c *Catalog) forgetEnded(ctx context.Context) error {
 		if err = cmp.Or(err, failed); err != nil || writes == nil {
 			return err
 		}
-		if _, err := c.ledger.Apply(ctx, &command.Transaction{Writes: writes}); err != nil {
+		if _, err := h.ledger.Apply(ctx, &command.Transaction{Writes: writes}); err != nil {
 			return err
 		}
 	}
 }
 
 // endDue ends a page of the dropped objects whose time is over.
-func (c *Catalog) endDue(ctx context.Context) error {
-	now := binary.BigEndian.AppendUint64([]byte{byte(state.SpaceDroppedDue)}, c.ledger.NowMs())
-	due, _, err := c.endable(state.KeyRange{Start: []byte{byte(state.SpaceDroppedDue)}, End: now}, func(v *state.View, o *object) (bool, error) {
+func (h *History) endDue(ctx context.Context) error {
+	now := binary.BigEndian.AppendUint64([]byte{byte(state.SpaceDroppedDue)}, h.ledger.NowMs())
+	due, _, err := h.endable(state.KeyRange{Start: []byte{byte(state.SpaceDroppedDue)}, End: now}, func(v *state.View, o *object) (bool, error) {
 		held, err := purgeOnHold(v, o)
 		return !held, err
 	})
 	for _, key := range due {
-		err = errors.Join(err, c.endDropped(ctx, ledger.Change{}, key))
+		err = errors.Join(err, h.endDropped(ctx, ledger.Change{}, key))
 	}
 	return err
 }
 
 // endable returns the keys of a page of the dropped objects in a range of SpaceDroppedDue that pass a test, and the start of
 // the rest, or nil.
-func (c *Catalog) endable(due state.KeyRange, test func(*state.View, *object) (bool, error)) (keys [][]byte, rest []byte, failed error) {
-	v, err := c.ledger.Local()
+func (h *History) endable(due state.KeyRange, test func(*state.View, *object) (bool, error)) (keys [][]byte, rest []byte, failed error) {
+	v, err := h.ledger.Local()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -145,8 +145,8 @@ func purgeOnHold(v *state.View, o *object) (bool, error) {
 }
 
 // endDropped ends a dropped object, and begins its purge if that is due.
-func (c *Catalog) endDropped(ctx context.Context, ch ledger.Change, key []byte) error {
-	_, err := c.ledger.Transact(ctx, ch, func(_ context.Context, lp *ledger.Plan) error {
+func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) error {
+	_, err := h.ledger.Transact(ctx, ch, func(_ context.Context, lp *ledger.Plan) error {
 		o, err := findDropped(lp.View, key)
 		if err != nil || o == nil {
 			lp.Nothing = true
@@ -161,14 +161,14 @@ func (c *Catalog) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 			if lp.Nothing, err = purgeOnHold(lp.View, o); err != nil {
 				return err
 			}
-			if lp.Nothing = lp.Nothing || o.dropped.UntilMs > c.ledger.NowMs(); lp.Nothing {
+			if lp.Nothing = lp.Nothing || o.dropped.UntilMs > h.ledger.NowMs(); lp.Nothing {
 				return nil
 			}
-			if purged, err = c.beginPurge(lp, o); err != nil {
+			if purged, err = h.beginPurge(lp, o); err != nil {
 				return err
 			}
 		}
-		p := c.newPlan(lp, &WarehouseInfo{}) // the warehouse may be gone
+		p := h.newPlan(lp, &WarehouseInfo{}) // the warehouse may be gone
 		p.deleteDropped(o)
 		return p.erase(o, purged)
 	})
@@ -176,7 +176,7 @@ func (c *Catalog) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 }
 
 // beginPurge adds the purge of a dropped table, and reports whether it did. The files stay if its warehouse is gone, or if another table may need them.
-func (c *Catalog) beginPurge(lp *ledger.Plan, o *object) (bool, error) {
+func (h *History) beginPurge(lp *ledger.Plan, o *object) (bool, error) {
 	rec := o.dropped
 	// A restore makes each plan fail that was made before it, and so puts this purge on hold.
 	if _, err := lp.RequireUnchanged(state.ClusterKey()); err != nil {
@@ -189,7 +189,7 @@ func (c *Catalog) beginPurge(lp *ledger.Plan, o *object) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	p, err := c.plan(lp, rec.Warehouse)
+	p, err := h.plan(lp, rec.Warehouse)
 	switch {
 	case err == nil && o.revision < created:
 		err = ledger.NoSuchWarehouse(rec.Warehouse)
@@ -199,7 +199,7 @@ func (c *Catalog) beginPurge(lp *ledger.Plan, o *object) (bool, error) {
 	switch ledger.KindOf(err) {
 	case ledger.KindNoSuchWarehouse, ledger.KindInvalid, ledger.KindForbiddenLocation:
 		lp.OnApplied(func(ledger.Result) {
-			c.opts.Logger.Warn("the files of a dropped table are not purged", "warehouse", rec.Warehouse, "table", o.path.String(), "reason", ledger.MessageOf(err))
+			h.opts.Logger.Warn("the files of a dropped table are not purged", "warehouse", rec.Warehouse, "table", o.path.String(), "reason", ledger.MessageOf(err))
 		})
 		return false, nil
 	}

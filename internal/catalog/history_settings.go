@@ -39,9 +39,9 @@ type HistoryStatus struct {
 	Index        uint64
 }
 
-// HistoryStatus returns the extent and the limits of history.
-func (c *Catalog) HistoryStatus(ctx context.Context, read ledger.Read) (*HistoryStatus, error) {
-	v, err := c.ledger.View(ctx, read)
+// Status returns the extent and the limits of history.
+func (h *History) Status(ctx context.Context, read ledger.Read) (*HistoryStatus, error) {
+	v, err := h.ledger.View(ctx, read)
 	if err != nil {
 		return nil, err
 	}
@@ -70,9 +70,9 @@ type SetHistory struct {
 	ReleasePurges bool
 }
 
-// SetHistory changes the settings and returns the log index of that. Objects that are dropped already keep their times.
-func (c *Catalog) SetHistory(ctx context.Context, ch ledger.Change, req SetHistory) (uint64, error) {
-	res, err := c.ledger.Transact(ctx, ch.On(state.HistorySettingsKey()), func(_ context.Context, p *ledger.Plan) error {
+// Configure changes the settings and returns the log index of that. Objects that are dropped already keep their times.
+func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistory) (uint64, error) {
+	res, err := h.ledger.Transact(ctx, ch.On(state.HistorySettingsKey()), func(_ context.Context, p *ledger.Plan) error {
 		if err := ledger.RequireHistory(p.View); err != nil {
 			return err
 		}
@@ -90,25 +90,25 @@ func (c *Catalog) SetHistory(ctx context.Context, ch ledger.Change, req SetHisto
 	return res.Index, err
 }
 
-// ForgetHistory erases the history before a moment, and what was dropped before it, except for tables that wait for their
+// Forget erases the history before a moment, and what was dropped before it, except for tables that wait for their
 // purge. An empty moment erases all. It takes several transactions, and can be repeated.
-func (c *Catalog) ForgetHistory(ctx context.Context, ch ledger.Change, before Moment) error {
+func (h *History) Forget(ctx context.Context, ch ledger.Change, before Moment) error {
 	ch.Key = ""
-	through, err := c.forgetThrough(ctx, before)
+	through, err := h.forgetThrough(ctx, before)
 	if err != nil {
 		return err
 	}
 	// A dropped object may be older than the history. A revision has no time.
-	until, _ := before.time(state.Time(c.ledger.NowMs()))
+	until, _ := before.time(state.Time(h.ledger.NowMs()))
 	older := func(_ *state.View, o *object) (bool, error) {
 		return o.revision <= through || state.Time(o.dropped.DroppedMs).Before(until), nil
 	}
 	for due := state.SpaceRange(state.SpaceDroppedDue); due.Start != nil; {
 		var keys [][]byte
-		keys, due.Start, err = c.endable(due, older)
+		keys, due.Start, err = h.endable(due, older)
 		for _, key := range keys {
 			if err == nil {
-				err = c.endDropped(ctx, ch, key)
+				err = h.endDropped(ctx, ch, key)
 			}
 		}
 		if err != nil {
@@ -116,12 +116,12 @@ func (c *Catalog) ForgetHistory(ctx context.Context, ch ledger.Change, before Mo
 		}
 	}
 	if before == "" { // The ends of the tables have added their metadata to the history.
-		if through, err = c.forgetThrough(ctx, before); err != nil {
+		if through, err = h.forgetThrough(ctx, before); err != nil {
 			return err
 		}
 	}
 	for more := true; more && err == nil; {
-		_, err = c.ledger.Transact(ctx, ch, func(_ context.Context, p *ledger.Plan) error {
+		_, err = h.ledger.Transact(ctx, ch, func(_ context.Context, p *ledger.Plan) error {
 			first, err := p.View.EntryAfter(0)
 			if err != nil {
 				return ledger.Unreadable(err)
@@ -134,12 +134,12 @@ func (c *Catalog) ForgetHistory(ctx context.Context, ch ledger.Change, before Mo
 	if err != nil {
 		return err
 	}
-	return c.forgetEnded(ctx)
+	return h.forgetEnded(ctx)
 }
 
 // forgetThrough returns the revision of a moment, or 0 if nothing before it is known.
-func (c *Catalog) forgetThrough(ctx context.Context, before Moment) (uint64, error) {
-	v, err := c.ledger.View(ctx, ledger.Read{})
+func (h *History) forgetThrough(ctx context.Context, before Moment) (uint64, error) {
+	v, err := h.ledger.View(ctx, ledger.Read{})
 	if err != nil {
 		return 0, err
 	}
@@ -147,7 +147,7 @@ func (c *Catalog) forgetThrough(ctx context.Context, before Moment) (uint64, err
 	if err := ledger.RequireHistory(v); err != nil || before == "" {
 		return v.Revision, err
 	}
-	revision, err := before.revision(v, c.ledger.NowMs())
+	revision, err := before.revision(v, h.ledger.NowMs())
 	switch {
 	case ledger.KindOf(err) == ledger.KindGone:
 		return 0, nil

@@ -9,13 +9,13 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// TableHistory returns up to size changes of a table, the newest first. They are before a revision, unless that is 0. If no
+// OfTable returns up to size changes of a table, the newest first. They are before a revision, unless that is 0. If no
 // table has the name, it is the newest dropped one. More is true if there are older changes.
-func (c *Catalog) TableHistory(ctx context.Context, read ledger.Read, warehouse string, id Identifier, before uint64, size int, sees Sees) (changes []*Change, more bool, err error) {
+func (h *History) OfTable(ctx context.Context, read ledger.Read, warehouse string, id Identifier, before uint64, size int, sees Sees) (changes []*Change, more bool, err error) {
 	if err := CheckIdentifier(id); err != nil {
 		return nil, false, err
 	}
-	v, wh, err := c.historyView(ctx, read, warehouse)
+	v, wh, err := h.viewOf(ctx, read, warehouse)
 	if err != nil {
 		return nil, false, err
 	}

@@ -24,11 +24,11 @@ type Undrop struct {
 }
 
 // Undrop brings a dropped namespace, table or view back with its labels, and returns the log index of that.
-func (c *Catalog) Undrop(ctx context.Context, ch ledger.Change, warehouse string, req Undrop) (uint64, error) {
+func (h *History) Undrop(ctx context.Context, ch ledger.Change, warehouse string, req Undrop) (uint64, error) {
 	if err := CheckPath(req.Kind, req.As); err != nil {
 		return 0, err
 	}
-	return c.changeDropped(ctx, ch, warehouse, req.Kind, req.Path, req.Dropped, func(ctx context.Context, p *plan, o *object) error {
+	return h.changeDropped(ctx, ch, warehouse, req.Kind, req.Path, req.Dropped, func(ctx context.Context, p *plan, o *object) error {
 		if o.kind == NamespaceObject {
 			p.deleteDropped(o)
 			return p.restoreNamespace(req.As, o.namespace)
@@ -37,9 +37,9 @@ func (c *Catalog) Undrop(ctx context.Context, ch ledger.Change, warehouse string
 		if err != nil || req.Force || o.kind != TableObject {
 			return err
 		}
-		t, err := p.cache.Table(p.View, back.record.GetId(), back.revision)
+		t, err := p.core.cache.Table(p.View, back.record.GetId(), back.revision)
 		if err == nil {
-			err = p.files.CheckComplete(ctx, p.wh.Name, back.record.GetMetadataLocation(), t, t)
+			err = p.core.files.CheckComplete(ctx, p.wh.Name, back.record.GetMetadataLocation(), t, t)
 		}
 		if ledger.KindOf(err) == ledger.KindUnprocessable {
 			return ledger.Refuse(ledger.KindUnprocessable, "Table %s stays dropped. %s. With --force it comes back as it is", o.path, ledger.MessageOf(err))

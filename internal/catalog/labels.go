@@ -51,20 +51,20 @@ var labelKey = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._/-]*[A-Za-z0-9])?$`)
 // Labels returns the labels of a table, or of a view.
 func (c *Catalog) Labels(ctx context.Context, read ledger.Read, warehouse string, id Identifier, view bool) (*Labels, error) {
 	if view {
-		return views.labels(ctx, c, read, warehouse, id)
+		return views.labels(ctx, c.core, read, warehouse, id)
 	}
-	return tables.labels(ctx, c, read, warehouse, id)
+	return tables.labels(ctx, c.core, read, warehouse, id)
 }
 
 // ChangeLabels changes the labels of a table, or of a view, and returns the log index of that.
 func (c *Catalog) ChangeLabels(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, view bool, change LabelsChange) (uint64, error) {
 	if view {
-		return views.changeLabels(ctx, c, ch, warehouse, id, change)
+		return views.changeLabels(ctx, c.core, ch, warehouse, id, change)
 	}
-	return tables.changeLabels(ctx, c, ch, warehouse, id, change)
+	return tables.changeLabels(ctx, c.core, ch, warehouse, id, change)
 }
 
-func (k *kind[R]) labels(ctx context.Context, c *Catalog, read ledger.Read, warehouse string, id Identifier) (*Labels, error) {
+func (k *kind[R]) labels(ctx context.Context, c *core, read ledger.Read, warehouse string, id Identifier) (*Labels, error) {
 	_, e, index, err := k.lookup(ctx, c, read, warehouse, id)
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func labelsOf(rec *state.Labels, revision uint64) Labels {
 	return out
 }
 
-func (k *kind[R]) changeLabels(ctx context.Context, c *Catalog, ch ledger.Change, warehouse string, id Identifier, change LabelsChange) (uint64, error) {
+func (k *kind[R]) changeLabels(ctx context.Context, c *core, ch ledger.Change, warehouse string, id Identifier, change LabelsChange) (uint64, error) {
 	res, err := k.change(ctx, c, ch, warehouse, id, "label", func(_ context.Context, p *plan) error {
 		if p.View.CommandVersion < command.LabelsVersion {
 			return ledger.Refuse(ledger.KindUnavailable, "Labels need this release on all nodes: upgrade the others (floeberg cluster status names them), "+

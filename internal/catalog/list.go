@@ -15,7 +15,7 @@ func (c *Catalog) ListNamespaces(ctx context.Context, read ledger.Read, warehous
 			return nil, err
 		}
 	}
-	return list(ctx, c, read, warehouse, parent, page, state.ChildNamespaces, func(_ *state.View, key []byte) (Namespace, error) {
+	return list(ctx, c.core, read, warehouse, parent, page, state.ChildNamespaces, func(_ *state.View, key []byte) (Namespace, error) {
 		_, path, err := state.NamespacePath(key)
 		return path, err
 	})
@@ -26,7 +26,7 @@ func (c *Catalog) ListTables(ctx context.Context, read ledger.Read, warehouse st
 	if err := checkNamespace(path); err != nil {
 		return nil, err
 	}
-	return list(ctx, c, read, warehouse, path, page, state.TablesOf, identifiedBy(state.TableName))
+	return list(ctx, c.core, read, warehouse, path, page, state.TablesOf, identifiedBy(state.TableName))
 }
 
 // ListViews returns the views of a namespace in byte order.
@@ -34,7 +34,7 @@ func (c *Catalog) ListViews(ctx context.Context, read ledger.Read, warehouse str
 	if err := checkNamespace(path); err != nil {
 		return nil, err
 	}
-	return list(ctx, c, read, warehouse, path, page, state.ViewsOf, identifiedBy(state.ViewName))
+	return list(ctx, c.core, read, warehouse, path, page, state.ViewsOf, identifiedBy(state.ViewName))
 }
 
 // entryName reads the key of a table or a view.
@@ -50,7 +50,7 @@ func identifiedBy(read entryName) func(*state.View, []byte) (Identifier, error) 
 
 // list lists the entries of a namespace, or of the warehouse if inside is empty.
 func list[T any](
-	ctx context.Context, c *Catalog, read ledger.Read, warehouse string, inside Namespace, page ledger.Page,
+	ctx context.Context, c *core, read ledger.Read, warehouse string, inside Namespace, page ledger.Page,
 	all func(warehouse string, path []string) state.KeyRange, entry func(v *state.View, key []byte) (T, error),
 ) (*ledger.List[T], error) {
 	v, wh, err := c.view(ctx, read, warehouse)

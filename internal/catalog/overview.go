@@ -26,9 +26,9 @@ func (c *Catalog) ListOverviews(ctx context.Context, read ledger.Read, warehouse
 		return nil, err
 	}
 	if view {
-		return list(ctx, c, read, warehouse, path, page, state.ViewsOf, overviewsOf(views, state.ViewName, describeView))
+		return list(ctx, c.core, read, warehouse, path, page, state.ViewsOf, overviewsOf(views, state.ViewName, describeView))
 	}
-	return list(ctx, c, read, warehouse, path, page, state.TablesOf, overviewsOf(tables, state.TableName, describeTable))
+	return list(ctx, c.core, read, warehouse, path, page, state.TablesOf, overviewsOf(tables, state.TableName, describeTable))
 }
 
 func overviewsOf[R record](k *kind[R], name entryName, describe func(*state.View, R, *Overview) error) func(*state.View, []byte) (Overview, error) {

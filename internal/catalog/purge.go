@@ -43,7 +43,7 @@ func (p *plan) purge(principal string, id Identifier, rec *state.Table, atDrop [
 			TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: own[1:].Locations(),
 		}},
 	}
-	if err := p.tasks.Add(p.Plan, task); err != nil {
+	if err := p.core.opts.Tasks.Add(p.Plan, task); err != nil {
 		return err
 	}
 	// The end of the task removes these records: see ReleasePurge.

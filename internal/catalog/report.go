@@ -89,7 +89,7 @@ func (r *reports) of(tableID []byte) []*Report {
 // ReportMetrics takes a client's report of its work on a table. It returns the log
 // index at which the table was there.
 func (c *Catalog) ReportMetrics(ctx context.Context, read ledger.Read, warehouse string, id Identifier, report Report) (uint64, error) {
-	wh, e, index, err := tables.lookup(ctx, c, read, warehouse, id)
+	wh, e, index, err := tables.lookup(ctx, c.core, read, warehouse, id)
 	if err != nil {
 		return 0, err
 	}
@@ -104,7 +104,7 @@ func (c *Catalog) ReportMetrics(ctx context.Context, read ledger.Read, warehouse
 // TableReports returns the last reports about a table that this node got, newest
 // first, under whatever name they came. They must not be changed.
 func (c *Catalog) TableReports(ctx context.Context, read ledger.Read, warehouse string, id Identifier) ([]*Report, error) {
-	_, e, _, err := tables.lookup(ctx, c, read, warehouse, id)
+	_, e, _, err := tables.lookup(ctx, c.core, read, warehouse, id)
 	if err != nil {
 		return nil, err
 	}

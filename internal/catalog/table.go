@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -21,7 +22,7 @@ func (p *plan) newID() ([]byte, error) {
 
 // TableExists returns the log index that the answer reflects, or a refusal.
 func (c *Catalog) TableExists(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
-	return tables.exists(ctx, c, read, warehouse, id)
+	return tables.exists(ctx, c.core, read, warehouse, id)
 }
 
 // LoadTable returns a table's current generation.
@@ -109,7 +110,7 @@ func (c *Catalog) PurgeTable(ctx context.Context, ch ledger.Change, warehouse st
 }
 
 func (c *Catalog) dropTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, drop func(*plan, *object) error) (uint64, error) {
-	res, err := tables.change(ctx, c, ch, warehouse, id, "drop", func(_ context.Context, p *plan) error {
+	res, err := tables.change(ctx, c.core, ch, warehouse, id, "drop", func(_ context.Context, p *plan) error {
 		e, err := tables.findExpected(p, ch, id)
 		if err != nil {
 			return err
@@ -149,7 +150,7 @@ func (c *Catalog) changeTable(
 	ctx context.Context, ch ledger.Change, warehouse string, id Identifier, queue string, attempt func(context.Context, *plan) (*Table, error),
 ) (*Table, error) {
 	var made *Table
-	res, err := tables.change(ctx, c, ch, warehouse, id, queue, func(ctx context.Context, p *plan) (err error) {
+	res, err := tables.change(ctx, c.core, ch, warehouse, id, queue, func(ctx context.Context, p *plan) (err error) {
 		made, err = attempt(ctx, p)
 		return err
 	})
@@ -202,4 +203,33 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 	doc, err := c.files.ReadOld(ctx, wh.Name, answer.MetadataLocation, c.opts.MaxMetadataBytes)
 	t.Metadata = [][]byte{doc}
 	return t, err
+}
+
+// requireSnapshot refuses a past generation of a table whose files may be deleted: history keeps none alive.
+func (c *Catalog) requireSnapshot(then *state.View, warehouse string, id Identifier, e *tableEntry) error {
+	today, err := locate(then.Present(), warehouse, TableObject, e.record.Id, id.Path())
+	switch {
+	case err != nil:
+		return err
+	case today == nil:
+		return ledger.Refuse(ledger.KindGone, "Table %s has been purged, unregistered or replaced since that moment, or was dropped too long ago", id)
+	case today.revision == e.revision:
+		return nil
+	}
+	old, err := metadata.ReadOutline(then, e.record.Id, nil)
+	if err != nil {
+		return err
+	}
+	snapshot, ok := old.CurrentSnapshotID()
+	if !ok {
+		return nil
+	}
+	t, err := c.cache.Table(then.Present(), today.record.GetId(), today.revision)
+	if err != nil {
+		return err
+	}
+	if _, ok := t.Snapshot(snapshot); !ok {
+		return ledger.Refuse(ledger.KindGone, "Snapshot %d of table %s has expired since that moment, and its files may be deleted", snapshot, id)
+	}
+	return nil
 }

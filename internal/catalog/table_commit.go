@@ -15,7 +15,7 @@ import (
 // CommitTable changes a table. If the request requires that the table does not exist,
 // it creates the table that was staged.
 func (c *Catalog) CommitTable(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) (*Table, error) {
-	switch index, err := c.commitAppend(ctx, ch, warehouse, req); {
+	switch index, err := c.Appends.commit(ctx, ch, warehouse, req); {
 	case err != nil:
 		return nil, err
 	case index != 0:
@@ -59,14 +59,14 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	if err := p.wh.CheckInside(req.Identifier, e.record.Location); err != nil {
 		return nil, err
 	}
-	base, err := p.cache.Table(p.View, e.record.Id, e.revision)
+	base, err := p.core.cache.Table(p.View, e.record.Id, e.revision)
 	if err != nil {
 		return nil, err
 	}
 	if err := metadata.ReserveFor(ctx, p.Plan, base.ChangeCost(req.Updates)); err != nil {
 		return nil, err
 	}
-	if err := p.cache.ReserveText(ctx, p.Plan, base.TextBytes()); err != nil {
+	if err := p.core.cache.ReserveText(ctx, p.Plan, base.TextBytes()); err != nil {
 		return nil, err
 	}
 	p.Require(command.KeyUnchanged(e.key, e.revision))
@@ -97,7 +97,7 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 func (p *plan) keepTable(e *tableEntry) (*Table, error) {
 	t := e.generation(p.wh, p.View.Index)
 	var err error
-	if t.Metadata, err = p.cache.Document(p.View, e.record.Id, e.revision, false); err != nil {
+	if t.Metadata, err = p.core.cache.Document(p.View, e.record.Id, e.revision, false); err != nil {
 		return nil, err
 	}
 	p.Nothing = true
@@ -142,4 +142,15 @@ func checkGrowth(ctx context.Context, base, t *iceberg.Table, ups []iceberg.Upda
 			"for one request; raise that setting, or first remove old schemas (the update remove-schemas), properties or references", (cost+1<<20-1)>>20, budget.Of(ctx).Limit()>>20)
 	}
 	return nil
+}
+
+// loadAppended returns a table with the append that a log index has.
+func (c *Catalog) loadAppended(ctx context.Context, warehouse string, id Identifier, index uint64) (t *Table, err error) {
+	if err = c.ledger.WaitApplied(ctx, index); err == nil {
+		t, err = c.loadTable(ctx, warehouse, id, LoadOptions{Read: local})
+	}
+	if err != nil {
+		return nil, ledger.RefuseBecause(ledger.KindCommitUnknown, err, "The append was made, but the table can't be shown")
+	}
+	return t, nil
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -74,10 +73,7 @@ func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested
 // would refuse. It makes the folder for metadata if the store has folders, and stores nothing but
 // the answer of a request with an Idempotency-Key.
 func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*Table, error) {
-	trial := *p
-	trial.Plan = &ledger.Plan{View: p.View} // never proposed
-	trial.folders = folders.NewIndex(trial.Plan, &p.wh.Warehouse)
-	d, err := trial.draftCreate(req.Identifier, t, req.MayWrite)
+	d, err := p.core.trial(p.View, p.wh).draftCreate(req.Identifier, t, req.MayWrite)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +81,7 @@ func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*T
 	if err != nil {
 		return nil, err
 	}
-	if err := p.files.EnsureFolder(ctx, p.wh.Name, folder); err != nil {
+	if err := p.core.files.EnsureFolder(ctx, p.wh.Name, folder); err != nil {
 		return nil, err
 	}
 	doc, id, location := t.Document(), d.record.Id, d.record.Location

@@ -113,7 +113,7 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 func (r *registration) claimFolders(ctx context.Context, p *plan, rec, old *state.Table) error {
 	return p.foldersOf(r.req.Identifier, rec, r.req.MayWrite).Register(r.table, old, func() (_ []iceberg.NamedLocation, err error) {
 		if r.earlier == nil {
-			r.earlier, err = folders.EarlierPaths(ctx, p.files, &p.wh.Warehouse, r.table)
+			r.earlier, err = folders.EarlierPaths(ctx, p.core.files, &p.wh.Warehouse, r.table)
 		}
 		return r.earlier, err
 	})
@@ -148,9 +148,9 @@ func (r *registration) read(ctx context.Context, p *plan) error {
 		if ended == before {
 			return nil
 		}
-		return p.files.CheckExists(ctx, p.wh.Name, r.req.MetadataLocation)
+		return p.core.files.CheckExists(ctx, p.wh.Name, r.req.MetadataLocation)
 	}
-	r.table, r.leave, err = p.files.ReadTable(ctx, p.wh.Name, r.req.MetadataLocation, p.newUUID())
+	r.table, r.leave, err = p.core.files.ReadTable(ctx, p.wh.Name, r.req.MetadataLocation, p.newUUID())
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (c *Catalog) VerifyTable(ctx context.Context, read ledger.Read, warehouse s
 // metadata file, and returns how the two differed.
 func (c *Catalog) RebuildTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier) (*metadata.Verification, error) {
 	var before *metadata.Verification
-	res, err := tables.change(ctx, c, ch, warehouse, id, "", func(ctx context.Context, p *plan) (err error) {
+	res, err := tables.change(ctx, c.core, ch, warehouse, id, "", func(ctx context.Context, p *plan) (err error) {
 		before, err = p.rebuild(ctx, id)
 		return err
 	})
@@ -74,7 +74,7 @@ func (p *plan) rebuild(ctx context.Context, id Identifier) (*metadata.Verificati
 	if err != nil {
 		return nil, err
 	}
-	file, leave, err := p.files.ReadTable(ctx, p.wh.Name, e.record.MetadataLocation, e.record.Uuid)
+	file, leave, err := p.core.files.ReadTable(ctx, p.wh.Name, e.record.MetadataLocation, e.record.Uuid)
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ func (c *Catalog) CommitTransaction(ctx context.Context, ch ledger.Change, wareh
 	}
 	if len(reqs) == 1 {
 		// DuckDB sends its appends in this way.
-		if index, err := c.commitAppend(ctx, ch, warehouse, reqs[0]); index != 0 || err != nil {
+		if index, err := c.Appends.commit(ctx, ch, warehouse, reqs[0]); index != 0 || err != nil {
 			return index, err
 		}
 	}
@@ -61,7 +61,7 @@ func (p *plan) storeAll(ctx context.Context, drafts []*draft) error {
 		}
 	}
 	// An error cancels no other write, because that could land after its file was deleted.
-	err := parallel.Each(ctx, p.calls, drafts, func(_ context.Context, _ int, d *draft) error { return inTable(d.id, p.write(ctx, d)) })
+	err := parallel.Each(ctx, p.core.calls, drafts, func(_ context.Context, _ int, d *draft) error { return inTable(d.id, p.write(ctx, d)) })
 	// Also after an error: the plan must know each file that it has to delete.
 	for _, d := range drafts {
 		if d.doc != nil {

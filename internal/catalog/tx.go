@@ -35,7 +35,7 @@ func (c *Catalog) Begin(p *ledger.Plan, warehouse string) (*Tx, error) {
 // ChangeTable carries out a change of a table, as ledger.Ledger.Transact does. Changes of one name and one queue wait for each
 // other. Commits have the queue "".
 func (c *Catalog) ChangeTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, queue string, attempt func(context.Context, *Tx) error) (ledger.Result, error) {
-	return tables.change(ctx, c, ch, warehouse, id, queue, func(ctx context.Context, p *plan) error { return attempt(ctx, p.tx()) })
+	return tables.change(ctx, c.core, ch, warehouse, id, queue, func(ctx context.Context, p *plan) error { return attempt(ctx, p.tx()) })
 }
 
 // StoredTable is a table in one state.
@@ -71,7 +71,7 @@ func (tx *Tx) NowMs() uint64 { return tx.plan.nowMs() }
 
 // Metadata returns the decoded metadata of a table.
 func (tx *Tx) Metadata(t *StoredTable) (*iceberg.Table, error) {
-	return tx.plan.cache.Table(tx.View, t.Record.Id, t.Revision)
+	return tx.plan.core.cache.Table(tx.View, t.Record.Id, t.Revision)
 }
 
 // Commit writes the metadata file of a commit, and plans it as the table's next generation. It returns the new metadata, or nil

@@ -16,9 +16,9 @@ import (
 
 // Undo makes the next steps of a plan in one transaction. It refuses if one of the plan's objects was changed after a
 // revision, and if a step is impossible unless partial is set. The result has no revision if nothing was left to do.
-func (c *Catalog) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error) {
+func (h *History) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error) {
 	steps, _ := undo.NextSteps()
-	return c.transact(ctx, ch, undo.warehouse, func(ctx context.Context, p *plan) error {
+	return h.transact(ctx, ch, undo.warehouse, func(ctx context.Context, p *plan) error {
 		if err := ledger.CheckRevision(p.View, undo.To); err != nil {
 			return err
 		}
@@ -28,13 +28,14 @@ func (c *Catalog) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, un
 			}
 		}
 		p.Nothing = len(steps) == 0
-		written, err := p.undo(undo, steps, func(s *UndoStep, err error) error {
+		u := &undoing{plan: p}
+		err := u.planSteps(undo, steps, func(s *UndoStep, err error) error {
 			return ledger.RefuseBecause(ledger.KindUndoRefused, err, "Nothing was undone: %s %s: %s", s.Kind, s.Path(), ledger.MessageOf(err))
 		})
 		if err != nil {
 			return err
 		}
-		return p.storeReverted(ctx, written)
+		return u.store(ctx)
 	})
 }
 
@@ -63,10 +64,18 @@ func (s *UndoStep) checkAgreed(v *state.View, unchangedSince uint64, partial boo
 	return nil
 }
 
-// reverted are the new generations of an undo, whose metadata files are still to be written.
-type reverted struct {
+// undoing is one attempt at an undo.
+type undoing struct {
+	*plan
+	// isTrial is true if the plan is never proposed.
+	isTrial bool
+	// tables and views are the new generations, whose metadata files are still to be written.
 	tables []*draft
 	views  []revertedView
+}
+
+func (h *History) tryUndo(v *state.View, wh *WarehouseInfo) *undoing {
+	return &undoing{plan: h.trial(v, wh), isTrial: true}
 }
 
 type revertedView struct {
@@ -75,113 +84,112 @@ type revertedView struct {
 	base, view *iceberg.View
 }
 
-// undo plans steps without writing files. It calls problem for each step that is impossible, and goes on if that returns nil.
-func (p *plan) undo(undo *UndoPlan, steps []*UndoStep, problem func(*UndoStep, error) error) (*reverted, error) {
-	p.vacated = map[string]bool{}
+// planSteps plans steps without writing files. It calls problem for each step that is impossible, and goes on if that returns nil.
+func (u *undoing) planSteps(undo *UndoPlan, steps []*UndoStep, problem func(*UndoStep, error) error) error {
+	u.vacated = map[string]bool{}
 	for _, s := range steps {
 		if s.Drops() || s.Renames() {
-			p.vacated[string(s.today.key)] = true
+			u.vacated[string(s.today.key)] = true
 		}
 		if s.Renames() {
-			p.vacate(s.today)
+			u.vacate(s.today)
 		}
 		if s.phase() == dropping {
-			p.folders.Leaves(s.today.record.GetId())
+			u.folders.Leaves(s.today.record.GetId())
 		}
 	}
-	out := &reverted{}
 	for _, s := range steps {
 		var err error
 		switch {
 		case s.Kind == NamespaceObject:
-			err = p.undoNamespace(s)
+			err = u.undoNamespace(s)
 		case s.Drops():
-			err = p.drop(s.today, false, 0)
+			err = u.drop(s.today, false, 0)
 		default:
-			err = p.undoEntry(s, undo, out)
+			err = u.undoEntry(s, undo)
 		}
 		if isProblem(err) {
 			err = problem(s, err)
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return out, nil
+	return nil
 }
 
-func (p *plan) undoNamespace(s *UndoStep) error {
+func (u *undoing) undoNamespace(s *UndoStep) error {
 	switch {
 	case s.Drops():
-		return p.dropNamespace(s.today)
+		return u.dropNamespace(s.today)
 	case s.Undrops():
-		for e, err := range state.All[state.Dropped](p.View, state.DroppedAt(p.wh.Name, state.SpaceNamespace, s.Then)) {
+		for e, err := range state.All[state.Dropped](u.View, state.DroppedAt(u.wh.Name, state.SpaceNamespace, s.Then)) {
 			if err != nil {
 				return ledger.Unreadable(err)
 			}
 			if e.Record.GetNamespace().GetCreatedMs() == s.then.namespace.CreatedMs {
-				p.deleteDropped(droppedObject(e.Key, e.Revision, e.Record))
+				u.deleteDropped(droppedObject(e.Key, e.Revision, e.Record))
 			}
 		}
-		return p.restoreNamespace(s.Then, s.then.namespace)
+		return u.restoreNamespace(s.Then, s.then.namespace)
 	}
 	rec := proto.CloneOf(s.today.namespace)
 	rec.Location, rec.Properties = s.then.namespace.Location, s.then.namespace.Properties
-	p.Require(command.KeyUnchanged(s.today.key, s.today.revision))
-	p.sweepIfChanged(s.today.namespace.Properties, rec.Properties)
-	p.Event(&state.Event{Kind: "namespace.undo", Warehouse: p.wh.Name, Namespace: s.Then})
-	return p.Put(s.today.key, rec)
+	u.Require(command.KeyUnchanged(s.today.key, s.today.revision))
+	u.sweepIfChanged(s.today.namespace.Properties, rec.Properties)
+	u.Event(&state.Event{Kind: "namespace.undo", Warehouse: u.wh.Name, Namespace: s.Then})
+	return u.Put(s.today.key, rec)
 }
 
 // undoEntry plans the name and the metadata of then for a table or a view.
-func (p *plan) undoEntry(s *UndoStep, undo *UndoPlan, out *reverted) (err error) {
+func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	o, id := s.today, s.Then.Identifier()
 	switch {
 	case s.Undrops():
-		o, err = p.undrop(o, id, undo.mayWrite)
+		o, err = u.undrop(o, id, undo.mayWrite)
 	case s.Renames():
-		err = p.rename(o, id)
+		err = u.rename(o, id)
 	default:
-		p.Require(command.KeyUnchanged(o.key, o.revision))
+		u.Require(command.KeyUnchanged(o.key, o.revision))
 	}
 	if err == nil && s.Reverts {
-		err = p.wh.CheckInside(id, o.record.GetLocation())
+		err = u.wh.CheckInside(id, o.record.GetLocation())
 	}
 	if err != nil || !s.Reverts {
 		return err
 	}
 	if s.Kind == ViewObject {
 		v := revertedView{id: id, record: proto.CloneOf(o.asView().record)}
-		if v.base, v.view, err = p.revertedView(s); err == nil && v.view.Location() != v.base.Location() {
-			v.record.Location, err = p.folders.Move(o.record.GetId(), o.record.GetLocation(), v.view.Location())
+		if v.base, v.view, err = u.revertedView(s); err == nil && v.view.Location() != v.base.Location() {
+			v.record.Location, err = u.folders.Move(o.record.GetId(), o.record.GetLocation(), v.view.Location())
 		}
-		out.views = append(out.views, v)
+		u.views = append(u.views, v)
 		return err
 	}
-	d, err := p.revertedTable(s, p.View.At(undo.To))
+	d, err := u.revertedTable(s, u.View.At(undo.To))
 	if err != nil {
 		return err
 	}
 	d.record = nextRecord(o.asTable(), d.table)
-	if err := p.wh.ConfineAll(d.table.Paths()); err != nil {
+	if err := u.wh.ConfineAll(d.table.Paths()); err != nil {
 		return err
 	}
-	if err := p.foldersOf(id, d.record, undo.mayWrite).Change(d.base.Paths(), d.table); err != nil {
+	if err := u.foldersOf(id, d.record, undo.mayWrite).Change(d.base.Paths(), d.table); err != nil {
 		return err
 	}
-	if !p.isTrial { // which may have more tables than fit into memory
-		out.tables = append(out.tables, d)
+	if !u.isTrial { // which may have more tables than fit into memory
+		u.tables = append(u.tables, d)
 	}
-	return p.check(d)
+	return u.check(d)
 }
 
 // revertedTable returns the draft of a table with the content of then, without a record, or nil if it has that content.
-func (p *plan) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
+func (u *undoing) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 	e := s.today.asTable()
 	if e.record.MetadataLocation == s.then.record.GetMetadataLocation() {
 		return nil, nil
 	}
-	base, err := p.cache.Table(p.View, e.record.Id, e.revision)
+	base, err := u.core.cache.Table(u.View, e.record.Id, e.revision)
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +197,7 @@ func (p *plan) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, changes, err := iceberg.Revert(p.env(e.record.MetadataLocation), base, earlier, folders.PropReleased)
+	t, changes, err := iceberg.Revert(u.env(e.record.MetadataLocation), base, earlier, folders.PropReleased)
 	if err != nil {
 		return nil, metadata.Refusal(err)
 	}
@@ -207,7 +215,7 @@ func (p *plan) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 }
 
 // revertedView returns a view as it is, and with the content of then. The second is nil if it has that content.
-func (p *plan) revertedView(s *UndoStep) (base, view *iceberg.View, err error) {
+func (u *undoing) revertedView(s *UndoStep) (base, view *iceberg.View, err error) {
 	rec := s.today.asView().record
 	base, err = iceberg.ParseView(rec.Metadata)
 	earlier, errEarlier := iceberg.ParseView(s.then.asView().record.Metadata)
@@ -217,7 +225,7 @@ func (p *plan) revertedView(s *UndoStep) (base, view *iceberg.View, err error) {
 	if rec.MetadataLocation == s.then.record.GetMetadataLocation() {
 		return base, nil, nil
 	}
-	view, changed, err := iceberg.RevertView(p.env(rec.MetadataLocation), base, earlier)
+	view, changed, err := iceberg.RevertView(u.env(rec.MetadataLocation), base, earlier)
 	if err != nil {
 		return nil, nil, metadata.Refusal(err)
 	}
@@ -227,16 +235,16 @@ func (p *plan) revertedView(s *UndoStep) (base, view *iceberg.View, err error) {
 	return base, view, nil
 }
 
-// storeReverted writes the metadata files of an undo, and plans them as the next generations.
-func (p *plan) storeReverted(ctx context.Context, r *reverted) error {
-	for _, v := range r.views {
-		if err := p.writeView(ctx, v.record, v.base, v.view, iceberg.MetadataVersion(v.record.MetadataLocation)); err != nil {
+// store writes the metadata files of an undo, and plans them as the next generations.
+func (u *undoing) store(ctx context.Context) error {
+	for _, v := range u.views {
+		if err := u.writeView(ctx, v.record, v.base, v.view, iceberg.MetadataVersion(v.record.MetadataLocation)); err != nil {
 			return inTable(v.id, err)
 		}
-		if _, err := p.putView(v.id, "view.undo", v.record); err != nil {
+		if _, err := u.putView(v.id, "view.undo", v.record); err != nil {
 			return err
 		}
 	}
-	p.Answer = nil
-	return p.storeAll(ctx, r.tables)
+	u.Answer = nil
+	return u.storeAll(ctx, u.tables)
 }

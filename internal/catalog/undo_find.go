@@ -108,7 +108,7 @@ func (u *Undo) trails(ctx context.Context, v *state.View, warehouse string, sinc
 }
 
 // findSteps returns a step for each visible object that differs from what it was at a revision, by its subject.
-func (c *Catalog) findSteps(ctx context.Context, v *state.View, wh *WarehouseInfo, to uint64, u *Undo) (map[string]*UndoStep, error) {
+func (h *History) findSteps(ctx context.Context, v *state.View, wh *WarehouseInfo, to uint64, u *Undo) (map[string]*UndoStep, error) {
 	trails, err := u.trails(ctx, v, wh.Name, to)
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (c *Catalog) findSteps(ctx context.Context, v *state.View, wh *WarehouseInf
 		}
 		s, err := u.stepOf(v, wh.Name, to, t)
 		if s != nil && err == nil && !s.Drops() && s.today != nil {
-			err = c.trial(v, wh).compare(s, v.At(to))
+			err = h.tryUndo(v, wh).compare(s, v.At(to))
 		}
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return nil, err
@@ -229,17 +229,17 @@ func (u *Undo) replacesDropped(then *state.View, s *UndoStep) (bool, error) {
 }
 
 // compare finds out whether an object that exists then and today differs by more than its name.
-func (p *plan) compare(s *UndoStep, then *state.View) (err error) {
+func (u *undoing) compare(s *UndoStep, then *state.View) (err error) {
 	switch s.Kind {
 	case NamespaceObject:
 		s.Reverts = s.then.namespace.Location != s.today.namespace.Location || !maps.Equal(s.then.namespace.Properties, s.today.namespace.Properties)
 	case ViewObject:
 		var view *iceberg.View
-		_, view, err = p.revertedView(s)
+		_, view, err = u.revertedView(s)
 		s.Reverts, s.bytes = view != nil, int64(len(s.today.asView().record.Metadata))
 	case TableObject:
 		var d *draft
-		if d, err = p.revertedTable(s, then); d != nil {
+		if d, err = u.revertedTable(s, then); d != nil {
 			s.Reverts, s.bytes = true, d.base.TextBytes()
 		}
 	}

@@ -35,20 +35,20 @@ type UndoPlan struct {
 }
 
 // PlanUndo returns what an undo would do. It lists the changes only for a preview.
-func (c *Catalog) PlanUndo(ctx context.Context, warehouse string, u Undo, preview bool) (*UndoPlan, error) {
+func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, preview bool) (*UndoPlan, error) {
 	if err := checkNamespace(u.Path); err != nil {
 		return nil, err
 	}
-	v, wh, err := c.historyView(ctx, ledger.Read{}, warehouse)
+	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
 	plan := &UndoPlan{Revision: v.Revision, Index: v.Index, warehouse: wh.Name, mayWrite: u.MayWrite}
-	if plan.To, err = c.resolve(v, wh, u.To); err != nil {
+	if plan.To, err = h.resolve(v, wh, u.To); err != nil {
 		return nil, err
 	}
-	steps, err := c.findSteps(ctx, v, wh, plan.To, &u)
+	steps, err := h.findSteps(ctx, v, wh, plan.To, &u)
 	if err != nil {
 		return nil, err
 	}
@@ -56,13 +56,13 @@ func (c *Catalog) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 		return plan, u.requireObject(v, wh.Name, plan.To)
 	}
 	plan.Steps = slices.SortedFunc(maps.Values(steps), compareSteps)
-	if err := c.checkUndroppedFiles(ctx, v, wh, plan); err != nil {
+	if err := h.checkUndroppedFiles(ctx, v, wh, plan); err != nil {
 		return nil, err
 	}
 	// A step that fails leaves its object where it is, which may stop others.
 	for failed := true; failed; {
 		failed = plan.keepReplacements()
-		_, err := c.trial(v, wh).undo(plan, plan.possible(), func(s *UndoStep, err error) error {
+		err := h.tryUndo(v, wh).planSteps(plan, plan.possible(), func(s *UndoStep, err error) error {
 			s.Problem, failed = ledger.MessageOf(err), true
 			return nil
 		})
@@ -130,16 +130,16 @@ func (p *UndoPlan) keepReplacements() (found bool) {
 }
 
 // checkUndroppedFiles marks the tables that can't come back because of their files.
-func (c *Catalog) checkUndroppedFiles(ctx context.Context, v *state.View, wh *WarehouseInfo, plan *UndoPlan) error {
+func (h *History) checkUndroppedFiles(ctx context.Context, v *state.View, wh *WarehouseInfo, plan *UndoPlan) error {
 	steps := slices.DeleteFunc(plan.possible(), func(s *UndoStep) bool { return s.Kind != TableObject || !s.Undrops() })
-	return parallel.Each(ctx, c.calls, steps, func(ctx context.Context, _ int, s *UndoStep) error {
-		t, err := c.cache.Table(v, s.today.record.GetId(), s.today.revision)
+	return parallel.Each(ctx, h.calls, steps, func(ctx context.Context, _ int, s *UndoStep) error {
+		t, err := h.cache.Table(v, s.today.record.GetId(), s.today.revision)
 		if err != nil {
 			return err
 		}
 		wanted, err := metadata.ReadOutline(v.At(plan.To), s.then.record.GetId(), nil)
 		if err == nil {
-			err = c.files.CheckComplete(ctx, wh.Name, s.today.record.GetMetadataLocation(), t, wanted)
+			err = h.files.CheckComplete(ctx, wh.Name, s.today.record.GetMetadataLocation(), t, wanted)
 		}
 		if isProblem(err) {
 			s.Problem, err = ledger.MessageOf(err), nil

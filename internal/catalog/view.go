@@ -12,12 +12,12 @@ import (
 
 // ViewExists returns the log index that the answer reflects, or a refusal.
 func (c *Catalog) ViewExists(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
-	return views.exists(ctx, c, read, warehouse, id)
+	return views.exists(ctx, c.core, read, warehouse, id)
 }
 
 // LoadView returns a view's current generation.
 func (c *Catalog) LoadView(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (*View, error) {
-	wh, e, index, err := views.lookup(ctx, c, read, warehouse, id)
+	wh, e, index, err := views.lookup(ctx, c.core, read, warehouse, id)
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func viewGeneration(wh *WarehouseInfo, e *viewEntry, index uint64) *View {
 // DropView removes a view from the catalog and returns the log index of that. Its files
 // stay, so it can be registered again.
 func (c *Catalog) DropView(ctx context.Context, ch ledger.Change, warehouse string, id Identifier) (uint64, error) {
-	res, err := views.change(ctx, c, ch, warehouse, id, "drop", func(_ context.Context, p *plan) error {
+	res, err := views.change(ctx, c.core, ch, warehouse, id, "drop", func(_ context.Context, p *plan) error {
 		e, err := views.findExpected(p, ch, id)
 		if err != nil {
 			return err
@@ -49,7 +49,7 @@ func (c *Catalog) DropView(ctx context.Context, ch ledger.Change, warehouse stri
 // changeView carries out a change that results in a view.
 func (c *Catalog) changeView(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, attempt func(context.Context, *plan) (*View, error)) (*View, error) {
 	var made *View
-	res, err := views.change(ctx, c, ch, warehouse, id, "", func(ctx context.Context, p *plan) (err error) {
+	res, err := views.change(ctx, c.core, ch, warehouse, id, "", func(ctx context.Context, p *plan) (err error) {
 		made, err = attempt(ctx, p)
 		return err
 	})
@@ -69,11 +69,11 @@ func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *
 	if err != nil {
 		return err
 	}
-	location, doc, err := p.files.WriteView(ctx, p.wh.Name, view, folder, before)
+	location, doc, err := p.core.files.WriteView(ctx, p.wh.Name, view, folder, before)
 	if err != nil {
 		return err
 	}
-	p.OnAbandoned(func() { p.files.Discard(p.wh.Name, location) })
+	p.OnAbandoned(func() { p.core.files.Discard(p.wh.Name, location) })
 	rec.MetadataLocation, rec.Metadata = location, doc
 	return nil
 }

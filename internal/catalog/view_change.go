@@ -79,7 +79,7 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 			return nil, err
 		}
 		if view == nil {
-			if view, err = p.files.ReadView(ctx, p.wh.Name, req.MetadataLocation); err != nil {
+			if view, err = p.core.files.ReadView(ctx, p.wh.Name, req.MetadataLocation); err != nil {
 				return nil, err
 			}
 		}

@@ -100,9 +100,9 @@ func TestScheduleFollowsRenamesAndDrops(t *testing.T) {
 		l.live(10)
 		l.wantData(old.files(), current.files())
 
-		dropped, err := l.cat.FindDropped(t.Context(), "", catalog.TableObject, catalog.Path{"ns", "renamed"}, "", func(catalog.Sighting) (bool, error) { return true, nil })
+		dropped, err := l.cat.History.FindDropped(t.Context(), "", catalog.TableObject, catalog.Path{"ns", "renamed"}, "", func(catalog.Sighting) (bool, error) { return true, nil })
 		l.check(err)
-		_, err = l.cat.Undrop(t.Context(), ledger.Change{}, "", catalog.Undrop{Kind: catalog.TableObject, Path: catalog.Path{"ns", "renamed"}, Dropped: dropped, As: catalog.Path{"ns", "t"}})
+		_, err = l.cat.History.Undrop(t.Context(), ledger.Change{}, "", catalog.Undrop{Kind: catalog.TableObject, Path: catalog.Path{"ns", "renamed"}, Dropped: dropped, As: catalog.Path{"ns", "t"}})
 		l.check(err)
 		l.live(1)
 		l.wantData(current.files())
@@ -129,13 +129,13 @@ func TestScheduleFollowsUndoOfNamespace(t *testing.T) {
 		l.live(2)
 		l.wantData(old.files(), current.files())
 
-		plan, err := l.cat.PlanUndo(t.Context(), "", catalog.Undo{
+		plan, err := l.cat.History.PlanUndo(t.Context(), "", catalog.Undo{
 			Path: catalog.Path{"ns"}, To: "3d",
 			Sees:   func(catalog.Sighting) (bool, error) { return true, nil },
 			Denied: func(*catalog.UndoStep) (string, error) { return "", nil },
 		}, false)
 		l.check(err)
-		_, err = l.cat.Undo(t.Context(), ledger.Change{}, plan, plan.Revision, false)
+		_, err = l.cat.History.Undo(t.Context(), ledger.Change{}, plan, plan.Revision, false)
 		l.check(err)
 		l.live(10)
 		l.wantData(current.files())

@@ -71,15 +71,15 @@ func newNode(t *testing.T) *node {
 	n.runner = tasks.NewQueue(l, "n1")
 	n.runner.Register(n.alone(purge), n.alone(maintain))
 	schedule := &maintenance.Schedule{Catalog: cat, Ledger: l, Tasks: queue}
-	n.loops = []func(context.Context){cat.FolderUpgrade().Keep, cat.KeepTrimming, func(ctx context.Context) { schedule.Keep(ctx, func() bool { return true }, quiet) }}
+	n.loops = []func(context.Context){cat.FolderUpgrade().Keep, cat.History.Keep, func(ctx context.Context) { schedule.Keep(ctx, func() bool { return true }, quiet) }}
 	n.warnings = cat.SharedFolders
 
-	routes := append(succeeded(rest.Routes(rest.Options{Catalog: cat})), succeeded(management.Routes(management.Options{
-		Catalog: cat, Maintenance: schedule, Tasks: queue, Cluster: struct{ management.Cluster }{}, Warehouses: n.site.Warehouses(), Search: search.New(l, 1<<20),
+	routes := append(succeeded(rest.Routes(rest.Options{Catalog: cat, History: cat.History})), succeeded(management.Routes(management.Options{
+		Catalog: cat, History: cat.History, Maintenance: schedule, Tasks: queue, Cluster: struct{ management.Cluster }{}, Warehouses: n.site.Warehouses(), Search: search.New(l, 1<<20),
 		Policies: succeeded(policy.New(l, policy.Options{})), Keys: succeeded(identity.NewKeys(l, authn.MintKey)),
 	}))...)
 	opts := n.site.Options("n1")
-	opts.Moments = cat
+	opts.Moments = cat.History
 	n.handler = n.site.Handler(opts, routes)
 	return n
 }

@@ -1,0 +1,99 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// maxHelpers bounds the calls to stores that all transactions of a node make beside their own one. It leaves a quarter of
+// the calls that a store runs at a time to other requests.
+const maxHelpers = 48
+
+// core is the access to the state and the stores that Catalog, History and Appends share.
+type core struct {
+	opts   Options
+	ledger *ledger.Ledger
+	files  *metadata.Files
+	cache  *metadata.Cache
+	// calls limits the requests that work on the files of many tables.
+	calls parallel.Limit
+}
+
+// view returns a read's state and a warehouse in it. The caller closes the state.
+func (c *core) view(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
+	v, err := c.ledger.View(ctx, read)
+	if err != nil {
+		return nil, nil, err
+	}
+	wh, err := c.warehouse(v, warehouse)
+	if err != nil {
+		v.Close()
+		return nil, nil, err
+	}
+	return v, wh, nil
+}
+
+// WarehouseInfo is a warehouse as clients see it.
+type WarehouseInfo struct {
+	folders.Warehouse
+	// Defaults and Overrides are settings for clients.
+	Defaults, Overrides map[string]string
+	// ServerPlanning is true if clients are to let the nodes plan their scans.
+	ServerPlanning bool
+	// ReadOnly refuses all changes, and MaxFormatVersion tables of a higher version; 0 allows all.
+	ReadOnly         bool
+	MaxFormatVersion uint32
+	// PurgeDelayMs is how long a drop with purge can be undone.
+	PurgeDelayMs uint64
+	// Maintenance has the scheduled jobs of tables that name none, or is "off". MaintenanceEngine is a URL for package engine, or "".
+	Maintenance, MaintenanceEngine string
+	Revision                       uint64
+	Index                          uint64
+}
+
+// Warehouse returns a warehouse by name; "" is the default one.
+func (c *core) Warehouse(ctx context.Context, read ledger.Read, name string) (*WarehouseInfo, error) {
+	v, wh, err := c.view(ctx, read, name)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	return wh, nil
+}
+
+func (c *core) warehouse(v *state.View, name string) (*WarehouseInfo, error) {
+	name = c.warehouseName(name)
+	value, ok, err := v.Get(state.WarehouseKey(name))
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if !ok {
+		return nil, ledger.NoSuchWarehouse(name)
+	}
+	rec := &state.Warehouse{}
+	if err := state.Decode(value, rec); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return &WarehouseInfo{
+		Warehouse: folders.Warehouse{Name: rec.Name, Root: rec.Root, AllowedRoots: rec.AllowedRoots},
+		Defaults:  rec.GetClients().GetDefaults(), Overrides: rec.GetClients().GetOverrides(),
+		// During an upgrade, a client's next request may reach a node that can't plan.
+		ServerPlanning: rec.GetClients().GetServerPlanning() && v.CommandVersion >= command.ScanPlanningVersion,
+		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), PurgeDelayMs: rec.GetPurgeDelayMs(),
+		Maintenance: cmp.Or(rec.GetMaintenance(), "off"), MaintenanceEngine: rec.GetMaintenanceEngine(), Revision: value.Revision, Index: v.Index,
+	}, nil
+}
+
+func (c *core) warehouseName(name string) string {
+	if name == "" {
+		return c.opts.DefaultWarehouse()
+	}
+	return name
+}

@@ -1,0 +1,25 @@
+package catalog
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// History shows what has changed, brings back what was dropped, undoes changes, and keeps all that within its limits. It is
+// safe for concurrent use.
+type History struct{ *core }
+
+// viewOf is view for a request that needs history.
+func (h *History) viewOf(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
+	v, wh, err := h.view(ctx, read, warehouse)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := ledger.RequireHistory(v); err != nil {
+		v.Close()
+		return nil, nil, err
+	}
+	return v, wh, nil
+}

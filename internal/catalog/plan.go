@@ -1,0 +1,74 @@
+package catalog
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// plan is one attempt at a change in a warehouse.
+type plan struct {
+	*ledger.Plan
+	wh      *WarehouseInfo
+	folders *folders.Index
+	// An undo changes objects that depend on each other. vacated has the keys of the names that the plan frees, and restored the
+	// namespaces that it brings back, by key.
+	vacated  map[string]bool
+	restored map[string]*state.Namespace
+	// principal and principalName are the caller.
+	principal, principalName string
+
+	core *core
+}
+
+// plan begins an attempt at a change in a warehouse. It applies only if the warehouse
+// is unchanged: another node may change its roots or its store meanwhile.
+func (c *core) plan(p *ledger.Plan, warehouse string) (*plan, error) {
+	wh, err := c.warehouse(p.View, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	p.Require(command.KeyUnchanged(state.WarehouseKey(wh.Name), wh.Revision))
+	return c.newPlan(p, wh), nil
+}
+
+func (c *core) newPlan(p *ledger.Plan, wh *WarehouseInfo) *plan {
+	return &plan{Plan: p, wh: wh, folders: folders.NewIndex(p, &wh.Warehouse), core: c}
+}
+
+// trial returns a plan that is never proposed, to check locations in a state.
+func (c *core) trial(v *state.View, wh *WarehouseInfo) *plan {
+	return c.newPlan(&ledger.Plan{View: v}, wh)
+}
+
+// transact carries out a change in a warehouse.
+func (c *core) transact(ctx context.Context, ch ledger.Change, warehouse string, attempt func(context.Context, *plan) error) (ledger.Result, error) {
+	return c.ledger.Transact(ctx, ch.In(c.warehouseName(warehouse)), func(ctx context.Context, lp *ledger.Plan) error {
+		p, err := c.plan(lp, warehouse)
+		if err != nil {
+			return err
+		}
+		if p.wh.ReadOnly {
+			return ledger.Refuse(ledger.KindReadOnly, "Forbidden: warehouse %s is read only: an administrator can change that with warehouse update", p.wh.Name)
+		}
+		p.principal, p.principalName = ch.Principal, ch.PrincipalName
+		return attempt(ctx, p)
+	})
+}
+
+// WithoutConflict changes the refusal of a request that has no requirements of its own,
+// if other changes came first too often: clients of all requests but commits take a
+// conflict for a name that is taken.
+func WithoutConflict(id Identifier, err error) error {
+	if ledger.KindOf(err) != ledger.KindCommitFailed {
+		return err
+	}
+	return ledger.RefuseBecause(ledger.KindUnavailable, err, "Other changes of %s came first too often; nothing was changed, try again", id)
+}
+
+func (p *plan) nowMs() uint64 { return p.core.ledger.NowMs() }
+
+func (p *plan) newUUID() string { return p.core.opts.NewUUID() }
