@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
@@ -25,7 +26,7 @@ type deleter struct {
 }
 
 // add deletes a file, now or with a later flush.
-func (d *deleter) add(ctx context.Context, f File) error {
+func (d *deleter) add(ctx context.Context, f reach.File) error {
 	for len(d.waiting) <= f.Height {
 		d.waiting = append(d.waiting, nil)
 	}

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
@@ -16,7 +18,7 @@ const maxKeptLogged = 10
 
 // Store is the part of an object store that a purge uses.
 type Store interface {
-	Reader
+	reach.Store
 	// DeleteMany deletes objects. Missing ones are no error.
 	DeleteMany(ctx context.Context, locations []string) error
 }
@@ -49,22 +51,28 @@ func (p Purge) run(ctx context.Context, job *tasks.Job) error {
 	if err != nil {
 		return err
 	}
-	t, err := ReadMetadata(ctx, store, work.MetadataLocation)
+	t, err := reach.ReadMetadata(ctx, store, work.MetadataLocation)
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil // an earlier attempt deleted it as the last file
 	}
 	if err != nil {
 		return err
 	}
-	// Like the reference implementation, keep data files that other tables may share.
-	reach := Reach{Store: store, Folders: work.AllFolders(), SkipData: !t.OwnsFiles()}
-	if reach.Expired, err = expiredFiles(job, work.TableId); err != nil {
+	expired, err := expiredFiles(job, work.TableId)
+	if err != nil {
 		return err
 	}
+	// Like the reference implementation, keep data files that other tables may share.
+	walker := reach.Walker{Store: store, Folders: work.AllFolders(), SkipData: !t.OwnsFiles()}
 	files := &deleter{job: job, store: store, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
 	var kept uint64
-	walkErr := reach.Walk(ctx, work.MetadataLocation, t, func(f File) error {
+	var firstDamage *reach.Damage
+	damaged := 0
+	err = walker.Table(ctx, work.MetadataLocation, t, expired, func(f reach.File) error {
 		switch {
+		case f.Damage != nil:
+			firstDamage, damaged = cmp.Or(firstDamage, f.Damage), damaged+1
+			return nil
 		case f.Missing:
 			return nil
 		case !f.Outside:
@@ -77,10 +85,13 @@ func (p Purge) run(ctx context.Context, job *tasks.Job) error {
 		}
 		return nil
 	})
-	if walkErr != nil && !errors.Is(walkErr, ErrUnreadable) {
-		return walkErr
+	if err == nil {
+		err = files.flush(ctx)
 	}
-	return cmp.Or(files.flush(ctx), walkErr)
+	if err == nil && damaged > 0 {
+		return fmt.Errorf("%d files can't be read, so they and the files that refer to them were kept; first error: %w", damaged, firstDamage)
+	}
+	return err
 }
 
 // expiredFiles returns the files of a table's expired snapshots that have not been deleted yet.

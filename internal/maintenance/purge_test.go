@@ -217,6 +217,56 @@ func TestPurgeOfUnreadableManifest(t *testing.T) {
 	}
 }
 
+// Avro does not notice that a file ends after a whole block. Only the counts above the file show the loss.
+func TestPurgeOfCutFile(t *testing.T) {
+	t.Parallel()
+	for _, cut := range []string{"manifest", "list"} {
+		t.Run(cut, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(t *testing.T, l *lake) {
+				sound := l.overwrite("")
+				lost := l.write(l.location+"/data/lost.parquet", nil)
+				s := l.overwrite("", lost)
+				file, rest, gone := s.manifest, manifesttest.Manifest(s.id, []manifesttest.Entry{{Path: s.data}}), append(sound.files(), s.data)
+				if cut == "list" {
+					file, rest, gone = s.list, manifesttest.List(s.id, nil), sound.files()
+				}
+				whole, err := os.ReadFile(path(file))
+				l.check(err)
+				l.write(file, rest)
+				all := l.files()
+
+				l.drop("t")
+				ended := l.await("to end", func(i tasks.Info) bool { return i.Failures > 0 || i.Status == tasks.Done })
+				if ended.Status != tasks.Waiting {
+					t.Fatalf("the task ended as %+v", ended)
+				}
+				l.contains(ended.LastError, file+" can't be read", "counts 2", "were kept")
+				l.wantFiles(slices.DeleteFunc(all, func(f string) bool { return slices.Contains(gone, f) }))
+
+				l.write(file, whole)
+				l.awaitDone()
+				l.wantFiles(nil)
+			})
+		})
+	}
+}
+
+// Manifests above a megabyte are not read ahead, and lists are read in groups.
+func TestPurgeOfLargeManifestAndManySnapshots(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		for range 20 {
+			l.overwrite("")
+		}
+		last := l.write(l.location+"/data/last.parquet", nil)
+		l.overwrite("", append(slices.Repeat([]string{l.location + "/data/" + strings.Repeat("x", 200)}, 5000), last)...)
+		l.drop("t")
+		l.awaitDone()
+		l.wantFiles(nil)
+	})
+}
+
 // What is not there was done before: by a crash's predecessor or by somebody else.
 func TestPurgeOfMissingFiles(t *testing.T) {
 	t.Parallel()

@@ -10,21 +10,21 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 )
 
 // walk returns the files that the table t reaches.
-func (s *site) walk(ctx context.Context, folders ...string) (files []maintenance.File) {
+func (s *site) walk(ctx context.Context, folders ...string) (files []reach.File) {
 	s.t.Helper()
 	loaded, err := s.cat.LoadTable(ctx, "", ident("t"), catalog.LoadOptions{})
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	table, err := maintenance.ReadMetadata(ctx, s.store, loaded.MetadataLocation)
+	table, err := reach.ReadMetadata(ctx, s.store, loaded.MetadataLocation)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	err = maintenance.Reach{Store: s.store, Folders: folders}.Walk(ctx, loaded.MetadataLocation, table, func(f maintenance.File) error {
+	err = reach.Walker{Store: s.store, Folders: folders}.Table(ctx, loaded.MetadataLocation, table, nil, func(f reach.File) error {
 		files = append(files, f)
 		return nil
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -136,7 +137,7 @@ func (r *run) checkDeletion(m *maintained, files []string) error {
 	}
 	current, _ := storage.CanonicalObject(m.Record.MetadataLocation)
 	for _, location := range files {
-		if canonical, err := storage.CanonicalObject(location); err != nil || canonical != location || !worker.Inside(folders, location) || location == current {
+		if canonical, err := storage.CanonicalObject(location); err != nil || canonical != location || !reach.Inside(folders, location) || location == current {
 			return skip("%q is not a file that maintenance may delete", usertext.Excerpt(location))
 		}
 	}

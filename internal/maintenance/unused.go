@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
@@ -83,7 +84,7 @@ func (m *maintained) recordOrphans(digests []byte, wereDue bool) error {
 	}
 	key := state.OrphanFilesKey(m.id)
 	switch {
-	case len(digests)%worker.DigestBytes != 0:
+	case len(digests)%reach.DigestBytes != 0:
 		return skip("the digests of the orphan files are incomplete")
 	case len(digests) == 0:
 		m.tx.Write(command.DeleteKey(key))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
@@ -29,7 +30,9 @@ func (r *run) compact(ctx context.Context, result *state.JobResult) error {
 		return err
 	}
 	// A compaction writes new totals, which would hide that the list was cut.
-	if err := r.newCheck().readLists(ctx, snapshotRoots(t.meta, t.meta.Heads(), r.Force)); err != nil {
+	lists := r.newWalk(nil)
+	lists.SkipData = true
+	if err := lists.run(ctx, reach.Counted(t.meta, t.meta.Heads()), ignore); err != nil {
 		return err
 	}
 	// This comes first, because the node also hands over the table of a worker that runs out of memory.
@@ -56,16 +59,12 @@ func (r *run) requireFitForEngine(ctx context.Context, t *iceberg.Table) error {
 		return nil
 	}
 	var outside error
-	check := r.newCheck()
-	check.visit = func(f file) {
+	err := r.newWalk(nil).run(ctx, reach.Counted(t, []iceberg.Snapshot{head}), func(f reach.File) {
 		if outside == nil {
-			_, outside = r.store.confine(f.location)
+			_, outside = r.store.confine(f.Location)
 		}
-	}
-	if err := check.run(ctx, snapshotRoots(t, []iceberg.Snapshot{head}, r.Force)); err != nil {
-		return err
-	}
-	return outside
+	})
+	return cmp.Or(err, outside)
 }
 
 func (r *run) planAndCompact(ctx context.Context, t *iceberg.Table, result *state.JobResult) error {

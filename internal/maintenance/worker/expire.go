@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
@@ -82,7 +83,7 @@ func (r *run) expireSnapshots(ctx context.Context, t *table, result *state.JobRe
 
 // requireSound returns a doubt if the old snapshots may be needed: to repair the table, or by another catalog.
 func (r *run) requireSound(ctx context.Context, t *table) error {
-	if err := r.newCheck().run(ctx, snapshotRoots(t.meta, t.meta.Heads(), r.Force)); err != nil {
+	if err := r.newWalk(nil).run(ctx, reach.Counted(t.meta, t.meta.Heads()), ignore); err != nil {
 		return err
 	}
 	listed, err := r.listMetadata(ctx, t)
@@ -141,7 +142,7 @@ func (r *run) deleteExpired(ctx context.Context, t *table, result *state.JobResu
 	}
 	for _, o := range listed {
 		if old(o) {
-			unused[o.Location] = file{o.Location, levelLeaf, o.Size}
+			unused[o.Location] = reach.File{Location: o.Location, Size: o.Size}
 		}
 	}
 	if err := r.deleteUnused(ctx, live, slices.Collect(maps.Values(unused)), result); err != nil || r.DryRun {
@@ -152,28 +153,20 @@ func (r *run) deleteExpired(ctx context.Context, t *table, result *state.JobResu
 }
 
 // unusedIn returns the files in the table's folders that some records lead to and that are not live, by location.
-func (r *run) unusedIn(ctx context.Context, expired []*state.ExpiredFiles, live *liveFiles) (map[string]file, error) {
-	unused := map[string]file{}
-	w := &walk{store: r.store, read: maps.Clone(live.read), lenient: true, visit: func(f file) {
-		if !live.has(f.location) && Inside(r.store.folders, f.location) {
-			unused[f.location] = f
+func (r *run) unusedIn(ctx context.Context, expired []*state.ExpiredFiles, live *liveFiles) (map[string]reach.File, error) {
+	unused := map[string]reach.File{}
+	return unused, r.walkExpired(ctx, expired, maps.Clone(live.known), func(f reach.File) {
+		if !live.has(f.Location) && reach.Inside(r.store.folders, f.Location) {
+			unused[f.Location] = f
 		}
-	}}
-	for _, e := range expired {
-		for _, location := range e.Statistics {
-			path, err := canonical(location)
-			if err != nil {
-				return nil, err
-			}
-			w.visit(file{location: path})
-		}
-	}
-	return unused, w.run(ctx, expiredRoots(expired))
+	})
 }
 
-// deleteUnused deletes files level by level. Before each batch it reads the table again, and keeps files that are in use again.
-func (r *run) deleteUnused(ctx context.Context, live *liveFiles, files []file, result *state.JobResult) error {
-	slices.SortFunc(files, func(a, b file) int { return cmp.Or(cmp.Compare(a.level, b.level), cmp.Compare(a.location, b.location)) })
+// deleteUnused deletes files from the lowest to the highest. Before each batch it reads the table again, and keeps files that are in use again.
+func (r *run) deleteUnused(ctx context.Context, live *liveFiles, files []reach.File, result *state.JobResult) error {
+	slices.SortFunc(files, func(a, b reach.File) int {
+		return cmp.Or(cmp.Compare(a.Height, b.Height), cmp.Compare(a.Location, b.Location))
+	})
 	for total := len(files); len(files) > 0; {
 		r.step(ctx, "%s: deleting files, %d of %d", result.Job, total-len(files), total)
 		t, err := r.loadOwner(ctx)
@@ -185,9 +178,9 @@ func (r *run) deleteUnused(ctx context.Context, live *liveFiles, files []file, r
 		}
 		var batch []string
 		var size int64
-		for at := files[0].level; len(files) > 0 && files[0].level == at && len(batch) < deleteBatch; files = files[1:] {
-			if !live.has(files[0].location) {
-				batch, size = append(batch, files[0].location), size+files[0].size
+		for at := files[0].Height; len(files) > 0 && files[0].Height == at && len(batch) < deleteBatch; files = files[1:] {
+			if !live.has(files[0].Location) {
+				batch, size = append(batch, files[0].Location), size+files[0].Size
 			}
 		}
 		if err := r.delete(ctx, batch); err != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
@@ -71,26 +72,18 @@ func (r *run) requireAlone(ctx context.Context, t *table, listed []storage.Objec
 
 // checkUnlogged accepts an earlier version of the table, and the file of a commit that has failed or is under way.
 func (r *run) checkUnlogged(ctx context.Context, t *table, o storage.Object, logged map[string]bool) error {
-	body, err := r.store.Get(ctx, o.Location, maxFileBytes)
-	if errors.Is(err, storage.ErrNotFound) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if storage.IsCompressed(body) {
-		body, err = storage.Decompress(body, maxFileBytes)
-	}
-	var other *iceberg.Table
-	if err == nil {
-		other, err = iceberg.ParseTable(body)
-	}
+	other, err := reach.ReadMetadata(ctx, r.store, o.Location)
+	damage, damaged := errors.AsType[*reach.Damage](err)
 	recent := o.Modified.After(time.UnixMilli(t.NowMs).Add(-commitTime))
 	switch {
-	case err != nil && (recent || o.Size == 0):
+	case errors.Is(err, storage.ErrNotFound):
+		return nil
+	case err != nil && !damaged:
+		return err
+	case damaged && (recent || o.Size == 0):
 		return nil // it is being written
-	case err != nil:
-		return doubtf("%s can't be read, so it may belong to another table; delete it if nobody needs it: %v", o.Location, err)
+	case damaged:
+		return doubtf("%s can't be read, so it may belong to another table; delete it if nobody needs it: %v", o.Location, damage.Cause)
 	case other.UUID() != "" && !strings.EqualFold(other.UUID(), t.meta.UUID()):
 		return doubtf("another table has files in this table's folder: %s has the UUID %s", o.Location, other.UUID())
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
@@ -72,10 +73,10 @@ func (r *run) removeOrphans(ctx context.Context, result *state.JobResult) error 
 // otherwise the listing may name them differently.
 func (r *run) survey(ctx context.Context, t *table, live *liveFiles) (*survey, error) {
 	r.step(ctx, "orphans: reading the manifests")
-	location, expected := t.Folders[:1], map[digest]struct{}{}
-	err := live.addTable(ctx, t, func(f file) {
-		if Inside(location, f.location) {
-			expected[digestOf(f.location)] = struct{}{}
+	location, expected := t.Folders[:1], map[reach.Digest]struct{}{}
+	err := live.addTable(ctx, t, func(f reach.File) {
+		if reach.Inside(location, f.Location) {
+			expected[reach.DigestOf(f.Location)] = struct{}{}
 		}
 	})
 	if err != nil {
@@ -88,10 +89,10 @@ func (r *run) survey(ctx context.Context, t *table, live *liveFiles) (*survey, e
 		if err != nil {
 			return nil, err
 		}
-		if path, err := storage.CanonicalObject(o.Location); err != nil || path != o.Location || !Inside(location, path) {
+		if path, err := storage.CanonicalObject(o.Location); err != nil || path != o.Location || !reach.Inside(location, path) {
 			return nil, doubtf("the table's folder has a file whose path can't be compared with others: %q", o.Location)
 		}
-		delete(expected, digestOf(o.Location))
+		delete(expected, reach.DigestOf(o.Location))
 		if o.Location == current {
 			s.behind = max(0, time.UnixMilli(t.meta.LastUpdatedMs()).Sub(o.Modified))
 		}
@@ -109,9 +110,9 @@ func (r *run) survey(ctx context.Context, t *table, live *liveFiles) (*survey, e
 	}
 	// Only a second walk can name a file.
 	var example string
-	err = r.newLiveFiles().addTable(ctx, t, func(f file) {
-		if _, missing := expected[digestOf(f.location)]; missing {
-			example = f.location
+	err = r.newLiveFiles().addTable(ctx, t, func(f reach.File) {
+		if _, missing := expected[reach.DigestOf(f.Location)]; missing {
+			example = f.Location
 		}
 	})
 	return nil, cmp.Or(err, doubtf("the store does not list %s of the table, such as %s", counted(len(expected), "file"), example))
@@ -156,13 +157,13 @@ func (r *run) requirePlausible(orphans []storage.Object, used int) error {
 
 // settleOrphans deletes the orphans that are recorded and due, and has the others recorded.
 func (r *run) settleOrphans(ctx context.Context, t *table, live *liveFiles, orphans []storage.Object, result *state.JobResult) error {
-	recorded := map[digest]bool{}
-	for id := range slices.Chunk(t.Orphans, DigestBytes) {
-		recorded[digest(id)] = t.OrphansDue
+	recorded := map[reach.Digest]bool{}
+	for id := range slices.Chunk(t.Orphans, reach.DigestBytes) {
+		recorded[reach.Digest(id)] = t.OrphansDue
 	}
-	var due, waiting []file
+	var due, waiting []reach.File
 	for _, o := range orphans {
-		if f := (file{location: o.Location, size: o.Size}); recorded[digestOf(o.Location)] {
+		if f := (reach.File{Location: o.Location, Size: o.Size}); recorded[reach.DigestOf(o.Location)] {
 			due = append(due, f)
 		} else {
 			waiting = append(waiting, f)
@@ -173,11 +174,11 @@ func (r *run) settleOrphans(ctx context.Context, t *table, live *liveFiles, orph
 	}
 	var digests []byte
 	for _, f := range waiting[:min(len(waiting), maxOrphans)] {
-		id := digestOf(f.location)
+		id := reach.DigestOf(f.Location)
 		digests = append(digests, id[:]...)
 	}
 	if len(waiting) > 0 {
-		report(result, "found %s (such as %s); a later run deletes them if they stay unused %s", counted(len(waiting), "orphan file"), waiting[0].location, t.OrphansWait)
+		report(result, "found %s (such as %s); a later run deletes them if they stay unused %s", counted(len(waiting), "orphan file"), waiting[0].Location, t.OrphansWait)
 	}
 	if r.DryRun {
 		return nil

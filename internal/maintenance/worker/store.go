@@ -3,9 +3,8 @@ package worker
 import (
 	"context"
 	"io"
-	"slices"
-	"strings"
 
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
@@ -16,11 +15,6 @@ type ownStore struct {
 	folders []string
 	// uploaded has the locations of Upload, which is not called concurrently.
 	uploaded []string
-}
-
-// Inside reports whether a location of storage.CanonicalObject is in one of some canonical folders.
-func Inside(folders []string, canonical string) bool {
-	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(canonical, folder+"/") })
 }
 
 // canonical returns the form in which locations are compared.
@@ -34,10 +28,14 @@ func canonical(location string) (string, error) {
 
 func (s *ownStore) confine(location string) (string, error) {
 	path, err := canonical(location)
-	if err == nil && !Inside(s.folders, path) {
-		err = doubtf("%s is not in a folder that the table has alone (floeberg table folders lists them)", location)
+	if err == nil && !reach.Inside(s.folders, path) {
+		err = doubtOutside(location)
 	}
 	return path, err
+}
+
+func doubtOutside(location string) error {
+	return doubtf("%s is not in a folder that the table has alone (floeberg table folders lists them)", location)
 }
 
 // Get reads a whole file in the table's folders.

@@ -1,0 +1,91 @@
+// Package reach has the walk from a table's metadata to its files. Each deletion of a table's files follows from it. It only reads.
+package reach
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// Store reads the files of a warehouse. It is called by several goroutines.
+type Store interface {
+	// Get returns a whole object of at most maxBytes.
+	Get(ctx context.Context, location string, maxBytes int64) ([]byte, error)
+}
+
+// File is a file that a walk has reached.
+type File struct {
+	// Location is canonical unless the file is Outside.
+	Location string
+	// Height is greater than that of all files that are reached through this one.
+	Height int
+	// Size is 0 if the walk does not know it.
+	Size int64
+	// Outside is set if the file is not in the table's folders, and Missing if it is a manifest or a manifest
+	// list that does not exist. The files that it refers to are unknown then, so the walk is incomplete.
+	Outside, Missing bool
+	// Damage is set if a manifest or a list can't be read to its end. The walk leaves out the lists above such a manifest.
+	Damage *Damage
+}
+
+// The heights of files. Metadata files have heightMetadata and more: the newer, the higher.
+const (
+	HeightLeaf = iota // data, delete and statistics files
+	HeightManifest
+	HeightList
+	heightMetadata
+)
+
+// Damage is the reason why a file that refers to others can't be read.
+type Damage struct {
+	Location string
+	Cause    error
+}
+
+func (d *Damage) Error() string { return fmt.Sprintf("%s can't be read: %v", d.Location, d.Cause) }
+
+// DigestBytes is the size of a Digest.
+const DigestBytes = 16
+
+// Digest stands for a canonical location. Digests are stored, so their calculation never changes.
+type Digest [DigestBytes]byte
+
+// DigestOf returns the digest of a location.
+func DigestOf(location string) Digest {
+	sum := sha256.Sum256([]byte(location))
+	return Digest(sum[:DigestBytes])
+}
+
+// Inside reports whether a location of storage.CanonicalObject is in one of some canonical folders.
+func Inside(folders []string, canonical string) bool {
+	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(canonical, folder+"/") })
+}
+
+// Walker walks through the files of one table.
+type Walker struct {
+	Store Store
+	// Folders are the table's own folders, in canonical form. Files outside of them are not read.
+	Folders []string
+	// SkipData leaves out data and delete files. Manifests are not read then.
+	SkipData bool
+	// Known lets several walks share their work. It may be nil.
+	Known Known
+}
+
+// Known has the lists and manifests that a walk has visited with all their files, and the number of those. Later walks pass
+// over them.
+type Known map[Digest]int64
+
+// fileAt returns the file at a location as the metadata spells it.
+func (w Walker) fileAt(location string, height int) File {
+	canonical, err := storage.CanonicalObject(location)
+	// A location that ends in a slash is not a file.
+	if err != nil || strings.HasSuffix(location, "/") || !Inside(w.Folders, canonical) {
+		return File{Location: location, Height: height, Outside: true}
+	}
+	return File{Location: canonical, Height: height}
+}

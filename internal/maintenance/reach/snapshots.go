@@ -1,0 +1,236 @@
+package reach
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+)
+
+// Snapshot is a snapshot from which a walk starts.
+type Snapshot struct {
+	iceberg.Snapshot
+	// DataFiles is the number of data files that its summary counts, or 0.
+	DataFiles int64
+}
+
+// Counted returns some snapshots of a table with the counts of their summaries.
+func Counted(t *iceberg.Table, snapshots []iceberg.Snapshot) []Snapshot {
+	totals, counted := t.DataFileTotals(), make([]Snapshot, len(snapshots))
+	for i, s := range snapshots {
+		counted[i] = Snapshot{s, totals[s.ID]}
+	}
+	return counted
+}
+
+// All returns all snapshots of a table with the counts of their summaries.
+func All(t *iceberg.Table) ([]Snapshot, error) {
+	var all []iceberg.Snapshot
+	for s, err := range t.AllSnapshots() {
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, s)
+	}
+	return Counted(t, all), nil
+}
+
+// Expired returns the snapshots in the records of expired files.
+func Expired(records []*state.ExpiredFiles) (snapshots []Snapshot) {
+	for _, e := range records {
+		snapshots = append(snapshots, Snapshot{Snapshot: iceberg.Snapshot{Manifests: e.Manifests}})
+		for _, list := range e.ManifestLists {
+			snapshots = append(snapshots, Snapshot{Snapshot: iceberg.Snapshot{ManifestList: list}})
+		}
+	}
+	return snapshots
+}
+
+// Shortfall is the cause of a Damage if a file leads to fewer files than its snapshot or its list counts. Avro does not notice
+// that a file was cut between two blocks, and the files in the lost blocks would look unused.
+type Shortfall struct {
+	// OfList is false for a manifest. The count for a list is from a summary, which writers can get wrong.
+	OfList         bool
+	Files, Counted int64
+}
+
+func (s Shortfall) Error() string {
+	if s.OfList {
+		return fmt.Sprintf("it has %d data files, but its snapshot counts %d", s.Files, s.Counted)
+	}
+	return fmt.Sprintf("it has %d files, but its manifest list counts %d", s.Files, s.Counted)
+}
+
+var errEncrypted = errors.New("it is encrypted")
+
+// index is a manifest list or a manifest.
+type index struct {
+	File
+	id Digest
+	// counted is the number of files that it must have at least, and files the number that it has: the highest one if that is
+	// unknown.
+	counted, files int64
+	// below has the manifests of a list that are not known to be complete.
+	below []*index
+}
+
+// walk is the state of one call of Snapshots.
+type walk struct {
+	Walker
+	visit func(File) error
+	// open has the files that are being read, and those that are not complete.
+	open map[Digest]*index
+	// manifests are still to be read.
+	manifests []*index
+}
+
+// Snapshots visits the manifest lists and manifests of snapshots, and the files in them. It visits a file after all files that
+// are reached through it, and may visit it more than once. It ends at the first error of visit or of the store.
+func (w Walker) Snapshots(ctx context.Context, snapshots []Snapshot, visit func(File) error) error {
+	if w.Known == nil {
+		w.Known = Known{}
+	}
+	k := &walk{Walker: w, visit: visit, open: map[Digest]*index{}}
+	for some := range slices.Chunk(snapshots, readsAtOnce) {
+		if err := k.snapshots(ctx, some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *walk) snapshots(ctx context.Context, snapshots []Snapshot) error {
+	var lists []*index
+	for _, s := range snapshots {
+		for _, location := range s.Manifests {
+			w.meet(&w.manifests, w.fileAt(location, HeightManifest), 0, false)
+		}
+		if s.ManifestList != "" {
+			w.meet(&lists, w.fileAt(s.ManifestList, HeightList), s.DataFiles, s.KeyID != "")
+		}
+	}
+	var waiting []*index
+	err := w.readEach(ctx, lists, func(list *index, body []byte) error {
+		if w.readList(list, body); list.below == nil {
+			return w.finish(list)
+		}
+		waiting = append(waiting, list)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	// Each manifest follows its files at once, so that a deletion that is often interrupted still comes to an end.
+	err = w.readEach(ctx, w.manifests, func(m *index, body []byte) error {
+		if err := w.readManifest(m, body); err != nil {
+			return err
+		}
+		return w.finish(m)
+	})
+	if w.manifests = nil; err != nil {
+		return err
+	}
+	for _, list := range waiting {
+		if err := w.finish(list); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// meet adds a list or manifest to those that are to be read, unless the walk has met it. It returns nil if the file is known to
+// be complete.
+func (w *walk) meet(toRead *[]*index, file File, counted int64, encrypted bool) *index {
+	id := DigestOf(file.Location)
+	if files, known := w.Known[id]; known && files >= counted {
+		return nil
+	}
+	f := w.open[id]
+	if f == nil {
+		f = &index{File: file, id: id}
+		if encrypted && w.reads(f) {
+			f.Damage = &Damage{f.Location, errEncrypted}
+		}
+		w.open[id], *toRead = f, append(*toRead, f)
+	}
+	f.counted = max(f.counted, counted)
+	return f
+}
+
+// isSound reports whether nothing keeps a file from being read.
+func (f *File) isSound() bool { return !f.Outside && !f.Missing && f.Damage == nil }
+
+// reads reports whether the walk needs the content of a file, and can get it.
+func (w Walker) reads(f *index) bool { return f.isSound() && (f.Height == HeightList || !w.SkipData) }
+
+// readList counts only data files, because DuckDB's summaries count replaced deletion vectors too.
+func (w *walk) readList(list *index, body []byte) {
+	if !w.reads(list) {
+		return
+	}
+	uncounted := false
+	for m, err := range manifest.ReadList(bytes.NewReader(body)) {
+		if err != nil {
+			list.Damage = &Damage{list.Location, err}
+			break
+		}
+		uncounted = uncounted || m.AddedFiles < 0 || m.ExistingFiles < 0 // format version 1 allows this
+		files := max(m.AddedFiles, 0) + max(m.ExistingFiles, 0)
+		if !m.Deletes {
+			list.files += files
+		}
+		if f := w.meet(&w.manifests, w.fileAt(m.Path, HeightManifest), files, m.Encrypted); f != nil {
+			list.below = append(list.below, f)
+		}
+	}
+	if uncounted {
+		list.files = math.MaxInt64
+	}
+}
+
+func (w *walk) readManifest(m *index, body []byte) error {
+	if !w.reads(m) {
+		m.files = math.MaxInt64
+		return nil
+	}
+	for e, err := range manifest.ReadEntries(bytes.NewReader(body)) {
+		if err != nil {
+			m.Damage = &Damage{m.Location, err}
+			break
+		}
+		if e.Removed { // Another manifest has the file as long as a snapshot needs it.
+			continue
+		}
+		f := w.fileAt(e.Path, HeightLeaf)
+		f.Size = e.Size
+		if err := w.visit(f); err != nil {
+			return err
+		}
+		m.files++
+	}
+	return nil
+}
+
+// finish visits a list or manifest after the files below it.
+func (w *walk) finish(f *index) error {
+	below := f.below
+	f.below = nil
+	if f.isSound() && f.files < f.counted {
+		f.Damage = &Damage{f.Location, Shortfall{f.Height == HeightList, f.files, f.counted}}
+	}
+	switch {
+	case !f.isSound():
+	case slices.ContainsFunc(below, func(m *index) bool { return m.Damage != nil }):
+		return nil
+	case !slices.ContainsFunc(below, func(m *index) bool { return !m.isSound() }):
+		w.Known[f.id] = f.files
+		delete(w.open, f.id)
+	}
+	return w.visit(f.File)
+}
