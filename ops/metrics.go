@@ -110,9 +110,9 @@ func NewMetrics(version string) *Metrics {
 	for _, operation := range storeOperations {
 		m.objectStore.WithLabelValues(operation)
 	}
-	for _, job := range []string{"compact", "manifests", "expire", "orphans"} {
+	for _, part := range []string{"compact", "manifests", "expire", "orphans"} {
 		for _, outcome := range []string{"done", "skipped", "failed"} {
-			m.maintenanceJobs.WithLabelValues(job, outcome)
+			m.maintenanceJobs.WithLabelValues(part, outcome)
 		}
 	}
 	for _, use := range []string{"cluster", "http", "oidc_ca"} {
@@ -252,9 +252,9 @@ func (m *Metrics) TaskRun(result string, d time.Duration) {
 // FilesPurged counts deleted files of a dropped table.
 func (m *Metrics) FilesPurged(n int) { m.purgedFiles.Add(float64(n)) }
 
-// MaintenanceJob counts the end of a job of a maintenance run.
-func (m *Metrics) MaintenanceJob(job, outcome string) {
-	m.maintenanceJobs.WithLabelValues(job, outcome).Inc()
+// MaintenancePart counts the end of a part of a maintenance run.
+func (m *Metrics) MaintenancePart(part, outcome string) {
+	m.maintenanceJobs.WithLabelValues(part, outcome).Inc()
 }
 
 // MaintenanceDeleted counts unused files of a table that were deleted.

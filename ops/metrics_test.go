@@ -98,7 +98,7 @@ func TestEverySeriesMoves(t *testing.T) {
 	m.CommitReported(ops.CommitFigures{})
 	m.TaskRun("done", time.Second)
 	m.FilesPurged(40)
-	m.MaintenanceJob("expire", "done")
+	m.MaintenancePart("expire", "done")
 	m.MaintenanceDeleted(3)
 	m.CertificatesRead("cluster", true)
 	m.CertificatesRead("http", false)

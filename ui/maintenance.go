@@ -19,7 +19,7 @@ const (
 	shownRuns = 20
 )
 
-// maintenancePart is a maintenance job. The console shows its consequence before a user starts it.
+// maintenancePart is a part of a run. The console shows its consequence before a user starts it.
 type maintenancePart struct{ name, consequence string }
 
 var maintenanceParts = []maintenancePart{
@@ -37,7 +37,7 @@ func (c *console) maintenance(r *request) (templ.Component, error) {
 	return maintenancePage(r, status), err
 }
 
-// maintainLink returns the address of the question whether to run some jobs on a table.
+// maintainLink returns the address of the question whether to run some parts on a table.
 func maintainLink(at place, only []string) string {
 	return at.link(maintainPath, at.name) + "&" + url.Values{"only": only}.Encode()
 }

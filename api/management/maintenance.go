@@ -36,7 +36,7 @@ type MaintainTable struct {
 	Adopt  bool     `json:"adopt,omitempty" nullable:"true" doc:"Confirm for good that no other catalog uses a registered table."`
 }
 
-// MaintenanceResult is the result of one job of a run.
+// MaintenanceResult is the result of one part of a run.
 type MaintenanceResult struct {
 	Name        string `json:"name" ref:"MaintenancePart"`
 	Outcome     string `json:"outcome" schema:"enum: [done, skipped, failed]"`
@@ -72,10 +72,10 @@ type MaintenanceRun struct {
 	Results   []MaintenanceResult `json:"results" doc:"The last result of each part."`
 }
 
-// SkipReason is why some jobs of a run are not done. Parts has their names.
+// SkipReason is why some parts of a run are not done. Parts has their names.
 type SkipReason struct{ Parts, Message string }
 
-// Reasons returns the reasons of the jobs that are not done, each once.
+// Reasons returns the reasons of the parts that are not done, each once.
 func (run *MaintenanceRun) Reasons() (reasons []SkipReason) {
 	for _, r := range run.Results {
 		switch last := len(reasons) - 1; {
@@ -118,7 +118,7 @@ func (a *api) maintainTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	req := maintenance.Request{Identifier: c.Identifier(), DryRun: body.DryRun, Force: body.Force, Adopt: body.Adopt}
 	if len(body.Only) > 0 {
 		var err error
-		if req.Jobs, err = worker.ParseJobs(strings.Join(body.Only, ",")); err != nil || req.Jobs == nil {
+		if req.Parts, err = worker.ParseParts(strings.Join(body.Only, ",")); err != nil || req.Parts == nil {
 			return nil, jsonbody.Fault("only", "must have some of compact, manifests, expire and orphans")
 		}
 	}
@@ -129,19 +129,19 @@ func (a *api) showMaintenanceTask(ctx context.Context, c *serve.Call) (*serve.Re
 	return taskReply(a.Maintenance.Task(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.Param("task")))
 }
 
-// parseMaintenance checks the jobs of a warehouse, and returns their stored form.
+// parseMaintenance checks the parts of a warehouse, and returns their stored form.
 func parseMaintenance(text *string) (*string, error) {
 	if text == nil {
 		return nil, nil
 	}
-	jobs, err := worker.ParseJobs(*text)
+	parts, err := worker.ParseParts(*text)
 	if err != nil {
 		return nil, jsonbody.Fault("maintenance", "is invalid: %v", err)
 	}
-	if len(jobs) == 0 {
+	if len(parts) == 0 {
 		return new(""), nil
 	}
-	return new(worker.FormatJobs(jobs)), nil
+	return new(worker.FormatParts(parts)), nil
 }
 
 // checkEngine checks a new URL of an engine. The nodes connect to it and send their secret, so a warehouse's owner alone may not set it.
@@ -159,7 +159,7 @@ func checkEngine(ctx context.Context, c *serve.Call, url *string) error {
 	return c.Authorize(ctx, authz.ActionManageCluster, onCluster(c))
 }
 
-func resultsOf(results []*state.JobResult) (out []MaintenanceResult) {
+func resultsOf(results []*state.PartResult) (out []MaintenanceResult) {
 	for _, r := range results {
 		out = append(out, MaintenanceResult{
 			Name: r.Job, Outcome: r.Outcome, Message: r.Message,

@@ -108,7 +108,7 @@ func (a *api) lastDecisions(ctx context.Context, q audit.Query, most int) (recor
 		if err != nil {
 			return nil, nil, err
 		}
-		// The jobs of maintenance have records without a right.
+		// The parts of maintenance have records without a right.
 		records, missing = append(records, slices.DeleteFunc(page.Records, func(r audit.Record) bool { return r.Action == "" })...), page.Missing
 		if page.Next == nil {
 			break

@@ -9,17 +9,17 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// Tasks lists and cancels background jobs.
+// Tasks lists and cancels tasks.
 type Tasks interface {
-	// List returns background jobs, optionally of one status.
+	// List returns tasks, optionally of one status.
 	List(ctx context.Context, read ledger.Read, status tasks.Status, page ledger.Page) (*tasks.List, error)
-	// Get returns one background job.
+	// Get returns one task.
 	Get(ctx context.Context, read ledger.Read, id string) (*tasks.Info, error)
-	// Cancel cancels a background job.
+	// Cancel cancels a task.
 	Cancel(ctx context.Context, change ledger.Change, id string) (*tasks.Info, error)
 }
 
-// Task is a background job.
+// Task is work that outlives its request.
 type Task struct {
 	ID           string              `json:"id"`
 	Kind         string              `json:"kind" schema:"enum: [purge, maintain]"`
@@ -40,7 +40,7 @@ type Task struct {
 	Results      []MaintenanceResult `json:"results,omitempty"`
 }
 
-// TaskList is a page of background jobs.
+// TaskList is a page of tasks.
 type TaskList struct {
 	Tasks         []Task `json:"tasks"`
 	NextPageToken string `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`

@@ -99,7 +99,7 @@ const (
 	SpaceMaintenanceDue Space = 0x47
 	// SpaceTableChanged has the ids of maintained tables that have changed and are not scheduled for that yet.
 	SpaceTableChanged Space = 0x48
-	// SpaceMaintenanceSweep has the warehouses whose tables must be checked after a change of their jobs.
+	// SpaceMaintenanceSweep has the warehouses whose tables must be checked after a change of their parts.
 	SpaceMaintenanceSweep Space = 0x49
 	// SpaceUnusedFiles has the files that wait for their deletion, by table id.
 	SpaceUnusedFiles Space = 0x4A

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 )
 
-// TaskKindMaintain is the kind of task that runs the maintenance jobs of a table.
+// TaskKindMaintain is the kind of task that runs the maintenance parts of a table.
 const TaskKindMaintain = "maintain"
 
 // MaintenanceSettingsKey returns the key of the MaintenanceSettings.

@@ -52,7 +52,7 @@ type WarehouseInfo struct {
 	MaxFormatVersion uint32
 	// PurgeDelayMs is how long a drop with purge can be undone.
 	PurgeDelayMs uint64
-	// Maintenance has the scheduled jobs of tables that name none, or is "off". MaintenanceEngine is a URL for package engine, or "".
+	// Maintenance has the scheduled parts of tables that name none, or is "off". MaintenanceEngine is a URL for package engine, or "".
 	Maintenance, MaintenanceEngine string
 	Revision                       uint64
 	Index                          uint64

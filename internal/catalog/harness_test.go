@@ -173,7 +173,7 @@ func oneStore(store metadata.Store) metadata.StoreOf {
 // tasks returns a queue of tasks that no runner serves.
 func (s *site) tasks() *tasks.Queue {
 	queue := tasks.NewQueue(ledger.New(s.log, ledger.Options{}), "")
-	queue.Register(tasks.Kind{Name: state.TaskKindPurge, Release: ReleasePurge, Run: func(context.Context, *tasks.Job) error { return errors.ErrUnsupported }})
+	queue.Register(tasks.Kind{Name: state.TaskKindPurge, Release: ReleasePurge, Run: func(context.Context, *tasks.Attempt) error { return errors.ErrUnsupported }})
 	return queue
 }
 

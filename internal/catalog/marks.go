@@ -14,7 +14,7 @@ import (
 
 // This file has the writes that a change makes for package maintenance: markChanged, markStored, sweepIfChanged and forgetMaintenance.
 
-// PropMaintenance names the scheduled jobs of a table, or of the tables below a namespace. The other properties of maintenance
+// PropMaintenance names the scheduled parts of a table, or of the tables below a namespace. The other properties of maintenance
 // begin with it.
 const PropMaintenance = "floeberg.maintenance"
 

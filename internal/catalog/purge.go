@@ -12,7 +12,7 @@ import (
 
 // purgedFolders returns the folders in which the purge of a table deletes files, or a refusal.
 func (p *plan) purgedFolders(id Identifier, rec *state.Table) (folders.Folders, error) {
-	// The job could delete nothing outside of the warehouse's roots.
+	// The task could delete nothing outside of the warehouse's roots.
 	if err := p.wh.CheckInside(id, rec.Location); err != nil {
 		return nil, err
 	}
@@ -27,7 +27,7 @@ func (p *plan) purgedFolders(id Identifier, rec *state.Table) (folders.Folders, 
 	return p.folders.Own(rec)
 }
 
-// purge adds the background job that deletes the files of a dropped table. After a delay, atDrop are the folders that the table
+// purge adds the task that deletes the files of a dropped table. After a delay, atDrop are the folders that the table
 // had alone when it was dropped: a table that shared another one then may still need its files.
 func (p *plan) purge(principal string, id Identifier, rec *state.Table, atDrop []string) error {
 	own, err := p.purgedFolders(id, rec)

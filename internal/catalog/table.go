@@ -98,7 +98,7 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 	return t, err
 }
 
-// DropTable removes a table from the catalog and returns the log index of that. Its files stay, or a background job deletes
+// DropTable removes a table from the catalog and returns the log index of that. Its files stay, or a task deletes
 // them after the warehouse's delay if purge is set.
 func (c *Catalog) DropTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, purge bool) (uint64, error) {
 	return c.dropTable(ctx, ch, warehouse, id, func(p *plan, o *object) error { return p.drop(o, purge, p.wh.PurgeDelayMs) })

@@ -13,10 +13,10 @@ import (
 // callFiles is how many files are deleted by one call to the store.
 const callFiles = 500
 
-// deleter deletes files in batches, as long as the lease of its job lasts. It deletes a file only after
+// deleter deletes files in batches, as long as the lease of its task lasts. It deletes a file only after
 // all lower files that were added before it.
 type deleter struct {
-	job     *tasks.Job
+	attempt *tasks.Attempt
 	store   Store
 	batch   int
 	deleted func(n int) // may be nil
@@ -43,7 +43,7 @@ func (d *deleter) flush(ctx context.Context) error {
 		if len(locations) == 0 {
 			continue
 		}
-		if err := d.job.Guard(ctx, func(ctx context.Context) error { return d.deleteAll(ctx, locations) }); err != nil {
+		if err := d.attempt.Guard(ctx, func(ctx context.Context) error { return d.deleteAll(ctx, locations) }); err != nil {
 			return err
 		}
 	}
@@ -58,7 +58,7 @@ func (d *deleter) deleteAll(ctx context.Context, locations []string) error {
 		if err := d.store.DeleteMany(ctx, chunk); err != nil {
 			return err
 		}
-		d.job.Progress(func(p *state.TaskProgress) { p.FilesDeleted += uint64(len(chunk)) })
+		d.attempt.Progress(func(p *state.TaskProgress) { p.FilesDeleted += uint64(len(chunk)) })
 		if d.deleted != nil {
 			d.deleted(len(chunk))
 		}

@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	// notDue is the due time of a job that has nothing to do before the next commit.
+	// notDue is the due time of a part that has nothing to do before the next commit.
 	notDue = uint64(math.MaxUint64)
 	// orphansEveryMs is the time between two searches for orphan files of a table that changes.
 	orphansEveryMs = uint64(7 * 24 * time.Hour / time.Millisecond)
-	// overdueIntervals is how many intervals a job waits that was due but could not finish: a doubt or a backup holds it.
+	// overdueIntervals is how many intervals a part waits that was due but could not finish: a doubt or a backup holds it.
 	overdueIntervals = 24
 )
 
-// dueTimes returns the scheduled jobs of a table, each with the time at which it has work even without a commit.
-func (m *maintained) dueTimes(t *iceberg.Table) (map[worker.Job]uint64, error) {
-	jobs, err := m.scheduledJobs()
+// dueTimes returns the scheduled parts of a table, each with the time at which it has work even without a commit.
+func (m *maintained) dueTimes(t *iceberg.Table) (map[worker.Part]uint64, error) {
+	parts, err := m.scheduledParts()
 	if err != nil {
 		return nil, err
 	}
@@ -31,14 +31,14 @@ func (m *maintained) dueTimes(t *iceberg.Table) (map[worker.Job]uint64, error) {
 	if err != nil {
 		return nil, err
 	}
-	due := map[worker.Job]uint64{}
-	for _, job := range jobs {
-		switch due[job] = notDue; {
+	due := map[worker.Part]uint64{}
+	for _, part := range parts {
+		switch due[part] = notDue; {
 		case !t.OwnsFiles():
-		case job == worker.Expire:
-			due[job] = expiryDue(t, unused, m.tx.NowMs())
-		case job == worker.Orphans:
-			due[job] = orphansDue(t, unused, m.schedule.OrphansMs)
+		case part == worker.Expire:
+			due[part] = expiryDue(t, unused, m.tx.NowMs())
+		case part == worker.Orphans:
+			due[part] = orphansDue(t, unused, m.schedule.OrphansMs)
 		}
 	}
 	return due, nil
@@ -69,7 +69,7 @@ func orphansDue(t *iceberg.Table, unused *unusedFiles, searchedMs uint64) uint64
 }
 
 // nextRun returns the time of a table's next run after one with some results, or 0 if only a change can make it due.
-func (m *maintained) nextRun(results []*state.JobResult, interrupted bool) (uint64, error) {
+func (m *maintained) nextRun(results []*state.PartResult, interrupted bool) (uint64, error) {
 	settings, err := readSettings(m.tx.View)
 	if err != nil {
 		return 0, err
@@ -93,16 +93,16 @@ func (m *maintained) nextRun(results []*state.JobResult, interrupted bool) (uint
 	if m.schedule.ChangedMs != 0 && m.schedule.DueMs != 0 {
 		soon = min(soon, m.schedule.DueMs)
 	}
-	if interrupted || slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Outcome == worker.Failed }) {
+	if interrupted || slices.ContainsFunc(results, func(r *state.PartResult) bool { return r.Outcome == worker.Failed }) {
 		return soon, nil
 	}
 	next := notDue
 	if m.schedule.ChangedMs != 0 {
 		next = soon
 	}
-	for job, at := range due {
-		held := slices.ContainsFunc(results, func(r *state.JobResult) bool {
-			return r.Job == string(job) && (at <= m.schedule.StartedMs || r.Outcome == worker.Skipped && at <= now)
+	for part, at := range due {
+		held := slices.ContainsFunc(results, func(r *state.PartResult) bool {
+			return r.Job == string(part) && (at <= m.schedule.StartedMs || r.Outcome == worker.Skipped && at <= now)
 		})
 		if held {
 			at = now + overdueIntervals*settings.intervalMs

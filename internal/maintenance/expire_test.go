@@ -34,7 +34,7 @@ func TestExpiredFilesWaitForHistoryAndBackups(t *testing.T) {
 		current := l.overwrite("", first.data)
 		l.pass(6 * day)
 		all := l.files()
-		l.contains(l.maintain(maintenance.Request{Jobs: []worker.Job{worker.Expire}, DryRun: true}), "would expire 2 snapshots", "would wait until")
+		l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, DryRun: true}), "would expire 2 snapshots", "would wait until")
 		l.wantFiles(all)
 
 		l.expect(worker.Expire, "expire done: expired 2 snapshots; unused files wait until")
@@ -229,7 +229,7 @@ func TestNextAttemptKeepsTheJobsThatAreDone(t *testing.T) {
 			}
 			return nil
 		}
-		l.contains(l.maintain(maintenance.Request{Jobs: []worker.Job{worker.Expire, worker.Orphans}}), "expired 1 snapshot", "orphans done: deleted 1 file")
+		l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire, worker.Orphans}}), "expired 1 snapshot", "orphans done: deleted 1 file")
 	})
 }
 
@@ -280,7 +280,7 @@ func TestPauseEndsARun(t *testing.T) {
 		if _, err := l.schedule.Start(t.Context(), ledger.Change{}, "", maintenance.Request{Identifier: ident("t")}); ledger.KindOf(err) != ledger.KindUnprocessable {
 			t.Errorf("a run during the pause: %v", err)
 		}
-		l.contains(l.maintain(maintenance.Request{Jobs: []worker.Job{worker.Expire}, DryRun: true}), "would delete 3 files")
+		l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, DryRun: true}), "would delete 3 files")
 		l.configure(maintenance.SettingsChange{Paused: new(false)})
 		l.expect(worker.Expire, "deleted 3 files")
 	})
@@ -341,7 +341,7 @@ func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
 					l.expect(worker.Compact, "compact skipped", tc.reason)
 				}
 				if name == "registered" || name == "other catalog" || name == "cut list" {
-					l.contains(l.maintain(maintenance.Request{Jobs: []worker.Job{worker.Expire}, Adopt: true, Force: true}), "expired 1 snapshot")
+					l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, Adopt: true, Force: true}), "expired 1 snapshot")
 				}
 				if s := l.status(); name == "registered" && s.SkippedCount != 0 {
 					t.Errorf("the status still asks to adopt the table: %+v", s)
@@ -357,7 +357,7 @@ func TestDamagedExpiredFileNamesItsMend(t *testing.T) {
 		l.withoutDelay()
 		old, current := l.twoOldSnapshots()
 		l.write(old.manifest, []byte("Obj"))
-		l.contains(l.maintain(maintenance.Request{Jobs: []worker.Job{worker.Expire}, DryRun: true}), "would delete the files that only they need at once")
+		l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, DryRun: true}), "would delete the files that only they need at once")
 		l.expect(worker.Expire, "expire skipped", old.manifest+" can't be read", "only expired snapshots need it, so you can delete it")
 		l.check(os.Remove(path(old.manifest)))
 		l.expect(worker.Expire, "expire done")

@@ -46,7 +46,7 @@ func TestEngineGetsTableThatExceedsMemory(t *testing.T) {
 		l.check(err)
 		_, err = l.log.Propose(t.Context(), &command.Transaction{Writes: []*command.Write{command.PutValue(state.WarehouseKey("default"), warehouse)}})
 		l.check(err)
-		dryRun := maintenance.Request{Jobs: []worker.Job{worker.Compact}, DryRun: true}
+		dryRun := maintenance.Request{Parts: []worker.Part{worker.Compact}, DryRun: true}
 
 		l.overwrite("")
 		l.once(func(c *worker.Call) bool { return c.Op == worker.OpResult }, func() error { return errors.New("the table needs more memory than 1 MB") })

@@ -150,7 +150,7 @@ func (l *lake) withoutDelay() {
 	l.configure(maintenance.SettingsChange{DeleteDelay: new(time.Duration)})
 }
 
-// maintain runs some jobs on t, and returns their results as text.
+// maintain runs some parts on t, and returns their results as text.
 func (l *lake) maintain(req maintenance.Request) string {
 	l.t.Helper()
 	req.Identifier = ident("t")
@@ -163,12 +163,12 @@ func (l *lake) maintain(req maintenance.Request) string {
 	return strings.Join(results, "\n")
 }
 
-func only(jobs ...worker.Job) maintenance.Request { return maintenance.Request{Jobs: jobs} }
+func only(parts ...worker.Part) maintenance.Request { return maintenance.Request{Parts: parts} }
 
-// expect runs a job, whose result must have some texts.
-func (l *lake) expect(job worker.Job, texts ...string) {
+// expect runs a part, whose result must have some texts.
+func (l *lake) expect(part worker.Part, texts ...string) {
 	l.t.Helper()
-	l.contains(l.maintain(only(job)), texts...)
+	l.contains(l.maintain(only(part)), texts...)
 }
 
 func (l *lake) contains(got string, texts ...string) {

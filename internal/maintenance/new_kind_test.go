@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// This file adds a kind of job by the checklist in internal/tasks/DESIGN.md. The job deletes one file after a delay.
+// This file adds a kind of task by the checklist in internal/tasks/DESIGN.md. The task deletes one file after a delay.
 
 const kindDeleteLater = "delete-later"
 
@@ -24,15 +24,15 @@ const kindDeleteLater = "delete-later"
 func deleteLater(store maintenance.Store) tasks.Kind {
 	return tasks.Kind{
 		Name: kindDeleteLater,
-		Run: func(ctx context.Context, job *tasks.Job) error {
+		Run: func(ctx context.Context, attempt *tasks.Attempt) error {
 			var file wrapperspb.StringValue
-			if err := proto.Unmarshal(job.Task.Input, &file); err != nil {
+			if err := proto.Unmarshal(attempt.Task.Input, &file); err != nil {
 				return err
 			}
-			if err := job.Guard(ctx, func(ctx context.Context) error { return store.DeleteMany(ctx, []string{file.Value}) }); err != nil {
+			if err := attempt.Guard(ctx, func(ctx context.Context) error { return store.DeleteMany(ctx, []string{file.Value}) }); err != nil {
 				return err
 			}
-			job.Progress(func(p *state.TaskProgress) { p.FilesDeleted = 1 })
+			attempt.Progress(func(p *state.TaskProgress) { p.FilesDeleted = 1 })
 			return nil
 		},
 		Release: func(task *state.Task, busyUntilMs uint64) []*command.Write {
@@ -44,10 +44,10 @@ func deleteLater(store maintenance.Store) tasks.Kind {
 	}
 }
 
-// holdKey keeps tables from being registered in the folder of the job's file.
+// holdKey keeps tables from being registered in the folder of the task's file.
 func holdKey(task *state.Task) []byte { return state.PurgeKey(task.Name, task.Id) }
 
-// planDeleteLater creates a job: step 5.
+// planDeleteLater creates a task: step 5.
 func planDeleteLater(queue *tasks.Queue, p *ledger.Plan, folder, file string, at time.Time) error {
 	input, err := state.Encode(wrapperspb.String(file))
 	if err != nil {
@@ -61,7 +61,7 @@ func planDeleteLater(queue *tasks.Queue, p *ledger.Plan, folder, file string, at
 	return nil
 }
 
-func TestNewKindOfJob(t *testing.T) {
+func TestNewKindOfTask(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
 		l := ledger.New(s.log, ledger.Options{})

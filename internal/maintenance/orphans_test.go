@@ -31,7 +31,7 @@ func TestOrphansAreOldAndFoundTwice(t *testing.T) {
 		l.pass(2 * day)
 		all := l.files()
 
-		l.contains(l.maintain(maintenance.Request{Jobs: []worker.Job{worker.Orphans}, DryRun: true}), "found 3 orphan files")
+		l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Orphans}, DryRun: true}), "found 3 orphan files")
 		l.expect(worker.Orphans, "deleted 0 files", "found 3 orphan files")
 		l.pass(6 * day)
 		l.expect(worker.Orphans, "deleted 0 files", "found 4 orphan files")
@@ -98,7 +98,7 @@ func TestDoubtsAboutOrphans(t *testing.T) {
 				}
 				for range 2 {
 					l.wantFiles(all)
-					l.maintain(maintenance.Request{Jobs: []worker.Job{worker.Orphans}, Force: true})
+					l.maintain(maintenance.Request{Parts: []worker.Part{worker.Orphans}, Force: true})
 				}
 				if tc.forced {
 					l.wantData(s.files())

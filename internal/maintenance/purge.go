@@ -41,13 +41,13 @@ func (p Purge) Kind() tasks.Kind {
 	return tasks.Kind{Name: state.TaskKindPurge, Run: p.run, Release: catalog.ReleasePurge}
 }
 
-func (p Purge) run(ctx context.Context, job *tasks.Job) error {
-	work := job.Task.GetPurge()
+func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
+	work := attempt.Task.GetPurge()
 	if work.GetLocation() == "" {
 		return errors.New("the purge names no location")
 	}
-	job.Logger.Info("deleting the files of a dropped table", "location", work.Location, "metadata_location", work.MetadataLocation)
-	store, err := p.Stores(ctx, job.Task.Warehouse)
+	attempt.Logger.Info("deleting the files of a dropped table", "location", work.Location, "metadata_location", work.MetadataLocation)
+	store, err := p.Stores(ctx, attempt.Task.Warehouse)
 	if err != nil {
 		return err
 	}
@@ -58,13 +58,13 @@ func (p Purge) run(ctx context.Context, job *tasks.Job) error {
 	if err != nil {
 		return err
 	}
-	expired, err := expiredFiles(job, work.TableId)
+	expired, err := expiredFiles(attempt, work.TableId)
 	if err != nil {
 		return err
 	}
 	// Like the reference implementation, keep data files that other tables may share.
 	walker := reach.Walker{Store: store, Folders: work.AllFolders(), SkipData: !t.OwnsFiles()}
-	files := &deleter{job: job, store: store, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
+	files := &deleter{attempt: attempt, store: store, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
 	var kept uint64
 	var firstDamage *reach.Damage
 	damaged := 0
@@ -79,9 +79,9 @@ func (p Purge) run(ctx context.Context, job *tasks.Job) error {
 			return files.add(ctx, f)
 		}
 		kept++
-		job.Progress(func(p *state.TaskProgress) { p.FilesKept = max(p.FilesKept, kept) }) // earlier attempts counted the same files
+		attempt.Progress(func(p *state.TaskProgress) { p.FilesKept = max(p.FilesKept, kept) }) // earlier attempts counted the same files
 		if kept <= maxKeptLogged {
-			job.Logger.Warn("kept a file of a dropped table that is outside the table's own folders", "file", f.Location)
+			attempt.Logger.Warn("kept a file of a dropped table that is outside the table's own folders", "file", f.Location)
 		}
 		return nil
 	})
@@ -95,8 +95,8 @@ func (p Purge) run(ctx context.Context, job *tasks.Job) error {
 }
 
 // expiredFiles returns the files of a table's expired snapshots that have not been deleted yet.
-func expiredFiles(job *tasks.Job, tableID []byte) ([]*state.ExpiredFiles, error) {
-	v, err := job.View()
+func expiredFiles(attempt *tasks.Attempt, tableID []byte) ([]*state.ExpiredFiles, error) {
+	v, err := attempt.View()
 	if err != nil {
 		return nil, err
 	}

@@ -17,8 +17,8 @@ import (
 // Request is a request for a run.
 type Request struct {
 	catalog.Identifier
-	// Jobs are all jobs if it is empty.
-	Jobs []worker.Job
+	// Parts are all parts if it is empty.
+	Parts []worker.Part
 	// DryRun and Force are those of worker.Order.
 	DryRun, Force bool
 	// Adopt confirms that no other catalog uses a registered table.
@@ -27,8 +27,8 @@ type Request struct {
 
 // Start creates the task of a run, whatever the schedule is.
 func (s *Schedule) Start(ctx context.Context, ch ledger.Change, warehouse string, req Request) (*tasks.Info, error) {
-	if len(req.Jobs) == 0 {
-		req.Jobs = worker.AllJobs()
+	if len(req.Parts) == 0 {
+		req.Parts = worker.AllParts()
 	}
 	var task *state.Task
 	res, err := s.Catalog.ChangeTable(ctx, ch, warehouse, req.Identifier, "maintain", func(_ context.Context, tx *catalog.Tx) error {
@@ -60,8 +60,8 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) (e
 		return err
 	}
 	input := &state.MaintenanceInput{DryRun: req.DryRun, Force: req.Force}
-	for _, job := range req.Jobs {
-		input.Jobs = append(input.Jobs, string(job))
+	for _, part := range req.Parts {
+		input.Parts = append(input.Parts, string(part))
 	}
 	if err := s.addRun(m, task, input); err != nil || req.DryRun {
 		return err
@@ -82,9 +82,9 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) (e
 	m.schedule.Name, m.schedule.TaskId = &state.KnownName{Warehouse: tx.Warehouse.Name, Path: req.Path()}, task.Id
 	if req.Adopt {
 		m.schedule.Adopted = true
-		m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return r.Message == notAdopted })
+		m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.PartResult) bool { return r.Message == notAdopted })
 	}
-	if err := tx.MarkChanged(req.Identifier, m.id); err != nil { // the run may have only some of the table's jobs
+	if err := tx.MarkChanged(req.Identifier, m.id); err != nil { // the run may have only some of the table's parts
 		return err
 	}
 	return m.save(tx.Plan, m.schedule.DueMs)

@@ -28,7 +28,7 @@ type Access struct {
 	OwnCredentials bool
 }
 
-// Maintain runs the maintenance jobs of a table: a worker decides, and this node commits and deletes.
+// Maintain runs the maintenance parts of a table: a worker decides, and this node commits and deletes.
 type Maintain struct {
 	// Catalog and Ledger are required.
 	Catalog *catalog.Catalog
@@ -41,11 +41,11 @@ type Maintain struct {
 	OldestBackup func(context.Context) (time.Time, error)
 	// EngineSecret is the token or password for the warehouses' engines. Optional.
 	EngineSecret string
-	// Announce records that a job is about to change a table or delete files. It must not if that fails. ended gets the
-	// job's result. Optional.
-	Announce func(context.Context, *state.Task) (ended func(*state.JobResult), err error)
+	// Announce records that a part is about to change a table or delete files. It must not if that fails. ended gets the
+	// part's result. Optional.
+	Announce func(context.Context, *state.Task) (ended func(*state.PartResult), err error)
 	// Ended is called with each result, and Deleted with the number of files after each deletion. Optional.
-	Ended   func(*state.JobResult)
+	Ended   func(*state.PartResult)
 	Deleted func(n int)
 }
 
@@ -57,69 +57,69 @@ func (m Maintain) Kind() tasks.Kind {
 // run is one attempt at a maintenance task.
 type run struct {
 	Maintain
-	job    *tasks.Job
-	input  *state.MaintenanceInput
-	name   catalog.Identifier // as last seen
-	access *Access
-	// jobs are those of the request, or those that the schedule demands. order has the ones without a result.
-	jobs    []worker.Job
+	attempt *tasks.Attempt
+	input   *state.MaintenanceInput
+	name    catalog.Identifier // as last seen
+	access  *Access
+	// parts are those of the request, or those that the schedule demands. order has the ones without a result.
+	parts   []worker.Part
 	order   worker.Order
-	results []*state.JobResult
-	// interrupted is true if a pause or a change of the schedule has stopped a job.
+	results []*state.PartResult
+	// interrupted is true if a pause or a change of the schedule has stopped a part.
 	interrupted bool
 	// orphansDue is true if the recorded orphan files were due for deletion at the last load.
 	orphansDue bool
 	// forEngine is the result of a compaction that the engine is to complete.
-	forEngine *state.JobResult
-	// announced gets the result of the next job. It is nil until that job is announced.
-	announced func(*state.JobResult)
+	forEngine *state.PartResult
+	// announced gets the result of the next part. It is nil until that part is announced.
+	announced func(*state.PartResult)
 }
 
-func (m Maintain) run(ctx context.Context, job *tasks.Job) error {
-	r := &run{Maintain: m, job: job, input: &state.MaintenanceInput{}, name: catalog.Identifier{Namespace: job.Task.Namespace, Name: job.Task.Name}}
-	if err := state.Decode(state.Value{Data: job.Task.Input}, r.input); err != nil {
+func (m Maintain) run(ctx context.Context, attempt *tasks.Attempt) error {
+	r := &run{Maintain: m, attempt: attempt, input: &state.MaintenanceInput{}, name: catalog.Identifier{Namespace: attempt.Task.Namespace, Name: attempt.Task.Name}}
+	if err := state.Decode(state.Value{Data: attempt.Task.Input}, r.input); err != nil {
 		return err
 	}
-	for _, name := range r.input.Jobs {
-		r.jobs = append(r.jobs, worker.Job(name))
+	for _, name := range r.input.Parts {
+		r.parts = append(r.parts, worker.Part(name))
 	}
-	job.Progress(func(p *state.TaskProgress) { // The jobs that an earlier attempt has done are not repeated.
-		p.Results = slices.DeleteFunc(p.Results, func(result *state.JobResult) bool { return result.Outcome != worker.Done })
+	attempt.Progress(func(p *state.TaskProgress) { // The parts that an earlier attempt has done are not repeated.
+		p.Results = slices.DeleteFunc(p.Results, func(result *state.PartResult) bool { return result.Outcome != worker.Done })
 		r.results = slices.Clone(p.Results)
 	})
 	refused, err := refusalOf(r.read(ctx, r.prepare))
 	if err != nil {
 		return err
 	}
-	if r.order.Jobs = r.withoutResult(r.jobs); refused != "" {
-		for _, name := range r.order.Jobs {
-			r.end(&state.JobResult{Job: string(name), Outcome: worker.Skipped, Message: refused})
+	if r.order.Parts = r.withoutResult(r.parts); refused != "" {
+		for _, name := range r.order.Parts {
+			r.end(&state.PartResult{Job: string(name), Outcome: worker.Skipped, Message: refused})
 		}
 	} else if err := r.work(ctx); err != nil {
 		if r.announced != nil {
-			r.announced(&state.JobResult{Job: string(r.order.Jobs[0]), Outcome: worker.Failed, Message: tasks.Shorten(err.Error(), maxMessageBytes)})
+			r.announced(&state.PartResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: tasks.Shorten(err.Error(), maxMessageBytes)})
 		}
 		return err
 	}
-	return job.Guard(ctx, r.finish)
+	return attempt.Guard(ctx, r.finish)
 }
 
-func (r *run) withoutResult(jobs []worker.Job) []worker.Job {
-	return slices.DeleteFunc(slices.Clone(jobs), func(job worker.Job) bool {
-		return slices.ContainsFunc(r.results, func(result *state.JobResult) bool { return result.Job == string(job) })
+func (r *run) withoutResult(parts []worker.Part) []worker.Part {
+	return slices.DeleteFunc(slices.Clone(parts), func(part worker.Part) bool {
+		return slices.ContainsFunc(r.results, func(result *state.PartResult) bool { return result.Job == string(part) })
 	})
 }
 
-// work has workers do the jobs of the order. The death of one fails its job, and the next worker does the others.
+// work has workers do the parts of the order. The death of one fails its part, and the next worker does the others.
 func (r *run) work(ctx context.Context) (err error) {
-	if len(r.order.Jobs) == 0 {
+	if len(r.order.Parts) == 0 {
 		return nil
 	}
-	if r.access, err = r.Stores(ctx, r.job.Task.Warehouse); err != nil {
+	if r.access, err = r.Stores(ctx, r.attempt.Task.Warehouse); err != nil {
 		return err
 	}
 	r.order.Root, r.order.Storage = r.access.Root, r.access.Config
-	for len(r.order.Jobs) > 0 {
+	for len(r.order.Parts) > 0 {
 		if err := r.startWorker(ctx); err != nil {
 			return err
 		}
@@ -127,14 +127,14 @@ func (r *run) work(ctx context.Context) (err error) {
 	return nil
 }
 
-// mayHandOver reports whether the next job may go to an engine. Its worker gets no other job then.
+// mayHandOver reports whether the next part may go to an engine. Its worker gets no other part then.
 func (r *run) mayHandOver() bool {
-	return r.order.Engine != "" && r.order.Jobs[0] == worker.Compact
+	return r.order.Engine != "" && r.order.Parts[0] == worker.Compact
 }
 
-// startWorker returns when a worker has ended, and at least one more job has a result.
+// startWorker returns when a worker has ended, and at least one more part has a result.
 func (r *run) startWorker(ctx context.Context) error {
-	remote, left, mayHandOver := r.doRemote, len(r.order.Jobs), r.mayHandOver()
+	remote, left, mayHandOver := r.doRemote, len(r.order.Parts), r.mayHandOver()
 	if r.access.OwnCredentials {
 		remote = nil
 	}
@@ -142,10 +142,10 @@ func (r *run) startWorker(ctx context.Context) error {
 	if err != nil && !errors.Is(err, worker.ErrDied) {
 		return err
 	}
-	if len(r.order.Jobs) == 0 || mayHandOver && len(r.order.Jobs) < left {
+	if len(r.order.Parts) == 0 || mayHandOver && len(r.order.Parts) < left {
 		return nil
 	}
-	result := cmp.Or(r.forEngine, &state.JobResult{Job: string(r.order.Jobs[0]), Outcome: worker.Failed, Message: cmp.Or(err, worker.ErrDied).Error()})
+	result := cmp.Or(r.forEngine, &state.PartResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: cmp.Or(err, worker.ErrDied).Error()})
 	if mayHandOver && (r.forEngine != nil || worker.OutOfMemory(err)) {
 		if err := r.handOver(ctx, result); err != nil {
 			return err
@@ -156,28 +156,28 @@ func (r *run) startWorker(ctx context.Context) error {
 	return nil
 }
 
-// announce precedes each change of the next job.
+// announce precedes each change of the next part.
 func (r *run) announce(ctx context.Context) (err error) {
-	if len(r.order.Jobs) == 0 {
-		return errors.New("the worker has gone on after its last job")
+	if len(r.order.Parts) == 0 {
+		return errors.New("the worker has gone on after its last part")
 	}
 	if r.Announce != nil && r.announced == nil {
-		r.announced, err = r.Announce(ctx, r.job.Task)
+		r.announced, err = r.Announce(ctx, r.attempt.Task)
 	}
 	return err
 }
 
-// end records the result of the next job.
-func (r *run) end(result *state.JobResult) {
+// end records the result of the next part.
+func (r *run) end(result *state.PartResult) {
 	result.Message = tasks.Shorten(result.Message, maxMessageBytes)
 	r.results = append(r.results, result)
-	r.order.Jobs = r.withoutResult(r.order.Jobs)
-	r.job.Progress(func(p *state.TaskProgress) { p.Step, p.Results = "", slices.Clone(r.results) })
-	log := r.job.Logger.Info
+	r.order.Parts = r.withoutResult(r.order.Parts)
+	r.attempt.Progress(func(p *state.TaskProgress) { p.Step, p.Results = "", slices.Clone(r.results) })
+	log := r.attempt.Logger.Info
 	if result.Outcome != worker.Done {
-		log = r.job.Logger.Warn
+		log = r.attempt.Logger.Warn
 	}
-	log("maintenance job ended", "warehouse", r.job.Task.Warehouse, "namespace", r.job.Task.Namespace, "table", r.job.Task.Name,
+	log("maintenance job ended", "warehouse", r.attempt.Task.Warehouse, "namespace", r.attempt.Task.Namespace, "table", r.attempt.Task.Name,
 		"job", result.Job, "outcome", result.Outcome, "details", result.Message)
 	if r.announced != nil {
 		r.announced(result)

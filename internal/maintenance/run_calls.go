@@ -22,7 +22,7 @@ func (r *run) doRemote(ctx context.Context, c *worker.Call) (*worker.Reply, erro
 	reply, err := r.do(ctx, c)
 	if err == nil && reply.Order != nil {
 		reply.Order.Storage = reply.Order.Storage.WithoutCredentials()
-		r.job.Logger.Info("a remote worker has taken the run")
+		r.attempt.Logger.Info("a remote worker has taken the run")
 	}
 	return reply, err
 }
@@ -34,16 +34,16 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 	switch c.Op {
 	case worker.OpBegin:
 		order := r.order
-		if order.Jobs = slices.Clone(order.Jobs); len(order.Jobs) > 0 && r.mayHandOver() {
-			order.Jobs = order.Jobs[:1]
+		if order.Parts = slices.Clone(order.Parts); len(order.Parts) > 0 && r.mayHandOver() {
+			order.Parts = order.Parts[:1]
 		}
 		reply.Order = &order
 	case worker.OpStep:
-		r.job.Progress(func(p *state.TaskProgress) { p.Step = tasks.Shorten(c.Step, maxMessageBytes) })
+		r.attempt.Progress(func(p *state.TaskProgress) { p.Step = tasks.Shorten(c.Step, maxMessageBytes) })
 	case worker.OpResult:
 		err = r.accept(c)
 	case worker.OpLoad, worker.OpLoadUnused:
-		err = r.job.Guard(ctx, func(ctx context.Context) (err error) {
+		err = r.attempt.Guard(ctx, func(ctx context.Context) (err error) {
 			reply.Table, err = r.load(ctx, c.Op == worker.OpLoadUnused)
 			return err
 		})
@@ -70,11 +70,11 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 	return &worker.Reply{Refused: refused}, err
 }
 
-// accept takes a worker's result of the next job.
+// accept takes a worker's result of the next part.
 func (r *run) accept(c *worker.Call) error {
 	switch {
-	case len(r.order.Jobs) == 0 || c.Result.GetJob() != string(r.order.Jobs[0]):
-		return errors.New("the worker has sent the result of another job")
+	case len(r.order.Parts) == 0 || c.Result.GetJob() != string(r.order.Parts[0]):
+		return errors.New("the worker has sent the result of another part")
 	case c.HandOver && r.mayHandOver():
 		r.forEngine = c.Result
 		return nil
@@ -102,7 +102,7 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		return err
 	})
 	if err == nil && withUnused { // The state is closed by now: a slow backup store must not hold it.
-		unused.describe(out, r.deletable(ctx, unused, uint64(out.NowMs)), r.job.Task.Scheduled)
+		unused.describe(out, r.deletable(ctx, unused, uint64(out.NowMs)), r.attempt.Task.Scheduled)
 		r.orphansDue = out.OrphansDue
 	}
 	return out, err
@@ -113,13 +113,13 @@ func (r *run) delete(ctx context.Context, files []string) error {
 	if err := r.announce(ctx); err != nil {
 		return err
 	}
-	err := r.job.Guard(ctx, func(ctx context.Context) error {
+	err := r.attempt.Guard(ctx, func(ctx context.Context) error {
 		return r.read(ctx, func(m *maintained) error { return r.checkDeletion(m, files) })
 	})
 	if err != nil {
 		return err
 	}
-	err = (&deleter{job: r.job, store: r.access.Store, waiting: [][]string{files}, deleted: r.Deleted}).flush(ctx)
+	err = (&deleter{attempt: r.attempt, store: r.access.Store, waiting: [][]string{files}, deleted: r.Deleted}).flush(ctx)
 	if errors.Is(err, storage.ErrDenied) {
 		return skip("%v", err)
 	}

@@ -49,7 +49,7 @@ func (r *run) find(tx *catalog.Tx) (*maintained, error) {
 
 // read calls fn with the table in a state that is proven current.
 func (r *run) read(ctx context.Context, fn func(*maintained) error) error {
-	return readIn(ctx, r.Ledger, r.Catalog, ledger.Read{}, r.job.Task.Warehouse, func(tx *catalog.Tx) error {
+	return readIn(ctx, r.Ledger, r.Catalog, ledger.Read{}, r.attempt.Task.Warehouse, func(tx *catalog.Tx) error {
 		m, err := r.find(tx)
 		if err != nil {
 			return err
@@ -59,24 +59,24 @@ func (r *run) read(ctx context.Context, fn func(*maintained) error) error {
 }
 
 // changeTable is change for a commit. It is announced, and waits for the commits of clients.
-func (r *run) changeTable(ctx context.Context, attempt func(context.Context, *maintained, *iceberg.Table) error) error {
+func (r *run) changeTable(ctx context.Context, plan func(context.Context, *maintained, *iceberg.Table) error) error {
 	if err := r.announce(ctx); err != nil {
 		return err
 	}
-	return r.job.Guard(ctx, func(ctx context.Context) error { return r.change(ctx, "", attempt) })
+	return r.attempt.Guard(ctx, func(ctx context.Context) error { return r.change(ctx, "", plan) })
 }
 
 // changeRecords is change for the table's maintenance records alone.
-func (r *run) changeRecords(ctx context.Context, attempt func(*maintained) error) error {
-	return r.job.Guard(ctx, func(ctx context.Context) error {
-		return r.change(ctx, "maintain", func(_ context.Context, m *maintained, _ *iceberg.Table) error { return attempt(m) })
+func (r *run) changeRecords(ctx context.Context, plan func(*maintained) error) error {
+	return r.attempt.Guard(ctx, func(ctx context.Context) error {
+		return r.change(ctx, "maintain", func(_ context.Context, m *maintained, _ *iceberg.Table) error { return plan(m) })
 	})
 }
 
 // change changes the table or its records, if maintenance still may.
-func (r *run) change(ctx context.Context, queue string, attempt func(context.Context, *maintained, *iceberg.Table) error) error {
-	ch := ledger.Change{Principal: r.job.Task.Principal, PrincipalName: r.job.Task.PrincipalName}
-	_, err := r.Catalog.ChangeTable(ctx, ch, r.job.Task.Warehouse, r.name, queue, func(ctx context.Context, tx *catalog.Tx) error {
+func (r *run) change(ctx context.Context, queue string, plan func(context.Context, *maintained, *iceberg.Table) error) error {
+	ch := ledger.Change{Principal: r.attempt.Task.Principal, PrincipalName: r.attempt.Task.PrincipalName}
+	_, err := r.Catalog.ChangeTable(ctx, ch, r.attempt.Task.Warehouse, r.name, queue, func(ctx context.Context, tx *catalog.Tx) error {
 		m, err := r.find(tx)
 		if err != nil {
 			return err
@@ -91,7 +91,7 @@ func (r *run) change(ctx context.Context, queue string, attempt func(context.Con
 				return err
 			}
 		}
-		return attempt(ctx, m, t)
+		return plan(ctx, m, t)
 	})
 	return err
 }
@@ -121,32 +121,32 @@ func (r *run) admit(m *maintained, changes bool) (*iceberg.Table, error) {
 	return t, nil
 }
 
-// interruption returns a reason if maintenance is paused, or if a job of a scheduled run has been switched off.
+// interruption returns a reason if maintenance is paused, or if a part of a scheduled run has been switched off.
 func (r *run) interruption(m *maintained) (string, error) {
 	settings, err := readSettings(m.tx.View)
 	if err != nil {
 		return "", err
 	}
-	if settings.paused != "" || !r.job.Task.Scheduled {
+	if settings.paused != "" || !r.attempt.Task.Scheduled {
 		return settings.paused, nil
 	}
-	on, err := m.scheduledJobs()
+	on, err := m.scheduledParts()
 	if err != nil {
 		return "", err
 	}
-	for _, job := range r.jobs {
-		if !slices.Contains(on, job) {
-			return fmt.Sprintf("%s was switched off during the run", job), nil
+	for _, part := range r.parts {
+		if !slices.Contains(on, part) {
+			return fmt.Sprintf("%s was switched off during the run", part), nil
 		}
 	}
 	return "", nil
 }
 
-// prepare sets the jobs and the order of the run. A scheduled run searches for orphan files only when that is due.
+// prepare sets the parts and the order of the run. A scheduled run searches for orphan files only when that is due.
 func (r *run) prepare(m *maintained) error {
 	r.order = worker.Order{DryRun: r.input.DryRun, Force: r.input.Force, Engine: m.tx.Warehouse.MaintenanceEngine}
-	if r.job.Task.Scheduled {
-		r.jobs = worker.AllJobs()
+	if r.attempt.Task.Scheduled {
+		r.parts = worker.AllParts()
 	}
 	t, err := m.metadata()
 	if err != nil {
@@ -157,14 +157,14 @@ func (r *run) prepare(m *maintained) error {
 		return err
 	}
 	r.order.AllowFilterChanges = strings.EqualFold(strings.TrimSpace(allowed), "true")
-	if r.job.Task.Scheduled {
+	if r.attempt.Task.Scheduled {
 		due, err := m.dueTimes(t)
 		if err != nil {
 			return err
 		}
-		r.jobs = slices.DeleteFunc(r.jobs, func(job worker.Job) bool {
-			at, on := due[job]
-			return !on || job == worker.Orphans && at > m.tx.NowMs() && t.OwnsFiles()
+		r.parts = slices.DeleteFunc(r.parts, func(part worker.Part) bool {
+			at, on := due[part]
+			return !on || part == worker.Orphans && at > m.tx.NowMs() && t.OwnsFiles()
 		})
 	}
 	_, err = r.admit(m, false)
@@ -177,7 +177,7 @@ func (r *run) finish(ctx context.Context) error {
 		return nil
 	}
 	_, err := r.Ledger.Transact(ctx, ledger.Change{}.On(state.MaintenanceKey(r.input.TableId)), func(_ context.Context, p *ledger.Plan) error {
-		tx, err := r.Catalog.Begin(p, r.job.Task.Warehouse)
+		tx, err := r.Catalog.Begin(p, r.attempt.Task.Warehouse)
 		if err != nil {
 			return err
 		}
@@ -188,9 +188,9 @@ func (r *run) finish(ctx context.Context) error {
 		p.Require(command.KeyUnchanged(state.WarehouseKey(tx.Warehouse.Name), tx.Warehouse.Revision), command.KeyPresent(m.Key))
 		m.schedule.Name = &state.KnownName{Warehouse: m.tx.Warehouse.Name, Path: m.Name.Path()}
 		m.schedule.RanMs, m.schedule.Results = m.tx.NowMs(), mergeResults(m.schedule.Results, r.results)
-		// The reasons of jobs that are off no longer matter. nextRun deals with the error.
-		if on, err := m.scheduledJobs(); err == nil && r.job.Task.Scheduled {
-			m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(old *state.JobResult) bool { return !slices.Contains(on, worker.Job(old.Job)) })
+		// The reasons of parts that are off no longer matter. nextRun deals with the error.
+		if on, err := m.scheduledParts(); err == nil && r.attempt.Task.Scheduled {
+			m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(old *state.PartResult) bool { return !slices.Contains(on, worker.Part(old.Job)) })
 		}
 		next, err := m.nextRun(r.results, r.interrupted)
 		return errors.Join(err, m.save(m.tx.Plan, next))
@@ -201,9 +201,9 @@ func (r *run) finish(ctx context.Context) error {
 	return fmt.Errorf("recording the result: %w", err)
 }
 
-// mergeResults replaces the results of some jobs.
-func mergeResults(earlier, results []*state.JobResult) []*state.JobResult {
-	return append(slices.DeleteFunc(earlier, func(old *state.JobResult) bool {
-		return slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Job == old.Job })
+// mergeResults replaces the results of some parts.
+func mergeResults(earlier, results []*state.PartResult) []*state.PartResult {
+	return append(slices.DeleteFunc(earlier, func(old *state.PartResult) bool {
+		return slices.ContainsFunc(results, func(r *state.PartResult) bool { return r.Job == old.Job })
 	}), results...)
 }

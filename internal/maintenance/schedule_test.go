@@ -16,9 +16,9 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-func (l *lake) setNamespace(jobs string) {
+func (l *lake) setNamespace(parts string) {
 	l.t.Helper()
-	_, err := l.cat.UpdateNamespaceProperties(l.t.Context(), ledger.Change{}, "", catalog.Namespace{"ns"}, nil, map[string]string{"floeberg.maintenance": jobs})
+	_, err := l.cat.UpdateNamespaceProperties(l.t.Context(), ledger.Change{}, "", catalog.Namespace{"ns"}, nil, map[string]string{"floeberg.maintenance": parts})
 	l.check(err)
 }
 
@@ -168,17 +168,17 @@ func TestPausedScheduleHasABacklog(t *testing.T) {
 
 func TestSwitchingOffEndsAScheduledRun(t *testing.T) {
 	t.Parallel()
-	for _, jobs := range []string{"off", "orphans"} {
+	for _, parts := range []string{"off", "orphans"} {
 		inLake(t, func(t *testing.T, l *lake) {
 			l.withoutDelay()
 			old, current := l.twoOldSnapshots()
-			l.once(func(c *worker.Call) bool { return c.Op == worker.OpExpire }, func() error { l.setNamespace(jobs); return nil })
+			l.once(func(c *worker.Call) bool { return c.Op == worker.OpExpire }, func() error { l.setNamespace(parts); return nil })
 			l.keepScheduling()
 			l.setNamespace("expire,orphans")
 			l.live(1)
 			l.wantSnapshots(old.id, current.id)
 			if s := l.status(); l.runs.Load() == 0 || s.SkippedCount != 0 {
-				t.Errorf("with %s, the status is %+v", jobs, s)
+				t.Errorf("with %s, the status is %+v", parts, s)
 			}
 		})
 	}

@@ -24,19 +24,19 @@ type Status struct {
 	FixedDelay bool
 	// Scheduled counts the tables with a next run, Backlog those that wait although their time has come, and Running the others with a task.
 	Scheduled, Backlog, Running int
-	// Recent has the last runs. Skipped has some of the SkippedCount tables with a job that is not done. The newest come first.
+	// Recent has the last runs. Skipped has some of the SkippedCount tables with a part that is not done. The newest come first.
 	Recent, Skipped []TableRun
 	SkippedCount    int
 	Index           uint64
 }
 
-// TableRun has the last result of each job of a table.
+// TableRun has the last result of each part of a table.
 type TableRun struct {
 	Warehouse string
 	Table     catalog.Identifier
 	// Next is zero if only a change makes the table due.
 	At, Next time.Time
-	Results  []*state.JobResult
+	Results  []*state.PartResult
 }
 
 // Status reads the records of all maintained tables.
@@ -78,7 +78,7 @@ func (s *Status) add(v *state.View, id []byte, rec *state.TableMaintenance, nowM
 			s.Backlog++
 		}
 	}
-	skipped := slices.ContainsFunc(rec.Results, func(r *state.JobResult) bool { return r.Outcome != worker.Done })
+	skipped := slices.ContainsFunc(rec.Results, func(r *state.PartResult) bool { return r.Outcome != worker.Done })
 	at := state.Time(rec.RanMs)
 	if rec.RanMs == 0 || !skipped && len(s.Recent) == maxRecentRuns && !at.After(s.Recent[maxRecentRuns-1].At) {
 		return nil

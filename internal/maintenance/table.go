@@ -62,8 +62,8 @@ func (s *scheduled) running(v *state.View) (*state.Task, error) {
 	return task, nil
 }
 
-// scheduledJobs returns the jobs that are switched on for a table.
-func (m *maintained) scheduledJobs() ([]worker.Job, error) {
+// scheduledParts returns the parts that are switched on for a table.
+func (m *maintained) scheduledParts() ([]worker.Part, error) {
 	t, err := m.metadata()
 	if err != nil {
 		return nil, err
@@ -72,16 +72,16 @@ func (m *maintained) scheduledJobs() ([]worker.Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	jobs, err := worker.ParseJobs(text)
+	parts, err := worker.ParseParts(text)
 	if err != nil {
 		return nil, skip("the property %s is invalid: %v", catalog.PropMaintenance, err)
 	}
-	return jobs, nil
+	return parts, nil
 }
 
 const notAdopted = "the table was registered or imported, so another catalog may still use its files; if none does, run floeberg table maintain --adopt"
 
-// exemption returns why no job may change a table, or "".
+// exemption returns why no part may change a table, or "".
 func (m *maintained) exemption(t *iceberg.Table) string {
 	switch {
 	case m.tx.Warehouse.ReadOnly:

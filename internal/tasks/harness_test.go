@@ -133,12 +133,12 @@ func (r countingReader) Scan(keys state.KeyRange, fn func([]byte, state.Value) b
 }
 
 // kind returns the kind "test".
-func kind(run func(context.Context, *tasks.Job) error) tasks.Kind {
+func kind(run func(context.Context, *tasks.Attempt) error) tasks.Kind {
 	return tasks.Kind{Name: "test", Run: run}
 }
 
 // quick is a kind whose tasks succeed at once.
-var quick = kind(func(context.Context, *tasks.Job) error { return nil })
+var quick = kind(func(context.Context, *tasks.Attempt) error { return nil })
 
 // add creates tasks in one transaction, and returns the id of the last one.
 func (n *node) add(records ...*state.Task) string {

@@ -38,7 +38,7 @@ var statuses = map[state.TaskStatus]Status{
 	state.TaskStatus_TASK_STATUS_CANCELLED: Cancelled,
 }
 
-// Info is a background job as operators see it.
+// Info is a task as operators see it.
 type Info struct {
 	// ID is a UUID.
 	ID        string
@@ -62,7 +62,7 @@ type Info struct {
 	FilesDeleted, FilesKept uint64
 	// Step and Results are the progress of a maintenance run.
 	Step    string
-	Results []*state.JobResult
+	Results []*state.PartResult
 	// Finished is zero for an unfinished task.
 	Finished time.Time
 	Index    uint64
@@ -90,7 +90,7 @@ func Count(v *state.View) (map[Status]int, error) {
 	return counts, nil
 }
 
-// List returns the background jobs of a status; "" is all.
+// List returns the tasks of a status; "" is all.
 func (q *Queue) List(ctx context.Context, read ledger.Read, status Status, page ledger.Page) (*List, error) {
 	v, err := q.ledger.View(ctx, read)
 	if err != nil {
@@ -115,7 +115,7 @@ func (q *Queue) List(ctx context.Context, read ledger.Read, status Status, page 
 	return list, nil
 }
 
-// Get returns one background job.
+// Get returns one task.
 func (q *Queue) Get(ctx context.Context, read ledger.Read, id string) (*Info, error) {
 	v, err := q.ledger.View(ctx, read)
 	if err != nil {

@@ -1,7 +1,7 @@
-// Package tasks runs background jobs, which outlive the request that created them.
+// Package tasks runs tasks, which outlive the request that created them.
 //
-// A job is a record in the replicated state, written by the transaction that makes the job
-// necessary. A runner on each node takes the jobs that are due, and holds each by a lease in
+// A task is a record in the replicated state, written by the transaction that makes the task
+// necessary. A runner on each node takes the tasks that are due, and holds each by a lease in
 // replicated time. The work itself belongs to a Kind. DESIGN.md explains the rules.
 package tasks
 
@@ -33,7 +33,7 @@ type Kind struct {
 	Name string
 	// Run makes one attempt. After an error the task is retried, without limit. Any node may
 	// repeat an attempt that was interrupted, so each step must be idempotent.
-	Run func(ctx context.Context, job *Job) error
+	Run func(ctx context.Context, attempt *Attempt) error
 	// Release returns writes for the transaction that finishes or cancels a task. They remove the records with which the
 	// task's creator has protected it. If busyUntilMs is not 0, a worker may go on until
 	// then, and the protection must last as long. Optional.

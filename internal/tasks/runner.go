@@ -117,8 +117,8 @@ func (r *Runner) takeDue() error {
 			return err
 		}
 		logger := r.opts.Logger.With("task", idText(task.Id), "kind", task.Kind)
-		job, err := r.queue.take(r.closing, task, revision, logger)
-		if job == nil {
+		attempt, err := r.queue.take(r.closing, task, revision, logger)
+		if attempt == nil {
 			r.finder.reset()
 			if err != nil && r.closing.Err() == nil {
 				logger.Debug("failed to take a task; retrying", "error", err)
@@ -129,7 +129,7 @@ func (r *Runner) takeDue() error {
 		r.done.Go(func() {
 			defer r.release(task.Id)
 			defer background.Recover(logger, nil)
-			r.work(job)
+			r.work(attempt)
 		})
 		backoff.Sleep(r.closing, beginEvery)
 	}

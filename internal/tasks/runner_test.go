@@ -17,8 +17,8 @@ import (
 
 // working returns a kind whose tasks take a time.
 func working(d time.Duration) tasks.Kind {
-	return kind(func(ctx context.Context, job *tasks.Job) error {
-		job.Progress(func(p *state.TaskProgress) { p.FilesDeleted++ })
+	return kind(func(ctx context.Context, attempt *tasks.Attempt) error {
+		attempt.Progress(func(p *state.TaskProgress) { p.FilesDeleted++ })
 		backoff.Sleep(ctx, d)
 		return ctx.Err()
 	})
@@ -46,16 +46,16 @@ func TestGuardEndsAStepBeforeTheLease(t *testing.T) {
 	inSite(t, func(t *testing.T, s *site) {
 		began := time.Now()
 		stopped, taken := make(chan time.Duration, 1), make(chan time.Duration, 1)
-		a := s.node("a", kind(func(ctx context.Context, job *tasks.Job) error {
-			err := job.Guard(ctx, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
-			_ = job.Guard(ctx, func(context.Context) error { t.Error("a step runs within the margin"); return nil })
+		a := s.node("a", kind(func(ctx context.Context, attempt *tasks.Attempt) error {
+			err := attempt.Guard(ctx, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
+			_ = attempt.Guard(ctx, func(context.Context) error { t.Error("a step runs within the margin"); return nil })
 			stopped <- time.Since(began)
 			return err
 		}))
 		id := a.add(dueIn(0))
 		a.cutOff.Store(true)
 		a.start()
-		s.node("b", kind(func(context.Context, *tasks.Job) error { taken <- time.Since(began); return nil })).start()
+		s.node("b", kind(func(context.Context, *tasks.Attempt) error { taken <- time.Since(began); return nil })).start()
 		if stopped, taken := <-stopped, <-taken; stopped != lease-2*time.Second || taken < lease || taken > lease+2*time.Second {
 			t.Errorf("the first node stopped after %s, the second began after %s", stopped, taken)
 		}
@@ -103,7 +103,7 @@ func TestSlots(t *testing.T) {
 	inSite(t, func(t *testing.T, s *site) {
 		var running atomic.Int32
 		var full atomic.Bool
-		a := s.node("a", kind(func(context.Context, *tasks.Job) error {
+		a := s.node("a", kind(func(context.Context, *tasks.Attempt) error {
 			defer running.Add(-1)
 			switch n := running.Add(1); {
 			case n == 4:
@@ -134,7 +134,7 @@ func TestFailuresBackOff(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
 		attempts := make(chan time.Time, 1)
-		id := s.node("a", kind(func(context.Context, *tasks.Job) error {
+		id := s.node("a", kind(func(context.Context, *tasks.Attempt) error {
 			attempts <- time.Now().Truncate(time.Millisecond)
 			return errors.New("the store is down")
 		})).start().add(dueIn(0))
@@ -160,7 +160,7 @@ func TestFailuresBackOff(t *testing.T) {
 func TestPanicIsAFailure(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
-		id := s.node("a", kind(func(context.Context, *tasks.Job) error { panic("a defect") })).start().add(dueIn(0))
+		id := s.node("a", kind(func(context.Context, *tasks.Attempt) error { panic("a defect") })).start().add(dueIn(0))
 		if i := s.await(id, func(i *tasks.Info) bool { return i.Failures > 0 }); !strings.Contains(i.LastError, "a defect") {
 			t.Errorf("the task failed as %+v", i)
 		}

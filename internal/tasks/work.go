@@ -42,16 +42,16 @@ const (
 )
 
 // work makes one attempt at a task, renews the lease meanwhile, and records the result.
-func (r *Runner) work(j *Job) {
-	begun, kind := time.Now(), r.queue.kinds[j.Task.Kind]
-	j.Logger.Info("task started", progressAttrs(j, "failures", j.Task.Failures)...)
+func (r *Runner) work(a *Attempt) {
+	begun, kind := time.Now(), r.queue.kinds[a.Task.Kind]
+	a.Logger.Info("task started", progressAttrs(a, "failures", a.Task.Failures)...)
 	ctx, cancel := context.WithCancelCause(r.closing)
 	renewed := make(chan struct{})
 	go func() {
 		defer close(renewed)
-		background.Run(ctx, j.Logger, func(ctx context.Context) { keepLease(ctx, j, cancel) })
+		background.Run(ctx, a.Logger, func(ctx context.Context) { keepLease(ctx, a, cancel) })
 	}()
-	err := attempt(ctx, kind, j)
+	err := try(ctx, kind, a)
 	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errLost) {
 		err = cause
 	}
@@ -59,18 +59,18 @@ func (r *Runner) work(j *Job) {
 	<-renewed
 
 	if err == nil {
-		r.awaitOthers(j.Task.Id)
+		r.awaitOthers(a.Task.Id)
 	}
-	result := r.end(kind, j, err)
+	result := r.end(kind, a, err)
 	took := time.Since(begun)
-	attrs := progressAttrs(j, "result", string(result), "took", took.Round(time.Millisecond))
+	attrs := progressAttrs(a, "result", string(result), "took", took.Round(time.Millisecond))
 	switch result {
 	case Failed:
-		j.Logger.Warn("task failed; retrying later", append(attrs, "error", err)...)
+		a.Logger.Warn("task failed; retrying later", append(attrs, "error", err)...)
 	case Lost:
-		j.Logger.Warn("task was cancelled or taken by another node", append(attrs, "error", err)...)
+		a.Logger.Warn("task was cancelled or taken by another node", append(attrs, "error", err)...)
 	case Succeeded, GivenBack:
-		j.Logger.Info("task ended", attrs...)
+		a.Logger.Info("task ended", attrs...)
 	}
 	if call := r.opts.RunEnded; call != nil {
 		call(result, took)
@@ -78,20 +78,20 @@ func (r *Runner) work(j *Job) {
 }
 
 // progressAttrs adds the progress to the attributes of a log line.
-func progressAttrs(j *Job, attrs ...any) []any {
-	p := j.currentProgress()
+func progressAttrs(a *Attempt, attrs ...any) []any {
+	p := a.currentProgress()
 	return append(attrs, "files_deleted", p.FilesDeleted, "files_kept", p.FilesKept)
 }
 
-// attempt runs the task. A panic becomes an error: otherwise it would stop one node after the
+// try runs the task. A panic becomes an error: otherwise it would stop one node after the
 // other.
-func attempt(ctx context.Context, kind Kind, j *Job) (err error) {
-	defer background.Recover(j.Logger, &err)
-	return kind.Run(ctx, j)
+func try(ctx context.Context, kind Kind, a *Attempt) (err error) {
+	defer background.Recover(a.Logger, &err)
+	return kind.Run(ctx, a)
 }
 
 // keepLease renews the lease until ctx ends. It cancels the work if the task is lost.
-func keepLease(ctx context.Context, j *Job, cancel context.CancelCauseFunc) {
+func keepLease(ctx context.Context, a *Attempt, cancel context.CancelCauseFunc) {
 	renew, report := time.NewTicker(renewEvery), time.NewTicker(reportEvery)
 	defer renew.Stop()
 	defer report.Stop()
@@ -100,26 +100,26 @@ func keepLease(ctx context.Context, j *Job, cancel context.CancelCauseFunc) {
 		case <-ctx.Done():
 			return
 		case <-report.C:
-			j.Logger.Info("task in progress", progressAttrs(j)...)
+			a.Logger.Info("task in progress", progressAttrs(a)...)
 		case <-renew.C:
-			err := j.renew(ctx)
+			err := a.renew(ctx)
 			if errors.Is(err, errLost) {
 				// An earlier renewal with an unknown outcome may have changed the record.
-				_, err = j.remaining()
+				_, err = a.remaining()
 			}
 			switch {
 			case errors.Is(err, errLost):
 				cancel(err)
 				return
 			case err != nil && ctx.Err() == nil:
-				j.Logger.Warn("failed to renew the lease of a task; retrying", "error", err)
+				a.Logger.Warn("failed to renew the lease of a task; retrying", "error", err)
 			}
 		}
 	}
 }
 
 // end records the end of an attempt.
-func (r *Runner) end(kind Kind, j *Job, failure error) Result {
+func (r *Runner) end(kind Kind, a *Attempt, failure error) Result {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.closing), endTimeout)
 	defer cancel()
 	now := r.queue.ledger.NowMs()
@@ -127,7 +127,7 @@ func (r *Runner) end(kind Kind, j *Job, failure error) Result {
 	var more []*command.Write
 	switch {
 	case failure == nil:
-		result, more = Succeeded, kind.releaseWrites(j.Task, 0)
+		result, more = Succeeded, kind.releaseWrites(a.Task, 0)
 	case errors.Is(failure, errLost):
 		return Lost
 	case r.closing.Err() != nil:
@@ -146,15 +146,15 @@ func (r *Runner) end(kind Kind, j *Job, failure error) Result {
 	}
 	for {
 		// Only this worker's own record may be replaced, even if the lease has ended.
-		if _, err := j.reload(); errors.Is(err, errLost) {
+		if _, err := a.reload(); errors.Is(err, errLost) {
 			return Lost
 		}
-		ok, err := j.update(ctx, change, more...)
+		ok, err := a.update(ctx, change, more...)
 		switch {
 		case ok:
 			return result
 		case err != nil:
-			j.Logger.Warn("failed to record the end of a task; it will run again", "result", string(result), "error", err)
+			a.Logger.Warn("failed to record the end of a task; it will run again", "result", string(result), "error", err)
 			return result
 		}
 	}

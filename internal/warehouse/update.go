@@ -41,7 +41,7 @@ type Update struct {
 	MaxFormatVersion *uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay *time.Duration
-	// Maintenance has the scheduled jobs of its tables in their checked form; "" is off.
+	// Maintenance has the scheduled parts of its tables in their checked form; "" is off.
 	Maintenance *string
 	// MaintenanceEngine is a checked URL; "" is none.
 	MaintenanceEngine *string
@@ -141,10 +141,10 @@ func updateUpkeep(p *ledger.Plan, q Update, next *state.Warehouse) error {
 	}
 	// The tables of a read-only warehouse have left the schedule.
 	reopens := next.ReadOnly && q.ReadOnly != nil && !*q.ReadOnly && p.View.CommandVersion >= command.HistoryVersion
-	jobs, engine := next.Maintenance, next.MaintenanceEngine
+	parts, engine := next.Maintenance, next.MaintenanceEngine
 	set(&next.Maintenance, q.Maintenance)
 	set(&next.MaintenanceEngine, q.MaintenanceEngine)
-	if reopens || jobs != next.Maintenance || engine != next.MaintenanceEngine {
+	if reopens || parts != next.Maintenance || engine != next.MaintenanceEngine {
 		p.Write(command.PutValue(state.MaintenanceSweepKey(q.Name), nil))
 	}
 	return nil

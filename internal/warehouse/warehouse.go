@@ -72,7 +72,7 @@ type Info struct {
 	MaxFormatVersion uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay time.Duration
-	// Maintenance has the scheduled jobs of its tables; "" is off. MaintenanceEngine is a URL, or "".
+	// Maintenance has the scheduled parts of its tables; "" is off. MaintenanceEngine is a URL, or "".
 	Maintenance, MaintenanceEngine string
 	// Credentials is the public part of the credentials, such as the id of an access key.
 	// It is empty if nodes use their own.

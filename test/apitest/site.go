@@ -82,7 +82,7 @@ func (s *Site) Stores(context.Context, string) (metadata.Store, error) { return 
 // Ledger returns the ledger of one more node.
 func (s *Site) Ledger() *ledger.Ledger { return ledger.New(s.Log, ledger.Options{}) }
 
-// Tasks returns the queue of background jobs of one more node, which runs none of them.
+// Tasks returns the queue of tasks of one more node, which runs none of them.
 func (s *Site) Tasks() *tasks.Queue {
 	queue := tasks.NewQueue(s.Ledger(), "")
 	queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind())

@@ -88,9 +88,9 @@ func newNode(t *testing.T) *node {
 func (n *node) alone(kind tasks.Kind) tasks.Kind {
 	run := kind.Run
 	kind.Takes = func(time.Duration) bool { return !n.busy.Load() }
-	kind.Run = func(ctx context.Context, job *tasks.Job) error {
+	kind.Run = func(ctx context.Context, attempt *tasks.Attempt) error {
 		n.busy.Store(true)
-		return run(ctx, job)
+		return run(ctx, attempt)
 	}
 	return kind
 }

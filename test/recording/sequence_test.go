@@ -132,7 +132,7 @@ func (s *sequence) load(n name) *iceberg.Table {
 	return succeeded(iceberg.ParseTable(loaded.Metadata))
 }
 
-func (s *sequence) jobs() string {
+func (s *sequence) parts() string {
 	return pick(s, "all", "all", "all", "off", "expire,orphans", "compact", "nonsense")
 }
 
@@ -141,7 +141,7 @@ func (s *sequence) changeNamespace() {
 	case 0:
 		s.send("DELETE", protocol+at(namespace), nil)
 	case 1:
-		s.send("POST", protocol+at(namespace)+"/properties", pick(s, object{"updates": object{"floeberg.maintenance": s.jobs()}}, object{"removals": []string{"floeberg.maintenance"}}))
+		s.send("POST", protocol+at(namespace)+"/properties", pick(s, object{"updates": object{"floeberg.maintenance": s.parts()}}, object{"removals": []string{"floeberg.maintenance"}}))
 	default:
 		s.send("POST", protocol+"/namespaces", object{"namespace": namespace})
 	}
@@ -192,7 +192,7 @@ func setting(property, value string) object {
 
 func (s *sequence) commit() {
 	s.send("POST", protocol+s.table().at("table"), pick(s,
-		setting("floeberg.maintenance", s.jobs()), setting("gc.enabled", pick(s, "true", "true", "false")),
+		setting("floeberg.maintenance", s.parts()), setting("gc.enabled", pick(s, "true", "true", "false")),
 		setting("history.expire.max-snapshot-age-ms", "1000"), setting("history.expire.min-snapshots-to-keep", "1"),
 		setting("write.metadata.previous-versions-max", "2"), setting("write.metadata.delete-after-commit.enabled", "true"),
 		setting("write.metadata.compression-codec", pick(s, "gzip", "none")),

@@ -20,55 +20,55 @@ const (
 	engineGB = 200
 )
 
-func (r *run) compact(ctx context.Context, result *state.JobResult) error {
-	r.step(ctx, "compact: planning")
-	t, err := r.load(ctx, OpLoad)
+func (w *worker) compact(ctx context.Context, result *state.PartResult) error {
+	w.step(ctx, "compact: planning")
+	t, err := w.load(ctx, OpLoad)
 	if err != nil {
 		return err
 	}
-	if err := r.requireNoBranchAhead(t.meta); err != nil {
+	if err := w.requireNoBranchAhead(t.meta); err != nil {
 		return err
 	}
 	// A compaction writes new totals, which would hide that the list was cut.
-	lists := r.newWalk(nil)
+	lists := w.newWalk(nil)
 	lists.SkipData = true
 	if err := lists.run(ctx, reach.Counted(t.meta, t.meta.Heads()), ignore); err != nil {
 		return err
 	}
 	// This comes first, because the node also hands over the table of a worker that runs out of memory.
-	if r.Engine != "" {
-		if err := r.requireFitForEngine(ctx, t.meta); err != nil {
+	if w.Engine != "" {
+		if err := w.requireFitForEngine(ctx, t.meta); err != nil {
 			return err
 		}
 	}
-	switch err = r.planAndCompact(ctx, t.meta, result); {
+	switch err = w.planAndCompact(ctx, t.meta, result); {
 	case errors.Is(err, rewrite.ErrFilterChange):
 		return doubtf("%v; to compact such files too, set the property %s to true, or run table maintain --force", err, PropAllowFilterChanges)
-	case r.Engine == "" && needsEngine(err): // The result would recommend an engine.
-		return cmp.Or(r.requireFitForEngine(ctx, t.meta), err)
+	case w.Engine == "" && needsEngine(err): // The result would recommend an engine.
+		return cmp.Or(w.requireFitForEngine(ctx, t.meta), err)
 	}
 	return err
 }
 
 // requireFitForEngine returns a doubt if a manifest of main is damaged, or leads out of the table's folders. An engine would make
 // the damage permanent, and could copy another table's rows with its own rights.
-func (r *run) requireFitForEngine(ctx context.Context, t *iceberg.Table) error {
+func (w *worker) requireFitForEngine(ctx context.Context, t *iceberg.Table) error {
 	id, _ := t.CurrentSnapshotID()
 	head, ok := t.Snapshot(id)
 	if !ok {
 		return nil
 	}
 	var outside error
-	err := r.newWalk(nil).run(ctx, reach.Counted(t, []iceberg.Snapshot{head}), func(f reach.File) {
+	err := w.newWalk(nil).run(ctx, reach.Counted(t, []iceberg.Snapshot{head}), func(f reach.File) {
 		if outside == nil {
-			_, outside = r.store.confine(f.Location)
+			_, outside = w.store.confine(f.Location)
 		}
 	})
 	return cmp.Or(err, outside)
 }
 
-func (r *run) planAndCompact(ctx context.Context, t *iceberg.Table, result *state.JobResult) error {
-	groups, err := rewrite.PlanCompaction(ctx, r.store, t, r.AllowFilterChanges || r.Force)
+func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, result *state.PartResult) error {
+	groups, err := rewrite.PlanCompaction(ctx, w.store, t, w.AllowFilterChanges || w.Force)
 	var input int64
 	for _, g := range groups {
 		input += g.Before.Bytes
@@ -76,35 +76,35 @@ func (r *run) planAndCompact(ctx context.Context, t *iceberg.Table, result *stat
 	switch {
 	case err != nil && len(groups) == 0:
 		return err
-	case r.Engine != "" && input>>30 >= engineGB && (err == nil || needsEngine(err)):
+	case w.Engine != "" && input>>30 >= engineGB && (err == nil || needsEngine(err)):
 		return fmt.Errorf("%w: the files to compact have more than %d GB", rewrite.ErrRefused, engineGB)
 	case len(groups) == 0:
 		report(result, "nothing to compact")
 		return nil
-	case r.DryRun:
+	case w.DryRun:
 		for _, g := range groups {
 			addCounts(result, g.Before, rewrite.Count{})
 		}
 	default:
-		err = rewrite.Gravest(r.compactGroups(ctx, t, groups, result), err)
+		err = rewrite.Gravest(w.compactGroups(ctx, t, groups, result), err)
 	}
 	if result.FilesBefore > 0 {
-		report(result, "%s %s", r.did("compacted", "compact"), counted(result.FilesBefore, "data file"))
+		report(result, "%s %s", w.did("compacted", "compact"), counted(result.FilesBefore, "data file"))
 	}
 	return err
 }
 
 // compactGroups goes on after a group that is refused or void, and returns the gravest such reason.
-func (r *run) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, result *state.JobResult) (gravest error) {
+func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, result *state.PartResult) (gravest error) {
 	var done []*rewrite.Compacted
 	var bytes int64
 	for i, g := range groups {
-		r.step(ctx, "compact: group %d of %d, with %s", i+1, len(groups), counted(g.Before.Files, "file"))
-		r.store.uploaded = nil
-		made, err := rewrite.Compact(ctx, r.store, t, g, dataFolder(t))
+		w.step(ctx, "compact: group %d of %d, with %s", i+1, len(groups), counted(g.Before.Files, "file"))
+		w.store.uploaded = nil
+		made, err := rewrite.Compact(ctx, w.store, t, g, dataFolder(t))
 		if err != nil {
-			if gravest = rewrite.Gravest(gravest, err); r.discard(ctx, r.store.uploaded) != nil || !isDoubt(err) {
-				return cmp.Or(r.replace(ctx, done, result), err)
+			if gravest = rewrite.Gravest(gravest, err); w.discard(ctx, w.store.uploaded) != nil || !isDoubt(err) {
+				return cmp.Or(w.replace(ctx, done, result), err)
 			}
 		} else {
 			done, bytes = append(done, made), bytes+g.Before.Bytes
@@ -112,7 +112,7 @@ func (r *run) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewr
 		if len(done) < commitGroups && bytes < commitBytes && i < len(groups)-1 {
 			continue
 		}
-		err = r.replace(ctx, done, result)
+		err = w.replace(ctx, done, result)
 		if err != nil && !errors.Is(err, rewrite.ErrConflict) {
 			return err
 		}
@@ -122,12 +122,12 @@ func (r *run) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewr
 }
 
 // replace commits the groups that are still valid, and deletes the new files of the others.
-func (r *run) replace(ctx context.Context, done []*rewrite.Compacted, result *state.JobResult) (void error) {
+func (w *worker) replace(ctx context.Context, done []*rewrite.Compacted, result *state.PartResult) (void error) {
 	for len(done) > 0 {
 		var refused error // by the validation, so that no commit was tried
-		made, err := r.commit(ctx, func(t *iceberg.Table) (made *rewrite.Change, err error) {
-			if refused = r.requireNoBranchAhead(t); refused == nil {
-				made, refused = rewrite.Replace(ctx, r.store, t, done, metadataFolder(t))
+		made, err := w.commit(ctx, func(t *iceberg.Table) (made *rewrite.Change, err error) {
+			if refused = w.requireNoBranchAhead(t); refused == nil {
+				made, refused = rewrite.Replace(ctx, w.store, t, done, metadataFolder(t))
 			}
 			return made, refused
 		})
@@ -147,7 +147,7 @@ func (r *run) replace(ctx context.Context, done []*rewrite.Compacted, result *st
 		for i, c := range done {
 			if conflict != nil && !slices.Contains(conflict.Void, i) {
 				valid = append(valid, c)
-			} else if err := r.discard(ctx, c.Paths); err != nil {
+			} else if err := w.discard(ctx, c.Paths); err != nil {
 				return err
 			}
 		}

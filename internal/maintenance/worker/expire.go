@@ -13,19 +13,19 @@ import (
 )
 
 // expire removes the snapshots that have expired, and deletes the files whose delay is over.
-func (r *run) expire(ctx context.Context, result *state.JobResult) error {
-	t, err := r.loadOwner(ctx)
+func (w *worker) expire(ctx context.Context, result *state.PartResult) error {
+	t, err := w.loadOwner(ctx)
 	if err != nil {
 		return err
 	}
-	if err := r.expireSnapshots(ctx, t, result); err != nil {
+	if err := w.expireSnapshots(ctx, t, result); err != nil {
 		return err
 	}
-	if t, err = r.loadOwner(ctx); err != nil {
+	if t, err = w.loadOwner(ctx); err != nil {
 		return err
 	}
 	if t.Due > 0 {
-		if err := r.deleteExpired(ctx, t, result); err != nil {
+		if err := w.deleteExpired(ctx, t, result); err != nil {
 			return err
 		}
 	}
@@ -36,41 +36,41 @@ func (r *run) expire(ctx context.Context, result *state.JobResult) error {
 }
 
 // loadOwner loads a table with its unused files, or returns a doubt if other tables may need these.
-func (r *run) loadOwner(ctx context.Context) (*table, error) {
-	t, err := r.load(ctx, OpLoadUnused)
+func (w *worker) loadOwner(ctx context.Context) (*table, error) {
+	t, err := w.load(ctx, OpLoadUnused)
 	if err == nil && !t.meta.OwnsFiles() {
 		err = doubtf("the property gc.enabled is not true, so other tables may share the files")
 	}
 	return t, err
 }
 
-func (r *run) expireSnapshots(ctx context.Context, t *table, result *state.JobResult) error {
+func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.PartResult) error {
 	expiry, err := t.meta.Expiry(t.NowMs)
 	if err != nil {
 		return doubtf("%v", err)
 	}
 	expired := len(expiry.Snapshots)
 	if expired+len(expiry.Refs) > 0 || t.meta.OldestMetadataVersion(t.MetadataLocation) > t.MetadataVersion {
-		r.step(ctx, "expire: checking the table")
-		if err := r.requireSound(ctx, t); err != nil {
+		w.step(ctx, "expire: checking the table")
+		if err := w.requireSound(ctx, t); err != nil {
 			return err
 		}
-		if !r.DryRun {
-			if expired, err = r.commitExpiry(ctx, expired); err != nil {
+		if !w.DryRun {
+			if expired, err = w.commitExpiry(ctx, expired); err != nil {
 				return err
 			}
 		}
 	}
-	report(result, "%s %s", r.did("expired", "expire"), counted(expired, "snapshot"))
+	report(result, "%s %s", w.did("expired", "expire"), counted(expired, "snapshot"))
 	switch {
-	case !r.DryRun || expired == 0:
+	case !w.DryRun || expired == 0:
 	case t.NewWait == "":
 		report(result, "would delete the files that only they need at once")
 	default:
 		report(result, "the files that only they need would wait %s", t.NewWait)
 	}
 	if len(expiry.Refs) > 0 {
-		report(result, "%s %s", r.did("removed", "remove"), counted(len(expiry.Refs), "reference"))
+		report(result, "%s %s", w.did("removed", "remove"), counted(len(expiry.Refs), "reference"))
 	}
 	if expiry.Held > 0 {
 		report(result, "kept %s back to the last commit of a streaming writer", counted(expiry.Held, "older snapshot"))
@@ -82,24 +82,24 @@ func (r *run) expireSnapshots(ctx context.Context, t *table, result *state.JobRe
 }
 
 // requireSound returns a doubt if the old snapshots may be needed: to repair the table, or by another catalog.
-func (r *run) requireSound(ctx context.Context, t *table) error {
-	if err := r.newWalk(nil).run(ctx, reach.Counted(t.meta, t.meta.Heads()), ignore); err != nil {
+func (w *worker) requireSound(ctx context.Context, t *table) error {
+	if err := w.newWalk(nil).run(ctx, reach.Counted(t.meta, t.meta.Heads()), ignore); err != nil {
 		return err
 	}
-	listed, err := r.listMetadata(ctx, t)
+	listed, err := w.listMetadata(ctx, t)
 	if err != nil {
 		return err
 	}
-	if t, err = r.load(ctx, OpLoad); err != nil {
+	if t, err = w.load(ctx, OpLoad); err != nil {
 		return err
 	}
-	return r.requireAlone(ctx, t, listed, func(storage.Object) bool { return false })
+	return w.requireAlone(ctx, t, listed, func(storage.Object) bool { return false })
 }
 
 // commitExpiry has the node expire snapshots until about the expected number is gone.
-func (r *run) commitExpiry(ctx context.Context, expected int) (expired int, err error) {
+func (w *worker) commitExpiry(ctx context.Context, expected int) (expired int, err error) {
 	for {
-		reply, err := r.call(ctx, &Call{Op: OpExpire})
+		reply, err := w.call(ctx, &Call{Op: OpExpire})
 		if err != nil {
 			return expired, err
 		}
@@ -110,26 +110,26 @@ func (r *run) commitExpiry(ctx context.Context, expected int) (expired int, err 
 }
 
 // deleteExpired deletes the files that only the due records lead to.
-func (r *run) deleteExpired(ctx context.Context, t *table, result *state.JobResult) error {
-	r.step(ctx, "expire: searching for unused files")
+func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.PartResult) error {
+	w.step(ctx, "expire: searching for unused files")
 	due := t.Expired[:t.Due]
-	live := r.newLiveFiles()
+	live := w.newLiveFiles()
 	if err := live.addTable(ctx, t, ignore); err != nil {
 		return err
 	}
 	if err := live.addExpired(ctx, t.Expired[t.Due:]); err != nil {
 		return err
 	}
-	unused, err := r.unusedIn(ctx, due, live)
+	unused, err := w.unusedIn(ctx, due, live)
 	if err != nil {
 		return err
 	}
-	listed, err := r.listMetadata(ctx, t)
+	listed, err := w.listMetadata(ctx, t)
 	if err != nil {
 		return err
 	}
 	// A commit may have brought files back meanwhile.
-	if t, err = r.loadOwner(ctx); err != nil {
+	if t, err = w.loadOwner(ctx); err != nil {
 		return err
 	}
 	last := due[len(due)-1]
@@ -137,7 +137,7 @@ func (r *run) deleteExpired(ctx context.Context, t *table, result *state.JobResu
 		version := iceberg.MetadataVersion(o.Location)
 		return version >= 0 && version < int(last.MetadataVersion)
 	}
-	if err := r.requireAlone(ctx, t, listed, old); err != nil {
+	if err := w.requireAlone(ctx, t, listed, old); err != nil {
 		return err
 	}
 	for _, o := range listed {
@@ -145,31 +145,31 @@ func (r *run) deleteExpired(ctx context.Context, t *table, result *state.JobResu
 			unused[o.Location] = reach.File{Location: o.Location, Size: o.Size}
 		}
 	}
-	if err := r.deleteUnused(ctx, live, slices.Collect(maps.Values(unused)), result); err != nil || r.DryRun {
+	if err := w.deleteUnused(ctx, live, slices.Collect(maps.Values(unused)), result); err != nil || w.DryRun {
 		return err
 	}
-	_, err = r.call(ctx, &Call{Op: OpForget, ThroughMs: last.ExpiredMs})
+	_, err = w.call(ctx, &Call{Op: OpForget, ThroughMs: last.ExpiredMs})
 	return err
 }
 
 // unusedIn returns the files in the table's folders that some records lead to and that are not live, by location.
-func (r *run) unusedIn(ctx context.Context, expired []*state.ExpiredFiles, live *liveFiles) (map[string]reach.File, error) {
+func (w *worker) unusedIn(ctx context.Context, expired []*state.ExpiredFiles, live *liveFiles) (map[string]reach.File, error) {
 	unused := map[string]reach.File{}
-	return unused, r.walkExpired(ctx, expired, maps.Clone(live.known), func(f reach.File) {
-		if !live.has(f.Location) && reach.Inside(r.store.folders, f.Location) {
+	return unused, w.walkExpired(ctx, expired, maps.Clone(live.known), func(f reach.File) {
+		if !live.has(f.Location) && reach.Inside(w.store.folders, f.Location) {
 			unused[f.Location] = f
 		}
 	})
 }
 
 // deleteUnused deletes files from the lowest to the highest. Before each batch it reads the table again, and keeps files that are in use again.
-func (r *run) deleteUnused(ctx context.Context, live *liveFiles, files []reach.File, result *state.JobResult) error {
+func (w *worker) deleteUnused(ctx context.Context, live *liveFiles, files []reach.File, result *state.PartResult) error {
 	slices.SortFunc(files, func(a, b reach.File) int {
 		return cmp.Or(cmp.Compare(a.Height, b.Height), cmp.Compare(a.Location, b.Location))
 	})
 	for total := len(files); len(files) > 0; {
-		r.step(ctx, "%s: deleting files, %d of %d", result.Job, total-len(files), total)
-		t, err := r.loadOwner(ctx)
+		w.step(ctx, "%s: deleting files, %d of %d", result.Job, total-len(files), total)
+		t, err := w.loadOwner(ctx)
 		if err != nil {
 			return err
 		}
@@ -183,11 +183,11 @@ func (r *run) deleteUnused(ctx context.Context, live *liveFiles, files []reach.F
 				batch, size = append(batch, files[0].Location), size+files[0].Size
 			}
 		}
-		if err := r.delete(ctx, batch); err != nil {
+		if err := w.delete(ctx, batch); err != nil {
 			return err
 		}
 		result.FilesBefore, result.BytesBefore = result.FilesBefore+int64(len(batch)), result.BytesBefore+size
 	}
-	report(result, "%s %s", r.did("deleted", "delete"), counted(result.FilesBefore, "file"))
+	report(result, "%s %s", w.did("deleted", "delete"), counted(result.FilesBefore, "file"))
 	return nil
 }

@@ -23,12 +23,12 @@ func isMetadataFile(location string) bool {
 }
 
 // listMetadata lists the folder of the table's current metadata file.
-func (r *run) listMetadata(ctx context.Context, t *table) (files []storage.Object, err error) {
-	current, err := r.store.confine(t.MetadataLocation)
+func (w *worker) listMetadata(ctx context.Context, t *table) (files []storage.Object, err error) {
+	current, err := w.store.confine(t.MetadataLocation)
 	if err != nil {
 		return nil, err
 	}
-	for o, err := range r.store.store.List(ctx, current[:strings.LastIndexByte(current, '/')]) {
+	for o, err := range w.store.store.List(ctx, current[:strings.LastIndexByte(current, '/')]) {
 		if err != nil {
 			return nil, err
 		}
@@ -44,7 +44,7 @@ func (r *run) listMetadata(ctx context.Context, t *table) (files []storage.Objec
 //
 // Files that have left the metadata log are many. Of these it reads only the oldest, those whose version occurs twice, and
 // those that are about to be deleted.
-func (r *run) requireAlone(ctx context.Context, t *table, listed []storage.Object, toDelete func(storage.Object) bool) error {
+func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Object, toDelete func(storage.Object) bool) error {
 	logged := map[string]bool{}
 	for _, location := range metadataFiles(t.MetadataLocation, t.meta) {
 		location, _ = storage.CanonicalObject(location) // a file without such a form is in no listing
@@ -63,7 +63,7 @@ func (r *run) requireAlone(ctx context.Context, t *table, listed []storage.Objec
 		if logged[o.Location] || i > 0 && version >= 0 && version < oldest && versions[version] == 1 && !toDelete(o) {
 			continue
 		}
-		if err := r.checkUnlogged(ctx, t, o, logged); err != nil {
+		if err := w.checkUnlogged(ctx, t, o, logged); err != nil {
 			return err
 		}
 	}
@@ -71,8 +71,8 @@ func (r *run) requireAlone(ctx context.Context, t *table, listed []storage.Objec
 }
 
 // checkUnlogged accepts an earlier version of the table, and the file of a commit that has failed or is under way.
-func (r *run) checkUnlogged(ctx context.Context, t *table, o storage.Object, logged map[string]bool) error {
-	other, err := reach.ReadMetadata(ctx, r.store, o.Location)
+func (w *worker) checkUnlogged(ctx context.Context, t *table, o storage.Object, logged map[string]bool) error {
+	other, err := reach.ReadMetadata(ctx, w.store, o.Location)
 	damage, damaged := errors.AsType[*reach.Damage](err)
 	recent := o.Modified.After(time.UnixMilli(t.NowMs).Add(-commitTime))
 	switch {
@@ -95,7 +95,7 @@ func (r *run) checkUnlogged(ctx context.Context, t *table, o storage.Object, log
 	current, _ := storage.CanonicalObject(t.MetadataLocation)
 	oldest := t.meta.OldestMetadataVersion(t.MetadataLocation)
 	forked := !logged[parent] && (other.LastUpdatedMs() > t.meta.LastUpdatedMs() && !recent || oldest >= 0 && iceberg.MetadataVersion(parent) >= oldest)
-	if (forked || parent == current && !recent) && !r.Force {
+	if (forked || parent == current && !recent) && !w.Force {
 		return doubtf("another catalog may have changed the table: its metadata file %s is not in this catalog's history; "+
 			"if no other catalog uses the table, delete that file or run table maintain --force", o.Location)
 	}

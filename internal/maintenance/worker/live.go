@@ -10,13 +10,13 @@ import (
 
 // liveFiles are the files that must not be deleted.
 type liveFiles struct {
-	run   *run
-	files map[reach.Digest]struct{}
-	known reach.Known
+	worker *worker
+	files  map[reach.Digest]struct{}
+	known  reach.Known
 }
 
-func (r *run) newLiveFiles() *liveFiles {
-	return &liveFiles{run: r, files: map[reach.Digest]struct{}{}, known: reach.Known{}}
+func (w *worker) newLiveFiles() *liveFiles {
+	return &liveFiles{worker: w, files: map[reach.Digest]struct{}{}, known: reach.Known{}}
 }
 
 func (l *liveFiles) has(location string) bool {
@@ -33,7 +33,7 @@ func (l *liveFiles) addTable(ctx context.Context, t *table, visit func(reach.Fil
 	if err != nil {
 		return err
 	}
-	if err := l.run.newWalk(l.known).run(ctx, snapshots, func(f reach.File) { l.add(f); visit(f) }); err != nil {
+	if err := l.worker.newWalk(l.known).run(ctx, snapshots, func(f reach.File) { l.add(f); visit(f) }); err != nil {
 		return err
 	}
 	statistics, err := t.meta.StatisticsFiles()
@@ -45,7 +45,7 @@ func (l *liveFiles) addTable(ctx context.Context, t *table, visit func(reach.Fil
 
 // addExpired adds the files of expired snapshots that still wait.
 func (l *liveFiles) addExpired(ctx context.Context, expired []*state.ExpiredFiles) error {
-	return l.run.walkExpired(ctx, expired, l.known, l.add)
+	return l.worker.walkExpired(ctx, expired, l.known, l.add)
 }
 
 // metadataFiles returns a table's current metadata file and those of its log.

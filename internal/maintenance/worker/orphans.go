@@ -38,18 +38,18 @@ type survey struct {
 }
 
 // removeOrphans deletes the old unused files that an earlier run has found too, and records the others.
-func (r *run) removeOrphans(ctx context.Context, result *state.JobResult) error {
-	t, err := r.loadOwner(ctx)
+func (w *worker) removeOrphans(ctx context.Context, result *state.PartResult) error {
+	t, err := w.loadOwner(ctx)
 	if err != nil {
 		return err
 	}
-	live := r.newLiveFiles()
-	s, err := r.survey(ctx, t, live)
+	live := w.newLiveFiles()
+	s, err := w.survey(ctx, t, live)
 	if err != nil {
 		return err
 	}
 	// The listing may have files of later commits.
-	if t, err = r.loadOwner(ctx); err != nil {
+	if t, err = w.loadOwner(ctx); err != nil {
 		return err
 	}
 	if err := live.addTable(ctx, t, ignore); err != nil {
@@ -60,19 +60,19 @@ func (r *run) removeOrphans(ctx context.Context, result *state.JobResult) error 
 	}
 	cutoff := time.UnixMilli(t.NowMs).Add(-OrphanAge - s.behind)
 	orphans := slices.DeleteFunc(s.unused, func(o storage.Object) bool { return !o.Modified.Before(cutoff) || live.has(subject(o.Location)) })
-	if err := r.requireAlone(ctx, t, s.metadata, func(o storage.Object) bool { return o.Modified.Before(cutoff) }); err != nil {
+	if err := w.requireAlone(ctx, t, s.metadata, func(o storage.Object) bool { return o.Modified.Before(cutoff) }); err != nil {
 		return err
 	}
-	if err := r.requirePlausible(orphans, s.used); err != nil {
+	if err := w.requirePlausible(orphans, s.used); err != nil {
 		return err
 	}
-	return r.settleOrphans(ctx, t, live, orphans, result)
+	return w.settleOrphans(ctx, t, live, orphans, result)
 }
 
 // survey adds the table's files to live, and lists its location. All files of its snapshots there must be in the listing:
 // otherwise the listing may name them differently.
-func (r *run) survey(ctx context.Context, t *table, live *liveFiles) (*survey, error) {
-	r.step(ctx, "orphans: reading the manifests")
+func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey, error) {
+	w.step(ctx, "orphans: reading the manifests")
 	location, expected := t.Folders[:1], map[reach.Digest]struct{}{}
 	err := live.addTable(ctx, t, func(f reach.File) {
 		if reach.Inside(location, f.Location) {
@@ -82,10 +82,10 @@ func (r *run) survey(ctx context.Context, t *table, live *liveFiles) (*survey, e
 	if err != nil {
 		return nil, err
 	}
-	r.step(ctx, "orphans: listing the files")
+	w.step(ctx, "orphans: listing the files")
 	current, _ := storage.CanonicalObject(t.MetadataLocation) // addTable has checked it
 	s := &survey{}
-	for o, err := range r.store.store.List(ctx, location[0]) {
+	for o, err := range w.store.store.List(ctx, location[0]) {
 		if err != nil {
 			return nil, err
 		}
@@ -110,7 +110,7 @@ func (r *run) survey(ctx context.Context, t *table, live *liveFiles) (*survey, e
 	}
 	// Only a second walk can name a file.
 	var example string
-	err = r.newLiveFiles().addTable(ctx, t, func(f reach.File) {
+	err = w.newLiveFiles().addTable(ctx, t, func(f reach.File) {
 		if _, missing := expected[reach.DigestOf(f.Location)]; missing {
 			example = f.Location
 		}
@@ -135,8 +135,8 @@ func isHidden(relative string) bool {
 }
 
 // requirePlausible returns the doubts that only an operator can settle.
-func (r *run) requirePlausible(orphans []storage.Object, used int) error {
-	if r.Force {
+func (w *worker) requirePlausible(orphans []storage.Object, used int) error {
+	if w.Force {
 		return nil
 	}
 	others := 0
@@ -156,7 +156,7 @@ func (r *run) requirePlausible(orphans []storage.Object, used int) error {
 }
 
 // settleOrphans deletes the orphans that are recorded and due, and has the others recorded.
-func (r *run) settleOrphans(ctx context.Context, t *table, live *liveFiles, orphans []storage.Object, result *state.JobResult) error {
+func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, orphans []storage.Object, result *state.PartResult) error {
 	recorded := map[reach.Digest]bool{}
 	for id := range slices.Chunk(t.Orphans, reach.DigestBytes) {
 		recorded[reach.Digest(id)] = t.OrphansDue
@@ -169,7 +169,7 @@ func (r *run) settleOrphans(ctx context.Context, t *table, live *liveFiles, orph
 			waiting = append(waiting, f)
 		}
 	}
-	if err := r.deleteUnused(ctx, live, due, result); err != nil {
+	if err := w.deleteUnused(ctx, live, due, result); err != nil {
 		return err
 	}
 	var digests []byte
@@ -180,13 +180,13 @@ func (r *run) settleOrphans(ctx context.Context, t *table, live *liveFiles, orph
 	if len(waiting) > 0 {
 		report(result, "found %s (such as %s); a later run deletes them if they stay unused %s", counted(len(waiting), "orphan file"), waiting[0].Location, t.OrphansWait)
 	}
-	if r.DryRun {
+	if w.DryRun {
 		return nil
 	}
-	if _, err := r.call(ctx, &Call{Op: OpOrphans, Digests: digests}); err != nil {
+	if _, err := w.call(ctx, &Call{Op: OpOrphans, Digests: digests}); err != nil {
 		return err
 	}
 	// Killed writers leave parts of uploads, which no listing shows. Not all stores allow this call.
-	_, _ = r.store.store.AbortUploads(ctx, t.Folders[0], time.UnixMilli(t.NowMs).Add(-OrphanAge))
+	_, _ = w.store.store.AbortUploads(ctx, t.Folders[0], time.UnixMilli(t.NowMs).Add(-OrphanAge))
 	return nil
 }

@@ -35,25 +35,25 @@ const (
 	OpForget Op = "forget"
 	// OpOrphans records a search for orphan files. Digests replace the recorded ones, unless these still wait.
 	OpOrphans Op = "orphans"
-	// OpResult ends a job with Result. HandOver is set if the worker has refused a job that an engine could do.
+	// OpResult ends a part with Result. HandOver is set if the worker has refused a part that an engine could do.
 	OpResult Op = "result"
 )
 
 // Call is a request of a worker to its node.
 type Call struct {
 	Op        Op
-	Step      string           `json:",omitempty"`
-	Snapshot  json.RawMessage  `json:",omitempty"`
-	Files     []string         `json:",omitempty"`
-	ThroughMs uint64           `json:",omitempty"`
-	Digests   []byte           `json:",omitempty"`
-	Result    *state.JobResult `json:",omitempty"`
-	HandOver  bool             `json:",omitempty"`
+	Step      string            `json:",omitempty"`
+	Snapshot  json.RawMessage   `json:",omitempty"`
+	Files     []string          `json:",omitempty"`
+	ThroughMs uint64            `json:",omitempty"`
+	Digests   []byte            `json:",omitempty"`
+	Result    *state.PartResult `json:",omitempty"`
+	HandOver  bool              `json:",omitempty"`
 }
 
 // Reply is the answer to a Call.
 type Reply struct {
-	// Refused is the reason if the node did nothing because it must not. The job is skipped.
+	// Refused is the reason if the node did nothing because it must not. The part is skipped.
 	Refused  string `json:",omitempty"`
 	Conflict bool   `json:",omitempty"`
 	Expired  int    `json:",omitempty"`
@@ -66,7 +66,7 @@ const PropAllowFilterChanges = "floeberg.maintenance.allow-filter-changes"
 
 // Order describes a run.
 type Order struct {
-	Jobs []Job
+	Parts []Part `json:"Jobs"` // the name that released workers know
 	// DryRun changes nothing. Force goes on in spite of the doubts that only an operator can settle.
 	DryRun, Force bool
 	// AllowFilterChanges lets a compaction change the results of filters. Force implies it.

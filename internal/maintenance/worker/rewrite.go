@@ -16,7 +16,7 @@ const maxCommits = 30
 // errOvertaken is returned if each attempt at a commit came too late.
 var errOvertaken = errors.New("other commits came first too often; the next run tries again")
 
-// isDoubt reports whether an error is a reason to skip a job, and no failure.
+// isDoubt reports whether an error is a reason to skip a part, and no failure.
 func isDoubt(err error) bool {
 	var d *doubt
 	return errors.As(err, &d) || errors.Is(err, rewrite.ErrRefused)
@@ -45,8 +45,8 @@ func dataFolder(t *iceberg.Table) string {
 }
 
 // requireNoBranchAhead returns a doubt if a commit to main would keep a branch from being published.
-func (r *run) requireNoBranchAhead(t *iceberg.Table) error {
-	if name := t.BranchAheadOfMain(); name != "" && !r.Force {
+func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
+	if name := t.BranchAheadOfMain(); name != "" && !w.Force {
 		return doubtf("a commit to main would prevent a fast-forward to the branch %.200q; drop that branch when it is published, or run table maintain --force", name)
 	}
 	return nil
@@ -54,21 +54,21 @@ func (r *run) requireNoBranchAhead(t *iceberg.Table) error {
 
 // commit makes a change for the current table and commits it, again if another commit was first. It returns nil if there
 // is nothing to change.
-func (r *run) commit(ctx context.Context, change func(*iceberg.Table) (*rewrite.Change, error)) (*rewrite.Change, error) {
+func (w *worker) commit(ctx context.Context, change func(*iceberg.Table) (*rewrite.Change, error)) (*rewrite.Change, error) {
 	for range maxCommits {
-		t, err := r.load(ctx, OpLoad)
+		t, err := w.load(ctx, OpLoad)
 		if err != nil {
 			return nil, err
 		}
 		made, err := change(t.meta)
-		if err != nil || made == nil || r.DryRun {
+		if err != nil || made == nil || w.DryRun {
 			return made, err
 		}
-		reply, err := r.call(ctx, &Call{Op: OpCommit, Snapshot: made.Snapshot})
+		reply, err := w.call(ctx, &Call{Op: OpCommit, Snapshot: made.Snapshot})
 		if err != nil || !reply.Conflict {
 			return made, err
 		}
-		if err := r.discard(ctx, made.Written); err != nil {
+		if err := w.discard(ctx, made.Written); err != nil {
 			return nil, err
 		}
 	}
@@ -76,7 +76,7 @@ func (r *run) commit(ctx context.Context, change func(*iceberg.Table) (*rewrite.
 }
 
 // discard deletes new files that certainly are in no snapshot. After an unknown outcome, only a search for orphans may.
-func (r *run) discard(ctx context.Context, written []string) error {
+func (w *worker) discard(ctx context.Context, written []string) error {
 	paths := make([]string, len(written))
 	for i, location := range written {
 		var err error
@@ -84,21 +84,21 @@ func (r *run) discard(ctx context.Context, written []string) error {
 			return err
 		}
 	}
-	return r.delete(ctx, paths)
+	return w.delete(ctx, paths)
 }
 
-func addCounts(result *state.JobResult, before, after rewrite.Count) {
+func addCounts(result *state.PartResult, before, after rewrite.Count) {
 	result.FilesBefore, result.BytesBefore = result.FilesBefore+before.Files, result.BytesBefore+before.Bytes
 	result.FilesAfter, result.BytesAfter = result.FilesAfter+after.Files, result.BytesAfter+after.Bytes
 }
 
-func (r *run) mergeManifests(ctx context.Context, result *state.JobResult) error {
-	r.step(ctx, "manifests: merging")
-	made, err := r.commit(ctx, func(t *iceberg.Table) (*rewrite.Change, error) {
-		if err := r.requireNoBranchAhead(t); err != nil {
+func (w *worker) mergeManifests(ctx context.Context, result *state.PartResult) error {
+	w.step(ctx, "manifests: merging")
+	made, err := w.commit(ctx, func(t *iceberg.Table) (*rewrite.Change, error) {
+		if err := w.requireNoBranchAhead(t); err != nil {
 			return nil, err
 		}
-		return rewrite.MergeManifests(ctx, r.store, t, metadataFolder(t), r.DryRun)
+		return rewrite.MergeManifests(ctx, w.store, t, metadataFolder(t), w.DryRun)
 	})
 	switch {
 	case err != nil:
@@ -107,7 +107,7 @@ func (r *run) mergeManifests(ctx context.Context, result *state.JobResult) error
 		report(result, "nothing to merge")
 	default:
 		addCounts(result, made.Before, made.After)
-		report(result, "%s %s", r.did("merged", "merge"), counted(made.Before.Files, "manifest"))
+		report(result, "%s %s", w.did("merged", "merge"), counted(made.Before.Files, "manifest"))
 	}
 	return nil
 }

@@ -16,8 +16,8 @@ import (
 // deleteBatch is how many files one call deletes.
 const deleteBatch = 2000
 
-// run is the state of one run on one table.
-type run struct {
+// worker is the state of a worker during one run.
+type worker struct {
 	*Order
 	node  Node
 	store *ownStore
@@ -31,14 +31,14 @@ type table struct {
 	meta *iceberg.Table
 }
 
-// doubt is a reason to skip a job.
+// doubt is a reason to skip a part.
 type doubt struct{ reason string }
 
 func (d *doubt) Error() string { return d.reason }
 
 func doubtf(format string, args ...any) error { return &doubt{fmt.Sprintf(format, args...)} }
 
-// Run asks a node for its order and carries it out. A job that fails is a result, not an error.
+// Run asks a node for its order and carries it out. A part that fails is a result, not an error.
 func Run(ctx context.Context, node Node) error {
 	begun, err := node(ctx, &Call{Op: OpBegin})
 	if err != nil {
@@ -48,29 +48,29 @@ func Run(ctx context.Context, node Node) error {
 	if err != nil {
 		return err
 	}
-	r := &run{Order: begun.Order, node: node, store: &ownStore{store: store}}
-	for _, job := range r.Jobs {
-		if err := r.runJob(ctx, job); err != nil {
+	w := &worker{Order: begun.Order, node: node, store: &ownStore{store: store}}
+	for _, part := range w.Parts {
+		if err := w.runPart(ctx, part); err != nil {
 			return errors.Join(err, store.Close())
 		}
 	}
 	return store.Close()
 }
 
-func (r *run) runJob(ctx context.Context, job Job) error {
-	result := &state.JobResult{Job: string(job), Outcome: Done}
+func (w *worker) runPart(ctx context.Context, part Part) error {
+	result := &state.PartResult{Job: string(part), Outcome: Done}
 	var err error
-	switch job {
+	switch part {
 	case Compact:
-		err = r.compact(ctx, result)
+		err = w.compact(ctx, result)
 	case Manifests:
-		err = r.mergeManifests(ctx, result)
+		err = w.mergeManifests(ctx, result)
 	case Expire:
-		err = r.expire(ctx, result)
+		err = w.expire(ctx, result)
 	case Orphans:
-		err = r.removeOrphans(ctx, result)
+		err = w.removeOrphans(ctx, result)
 	default:
-		err = errors.New("this worker does not know the job; upgrade it")
+		err = errors.New("this worker does not know the part; upgrade it")
 	}
 	if err != nil {
 		if result.Outcome = Failed; isDoubt(err) {
@@ -78,18 +78,18 @@ func (r *run) runJob(ctx context.Context, job Job) error {
 		}
 		report(result, "%v", err)
 	}
-	_, err = r.call(ctx, &Call{Op: OpResult, Result: result, HandOver: job == Compact && needsEngine(err)})
+	_, err = w.call(ctx, &Call{Op: OpResult, Result: result, HandOver: part == Compact && needsEngine(err)})
 	return err
 }
 
 // call sends a call to the node. A refusal is a doubt.
-func (r *run) call(ctx context.Context, c *Call) (reply *Reply, err error) {
-	if r.lost == nil {
-		reply, r.lost = r.node(ctx, c)
+func (w *worker) call(ctx context.Context, c *Call) (reply *Reply, err error) {
+	if w.lost == nil {
+		reply, w.lost = w.node(ctx, c)
 	}
 	switch {
-	case r.lost != nil:
-		return nil, r.lost
+	case w.lost != nil:
+		return nil, w.lost
 	case reply.Refused != "":
 		return nil, &doubt{reply.Refused}
 	}
@@ -97,13 +97,13 @@ func (r *run) call(ctx context.Context, c *Call) (reply *Reply, err error) {
 }
 
 // step reports the run's progress to the node. It ignores an error, because the next call returns it.
-func (r *run) step(ctx context.Context, format string, args ...any) {
-	_, _ = r.call(ctx, &Call{Op: OpStep, Step: fmt.Sprintf(format, args...)})
+func (w *worker) step(ctx context.Context, format string, args ...any) {
+	_, _ = w.call(ctx, &Call{Op: OpStep, Step: fmt.Sprintf(format, args...)})
 }
 
 // load reads the table, and confines the store to its folders.
-func (r *run) load(ctx context.Context, op Op) (*table, error) {
-	reply, err := r.call(ctx, &Call{Op: op})
+func (w *worker) load(ctx context.Context, op Op) (*table, error) {
+	reply, err := w.call(ctx, &Call{Op: op})
 	if err != nil {
 		return nil, err
 	}
@@ -111,17 +111,17 @@ func (r *run) load(ctx context.Context, op Op) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.store.folders = reply.Table.Folders
+	w.store.folders = reply.Table.Folders
 	return &table{reply.Table, meta}, nil
 }
 
 // delete has the node delete files. It deletes nothing in a dry run.
-func (r *run) delete(ctx context.Context, locations []string) error {
-	if r.DryRun {
+func (w *worker) delete(ctx context.Context, locations []string) error {
+	if w.DryRun {
 		return nil
 	}
 	for batch := range slices.Chunk(locations, deleteBatch) {
-		if _, err := r.call(ctx, &Call{Op: OpDelete, Files: batch}); err != nil {
+		if _, err := w.call(ctx, &Call{Op: OpDelete, Files: batch}); err != nil {
 			return err
 		}
 	}
@@ -129,15 +129,15 @@ func (r *run) delete(ctx context.Context, locations []string) error {
 }
 
 // did returns a verb in the past, or for a dry run its conditional.
-func (r *run) did(past, infinitive string) string {
-	if r.DryRun {
+func (w *worker) did(past, infinitive string) string {
+	if w.DryRun {
 		return "would " + infinitive
 	}
 	return past
 }
 
 // report adds a clause to the message of a result.
-func report(result *state.JobResult, format string, args ...any) {
+func report(result *state.PartResult, format string, args ...any) {
 	result.Message = strings.TrimPrefix(result.Message+"; "+fmt.Sprintf(format, args...), "; ")
 }
 

@@ -18,19 +18,19 @@ type walk struct {
 }
 
 // newWalk returns a walk within the folders of the last load.
-func (r *run) newWalk(known reach.Known) walk {
-	return walk{Walker: reach.Walker{Store: r.store, Folders: r.store.folders, Known: known}, force: r.Force}
+func (w *worker) newWalk(known reach.Known) walk {
+	return walk{Walker: reach.Walker{Store: w.store, Folders: w.store.folders, Known: known}, force: w.Force}
 }
 
 // run visits files with their canonical locations. It may visit one several times.
-func (w walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(reach.File)) error {
-	if w.force {
+func (k walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(reach.File)) error {
+	if k.force {
 		for i := range snapshots {
 			snapshots[i].DataFiles = 0
 		}
 	}
-	return w.Snapshots(ctx, snapshots, func(f reach.File) (err error) {
-		unread := f.Missing || f.Outside && (f.Height == reach.HeightList || f.Height == reach.HeightManifest && !w.SkipData)
+	return k.Snapshots(ctx, snapshots, func(f reach.File) (err error) {
+		unread := f.Missing || f.Outside && (f.Height == reach.HeightList || f.Height == reach.HeightManifest && !k.SkipData)
 		spelled := f.Location
 		if f.Outside {
 			if f.Location, err = canonical(spelled); err != nil {
@@ -39,10 +39,10 @@ func (w walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(re
 		}
 		switch {
 		case f.Damage != nil:
-			return w.doubtAbout(f.Damage)
+			return k.doubtAbout(f.Damage)
 		case !unread:
 			visit(f)
-		case w.lenient:
+		case k.lenient:
 		case f.Missing:
 			return doubtf("the table is damaged: %s is missing", spelled)
 		default:
@@ -52,9 +52,9 @@ func (w walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(re
 	})
 }
 
-func (w walk) doubtAbout(d *reach.Damage) error {
+func (k walk) doubtAbout(d *reach.Damage) error {
 	switch short, _ := errors.AsType[reach.Shortfall](d.Cause); {
-	case w.lenient:
+	case k.lenient:
 		return doubtf("%v; only expired snapshots need it, so you can delete it", d)
 	case short.OfList:
 		return doubtf("%v; if no rows are missing, run table maintain --force", d)
@@ -65,15 +65,15 @@ func (w walk) doubtAbout(d *reach.Damage) error {
 func ignore(reach.File) {}
 
 // walkExpired visits the files that some records lead to. Other programs may have deleted some.
-func (r *run) walkExpired(ctx context.Context, expired []*state.ExpiredFiles, known reach.Known, visit func(reach.File)) error {
+func (w *worker) walkExpired(ctx context.Context, expired []*state.ExpiredFiles, known reach.Known, visit func(reach.File)) error {
 	for _, e := range expired {
 		if err := visitNamed(e.Statistics, visit); err != nil {
 			return err
 		}
 	}
-	w := r.newWalk(known)
-	w.lenient = true
-	return w.run(ctx, reach.Expired(expired), visit)
+	k := w.newWalk(known)
+	k.lenient = true
+	return k.run(ctx, reach.Expired(expired), visit)
 }
 
 // visitNamed visits files that the metadata names itself.

@@ -24,8 +24,8 @@ const leaseMargin = 2 * time.Second
 // moment. Nothing may be changed for it then.
 var errLost = errors.New("this node has lost the task")
 
-// Job is one attempt at a task, on the node that has its lease. It is safe for concurrent use.
-type Job struct {
+// Attempt is the work on a task by the node that has its lease. It is safe for concurrent use.
+type Attempt struct {
 	// Task is the record at the start of the attempt. It must not be changed.
 	Task *state.Task
 	// Logger adds the task's id and kind to each line.
@@ -46,8 +46,8 @@ type Job struct {
 // Guard runs a step that changes something outside of the state, such as a deletion of files. The step runs
 // only if this node still has the lease, and its context ends before the lease does. Run must return
 // Guard's error, wrapped or not.
-func (j *Job) Guard(ctx context.Context, step func(context.Context) error) error {
-	rest, err := j.remaining()
+func (a *Attempt) Guard(ctx context.Context, step func(context.Context) error) error {
+	rest, err := a.remaining()
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (j *Job) Guard(ctx context.Context, step func(context.Context) error) error
 	err = step(bounded)
 	if err != nil && bounded.Err() != nil && ctx.Err() == nil {
 		// The step took too long, or the task was lost meanwhile.
-		if _, lost := j.remaining(); lost != nil {
+		if _, lost := a.remaining(); lost != nil {
 			return lost
 		}
 	}
@@ -65,48 +65,48 @@ func (j *Job) Guard(ctx context.Context, step func(context.Context) error) error
 
 // Progress changes the task's progress, which starts from that of earlier attempts. It is recorded
 // with each renewal of the lease, and at the end.
-func (j *Job) Progress(change func(*state.TaskProgress)) {
-	j.progressMu.Lock()
-	defer j.progressMu.Unlock()
-	change(j.progress)
+func (a *Attempt) Progress(change func(*state.TaskProgress)) {
+	a.progressMu.Lock()
+	defer a.progressMu.Unlock()
+	change(a.progress)
 }
 
 // View returns this node's state, which has at least the task. The caller closes it.
-func (j *Job) View() (*state.View, error) { return j.queue.ledger.Local() }
+func (a *Attempt) View() (*state.View, error) { return a.queue.ledger.Local() }
 
-func (j *Job) currentProgress() (now *state.TaskProgress) {
-	j.Progress(func(p *state.TaskProgress) { now = proto.CloneOf(p) })
+func (a *Attempt) currentProgress() (now *state.TaskProgress) {
+	a.Progress(func(p *state.TaskProgress) { now = proto.CloneOf(p) })
 	return now
 }
 
 // take leases a task. It returns nil if another node was first, or after an error.
-func (q *Queue) take(ctx context.Context, task *state.Task, revision uint64, logger *slog.Logger) (*Job, error) {
+func (q *Queue) take(ctx context.Context, task *state.Task, revision uint64, logger *slog.Logger) (*Attempt, error) {
 	lease := uuid.New()
-	j := &Job{Task: task, Logger: logger, queue: q, lease: lease[:], progress: &state.TaskProgress{}, record: task, revision: revision}
-	proto.Merge(j.progress, task.Progress)
+	a := &Attempt{Task: task, Logger: logger, queue: q, lease: lease[:], progress: &state.TaskProgress{}, record: task, revision: revision}
+	proto.Merge(a.progress, task.Progress)
 	if l := task.Lease; l.GetNode() == q.node && l.GetUntilMs() > q.ledger.NowMs()+milliseconds(leaseDuration)/2 {
-		j.lease = l.Id // from the request that made the task, or from before a restart
-		return j, nil
+		a.lease = l.Id // from the request that made the task, or from before a restart
+		return a, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
-	if ok, err := j.update(ctx, j.extend); !ok {
+	if ok, err := a.update(ctx, a.extend); !ok {
 		return nil, err
 	}
-	return j, nil
+	return a, nil
 }
 
 // extend extends the lease, counted from now: before the proposal.
-func (j *Job) extend(task *state.Task) {
+func (a *Attempt) extend(task *state.Task) {
 	task.Status, task.RetryMs = state.TaskStatus_TASK_STATUS_RUNNING, 0
-	task.Lease = &state.TaskLease{Node: j.queue.node, Id: j.lease, UntilMs: j.queue.ledger.NowMs() + milliseconds(leaseDuration)}
+	task.Lease = &state.TaskLease{Node: a.queue.node, Id: a.lease, UntilMs: a.queue.ledger.NowMs() + milliseconds(leaseDuration)}
 }
 
 // renew extends the lease.
-func (j *Job) renew(ctx context.Context) error {
+func (a *Attempt) renew(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
-	ok, err := j.update(ctx, j.extend)
+	ok, err := a.update(ctx, a.extend)
 	if err == nil && !ok {
 		return errLost
 	}
@@ -115,56 +115,56 @@ func (j *Job) renew(ctx context.Context) error {
 
 // update changes the record, and writes the progress. It returns false if the record was changed by
 // others since it was read.
-func (j *Job) update(ctx context.Context, change func(*state.Task), more ...*command.Write) (bool, error) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	next := proto.CloneOf(j.record)
-	next.Progress = j.currentProgress()
+func (a *Attempt) update(ctx context.Context, change func(*state.Task), more ...*command.Write) (bool, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	next := proto.CloneOf(a.record)
+	next.Progress = a.currentProgress()
 	change(next)
-	writes, err := save(dueKey(j.record), next)
+	writes, err := save(dueKey(a.record), next)
 	if err != nil {
 		return false, err
 	}
-	revision, err := j.queue.ledger.Apply(ctx, &command.Transaction{
-		Preconditions: []*command.Precondition{command.KeyUnchanged(state.TaskKey(next.Id), j.revision)},
+	revision, err := a.queue.ledger.Apply(ctx, &command.Transaction{
+		Preconditions: []*command.Precondition{command.KeyUnchanged(state.TaskKey(next.Id), a.revision)},
 		Writes:        append(writes, more...),
 	})
 	if err != nil || revision == 0 {
 		return false, err
 	}
-	j.record, j.revision = next, revision
+	a.record, a.revision = next, revision
 	return true, nil
 }
 
 // reload reads the record again. It returns errLost if the task was cancelled or taken by
 // another node.
-func (j *Job) reload() (*state.TaskLease, error) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	v, err := j.queue.ledger.Local()
+func (a *Attempt) reload() (*state.TaskLease, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	v, err := a.queue.ledger.Local()
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
-	record, revision, ok, err := v.Task(j.Task.Id)
+	record, revision, ok, err := v.Task(a.Task.Id)
 	if err != nil {
 		return nil, err
 	}
-	if !ok || !bytes.Equal(record.GetLease().GetId(), j.lease) {
+	if !ok || !bytes.Equal(record.GetLease().GetId(), a.lease) {
 		return nil, errLost
 	}
 	// The revision is a new one if a renewal with an unknown outcome was applied.
-	j.record, j.revision = record, revision
+	a.record, a.revision = record, revision
 	return record.Lease, nil
 }
 
 // remaining returns how long this worker may go on, or errLost.
-func (j *Job) remaining() (time.Duration, error) {
-	lease, err := j.reload()
+func (a *Attempt) remaining() (time.Duration, error) {
+	lease, err := a.reload()
 	if err != nil {
 		return 0, err
 	}
-	rest := time.Duration(int64(lease.UntilMs)-int64(j.queue.ledger.NowMs()))*time.Millisecond - leaseMargin
+	rest := time.Duration(int64(lease.UntilMs)-int64(a.queue.ledger.NowMs()))*time.Millisecond - leaseMargin
 	if rest <= 0 {
 		return 0, fmt.Errorf("%w: its lease ends", errLost)
 	}

@@ -1,0 +1,66 @@
+package worker
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Part is one of the things that a run does to a table. The names are stored and shown.
+type Part string
+
+// The parts.
+const (
+	Compact   Part = "compact"
+	Manifests Part = "manifests"
+	Expire    Part = "expire"
+	Orphans   Part = "orphans"
+)
+
+// AllParts returns the parts in the order in which they run: each leaves work for those after it.
+func AllParts() []Part { return []Part{Compact, Manifests, Expire, Orphans} }
+
+// ParseParts parses "all", "off" or a list with commas. It returns the parts in the order in which they run.
+func ParseParts(text string) ([]Part, error) {
+	text = strings.ToLower(strings.TrimSpace(text))
+	switch text {
+	case "all":
+		return AllParts(), nil
+	case "off":
+		return nil, nil
+	}
+	var named []Part
+	for name := range strings.SplitSeq(text, ",") {
+		part := Part(strings.TrimSpace(name))
+		if !slices.Contains(AllParts(), part) {
+			return nil, fmt.Errorf("expected all, off or a list of expire, orphans, manifests and compact with commas, not %.60q", text)
+		}
+		named = append(named, part)
+	}
+	return slices.DeleteFunc(AllParts(), func(part Part) bool { return !slices.Contains(named, part) }), nil
+}
+
+// FormatParts is the reverse of ParseParts.
+func FormatParts(parts []Part) string {
+	switch len(parts) {
+	case 0:
+		return "off"
+	case len(AllParts()):
+		return "all"
+	}
+	names := make([]string, len(parts))
+	for i, part := range parts {
+		names[i] = string(part)
+	}
+	return strings.Join(names, ",")
+}
+
+// The outcomes of a part.
+const (
+	// Done means that the part has done all that there was to do.
+	Done = "done"
+	// Skipped means that the part must not run on the table as it is.
+	Skipped = "skipped"
+	// Failed means that the part may succeed later.
+	Failed = "failed"
+)
