@@ -29,8 +29,8 @@ type batch struct {
 	// alone is set while the entry may replace the store.
 	alone bool
 
-	// entry collects the journal entry of the current transaction.
-	entry state.JournalEntry
+	// entry collects the timeline entry of the current transaction.
+	entry state.TimelineEntry
 
 	hash    hasher
 	key     []byte

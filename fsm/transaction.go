@@ -107,7 +107,7 @@ func (b *batch) applyWrites(t *command.Transaction) error {
 	if len(t.GetWrites()) > 0 || t.GetRestore() != nil {
 		b.pos.revision++
 	}
-	b.entry = state.JournalEntry{Replaced: b.entry.Replaced[:0]}
+	b.entry = state.TimelineEntry{Replaced: b.entry.Replaced[:0]}
 	for i, w := range t.GetWrites() {
 		if err := b.write(w); err != nil {
 			return fmt.Errorf("write %d: %w", i, err)

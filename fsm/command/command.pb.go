@@ -808,7 +808,7 @@ func (x *Put) GetExpiresMs() uint64 {
 	return 0
 }
 
-// Event describes a change. The state machine stores it in the journal without decoding it.
+// Event describes a change. The state machine stores it in the timeline without decoding it.
 type Event struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Payload       []byte                 `protobuf:"bytes,1,opt,name=payload,proto3" json:"payload,omitempty"`

@@ -21,12 +21,12 @@ const (
 	SpaceExpiry Space = 0x03
 	// SpaceIdentity has the outcomes of recent transactions.
 	SpaceIdentity Space = 0x04
-	// SpaceEvent has the last events, in order, until the journal begins.
+	// SpaceEvent has the last events, in order, until the timeline begins.
 	SpaceEvent Space = 0x05
 	// SpaceOldValue has the values that were replaced or deleted, by key and by the revision that did it.
 	SpaceOldValue Space = 0x06
-	// SpaceJournal has an entry for each revision with events or old values.
-	SpaceJournal Space = 0x07
+	// SpaceTimeline has an entry for each revision with events or old values.
+	SpaceTimeline Space = 0x07
 
 	// SpaceCluster has the identity of the cluster.
 	SpaceCluster Space = 0x10

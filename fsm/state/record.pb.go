@@ -2333,7 +2333,7 @@ func (x *Purge) GetFolders() []string {
 	return nil
 }
 
-// Event describes a change in the journal.
+// Event describes a change in the timeline.
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The kind of change, for example "table.commit".

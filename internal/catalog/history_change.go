@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Change is a change of one namespace, table or view in the journal.
+// Change is a change of one namespace, table or view in the timeline.
 type Change struct {
 	Kind ObjectKind
 	// Verb is the second part of the event's kind: create, register, commit, replace, rebuild, properties, label, rename,
@@ -47,15 +47,15 @@ type Change struct {
 	expired [][]byte
 }
 
-// eachRevision calls fn for the journal entries after a revision with their changes in a warehouse, until it returns false.
+// eachRevision calls fn for the timeline entries after a revision with their changes in a warehouse, until it returns false.
 // It leaves out events that don't contain the bytes needed.
-func eachRevision(ctx context.Context, v *state.View, warehouse string, after uint64, needed []byte, fn func(*state.JournalEntry, []*Change) (bool, error)) error {
+func eachRevision(ctx context.Context, v *state.View, warehouse string, after uint64, needed []byte, fn func(*state.TimelineEntry, []*Change) (bool, error)) error {
 	created, err := createdAt(v, warehouse)
 	if err != nil {
 		return err
 	}
 	var failed error
-	err = v.Journal(max(after, created), func(e *state.JournalEntry) bool {
+	err = v.Timeline(max(after, created), func(e *state.TimelineEntry) bool {
 		var changes []*Change
 		if changes, failed = changesIn(e, warehouse, needed); failed != nil {
 			return false
@@ -70,7 +70,7 @@ func eachRevision(ctx context.Context, v *state.View, warehouse string, after ui
 	return failed
 }
 
-func changesIn(e *state.JournalEntry, warehouse string, needed []byte) (changes []*Change, err error) {
+func changesIn(e *state.TimelineEntry, warehouse string, needed []byte) (changes []*Change, err error) {
 	var snapshots map[string][][]byte
 	for i, payload := range e.Events {
 		if !bytes.Contains(payload, needed) {

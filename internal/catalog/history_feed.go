@@ -9,13 +9,13 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// A page of the feed ends after this many journal entries, or bytes of updates, however few changes it has.
+// A page of the feed ends after this many timeline entries, or bytes of updates, however few changes it has.
 const maxFeedScan, maxFeedBytes = 20_000, 4 << 20
 
 // Position is a place in the feed: after a revision, or within it.
 type Position struct {
 	Revision uint64 `json:"r"`
-	// Transaction is that of the revision's journal entry, or 0 if that is not known.
+	// Transaction is that of the revision's timeline entry, or 0 if that is not known.
 	Transaction uint64 `json:"t,omitempty"`
 	// Next is the number of the first change of the revision that is still to come, or 0 if none is.
 	Next int `json:"n,omitempty"`
@@ -70,7 +70,7 @@ func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, 
 	if start.Next != 0 {
 		after--
 	}
-	err = eachRevision(ctx, v, wh.Name, after, nil, func(e *state.JournalEntry, changes []*Change) (bool, error) {
+	err = eachRevision(ctx, v, wh.Name, after, nil, func(e *state.TimelineEntry, changes []*Change) (bool, error) {
 		changes, err := q.selected(v, changes)
 		if err != nil {
 			return false, err

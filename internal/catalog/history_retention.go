@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// trimPage bounds the journal entries and the dropped objects that are read from one state.
+// trimPage bounds the timeline entries and the dropped objects that are read from one state.
 const trimPage = 1000
 
 // Keep calls Trim while this node leads, until the context ends.
@@ -52,7 +52,7 @@ func (h *History) beyondLimits() (through uint64, err error) {
 		return 0, err
 	}
 	left, now, read := v.History.Bytes, h.ledger.NowMs(), 0
-	err = v.Journal(0, func(e *state.JournalEntry) bool {
+	err = v.Timeline(0, func(e *state.TimelineEntry) bool {
 		if left <= limits.MaxBytes && e.TimeMs+limits.MaxAgeMs >= now {
 			return false
 		}
@@ -72,7 +72,7 @@ func (h *History) forgetEnded(ctx context.Context) error {
 		var writes []*command.Write
 		var failed error
 		err = v.Scan(state.SpaceRange(state.SpaceEnded), func(key []byte, value state.Value) bool {
-			var first *state.JournalEntry
+			var first *state.TimelineEntry
 			if first, failed = v.EntryAfter(0); failed != nil || first != nil && first.Revision <= value.Revision {
 				return false
 			}

@@ -24,9 +24,9 @@ func (h *History) OfTable(ctx context.Context, read ledger.Read, warehouse strin
 	if err != nil {
 		return nil, false, err
 	}
-	// The journal has no index by table, and is read forwards: first for the revisions, then for the changes of the last ones.
+	// The timeline has no index by table, and is read forwards: first for the revisions, then for the changes of the last ones.
 	var revisions []uint64
-	err = eachRevision(ctx, v, wh.Name, 0, o.record.GetId(), func(e *state.JournalEntry, found []*Change) (bool, error) {
+	err = eachRevision(ctx, v, wh.Name, 0, o.record.GetId(), func(e *state.TimelineEntry, found []*Change) (bool, error) {
 		if before != 0 && e.Revision >= before {
 			return false, nil
 		}
@@ -39,7 +39,7 @@ func (h *History) OfTable(ctx context.Context, read ledger.Read, warehouse strin
 		if err != nil || more {
 			break
 		}
-		err = eachRevision(ctx, v, wh.Name, revision-1, o.record.GetId(), func(_ *state.JournalEntry, found []*Change) (bool, error) {
+		err = eachRevision(ctx, v, wh.Name, revision-1, o.record.GetId(), func(_ *state.TimelineEntry, found []*Change) (bool, error) {
 			found, err := visibleChanges(v, found, sees)
 			if more = found != nil && len(changes) >= size; err != nil || more {
 				return false, err

@@ -73,7 +73,7 @@ func (c *Change) subject() string {
 	return string(c.event.Id)
 }
 
-// trail has what the journal says of one object since a moment.
+// trail has what the timeline says of one object since a moment.
 type trail struct {
 	kind        ObjectKind
 	id          []byte
@@ -87,7 +87,7 @@ type trail struct {
 // trails returns the objects that were changed since a revision, by their subjects. Labels are never undone.
 func (u *Undo) trails(ctx context.Context, v *state.View, warehouse string, since uint64) (map[string]*trail, error) {
 	all := map[string]*trail{}
-	return all, eachRevision(ctx, v, warehouse, since, nil, func(_ *state.JournalEntry, changes []*Change) (bool, error) {
+	return all, eachRevision(ctx, v, warehouse, since, nil, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
 		for _, c := range changes {
 			if c.Verb == "label" {
 				continue

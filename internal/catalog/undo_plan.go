@@ -149,7 +149,7 @@ func (h *History) checkUndroppedFiles(ctx context.Context, v *state.View, wh *Wa
 }
 
 func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[string]*UndoStep, sees Sees) error {
-	return eachRevision(ctx, v, p.warehouse, p.To, nil, func(_ *state.JournalEntry, changes []*Change) (bool, error) {
+	return eachRevision(ctx, v, p.warehouse, p.To, nil, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
 		changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Verb == "label" || steps[c.subject()] == nil })
 		if p.MoreChanges = len(changes) > 0 && len(p.Changes) >= maxUndoChanges; p.MoreChanges {
 			return false, nil

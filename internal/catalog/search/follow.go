@@ -11,15 +11,15 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// changedKeys returns the keys of the entries that the journal names after a revision, in order. known is false if the
-// journal does not lead from there to the present.
+// changedKeys returns the keys of the entries that the timeline names after a revision, in order. known is false if the
+// timeline does not lead from there to the present.
 func changedKeys(v *state.View, since uint64) (keys []string, known bool, err error) {
 	if since == 0 || v.CommandVersion < command.HistoryVersion || since < max(v.History.Oldest, v.History.Continued) {
 		return nil, false, nil
 	}
 	changed := map[string]bool{}
 	var failed error
-	err = v.Journal(since, func(entry *state.JournalEntry) bool {
+	err = v.Timeline(since, func(entry *state.TimelineEntry) bool {
 		for _, payload := range entry.Events {
 			e := &state.Event{}
 			if failed = state.Decode(state.Value{Data: payload}, e); failed != nil {

@@ -12,10 +12,10 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// keepsHistory reports whether the machine keeps old values and a journal.
+// keepsHistory reports whether the machine keeps old values and a timeline.
 func (m *moment) keepsHistory() bool { return m.version >= command.HistoryVersion }
 
-// beginHistory makes the current state the oldest one that can be read. The journal replaces the last events.
+// beginHistory makes the current state the oldest one that can be read. The timeline replaces the last events.
 func (b *batch) beginHistory(id uint64) error {
 	b.pos.past = state.History{Oldest: b.pos.revision, OldestMs: b.pos.timeMs, OldestID: id}
 	events := state.SpaceRange(state.SpaceEvent)
@@ -49,7 +49,7 @@ func (b *batch) retire(key, raw []byte) (expiresMs uint64, err error) {
 	return v.expiresMs, b.insert(b.key, raw)
 }
 
-// record writes the journal entry of a transaction whose writes were made, and deletes the history that it names. A
+// record writes the timeline entry of a transaction whose writes were made, and deletes the history that it names. A
 // transaction without writes has no revision, and so no entry.
 func (b *batch) record(t *command.Transaction) error {
 	if len(t.GetWrites()) > 0 && len(t.GetEvents())+len(b.entry.Replaced) > 0 {
@@ -64,22 +64,22 @@ func (b *batch) record(t *command.Transaction) error {
 	return b.forget(t.GetForgetThrough())
 }
 
-// entryID returns the part of a random identity that a journal entry has.
+// entryID returns the part of a random identity that a timeline entry has.
 func entryID(id []byte) uint64 {
 	var first [8]byte
 	copy(first[:], id)
 	return binary.BigEndian.Uint64(first[:])
 }
 
-func (b *batch) insertEntry(e *state.JournalEntry) error {
+func (b *batch) insertEntry(e *state.TimelineEntry) error {
 	b.value = e.Append(appendValue(b.value[:0], storedValue{revision: e.Revision}))
 	b.pos.past.Bytes += e.Bytes()
-	return b.insert(state.JournalKey(e.Revision), b.value)
+	return b.insert(state.TimelineKey(e.Revision), b.value)
 }
 
-// eachEntry calls fn for the journal entries after a revision until it returns false. fn may keep them.
-func eachEntry(r pebble.Reader, after uint64, fn func(*state.JournalEntry) (bool, error)) error {
-	for row, err := range scan(r, state.JournalKey(after+1), state.JournalKey(math.MaxUint64)) {
+// eachEntry calls fn for the timeline entries after a revision until it returns false. fn may keep them.
+func eachEntry(r pebble.Reader, after uint64, fn func(*state.TimelineEntry) (bool, error)) error {
+	for row, err := range scan(r, state.TimelineKey(after+1), state.TimelineKey(math.MaxUint64)) {
 		if err != nil {
 			return err
 		}
@@ -87,7 +87,7 @@ func eachEntry(r pebble.Reader, after uint64, fn func(*state.JournalEntry) (bool
 		if err != nil {
 			return err
 		}
-		e, err := state.ParseJournalEntry(state.Value{Data: v.data, Revision: v.revision})
+		e, err := state.ParseTimelineEntry(state.Value{Data: v.data, Revision: v.revision})
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrCorrupt, err)
 		}
@@ -98,15 +98,15 @@ func eachEntry(r pebble.Reader, after uint64, fn func(*state.JournalEntry) (bool
 	return nil
 }
 
-// forget deletes the oldest journal entries up to a revision, with their old values. It deletes whole entries, so each
+// forget deletes the oldest timeline entries up to a revision, with their old values. It deletes whole entries, so each
 // later state stays readable.
 func (b *batch) forget(through uint64) error {
 	if through <= b.pos.past.Oldest {
 		return nil
 	}
-	var due []*state.JournalEntry
+	var due []*state.TimelineEntry
 	rows := 0
-	err := eachEntry(b.rows, b.pos.past.Oldest, func(e *state.JournalEntry) (bool, error) {
+	err := eachEntry(b.rows, b.pos.past.Oldest, func(e *state.TimelineEntry) (bool, error) {
 		if e.Revision > through {
 			return false, nil
 		}
@@ -125,8 +125,8 @@ func (b *batch) forget(through uint64) error {
 	return nil
 }
 
-// removeEntry deletes a journal entry with its old values. If seen is not nil, it is called with each of those.
-func (b *batch) removeEntry(e *state.JournalEntry, seen func(key, raw []byte) error) error {
+// removeEntry deletes a timeline entry with its old values. If seen is not nil, it is called with each of those.
+func (b *batch) removeEntry(e *state.TimelineEntry, seen func(key, raw []byte) error) error {
 	for _, key := range e.Replaced {
 		err := b.remove(state.AppendOldValueKey(nil, key, e.Revision), func(raw []byte) error {
 			if seen == nil {
@@ -139,7 +139,7 @@ func (b *batch) removeEntry(e *state.JournalEntry, seen func(key, raw []byte) er
 		}
 	}
 	b.pos.past.Bytes -= e.Bytes()
-	return b.remove(state.JournalKey(e.Revision), nil)
+	return b.remove(state.TimelineKey(e.Revision), nil)
 }
 
 // continueHistory takes over the history of a restored state, after the revision was advanced. The revisions in
@@ -149,7 +149,7 @@ func (b *batch) continueHistory(restored moment, id []byte) (err error) {
 	case !b.pos.keepsHistory():
 		return nil
 	case restored.keepsHistory():
-		err = b.insertEntry(&state.JournalEntry{Revision: b.pos.revision, TimeMs: b.pos.timeMs, ID: entryID(id), LostFrom: restored.revision + 1})
+		err = b.insertEntry(&state.TimelineEntry{Revision: b.pos.revision, TimeMs: b.pos.timeMs, ID: entryID(id), LostFrom: restored.revision + 1})
 	default:
 		err = b.beginHistory(entryID(id))
 	}
@@ -161,9 +161,9 @@ func (b *batch) continueHistory(restored moment, id []byte) (err error) {
 // are marked as lost.
 func (b *batch) moveHistory(stored pebble.Reader, after, skip uint64, id []byte) error {
 	b.pos.past.Continued = b.pos.revision + skip
-	gap := &state.JournalEntry{Revision: after + skip, TimeMs: b.pos.timeMs, ID: entryID(id), LostFrom: after + 1}
-	err := eachEntry(stored, after, func(e *state.JournalEntry) (bool, error) {
-		gap.TimeMs = min(gap.TimeMs, e.TimeMs) // times never go back in the journal
+	gap := &state.TimelineEntry{Revision: after + skip, TimeMs: b.pos.timeMs, ID: entryID(id), LostFrom: after + 1}
+	err := eachEntry(stored, after, func(e *state.TimelineEntry) (bool, error) {
+		gap.TimeMs = min(gap.TimeMs, e.TimeMs) // times never go back in the timeline
 		err := b.removeEntry(e, func(key, raw []byte) error {
 			v, err := parseValue(raw)
 			if err != nil {

@@ -159,7 +159,7 @@ func (p *pastModel) check() {
 		}
 	}
 	size := uint64(0)
-	err = v.Scan(state.KeyRange{Start: []byte{byte(state.SpaceOldValue)}, End: []byte{byte(state.SpaceJournal) + 1}}, func(key []byte, value state.Value) bool {
+	err = v.Scan(state.KeyRange{Start: []byte{byte(state.SpaceOldValue)}, End: []byte{byte(state.SpaceTimeline) + 1}}, func(key []byte, value state.Value) bool {
 		size += uint64(len(key) + 10 + len(value.Data))
 		return true
 	})

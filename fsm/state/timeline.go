@@ -9,20 +9,20 @@ import (
 // History describes the earlier states that can still be read.
 type History struct {
 	// Oldest is the first revision that can be read, and OldestMs the time from which on the state was that one. OldestID is
-	// the id of its journal entry, which is deleted.
+	// the id of its timeline entry, which is deleted.
 	Oldest, OldestMs, OldestID uint64
-	// Bytes is the size of the journal and the old values, before compression.
+	// Bytes is the size of the timeline and the old values, before compression.
 	Bytes uint64
 	// Continued is the revision after the last restore or recovery, or 0.
 	Continued uint64
 }
 
-// JournalEntry describes one revision. The state machine writes it, so its encoding is a part of the replicated format:
+// TimelineEntry describes one revision. The state machine writes it, so its encoding is a part of the replicated format:
 //
 //	layout 1 | time_ms 8 | id 8 | lost_from 8 | old_bytes 8 | events | replaced keys
 //
 // A list is its length and its elements, each with its length. Lengths have four bytes.
-type JournalEntry struct {
+type TimelineEntry struct {
 	Revision, TimeMs uint64
 	// ID is a part of the transaction's identity. It tells the entry from those of other histories.
 	ID uint64
@@ -36,20 +36,20 @@ type JournalEntry struct {
 }
 
 const (
-	journalLayout = 1
-	journalFixed  = 1 + 4*8
-	// journalRow is the size of a row's key and of the header of its value.
-	journalRow = 9 + 10
+	timelineLayout = 1
+	timelineFixed  = 1 + 4*8
+	// timelineRow is the size of a row's key and of the header of its value.
+	timelineRow = 9 + 10
 )
 
-// JournalKey returns the key of a revision's entry.
-func JournalKey(revision uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte{byte(SpaceJournal)}, revision)
+// TimelineKey returns the key of a revision's entry.
+func TimelineKey(revision uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte{byte(SpaceTimeline)}, revision)
 }
 
 // Bytes returns the size of the entry with its old values.
-func (e *JournalEntry) Bytes() uint64 {
-	size := journalRow + journalFixed
+func (e *TimelineEntry) Bytes() uint64 {
+	size := timelineRow + timelineFixed
 	for _, list := range [][][]byte{e.Events, e.Replaced} {
 		size += 4 * (1 + len(list))
 		for _, element := range list {
@@ -60,8 +60,8 @@ func (e *JournalEntry) Bytes() uint64 {
 }
 
 // Append appends the encoded entry.
-func (e *JournalEntry) Append(dst []byte) []byte {
-	dst = append(dst, journalLayout)
+func (e *TimelineEntry) Append(dst []byte) []byte {
+	dst = append(dst, timelineLayout)
 	for _, n := range []uint64{e.TimeMs, e.ID, e.LostFrom, e.OldBytes} {
 		dst = binary.BigEndian.AppendUint64(dst, n)
 	}
@@ -74,16 +74,16 @@ func (e *JournalEntry) Append(dst []byte) []byte {
 	return dst
 }
 
-var errJournalEntry = errors.New("state: journal entry of an unknown layout")
+var errTimelineEntry = errors.New("state: timeline entry of an unknown layout")
 
-// ParseJournalEntry parses an entry. Its lists point into the value.
-func ParseJournalEntry(v Value) (*JournalEntry, error) {
-	if len(v.Data) < journalFixed || v.Data[0] != journalLayout {
-		return nil, errJournalEntry
+// ParseTimelineEntry parses an entry. Its lists point into the value.
+func ParseTimelineEntry(v Value) (*TimelineEntry, error) {
+	if len(v.Data) < timelineFixed || v.Data[0] != timelineLayout {
+		return nil, errTimelineEntry
 	}
 	number := func(i int) uint64 { return binary.BigEndian.Uint64(v.Data[1+8*i:]) }
-	e := &JournalEntry{Revision: v.Revision, TimeMs: number(0), ID: number(1), LostFrom: number(2), OldBytes: number(3)}
-	rest := v.Data[journalFixed:]
+	e := &TimelineEntry{Revision: v.Revision, TimeMs: number(0), ID: number(1), LostFrom: number(2), OldBytes: number(3)}
+	rest := v.Data[timelineFixed:]
 	length := func() (int, bool) {
 		if len(rest) < 4 {
 			return 0, false
@@ -95,12 +95,12 @@ func ParseJournalEntry(v Value) (*JournalEntry, error) {
 	for _, list := range []*[][]byte{&e.Events, &e.Replaced} {
 		count, ok := length()
 		if !ok {
-			return nil, errJournalEntry
+			return nil, errTimelineEntry
 		}
 		for range count {
 			n, ok := length()
 			if !ok {
-				return nil, errJournalEntry
+				return nil, errTimelineEntry
 			}
 			*list, rest = append(*list, rest[:n:n]), rest[n:]
 		}
@@ -108,26 +108,26 @@ func ParseJournalEntry(v Value) (*JournalEntry, error) {
 	return e, nil
 }
 
-// Journal calls fn for the entries after a revision, in order, until it returns false. The lists of an entry are valid only
+// Timeline calls fn for the entries after a revision, in order, until it returns false. The lists of an entry are valid only
 // during the call.
-func (v *View) Journal(after uint64, fn func(*JournalEntry) bool) error {
+func (v *View) Timeline(after uint64, fn func(*TimelineEntry) bool) error {
 	if after >= v.Present().Revision {
 		return nil
 	}
 	var failed error
 	// The start at Oldest saves the way over deleted rows.
-	entries := KeyRange{Start: JournalKey(max(after, v.History.Oldest) + 1), End: JournalKey(math.MaxUint64)}
+	entries := KeyRange{Start: TimelineKey(max(after, v.History.Oldest) + 1), End: TimelineKey(math.MaxUint64)}
 	err := v.Scan(entries, func(_ []byte, value Value) bool {
-		var e *JournalEntry
-		e, failed = ParseJournalEntry(value)
+		var e *TimelineEntry
+		e, failed = ParseTimelineEntry(value)
 		return failed == nil && fn(e)
 	})
 	return errors.Join(err, failed)
 }
 
-// EntryAfter returns the first journal entry after a revision without its lists, or nil if there is none.
-func (v *View) EntryAfter(revision uint64) (first *JournalEntry, err error) {
-	err = v.Journal(revision, func(e *JournalEntry) bool {
+// EntryAfter returns the first timeline entry after a revision without its lists, or nil if there is none.
+func (v *View) EntryAfter(revision uint64) (first *TimelineEntry, err error) {
+	err = v.Timeline(revision, func(e *TimelineEntry) bool {
 		e.Events, e.Replaced, first = nil, nil, e
 		return false
 	})
