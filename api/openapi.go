@@ -89,7 +89,7 @@ func DescriptionYAML() ([]byte, error) {
 }
 
 // Open returns the route of the description, which needs no authentication.
-func Open() ([]serve.OpenRoute, error) {
+func Open() []serve.OpenRoute {
 	return []serve.OpenRoute{{Method: http.MethodGet, Path: "/openapi.json", Handle: func(g *gin.Context) {
 		doc, err := DescriptionJSON()
 		if err != nil {
@@ -97,7 +97,7 @@ func Open() ([]serve.OpenRoute, error) {
 			return
 		}
 		g.Data(http.StatusOK, "application/json", doc)
-	}}}, nil
+	}}}
 }
 
 // generate adds the operations of routes and their schemas to the document in a text like openapi.yaml.

@@ -105,10 +105,7 @@ func node(t *testing.T) *gin.Engine {
 	if err != nil {
 		t.Fatal(err)
 	}
-	open, err := api.Open()
-	if err != nil {
-		t.Fatal(err)
-	}
+	open := api.Open()
 	h, err := serve.New(serve.Options{
 		Authenticator: authn.Off{}, Authorizer: apitest.ReadyMade(t), NodeID: "n1", Metrics: http.NotFoundHandler(), Open: append(open, rest.Open(rest.OpenOptions{})...),
 	}, append(protocol, managed(t)...))

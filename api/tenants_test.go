@@ -126,10 +126,7 @@ func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 	if err != nil {
 		t.Fatal(err)
 	}
-	described, err := api.Open()
-	if err != nil {
-		t.Fatal(err)
-	}
+	described := api.Open()
 	out := &tenants{Site: s, routes: append(protocol, managed...)}
 	opts := s.Options("n1")
 	opts.ReadRestrictions = true

@@ -68,10 +68,6 @@ func (a *App) serveAPI(context.Context) error {
 	if err != nil {
 		return err
 	}
-	described, err := api.Open()
-	if err != nil {
-		return err
-	}
 	rates := a.rates()
 	logger := a.logger.With("component", "api")
 	open := rest.OpenOptions{Rates: rates, AuthFailed: a.metrics.AuthFailure, Audit: a.audit, Logger: logger}
@@ -97,7 +93,7 @@ func (a *App) serveAPI(context.Context) error {
 		Warnings:         a.warnings,
 		Metrics:          a.metrics.Handler(),
 		Console:          ui.New(a.consoleOptions()),
-		Open:             append(rest.Open(open), described...),
+		Open:             append(rest.Open(open), api.Open()...),
 		Consistency:      a.config.ReadConsistency,
 		MaxStaleness:     a.config.MaxStaleness,
 		PackedBytes:      a.config.MemoryShare(32),

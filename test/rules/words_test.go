@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/floeberg/floeberg/api"
 )
 
 // TestOneWordForEachThing keeps ambiguous words out of the texts that users read. The help texts
@@ -15,6 +17,10 @@ func TestOneWordForEachThing(t *testing.T) {
 	everywhere := []string{
 		"*.md", "docs/*.md", "ui/*.templ", "ui/*.go", "api/openapi.yaml",
 		"deploy/prometheus/*", "deploy/grafana/*", "deploy/package/*.toml", "deploy/helm/floeberg/values.yaml",
+	}
+	description, err := api.DescriptionYAML()
+	if err != nil {
+		t.Fatal(err)
 	}
 	for _, rule := range []struct {
 		retired, instead string
@@ -35,6 +41,9 @@ func TestOneWordForEachThing(t *testing.T) {
 		word := regexp.MustCompile(`(?im)(?:^|[\s*>["(])(` + strings.ReplaceAll(rule.retired, " ", `\s+`) + `s?)(?:[\s*<,:;')"\]]|\.\s|$)`)
 		for _, file := range userTexts(t, rule.files) {
 			text := read(t, file)
+			if file == "api/openapi.yaml" { // the whole description also has the texts in the tags of fields
+				text = string(description)
+			}
 			if rule.heading != "" {
 				_, text, _ = strings.Cut(text, "\n## "+rule.heading+"\n")
 				text, _, _ = strings.Cut(text, "\n## ")
