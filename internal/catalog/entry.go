@@ -220,6 +220,7 @@ func (k *kind[R]) rename(ctx context.Context, c *core, ch ledger.Change, warehou
 		}
 		o := e.asObject(from)
 		p.vacate(o)
+		p.OnApplied(func(res ledger.Result) { c.cache.Carry(e.record.GetId(), e.revision, res.Revision) })
 		return p.rename(o, to)
 	})
 	return res.Index, WithoutConflict(from, err)
@@ -260,7 +261,7 @@ func (p *plan) settle(o *object, name Identifier) error {
 		}
 	}
 	if o.kind == TableObject && p.keepsHistory() {
-		if err := p.markStored(name, o.record.GetId()); err != nil {
+		if err := p.markStored(name, o.record.GetId(), o.revision); err != nil {
 			return err
 		}
 	}

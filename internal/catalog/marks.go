@@ -7,7 +7,6 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -55,8 +54,8 @@ func (p *plan) markChanged(name Identifier, tableID []byte, t *iceberg.Table) er
 }
 
 // markStored is markChanged for a table that the plan does not change.
-func (p *plan) markStored(name Identifier, tableID []byte) error {
-	t, err := metadata.ReadOutline(p.View, tableID, nil)
+func (p *plan) markStored(name Identifier, tableID []byte, revision uint64) error {
+	t, err := p.core.cache.Outline(p.View, tableID, revision)
 	if err != nil {
 		return nil //nolint:nilerr // a damaged table can still be renamed, and must not stop a sweep; its repair marks it
 	}

@@ -99,8 +99,8 @@ func (tx *Tx) IsMaintained(namespace Namespace, t *iceberg.Table) (bool, error) 
 }
 
 // MarkChanged has a table scheduled if it is maintained, as a commit does.
-func (tx *Tx) MarkChanged(name Identifier, tableID []byte) error {
-	return tx.plan.markStored(name, tableID)
+func (tx *Tx) MarkChanged(t *StoredTable) error {
+	return tx.plan.markStored(t.Name, t.Record.Id, t.Revision)
 }
 
 // ForgetMaintenance deletes the maintenance records of a table that has ended without a purge.

@@ -84,7 +84,7 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) (e
 		m.schedule.Adopted = true
 		m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.PartResult) bool { return r.Message == notAdopted })
 	}
-	if err := tx.MarkChanged(req.Identifier, m.id); err != nil { // the run may have only some of the table's parts
+	if err := tx.MarkChanged(m.StoredTable); err != nil { // the run may have only some of the table's parts
 		return err
 	}
 	return m.save(tx.Plan, m.schedule.DueMs)

@@ -124,7 +124,7 @@ func (s *scheduler) sweepPage(p *ledger.Plan, warehouse string, from []byte) ([]
 		}
 		_, namespace, name, err := state.TableName(e.Key)
 		if err == nil {
-			err = tx.MarkChanged(catalog.Identifier{Namespace: namespace, Name: name}, e.Record.Id)
+			err = tx.MarkChanged(&catalog.StoredTable{Name: catalog.Identifier{Namespace: namespace, Name: name}, Record: e.Record, Key: e.Key, Revision: e.Revision})
 		}
 		if err != nil {
 			return nil, err

@@ -150,6 +150,21 @@ func (c *Cache) Table(v *state.View, id []byte, revision uint64) (*iceberg.Table
 	return t, err
 }
 
+// Outline returns a generation from the cache, or else the result of ReadOutline without snapshots.
+func (c *Cache) Outline(v *state.View, id []byte, revision uint64) (*iceberg.Table, error) {
+	if t, _ := c.tables.Get(string(cachedAs(v, id, revision)), revision); t != nil {
+		return t, nil
+	}
+	return ReadOutline(v, id, nil)
+}
+
+// Carry keeps the decoded metadata of a table whose record has got a new revision, but no new metadata.
+func (c *Cache) Carry(id []byte, from, to uint64) {
+	if t, _ := c.tables.Get(string(id), from); t != nil {
+		c.PutTable(id, to, t, int(t.TextBytes()))
+	}
+}
+
 // decode reads a generation from the state and caches it.
 func (c *Cache) decode(v *state.View, id []byte, revision uint64) (*iceberg.Table, error) {
 	large := false
