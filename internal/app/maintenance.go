@@ -30,7 +30,7 @@ func (a *App) startMaintenance(context.Context) error {
 	a.tasks.Register(purge.Kind(), a.maintain().Kind())
 	a.schedule = &maintenance.Schedule{Catalog: a.catalog, Ledger: a.ledger, Tasks: a.tasks}
 	a.cleanup.background("scheduling maintenance", a.logger, func(ctx context.Context) {
-		a.schedule.Keep(ctx, a.node.Leads, a.logger.With("component", "catalog"))
+		a.schedule.KeepScheduling(ctx, a.node.Leads, a.logger.With("component", "catalog"))
 	})
 	return nil
 }

@@ -242,7 +242,7 @@ func (p *plan) rename(o *object, to Identifier) error {
 	event := eventOf(string(o.kind)+".rename", p.wh, to, o.record)
 	event.FromNamespace, event.FromName = from.Namespace, from.Name
 	p.Event(event)
-	if err := p.folders.Name(to.Namespace, to.Name, o.record.GetId(), o.folders()...); err != nil {
+	if err := p.folders.Put(to.Namespace, to.Name, o.record.GetId(), o.folders()...); err != nil {
 		return err
 	}
 	return p.settle(o, to)

@@ -16,8 +16,8 @@ import (
 // trimPage bounds the timeline entries and the dropped objects that are read from one state.
 const trimPage = 1000
 
-// Keep calls Trim while this node leads, until the context ends.
-func (h *History) Keep(ctx context.Context) {
+// KeepTrimming calls Trim while this node leads, until the context ends.
+func (h *History) KeepTrimming(ctx context.Context) {
 	background.WhileLeading(ctx, h.opts.Leads, h.opts.Logger, h.Trim, "failed to delete history beyond its limits; retrying")
 }
 

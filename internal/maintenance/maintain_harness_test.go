@@ -212,7 +212,7 @@ func (l *lake) wantData(want ...[]string) {
 func (l *lake) keepScheduling() {
 	ctx, stop := context.WithCancel(context.Background())
 	stopped := make(chan struct{})
-	go func() { l.schedule.Keep(ctx, func() bool { return true }, slog.Default()); close(stopped) }()
+	go func() { l.schedule.KeepScheduling(ctx, func() bool { return true }, slog.Default()); close(stopped) }()
 	l.t.Cleanup(func() { stop(); <-stopped })
 }
 

@@ -31,7 +31,7 @@ func (s *Schedule) Start(ctx context.Context, ch ledger.Change, warehouse string
 		req.Parts = worker.AllParts()
 	}
 	var task *state.Task
-	res, err := s.Catalog.ChangeTable(ctx, ch, warehouse, req.Identifier, "maintain", func(_ context.Context, tx *catalog.Tx) error {
+	res, err := s.Catalog.ChangeTable(ctx, ch, warehouse, req.Identifier, recordsQueue, func(_ context.Context, tx *catalog.Tx) error {
 		task = &state.Task{Principal: ch.Principal, PrincipalName: ch.PrincipalName}
 		err := s.planRequest(tx, req, task)
 		tx.Answer = &state.Answer{Outcome: &state.Answer_TaskId{TaskId: task.Id}}

@@ -58,18 +58,21 @@ func (r *run) read(ctx context.Context, fn func(*maintained) error) error {
 	})
 }
 
-// changeTable is change for a commit. It is announced, and waits for the commits of clients.
+// A commit of maintenance waits in the same queue as those of clients. A change of the records alone need not.
+const commitQueue, recordsQueue = "", "maintain"
+
+// changeTable announces a commit to the table, and makes it under the lease.
 func (r *run) changeTable(ctx context.Context, plan func(context.Context, *maintained, *iceberg.Table) error) error {
 	if err := r.announce(ctx); err != nil {
 		return err
 	}
-	return r.attempt.Guard(ctx, func(ctx context.Context) error { return r.change(ctx, "", plan) })
+	return r.attempt.Guard(ctx, func(ctx context.Context) error { return r.change(ctx, commitQueue, plan) })
 }
 
-// changeRecords is change for the table's maintenance records alone.
+// changeRecords changes only the table's maintenance records, under the lease.
 func (r *run) changeRecords(ctx context.Context, plan func(*maintained) error) error {
 	return r.attempt.Guard(ctx, func(ctx context.Context) error {
-		return r.change(ctx, "maintain", func(_ context.Context, m *maintained, _ *iceberg.Table) error { return plan(m) })
+		return r.change(ctx, recordsQueue, func(_ context.Context, m *maintained, _ *iceberg.Table) error { return plan(m) })
 	})
 }
 

@@ -27,8 +27,8 @@ const (
 // maintenancePrincipal is the author of scheduled runs and of their commits.
 const maintenancePrincipal = "maintenance"
 
-// Keep schedules maintenance while this node leads, until the context ends.
-func (s *Schedule) Keep(ctx context.Context, leads func() bool, logger *slog.Logger) {
+// KeepScheduling schedules maintenance while this node leads, until the context ends.
+func (s *Schedule) KeepScheduling(ctx context.Context, leads func() bool, logger *slog.Logger) {
 	background.WhileLeading(ctx, leads, logger, (&scheduler{Schedule: s}).poll, "failed to schedule the maintenance of tables; retrying")
 }
 

@@ -71,7 +71,7 @@ func newNode(t *testing.T) *node {
 	n.runner = tasks.NewQueue(l, "n1")
 	n.runner.Register(n.alone(purge), n.alone(maintain))
 	schedule := &maintenance.Schedule{Catalog: cat, Ledger: l, Tasks: queue}
-	n.loops = []func(context.Context){cat.FolderUpgrade().Keep, cat.History.Keep, func(ctx context.Context) { schedule.Keep(ctx, func() bool { return true }, quiet) }}
+	n.loops = []func(context.Context){cat.FolderUpgrade().KeepRunning, cat.History.KeepTrimming, func(ctx context.Context) { schedule.KeepScheduling(ctx, func() bool { return true }, quiet) }}
 	n.warnings = cat.SharedFolders
 
 	routes := append(succeeded(rest.Routes(rest.Options{Catalog: cat, History: cat.History})), succeeded(management.Routes(management.Options{

@@ -216,8 +216,8 @@ func (x *Index) Move(id []byte, from, location string) (string, error) {
 	return canonical, x.Claim(canonical, id)
 }
 
-// Name writes the entries of a table's folders, which have its name.
-func (x *Index) Name(namespace []string, name string, id []byte, folders ...*state.Folder) error {
+// Put writes the entries of a table's folders, which have its name.
+func (x *Index) Put(namespace []string, name string, id []byte, folders ...*state.Folder) error {
 	for _, f := range folders {
 		owner := &state.LocationOwner{Id: id, Warehouse: x.wh.Name, Namespace: namespace, Name: name, Common: f.Common}
 		if err := x.plan.Put(state.FolderKey(indexed(f.Location), id), owner); err != nil {

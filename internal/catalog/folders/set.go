@@ -113,7 +113,7 @@ func (s *Set) Remove(folder string) (bool, error) {
 	s.index.unindexFolders(s.record.Id, s.record.Folders[i])
 	s.record.Folders = slices.Delete(s.record.Folders, i, i+1)
 	// Folders that differ by a doubled slash have one entry in the index.
-	return true, s.index.Name(s.namespace, s.name, s.record.Id, s.record.Folders...)
+	return true, s.index.Put(s.namespace, s.name, s.record.Id, s.record.Folders...)
 }
 
 // claimLocation claims the location of a new table.
@@ -278,5 +278,5 @@ func (s *Set) add(f *state.Folder) error {
 		x.plan.Write(command.PutValue(state.SharedFolderKey(indexed(f.Location), id), nil))
 	}
 	s.record.Folders = append(s.record.Folders, f)
-	return x.Name(s.namespace, s.name, id, f)
+	return x.Put(s.namespace, s.name, id, f)
 }

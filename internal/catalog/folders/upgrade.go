@@ -38,8 +38,8 @@ type Upgrade struct {
 	Logger *slog.Logger
 }
 
-// Keep calls Run while this node leads, until the context ends.
-func (u *Upgrade) Keep(ctx context.Context) {
+// KeepRunning calls Run while this node leads, until the context ends.
+func (u *Upgrade) KeepRunning(ctx context.Context) {
 	for pause := upgradePoll; backoff.Sleep(ctx, pause); {
 		if upgrade, err := u.upgradeState(); err == nil && upgrade.finished {
 			pause = upgradedPoll
