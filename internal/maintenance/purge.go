@@ -71,7 +71,9 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 	err = walker.Table(ctx, work.MetadataLocation, t, expired, func(f reach.File) error {
 		switch {
 		case f.Damage != nil:
-			firstDamage, damaged = cmp.Or(firstDamage, f.Damage), damaged+1
+			if firstDamage, damaged = cmp.Or(firstDamage, f.Damage), damaged+1; damaged <= maxKeptLogged {
+				attempt.Logger.Warn("kept a file of a dropped table that can't be read to its end", "file", f.Location, "error", f.Damage.Cause)
+			}
 			return nil
 		case f.Missing:
 			return nil
@@ -89,7 +91,8 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 		err = files.flush(ctx)
 	}
 	if err == nil && damaged > 0 {
-		return fmt.Errorf("%d files can't be read, so they and the files that refer to them were kept; first error: %w", damaged, firstDamage)
+		return fmt.Errorf("%d files can't be read, so they and the files that refer to them were kept; restore or delete them, or cancel the task; first error: %w",
+			damaged, firstDamage)
 	}
 	return err
 }

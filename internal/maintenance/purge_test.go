@@ -1,6 +1,7 @@
 package maintenance_test
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -252,7 +253,31 @@ func TestPurgeOfCutFile(t *testing.T) {
 	}
 }
 
-// Manifests above a megabyte are not read ahead, and lists are read in groups.
+// A writer that miscounts once passes the error on to all later summaries. Only the first of these lists needs an operator.
+func TestPurgeAfterAWrongSummary(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(t *testing.T, s *site) {
+		location := s.create("t", nil)
+		var lists []string
+		for id := int64(1); id <= 20; id++ {
+			lists = append(lists, s.write(fmt.Sprintf("%s/metadata/snap-%d.avro", location, id), manifesttest.List(id, nil)))
+			s.commit("t", fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%d,"sequence-number":%[1]d,"timestamp-ms":%[3]d,
+				"manifest-list":%[4]q,"summary":{"operation":"delete","total-data-files":"%[5]d"}}}]`, id, id-1, s.log.NowMs(), lists[id-1], min(id-1, 1)))
+		}
+		s.drop("t")
+		s.start(&node{name: "a"})
+		if i := s.await("to fail twice", func(i tasks.Info) bool { return i.Failures == 2 }); !strings.HasPrefix(i.LastError, "1 files") || !strings.Contains(i.LastError, lists[1]) {
+			t.Fatalf("the task has failed with: %s", i.LastError)
+		}
+		if err := os.Remove(path(lists[1])); err != nil {
+			t.Fatal(err)
+		}
+		s.awaitDone()
+		s.wantFiles(nil)
+	})
+}
+
+// Lists are read in groups, and a large manifest with the length that its list gives.
 func TestPurgeOfLargeManifestAndManySnapshots(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -12,8 +12,8 @@ import (
 // Listed is an entry of a manifest list with all its fields. File.Partitions is nil: the summaries are kept as they are stored.
 type Listed struct {
 	File
-	Length, MinSequenceNumber, DeletedFiles int64
-	AddedRows, ExistingRows, DeletedRows    int64
+	MinSequenceNumber, DeletedFiles      int64
+	AddedRows, ExistingRows, DeletedRows int64
 
 	summaries []storedSummary
 }
@@ -77,7 +77,7 @@ func ReadListed(r io.Reader) ([]Listed, error) {
 }
 
 func readListed(d *decoder, s *schema) (Listed, error) {
-	l := Listed{File: File{SnapshotID: -1, AddedFiles: -1, ExistingFiles: -1}, Length: -1, DeletedFiles: -1, AddedRows: -1, ExistingRows: -1, DeletedRows: -1}
+	l := Listed{File: File{Length: -1, SnapshotID: -1, AddedFiles: -1, ExistingFiles: -1}, DeletedFiles: -1, AddedRows: -1, ExistingRows: -1, DeletedRows: -1}
 	specID, content, firstRowID := int64(-1), int64(0), int64(-1)
 	var key []byte
 	err := d.readAllFields(s, fields{

@@ -27,6 +27,8 @@ func malformed(format string, args ...any) error {
 type File struct {
 	// Path is the location of the manifest.
 	Path string
+	// Length is its size in bytes, as far as the writer has got that right.
+	Length int64
 	// SpecID is the partition spec of the files.
 	SpecID int
 	// Deletes is true if the manifest contains delete files, and false for data files.
@@ -83,7 +85,7 @@ func ReadList(r io.Reader) iter.Seq2[File, error] {
 		firstRowID := int64(-1)
 		var key []byte
 		err := d.readFields(s, fields{
-			"manifest_path": readString(&f.Path), "partition_spec_id": &specID, "content": &content,
+			"manifest_path": readString(&f.Path), "manifest_length": &f.Length, "partition_spec_id": &specID, "content": &content,
 			"sequence_number": &f.SequenceNumber, "added_snapshot_id": &f.SnapshotID, "first_row_id": &firstRowID, "key_metadata": &key,
 			"added_files_count": &f.AddedFiles, "added_data_files_count": &f.AddedFiles,
 			"existing_files_count": &f.ExistingFiles, "existing_data_files_count": &f.ExistingFiles,

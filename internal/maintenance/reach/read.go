@@ -3,7 +3,6 @@ package reach
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -13,9 +12,25 @@ import (
 const (
 	// maxFileBytes bounds a metadata file, manifest list or manifest in memory.
 	maxFileBytes = 256 << 20
-	// readsAtOnce keeps a distant store busy. Files above aheadBytes are read one at a time, to bound memory.
-	readsAtOnce, aheadBytes = 16, 1 << 20
+	// readsAtOnce keeps a distant store busy, and bytesAtOnce bounds the memory for that.
+	readsAtOnce, bytesAtOnce = 16, 32 << 20
+	// usualBytes is enough for most files whose size is not known.
+	usualBytes = 1 << 20
 )
+
+// expectedBytes is the limit for reading a file beside others. A file that exceeds it is read again, alone.
+func (f *index) expectedBytes() int64 { return min(max(f.Size, usualBytes), maxFileBytes) }
+
+// together returns how many of the first files are read at a time.
+func together(files []*index) int {
+	n, bytes := 1, files[0].expectedBytes()
+	for ; n < min(len(files), readsAtOnce); n++ {
+		if bytes += files[n].expectedBytes(); bytes > bytesAtOnce {
+			break
+		}
+	}
+	return n
+}
 
 // readEach reads files, several at a time, and calls use for each in their order. It records in a file that it is missing or
 // damaged.
@@ -24,10 +39,12 @@ func (w Walker) readEach(ctx context.Context, files []*index, use func(f *index,
 		body []byte
 		err  error
 	}
-	for some := range slices.Chunk(files, readsAtOnce) {
+	for len(files) > 0 {
+		some := files[:together(files)]
+		files = files[len(some):]
 		answers, err := parallel.Map(ctx, parallel.AtOnce(readsAtOnce), some, func(ctx context.Context, f *index) (a answer, _ error) {
 			if w.reads(f) {
-				a.body, a.err = w.Store.Get(ctx, f.Location, aheadBytes)
+				a.body, a.err = w.Store.Get(ctx, f.Location, f.expectedBytes())
 			}
 			return a, nil
 		})

@@ -20,8 +20,8 @@ type Snapshot struct {
 	DataFiles int64
 }
 
-// Counted returns some snapshots of a table with the counts of their summaries.
-func Counted(t *iceberg.Table, snapshots []iceberg.Snapshot) []Snapshot {
+// WithCounts returns some snapshots of a table with the counts of their summaries.
+func WithCounts(t *iceberg.Table, snapshots []iceberg.Snapshot) []Snapshot {
 	totals, counted := t.DataFileTotals(), make([]Snapshot, len(snapshots))
 	for i, s := range snapshots {
 		counted[i] = Snapshot{s, totals[s.ID]}
@@ -29,8 +29,8 @@ func Counted(t *iceberg.Table, snapshots []iceberg.Snapshot) []Snapshot {
 	return counted
 }
 
-// All returns all snapshots of a table with the counts of their summaries.
-func All(t *iceberg.Table) ([]Snapshot, error) {
+// AllSnapshots returns all snapshots of a table with the counts of their summaries.
+func AllSnapshots(t *iceberg.Table) ([]Snapshot, error) {
 	var all []iceberg.Snapshot
 	for s, err := range t.AllSnapshots() {
 		if err != nil {
@@ -38,11 +38,11 @@ func All(t *iceberg.Table) ([]Snapshot, error) {
 		}
 		all = append(all, s)
 	}
-	return Counted(t, all), nil
+	return WithCounts(t, all), nil
 }
 
-// Expired returns the snapshots in the records of expired files.
-func Expired(records []*state.ExpiredFiles) (snapshots []Snapshot) {
+// ExpiredSnapshots returns the snapshots in the records of expired files.
+func ExpiredSnapshots(records []*state.ExpiredFiles) (snapshots []Snapshot) {
 	for _, e := range records {
 		snapshots = append(snapshots, Snapshot{Snapshot: iceberg.Snapshot{Manifests: e.Manifests}})
 		for _, list := range e.ManifestLists {
@@ -69,13 +69,17 @@ func (s Shortfall) Error() string {
 
 var errEncrypted = errors.New("it is encrypted")
 
+// uncounted stands for a number of files that is not known. It is never too low.
+const uncounted = math.MaxInt64
+
 // index is a manifest list or a manifest.
 type index struct {
 	File
 	id Digest
-	// counted is the number of files that it must have at least, and files the number that it has: the highest one if that is
-	// unknown.
+	// counted is the number of files that it must have at least, and files the number that it has, or uncounted.
 	counted, files int64
+	// snapshot is that of a list.
+	snapshot *Snapshot
 	// below has the manifests of a list that are not known to be complete.
 	below []*index
 }
@@ -88,6 +92,8 @@ type walk struct {
 	open map[Digest]*index
 	// manifests are still to be read.
 	manifests []*index
+	// short has the number of data files that the lists of snapshots lack.
+	short map[int64]int64
 }
 
 // Snapshots visits the manifest lists and manifests of snapshots, and the files in them. It visits a file after all files that
@@ -96,7 +102,7 @@ func (w Walker) Snapshots(ctx context.Context, snapshots []Snapshot, visit func(
 	if w.Known == nil {
 		w.Known = Known{}
 	}
-	k := &walk{Walker: w, visit: visit, open: map[Digest]*index{}}
+	k := &walk{Walker: w, visit: visit, open: map[Digest]*index{}, short: map[int64]int64{}}
 	for some := range slices.Chunk(snapshots, readsAtOnce) {
 		if err := k.snapshots(ctx, some); err != nil {
 			return err
@@ -111,8 +117,11 @@ func (w *walk) snapshots(ctx context.Context, snapshots []Snapshot) error {
 		for _, location := range s.Manifests {
 			w.meet(&w.manifests, w.fileAt(location, HeightManifest), 0, false)
 		}
-		if s.ManifestList != "" {
-			w.meet(&lists, w.fileAt(s.ManifestList, HeightList), s.DataFiles, s.KeyID != "")
+		if s.ManifestList == "" {
+			continue
+		}
+		if list := w.meet(&lists, w.fileAt(s.ManifestList, HeightList), s.DataFiles, s.KeyID != ""); list != nil {
+			list.snapshot = &s
 		}
 	}
 	var waiting []*index
@@ -174,29 +183,37 @@ func (w *walk) readList(list *index, body []byte) {
 	if !w.reads(list) {
 		return
 	}
-	uncounted := false
+	lacksCounts := false
 	for m, err := range manifest.ReadList(bytes.NewReader(body)) {
 		if err != nil {
 			list.Damage = &Damage{list.Location, err}
 			break
 		}
-		uncounted = uncounted || m.AddedFiles < 0 || m.ExistingFiles < 0 // format version 1 allows this
+		lacksCounts = lacksCounts || m.AddedFiles < 0 || m.ExistingFiles < 0 // format version 1 allows this
 		files := max(m.AddedFiles, 0) + max(m.ExistingFiles, 0)
 		if !m.Deletes {
 			list.files += files
 		}
-		if f := w.meet(&w.manifests, w.fileAt(m.Path, HeightManifest), files, m.Encrypted); f != nil {
+		file := w.fileAt(m.Path, HeightManifest)
+		file.Size = m.Length
+		if f := w.meet(&w.manifests, file, files, m.Encrypted); f != nil {
 			list.below = append(list.below, f)
 		}
 	}
-	if uncounted {
-		list.files = math.MaxInt64
+	if lacksCounts {
+		list.files = uncounted
+	}
+	// A summary continues that of its parent. So only the list at which a difference begins can be the one that is cut.
+	if short := list.counted - list.files; short > 0 && list.Damage == nil {
+		if w.short[list.snapshot.ID] = short; w.short[list.snapshot.Parent()] == short {
+			list.counted = list.files
+		}
 	}
 }
 
 func (w *walk) readManifest(m *index, body []byte) error {
 	if !w.reads(m) {
-		m.files = math.MaxInt64
+		m.files = uncounted
 		return nil
 	}
 	for e, err := range manifest.ReadEntries(bytes.NewReader(body)) {

@@ -19,7 +19,7 @@ const maxSeen = 1 << 20
 // Table visits all files of a table that was read from a metadata file, and those of its expired snapshots. The order is that of
 // Snapshots, and the metadata file comes last. After a damaged file it visits only the other files of the snapshots.
 func (w Walker) Table(ctx context.Context, location string, t *iceberg.Table, expired []*state.ExpiredFiles, visit func(File) error) error {
-	snapshots, err := All(t)
+	snapshots, err := AllSnapshots(t)
 	named, errNamed := t.StatisticsFiles()
 	if err = cmp.Or(err, errNamed); err != nil {
 		return fmt.Errorf("metadata file %s: %w", location, err)
@@ -35,7 +35,7 @@ func (w Walker) Table(ctx context.Context, location string, t *iceberg.Table, ex
 		}
 		return visit(f)
 	}
-	if err := w.Snapshots(ctx, append(snapshots, Expired(expired)...), visitOnce); err != nil || damaged {
+	if err := w.Snapshots(ctx, append(snapshots, ExpiredSnapshots(expired)...), visitOnce); err != nil || damaged {
 		return err
 	}
 

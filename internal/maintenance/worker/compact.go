@@ -32,7 +32,7 @@ func (w *worker) compact(ctx context.Context, result *state.PartResult) error {
 	// A compaction writes new totals, which would hide that the list was cut.
 	lists := w.newWalk(nil)
 	lists.SkipData = true
-	if err := lists.run(ctx, reach.Counted(t.meta, t.meta.Heads()), ignore); err != nil {
+	if err := lists.run(ctx, reach.WithCounts(t.meta, t.meta.Heads()), ignore); err != nil {
 		return err
 	}
 	// This comes first, because the node also hands over the table of a worker that runs out of memory.
@@ -59,7 +59,7 @@ func (w *worker) requireFitForEngine(ctx context.Context, t *iceberg.Table) erro
 		return nil
 	}
 	var outside error
-	err := w.newWalk(nil).run(ctx, reach.Counted(t, []iceberg.Snapshot{head}), func(f reach.File) {
+	err := w.newWalk(nil).run(ctx, reach.WithCounts(t, []iceberg.Snapshot{head}), func(f reach.File) {
 		if outside == nil {
 			_, outside = w.store.confine(f.Location)
 		}

@@ -83,7 +83,7 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Pa
 
 // requireSound returns a doubt if the old snapshots may be needed: to repair the table, or by another catalog.
 func (w *worker) requireSound(ctx context.Context, t *table) error {
-	if err := w.newWalk(nil).run(ctx, reach.Counted(t.meta, t.meta.Heads()), ignore); err != nil {
+	if err := w.newWalk(nil).run(ctx, reach.WithCounts(t.meta, t.meta.Heads()), ignore); err != nil {
 		return err
 	}
 	listed, err := w.listMetadata(ctx, t)

@@ -80,7 +80,7 @@ func (w *worker) checkUnlogged(ctx context.Context, t *table, o storage.Object, 
 		return nil
 	case err != nil && !damaged:
 		return err
-	case damaged && (recent || o.Size == 0):
+	case damaged && (recent || o.Size == 0) && !errors.Is(damage.Cause, storage.ErrTooLarge):
 		return nil // it is being written
 	case damaged:
 		return doubtf("%s can't be read, so it may belong to another table; delete it if nobody needs it: %v", o.Location, damage.Cause)

@@ -29,7 +29,7 @@ func (l *liveFiles) add(f reach.File) { l.files[reach.DigestOf(f.Location)] = st
 // addTable adds the files of a version of the table, and also gives those of its snapshots to visit. It reads only the
 // lists and manifests that are new to it.
 func (l *liveFiles) addTable(ctx context.Context, t *table, visit func(reach.File)) error {
-	snapshots, err := reach.All(t.meta)
+	snapshots, err := reach.AllSnapshots(t.meta)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,9 @@ func (k walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(re
 		}
 	}
 	return k.Snapshots(ctx, snapshots, func(f reach.File) (err error) {
-		unread := f.Missing || f.Outside && (f.Height == reach.HeightList || f.Height == reach.HeightManifest && !k.SkipData)
+		// The files below an unread one are unknown. A data file outside of the folders hides none.
+		needed := f.Height == reach.HeightList || f.Height == reach.HeightManifest && !k.SkipData
+		unread := needed && (f.Missing || f.Outside)
 		spelled := f.Location
 		if f.Outside {
 			if f.Location, err = canonical(spelled); err != nil {
@@ -73,7 +75,7 @@ func (w *worker) walkExpired(ctx context.Context, expired []*state.ExpiredFiles,
 	}
 	k := w.newWalk(known)
 	k.lenient = true
-	return k.run(ctx, reach.Expired(expired), visit)
+	return k.run(ctx, reach.ExpiredSnapshots(expired), visit)
 }
 
 // visitNamed visits files that the metadata names itself.
