@@ -15,6 +15,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/floeberg/floeberg/test/process"
 )
 
 // BinaryEnv names the environment variable with the path of the program under test.
@@ -39,20 +41,34 @@ var NextBinary = sync.OnceValues(func() (string, error) {
 type Release struct {
 	// Commit is the commit of its source.
 	Commit string
+	// Version is its newest command version.
+	Version uint32
 	// Binary returns its path.
 	Binary func() (string, error)
 }
 
 // The releases. Each later program opens their data, and upgrades their clusters node by node.
 var (
-	// FirstRelease has command version 1.
-	FirstRelease = newRelease("5c24079")
-	// LastRelease has command version 2.
-	LastRelease = newRelease("3241406")
+	FirstRelease  = newRelease("5c24079", 1)
+	SecondRelease = newRelease("3241406", 2)
+	LastRelease   = newRelease("d302c88e", 4)
+	Releases      = []Release{FirstRelease, SecondRelease, LastRelease}
 )
 
-func newRelease(commit string) Release {
-	return Release{commit, sync.OnceValues(func() (string, error) { return buildCommit(commit) })}
+func newRelease(commit string, version uint32) Release {
+	return Release{commit, version, sync.OnceValues(func() (string, error) { return buildCommit(commit) })}
+}
+
+// FindRelease returns the release of a commit.
+func FindRelease(commit string) (Release, error) {
+	var known []string
+	for _, r := range Releases {
+		if r.Commit == commit {
+			return r, nil
+		}
+		known = append(known, r.Commit)
+	}
+	return Release{}, fmt.Errorf("%s is not a release: use one of %s", commit, strings.Join(known, ", "))
 }
 
 // Program is Binary for a test.
@@ -76,13 +92,13 @@ func buildCheckout(name string, flags ...string) (string, error) {
 	return program, locked(program, func() error { return build(root, program, flags...) })
 }
 
-// buildCommit builds the program of a commit in the user's cache folder, unless it is there.
+// buildCommit builds the program of a commit in the folder of the tools, unless it is there.
 func buildCommit(commit string) (string, error) {
-	cache, err := os.UserCacheDir()
+	tools, err := process.ToolsDir()
 	if err != nil {
 		return "", fmt.Errorf("finding a folder for the released program: %w", err)
 	}
-	program := filepath.Join(cache, "floeberg-test", fmt.Sprintf("floeberg-%s-%s-%s", commit, runtime.Version(), runtime.GOARCH))
+	program := filepath.Join(tools, "releases", fmt.Sprintf("floeberg-%s-%s-%s", commit, runtime.Version(), runtime.GOARCH))
 	return program, locked(program, func() error {
 		if _, err := os.Stat(program); err == nil {
 			return nil

@@ -19,6 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/minioserver"
 	"github.com/floeberg/floeberg/test/must"
 )
@@ -212,12 +213,13 @@ func TestRandomFolders(t *testing.T) {
 	}
 }
 
-// TestFoldersOfTheLastRelease upgrades a cluster node by node whose tables have moved, and go on
-// moving, and share a folder. The last release knows only their current locations.
-func TestFoldersOfTheLastRelease(t *testing.T) {
+// TestFoldersOfTheSecondRelease upgrades a cluster node by node whose tables have moved, and go on
+// moving, and share a folder. The second release knows only their current locations.
+func TestFoldersOfTheSecondRelease(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	needProcesses(t)
-	s, store := startLake(t, cluster.Options{Program: cluster.LastRelease.Program(t)})
+	s, store := startLake(t, cluster.Options{Program: cluster.SecondRelease.Program(t)})
 	l := newLake(t, s.Client(), store)
 	shared := client.Object{"write.data.path": l.location("shared")}
 	done := l.create("salaries", "salaries", shared) && l.create("clicks", "clicks", shared) &&

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/must"
 )
 
@@ -64,6 +65,7 @@ func TestKilledAgainAndAgain(t *testing.T) {
 // TestReturnToTheFirstRelease upgrades one node and goes back. After a crash, the first release would miss the entries in
 // the journal, so it must refuse the folder. After a clean stop it can use it.
 func TestReturnToTheFirstRelease(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	needProcesses(t)
 	released := cluster.FirstRelease.Program(t)

@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/manifesttest"
 	"github.com/floeberg/floeberg/test/must"
 	"github.com/floeberg/floeberg/test/s3server"
@@ -448,7 +449,7 @@ func (l *purgeLake) wantPurged(c *client.Client) {
 // The purges of a released program are finished by this one: failed, running and waiting ones.
 func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 	t.Parallel()
-	for _, release := range []cluster.Release{cluster.FirstRelease, cluster.LastRelease} {
+	for _, release := range cluster.Releases {
 		for _, way := range []string{"upgrade", "restore"} {
 			t.Run(release.Commit+"/"+way, func(t *testing.T) {
 				t.Parallel()
@@ -491,8 +492,20 @@ func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 // In a cluster with both programs, each finishes the purges that the other has begun.
 func TestPurgesInAMixedCluster(t *testing.T) {
 	t.Parallel()
+	for _, release := range []cluster.Release{cluster.SecondRelease, cluster.LastRelease} {
+		t.Run(release.Commit, func(t *testing.T) {
+			if release.Commit != cluster.LastRelease.Commit {
+				long.Only(t)
+			}
+			t.Parallel()
+			purgeInAMixedCluster(t, release)
+		})
+	}
+}
+
+func purgeInAMixedCluster(t *testing.T, release cluster.Release) {
 	l := newPurgeLake(t)
-	s := start(t, cluster.Options{Program: cluster.LastRelease.Program(t), Warehouse: purgeLakeRoot, S3: l.s3})
+	s := start(t, cluster.Options{Program: release.Program(t), Warehouse: purgeLakeRoot, S3: l.s3})
 	upgrade := func(n *cluster.Node) {
 		if n.Running() {
 			l.must(n.Term(await.Patience))

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
@@ -15,19 +16,20 @@ import (
 )
 
 // TestRestoreAcrossReleases restores a snapshot and the archive of each release into a new cluster, and that cluster's
-// snapshot into another one. A cluster of the release refuses the newer snapshot.
+// snapshot into another one. A cluster of the release refuses that snapshot if its command version is newer.
 func TestRestoreAcrossReleases(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
-	for _, release := range []cluster.Release{cluster.FirstRelease, cluster.LastRelease} {
+	for _, release := range cluster.Releases {
 		t.Run(release.Commit, func(t *testing.T) {
 			t.Parallel()
-			restoreAcross(t, release.Program(t))
+			restoreAcross(t, release)
 		})
 	}
 }
 
-func restoreAcross(t *testing.T, released string) {
+func restoreAcross(t *testing.T, release cluster.Release) {
+	released := release.Program(t)
 	dir := t.TempDir()
 	key := filepath.Join(dir, "key")
 	if code, _, stderr := floeberg(t, "", "backup", "keygen", "--out", key); code != 0 {
@@ -57,7 +59,7 @@ func restoreAcross(t *testing.T, released string) {
 	if current := must.Load(t, c, ns, name).Metadata.Current(); got.Backup != first.ID || current != 7 {
 		t.Errorf("%+v, snapshot %d", got, current)
 	}
-	awaitFolders(t, c, ns, name, 2) // the snapshot has only the table's last location
+	awaitFolders(t, c, ns, name, 2) // up to version 2, the snapshot has only the table's last location
 	must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{client.SetProperty("a", "b")}))
 	asJSON(t, &second, addr, "backup", "create")
 
@@ -69,6 +71,12 @@ func restoreAcross(t *testing.T, released string) {
 	}
 	older := start(t, options(1, released))
 	code, _, stderr := floeberg(t, older.Nodes[0].URL, "backup", "restore", "--yes", "--cluster-id", second.ClusterID, second.ID)
+	if release.Version == command.NewestVersion {
+		if code != 0 || must.Load(t, older.Client(), ns, name).Metadata.Properties["a"] != "b" {
+			t.Errorf("the release does not restore a snapshot of its own version: exit code %d, %s", code, stderr)
+		}
+		return
+	}
 	if code != 1 || !strings.Contains(stderr, "newer commands") {
 		t.Errorf("the release restores a newer snapshot: exit code %d, %s", code, stderr)
 	}

@@ -17,19 +17,23 @@ import (
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	check "github.com/floeberg/floeberg/test/must"
 	"github.com/floeberg/floeberg/test/trial"
 )
 
-// manual are the arguments of this program. The releases don't know them.
+// manual are the arguments of this program. The first two releases don't know them.
 var manual = []string{"--upgrade", "manual"}
 
 // TestManualUpgrade upgrades all nodes of each release with --upgrade manual, goes back to the release in the same
 // folders, upgrades again and finishes. Each program reads what the other one has written, and no request fails.
 func TestManualUpgrade(t *testing.T) {
 	parallel(t)
-	for _, release := range []cluster.Release{cluster.FirstRelease, cluster.LastRelease} {
+	for _, release := range cluster.Releases {
 		t.Run(release.Commit, func(t *testing.T) {
+			if release.Commit != cluster.LastRelease.Commit {
+				long.Only(t)
+			}
 			t.Parallel()
 			goBackAndFinish(t, release)
 		})
@@ -71,7 +75,10 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	}
 
 	installOnAll("", manual...)
-	awaitWarning(t, c, `waits for "floeberg cluster upgrade finish", because --upgrade is manual on n1, n2, n3`)
+	older := release.Version < command.NewestVersion
+	if older {
+		awaitWarning(t, c, `waits for "floeberg cluster upgrade finish", because --upgrade is manual on n1, n2, n3`)
+	}
 	useAndCheck()
 	if release.Commit == cluster.FirstRelease.Commit {
 		refused := check.Send(t, c.Client(), client.Request{
@@ -109,8 +116,9 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	for _, again := range written {
 		again()
 	}
-	// The release has written the records without a verb of their own.
-	if listed := run(t, c, "audit", "list", "--principal", "bootstrap", "--action", "ManageKeys", "--changes"); !strings.Contains(listed, " ManageKeys ") || !strings.Contains(listed, " CreateKey ") {
+	// The first two releases have written the records without a verb of their own.
+	listed := run(t, c, "audit", "list", "--principal", "bootstrap", "--action", "ManageKeys", "--changes")
+	if strings.Contains(listed, " ManageKeys ") != (release.Version <= cluster.SecondRelease.Version) || !strings.Contains(listed, " CreateKey ") {
 		t.Errorf("the changes of keys by both programs:\n%s", listed)
 	}
 	await.Success(t, "the finish in an audit log", func() error {
@@ -121,21 +129,26 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 		}
 		return errors.New("no node has a record")
 	})
-	back := c.Nodes[c.Follower(t)]
-	must(t, back.Term(await.Patience))
-	wantRefusal(t, back, released, fmt.Sprint("version ", command.NewestVersion))
+	back := c.Follower(t)
+	must(t, c.Nodes[back].Term(await.Patience))
+	if older {
+		wantRefusal(t, c.Nodes[back], released, fmt.Sprint("version ", command.NewestVersion))
+	} else {
+		startWith(t, c, back, released)
+	}
 }
 
-// TestManualUpgradeBesideARelease has one node with --upgrade manual, and a leader of the last release, which knows
+// TestManualUpgradeBesideARelease has one node with --upgrade manual, and a leader of the second release, which knows
 // nothing of that setting. The leader does not raise the version of the first release, also while that node is down.
 func TestManualUpgradeBesideARelease(t *testing.T) {
+	long.Only(t)
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{Program: cluster.FirstRelease.Program(t)})
 	must(t, c.Nodes[2].Term(await.Patience))
 	startWith(t, c, 2, "", manual...)
 	for i := range 2 {
 		must(t, c.Nodes[i].Term(await.Patience))
-		startWith(t, c, i, cluster.LastRelease.Program(t))
+		startWith(t, c, i, cluster.SecondRelease.Program(t))
 	}
 	run(t, c, "cluster", "transfer", "n1")
 	const held = "n3 knows command versions up to 1"

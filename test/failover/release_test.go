@@ -15,6 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
+	check "github.com/floeberg/floeberg/test/must"
 	"github.com/floeberg/floeberg/test/trial"
 )
 
@@ -27,9 +29,39 @@ func wideSchema(columns int) client.Object {
 	return client.Object{"type": "struct", "schema-id": 0, "fields": fields}
 }
 
+// The size of the table "wide".
+const columns, schemas = 300, 20
+
+// createWide creates the table "wide" and the view "v".
+func createWide(t *testing.T, all *client.Client, ns string) {
+	t.Helper()
+	check.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: all.NamespacePath(ns) + "/tables", Body: client.Object{"name": "wide", "schema": wideSchema(columns)}})
+	var updates []client.Object
+	for i := 1; i < schemas; i++ {
+		updates = append(updates, client.Object{"action": "add-schema", "schema": wideSchema(columns + i)})
+	}
+	check.Do(t, all, http.StatusOK, client.CommitRequest(all, ns, "wide", nil, updates))
+	check.Do(t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: all.NamespacePath(ns) + "/views", Body: client.Object{
+		"name": "v", "schema": wideSchema(columns), "properties": client.Object{}, "view-version": client.Object{
+			"version-id": 1, "timestamp-ms": time.Now().UnixMilli(), "schema-id": 0, "summary": client.Object{}, "default-namespace": []string{ns},
+			"representations": []client.Object{{"type": "sql", "sql": "select 1", "dialect": "spark"}},
+		},
+	}})
+}
+
+// verifyWide checks that the table "wide" matches its metadata file.
+func verifyWide(t *testing.T, all *client.Client, ns string) {
+	t.Helper()
+	verified := check.Do(t, all, http.StatusOK, client.Get("/management/v1/warehouses/default/namespaces/"+ns+"/tables/wide/verify"))
+	if !bytes.Contains(verified.Body, []byte(`"matches":true`)) {
+		t.Errorf("the table differs from its metadata file: %s", verified)
+	}
+}
+
 // TestUpgradeFromTheFirstRelease fills a cluster of the first release with a wide table and a view, and upgrades it node by
 // node while a client appends to the table. No append may fail or get lost. Afterwards an append writes little to the log.
 func TestUpgradeFromTheFirstRelease(t *testing.T) {
+	long.Only(t)
 	parallel(t)
 	released := cluster.FirstRelease.Program(t)
 	_, err := cluster.Binary() // so that no node waits for it
@@ -45,21 +77,9 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 		}
 		return res
 	}
-	const columns, schemas = 300, 20
 	do(client.NamespaceRequest(all, nil, "ns"))
-	do(client.Request{Method: http.MethodPost, Path: all.NamespacePath("ns") + "/tables", Body: client.Object{"name": "wide", "schema": wideSchema(columns)}})
-	var updates []client.Object
-	for i := 1; i < schemas; i++ {
-		updates = append(updates, client.Object{"action": "add-schema", "schema": wideSchema(columns + i)})
-	}
-	do(client.CommitRequest(all, "ns", "wide", nil, updates))
+	createWide(t, all, "ns")
 	view := client.Request{Path: all.NamespacePath("ns") + "/views/v"}
-	do(client.Request{Method: http.MethodPost, Path: all.NamespacePath("ns") + "/views", Body: client.Object{
-		"name": "v", "schema": wideSchema(columns), "properties": client.Object{}, "view-version": client.Object{
-			"version-id": 1, "timestamp-ms": time.Now().UnixMilli(), "schema-id": 0, "summary": client.Object{}, "default-namespace": []string{"ns"},
-			"representations": []client.Object{{"type": "sql", "sql": "select 1", "dialect": "spark"}},
-		},
-	}})
 	viewBefore := do(view).Body
 
 	appended := 0
@@ -168,16 +188,14 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 	if !bytes.Equal(do(view).Body, viewBefore) {
 		t.Error("the view has changed")
 	}
-	verified := do(client.Request{Path: "/management/v1/warehouses/default/namespaces/ns/tables/wide/verify"})
-	if !bytes.Contains(verified.Body, []byte(`"matches":true`)) {
-		t.Errorf("the table differs from its metadata file: %s", verified)
-	}
+	verifyWide(t, all, "ns")
 	must(t, c.Verify(trial.Context(t)))
 }
 
 // TestReadsBesideTheFirstRelease upgrades one node of three, under load. The leader is first a node of the first release, then
 // the upgraded one, which is also paused. All reads must show every acknowledged write.
 func TestReadsBesideTheFirstRelease(t *testing.T) {
+	long.Only(t)
 	parallel(t)
 	_, err := cluster.Binary() // so that no node waits for it
 	must(t, err)

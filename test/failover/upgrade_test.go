@@ -11,16 +11,22 @@ import (
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/trial"
 )
 
-// TestRollingUpgrade upgrades from the last release to this program, and from this program to the next release.
+// TestRollingUpgrade upgrades from the later releases to this program, and from this program to the next release.
 func TestRollingUpgrade(t *testing.T) {
 	parallel(t)
-	t.Run("from "+cluster.LastRelease.Commit, func(t *testing.T) {
-		t.Parallel()
-		upgrade(t, cluster.LastRelease.Program(t), "", float64(command.NewestVersion))
-	})
+	for _, release := range cluster.Releases[1:] {
+		t.Run("from "+release.Commit, func(t *testing.T) {
+			if release.Commit != cluster.LastRelease.Commit {
+				long.Only(t)
+			}
+			t.Parallel()
+			upgrade(t, release.Program(t), "", float64(command.NewestVersion))
+		})
+	}
 	t.Run("to the next release", func(t *testing.T) {
 		t.Parallel()
 		upgradeToNext(t)
@@ -38,7 +44,7 @@ func upgradeToNext(t testing.TB) load.Gaps {
 // upgrade installs a newer program on one node after the other, under load; "" is the program under
 // test. The newer program writes log entries of the raised command version, but only after all nodes
 // run it. Until then nodes can go back, and one does. No request may fail. The change feed
-// works once the version is raised. Afterwards the older program refuses to start.
+// works once the version is raised. Afterwards the older program refuses to start, unless it knows that version.
 func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 	_, err := cluster.Binary() // so that no node waits for it
 	must(t, err)
@@ -78,8 +84,14 @@ func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 	verifyFeed := tr.Follow()
 	// Entries of the new version, across another election.
 	install(c.MustLeader(t), newer)
+	if old == raised {
+		install(c.Follower(t), older)
+	}
 	tr.Verify(trial.NoFailure)
 	verifyFeed()
+	if old == raised {
+		return tr.Gaps()
+	}
 
 	back := c.Nodes[c.Follower(t)]
 	must(t, back.Term(await.Patience))

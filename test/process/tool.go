@@ -1,22 +1,31 @@
 package process
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
 )
 
+// ToolsDir returns the folder of the installed tools.
+func ToolsDir() (string, error) {
+	if tools := os.Getenv("FLOEBERG_TOOLS"); tools != "" {
+		return tools, nil
+	}
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return "", fmt.Errorf("neither FLOEBERG_TOOLS nor a home folder is set: %w", err)
+	}
+	return filepath.Join(home, ".cache", "floeberg-tools"), nil
+}
+
 // Tool returns the path of a program that a script in test/tools has installed. The test fails if the program is missing.
 // Tool does not run the script: on a new machine, a test then fails if it needs a tool that its target does not install.
 func Tool(t testing.TB, script string, path ...string) string {
 	t.Helper()
-	tools := os.Getenv("FLOEBERG_TOOLS")
-	if tools == "" {
-		home, err := os.UserHomeDir()
-		if err != nil {
-			t.Fatalf("neither FLOEBERG_TOOLS nor a home folder is set: %v", err)
-		}
-		tools = filepath.Join(home, ".cache", "floeberg-tools")
+	tools, err := ToolsDir()
+	if err != nil {
+		t.Fatal(err)
 	}
 	program := filepath.Join(append([]string{tools}, path...)...)
 	if _, err := os.Stat(program); err != nil {

@@ -1,0 +1,20 @@
+// Command releases builds the released programs that the tests need, unless they are installed.
+package main
+
+import (
+	"fmt"
+	"os"
+
+	"github.com/floeberg/floeberg/test/cluster"
+)
+
+func main() {
+	for _, release := range cluster.Releases {
+		program, err := release.Binary()
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "releases:", err)
+			os.Exit(1)
+		}
+		fmt.Println(program)
+	}
+}
