@@ -1,4 +1,4 @@
-// Command compare measures this program beside the last release or another catalog, on one machine
+// Command compare measures this program beside a release or another catalog, on one machine
 // and in one run: each operation on one server after the other, so that all meet the same conditions.
 // It prints Go's benchmark format for benchstat, or Markdown tables.
 package main
@@ -19,10 +19,12 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/cmd/floeberg/bench"
+	"github.com/floeberg/floeberg/test/cluster"
 )
 
 func main() {
 	released := flag.Bool("released", false, "also measure the last released program, built from the checkout's history")
+	release := flag.String("release", "", "like -released, but measure the release with this commit, such as "+cluster.SecondRelease.Commit)
 	rustberg := flag.String("rustberg", "", "also measure this program, a rustberg")
 	rounds := flag.Int("rounds", 3, "number of runs")
 	duration := flag.Duration("duration", time.Second, "time of each measurement")
@@ -37,6 +39,9 @@ func main() {
 	if *operations != "" {
 		opts.Operations = strings.Split(*operations, ",")
 	}
+	if *released && *release == "" {
+		*release = cluster.LastRelease.Commit
+	}
 	err := func() error {
 		for text := range strings.SplitSeq(*connections, ",") {
 			n, err := strconv.Atoi(text)
@@ -48,7 +53,7 @@ func main() {
 		all := &results{connections: opts.Connections}
 		for round := range *rounds {
 			fmt.Fprintf(os.Stderr, "run %d of %d\n", round+1, *rounds)
-			if err := measure(ctx, opts, *released, *rustberg, *minio, all); err != nil {
+			if err := measure(ctx, opts, *release, *rustberg, *minio, all); err != nil {
 				return err
 			}
 		}
@@ -68,7 +73,7 @@ func main() {
 }
 
 // measure starts all servers, measures them in turn and ends them.
-func measure(ctx context.Context, opts bench.Options, released bool, rustberg, minio string, all *results) (err error) {
+func measure(ctx context.Context, opts bench.Options, release, rustberg, minio string, all *results) (err error) {
 	var store *distantStore
 	if minio != "" {
 		if store, err = startStore(ctx, minio); err != nil {
@@ -76,7 +81,7 @@ func measure(ctx context.Context, opts bench.Options, released bool, rustberg, m
 		}
 		defer store.stop()
 	}
-	servers, stop, err := startAll(ctx, released, rustberg, store)
+	servers, stop, err := startAll(ctx, release, rustberg, store)
 	defer stop()
 	if err != nil {
 		return err

@@ -66,7 +66,7 @@ func (s *server) memory() (sum int, err error) {
 
 // startAll starts all servers, each with a warehouse in the store, or in a local folder if that is nil. The caller must
 // call stop in any case.
-func startAll(ctx context.Context, released bool, rustberg string, store *distantStore) (all []*server, stop func(), err error) {
+func startAll(ctx context.Context, release, rustberg string, store *distantStore) (all []*server, stop func(), err error) {
 	var stops []func() error
 	stop = func() {
 		for _, end := range stops {
@@ -85,9 +85,13 @@ func startAll(ctx context.Context, released bool, rustberg string, store *distan
 	}
 	programs := []string{thisProgram}
 	paths := map[string]string{}
-	if released {
+	if release != "" {
+		released, err := cluster.FindRelease(release)
+		if err != nil {
+			return nil, stop, err
+		}
 		programs = []string{releasedProgram, thisProgram}
-		if paths[releasedProgram], err = cluster.LastRelease.Binary(); err != nil {
+		if paths[releasedProgram], err = released.Binary(); err != nil {
 			return nil, stop, err
 		}
 	}
