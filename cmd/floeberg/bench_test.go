@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"encoding/json"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -11,11 +12,13 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -270,31 +273,42 @@ func TestBenchCompare(t *testing.T) {
 	}
 }
 
-// With --slo, a run may have a few failed requests, but not many.
+// With --slo, one of a thousand requests may fail, but not two. The command runs in virtual time, which stands still
+// while a connection is open. So each answer takes no time, however busy the machine is.
 func TestBenchObjectives(t *testing.T) {
 	t.Parallel()
 	n := serveInProcess(t)
-	var asked, every atomic.Int64
-	proxy := newFaultyProxy(t, n, func(w http.ResponseWriter, r *http.Request) bool {
-		if r.Method != http.MethodHead {
-			return false
-		}
-		if asked.Add(1)%every.Load() == 0 {
-			w.WriteHeader(http.StatusBadGateway)
-		} else {
-			w.WriteHeader(http.StatusNoContent)
-		}
-		return true
-	})
-	args := []string{"bench", "--addr", proxy, "--key", testKey, "--operations", "table-exists", "--connections", "2", "--duration", "1s", "--output", "csv"}
-	every.Store(20)
-	if code, _, stderr := command(t, append(args, "--slo")...); code != exitFailed || !strings.Contains(stderr, "objectives missed: table-exists with 2 connections: ") {
-		t.Errorf("one of 20 requests failed: exit code %d, %s", code, stderr)
+	// The first call starts goroutines that never end, so it must not be in virtual time.
+	_, stop := signal.NotifyContext(t.Context(), os.Interrupt)
+	stop()
+	for _, tc := range []struct {
+		failures int64
+		code     int
+		says     string
+	}{
+		{1, exitDone, ""},
+		{2, exitFailed, "floeberg: objectives missed: table-exists with 2 connections: 2 of 1000 requests failed"},
+	} {
+		var asked atomic.Int64
+		proxy := newFaultyProxy(t, n, func(w http.ResponseWriter, r *http.Request) bool {
+			w.Header().Set("Connection", "close")
+			if r.Method != http.MethodHead {
+				return false
+			}
+			// The command's first request only checks that the server supports the operation.
+			if i := asked.Add(1); i > 1 && i <= 1+tc.failures {
+				w.WriteHeader(http.StatusBadGateway)
+			} else {
+				w.WriteHeader(http.StatusNoContent)
+			}
+			return true
+		})
+		synctest.Test(t, func(t *testing.T) {
+			code, stdout, stderr := command(t, "bench", "--addr", proxy, "--key", testKey, "--operations", "table-exists",
+				"--connections", "2", "--duration", "1s", "--rate", "1000", "--output", "csv", "--slo")
+			if code != tc.code || !strings.Contains(stdout, fmt.Sprint(tc.failures, " × 502")) || !strings.HasSuffix(lastLine(stderr), tc.says) {
+				t.Errorf("%d of 1000 requests failed: exit code %d, %s %s", tc.failures, code, stdout, stderr)
+			}
+		})
 	}
-	// On a busy machine, the answers can be too slow or too few for a while.
-	every.Store(1500)
-	await.True(t, "a run that meets the objectives in spite of an error", func() bool {
-		code, stdout, _ := command(t, append(args, "--slo")...)
-		return code == exitDone && strings.Contains(stdout, "502")
-	})
 }
