@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"net/http"
 	"os"
@@ -28,6 +29,9 @@ var (
 	chaosSeed = flag.Uint64("seed", 1, "seed of the first round of TestChaos; 0 draws one, which is printed")
 )
 
+// clockTime is the format of times in the log.
+const clockTime = "15:04:05.000"
+
 // repeats is how many faults a round has in addition to one of each kind.
 const repeats = 4
 
@@ -38,7 +42,7 @@ const chaosMemoryMB = 128
 // the last one, while a node joins and leaves, leadership is transferred and snapshots are written. Then
 // it removes all faults and checks the cluster like the other tests. That is one round, and all rounds
 // use the same cluster. A seed gives the same faults in the same order, but not the same timing.
-// Prometheus watches the nodes, and the alerts for which no fault gives a cause must not fire.
+// Prometheus watches the nodes, and an alert may only fire if its cause has lasted, and must end after it.
 func TestChaos(t *testing.T) {
 	parallel(t)
 	seed := *chaosSeed
@@ -47,17 +51,17 @@ func TestChaos(t *testing.T) {
 	}
 	t.Logf("repeat these faults with -seed %d", seed)
 	c := newChaos(t)
-	w := newWatch(t, c.Nodes)
+	c.alerts = newWatch(t, c.Nodes)
 	for end, first := time.Now().Add(*chaosFor), seed; seed == first || time.Now().Before(end); seed++ {
 		passed := t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			c.round(t, seed)
-			w.awaitEnd(t)
+			c.alerts.awaitEnd(t)
 		})
 		if !passed {
 			return
 		}
 	}
-	w.judge(t)
+	c.alerts.judge(t)
 }
 
 // chaos is a cluster with all kinds of faults.
@@ -65,6 +69,7 @@ type chaos struct {
 	meshed
 	t      *testing.T // of the round
 	nodes  *supervisor
+	alerts *watch
 	clocks [3]takenClock
 	random *rand.Rand
 	memory uint64 // the most that a node had in this round, in bytes
@@ -94,6 +99,7 @@ func newChaos(t *testing.T) *chaos {
 
 func (c *chaos) round(t *testing.T, seed uint64) {
 	c.t, c.random, c.memory = t, rand.New(rand.NewPCG(seed, seed)), 0
+	began := time.Now()
 	tr := trial.New(t, c.Cluster, c.Client(), load.Options{Namespace: fmt.Sprintf("load%d", seed)})
 	tr.Go(c.Client(), trial.Workers+trial.Workers/2)
 	verifyFeed := tr.Follow()
@@ -108,9 +114,11 @@ func (c *chaos) round(t *testing.T, seed uint64) {
 		}
 	}
 	c.awaitProgress(tr.Load)
-	c.nodes.awaitReady(t)
+	c.awaitReady()
 	tr.Verify(trial.Trouble)
 	verifyFeed()
+	c.alerts.addRound(began, tr.Load.Report(), c.Logs(math.MaxInt))
+	c.resetClocks()
 	t.Log(c.network)
 	c.measureMemory()
 	t.Logf("a node had up to %d MB of memory", c.memory>>20)
@@ -150,12 +158,12 @@ func (c *chaos) kinds() []fault {
 			c.network.Everywhere(network.Link{Loss: 0.05, Delay: 5 * time.Millisecond, Jitter: 20 * time.Millisecond})
 			return nil
 		}},
-		{"fill the disk", c.spoil(disk.Faults{Full: true})},
-		{"fail single writes of the disk", c.spoil(disk.Faults{FullEvery: 23})},
-		{"slow the disk", c.spoil(disk.Faults{Slow: 20 * time.Millisecond})},
+		{"fill the disk", c.spoil(disk.Faults{Full: true}, fullDisk, failingDisk)},
+		{"fail single writes of the disk", c.spoil(disk.Faults{FullEvery: 23}, fullDisk, failingDisk)},
+		{"slow the disk", c.spoil(disk.Faults{Slow: 20 * time.Millisecond}, hangingDisk)},
 		{"hang the disk", c.hangDisk},
-		{"fail syncs", c.spoil(disk.Faults{SyncFails: true})},
-		{"write-protect the disk", c.spoil(disk.Faults{ReadOnly: true})},
+		{"fail syncs", c.spoil(disk.Faults{SyncFails: true}, failingDisk)},
+		{"write-protect the disk", c.spoil(disk.Faults{ReadOnly: true}, failingDisk)},
 		{"set the clock", c.setClock},
 		{"hand over", c.handOver},
 		{"join and leave", c.joinAndLeave},
@@ -166,7 +174,7 @@ func (c *chaos) kinds() []fault {
 // until the cluster has recovered from the last fault.
 func (c *chaos) inject(l *load.Load, f fault, patient bool) {
 	if patient {
-		c.nodes.awaitReady(c.t)
+		c.awaitReady()
 	}
 	endBurst := l.Burst()
 	if patient {
@@ -182,11 +190,18 @@ func (c *chaos) inject(l *load.Load, f fault, patient bool) {
 		}
 		cancel()
 	}
-	c.t.Logf("%s: %s, %s, for %s", time.Now().Format("15:04:05.000"), f.name, c.Nodes[node].ID, lasts)
+	c.t.Logf("%s: %s, %s, for %s", time.Now().Format(clockTime), f.name, c.Nodes[node].ID, lasts)
+	c.alerts.begin(time.Now(), anyFault)
 	must(c.t, f.begin(c.t.Context(), node))
 	endBurst()
 	hold(lasts)
 	c.mend()
+}
+
+// awaitReady waits until the cluster has recovered.
+func (c *chaos) awaitReady() {
+	c.nodes.awaitReady(c.t)
+	c.alerts.end(time.Now(), faultCauses...)
 }
 
 // awaitProgress waits until enough new changes and reads have succeeded.
@@ -212,12 +227,17 @@ func (c *chaos) pause(_ context.Context, i int) error {
 	return c.nodes.unlessExited(c.t, i, c.Nodes[i].Pause())
 }
 
-func (c *chaos) spoil(f disk.Faults) func(context.Context, int) error {
-	return func(_ context.Context, i int) error { c.nodes.disks[i].Set(f); return nil }
+func (c *chaos) spoil(f disk.Faults, causes ...cause) func(context.Context, int) error {
+	return func(_ context.Context, i int) error {
+		c.alerts.begin(time.Now(), causes...)
+		c.nodes.disks[i].Set(f)
+		return nil
+	}
 }
 
 // hangDisk lets a disk hang for about as long as a node needs to notice it, so that it returns at any step of the withdrawal.
 func (c *chaos) hangDisk(_ context.Context, i int) error {
+	c.alerts.begin(time.Now(), hangingDisk, failingDisk)
 	c.nodes.disks[i].Set(disk.Faults{Hangs: true})
 	hold(1500 * time.Millisecond)
 	return nil
@@ -234,7 +254,18 @@ func (c *chaos) setClock(_ context.Context, i int) error {
 		}
 		c.clocks[i] = takenClock{taken, pid}
 	}
+	c.alerts.begin(time.Now(), wrongClock)
 	return c.nodes.unlessExited(c.t, i, c.clocks[i].Set(offset))
+}
+
+// resetClocks gives all nodes the right time.
+func (c *chaos) resetClocks() {
+	for i, taken := range c.clocks {
+		if taken.Clock != nil && taken.pid == c.Nodes[i].PID() {
+			must(c.t, c.nodes.unlessExited(c.t, i, taken.Set(0)))
+		}
+	}
+	c.alerts.end(time.Now(), wrongClock)
 }
 
 // handOver asks a node to become the leader. The cluster may refuse.

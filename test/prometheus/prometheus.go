@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
@@ -51,8 +52,23 @@ func Start(t testing.TB, nodes []string, hasty bool) *Server {
 	}, func(port int) (string, int) { return fmt.Sprintf("http://127.0.0.1:%d/-/ready", port), http.StatusOK })}
 }
 
+// Series is a result of a query. If the query is for a range, it has the times of the samples.
+type Series struct {
+	Labels map[string]string
+	Times  []time.Time
+}
+
 // Query returns the labels of a query's results.
-func (s *Server) Query(ctx context.Context, query string) ([]map[string]string, error) {
+func (s *Server) Query(ctx context.Context, query string) (labels []map[string]string, err error) {
+	found, err := s.QuerySeries(ctx, query)
+	for _, series := range found {
+		labels = append(labels, series.Labels)
+	}
+	return labels, err
+}
+
+// QuerySeries returns the results of a query.
+func (s *Server) QuerySeries(ctx context.Context, query string) ([]Series, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.service.Address()+"/api/v1/query?query="+url.QueryEscape(query), nil)
 	if err != nil {
 		return nil, err
@@ -65,7 +81,10 @@ func (s *Server) Query(ctx context.Context, query string) ([]map[string]string, 
 	var answer struct {
 		Error string
 		Data  struct {
-			Result []struct{ Metric map[string]string }
+			Result []struct {
+				Metric map[string]string
+				Values [][2]json.Number
+			}
 		}
 	}
 	if err := json.NewDecoder(res.Body).Decode(&answer); err != nil {
@@ -74,9 +93,17 @@ func (s *Server) Query(ctx context.Context, query string) ([]map[string]string, 
 	if answer.Error != "" {
 		return nil, fmt.Errorf("%s: %s", query, answer.Error)
 	}
-	out := make([]map[string]string, 0, len(answer.Data.Result))
+	out := make([]Series, 0, len(answer.Data.Result))
 	for _, r := range answer.Data.Result {
-		out = append(out, r.Metric)
+		series := Series{Labels: r.Metric}
+		for _, sample := range r.Values {
+			seconds, err := sample[0].Float64()
+			if err != nil {
+				return nil, err
+			}
+			series.Times = append(series.Times, time.UnixMilli(int64(seconds*1000)))
+		}
+		out = append(out, series)
 	}
 	return out, nil
 }
@@ -84,6 +111,8 @@ func (s *Server) Query(ctx context.Context, query string) ([]map[string]string, 
 // Rule is an alert, or a query whose result is recorded.
 type Rule struct {
 	Record, Alert, Expr string
+	// For is how long an alert is pending before it fires.
+	For                 string
 	Labels, Annotations map[string]string
 }
 
