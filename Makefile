@@ -26,7 +26,7 @@ export CGO_ENABLED := 0
 # these folders. `make test` runs all others.
 FAULTS  := ./test/faults
 ENGINES := ./test/conformance ./test/console
-# Tests of the built program. They run after the unit tests, one package at a time.
+# Tests of the built program. They run after the unit tests.
 PROCESSES := ./test/cluster ./test/failover ./test/icebergo ./test/scale ./test/release
 UNIT       = $$(go list ./... | grep -vxFf <(go list $(FAULTS) $(ENGINES) $(PROCESSES)))
 # Packages in which goroutines share data. The packages that take longest come first.
@@ -35,8 +35,9 @@ RACE := ./internal/app/... ./cluster/... ./internal/catalog/... ./internal/maint
 
 # Most tests wait more than they compute, so more of them run at a time than two processors would allow.
 # Tests that need all processors don't call t.Parallel.
-UNIT_TEST    := go test -p 3 -parallel 4 -timeout 15m
-PROCESS_TEST := FLOEBERG_BIN=$(CURDIR)/$(BIN) go test -v -count=1 -p 1 -parallel 3 -timeout 30m
+# The linter runs go vet.
+UNIT_TEST    := go test -v -vet=off -p 3 -parallel 4 -timeout 15m
+PROCESS_TEST := FLOEBERG_BIN=$(CURDIR)/$(BIN) go test -v -vet=off -count=1 -p 1 -parallel 3 -timeout 30m
 
 .PHONY: help
 help: ## List the targets
@@ -52,38 +53,44 @@ build: ## Build the static, stripped program in bin/
 
 .PHONY: check
 check: format lint test-tools ## Run the fast checks: format, linters (with go vet), short unit tests
-	$(UNIT_TEST) -short $(UNIT)
+	$(UNIT_TEST) -short $(UNIT) | test/tools/quiet.sh
 
 .PHONY: test
 test: format lint generated assigned unit processes ## Run the checks and tests that need only Go, make and git
-	@echo 'make test passed. It did not run: make race, make faults, make engines (see docs/testing.md).'
+	@echo 'make test passed. It did not run: make race, make faults, make engines, make long (see docs/testing.md).'
 
 # Without the threshold, the race detector maps its memory anew for each large allocation. The page
 # faults then take as long as the tests, and leaders lose their leases.
 .PHONY: race
 race: test-tools ## Run the race detector; needs a C compiler
 	@test/tools/compiler.sh
-	GORACE='suppressions=$(CURDIR)/test/tools/race-suppressions.txt clear_shadow_mmap_threshold=1073741824' \
-		CGO_ENABLED=1 $(UNIT_TEST) -race -skip '^Fuzz' $(RACE)
+	GORACE='suppressions=$(CURDIR)/test/tools/race-suppressions.txt clear_shadow_mmap_threshold=1073741824 atexit_sleep_ms=0' \
+		CGO_ENABLED=1 $(UNIT_TEST) -race -skip '^Fuzz' $(RACE) | test/tools/quiet.sh
 
 .PHONY: faults
 faults: faults-tools build ## Test with partitions, failing disks and wrong clocks; needs Linux and root
 	tests=$$(test/tools/tagged.sh faults $(FAULTS)); $(PROCESS_TEST) -p 3 -tags faults $$tests
-	$(PROCESS_TEST) -parallel 4 -tags faults $(FAULTS)
+	$(PROCESS_TEST) -parallel 5 -tags faults $(FAULTS)
 
 # The console's tests use the processor that the first test of test/conformance leaves idle.
 .PHONY: engines
 engines: scripts engines-tools build ## Test with query engines, cloud emulators and a browser; needs Java, Python, Node.js, Chromium
-	tests=$$(test/tools/tagged.sh engines $(ENGINES)); $(PROCESS_TEST) -p 3 -tags engines $$tests
+	tests=$$(test/tools/tagged.sh engines $(ENGINES)); $(PROCESS_TEST) -p 4 -tags engines $$tests
 	$(PROCESS_TEST) -p 2 -parallel 4 -tags engines $(ENGINES)
 
 # One after the other, also with make -j: they would compete for the processors.
 .PHONY: test-all
-test-all: ## Run test, race, faults and engines
+test-all: ## Run test, race, faults and engines, as CI does
 	$(MAKE) test
 	$(MAKE) race
 	$(MAKE) faults
 	$(MAKE) engines
+
+# The tests that use test/long, and the race detector with the tests that it leaves out in CI.
+.PHONY: long
+long: faults-tools engines-tools build ## Run the slow tests that CI leaves out or shortens; needs all that race, faults and engines need
+	tests=$$(test/tools/long.sh); FLOEBERG_LONG=1 $(PROCESS_TEST) -p 2 -timeout 1h -tags faults,engines $$tests
+	FLOEBERG_LONG=1 $(MAKE) race
 
 .PHONY: format
 format:
@@ -92,7 +99,7 @@ format:
 
 .PHONY: lint
 lint:
-	@linter=$$(test/tools/golangci-lint.sh); "$$linter" run ./...
+	@linter=$$(test/tools/golangci-lint.sh); "$$linter" run --allow-parallel-runners ./...
 
 .PHONY: scripts
 scripts: ## Check the Python and shell files; a part of engines
@@ -104,14 +111,17 @@ assigned:
 
 .PHONY: unit
 unit: test-tools
-	$(UNIT_TEST) $(UNIT)
+	$(UNIT_TEST) $(UNIT) | test/tools/quiet.sh
 
 .PHONY: processes
 processes: test-tools build
-	$(PROCESS_TEST) $(PROCESSES)
+	$(PROCESS_TEST) -p 2 $(PROCESSES)
 
 .PHONY: tools
-tools: test-tools engines-tools ## Install the tools of all tests
+tools: test-tools engines-tools ## Install the tools of all tests, and the released programs
+	@test/tools/golangci-lint.sh
+	@test/tools/templ.sh
+	@go run ./test/tools/releases
 
 # Only tools that Go builds belong here.
 .PHONY: test-tools
@@ -161,13 +171,13 @@ schedules: ## Search SCHEDULES (10000) schedules of faults in virtual time, from
 
 .PHONY: losses
 losses: faults-tools build ## Run the whole table of losses, of which test and faults run a part; needs Linux and root
-	$(PROCESS_TEST) -timeout 1h ./test/losses ./test/cluster ./test/faults -run '^TestLosses$$' -all-losses
+	FLOEBERG_LONG=1 $(PROCESS_TEST) -timeout 1h ./test/losses ./test/cluster ./test/faults -run '^TestLosses$$' -all-losses
 
 .PHONY: scale
 scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables
-	SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/scale
+	FLOEBERG_LONG=1 SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/scale
 
-# COMPARE has more arguments, such as "-operations append,table-load -rounds 6".
+# COMPARE has more arguments, such as "-operations append,table-load -rounds 6", or "-release 3241406" for an earlier release.
 BENCHSTAT := v0.0.0-20260929162123-406019bb8b68
 
 .PHONY: bench

@@ -5,6 +5,8 @@ package long
 
 import (
 	"os"
+	"path"
+	"slices"
 	"testing"
 )
 
@@ -16,6 +18,22 @@ func Only(t *testing.T) {
 	t.Helper()
 	if !enabled() {
 		t.Skip("runs in make long, or with FLOEBERG_LONG=1")
+	}
+}
+
+// Subtests is like Only, if the running subtest has one of the names.
+func Subtests(t *testing.T, names ...string) {
+	t.Helper()
+	if slices.Contains(names, path.Base(t.Name())) {
+		Only(t)
+	}
+}
+
+// UnderRace is like Only, if the race detector is on. The test still runs in CI without it.
+func UnderRace(t *testing.T) {
+	t.Helper()
+	if race {
+		Only(t)
 	}
 }
 

@@ -1,7 +1,10 @@
 #!/usr/bin/env bash
-# Fails if no target compiles a test file, for example because its build tag is misspelled: assigned.sh RACE-PACKAGE...
+# Fails if no target compiles a test file, for example because its build tag is misspelled, or if make long would miss
+# a long test: assigned.sh RACE-PACKAGE...
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+
+test/tools/long.sh >/dev/null
 
 export GOOS=linux GOARCH=amd64 # as in CI
 compiled=$(
