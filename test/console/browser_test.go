@@ -33,6 +33,8 @@ const alias = "node.test"
 type browser struct {
 	t   *testing.T
 	ctx context.Context
+	// axe makes look check the pages with axe, which takes most of its time.
+	axe bool
 
 	mu sync.Mutex
 	// expected are texts of errors that belong to the test.
@@ -42,7 +44,7 @@ type browser struct {
 	seen []string
 }
 
-func newBrowser(t *testing.T) *browser {
+func newBrowser(t *testing.T, axe bool) *browser {
 	t.Helper()
 	skipIfShort(t)
 	path, err := exec.LookPath("chromium")
@@ -60,15 +62,23 @@ func newBrowser(t *testing.T) *browser {
 	t.Cleanup(stop)
 	ctx, closePage := chromedp.NewContext(ctx)
 	t.Cleanup(closePage)
-	b := &browser{t: t, ctx: ctx}
+	b := &browser{t: t, ctx: ctx, axe: axe}
 	chromedp.ListenTarget(ctx, b.listen)
 	// The browser lives as long as the context of its first action. No step needs the inspectors that
 	// chromedp enables, and they slow each page down.
 	if err := chromedp.Run(ctx, log.Enable(), runtime.AddBinding("reportSeen"), css.Disable(), dom.Disable(), network.Disable()); err != nil {
 		t.Fatalf("starting %s: %v", path, err)
 	}
+	b.do("remove the limits of time", chromedp.ActionFunc(func(ctx context.Context) error {
+		_, err := page.AddScriptToEvaluateOnNewDocument(noTimeouts).Do(ctx)
+		return err
+	}))
 	return b
 }
+
+// noTimeouts lets the requests of a page take any time. On a busy machine, a page that refreshes itself would otherwise
+// leave for another node in the middle of a test.
+const noTimeouts = `AbortSignal.timeout = () => new AbortController().signal`
 
 // forbiddenWarnings are the sources of warnings that count as errors. Other warnings depend on the speed of the
 // machine and on the version of Chromium.

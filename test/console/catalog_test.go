@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -18,10 +19,11 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/must"
 )
 
-var manyTables = flag.Int("tables", 10_000, "tables in the large catalog")
+var manyTables = flag.Int("tables", 0, "tables in the large catalog (default 300, and 10,000 in make long)")
 
 // reversed is a comment that would turn the text after it around.
 const reversed = "invoice\u202egpj.exe"
@@ -29,7 +31,7 @@ const reversed = "invoice\u202egpj.exe"
 // TestConsoleWithManyTables works in a large catalog as an admin, a reader and an auditor.
 func TestConsoleWithManyTables(t *testing.T) {
 	t.Parallel()
-	b := newBrowser(t)
+	b := newBrowser(t, long.Size(false, true))
 	c := start(t, cluster.Options{Nodes: 1, Args: []string{"--snapshot-store", "file://" + filepath.Join(t.TempDir(), "backups")}})
 	all, home := c.Client(), c.Nodes[0].URL+"/ui/"
 	b.open(home)
@@ -51,7 +53,8 @@ func TestConsoleWithManyTables(t *testing.T) {
 	b.fill("#comment", hostile+reversed)
 	b.follow("Create namespace")
 	b.read(hostile + `invoice\u202Egpj.exe`)
-	addLargeCatalog(t, all)
+	tables := cmp.Or(*manyTables, long.Size(300, 10_000))
+	addLargeCatalog(t, all, tables)
 	filled := time.Now().UTC().Format(time.RFC3339Nano)
 	reader, auditor := newKey(t, all, "rita", "reader"), newKey(t, all, "otto", "auditor")
 
@@ -59,7 +62,7 @@ func TestConsoleWithManyTables(t *testing.T) {
 	b.crawl("admin")
 	b.searchBeyondNames(all)
 	b.open(home)
-	b.findAndChangeTable(all)
+	b.findAndChangeTable(all, tables)
 	b.changeViewAndNamespace(all)
 
 	b.follow("Sign out")
@@ -98,9 +101,9 @@ func wantNoDenials(t *testing.T, all *client.Client, since string) {
 }
 
 // findAndChangeTable searches by the keyboard, then labels, renames and drops the table.
-func (b *browser) findAndChangeTable(all *client.Client) {
+func (b *browser) findAndChangeTable(all *client.Client, tables int) {
 	b.t.Helper()
-	last := fmt.Sprintf("t%05d", *manyTables-1)
+	last := fmt.Sprintf("t%05d", tables-1)
 	b.leave("search", chromedp.KeyEvent("/"+last+"\r"))
 	b.follow(last)
 	b.follow("Edit labels")
@@ -260,7 +263,7 @@ func newKey(t *testing.T, all *client.Client, name, group string) string {
 }
 
 // addLargeCatalog fills the namespace "bulk" with tables and namespaces, and adds a few tables with data.
-func addLargeCatalog(t *testing.T, all *client.Client) {
+func addLargeCatalog(t *testing.T, all *client.Client, tables int) {
 	t.Helper()
 	for _, name := range []string{"finance", "logistics", "marketing", "sales", "sales.archive", "sales.emea", "sales.americas"} {
 		must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, strings.Split(name, ".")...))
@@ -308,7 +311,7 @@ func addLargeCatalog(t *testing.T, all *client.Client) {
 	for i := range 200 {
 		create(client.NamespaceRequest(all, nil, "bulk", fmt.Sprintf("team%03d", i)))
 	}
-	for i := range *manyTables {
+	for i := range tables {
 		create(client.CreateTableRequest(all, "bulk", fmt.Sprintf("t%05d", i)))
 	}
 	if err := creators.Wait(); err != nil {

@@ -2,11 +2,14 @@ package console_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/dexserver"
@@ -19,10 +22,12 @@ const hostile = `"><script>alert(1)</script>`
 // TestConsole uses the web console in a real browser, while the leader is killed.
 func TestConsole(t *testing.T) {
 	t.Parallel()
-	b := newBrowser(t)
+	b := newBrowser(t, true)
 	provider := dexserver.Start(t)
 	c := start(t, cluster.Options{Args: []string{
 		"--oidc-issuer", provider.Issuer, "--oidc-client-id", dexserver.Console, "--oidc-client-secret", dexserver.ConsoleSecret, "--oidc-groups-map", dexserver.Group + "=reader",
+		// A transfer is refused if the successor does not answer in this time.
+		"--raft-heartbeat-timeout", "2s",
 	}})
 	addTable(t, c)
 	addHistory(t, c, 10_000)
@@ -75,20 +80,7 @@ func TestConsole(t *testing.T) {
 	b.read("No tasks")
 	b.look("tasks")
 
-	// A busy machine causes elections, so the follower is chosen as late as possible.
-	other := c.Nodes[1]
-	if c.MustLeader(t) == 1 {
-		other = c.Nodes[2]
-	}
-	b.follow("Cluster")
-	b.followElement("#transfer-" + other.ID)
-	b.read("Make " + other.ID + " the leader?")
-	b.look("transfer")
-	b.follow("Make leader")
-	b.read("Leadership was transferred")
-	if now := c.Nodes[c.MustLeader(t)]; now != other {
-		t.Errorf("%s leads, want %s", now.ID, other.ID)
-	}
+	other := b.transferLeadership(c)
 
 	// The page of the killed leader goes on at another node, still signed in.
 	b.followElement("#node-" + other.ID)
@@ -118,6 +110,35 @@ func TestConsole(t *testing.T) {
 	b.signIn(cluster.Key)
 	b.read("No leader: the cluster accepts no changes")
 	b.checkErrors()
+}
+
+// transferLeadership makes another node than the first one the leader, and returns it. A busy machine causes
+// elections at any time, so no step depends on which node leads.
+func (b *browser) transferLeadership(c *cluster.Cluster) *cluster.Node {
+	b.t.Helper()
+	status := func(i int) (s management.ClusterStatus) {
+		if err := must.Do(b.t, c.At(i), http.StatusOK, client.Get("/management/v1/cluster")).Decode(&s); err != nil {
+			b.t.Fatal(err)
+		}
+		return s
+	}
+	before := status(0).Term
+	b.follow("Cluster")
+	b.followElement(`[id^="transfer-"]:not(#transfer-` + c.Nodes[0].ID + ")")
+	question := b.textOf("h1")
+	i := slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return question == "Make "+n.ID+" the leader?" })
+	if i < 1 {
+		b.t.Fatalf("the page asks %q", question)
+	}
+	b.look("transfer")
+	b.follow("Make leader")
+	b.read("Leadership was transferred")
+	await.True(b.t, c.Nodes[i].ID+" to have led since the click", func() bool {
+		return slices.ContainsFunc(status(i).Leaders, func(l management.Leadership) bool {
+			return l.Term > before && l.Leader != nil && *l.Leader == c.Nodes[i].ID
+		})
+	})
+	return c.Nodes[i]
 }
 
 // addTable creates a table with a snapshot, and with names that must be escaped.

@@ -15,7 +15,7 @@ import (
 
 var (
 	screens = flag.String("screens", "", "folder for pictures of all pages")
-	// go test ./test/console -run TestConsoleWithManyTables -picture "$PWD/docs/console.png"
+	// FLOEBERG_LONG=1 go test ./test/console -run TestConsoleWithManyTables -picture "$PWD/docs/console.png"
 	readmePicture = flag.String("picture", "", "file for the README's picture")
 )
 
@@ -48,16 +48,18 @@ const measure = `return (async () => {
 // hidden returns the buttons in tables that people see only after scrolling sideways.
 const hidden = `return [...document.querySelectorAll('td :is(a.button, button)')].filter((e) => e.getBoundingClientRect().right > innerWidth).map((e) => e.outerHTML)`
 
-// look checks that a page is small, fits on a phone and suits screen readers. It takes pictures of the page
+// look checks that a page is small, fits on a phone and, with axe, suits screen readers. It takes pictures of the page
 // if a folder is given for them.
 func (b *browser) look(name string) {
 	b.t.Helper()
 	var faults []string
-	axe, err := os.ReadFile(process.Tool(b.t, "axe.sh", "axe-"+axeVersion, "axe.min.js"))
-	if err != nil {
-		b.t.Fatal(err)
+	if b.axe {
+		axe, err := os.ReadFile(process.Tool(b.t, "axe.sh", "axe-"+axeVersion, "axe.min.js"))
+		if err != nil {
+			b.t.Fatal(err)
+		}
+		b.do("load axe", chromedp.Evaluate(string(axe)+";0", nil))
 	}
-	b.do("load axe", chromedp.Evaluate(string(axe)+";0", nil))
 	var page struct {
 		Bytes                       int
 		Answered, Painted, Complete float64
@@ -83,7 +85,7 @@ func (b *browser) look(name string) {
 		}
 		for _, scheme := range []string{"dark", "light"} {
 			b.do("change the theme", emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}))
-			if options := axeOptions[screen.name+" "+scheme]; options != "" {
+			if options := axeOptions[screen.name+" "+scheme]; b.axe && options != "" {
 				b.await("the result of axe", fmt.Sprintf(runAxe, options), &faults)
 				if len(faults) > 0 {
 					b.t.Errorf("axe reports on %s (%s, %s):\n%s", name, screen.name, scheme, strings.Join(faults, "\n"))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/must"
 )
 
@@ -23,7 +24,7 @@ func TestConsoleForOperators(t *testing.T) {
 	all := c.Client()
 	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "fleet"))
 	must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, "fleet", "ships"))
-	b := newBrowser(t)
+	b := newBrowser(t, long.Size(false, true))
 	b.open(c.Nodes[0].URL + "/ui/warehouses")
 	b.signIn(cluster.Key)
 

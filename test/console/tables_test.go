@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/dexserver"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/must"
 )
 
@@ -36,11 +37,12 @@ func (b *browser) signInAtProvider(n *cluster.Node, provider *dexserver.Server) 
 	b.read("API key")
 }
 
-// TestConsoleLongHistory opens a table whose metadata has more bytes than the console keeps in memory.
+// TestConsoleLongHistory opens a table with many snapshots. In the full size, its metadata has more bytes than the
+// console keeps in memory.
 func TestConsoleLongHistory(t *testing.T) {
 	t.Parallel()
-	const count = 100_000
-	b := newBrowser(t)
+	count := long.Size(5_000, 100_000)
+	b := newBrowser(t, long.Size(false, true))
 	c := start(t, cluster.Options{Nodes: 1})
 	addTable(t, c)
 	addHistory(t, c, count)
