@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/minioserver"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
@@ -20,6 +21,7 @@ import (
 
 // TestHandOver has the catalog start the compaction of a sorted table in Spark and in Trino. Their errors reach the task.
 func TestHandOver(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	spark, trino, store := newSparkTools(t), newTrinoTools(t), minioserver.Start(t, "lake")
 	c := cluster.Start(t, cluster.Options{

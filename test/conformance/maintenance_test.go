@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // TestMaintenance has Spark, PyIceberg and DuckDB write drawn tables, and the catalog expire, merge and compact them. The
@@ -25,7 +26,7 @@ func TestMaintenance(t *testing.T) {
 	config := map[string]any{
 		"uri": url, "token": cluster.Key, "program": program, "seed": numberOf(t, "MAINTENANCE_SEED", 1), "tables": tables,
 		"attach": snippet(t, "DuckDB", url, cluster.Key), "duckdb_tables": numberOf(t, "MAINTENANCE_DUCKDB_TABLES", 2+tables/10), "rows": filepath.Join(t.TempDir(), "rows.json"),
-		"types": cmp.Or(os.Getenv("MAINTENANCE_TYPES"), "uuid"),
+		"types": cmp.Or(os.Getenv("MAINTENANCE_TYPES"), long.Size("none", "uuid")),
 	}
 	runJob(t, duckdb, "duckdb/small_files.py", config)
 	conf := properties(t, snippet(t, "Spark", url, cluster.Key))

@@ -14,10 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 )
-
-// planningStatements is the number of drawn statements in TestPlanning.
-const planningStatements = 60
 
 // TestPlanning lets the server plan, with another node for each request. Spark must get the same rows as
 // with its own planner, in drawn statements on drawn tables. The plans must also have the files that
@@ -35,7 +33,7 @@ func TestPlanning(t *testing.T) {
 	})
 	runJob(t, spark.python, "planning/job.py", map[string]any{
 		"session": session, "uri": rotation.URL, "token": cluster.Key, "seed": numberOf(t, "PLANNING_SEED", 1),
-		"statements": numberOf(t, "PLANNING_STATEMENTS", planningStatements), "only_statements": os.Getenv("PLANNING_STATEMENTS") != "",
+		"statements": numberOf(t, "PLANNING_STATEMENTS", long.Size(15, 60)), "only_statements": os.Getenv("PLANNING_STATEMENTS") != "",
 	})
 	c.AllServed(t, rotation)
 }
@@ -57,6 +55,7 @@ const largeManifests = 80
 // TestLargePlan plans scans of a table with many files, and logs the time and the node's memory beside
 // those of PyIceberg.
 func TestLargePlan(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	python := environment(t, "pyiceberg")
 	manifests := numberOf(t, "PLANNING_MANIFESTS", largeManifests)

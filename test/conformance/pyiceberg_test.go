@@ -10,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/s3server"
 )
 
@@ -21,11 +22,15 @@ var suites = []string{"test_catalog.py", "test_data.py", "test_moves.py", "test_
 func TestPyIceberg(t *testing.T) {
 	t.Parallel()
 	python := environment(t, "pyiceberg")
-	t.Run("reference", func(t *testing.T) { suite{python: python}.runOnReference(t) })
+	t.Run("reference", func(t *testing.T) {
+		long.Only(t)
+		suite{python: python}.runOnReference(t)
+	})
 	t.Run("file", func(t *testing.T) {
 		suite{python: python}.run(t, cluster.Start(t, cluster.Options{}), append(suites, "test_purge.py")...)
 	})
 	t.Run("s3", func(t *testing.T) {
+		long.Only(t)
 		server := s3server.Start(t)
 		server.CreateBucket(t, "lake")
 		c := cluster.Start(t, cluster.Options{
@@ -47,6 +52,7 @@ func TestPyIceberg(t *testing.T) {
 
 // TestPyIcebergOfAYearAgo runs the suite with an old release that is still in use.
 func TestPyIcebergOfAYearAgo(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	python := tool(t, "python.sh", "pyiceberg/requirements-old.txt")
 	suite{python: python}.run(t, cluster.Start(t, cluster.Options{}), suites...)

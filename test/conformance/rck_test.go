@@ -18,6 +18,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/process"
 )
@@ -36,6 +37,7 @@ func TestRCK(t *testing.T) {
 		{"default settings", nil, kitOutcome{Failed: []string{"testLoadTableWithMissingMetadataFile"}}},
 	} {
 		t.Run(run.name, func(t *testing.T) {
+			long.Subtests(t, "verify_metadata")
 			k := openKit(t)
 			c := cluster.Start(t, k.options(run.args...))
 			k.run(t, c.Nodes[c.Follower(t)].URL, run.want)
@@ -47,6 +49,7 @@ func TestRCK(t *testing.T) {
 // nodes, while the leader is killed again and again together with its open connections. All
 // tests must pass.
 func TestRCKWhileLeadersDie(t *testing.T) {
+	long.Only(t)
 	k := openKit(t)
 	c := cluster.Start(t, k.options("--verify-metadata"))
 	proxy := balance(t, c)

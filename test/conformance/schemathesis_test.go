@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // TestSchemathesis generates valid and invalid requests from the OpenAPI description that a
@@ -31,7 +32,7 @@ func TestSchemathesis(t *testing.T) {
 	}
 	cmd := exec.CommandContext(ctx, python, "-m", "schemathesis.cli", "--config-file", config, "run", c.Nodes[0].URL+"/openapi.json",
 		"--header", "Authorization: Bearer "+cluster.Key,
-		"--checks", "all", "--max-examples", "30", "--seed", "1", "--request-timeout", "20", "--no-color")
+		"--checks", "all", "--max-examples", long.Size("5", "30"), "--seed", "1", "--request-timeout", "20", "--no-color")
 	cmd.Dir = t.TempDir() // it keeps what it found there
 	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1")
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

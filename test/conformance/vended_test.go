@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/minioserver"
 	"github.com/floeberg/floeberg/test/seaweedfs"
 )
@@ -35,6 +36,7 @@ func TestVendedCredentials(t *testing.T) {
 // TestSeaweedFS lets PyIceberg write and read rows with temporary credentials of SeaweedFS. A
 // warehouse whose clients could not upload in parts is refused.
 func TestSeaweedFS(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	python, server := environment(t, "pyiceberg"), seaweedfs.Start(t, "lake", "team")
 	key, _ := secret.NewKey()
