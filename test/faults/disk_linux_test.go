@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/disk"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/trial"
 )
 
@@ -40,6 +41,7 @@ func TestDisks(t *testing.T) {
 	} {
 		for role, pick := range map[string]func(testing.TB) int{"leader": c.MustLeader, "follower": c.Follower} {
 			t.Run(bad.name+"_"+role, func(t *testing.T) {
+				long.Subtests(t, "full_follower", "slow_leader", "slow_follower", "read_only_follower")
 				tr := trial.New(t, c, c.Client(), load.Options{Namespace: bad.name + "_" + role})
 				i := pick(t)
 				n := c.Nodes[i]

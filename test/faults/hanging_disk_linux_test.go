@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/disk"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/trial"
 )
 
@@ -27,9 +28,15 @@ func TestDiskHangs(t *testing.T) {
 		{"audit", "audit", "an access to the audit log"},
 		{"state", "state", "an access to the state"},
 	} {
-		t.Run(files.name, func(t *testing.T) { t.Logf("%+v", h.hangLeader(t, files.name, files.only, files.named)) })
+		t.Run(files.name, func(t *testing.T) {
+			long.Subtests(t, "audit", "state")
+			t.Logf("%+v", h.hangLeader(t, files.name, files.only, files.named))
+		})
 	}
-	t.Run("stop", h.stopFollower)
+	t.Run("stop", func(t *testing.T) {
+		long.Only(t)
+		h.stopFollower(t)
+	})
 }
 
 func BenchmarkLimitDiskHangs(b *testing.B) {

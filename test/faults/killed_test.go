@@ -8,6 +8,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/trial"
 )
 
@@ -33,6 +34,7 @@ func TestKilled(t *testing.T) {
 	parallel(t)
 	for _, e := range endings {
 		t.Run(e.name, func(t *testing.T) {
+			long.Subtests(t, "follower", "two_at_once", "leader,_asked_to_stop")
 			t.Parallel()
 			c, tr := trial.Start(t, cluster.Options{})
 			e.end(t, c, tr)

@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/damage"
 	"github.com/floeberg/floeberg/test/disk"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/trial"
 )
 
@@ -40,7 +41,12 @@ func TestLosses(t *testing.T) {
 					h := startHangingFiles(t, age == "old", role == "leader", others)
 					for _, pattern := range h.patterns(t) {
 						name, outcome := strings.ReplaceAll(pattern, "/", ":")+",hanging", ""
-						if !t.Run(name, func(t *testing.T) { outcome = h.hang(t, pattern) }) {
+						if !t.Run(name, func(t *testing.T) {
+							if pattern != "raft/journal" {
+								long.Only(t)
+							}
+							outcome = h.hang(t, pattern)
+						}) {
 							table.Set(age+"/"+name, column, "FAILED")
 							return // the cluster is not fit for the next case
 						}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/network"
 	"github.com/floeberg/floeberg/test/trial"
 )
@@ -33,6 +34,7 @@ func mesh(t testing.TB, hosts int, co cluster.Options) meshed {
 
 // TestSlowNetwork runs a cluster whose round trips take longer than the default heartbeat timeout.
 func TestSlowNetwork(t *testing.T) {
+	long.Only(t)
 	parallel(t)
 	m := mesh(t, 3, cluster.Options{Args: []string{"--raft-heartbeat-timeout", "2s", "--raft-election-timeout", "3s"}})
 	tr := trial.New(t, m.Cluster, m.Client(), load.Options{})
@@ -85,6 +87,7 @@ func TestPartitions(t *testing.T) {
 		{"lossy_and_out_of_order", true, func(_, _ int) { n.Everywhere(network.Link{Loss: 0.1, Jitter: 20 * time.Millisecond}) }},
 	} {
 		t.Run(cut.name, func(t *testing.T) {
+			long.Subtests(t, "follower_alone", "leader_does_not_hear", "follower_is_not_heard", "follower_does_not_hear", "flapping", "slow", "everybody_alone")
 			defer n.Heal() // for the next subtest, if this one fails
 			tr := trial.New(t, m.Cluster, m.Client(), load.Options{Namespace: cut.name})
 			for _, i := range every(m.Cluster) {

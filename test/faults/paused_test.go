@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/trial"
 )
 
@@ -50,6 +51,7 @@ func TestPaused(t *testing.T) {
 
 // TestPausedAgain pauses the leader repeatedly, also for about as long as an election timeout.
 func TestPausedAgain(t *testing.T) {
+	long.Only(t)
 	parallel(t)
 	c, tr := trial.Start(t, cluster.Options{})
 	for _, pause := range []time.Duration{250, 500, 750, 1000, 1500, 3000} {

@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/network"
 	"github.com/floeberg/floeberg/test/trial"
 )
@@ -41,6 +42,7 @@ func TestLongAway(t *testing.T) {
 	parallel(t)
 	for name, snapshot := range catchUps {
 		t.Run(name, func(t *testing.T) {
+			long.Subtests(t, "log")
 			t.Parallel()
 			longAway(t, snapshot)
 		})
@@ -189,6 +191,7 @@ func letIn(t testing.TB, n *cluster.Node) (status int, body string) {
 // for a leader. While it makes progress, it refuses connections and the others report its
 // index. It can be stopped meanwhile, and if the others are lost, it serves its own state.
 func TestSlowReturn(t *testing.T) {
+	long.Only(t)
 	parallel(t)
 	slowReturn(t, await.Patience)
 }

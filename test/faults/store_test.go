@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/s3server"
 	"github.com/floeberg/floeberg/test/storeproxy"
 	"github.com/floeberg/floeberg/test/trial"
@@ -59,6 +60,7 @@ func TestWarehouseStore(t *testing.T) {
 		{name: "writes_long_after_it_was_asked", faults: []storeproxy.Fault{{Methods: puts, Lands: 8 * time.Second}}, hidden: true},
 	} {
 		t.Run(bad.name, func(t *testing.T) {
+			long.Subtests(t, "connections_break", "slow", "is_busy_now_and_then")
 			tr := trial.New(t, c, c.Client(), load.Options{Namespace: bad.name})
 			for _, i := range every(c) {
 				tr.Go(c.At(i), trial.Workers/2)

@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/disk"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/trial"
 )
 
@@ -40,6 +41,7 @@ func TestUnfitDisk(t *testing.T) {
 	parallel(t)
 	for _, unfit := range unfitDisks {
 		t.Run(unfit.name, func(t *testing.T) {
+			long.Subtests(t, "slow")
 			t.Parallel()
 			t.Logf("%+v", unfit.run(t))
 		})
