@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/must"
 )
 
@@ -21,6 +22,7 @@ const streamedSnapshots, bodyLimit = 100_000, 64 << 20
 // TestWorkEndsWithItsRequest closes the connections of requests that take minutes. The node must not
 // compute on. Then it expires 100,000 snapshots as engines do, with one update for each.
 func TestWorkEndsWithItsRequest(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})
 	at, node := c.At(0), c.Nodes[0]

@@ -3,6 +3,7 @@
 package cluster_test
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -24,7 +25,7 @@ import (
 	"github.com/floeberg/floeberg/test/must"
 )
 
-var folderSeeds = flag.Int("folder-seeds", 3, "number of random sequences in TestRandomFolders")
+var folderSeeds = flag.Int("folder-seeds", 0, "number of random sequences in TestRandomFolders (default 1, and 3 in make long)")
 
 // lake is a namespace on MinIO, and a record of the files that its tables have written. Its folders
 // are relative to a root of its own.
@@ -163,7 +164,7 @@ func TestRandomFolders(t *testing.T) {
 		}
 		return err
 	})
-	for seed := range uint64(*folderSeeds) {
+	for seed := range uint64(cmp.Or(*folderSeeds, long.Size(1, 3))) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			l, random := newLake(t, s.Client(), store), rand.New(rand.NewPCG(seed, 0))
 			folder := func() string {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/must"
 )
 
@@ -19,7 +20,8 @@ import (
 func TestReadAtOnceThroughAnotherNode(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{})
-	const writes, workers = 10_000, 16
+	const workers = 16
+	writes := long.Size[int64](2_000, 10_000)
 	nodes := make([]*client.Client, len(c.Nodes))
 	for i := range nodes {
 		nodes[i] = c.At(i)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/must"
 	"github.com/floeberg/floeberg/test/scale"
 )
@@ -20,7 +21,7 @@ import (
 // while others are created and dropped. Each remaining table must appear exactly once.
 func TestPagesWhileTablesComeAndGo(t *testing.T) {
 	t.Parallel()
-	listAmongChanges(t, 200)
+	listAmongChanges(t, long.Size(12, 60), 200)
 }
 
 // BenchmarkLimitPages measures these pages. On a follower, a page waits until the node has synced
@@ -30,16 +31,16 @@ func BenchmarkLimitPages(b *testing.B) {
 		b.Run(fmt.Sprint("changes=", perSecond), func(b *testing.B) {
 			var took []time.Duration
 			for b.Loop() {
-				took = append(took, listAmongChanges(b, perSecond)...)
+				took = append(took, listAmongChanges(b, 60, perSecond)...)
 			}
 			limitMedian(b, "page", took, 50*time.Millisecond)
 		})
 	}
 }
 
-// listAmongChanges checks 60 listings, or more until tables have come and gone. It returns how long
+// listAmongChanges checks a number of listings, or more until tables have come and gone. It returns how long
 // each page took.
-func listAmongChanges(t testing.TB, perSecond int) (took []time.Duration) {
+func listAmongChanges(t testing.TB, listings, perSecond int) (took []time.Duration) {
 	const stay = 10_000
 	c := start(t, cluster.Options{})
 	all := c.Client()
@@ -48,7 +49,7 @@ func listAmongChanges(t testing.TB, perSecond int) (took []time.Duration) {
 	nodes := []*client.Client{c.At(0), c.At(1), c.At(2)}
 	changes, stop := comeAndGo(t, all, ns, perSecond)
 	defer stop()
-	for round := 0; !t.Failed() && (round < 60 || changes.Load() < 50); round++ {
+	for round := 0; !t.Failed() && (round < listings || changes.Load() < 50); round++ {
 		seen := readPages(t, nodes, ns, round, &took)
 		for i := range stay {
 			if name := scale.Name(i); seen[name] != 1 {

@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/must"
 )
 
@@ -161,6 +162,7 @@ func TestLargeCommitBody(t *testing.T) {
 // TestLogStaysBelowItsLimit commits several times the limit of the Raft log in large entries. The
 // other limit, the number of entries, is never reached.
 func TestLogStaysBelowItsLimit(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	const limit = 64
 	c := start(t, cluster.Options{Nodes: 1, Args: []string{"--raft-log-mb", strconv.Itoa(limit)}})

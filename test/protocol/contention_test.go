@@ -13,10 +13,11 @@ import (
 
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/must"
 )
 
-// TestManyWritersOneTable has 64 writers append to one table through all nodes as engines do:
+// TestManyWritersOneTable has many writers append to one table through all nodes as engines do:
 // load, commit, and load again after a conflict. The table must have exactly the snapshots of
 // the successful commits.
 func TestManyWritersOneTable(t *testing.T) {
@@ -24,7 +25,7 @@ func TestManyWritersOneTable(t *testing.T) {
 	c := shared(t).Client()
 	ns := must.Namespace(t, c)
 	name, _ := must.Table(t, c, ns)
-	const writers, appends = 64, 3
+	writers, appends := long.Size(24, 64), 3
 	var (
 		landed    sync.Map
 		ok        atomic.Int64

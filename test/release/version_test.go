@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // run executes a command in a folder and returns its output without the last line break.
@@ -47,6 +48,7 @@ func clone(t *testing.T) string {
 
 // TestVersion builds the program in a clone with a tag, and in an archive of a commit after it.
 func TestVersion(t *testing.T) {
+	long.Only(t)
 	source := clone(t)
 	git := func(args ...string) string {
 		return run(t, source, append([]string{"git", "-c", "user.name=test", "-c", "user.email=test@localhost"}, args...)...)

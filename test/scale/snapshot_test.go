@@ -17,6 +17,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 const (
@@ -53,6 +54,7 @@ func number(t *testing.T, name string, usual int) int {
 // reports the time that this takes, the latency of the commits and the memory of the leader.
 // All commits must succeed, and the snapshot must match the state.
 func TestSnapshotAmongCommits(t *testing.T) {
+	long.Only(t)
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

@@ -1,6 +1,7 @@
 package schedules
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -14,11 +15,12 @@ import (
 
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "the seed of the first schedule")
-	schedules = flag.Uint64("schedules", 200, "the number of schedules, with consecutive seeds")
+	schedules = flag.Uint64("schedules", 0, "the number of schedules, with consecutive seeds (default 60, and 200 in make long)")
 	repeats   = flag.Uint64("repeat", 1, "how often each schedule runs")
 	failures  = flag.Int64("failures", 5, "the number of failed schedules that ends the search")
 )
@@ -39,7 +41,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestSchedules(t *testing.T) {
-	count := *schedules * *repeats
+	count := cmp.Or(*schedules, long.Size[uint64](60, 200)) * *repeats
 	if testing.Short() {
 		count = min(count, 10)
 	}
