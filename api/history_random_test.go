@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/test/apitest"
 	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // There are few names and locations, so that objects take those of others.
@@ -149,6 +150,9 @@ func TestRandomHistories(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			if seed > 0 {
+				long.UnderRace(t)
+			}
 			t.Parallel()
 			l, r := newLake(t), rand.New(rand.NewPCG(seed, 33))
 			seen := map[string]map[string]string{l.now(): l.answers("default")}

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/apitest"
 	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 const day = 24 * time.Hour
@@ -346,6 +347,7 @@ func TestWhatCantComeBackIsNamed(t *testing.T) {
 }
 
 func TestLargeUndoTakesSteps(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	l := newLake(t)
 	moment := l.now()

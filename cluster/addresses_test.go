@@ -8,10 +8,12 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // Nodes find each other by their ids if they return with addresses that other nodes had.
 func TestExchangedAddresses(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	for name, at := range map[string][]int{ // the place of each node; 3 is a new one
 		"rotated":             {1, 2, 0},

@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // laggingMachine applies entries after a delay.
@@ -26,6 +27,7 @@ func (m laggingMachine) ApplyBatch(logs []*raft.Log) []any {
 
 // The age of a replica's state is small while it follows the leader, and never smaller than the truth.
 func TestAgeOfAReplica(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		const replica = 1

@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/output"
 )
 
@@ -61,6 +62,7 @@ func awaitWarning(t *testing.T, c *clustertest.Cluster, texts ...string) {
 // A node with a wrong clock leads from the start, after a transfer and after a restart of all
 // nodes, and its clock jumps while it leads. Replicated time stays right.
 func TestWrongClock(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		const wrong = 0

@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // hookedMachine calls functions after each batch and after each restore.
@@ -32,6 +33,7 @@ func (m hookedMachine) Restore(snapshot io.ReadCloser) error {
 // After a start, raft delivers entries that the state has already. A snapshot of that time would have more entries than its
 // index says, and a node that stops just after it has received one would find its state ahead of its log.
 func TestStopAfterSnapshotOfRestartedNode(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		var c *clustertest.Cluster

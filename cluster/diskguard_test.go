@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // awaitWithdrawn waits until a node is not ready because its disk hangs.
@@ -157,6 +158,7 @@ func TestNodeWithHangingFileIsNotElected(t *testing.T) {
 }
 
 func TestSlowDisksCauseNoElection(t *testing.T) {
+	long.UnderRace(t)
 	for _, takes := range [][3]time.Duration{{3, 3, 3}, {10, 3, 5}} {
 		t.Run(fmt.Sprintf("%d", takes), func(t *testing.T) {
 			clustertest.Run(t, func(t *testing.T) {

@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // An election needs four writes in a row. On slow disks these take longer than the election timeout.
 func TestElectionOnSlowDisks(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	for _, write := range []time.Duration{200 * time.Millisecond, 500 * time.Millisecond} {
 		t.Run(write.String(), func(t *testing.T) {

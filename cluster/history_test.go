@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // disturb transfers leadership, isolates leaders and crashes them until the context ends.
@@ -52,6 +53,7 @@ func think(random *rand.Rand) { time.Sleep(time.Duration(random.Int64N(int64(8 *
 // Each transaction requires that it is the first of its kind. If a retry were applied twice, the
 // second one would be rejected.
 func TestProposalsAreAppliedOnce(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})

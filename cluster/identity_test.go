@@ -13,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // dropNote deletes a note from the files of a stopped node. Older programs write none.
@@ -31,6 +32,7 @@ func dropNote(t *testing.T, c *clustertest.Cluster, i int, name string) {
 // Two nodes of a young cluster crash, and the third is recovered. The two know their cluster when they return,
 // although their states were never flushed, and keep what only they have.
 func TestMajorityReturnsFromACrashAfterARecovery(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	for _, program := range []string{"this program", "an older program"} {
 		t.Run(program, func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // quick shortens the autopilot's intervals, and makes n1 bootstrap a cluster that the others join.
@@ -387,6 +388,7 @@ func TestJoinOfARunningNode(t *testing.T) {
 }
 
 func TestRemoveDeadAfter(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		// A node that lives counts as dead as well while it does not answer.

@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/test/clustertest"
 	"github.com/floeberg/floeberg/test/damage"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // copyFolder copies the folder of a node, which it stops meanwhile. It returns a function that puts the copy back.
@@ -109,6 +110,7 @@ func TestOldCopyAbstains(t *testing.T) {
 
 // Crashes, and a replacement that a witness has missed, make no node an old copy.
 func TestNoFalseOldCopy(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Nodes: 5})
@@ -144,6 +146,7 @@ func TestNoFalseOldCopy(t *testing.T) {
 // An old copy and a node that knows nothing of it go on without acknowledged changes. The node that has them stops
 // when it returns, whatever Raft would have done with it, and its folder gives them back.
 func TestNodeWithLostChangesStops(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		// elections is how many terms only the lost side has seen; later is how many changes the other side makes.

@@ -12,11 +12,13 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // The leader is cut off five times during writes through all nodes. The others go on each time, every
 // acknowledged write remains, and no refused one appears.
 func TestLeaderIsCutOff(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	for name, cut := range map[string]func(c *clustertest.Cluster, leader int){
 		"in both directions": (*clustertest.Cluster).Isolate,

@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // readyNodesServe fails if a node is ready and can't read or write. It returns the ready nodes.
@@ -32,6 +33,7 @@ func readyNodesServe(t *testing.T, c *clustertest.Cluster) (ready []int) {
 }
 
 func TestFollowerCannotCallLeader(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
@@ -108,6 +110,7 @@ func TestOnlyOpenConnectionsWork(t *testing.T) {
 
 // If only the leader can call others, no other node can lead, and its attempts to hand over must become rare.
 func TestOnlyLeaderCanCall(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})

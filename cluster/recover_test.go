@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 func openRemains(t *testing.T, dir string) *cluster.Remains {
@@ -291,6 +292,7 @@ func awaitReady(c *clustertest.Cluster, i int) {
 // A cluster is recovered from a node that was only cut off, or whose majority comes back. Whatever the
 // order, no side loses what it acknowledged, and both report the other.
 func TestRecoverWhileTheMajorityLives(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		majorityStops, recoveredStops bool // until the other side has accepted changes

@@ -15,6 +15,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 func writeFile(t *testing.T, fs vfs.FS, path, text string) {
@@ -211,6 +212,7 @@ func hook(fs vfs.FS, before func(op errorfs.Op) error) vfs.FS {
 
 // A power loss at any point of a restore leaves the old state or the new one.
 func TestPowerLossWhileRestoring(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	stream := dump(t, machineWithHistory(t, "cluster-1"))
 	base := usedFolder(t)

@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // pastModel has a copy of the state for each revision that the machine must be able to show.
@@ -170,6 +171,7 @@ func (p *pastModel) check() {
 
 // Each revision shows what it showed when it was the newest, whatever has happened since.
 func TestPast(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		p := &pastModel{

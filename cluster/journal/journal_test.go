@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/cluster/journal"
+	"github.com/floeberg/floeberg/test/long"
 	_ "github.com/floeberg/floeberg/test/seed"
 )
 
@@ -108,6 +109,7 @@ func content(t rapid.TB, path string) []byte {
 // After a crash, any of the sectors of the last write may be on disk, in any order. All values that were accepted
 // before must be there, and those of the last write all or none.
 func TestInterruptedWrite(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	const sector = 512
 	d := open(t)
@@ -192,6 +194,7 @@ func TestFullJournal(t *testing.T) {
 // After a flipped byte, no value is wrong, and only the last batch can be missing without an error: it looks like an
 // interrupted write.
 func TestFlippedByte(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	d := open(t)
 	const batches = 4
@@ -264,6 +267,7 @@ func TestZeroedEnd(t *testing.T) {
 
 // Whatever the disk does to the file, Read returns no value that was not written, and does not panic.
 func TestDamagedFile(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	d := open(t)
 	for i := range 20 {

@@ -14,6 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // entryOf returns the content of an entry in these tests.
@@ -103,6 +105,7 @@ func readBack(t *testing.T, dir, what string, entries uint64) error {
 // After a flipped byte anywhere in the log's file, reads return the written data or report the
 // damaged file, even if bbolt panics.
 func TestFlippedByteOfTheLog(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	const entries = 60
 	whole, err := os.ReadFile(filepath.Join(wholeLog(t, entries), LogFile))

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // startJournal starts the journal as Start does, and waits until it takes entries.
@@ -48,6 +49,7 @@ func crashed(t testing.TB, s *Store) *Store {
 // After a crash at any time, the log has exactly the entries that it had before: none is lost, and none that was
 // deleted or replaced returns.
 func TestLogAfterCrashes(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	random := rand.New(rand.NewPCG(2026, 12))
 	s := newTestStore(t)

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // storeEntries appends entries to the log, in batches of 200 KB or one entry.
@@ -27,6 +29,7 @@ func storeEntries(tb testing.TB, l *Log, from, to uint64, size int) {
 // Bolt writes a list of all free pages with each entry. So a cut deletes only as many entries as new
 // ones need space.
 func TestCutLeavesFewFreePages(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	t.Run("small entries", func(t *testing.T) { testCut(t, 10_000, 2<<10, 4<<20) })
 	t.Run("large entries", func(t *testing.T) { testCut(t, 200, 300<<10, 16<<20) })
