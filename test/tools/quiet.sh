@@ -15,7 +15,7 @@ BEGIN { count = 0 }
 	current = ""
 	if (substr($NF, 2) + 0 < 5) next
 }
-/^ *--- FAIL: |^panic: |^fatal error: / { current = "" }
+/^ *--- FAIL: |^panic: |^fatal error: |^WARNING: DATA RACE/ { current = "" }
 /^PASS$|\[no test files\]$/ { next }
 /^(ok|FAIL) *\t/ { flush(); print; fflush(); next }
 { owner[count] = current; line[count++] = $0 }
