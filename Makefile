@@ -89,8 +89,8 @@ test-all: ## Run test, race, faults and engines, as CI does
 # The tests that use test/long, and the race detector with the tests that it leaves out in CI.
 .PHONY: long
 long: faults-tools engines-tools build ## Run the slow tests that CI leaves out or shortens; needs all that race, faults and engines need
-	tests=$$(test/tools/long.sh); FLOEBERG_LONG=1 $(PROCESS_TEST) -p 2 -timeout 1h -tags faults,engines $$tests
-	FLOEBERG_LONG=1 $(MAKE) race
+	tests=$$(test/tools/long.sh); FLOEBERG_TEST_LONG=1 $(PROCESS_TEST) -p 2 -timeout 1h -tags faults,engines $$tests
+	FLOEBERG_TEST_LONG=1 $(MAKE) race
 
 .PHONY: format
 format:
@@ -171,11 +171,11 @@ schedules: ## Search SCHEDULES (10000) schedules of faults in virtual time, from
 
 .PHONY: losses
 losses: faults-tools build ## Run the whole table of losses, of which test and faults run a part; needs Linux and root
-	FLOEBERG_LONG=1 $(PROCESS_TEST) -timeout 1h ./test/losses ./test/cluster ./test/faults -run '^TestLosses$$' -all-losses
+	FLOEBERG_TEST_LONG=1 $(PROCESS_TEST) -timeout 1h ./test/losses ./test/cluster ./test/faults -run '^TestLosses$$' -all-losses
 
 .PHONY: scale
 scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables
-	FLOEBERG_LONG=1 SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/scale
+	FLOEBERG_TEST_LONG=1 SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/scale
 
 # COMPARE has more arguments, such as "-operations append,table-load -rounds 6", or "-release 3241406" for an earlier release.
 BENCHSTAT := v0.0.0-20260929162123-406019bb8b68

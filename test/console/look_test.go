@@ -15,7 +15,7 @@ import (
 
 var (
 	screens = flag.String("screens", "", "folder for pictures of all pages")
-	// FLOEBERG_LONG=1 go test ./test/console -run TestConsoleWithManyTables -picture "$PWD/docs/console.png"
+	// FLOEBERG_TEST_LONG=1 go test ./test/console -run TestConsoleWithManyTables -picture "$PWD/docs/console.png"
 	readmePicture = flag.String("picture", "", "file for the README's picture")
 )
 

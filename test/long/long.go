@@ -11,13 +11,13 @@ import (
 )
 
 // enabled reports whether the long forms of the tests run.
-func enabled() bool { return os.Getenv("FLOEBERG_LONG") != "" }
+func enabled() bool { return os.Getenv("FLOEBERG_TEST_LONG") != "" }
 
 // Only skips a test or a subtest, except in `make long`.
 func Only(t *testing.T) {
 	t.Helper()
 	if !enabled() {
-		t.Skip("runs in make long, or with FLOEBERG_LONG=1")
+		t.Skip("runs in make long, or with FLOEBERG_TEST_LONG=1")
 	}
 }
 
