@@ -29,7 +29,7 @@ func (a *api) listNamespaces(ctx context.Context, c *serve.Call) (*serve.Reply, 
 
 // createNamespace authorizes the request itself, because the parent is in the body.
 func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	req, err := wire.ParseCreateNamespace(c.Body)
+	req, err := serve.Parsed(c, wire.ParseCreateNamespace)
 	if err != nil {
 		return nil, err
 	}

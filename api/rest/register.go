@@ -12,7 +12,7 @@ import (
 
 // registerTable requires the right to drop the table if it may be overwritten.
 func (a *api) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	req, err := wire.ParseRegisterTable(c.Body)
+	req, err := serve.Parsed(c, wire.ParseRegisterTable)
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ func (a *api) listTables(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 }
 
 func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	req, err := wire.ParseCreateTable(c.Body)
+	req, err := serve.Parsed(c, wire.ParseCreateTable)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package rest
 
 import (
-	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -15,7 +14,7 @@ import (
 type entryResource func(*serve.Call, catalog.Identifier) authz.Resource
 
 func createdNamespace(c *serve.Call) []serve.Target {
-	req, err := wire.ParseCreateNamespace(c.Body)
+	req, err := serve.Parsed(c, wire.ParseCreateNamespace)
 	if err != nil {
 		return nil
 	}
@@ -29,19 +28,20 @@ func created(resource entryResource) func(*serve.Call) []serve.Target {
 }
 
 func createdTable(c *serve.Call) []serve.Target {
-	var body struct {
-		Stage bool `json:"stage-create"`
+	req, err := serve.Parsed(c, wire.ParseCreateTable)
+	if err != nil {
+		return created(tableResource)(c) // an invalid body may still have a name
 	}
-	out := created(tableResource)(c)
-	if jsonbody.Decode(c.Body, &body) == nil && body.Stage {
-		out[0].Mode = audit.Staged
+	target := serve.Target{Object: c.AuditResource(tableResource(c, catalog.Identifier{Namespace: c.Namespace, Name: req.Name}))}
+	if req.StageCreate {
+		target.Mode = audit.Staged
 	}
-	return out
+	return []serve.Target{target}
 }
 
 func registeredTable(c *serve.Call) []serve.Target {
 	out := created(tableResource)(c)
-	if req, err := wire.ParseRegisterTable(c.Body); err == nil && req.Overwrite {
+	if req, err := serve.Parsed(c, wire.ParseRegisterTable); err == nil && req.Overwrite {
 		out[0].Mode = audit.Overwrite
 	}
 	return out
@@ -57,7 +57,7 @@ func droppedTable(c *serve.Call) []serve.Target {
 
 func renamed(resource entryResource) func(*serve.Call) []serve.Target {
 	return func(c *serve.Call) []serve.Target {
-		from, to, err := parseRename(c.Body)
+		from, to, err := parseRename(c)
 		if err != nil {
 			return nil
 		}
@@ -67,7 +67,7 @@ func renamed(resource entryResource) func(*serve.Call) []serve.Target {
 }
 
 func committedTables(c *serve.Call) []serve.Target {
-	changes, err := wire.ParseTransaction(c.Body)
+	changes, err := serve.Parsed(c, wire.ParseTransaction)
 	if err != nil {
 		return nil
 	}

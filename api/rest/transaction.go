@@ -14,7 +14,7 @@ import (
 // commitTransaction requires for each table the same rights as a commit of that table
 // alone.
 func (a *api) commitTransaction(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	changes, err := wire.ParseTransaction(c.Body)
+	changes, err := serve.Parsed(c, wire.ParseTransaction)
 	if err != nil {
 		return nil, err
 	}
@@ -65,8 +65,8 @@ func tableChange(ctx context.Context, change wire.TableChange) (catalog.CommitTa
 
 // parseRename reads the body of a rename. It rejects malformed identifiers before they are
 // used in an authorization.
-func parseRename(body []byte) (from, to catalog.Identifier, err error) {
-	req, err := wire.ParseRename(body)
+func parseRename(c *serve.Call) (from, to catalog.Identifier, err error) {
+	req, err := serve.Parsed(c, wire.ParseRename)
 	if err != nil {
 		return from, to, err
 	}
@@ -99,7 +99,7 @@ func authorizeCreate(ctx context.Context, c *serve.Call, id catalog.Identifier) 
 // renameTable authorizes the request itself, because the tables are in the body: it
 // needs the right to rename the source and to create the destination.
 func (a *api) renameTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	from, to, err := parseRename(c.Body)
+	from, to, err := parseRename(c)
 	if err != nil {
 		return nil, err
 	}

@@ -117,7 +117,7 @@ func (a *api) dropView(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 // renameView authorizes the request itself, because the views are in the body: it needs
 // the right to rename the source and to create the destination.
 func (a *api) renameView(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	from, to, err := parseRename(c.Body)
+	from, to, err := parseRename(c)
 	if err != nil {
 		return nil, err
 	}

@@ -73,7 +73,7 @@ func (s *server) answerAndRecord(g *gin.Context, c *Call) (rep *Reply, err error
 func (s *server) answer(g *gin.Context, c *Call) (rep *Reply, err error) {
 	defer func() {
 		// The catalog keeps no part of the body, so a client that reads slowly does not hold it.
-		c.Body = nil
+		c.Body, c.parsed = nil, nil
 		c.account.Close()
 	}()
 	if err := s.beginOldRead(g, c); err != nil {

@@ -58,6 +58,8 @@ type Call struct {
 	allowed, denied bool
 	// targets are the objects of a change; nil until they are needed.
 	targets []Target
+	// parsed is the last result of Parsed.
+	parsed any
 	// written waits until the audit log has the records of a change; nil if it has.
 	written func(context.Context) error
 }

@@ -79,6 +79,19 @@ func (c *Call) targetFor(r authz.Resource) *Target {
 	return &targets[max(i, 0)]
 }
 
+// Parsed returns the body as parse reads it. Route.Targets and the handler both need that, so the first result serves both. Its
+// type must stand for one parser.
+func Parsed[T any](c *Call, parse func(body []byte) (T, error)) (T, error) {
+	if earlier, ok := c.parsed.(T); ok {
+		return earlier, nil
+	}
+	parsed, err := parse(c.Body)
+	if err == nil {
+		c.parsed = parsed
+	}
+	return parsed, err
+}
+
 // NameInBody returns the field "name" of the body, or "" if there is none.
 func (c *Call) NameInBody() string {
 	var body struct{ Name string }
