@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"net/netip"
 	"slices"
 
 	cedargo "github.com/cedar-policy/cedar-go"
@@ -163,9 +164,7 @@ func contextRecord(r *authz.Request) types.Record {
 	if addr := r.Context.Source.Unmap().WithZone(""); addr.IsValid() {
 		// If the address is unknown, the attribute is missing. A policy that uses it fails, and
 		// a failing policy gives no right.
-		if ip, err := types.ParseIPAddr(addr.String()); err == nil {
-			m["source_ip"] = ip
-		}
+		m["source_ip"] = types.IPAddr(netip.PrefixFrom(addr, addr.BitLen()))
 	}
 	return types.NewRecord(m)
 }
