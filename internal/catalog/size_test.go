@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // grown makes a table of n snapshots with summaries as Spark writes them.
@@ -63,6 +64,7 @@ func wideSchema(more int) string {
 // TestAppendToAWideTable upgrades a cluster that has a table with many old schemas of many columns and a large property.
 // With the next change, the table moves to a small head. Appends then write little.
 func TestAppendToAWideTable(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	for _, version := range []string{"1", "2"} {
 		t.Run("format "+version, func(t *testing.T) {

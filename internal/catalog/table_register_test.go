@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // write puts a file into the warehouse and returns its location.
@@ -369,6 +370,7 @@ func (s *site) manySnapshots(t testing.TB, place string, bytes int) []byte {
 }
 
 func TestRegisterOfALargeTable(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	s := newSite(t)
 	a, b := s.node(), s.node()

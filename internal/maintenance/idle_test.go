@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/test/long"
 	"github.com/floeberg/floeberg/test/manifesttest"
 	"github.com/floeberg/floeberg/test/process"
 )
 
 // Each table has one run when maintenance is switched on, and none after that. IDLE_TABLES=100000 makes more tables.
 func TestIdleTablesCostNothing(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
 		tables, err := strconv.Atoi(cmp.Or(os.Getenv("IDLE_TABLES"), "100"))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // The merged manifests have every field, with the ids and sequence numbers that the files had inherited.
@@ -112,6 +113,7 @@ func TestNullPartitionsGetNoWiderSummaries(t *testing.T) {
 }
 
 func TestMergeObeysTargetSize(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	const target = 100_000
 	l, random := newLake(t, 2), rand.NewChaCha8([32]byte{})

@@ -3,6 +3,8 @@ package rewrite_test
 import (
 	"slices"
 	"testing"
+
+	"github.com/floeberg/floeberg/test/long"
 )
 
 func TestPlanChoosesFiles(t *testing.T) {
@@ -55,6 +57,7 @@ func TestPlanChoosesFiles(t *testing.T) {
 
 // With a compaction after each append, a row is rewritten a few times only.
 func TestStreamIsNotRewrittenAllDay(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	const appends = 100
 	l, rewritten := newLake(t, 2), int64(0)

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
+	"github.com/floeberg/floeberg/test/long"
 )
 
 // A compaction follows appends and equality deletes. The new file is as old as the snapshot that was read, so the deletes
@@ -209,6 +210,7 @@ func (l *lake) commitIfAny(c *rewrite.Change) {
 
 // Drawn changes come between the plan and the commit, and so does another compaction. Each commit keeps the rows.
 func TestCompactionKeepsRows(t *testing.T) {
+	long.UnderRace(t)
 	t.Parallel()
 	var commits, conflicts int
 	for seed := range uint64(8) {
