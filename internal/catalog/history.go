@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// History shows what has changed, brings back what was dropped, undoes changes, and keeps all that within its limits. It is
-// safe for concurrent use.
+// History lists past changes, undoes them, and restores dropped objects. It also trims the records to their limits.
+// It is safe for concurrent use.
 type History struct{ *core }
 
 // viewOf is view for a request that needs history.

@@ -91,7 +91,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 		err = files.flush(ctx)
 	}
 	if err == nil && damaged > 0 {
-		return fmt.Errorf("%d files can't be read, so they and the files that refer to them were kept; restore or delete them, or cancel the task; first error: %w",
+		return fmt.Errorf("damaged files (%d) and the files that refer to them were kept; restore or delete them, or cancel the task; first error: %w",
 			damaged, firstDamage)
 	}
 	return err

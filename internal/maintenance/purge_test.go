@@ -266,7 +266,7 @@ func TestPurgeAfterAWrongSummary(t *testing.T) {
 		}
 		s.drop("t")
 		s.start(&node{name: "a"})
-		if i := s.await("to fail twice", func(i tasks.Info) bool { return i.Failures == 2 }); !strings.HasPrefix(i.LastError, "1 files") || !strings.Contains(i.LastError, lists[1]) {
+		if i := s.await("to fail twice", func(i tasks.Info) bool { return i.Failures == 2 }); !strings.HasPrefix(i.LastError, "damaged files (1)") || !strings.Contains(i.LastError, lists[1]) {
 			t.Fatalf("the task has failed with: %s", i.LastError)
 		}
 		if err := os.Remove(path(lists[1])); err != nil {

@@ -78,7 +78,7 @@ type index struct {
 	id Digest
 	// counted is the number of files that it must have at least, and files the number that it has, or uncounted.
 	counted, files int64
-	// snapshot is that of a list.
+	// snapshot names this manifest list. It is nil for a manifest.
 	snapshot *Snapshot
 	// below has the manifests of a list that are not known to be complete.
 	below []*index

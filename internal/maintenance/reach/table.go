@@ -16,8 +16,8 @@ import (
 // same files many times. Files that are not remembered are visited again.
 const maxSeen = 1 << 20
 
-// Table visits all files of a table that was read from a metadata file, and those of its expired snapshots. The order is that of
-// Snapshots, and the metadata file comes last. After a damaged file it visits only the other files of the snapshots.
+// Table visits all files of a table that was read from a metadata file, and those of its expired snapshots. It keeps the order of
+// Snapshots, and visits the metadata file last. After a damaged file it visits only the other files of the snapshots.
 func (w Walker) Table(ctx context.Context, location string, t *iceberg.Table, expired []*state.ExpiredFiles, visit func(File) error) error {
 	snapshots, err := AllSnapshots(t)
 	named, errNamed := t.StatisticsFiles()
