@@ -140,7 +140,7 @@ func TestClearOfPurges(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer v.Close()
-		p := &plan{Plan: &ledger.Plan{View: v}, wh: wh}
+		p := c.newPlan(&ledger.Plan{View: v}, wh)
 		var places []iceberg.NamedLocation
 		for _, n := range named {
 			places = append(places, iceberg.NamedLocation{Field: "manifest-list", Location: n})
