@@ -159,7 +159,7 @@ func checkEngine(ctx context.Context, c *serve.Call, url *string) error {
 	return c.Authorize(ctx, authz.ActionManageCluster, onCluster(c))
 }
 
-func resultsOf(results []*state.PartResult) (out []MaintenanceResult) {
+func resultsOf(results []*state.JobResult) (out []MaintenanceResult) {
 	for _, r := range results {
 		out = append(out, MaintenanceResult{
 			Name: r.Job, Outcome: r.Outcome, Message: r.Message,

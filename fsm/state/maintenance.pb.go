@@ -158,8 +158,8 @@ type TableMaintenance struct {
 	// The task of the latest run that is no dry run.
 	TaskId []byte `protobuf:"bytes,3,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
 	// The end of the last run, and the last result of each part.
-	RanMs   uint64        `protobuf:"varint,4,opt,name=ran_ms,json=ranMs,proto3" json:"ran_ms,omitempty"`
-	Results []*PartResult `protobuf:"bytes,5,rep,name=results,proto3" json:"results,omitempty"`
+	RanMs   uint64       `protobuf:"varint,4,opt,name=ran_ms,json=ranMs,proto3" json:"ran_ms,omitempty"`
+	Results []*JobResult `protobuf:"bytes,5,rep,name=results,proto3" json:"results,omitempty"`
 	// When orphan files were last searched for.
 	OrphansMs uint64 `protobuf:"varint,6,opt,name=orphans_ms,json=orphansMs,proto3" json:"orphans_ms,omitempty"`
 	// An operator has confirmed that no other catalog uses the registered table.
@@ -231,7 +231,7 @@ func (x *TableMaintenance) GetRanMs() uint64 {
 	return 0
 }
 
-func (x *TableMaintenance) GetResults() []*PartResult {
+func (x *TableMaintenance) GetResults() []*JobResult {
 	if x != nil {
 		return x.Results
 	}
@@ -324,7 +324,7 @@ type MaintenanceInput struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	TableId []byte                 `protobuf:"bytes,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	// The parts of a run on request. A scheduled run has none: it reads the table's settings.
-	Parts         []string `protobuf:"bytes,2,rep,name=parts,proto3" json:"parts,omitempty"`
+	Jobs          []string `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	DryRun        bool     `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	Force         bool     `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -368,9 +368,9 @@ func (x *MaintenanceInput) GetTableId() []byte {
 	return nil
 }
 
-func (x *MaintenanceInput) GetParts() []string {
+func (x *MaintenanceInput) GetJobs() []string {
 	if x != nil {
-		return x.Parts
+		return x.Jobs
 	}
 	return nil
 }
@@ -536,13 +536,13 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\x10_delete_delay_ms\"=\n" +
 	"\tKnownName\x12\x1c\n" +
 	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x12\n" +
-	"\x04path\x18\x02 \x03(\tR\x04path\"\xe6\x02\n" +
+	"\x04path\x18\x02 \x03(\tR\x04path\"\xe5\x02\n" +
 	"\x10TableMaintenance\x120\n" +
 	"\x04name\x18\x01 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x15\n" +
 	"\x06due_ms\x18\x02 \x01(\x04R\x05dueMs\x12\x17\n" +
 	"\atask_id\x18\x03 \x01(\fR\x06taskId\x12\x15\n" +
-	"\x06ran_ms\x18\x04 \x01(\x04R\x05ranMs\x127\n" +
-	"\aresults\x18\x05 \x03(\v2\x1d.floeberg.state.v1.PartResultR\aresults\x12\x1d\n" +
+	"\x06ran_ms\x18\x04 \x01(\x04R\x05ranMs\x126\n" +
+	"\aresults\x18\x05 \x03(\v2\x1c.floeberg.state.v1.JobResultR\aresults\x12\x1d\n" +
 	"\n" +
 	"orphans_ms\x18\x06 \x01(\x04R\torphansMs\x12\x18\n" +
 	"\aadopted\x18\a \x01(\bR\aadopted\x12)\n" +
@@ -553,10 +553,10 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"changed_ms\x18\n" +
 	" \x01(\x04R\tchangedMs\"&\n" +
 	"\x10MaintenanceSweep\x12\x12\n" +
-	"\x04next\x18\x01 \x01(\fR\x04next\"r\n" +
+	"\x04next\x18\x01 \x01(\fR\x04next\"p\n" +
 	"\x10MaintenanceInput\x12\x19\n" +
-	"\btable_id\x18\x01 \x01(\fR\atableId\x12\x14\n" +
-	"\x05parts\x18\x02 \x03(\tR\x05parts\x12\x17\n" +
+	"\btable_id\x18\x01 \x01(\fR\atableId\x12\x12\n" +
+	"\x04jobs\x18\x02 \x03(\tR\x04jobs\x12\x17\n" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x14\n" +
 	"\x05force\x18\x04 \x01(\bR\x05force\"\xbd\x01\n" +
 	"\fExpiredFiles\x12\x1d\n" +
@@ -593,11 +593,11 @@ var file_fsm_state_maintenance_proto_goTypes = []any{
 	(*MaintenanceInput)(nil),    // 4: floeberg.state.v1.MaintenanceInput
 	(*ExpiredFiles)(nil),        // 5: floeberg.state.v1.ExpiredFiles
 	(*OrphanFiles)(nil),         // 6: floeberg.state.v1.OrphanFiles
-	(*PartResult)(nil),          // 7: floeberg.state.v1.PartResult
+	(*JobResult)(nil),           // 7: floeberg.state.v1.JobResult
 }
 var file_fsm_state_maintenance_proto_depIdxs = []int32{
 	1, // 0: floeberg.state.v1.TableMaintenance.name:type_name -> floeberg.state.v1.KnownName
-	7, // 1: floeberg.state.v1.TableMaintenance.results:type_name -> floeberg.state.v1.PartResult
+	7, // 1: floeberg.state.v1.TableMaintenance.results:type_name -> floeberg.state.v1.JobResult
 	2, // [2:2] is the sub-list for method output_type
 	2, // [2:2] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name

@@ -2101,8 +2101,8 @@ type TaskProgress struct {
 	// Referenced files that are not deleted, because they are outside the table's own folders.
 	FilesKept uint64 `protobuf:"varint,2,opt,name=files_kept,json=filesKept,proto3" json:"files_kept,omitempty"`
 	// The current step of a maintenance run, for people, and the results of its finished parts.
-	Step          string        `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`
-	Results       []*PartResult `protobuf:"bytes,4,rep,name=results,proto3" json:"results,omitempty"`
+	Step          string       `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`
+	Results       []*JobResult `protobuf:"bytes,4,rep,name=results,proto3" json:"results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2158,17 +2158,17 @@ func (x *TaskProgress) GetStep() string {
 	return ""
 }
 
-func (x *TaskProgress) GetResults() []*PartResult {
+func (x *TaskProgress) GetResults() []*JobResult {
 	if x != nil {
 		return x.Results
 	}
 	return nil
 }
 
-// PartResult is the result of one maintenance part on a table.
-type PartResult struct {
+// JobResult is the result of one maintenance part on a table. Stored records keep their names, and call a part a job.
+type JobResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The name of the part. Audit records and the messages of workers have this field as JSON, so it keeps its name.
+	// The name of the part.
 	Job string `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	// done, skipped or failed.
 	Outcome string `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
@@ -2183,20 +2183,20 @@ type PartResult struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *PartResult) Reset() {
-	*x = PartResult{}
+func (x *JobResult) Reset() {
+	*x = JobResult{}
 	mi := &file_fsm_state_record_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PartResult) String() string {
+func (x *JobResult) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PartResult) ProtoMessage() {}
+func (*JobResult) ProtoMessage() {}
 
-func (x *PartResult) ProtoReflect() protoreflect.Message {
+func (x *JobResult) ProtoReflect() protoreflect.Message {
 	mi := &file_fsm_state_record_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2208,54 +2208,54 @@ func (x *PartResult) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PartResult.ProtoReflect.Descriptor instead.
-func (*PartResult) Descriptor() ([]byte, []int) {
+// Deprecated: Use JobResult.ProtoReflect.Descriptor instead.
+func (*JobResult) Descriptor() ([]byte, []int) {
 	return file_fsm_state_record_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *PartResult) GetJob() string {
+func (x *JobResult) GetJob() string {
 	if x != nil {
 		return x.Job
 	}
 	return ""
 }
 
-func (x *PartResult) GetOutcome() string {
+func (x *JobResult) GetOutcome() string {
 	if x != nil {
 		return x.Outcome
 	}
 	return ""
 }
 
-func (x *PartResult) GetMessage() string {
+func (x *JobResult) GetMessage() string {
 	if x != nil {
 		return x.Message
 	}
 	return ""
 }
 
-func (x *PartResult) GetFilesBefore() int64 {
+func (x *JobResult) GetFilesBefore() int64 {
 	if x != nil {
 		return x.FilesBefore
 	}
 	return 0
 }
 
-func (x *PartResult) GetBytesBefore() int64 {
+func (x *JobResult) GetBytesBefore() int64 {
 	if x != nil {
 		return x.BytesBefore
 	}
 	return 0
 }
 
-func (x *PartResult) GetFilesAfter() int64 {
+func (x *JobResult) GetFilesAfter() int64 {
 	if x != nil {
 		return x.FilesAfter
 	}
 	return 0
 }
 
-func (x *PartResult) GetBytesAfter() int64 {
+func (x *JobResult) GetBytesAfter() int64 {
 	if x != nil {
 		return x.BytesAfter
 	}
@@ -2674,15 +2674,14 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\tTaskLease\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x19\n" +
-	"\buntil_ms\x18\x03 \x01(\x04R\auntilMs\"\x9f\x01\n" +
+	"\buntil_ms\x18\x03 \x01(\x04R\auntilMs\"\x9e\x01\n" +
 	"\fTaskProgress\x12#\n" +
 	"\rfiles_deleted\x18\x01 \x01(\x04R\ffilesDeleted\x12\x1d\n" +
 	"\n" +
 	"files_kept\x18\x02 \x01(\x04R\tfilesKept\x12\x12\n" +
-	"\x04step\x18\x03 \x01(\tR\x04step\x127\n" +
-	"\aresults\x18\x04 \x03(\v2\x1d.floeberg.state.v1.PartResultR\aresults\"\xda\x01\n" +
-	"\n" +
-	"PartResult\x12\x10\n" +
+	"\x04step\x18\x03 \x01(\tR\x04step\x126\n" +
+	"\aresults\x18\x04 \x03(\v2\x1c.floeberg.state.v1.JobResultR\aresults\"\xd9\x01\n" +
+	"\tJobResult\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x18\n" +
 	"\aoutcome\x18\x02 \x01(\tR\aoutcome\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12!\n" +
@@ -2766,7 +2765,7 @@ var file_fsm_state_record_proto_goTypes = []any{
 	(*Task)(nil),             // 22: floeberg.state.v1.Task
 	(*TaskLease)(nil),        // 23: floeberg.state.v1.TaskLease
 	(*TaskProgress)(nil),     // 24: floeberg.state.v1.TaskProgress
-	(*PartResult)(nil),       // 25: floeberg.state.v1.PartResult
+	(*JobResult)(nil),        // 25: floeberg.state.v1.JobResult
 	(*Purge)(nil),            // 26: floeberg.state.v1.Purge
 	(*Event)(nil),            // 27: floeberg.state.v1.Event
 	nil,                      // 28: floeberg.state.v1.WarehouseClients.DefaultsEntry
@@ -2794,7 +2793,7 @@ var file_fsm_state_record_proto_depIdxs = []int32{
 	1,  // 17: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
 	23, // 18: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
 	24, // 19: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
-	25, // 20: floeberg.state.v1.TaskProgress.results:type_name -> floeberg.state.v1.PartResult
+	25, // 20: floeberg.state.v1.TaskProgress.results:type_name -> floeberg.state.v1.JobResult
 	21, // [21:21] is the sub-list for method output_type
 	21, // [21:21] is the sub-list for method input_type
 	21, // [21:21] is the sub-list for extension type_name

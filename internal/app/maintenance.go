@@ -58,13 +58,13 @@ func (a *App) maintain() maintenance.Maintain {
 			return &maintenance.Access{Store: store, Root: store.Root, Config: store.Config, OwnCredentials: store.OwnCredentials}, nil
 		},
 		Workers: a.workers, EngineSecret: a.config.EngineSecret, Announce: a.auditMaintenance,
-		Ended:   func(r *state.PartResult) { a.metrics.MaintenancePart(r.Job, r.Outcome) },
+		Ended:   func(r *state.JobResult) { a.metrics.MaintenancePart(r.Job, r.Outcome) },
 		Deleted: a.metrics.MaintenanceDeleted,
 	}
 }
 
 // auditMaintenance implements maintenance.Maintain.Announce. No policy decides here, so the records have no action.
-func (a *App) auditMaintenance(ctx context.Context, task *state.Task) (func(*state.PartResult), error) {
+func (a *App) auditMaintenance(ctx context.Context, task *state.Task) (func(*state.JobResult), error) {
 	r := audit.Record{
 		Event: audit.Decision, Decision: audit.Allow, RequestID: tasks.IDOf(task), Principal: task.Principal, PrincipalName: task.PrincipalName,
 		Operation: "MaintainTable", Object: &audit.Resource{Kind: string(authz.KindTable), Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name},
@@ -72,7 +72,7 @@ func (a *App) auditMaintenance(ctx context.Context, task *state.Task) (func(*sta
 	if err := a.audit.AddBefore(ctx, r); err != nil {
 		return nil, err
 	}
-	return func(result *state.PartResult) {
+	return func(result *state.JobResult) {
 		r.Event, r.Decision, r.Reason = audit.Outcome, "", result.Job+"_"+result.Outcome
 		r.Context, _ = json.Marshal(result) // it has only texts and numbers
 		a.audit.Add(r)

@@ -69,7 +69,7 @@ func orphansDue(t *iceberg.Table, unused *unusedFiles, searchedMs uint64) uint64
 }
 
 // nextRun returns the time of a table's next run after one with some results, or 0 if only a change can make it due.
-func (m *maintained) nextRun(results []*state.PartResult, interrupted bool) (uint64, error) {
+func (m *maintained) nextRun(results []*state.JobResult, interrupted bool) (uint64, error) {
 	settings, err := readSettings(m.tx.View)
 	if err != nil {
 		return 0, err
@@ -93,7 +93,7 @@ func (m *maintained) nextRun(results []*state.PartResult, interrupted bool) (uin
 	if m.schedule.ChangedMs != 0 && m.schedule.DueMs != 0 {
 		soon = min(soon, m.schedule.DueMs)
 	}
-	if interrupted || slices.ContainsFunc(results, func(r *state.PartResult) bool { return r.Outcome == worker.Failed }) {
+	if interrupted || slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Outcome == worker.Failed }) {
 		return soon, nil
 	}
 	next := notDue
@@ -101,7 +101,7 @@ func (m *maintained) nextRun(results []*state.PartResult, interrupted bool) (uin
 		next = soon
 	}
 	for part, at := range due {
-		held := slices.ContainsFunc(results, func(r *state.PartResult) bool {
+		held := slices.ContainsFunc(results, func(r *state.JobResult) bool {
 			return r.Job == string(part) && (at <= m.schedule.StartedMs || r.Outcome == worker.Skipped && at <= now)
 		})
 		if held {

@@ -13,7 +13,7 @@ import (
 )
 
 // handOver has the warehouse's engine compact the table, and completes the result of the worker that could not.
-func (r *run) handOver(ctx context.Context, result *state.PartResult) error {
+func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 	e, err := engine.Parse(r.order.Engine)
 	if err != nil {
 		return err
@@ -45,7 +45,7 @@ func (r *run) handOver(ctx context.Context, result *state.PartResult) error {
 
 // countReplaced calls compact with the table's current name. It then adds the files replaced by the new snapshots to
 // the result.
-func (r *run) countReplaced(ctx context.Context, result *state.PartResult, compact func(engine.Table)) error {
+func (r *run) countReplaced(ctx context.Context, result *state.JobResult, compact func(engine.Table)) error {
 	var before, after *iceberg.Table
 	err := r.read(ctx, func(m *maintained) (err error) { before, err = r.admit(m, true); return err })
 	if err != nil {

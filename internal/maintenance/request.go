@@ -61,7 +61,7 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) (e
 	}
 	input := &state.MaintenanceInput{DryRun: req.DryRun, Force: req.Force}
 	for _, part := range req.Parts {
-		input.Parts = append(input.Parts, string(part))
+		input.Jobs = append(input.Jobs, string(part))
 	}
 	if err := s.addRun(m, task, input); err != nil || req.DryRun {
 		return err
@@ -82,7 +82,7 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) (e
 	m.schedule.Name, m.schedule.TaskId = &state.KnownName{Warehouse: tx.Warehouse.Name, Path: req.Path()}, task.Id
 	if req.Adopt {
 		m.schedule.Adopted = true
-		m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.PartResult) bool { return r.Message == notAdopted })
+		m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return r.Message == notAdopted })
 	}
 	if err := tx.MarkChanged(m.StoredTable); err != nil { // the run may have only some of the table's parts
 		return err

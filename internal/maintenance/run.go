@@ -43,9 +43,9 @@ type Maintain struct {
 	EngineSecret string
 	// Announce records that a part is about to change a table or delete files. It must not if that fails. ended gets the
 	// part's result. Optional.
-	Announce func(context.Context, *state.Task) (ended func(*state.PartResult), err error)
+	Announce func(context.Context, *state.Task) (ended func(*state.JobResult), err error)
 	// Ended is called with each result, and Deleted with the number of files after each deletion. Optional.
-	Ended   func(*state.PartResult)
+	Ended   func(*state.JobResult)
 	Deleted func(n int)
 }
 
@@ -64,15 +64,15 @@ type run struct {
 	// parts are those of the request, or those that the schedule demands. order has the ones without a result.
 	parts   []worker.Part
 	order   worker.Order
-	results []*state.PartResult
+	results []*state.JobResult
 	// interrupted is true if a pause or a change of the schedule has stopped a part.
 	interrupted bool
 	// orphansDue is true if the recorded orphan files were due for deletion at the last load.
 	orphansDue bool
 	// forEngine is the result of a compaction that the engine is to complete.
-	forEngine *state.PartResult
+	forEngine *state.JobResult
 	// announced gets the result of the next part. It is nil until that part is announced.
-	announced func(*state.PartResult)
+	announced func(*state.JobResult)
 }
 
 func (m Maintain) run(ctx context.Context, attempt *tasks.Attempt) error {
@@ -80,11 +80,11 @@ func (m Maintain) run(ctx context.Context, attempt *tasks.Attempt) error {
 	if err := state.Decode(state.Value{Data: attempt.Task.Input}, r.input); err != nil {
 		return err
 	}
-	for _, name := range r.input.Parts {
+	for _, name := range r.input.Jobs {
 		r.parts = append(r.parts, worker.Part(name))
 	}
 	attempt.Progress(func(p *state.TaskProgress) { // The parts that an earlier attempt has done are not repeated.
-		p.Results = slices.DeleteFunc(p.Results, func(result *state.PartResult) bool { return result.Outcome != worker.Done })
+		p.Results = slices.DeleteFunc(p.Results, func(result *state.JobResult) bool { return result.Outcome != worker.Done })
 		r.results = slices.Clone(p.Results)
 	})
 	refused, err := refusalOf(r.read(ctx, r.prepare))
@@ -93,11 +93,11 @@ func (m Maintain) run(ctx context.Context, attempt *tasks.Attempt) error {
 	}
 	if r.order.Parts = r.withoutResult(r.parts); refused != "" {
 		for _, name := range r.order.Parts {
-			r.end(&state.PartResult{Job: string(name), Outcome: worker.Skipped, Message: refused})
+			r.end(&state.JobResult{Job: string(name), Outcome: worker.Skipped, Message: refused})
 		}
 	} else if err := r.work(ctx); err != nil {
 		if r.announced != nil {
-			r.announced(&state.PartResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: tasks.Shorten(err.Error(), maxMessageBytes)})
+			r.announced(&state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: tasks.Shorten(err.Error(), maxMessageBytes)})
 		}
 		return err
 	}
@@ -106,7 +106,7 @@ func (m Maintain) run(ctx context.Context, attempt *tasks.Attempt) error {
 
 func (r *run) withoutResult(parts []worker.Part) []worker.Part {
 	return slices.DeleteFunc(slices.Clone(parts), func(part worker.Part) bool {
-		return slices.ContainsFunc(r.results, func(result *state.PartResult) bool { return result.Job == string(part) })
+		return slices.ContainsFunc(r.results, func(result *state.JobResult) bool { return result.Job == string(part) })
 	})
 }
 
@@ -145,7 +145,7 @@ func (r *run) startWorker(ctx context.Context) error {
 	if len(r.order.Parts) == 0 || mayHandOver && len(r.order.Parts) < left {
 		return nil
 	}
-	result := cmp.Or(r.forEngine, &state.PartResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: cmp.Or(err, worker.ErrDied).Error()})
+	result := cmp.Or(r.forEngine, &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: cmp.Or(err, worker.ErrDied).Error()})
 	if mayHandOver && (r.forEngine != nil || worker.OutOfMemory(err)) {
 		if err := r.handOver(ctx, result); err != nil {
 			return err
@@ -168,7 +168,7 @@ func (r *run) announce(ctx context.Context) (err error) {
 }
 
 // end records the result of the next part.
-func (r *run) end(result *state.PartResult) {
+func (r *run) end(result *state.JobResult) {
 	result.Message = tasks.Shorten(result.Message, maxMessageBytes)
 	r.results = append(r.results, result)
 	r.order.Parts = r.withoutResult(r.order.Parts)

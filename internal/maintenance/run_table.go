@@ -193,7 +193,7 @@ func (r *run) finish(ctx context.Context) error {
 		m.schedule.RanMs, m.schedule.Results = m.tx.NowMs(), mergeResults(m.schedule.Results, r.results)
 		// The reasons of parts that are off no longer matter. nextRun deals with the error.
 		if on, err := m.scheduledParts(); err == nil && r.attempt.Task.Scheduled {
-			m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(old *state.PartResult) bool { return !slices.Contains(on, worker.Part(old.Job)) })
+			m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(old *state.JobResult) bool { return !slices.Contains(on, worker.Part(old.Job)) })
 		}
 		next, err := m.nextRun(r.results, r.interrupted)
 		return errors.Join(err, m.save(m.tx.Plan, next))
@@ -205,8 +205,8 @@ func (r *run) finish(ctx context.Context) error {
 }
 
 // mergeResults replaces the results of some parts.
-func mergeResults(earlier, results []*state.PartResult) []*state.PartResult {
-	return append(slices.DeleteFunc(earlier, func(old *state.PartResult) bool {
-		return slices.ContainsFunc(results, func(r *state.PartResult) bool { return r.Job == old.Job })
+func mergeResults(earlier, results []*state.JobResult) []*state.JobResult {
+	return append(slices.DeleteFunc(earlier, func(old *state.JobResult) bool {
+		return slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Job == old.Job })
 	}), results...)
 }

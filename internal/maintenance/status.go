@@ -36,7 +36,7 @@ type TableRun struct {
 	Table     catalog.Identifier
 	// Next is zero if only a change makes the table due.
 	At, Next time.Time
-	Results  []*state.PartResult
+	Results  []*state.JobResult
 }
 
 // Status reads the records of all maintained tables.
@@ -78,7 +78,7 @@ func (s *Status) add(v *state.View, id []byte, rec *state.TableMaintenance, nowM
 			s.Backlog++
 		}
 	}
-	skipped := slices.ContainsFunc(rec.Results, func(r *state.PartResult) bool { return r.Outcome != worker.Done })
+	skipped := slices.ContainsFunc(rec.Results, func(r *state.JobResult) bool { return r.Outcome != worker.Done })
 	at := state.Time(rec.RanMs)
 	if rec.RanMs == 0 || !skipped && len(s.Recent) == maxRecentRuns && !at.After(s.Recent[maxRecentRuns-1].At) {
 		return nil

@@ -62,7 +62,7 @@ type Info struct {
 	FilesDeleted, FilesKept uint64
 	// Step and Results are the progress of a maintenance run.
 	Step    string
-	Results []*state.PartResult
+	Results []*state.JobResult
 	// Finished is zero for an unfinished task.
 	Finished time.Time
 	Index    uint64

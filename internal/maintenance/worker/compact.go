@@ -20,7 +20,7 @@ const (
 	engineGB = 200
 )
 
-func (w *worker) compact(ctx context.Context, result *state.PartResult) error {
+func (w *worker) compact(ctx context.Context, result *state.JobResult) error {
 	w.step(ctx, "compact: planning")
 	t, err := w.load(ctx, OpLoad)
 	if err != nil {
@@ -67,7 +67,7 @@ func (w *worker) requireFitForEngine(ctx context.Context, t *iceberg.Table) erro
 	return cmp.Or(err, outside)
 }
 
-func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, result *state.PartResult) error {
+func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, result *state.JobResult) error {
 	groups, err := rewrite.PlanCompaction(ctx, w.store, t, w.AllowFilterChanges || w.Force)
 	var input int64
 	for _, g := range groups {
@@ -95,7 +95,7 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, result *s
 }
 
 // compactGroups goes on after a group that is refused or void, and returns the gravest such reason.
-func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, result *state.PartResult) (gravest error) {
+func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, result *state.JobResult) (gravest error) {
 	var done []*rewrite.Compacted
 	var bytes int64
 	for i, g := range groups {
@@ -122,7 +122,7 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 }
 
 // replace commits the groups that are still valid, and deletes the new files of the others.
-func (w *worker) replace(ctx context.Context, done []*rewrite.Compacted, result *state.PartResult) (void error) {
+func (w *worker) replace(ctx context.Context, done []*rewrite.Compacted, result *state.JobResult) (void error) {
 	for len(done) > 0 {
 		var refused error // by the validation, so that no commit was tried
 		made, err := w.commit(ctx, func(t *iceberg.Table) (made *rewrite.Change, err error) {

@@ -13,7 +13,7 @@ import (
 )
 
 // expire removes the snapshots that have expired, and deletes the files whose delay is over.
-func (w *worker) expire(ctx context.Context, result *state.PartResult) error {
+func (w *worker) expire(ctx context.Context, result *state.JobResult) error {
 	t, err := w.loadOwner(ctx)
 	if err != nil {
 		return err
@@ -44,7 +44,7 @@ func (w *worker) loadOwner(ctx context.Context) (*table, error) {
 	return t, err
 }
 
-func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.PartResult) error {
+func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.JobResult) error {
 	expiry, err := t.meta.Expiry(t.NowMs)
 	if err != nil {
 		return doubtf("%v", err)
@@ -110,7 +110,7 @@ func (w *worker) commitExpiry(ctx context.Context, expected int) (expired int, e
 }
 
 // deleteExpired deletes the files that only the due records lead to.
-func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.PartResult) error {
+func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.JobResult) error {
 	w.step(ctx, "expire: searching for unused files")
 	due := t.Expired[:t.Due]
 	live := w.newLiveFiles()
@@ -163,7 +163,7 @@ func (w *worker) unusedIn(ctx context.Context, expired []*state.ExpiredFiles, li
 }
 
 // deleteUnused deletes files from the lowest to the highest. Before each batch it reads the table again, and keeps files that are in use again.
-func (w *worker) deleteUnused(ctx context.Context, live *liveFiles, files []reach.File, result *state.PartResult) error {
+func (w *worker) deleteUnused(ctx context.Context, live *liveFiles, files []reach.File, result *state.JobResult) error {
 	slices.SortFunc(files, func(a, b reach.File) int {
 		return cmp.Or(cmp.Compare(a.Height, b.Height), cmp.Compare(a.Location, b.Location))
 	})

@@ -38,7 +38,7 @@ type survey struct {
 }
 
 // removeOrphans deletes the old unused files that an earlier run has found too, and records the others.
-func (w *worker) removeOrphans(ctx context.Context, result *state.PartResult) error {
+func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) error {
 	t, err := w.loadOwner(ctx)
 	if err != nil {
 		return err
@@ -156,7 +156,7 @@ func (w *worker) requirePlausible(orphans []storage.Object, used int) error {
 }
 
 // settleOrphans deletes the orphans that are recorded and due, and has the others recorded.
-func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, orphans []storage.Object, result *state.PartResult) error {
+func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, orphans []storage.Object, result *state.JobResult) error {
 	recorded := map[reach.Digest]bool{}
 	for id := range slices.Chunk(t.Orphans, reach.DigestBytes) {
 		recorded[reach.Digest(id)] = t.OrphansDue

@@ -42,13 +42,13 @@ const (
 // Call is a request of a worker to its node.
 type Call struct {
 	Op        Op
-	Step      string            `json:",omitempty"`
-	Snapshot  json.RawMessage   `json:",omitempty"`
-	Files     []string          `json:",omitempty"`
-	ThroughMs uint64            `json:",omitempty"`
-	Digests   []byte            `json:",omitempty"`
-	Result    *state.PartResult `json:",omitempty"`
-	HandOver  bool              `json:",omitempty"`
+	Step      string           `json:",omitempty"`
+	Snapshot  json.RawMessage  `json:",omitempty"`
+	Files     []string         `json:",omitempty"`
+	ThroughMs uint64           `json:",omitempty"`
+	Digests   []byte           `json:",omitempty"`
+	Result    *state.JobResult `json:",omitempty"`
+	HandOver  bool             `json:",omitempty"`
 }
 
 // Reply is the answer to a Call.

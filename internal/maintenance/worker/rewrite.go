@@ -87,12 +87,12 @@ func (w *worker) discard(ctx context.Context, written []string) error {
 	return w.delete(ctx, paths)
 }
 
-func addCounts(result *state.PartResult, before, after rewrite.Count) {
+func addCounts(result *state.JobResult, before, after rewrite.Count) {
 	result.FilesBefore, result.BytesBefore = result.FilesBefore+before.Files, result.BytesBefore+before.Bytes
 	result.FilesAfter, result.BytesAfter = result.FilesAfter+after.Files, result.BytesAfter+after.Bytes
 }
 
-func (w *worker) mergeManifests(ctx context.Context, result *state.PartResult) error {
+func (w *worker) mergeManifests(ctx context.Context, result *state.JobResult) error {
 	w.step(ctx, "manifests: merging")
 	made, err := w.commit(ctx, func(t *iceberg.Table) (*rewrite.Change, error) {
 		if err := w.requireNoBranchAhead(t); err != nil {

@@ -58,7 +58,7 @@ func Run(ctx context.Context, node Node) error {
 }
 
 func (w *worker) runPart(ctx context.Context, part Part) error {
-	result := &state.PartResult{Job: string(part), Outcome: Done}
+	result := &state.JobResult{Job: string(part), Outcome: Done}
 	var err error
 	switch part {
 	case Compact:
@@ -137,7 +137,7 @@ func (w *worker) did(past, infinitive string) string {
 }
 
 // report adds a clause to the message of a result.
-func report(result *state.PartResult, format string, args ...any) {
+func report(result *state.JobResult, format string, args ...any) {
 	result.Message = strings.TrimPrefix(result.Message+"; "+fmt.Sprintf(format, args...), "; ")
 }
 
