@@ -29,7 +29,7 @@ var maintenanceParts = []maintenancePart{
 	{"orphans", "Files in the table's folder that are unused and older than three days are deleted, if a later run finds them too."},
 }
 
-var outcomeTones = map[string]string{"done": "good", "skipped": "warn", "failed": "bad"}
+var outcomeTones = map[string]string{"done": "good", "partial": "warn", "skipped": "warn", "failed": "bad"}
 
 func (c *console) maintenance(r *request) (templ.Component, error) {
 	status := &management.Maintenance{}

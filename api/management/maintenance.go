@@ -3,6 +3,7 @@ package management
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,14 +33,23 @@ type Maintainer interface {
 type MaintainTable struct {
 	Only   []string `json:"only,omitempty" nullable:"true" schema:"items: {$ref: '#/components/schemas/MaintenancePart'}" doc:"Default is all."`
 	DryRun bool     `json:"dry_run,omitempty" nullable:"true"`
-	Force  bool     `json:"force,omitempty" nullable:"true" doc:"Go on in spite of a doubt whose message offers that."`
+	Force  bool     `json:"force,omitempty" nullable:"true" doc:"Ignore all guards but other-table. Prefer ignore."`
+	Ignore []string `json:"ignore,omitempty" nullable:"true" doc:"The guards to ignore. The message of a skipped part names its guard."`
 	Adopt  bool     `json:"adopt,omitempty" nullable:"true" doc:"Confirm for good that no other catalog uses a registered table."`
+}
+
+// MaintenanceGuards returns the names that MaintainTable.Ignore takes.
+func MaintenanceGuards() (names []string) {
+	for _, g := range worker.AllGuards() {
+		names = append(names, string(g))
+	}
+	return names
 }
 
 // MaintenanceResult is the result of one part of a run.
 type MaintenanceResult struct {
 	Name        string `json:"name" ref:"MaintenancePart"`
-	Outcome     string `json:"outcome" schema:"enum: [done, skipped, failed]"`
+	Outcome     string `json:"outcome" schema:"enum: [done, partial, skipped, failed]"`
 	Message     string `json:"message" doc:"What was done, or why not, for people."`
 	FilesBefore int64  `json:"files_before" doc:"Files that were replaced or deleted."`
 	BytesBefore int64  `json:"bytes_before"`
@@ -115,7 +125,12 @@ func (a *api) maintainTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
 		return nil, err
 	}
-	req := maintenance.Request{Identifier: c.Identifier(), DryRun: body.DryRun, Force: body.Force, Adopt: body.Adopt}
+	for _, name := range body.Ignore {
+		if guards := MaintenanceGuards(); !slices.Contains(guards, name) {
+			return nil, jsonbody.Fault("ignore", "must have some of %s, not %.60q", strings.Join(guards, ", "), name)
+		}
+	}
+	req := maintenance.Request{Identifier: c.Identifier(), DryRun: body.DryRun, Force: body.Force, Ignore: body.Ignore, Adopt: body.Adopt}
 	if len(body.Only) > 0 {
 		var err error
 		if req.Parts, err = worker.ParseParts(strings.Join(body.Only, ",")); err != nil || req.Parts == nil {

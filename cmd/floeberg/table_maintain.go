@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,7 +35,9 @@ skipped. Ctrl-C ends only the wait.`,
 	completeFlag(cmd, "only", fixed("compact", "manifests", "expire", "orphans"))
 	flags.BoolVar(&body.DryRun, "dry-run", false, "change nothing, and show what each part would do to the table as it is")
 	flags.BoolVar(&body.Adopt, "adopt", false, "confirm for good that no other catalog uses this registered or imported table")
-	flags.BoolVar(&body.Force, "force", false, "go on in spite of a doubt whose message offers this flag")
+	flags.BoolVar(&body.Force, "force", false, "skip all safety checks but other-table; prefer --ignore")
+	flags.StringSliceVar(&body.Ignore, "ignore", nil, "skip the safety check that a message has named: "+strings.Join(management.MaintenanceGuards(), ", "))
+	completeFlag(cmd, "ignore", fixed(management.MaintenanceGuards()...))
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if flags.Changed("only") && len(body.Only) == 0 {
 			return &usageError{errors.New("--only: expected some of compact, manifests, expire and orphans")}

@@ -324,9 +324,11 @@ type MaintenanceInput struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	TableId []byte                 `protobuf:"bytes,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	// The parts of a run on request. A scheduled run has none: it reads the table's settings.
-	Jobs          []string `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
-	DryRun        bool     `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	Force         bool     `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
+	Jobs   []string `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	DryRun bool     `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Force  bool     `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
+	// The guards that the run ignores. An older program obeys them all.
+	Ignore        []string `protobuf:"bytes,5,rep,name=ignore,proto3" json:"ignore,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -387,6 +389,13 @@ func (x *MaintenanceInput) GetForce() bool {
 		return x.Force
 	}
 	return false
+}
+
+func (x *MaintenanceInput) GetIgnore() []string {
+	if x != nil {
+		return x.Ignore
+	}
+	return nil
 }
 
 // ExpiredFiles leads to the files that one expiry took from a table. They wait for their deletion.
@@ -553,12 +562,13 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"changed_ms\x18\n" +
 	" \x01(\x04R\tchangedMs\"&\n" +
 	"\x10MaintenanceSweep\x12\x12\n" +
-	"\x04next\x18\x01 \x01(\fR\x04next\"p\n" +
+	"\x04next\x18\x01 \x01(\fR\x04next\"\x88\x01\n" +
 	"\x10MaintenanceInput\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12\x12\n" +
 	"\x04jobs\x18\x02 \x03(\tR\x04jobs\x12\x17\n" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x14\n" +
-	"\x05force\x18\x04 \x01(\bR\x05force\"\xbd\x01\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
+	"\x06ignore\x18\x05 \x03(\tR\x06ignore\"\xbd\x01\n" +
 	"\fExpiredFiles\x12\x1d\n" +
 	"\n" +
 	"expired_ms\x18\x01 \x01(\x04R\texpiredMs\x12%\n" +

@@ -2170,7 +2170,7 @@ type JobResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name of the part.
 	Job string `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	// done, skipped or failed.
+	// done, partial, skipped or failed.
 	Outcome string `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// What the part did, or why it did not, for people.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`

@@ -102,7 +102,7 @@ func (m *maintained) nextRun(results []*state.JobResult, interrupted bool) (uint
 	}
 	for part, at := range due {
 		held := slices.ContainsFunc(results, func(r *state.JobResult) bool {
-			return r.Job == string(part) && (at <= m.schedule.StartedMs || r.Outcome == worker.Skipped && at <= now)
+			return r.Job == string(part) && (at <= m.schedule.StartedMs || r.Outcome != worker.Done && at <= now)
 		})
 		if held {
 			at = now + overdueIntervals*settings.intervalMs

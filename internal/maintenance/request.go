@@ -19,8 +19,9 @@ type Request struct {
 	catalog.Identifier
 	// Parts are all parts if it is empty.
 	Parts []worker.Part
-	// DryRun and Force are those of worker.Order.
+	// DryRun, Force and Ignore are those of worker.Order.
 	DryRun, Force bool
+	Ignore        []string
 	// Adopt confirms that no other catalog uses a registered table.
 	Adopt bool
 }
@@ -59,7 +60,7 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) (e
 	if m.scheduled, err = readScheduled(tx.View, m.Record.Id); err != nil {
 		return err
 	}
-	input := &state.MaintenanceInput{DryRun: req.DryRun, Force: req.Force}
+	input := &state.MaintenanceInput{DryRun: req.DryRun, Force: req.Force, Ignore: slices.Compact(slices.Sorted(slices.Values(req.Ignore)))}
 	for _, part := range req.Parts {
 		input.Jobs = append(input.Jobs, string(part))
 	}

@@ -147,7 +147,7 @@ func (r *run) interruption(m *maintained) (string, error) {
 
 // prepare sets the parts and the order of the run. A scheduled run searches for orphan files only when that is due.
 func (r *run) prepare(m *maintained) error {
-	r.order = worker.Order{DryRun: r.input.DryRun, Force: r.input.Force, Engine: m.tx.Warehouse.MaintenanceEngine}
+	r.order = worker.Order{DryRun: r.input.DryRun, Force: r.input.Force, Ignore: r.input.Ignore, Engine: m.tx.Warehouse.MaintenanceEngine}
 	if r.attempt.Task.Scheduled {
 		r.parts = worker.AllParts()
 	}
@@ -155,11 +155,12 @@ func (r *run) prepare(m *maintained) error {
 	if err != nil {
 		return err
 	}
-	allowed, err := m.tx.NearestProperty(m.Name.Namespace, t, worker.PropAllowFilterChanges, "false")
+	allowed, err := m.tx.NearestProperty(m.Name.Namespace, t, worker.PropAllowFilterChanges, "")
 	if err != nil {
 		return err
 	}
 	r.order.AllowFilterChanges = strings.EqualFold(strings.TrimSpace(allowed), "true")
+	r.order.KeepFilters = allowed != "" && !r.order.AllowFilterChanges
 	if r.attempt.Task.Scheduled {
 		due, err := m.dueTimes(t)
 		if err != nil {

@@ -43,7 +43,7 @@ func (w *worker) compact(ctx context.Context, result *state.JobResult) error {
 	}
 	switch err = w.planAndCompact(ctx, t.meta, result); {
 	case errors.Is(err, rewrite.ErrFilterChange):
-		return doubtf("%v; to compact such files too, set the property %s to true, or run table maintain --force", err, PropAllowFilterChanges)
+		return doubtf("%v; to compact such files too, set the property %s to true, or %s", err, PropAllowFilterChanges, GuardFilterChanges.advice())
 	case w.Engine == "" && needsEngine(err): // The result would recommend an engine.
 		return cmp.Or(w.requireFitForEngine(ctx, t.meta), err)
 	}
@@ -68,7 +68,7 @@ func (w *worker) requireFitForEngine(ctx context.Context, t *iceberg.Table) erro
 }
 
 func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, result *state.JobResult) error {
-	groups, err := rewrite.PlanCompaction(ctx, w.store, t, w.AllowFilterChanges || w.Force)
+	groups, err := rewrite.PlanCompaction(ctx, w.store, t, w.AllowFilterChanges || w.ignores(GuardFilterChanges))
 	var input int64
 	for _, g := range groups {
 		input += g.Before.Bytes

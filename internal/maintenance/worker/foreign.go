@@ -95,9 +95,9 @@ func (w *worker) checkUnlogged(ctx context.Context, t *table, o storage.Object, 
 	current, _ := storage.CanonicalObject(t.MetadataLocation)
 	oldest := t.meta.OldestMetadataVersion(t.MetadataLocation)
 	forked := !logged[parent] && (other.LastUpdatedMs() > t.meta.LastUpdatedMs() && !recent || oldest >= 0 && iceberg.MetadataVersion(parent) >= oldest)
-	if (forked || parent == current && !recent) && !w.Force {
-		return doubtf("another catalog may have changed the table: its metadata file %s is not in this catalog's history; "+
-			"if no other catalog uses the table, delete that file or run table maintain --force", o.Location)
+	if forked || parent == current && !recent {
+		return w.guarded(GuardOtherCatalog, "another catalog may have changed the table: its metadata file %s is not in this catalog's history; "+
+			"if no other catalog uses the table, delete that file or", o.Location)
 	}
 	return nil
 }

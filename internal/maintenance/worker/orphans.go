@@ -136,20 +136,17 @@ func isHidden(relative string) bool {
 
 // requirePlausible returns the doubts that only an operator can settle.
 func (w *worker) requirePlausible(orphans []storage.Object, used int) error {
-	if w.Force {
-		return nil
-	}
 	others := 0
 	for _, o := range orphans {
-		if flinkManifest.MatchString(path.Base(o.Location)) {
-			return doubtf("a checkpoint of Flink may still need %s and its data files; if no Flink job will be restored, run table maintain --force", o.Location)
+		if !w.ignores(GuardFlinkCheckpoint) && flinkManifest.MatchString(path.Base(o.Location)) {
+			return w.guarded(GuardFlinkCheckpoint, "a checkpoint of Flink may still need %s and its data files; if no Flink job will be restored,", o.Location)
 		}
 		if !isMetadataFile(subject(o.Location)) {
 			others++
 		}
 	}
 	if others > max(used, fewOrphans) {
-		return doubtf("most files in the table's folder are unused (%d of %d, such as %s); if nobody needs them, run table maintain --force",
+		return w.guarded(GuardMostFilesUnused, "most files in the table's folder are unused (%d of %d, such as %s); if nobody needs them,",
 			len(orphans), len(orphans)+used, orphans[0].Location)
 	}
 	return nil

@@ -61,16 +61,18 @@ type Reply struct {
 	Table    *Table `json:",omitempty"`
 }
 
-// PropAllowFilterChanges is the property of a table or namespace that sets Order.AllowFilterChanges.
+// PropAllowFilterChanges is the property of a table or namespace that sets Order.AllowFilterChanges or Order.KeepFilters.
 const PropAllowFilterChanges = "floeberg.maintenance.allow-filter-changes"
 
 // Order describes a run.
 type Order struct {
 	Parts []Part `json:"Jobs"` // the name that released workers know
-	// DryRun changes nothing. Force goes on in spite of the doubts that only an operator can settle.
+	// DryRun changes nothing. Force ignores all guards but GuardOtherTable, and Ignore the named ones.
 	DryRun, Force bool
-	// AllowFilterChanges lets a compaction change the results of filters. Force implies it.
+	Ignore        []string `json:",omitempty"`
+	// AllowFilterChanges is set if PropAllowFilterChanges is true, and KeepFilters if it has any other value.
 	AllowFilterChanges bool
+	KeepFilters        bool `json:",omitempty"`
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string
 	// Root and Storage open the warehouse's store.

@@ -46,8 +46,8 @@ func dataFolder(t *iceberg.Table) string {
 
 // requireNoBranchAhead returns a doubt if a commit to main would keep a branch from being published.
 func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
-	if name := t.BranchAheadOfMain(); name != "" && !w.Force {
-		return doubtf("a commit to main would prevent a fast-forward to the branch %.200q; drop that branch when it is published, or run table maintain --force", name)
+	if name := t.BranchAheadOfMain(); name != "" {
+		return w.guarded(GuardBranchAhead, "a commit to main would prevent a fast-forward to the branch %.200q; drop that branch when it is published, or", name)
 	}
 	return nil
 }

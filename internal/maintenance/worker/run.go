@@ -73,7 +73,12 @@ func (w *worker) runPart(ctx context.Context, part Part) error {
 		err = errors.New("this worker does not know the part; upgrade it")
 	}
 	if err != nil {
-		if result.Outcome = Failed; isDoubt(err) {
+		switch {
+		case !isDoubt(err):
+			result.Outcome = Failed
+		case result.FilesBefore > 0:
+			result.Outcome = Partial
+		default:
 			result.Outcome = Skipped
 		}
 		report(result, "%v", err)

@@ -11,20 +11,20 @@ import (
 // walk is a walk through the table's snapshots that ends at the first doubt.
 type walk struct {
 	reach.Walker
-	// force ignores the counts in summaries, which writers can get wrong.
-	force bool
+	// uncounted ignores the counts in summaries, which writers can get wrong.
+	uncounted bool
 	// lenient is for expired snapshots. It passes over lists and manifests that are gone or outside of the table's folders.
 	lenient bool
 }
 
 // newWalk returns a walk within the folders of the last load.
 func (w *worker) newWalk(known reach.Known) walk {
-	return walk{Walker: reach.Walker{Store: w.store, Folders: w.store.folders, Known: known}, force: w.Force}
+	return walk{Walker: reach.Walker{Store: w.store, Folders: w.store.folders, Known: known}, uncounted: w.ignores(GuardSummaryCounts)}
 }
 
 // run visits files with their canonical locations. It may visit one several times.
 func (k walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(reach.File)) error {
-	if k.force {
+	if k.uncounted {
 		for i := range snapshots {
 			snapshots[i].DataFiles = 0
 		}
@@ -59,7 +59,7 @@ func (k walk) doubtAbout(d *reach.Damage) error {
 	case k.lenient:
 		return doubtf("%v; only expired snapshots need it, so you can delete it", d)
 	case short.OfList:
-		return doubtf("%v; if no rows are missing, run table maintain --force", d)
+		return doubtf("%v; if no rows are missing, %s", d, GuardSummaryCounts.advice())
 	}
 	return doubtf("%v", d)
 }

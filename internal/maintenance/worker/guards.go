@@ -1,0 +1,56 @@
+package worker
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Guard is the name of a doubt that only an operator can settle. The names are stored and shown.
+type Guard string
+
+// The guards.
+const (
+	// GuardBranchAhead keeps main as it is while a branch waits to be published.
+	GuardBranchAhead Guard = "branch-ahead"
+	// GuardEqualityDeletes keeps data files whose equality deletes some clients apply wrongly.
+	GuardEqualityDeletes Guard = "equality-deletes"
+	// GuardFilterChanges obeys Order.KeepFilters.
+	GuardFilterChanges Guard = "filter-changes"
+	// GuardFlinkCheckpoint keeps orphan files while a checkpoint of Flink may need some.
+	GuardFlinkCheckpoint Guard = "flink-checkpoint"
+	// GuardMostFilesUnused keeps orphan files if they are most of the table's folder.
+	GuardMostFilesUnused Guard = "most-files-unused"
+	// GuardOlderThanTable keeps the orphan files that were there before the table.
+	GuardOlderThanTable Guard = "older-than-table"
+	// GuardOtherCatalog keeps all files if another catalog seems to continue the table.
+	GuardOtherCatalog Guard = "other-catalog"
+	// GuardOtherTable keeps the files that another table may need. Order.Force does not include it.
+	GuardOtherTable Guard = "other-table"
+	// GuardSummaryCounts stops at a manifest list that has fewer files than its snapshot's summary.
+	GuardSummaryCounts Guard = "summary-counts"
+)
+
+// AllGuards returns the names of the guards.
+func AllGuards() []Guard {
+	return []Guard{
+		GuardBranchAhead, GuardEqualityDeletes, GuardFilterChanges, GuardFlinkCheckpoint, GuardMostFilesUnused,
+		GuardOlderThanTable, GuardOtherCatalog, GuardOtherTable, GuardSummaryCounts,
+	}
+}
+
+// advice returns the command that goes on in spite of a guard.
+func (g Guard) advice() string { return "run table maintain --ignore " + string(g) }
+
+// ignores reports whether the operator has switched a guard off for this run.
+func (o *Order) ignores(g Guard) bool {
+	return o.Force && g != GuardOtherTable || slices.Contains(o.Ignore, string(g))
+}
+
+// guarded returns a doubt, or nil if its guard is off. The text ends with a condition, such as "if nobody needs them,",
+// and the guard's advice follows it.
+func (o *Order) guarded(g Guard, format string, args ...any) error {
+	if o.ignores(g) {
+		return nil
+	}
+	return doubtf("%s %s", fmt.Sprintf(format, args...), g.advice())
+}
