@@ -9,7 +9,6 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/deprecated"
-	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
@@ -20,10 +19,7 @@ func withFooter(t *testing.T, body []byte, change func(*format.FileMetaData)) []
 	t.Helper()
 	footer := openParquet(t, body).Metadata()
 	change(footer)
-	text, err := thrift.Marshal(&thrift.CompactProtocol{}, footer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := marshal(t, footer)
 	start := len(body) - 8 - int(binary.LittleEndian.Uint32(body[len(body)-8:]))
 	return slices.Concat(body[:start], text, binary.LittleEndian.AppendUint32(nil, uint32(len(text))), []byte("PAR1"))
 }
@@ -46,10 +42,9 @@ func TestRowsOfColumns(t *testing.T) {
 func TestRefusedFooters(t *testing.T) {
 	t.Parallel()
 	for reason, change := range map[string]func(*format.FileMetaData){
-		"codec LZ4":      func(m *format.FileMetaData) { m.RowGroups[0].Columns[0].MetaData.Codec = format.Lz4 },
-		"several codecs": func(m *format.FileMetaData) { m.RowGroups[1].Columns[0].MetaData.Codec = format.Gzip },
-		"another file":   func(m *format.FileMetaData) { m.RowGroups[0].Columns[0].FilePath = "other" },
-		"old layout":     func(m *format.FileMetaData) { m.Schema[2].Name = "array" },
+		"codec LZ4":    func(m *format.FileMetaData) { m.RowGroups[0].Columns[0].MetaData.Codec = format.Lz4 },
+		"another file": func(m *format.FileMetaData) { m.RowGroups[0].Columns[0].FilePath = "other" },
+		"old layout":   func(m *format.FileMetaData) { m.Schema[2].Name = "array" },
 		"stored as": func(m *format.FileMetaData) {
 			m.Schema[3].LogicalType.Value = nil
 			m.Schema[3].ConvertedType.Set(deprecated.Uint64)

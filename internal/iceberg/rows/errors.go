@@ -28,9 +28,9 @@ func damaged(format string, args ...any) error {
 	return refuse("the file is damaged: "+format, args...)
 }
 
-// recoverDamage turns a panic into an error. The Parquet library panics on some damaged files.
-func recoverDamage(err *error) {
+// recoverDecoder turns a panic into a refusal. The file may be damaged, or the decoder may have a fault.
+func recoverDecoder(err *error) {
 	if cause := recover(); cause != nil {
-		*err = damaged("%v", cause)
+		*err = refuse("the decoder failed on the file: %v", cause)
 	}
 }

@@ -11,31 +11,22 @@ import (
 
 // file is a Parquet file whose footer has been read.
 type file struct {
-	source  *source
-	parquet *parquet.File
-	root    *node
+	source *source
+	footer *format.FileMetaData
+	root   *node
 	// mapped is true if the field ids are from the table's name mapping.
 	mapped bool
 }
 
-// readBufferBytes is the size of a read from a column of a large file. A buffer is never much
-// larger than its column chunk.
-const readBufferBytes = 1 << 20
-
 // openFile reads and checks the footer of a file that must have a number of rows.
 func openFile(src *source, records int64, mapping nameMapping) (f *file, err error) {
-	defer recoverDamage(&err)
-	buffer := readBufferBytes
-	if src.whole != nil {
-		buffer = 4 << 10
-	}
-	f = &file{source: src}
-	f.parquet, err = parquet.OpenFile(src, src.size, parquet.SkipMagicBytes(true), parquet.SkipPageIndex(true),
-		parquet.SkipBloomFilters(true), parquet.ReadBufferSize(buffer))
+	defer recoverDecoder(&err)
+	opened, err := parquet.OpenFile(src, src.size, parquet.SkipMagicBytes(true), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))
 	if err != nil {
 		return nil, src.explain(err)
 	}
-	footer := f.parquet.Metadata()
+	footer := opened.Metadata()
+	f = &file{source: src, footer: footer}
 	var leaves []*node
 	if f.root, leaves, err = parseTree(footer.Schema); err != nil {
 		return nil, err
@@ -76,9 +67,6 @@ func checkRowGroups(footer *format.FileMetaData, leaves []*node, records int64) 
 				return damaged("column %s has two types", leaf.Name)
 			case chunk.MetaData.Codec == format.Lz4 || chunk.MetaData.Codec == format.LZO:
 				return refuse("column %s has the codec %s, which is not supported", leaf.Name, chunk.MetaData.Codec)
-			case chunk.MetaData.Codec != footer.RowGroups[0].Columns[i].MetaData.Codec:
-				// The library uses the first codec for all row groups.
-				return refuse("column %s has several codecs", leaf.Name)
 			}
 		}
 	}

@@ -62,18 +62,20 @@ func (f *file) newStrictReader(columns []*column) (*reader, error) {
 func (r *reader) batches(ctx context.Context, visit func(first int64, rows int) error) error {
 	defer r.closeChunks()
 	position, limit := int64(0), int64(firstBatchRows)
-	for g, group := range r.file.parquet.RowGroups() {
-		left := group.NumRows()
+	for g := range r.file.footer.RowGroups {
+		group := &r.file.footer.RowGroups[g]
+		left := group.NumRows
 		if left == 0 {
 			continue
 		}
-		chunks := group.ColumnChunks()
 		for i, p := range r.columns {
 			if p.leaf != nil {
-				r.chunks[i] = chunkReader{source: r.file.source, leaf: p.leaf, chunk: chunks[p.leaf.leaf]}
+				if err := r.chunks[i].open(r.file.source, p, group); err != nil {
+					return fmt.Errorf("column %s: %w", p.column.name, err)
+				}
 			}
 		}
-		encodedRow := max(r.file.parquet.Metadata().RowGroups[g].TotalByteSize/left, 1)
+		encodedRow := max(group.TotalByteSize/left, 1)
 		for left > 0 {
 			if err := ctx.Err(); err != nil {
 				return err

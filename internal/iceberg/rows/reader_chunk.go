@@ -1,30 +1,50 @@
 package rows
 
 import (
-	"errors"
-	"io"
+	"sync"
 
-	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 )
 
-// chunkReader reads a leaf of a row group. The Parquet library decodes the pages.
+// chunkReader reads a leaf of a row group.
 type chunkReader struct {
-	source *source
 	leaf   *node
-	chunk  parquet.ColumnChunk
-	pages  parquet.Pages
-	begun  bool
+	stream pageStream
+	check  footerCheck
+	// page is the current page. It is from pool.
+	page *page
+	pool *sync.Pool
+	// dictionaryFits is true if all entries of the dictionary are within the footer's bounds.
+	dictionaryFits bool
 
-	// page is the current page, of which some entries are left. rep and def have their levels, if the leaf has any.
-	page     parquet.Page
+	// left is the number of unread entries of the page. rep and def have their levels, if the leaf has any.
 	left     int
 	rep, def []byte
-	// values has the values of the page, or its dictionary if it has indexes. next is the first unread one.
-	values  values
-	indexes []int32
+	// indexed is true if the page has indexes instead of values. next is the first unread one.
 	indexed bool
 	next    int
+}
+
+// page is a decoded page, with the dictionary of its chunk.
+type page struct {
+	rep, def           []byte
+	values, dictionary values
+	indexes            []int32
+}
+
+// decompressed has the memory for a page while it is decoded, as *[]byte.
+var decompressed = sync.Pool{New: func() any { return new([]byte) }}
+
+// open begins to read the chunk of a projection's leaf.
+func (r *chunkReader) open(src *source, p *projection, group *format.RowGroup) (err error) {
+	meta := &group.Columns[p.leaf.leaf].MetaData
+	*r = chunkReader{leaf: p.leaf, check: newFooterCheck(p.leaf, meta), pool: &p.column.pages}
+	if r.page, _ = r.pool.Get().(*page); r.page == nil {
+		r.page = &page{}
+	}
+	r.page.dictionary.reset(0)
+	r.stream, err = newPageStream(src, meta)
+	return err
 }
 
 func tooLarge(column string) error {
@@ -33,7 +53,7 @@ func tooLarge(column string) error {
 
 // read replaces the content of v by the next rows.
 func (r *chunkReader) read(v *vector, rows int) (err error) {
-	defer recoverDamage(&err)
+	defer recoverDecoder(&err)
 	v.reset(widthOf(&r.leaf.SchemaElement))
 	// A row of a repeated leaf may continue on the next page.
 	for rows > 0 || r.leaf.maxRep > 0 {
@@ -85,8 +105,8 @@ func (r *chunkReader) take(v *vector, entries int) bool {
 	switch {
 	case count == 0:
 	case !r.indexed:
-		v.addRange(&r.values, begin, r.next)
-	case !v.addIndexed(&r.values, r.indexes[begin:r.next]):
+		v.addRange(&r.page.values, begin, r.next)
+	case !v.addIndexed(&r.page.dictionary, r.page.indexes[begin:r.next]):
 		return false
 	}
 	return v.size() <= maxVectorBytes
@@ -94,92 +114,29 @@ func (r *chunkReader) take(v *vector, entries int) bool {
 
 // advance reads pages until one has entries left. It returns false at the end of the chunk.
 func (r *chunkReader) advance() (bool, error) {
-	if r.pages == nil {
-		r.pages = r.chunk.Pages()
-	}
-	for r.left == 0 {
-		parquet.Release(r.page)
-		var err error
-		if r.page, err = r.pages.ReadPage(); errors.Is(err, io.EOF) && r.source.failed == nil {
-			return false, nil
-		} else if err != nil {
-			return false, r.source.explain(err)
-		}
-		if err := r.beginPage(); err != nil {
+	for r.left == 0 && !r.stream.ended() {
+		if err := r.readPage(); err != nil {
 			return false, err
 		}
 	}
-	return true, nil
+	return r.left > 0, nil
 }
 
-// beginPage checks that the levels and values of a page agree. The library does not check that.
-func (r *chunkReader) beginPage() error {
-	r.left, r.next = int(r.page.NumValues()), 0
-	r.rep, r.def = r.page.RepetitionLevels(), r.page.DefinitionLevels()
-	if r.left == 0 {
-		return nil
-	}
-	count := r.left
-	if r.leaf.maxDef > 0 {
-		if !validLevels(r.def, r.left, r.leaf.maxDef) {
-			return damaged("a page has invalid definition levels")
-		}
-		count = countLevel(r.def, r.leaf.maxDef)
-	}
-	if r.leaf.maxRep > 0 && (!validLevels(r.rep, r.left, r.leaf.maxRep) || !r.begun && r.rep[0] > 0) {
-		return damaged("a page has invalid repetition levels")
-	}
-	r.begun = true
-	if count == 0 {
-		return nil
-	}
-	var found int
-	if dictionary := r.page.Dictionary(); dictionary != nil {
-		data := r.page.Data()
-		r.indexed, r.indexes, r.values = true, data.Int32(), r.valuesOf(dictionary.Page(), dictionary.Len())
-		found = len(r.indexes)
-	} else {
-		r.indexed, r.values = false, r.valuesOf(r.page, count)
-		found = r.values.count()
-	}
-	if found != count {
-		return damaged("a page has %d values instead of %d", found, count)
-	}
-	return nil
-}
-
-// valuesOf returns at most count values of a page.
-func (r *chunkReader) valuesOf(page parquet.Page, count int) values {
-	encoded := page.Data()
-	v := values{width: widthOf(&r.leaf.SchemaElement)}
-	v.data, v.offsets = encoded.Data()
-	switch {
-	case r.leaf.Type.V == format.Boolean:
-		bits := v.data
-		v.data = make([]byte, min(count, 8*len(bits)))
-		for i := range v.data {
-			v.data[i] = bits[i/8] >> (i % 8) & 1
-		}
-	case v.width > 0:
-		v.data = v.data[:min(len(v.data), count*v.width)]
-	}
-	return v
-}
-
-// checkEnd returns an error if the chunk has more entries.
+// checkEnd returns an error if the chunk has more entries, or contradicts the footer.
 func (r *chunkReader) checkEnd() (err error) {
-	defer recoverDamage(&err)
-	more, err := r.advance()
-	if more {
+	defer recoverDecoder(&err)
+	switch more, err := r.advance(); {
+	case err != nil:
+		return err
+	case more:
 		return damaged("the column has more rows than its row group")
 	}
-	return err
+	return r.check.result()
 }
 
 func (r *chunkReader) close() {
-	if r.pages != nil {
-		parquet.Release(r.page)
-		r.pages.Close()
+	if r.page != nil {
+		r.pool.Put(r.page)
 	}
 	*r = chunkReader{}
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"github.com/parquet-go/parquet-go/deprecated"
@@ -34,6 +35,9 @@ type column struct {
 	width          int // see values
 	maxRep, maxDef byte
 	metrics        metricsMode
+	order
+	// pages has the memory of readers that have ended, as *page.
+	pages sync.Pool
 }
 
 func (c *column) isLineage() bool { return c.field.ID == rowIDField || c.field.ID == sequenceField }
@@ -63,7 +67,7 @@ func newColumn(path ...*iceberg.Field) (*column, error) {
 	if !setPrimitiveType(&c.element, c.field.Type) {
 		return nil, refuse("column %s has the type %s, which is not supported", c.name, c.field.Type)
 	}
-	c.width = widthOf(&c.element)
+	c.width, c.order = widthOf(&c.element), orderOf(&c.element)
 	return c, nil
 }
 

@@ -119,6 +119,19 @@ func (v *values) addIndexedArrays(dictionary *values, indexes []int32) bool {
 	return true
 }
 
+// usedEntries returns the entries of a dictionary that indexes name, each once.
+func usedEntries(dictionary *values, indexes []int32) *values {
+	used, out := make([]bool, dictionary.count()), &values{}
+	out.reset(dictionary.width)
+	for _, i := range indexes {
+		if !used[i] {
+			used[i] = true
+			out.add(dictionary.at(int(i)))
+		}
+	}
+	return out
+}
+
 // maxVectorBytes limits the values of one column in one batch.
 const maxVectorBytes = 256 << 20
 

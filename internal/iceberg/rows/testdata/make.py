@@ -41,6 +41,13 @@ def main() -> None:
     duckdb.from_arrow(rows).create_view("written")
     duckdb.execute("COPY written TO 'duckdb.parquet' (FIELD_IDS {n: 1, word: 2, price: 3, 'at': 4, even: 5})")
 
+    # TestUnusualPages has the same rows. The differences of these numbers need 33 bits, and the lists get pages without a value.
+    numbers = "SELECT unnest([0, 2000000000, -2000000000, 5, 7])::INT AS n"
+    duckdb.execute(f"COPY ({numbers}) TO 'wide-differences.parquet' (PARQUET_VERSION V2, FIELD_IDS {{n: 1}})")
+    element = pa.field("element", pa.int64(), metadata={"PARQUET:field_id": "2"})
+    lists = table(lists=pa.array([[1, 1], [2, 2], [3, 3]], pa.list_(element)))
+    pq.write_table(lists, "empty-page.parquet", store_schema=False, data_page_version="2.0", data_page_size=1, write_batch_size=2)
+
     # TestDeletionVectors has the same positions: an array, a bit set and runs.
     positions = [3, 9, *range(65536, 75536, 2), *range(140000, 200000), 270000]
     for name, optimize in (("runs", True), ("plain", False)):

@@ -1,0 +1,122 @@
+package rows
+
+import (
+	"hash/crc32"
+	"slices"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	"github.com/parquet-go/parquet-go/format"
+)
+
+const (
+	// readBufferBytes is the size of a read from a column of a large file.
+	readBufferBytes = 1 << 20
+	// maxHeaderBytes limits the header of a page. Some writers put long bounds there.
+	maxHeaderBytes = 16 << 20
+)
+
+// pageStream cuts a column chunk into pages. The page reader of the Parquet library is not used, because it decodes some valid pages
+// wrongly, panics on others, and fills up short ones with zeros.
+type pageStream struct {
+	source *source
+	codec  format.CompressionCodec
+	// window has the next bytes of the chunk. Those from offset up to end follow.
+	window      []byte
+	offset, end int64
+}
+
+func newPageStream(src *source, meta *format.ColumnMetaData) (pageStream, error) {
+	start := meta.DataPageOffset
+	if at := meta.DictionaryPageOffset; at > 0 && at < start {
+		start = at
+	}
+	if start < 0 || meta.TotalCompressedSize < 0 || meta.TotalCompressedSize > src.size-start {
+		return pageStream{}, damaged("the column lies outside the file")
+	}
+	s := pageStream{source: src, codec: meta.Codec, offset: start, end: start + meta.TotalCompressedSize}
+	if src.whole != nil {
+		s.window, s.offset = src.whole[start:s.end], s.end
+	}
+	return s, nil
+}
+
+func (s *pageStream) ended() bool { return len(s.window) == 0 && s.offset == s.end }
+
+// fill extends the window to size bytes, or to the end of the chunk.
+func (s *pageStream) fill(size int) error {
+	if len(s.window) >= size || s.offset == s.end {
+		return nil
+	}
+	length := min(int64(max(size-len(s.window), readBufferBytes)), s.end-s.offset)
+	more, err := s.source.readRange(s.offset, int(length))
+	if err != nil {
+		return err
+	}
+	if s.offset += length; len(s.window) > 0 {
+		more = slices.Concat(s.window, more)
+	}
+	s.window = more
+	return nil
+}
+
+// next returns the header and the stored body of the next page.
+func (s *pageStream) next() (*format.PageHeader, []byte, error) {
+	header, err := s.readHeader()
+	if err != nil {
+		return nil, nil, err
+	}
+	size := int(header.CompressedPageSize)
+	if size < 0 || header.UncompressedPageSize < 0 || int64(size-len(s.window)) > s.end-s.offset {
+		return nil, nil, damaged("a page does not fit into its column")
+	}
+	if max(size, int(header.UncompressedPageSize)) > maxVectorBytes {
+		return nil, nil, refuse("a page claims more than %d MiB, which is not supported", maxVectorBytes>>20)
+	}
+	if err := s.fill(size); err != nil {
+		return nil, nil, err
+	}
+	body := s.window[:size]
+	s.window = s.window[size:]
+	if header.CRC != 0 && uint32(header.CRC) != crc32.ChecksumIEEE(body) {
+		return nil, nil, damaged("a page has a wrong checksum")
+	}
+	return header, body, nil
+}
+
+// readHeader extends the window until it has the whole header.
+func (s *pageStream) readHeader() (*format.PageHeader, error) {
+	for size := 1; ; size = 2 * len(s.window) {
+		if err := s.fill(size); err != nil {
+			return nil, err
+		}
+		var header format.PageHeader
+		r := (&thrift.CompactProtocol{}).NewReaderFromBytes(s.window)
+		err := thrift.NewDecoder(r).Decode(&header)
+		if err == nil {
+			s.window = s.window[r.BytesRead():]
+			return &header, nil
+		}
+		if s.offset == s.end || len(s.window) >= maxHeaderBytes {
+			return nil, damaged("a page has an invalid header: %v", err)
+		}
+	}
+}
+
+// decompress returns the size bytes that data stands for. It may use the memory of buffer.
+func (s *pageStream) decompress(data []byte, size int, buffer *[]byte) ([]byte, error) {
+	// Java stores no byte for the values of a page that has only nulls.
+	if s.codec == format.Uncompressed || len(data) == 0 && size == 0 {
+		return data, nil
+	}
+	// The spare bytes let a codec reach the end of its input, and the decoders read whole words.
+	const spare = 64
+	out, err := parquet.LookupCompressionCodec(s.codec).Decode(slices.Grow((*buffer)[:0], max(size, 0)+spare), data)
+	if err != nil {
+		return nil, damaged("a page can't be decompressed: %v", err)
+	}
+	if *buffer = out; len(out) != size {
+		return nil, damaged("a page has %d bytes instead of %d", len(out), size)
+	}
+	return out, nil
+}
