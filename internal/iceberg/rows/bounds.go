@@ -1,6 +1,8 @@
 package rows
 
 import (
+	"encoding/binary"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -12,37 +14,74 @@ type summary struct {
 	// lower and upper are in the form of values, if bounded is true. They are never NaN.
 	lower, upper []byte
 	bounded      bool
+	// javaLower and javaUpper are the extremes of UUIDs in Java's order.
+	javaLower, javaUpper javaUUID
 }
+
+// javaUUID is a UUID as Java compares it: as two signed numbers.
+type javaUUID [2]int64
+
+func newJavaUUID(value []byte) javaUUID {
+	return javaUUID{int64(binary.BigEndian.Uint64(value)), int64(binary.BigEndian.Uint64(value[8:]))}
+}
+
+func (u javaUUID) less(other javaUUID) bool { return slices.Compare(u[:], other[:]) < 0 }
 
 // addValues extends the bounds and counts the NaNs.
 func (s *summary) addValues(c *column, v *values) {
 	lower, upper, nans := c.extremes(v)
-	if s.nans += int64(nans); nans < v.count() {
-		s.extend(c, v.at(lower), v.at(upper))
+	if s.nans += int64(nans); nans == v.count() {
+		return
 	}
+	added := summary{lower: v.at(lower), upper: v.at(upper)}
+	if c.field.Type.Kind == iceberg.KindUUID {
+		added.javaLower, added.javaUpper = newJavaUUID(added.lower), newJavaUUID(added.lower)
+		for i := range v.count() {
+			u := newJavaUUID(v.at(i))
+			added.extendJava(u, u)
+		}
+	}
+	s.extend(c, &added)
 }
 
 func (s *summary) merge(c *column, other *summary) {
 	s.entries, s.nulls, s.nans = s.entries+other.entries, s.nulls+other.nulls, s.nans+other.nans
 	if other.bounded {
-		s.extend(c, other.lower, other.upper)
+		s.extend(c, other)
 	}
 }
 
-func (s *summary) extend(c *column, lower, upper []byte) {
-	if !s.bounded || c.compare(lower, s.lower) < 0 {
-		s.lower = append(s.lower[:0], lower...)
+func (s *summary) extend(c *column, other *summary) {
+	if !s.bounded || c.compare(other.lower, s.lower) < 0 {
+		s.lower = append(s.lower[:0], other.lower...)
 	}
-	if !s.bounded || c.compare(upper, s.upper) > 0 {
-		s.upper = append(s.upper[:0], upper...)
+	if !s.bounded || c.compare(other.upper, s.upper) > 0 {
+		s.upper = append(s.upper[:0], other.upper...)
 	}
+	if !s.bounded {
+		s.javaLower, s.javaUpper = other.javaLower, other.javaUpper
+	}
+	s.extendJava(other.javaLower, other.javaUpper)
 	s.bounded = true
+}
+
+func (s *summary) extendJava(lower, upper javaUUID) {
+	if lower.less(s.javaLower) {
+		s.javaLower = lower
+	}
+	if s.javaUpper.less(upper) {
+		s.javaUpper = upper
+	}
 }
 
 // truncateBounds shortens the bounds of a string or binary column to a number of characters or
 // bytes. A result is nil if there is no valid bound of that length.
 func (s *summary) truncateBounds(c *column, length int) (lower, upper []byte) {
-	lower, upper = append([]byte{}, s.lower...), append([]byte{}, s.upper...)
+	// The page index keeps the results, so no more is copied than a bound can need.
+	head := func(value []byte) []byte {
+		return append([]byte{}, value[:min(len(value), max(c.width, utf8.UTFMax*(min(length, len(value))+1)))]...)
+	}
+	lower, upper = head(s.lower), head(s.upper)
 	switch c.field.Type.Kind {
 	case iceberg.KindBinary:
 		lower = lower[:min(len(lower), length)]

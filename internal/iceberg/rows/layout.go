@@ -1,9 +1,7 @@
 package rows
 
 import (
-	"maps"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -72,20 +70,19 @@ func newLayout(t *iceberg.Table, absent []int) (*layout, error) {
 	if err := l.setSchema(t); err != nil {
 		return nil, err
 	}
+	if err := setBloomModes(l.columns, properties); err != nil {
+		return nil, err
+	}
 	return l, setMetricsModes(l.columns, properties)
 }
 
 // checkProperties refuses properties that ask for files that this package can't write.
 func checkProperties(properties map[string]string) error {
-	for _, name := range slices.Sorted(maps.Keys(properties)) {
-		switch value := properties[name]; {
-		case name == "write.format.default" && !strings.EqualFold(value, "parquet"):
-			return refuse("the table's %s is %q; only Parquet is supported", name, value)
-		case name == "encryption.key-id":
-			return refuse("the table is encrypted")
-		case strings.HasPrefix(name, "write.parquet.bloom-filter-enabled.column.") && strings.EqualFold(value, "true"):
-			return refuse("the table sets %s; Bloom filters are not supported", name)
-		}
+	if value, ok := properties["write.format.default"]; ok && !strings.EqualFold(value, "parquet") {
+		return refuse("the table's write.format.default is %q; only Parquet is supported", value)
+	}
+	if _, ok := properties["encryption.key-id"]; ok {
+		return refuse("the table is encrypted")
 	}
 	return nil
 }

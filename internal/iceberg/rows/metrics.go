@@ -62,9 +62,12 @@ func parseMetricsMode(text string) (metricsMode, bool) {
 }
 
 // hasBounds is false if a client would skip rows by the right bounds. Engines order NaN above all numbers. Java compares UUIDs as
-// signed numbers, and so finds none between 00… and ff….
+// signed numbers, and so finds none between 00… and ff…: their bounds must be the extremes in both orders.
 func (c *column) hasBounds(s *summary) bool {
-	return s.bounded && s.nans == 0 && c.field.Type.Kind != iceberg.KindUUID
+	if s.bounded && c.field.Type.Kind == iceberg.KindUUID {
+		return newJavaUUID(s.lower) == s.javaLower && newJavaUUID(s.upper) == s.javaUpper
+	}
+	return s.bounded && s.nans == 0
 }
 
 // stats returns the statistics for the manifest, or false if the column has none. A column in a
@@ -96,29 +99,32 @@ func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
 	return out, c.metrics.counts
 }
 
-// footerBoundLength limits the bounds in a footer, in characters or bytes.
-const footerBoundLength = 64
+// parquetBoundLength limits the bounds of chunks and pages, in characters or bytes.
+const parquetBoundLength = 64
 
-// footerStatistics returns the statistics of a chunk.
-func (c *column) footerStatistics(s *summary) format.Statistics {
-	out := format.Statistics{NullCount: s.nulls}
-	if !c.hasBounds(s) || c.width > footerBoundLength {
-		return out
+// parquetBounds returns the bounds of a chunk or a page, or false if it has none.
+func (c *column) parquetBounds(s *summary) (lower, upper []byte, ok bool) {
+	if !c.hasBounds(s) || c.width > parquetBoundLength {
+		return nil, nil, false
 	}
-	lower, upper := s.truncateBounds(c, footerBoundLength)
-	if lower == nil || upper == nil {
-		return out
-	}
-	// PyArrow takes equal bounds for the only value. With -0.0 and 0.0, it would skip the chunk for x IN (0, 1).
-	if c.field.Type.IsFloat() && readFloat(lower) == 0 && readFloat(upper) == 0 {
-		return out
-	}
+	lower, upper = s.truncateBounds(c, parquetBoundLength)
 	// Parquet requires that a bound of zero includes both signs.
 	if c.field.Type.IsFloat() && readFloat(lower) == 0 {
 		lower[len(lower)-1] = 0x80
 	}
 	if c.field.Type.IsFloat() && readFloat(upper) == 0 {
 		upper[len(upper)-1] = 0
+	}
+	return lower, upper, lower != nil && upper != nil
+}
+
+// footerStatistics returns the statistics of a chunk.
+func (c *column) footerStatistics(s *summary) format.Statistics {
+	out := format.Statistics{NullCount: s.nulls}
+	lower, upper, ok := c.parquetBounds(s)
+	// PyArrow takes equal bounds for the only value. With -0.0 and 0.0, it would skip the chunk for x IN (0, 1).
+	if !ok || c.field.Type.IsFloat() && readFloat(lower) == 0 && readFloat(upper) == 0 {
+		return out
 	}
 	out.MinValue, out.IsMinValueExact = lower, thrift.New(bytes.Equal(lower, s.lower))
 	out.MaxValue, out.IsMaxValueExact = upper, thrift.New(bytes.Equal(upper, s.upper))

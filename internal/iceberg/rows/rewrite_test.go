@@ -26,7 +26,9 @@ func TestCheck(t *testing.T) {
 		"type unknown": func(f *fixture) { f.fields[0] = optional(1, "l", "list", optional(2, "element", "unknown")) },
 		"field id 0":   func(f *fixture) { f.fields[0].id = 0 },
 		"_row_id":      func(f *fixture) { f.fields[0].name = "_row_id" },
-		"Bloom":        func(f *fixture) { f.properties["write.parquet.bloom-filter-enabled.column.id"] = "true" },
+		"between 0 and 1": func(f *fixture) {
+			f.properties[bloomProperty+"enabled.column.id"], f.properties[bloomProperty+"fpp.column.id"] = "true", "1"
+		},
 		"only Parquet": func(f *fixture) { f.properties["write.format.default"] = "orc" },
 		"lz4":          func(f *fixture) { f.properties["write.parquet.compression-codec"] = "lz4" },
 		"level":        func(f *fixture) { f.properties["write.parquet.compression-level"] = "high" },

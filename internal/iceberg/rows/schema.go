@@ -35,6 +35,7 @@ type column struct {
 	width          int // see values
 	maxRep, maxDef byte
 	metrics        metricsMode
+	bloom          bloomMode
 	order
 	// pages has the memory of readers that have ended, as *page.
 	pages sync.Pool

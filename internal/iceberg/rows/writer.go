@@ -29,6 +29,7 @@ type fileWriter struct {
 	// summaries and sizes are those of each column in the complete row groups.
 	summaries []summary
 	sizes     []int64
+	indexes   []pageIndex // of each chunk of the complete row groups
 }
 
 func newFileWriter(to io.Writer, l *layout) *fileWriter {
@@ -91,6 +92,16 @@ func (w *fileWriter) writeRowGroup() error {
 		group.TotalCompressedSize += meta.TotalCompressedSize
 		w.summaries[i].merge(chunk.column, &chunk.summary)
 		w.sizes[i] += meta.TotalCompressedSize
+		w.indexes = append(w.indexes, chunk.pageIndex)
+	}
+	// The filters follow their row group, so that only those of one are held in memory.
+	for i := range w.chunks {
+		chunk := &w.chunks[i]
+		if chunk.bloom != nil {
+			if err := w.writeBloom(chunk, &group.Columns[i].MetaData); err != nil {
+				return err
+			}
+		}
 		*chunk = newChunkWriter(chunk.column, w.layout, &w.encoder)
 	}
 	w.footer.RowGroups = append(w.footer.RowGroups, group)
@@ -101,6 +112,9 @@ func (w *fileWriter) writeRowGroup() error {
 // close writes the rest of a file that has rows, and describes the file, except for its path.
 func (w *fileWriter) close() (Output, error) {
 	if err := w.writeRowGroup(); err != nil {
+		return Output{}, err
+	}
+	if err := w.writeIndexes(); err != nil {
 		return Output{}, err
 	}
 	footer, err := thrift.Marshal(&thrift.CompactProtocol{}, &w.footer)

@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/parquet-go/parquet-go/bloom"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
 )
@@ -26,6 +27,8 @@ type chunkWriter struct {
 	indexedPages, plainPages int32
 	compressed, uncompressed int64
 	summary                  summary
+	pageIndex                pageIndex
+	bloom                    bloom.SplitBlockFilter // nil if the column has none, and until the first page
 }
 
 func newChunkWriter(c *column, l *layout, e *pageEncoder) chunkWriter {
@@ -60,8 +63,6 @@ func (w *chunkWriter) writePage() error {
 	}
 	c, v, e := w.column, &w.pending, w.encoder
 	nulls := len(v.def) - v.count()
-	w.summary.entries += int64(len(v.def))
-	w.summary.nulls += int64(nulls)
 	e.begin()
 	e.addLevels(v.rep, c.maxRep)
 	e.addLevels(v.def, c.maxDef)
@@ -74,15 +75,26 @@ func (w *chunkWriter) writePage() error {
 		e.addPlain(&v.values, c.element.Type.V)
 		w.plainPages++
 	}
-	// finish takes bounds from the dictionary, but each NaN must be counted.
-	if encoding == format.Plain || c.field.Type.IsFloat() {
-		w.summary.addValues(c, &v.values)
+	// Byte arrays are slow to compare, so each one is compared once.
+	distinct := &v.values
+	if encoding == dictionaryEncoding && c.width == 0 {
+		distinct = usedEntries(&w.dictionary.entries, w.dictionary.indexes)
+	}
+	content := summary{entries: int64(len(v.def)), nulls: int64(nulls)}
+	content.addValues(c, distinct)
+	w.summary.merge(c, &content)
+	if c.bloom.blocks > 0 {
+		if w.bloom == nil {
+			w.bloom = make(bloom.SplitBlockFilter, c.bloom.blocks)
+		}
+		addToBloom(w.bloom, c.order, distinct)
 	}
 	page, err := w.endPage(&format.PageHeader{Type: format.DataPage, DataPageHeader: thrift.New(format.DataPageHeader{
 		NumValues: int32(len(v.def)), Encoding: encoding, DefinitionLevelEncoding: format.RLE, RepetitionLevelEncoding: format.RLE,
 		Statistics: format.Statistics{NullCount: int64(nulls)},
 	})})
 	w.pages = append(w.pages, page)
+	w.pageIndex.add(c, &content, len(page), w.pendingRows)
 	v.reset(c.width)
 	w.pendingRows = 0
 	return err
@@ -131,7 +143,7 @@ func addOtherZero(entries *values) {
 	}
 }
 
-// finish completes pages and summary, and returns the metadata of the chunk at an offset of the file.
+// finish completes pages, summary and page index, and returns the metadata of the chunk at an offset of the file.
 func (w *chunkWriter) finish(offset int64) (format.ColumnMetaData, error) {
 	c := w.column
 	meta := format.ColumnMetaData{Type: c.element.Type.V, PathInSchema: c.storedPath, Codec: w.layout.codec.CompressionCodec(),
@@ -152,9 +164,6 @@ func (w *chunkWriter) finish(offset int64) (format.ColumnMetaData, error) {
 			return meta, err
 		}
 		w.pages = slices.Insert(w.pages, 0, page)
-		if !c.field.Type.IsFloat() {
-			w.summary.addValues(c, entries)
-		}
 		meta.DictionaryPageOffset, meta.DataPageOffset = offset, offset+int64(len(page))
 		meta.Encoding = append(meta.Encoding, dictionaryEncoding)
 		meta.EncodingStats = []format.PageEncodingStats{
@@ -166,6 +175,7 @@ func (w *chunkWriter) finish(offset int64) (format.ColumnMetaData, error) {
 		meta.Encoding = append(meta.Encoding, format.Plain)
 		meta.EncodingStats = append(meta.EncodingStats, format.PageEncodingStats{PageType: format.DataPage, Encoding: format.Plain, Count: w.plainPages})
 	}
+	w.pageIndex.finish(c.order, meta.DataPageOffset)
 	meta.NumValues, meta.Statistics = w.summary.entries, c.footerStatistics(&w.summary)
 	meta.TotalCompressedSize, meta.TotalUncompressedSize = w.compressed, w.uncompressed
 	return meta, nil

@@ -1,0 +1,120 @@
+package rows
+
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/parquet-go/parquet-go/bloom"
+	"github.com/parquet-go/parquet-go/bloom/xxhash"
+	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// maxBloomBytes limits the Bloom filters of all columns of a row group, because they are held in memory.
+const maxBloomBytes = 64 << 20
+
+// bloomMode is the form of the Bloom filters of a column.
+type bloomMode struct {
+	// blocks is the size of a new filter: a power of two, as Arrow requires, or 0 if the column has no filters.
+	blocks int
+	// shrinkTo is the share of false positives up to which a complete filter is halved. It is 0 if the table names the number of values.
+	shrinkTo float64
+}
+
+// setBloomModes sets the mode of each column by the properties write.parquet.bloom-filter-*.
+func setBloomModes(columns []*column, properties map[string]string) error {
+	const prefix = "write.parquet.bloom-filter-"
+	columns = slices.DeleteFunc(slices.Clone(columns), func(c *column) bool {
+		// Parquet defines no hash of a boolean.
+		return c.field.Type.Kind == iceberg.KindBoolean || !strings.EqualFold(properties[prefix+"enabled.column."+c.name], "true")
+	})
+	for _, c := range columns {
+		size, err := numberProperty(properties, prefix+"max-bytes", 1<<20, 1)
+		if err != nil {
+			return err
+		}
+		distinct, err := numberProperty(properties, prefix+"ndv.column."+c.name, 0, 1)
+		if err != nil {
+			return err
+		}
+		share, name := 0.01, prefix+"fpp.column."+c.name
+		if text, ok := properties[name]; ok {
+			if share, _ = strconv.ParseFloat(text, 64); !(share > 0 && share < 1) {
+				return refuse("the table's %s is %q; set it to a number between 0 and 1", name, text)
+			}
+		}
+		limit := max(min(size, maxBloomBytes/int64(len(columns)))/bloom.BlockSize, 1)
+		c.bloom = bloomMode{blocks: 1 << (bits.Len64(uint64(limit)) - 1), shrinkTo: share}
+		if distinct > 0 {
+			needed := -float64(distinct) / math.Log1p(-math.Pow(share, 1.0/8)) // bytes, by Parquet's formula
+			for c.bloom.shrinkTo = 0; c.bloom.blocks > 1 && float64(c.bloom.blocks/2*bloom.BlockSize) >= needed; {
+				c.bloom.blocks /= 2
+			}
+		}
+	}
+	return nil
+}
+
+// addToBloom adds values in the form in which the file stores them.
+func addToBloom(filter bloom.SplitBlockFilter, o order, v *values) {
+	for i := range v.count() {
+		value := v.at(i)
+		filter.Insert(xxhash.Sum64(value))
+		if o != floatOrder {
+			continue
+		}
+		// Engines take both zeros for equal, and all NaNs, but they probe the filter with the bytes of their literal.
+		var single uint32
+		var double uint64
+		if f := readFloat(value); math.IsNaN(f) {
+			single, double = 0x7FC00000, 0x7FF8000000000000
+		} else if f != 0 {
+			continue
+		}
+		literal := binary.LittleEndian.AppendUint64(make([]byte, 0, 8), double)
+		if v.width == 4 {
+			literal = binary.LittleEndian.AppendUint32(literal[:0], single)
+		}
+		filter.Insert(xxhash.Sum64(literal))
+		literal[len(literal)-1] |= 0x80 // the sign
+		filter.Insert(xxhash.Sum64(literal))
+	}
+}
+
+// shrinkBloom halves a filter while its share of false positives stays within a limit. The high bits of a hash select its block, so
+// two neighbouring blocks become one.
+func shrinkBloom(filter bloom.SplitBlockFilter, limit float64) bloom.SplitBlockFilter {
+	for limit > 0 && len(filter) > 1 {
+		half, positives := make(bloom.SplitBlockFilter, len(filter)/2), 0.0
+		for i := range half {
+			chance := 1.0 // A probe tests one bit of each word.
+			for k := range half[i] {
+				half[i][k] = filter[2*i][k] | filter[2*i+1][k]
+				chance *= float64(bits.OnesCount32(uint32(half[i][k]))) / 32
+			}
+			positives += chance
+		}
+		if positives > limit*float64(len(half)) {
+			break
+		}
+		filter = half
+	}
+	return filter
+}
+
+// writeBloom writes the filter of a complete chunk, and sets its place in meta.
+func (w *fileWriter) writeBloom(chunk *chunkWriter, meta *format.ColumnMetaData) (err error) {
+	body := shrinkBloom(chunk.bloom, chunk.column.bloom.shrinkTo).Bytes()
+	meta.BloomFilterOffset, meta.BloomFilterLength, err = w.writeThrift(&format.BloomFilterHeader{
+		NumBytes:    int32(len(body)),
+		Algorithm:   format.BloomFilterAlgorithm{Value: &format.SplitBlockAlgorithm{}},
+		Hash:        format.BloomFilterHash{Value: &format.XxHash{}},
+		Compression: format.BloomFilterCompression{Value: &format.BloomFilterUncompressed{}},
+	}, body)
+	return err
+}
