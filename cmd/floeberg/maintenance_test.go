@@ -157,8 +157,7 @@ func TestEngineSecret(t *testing.T) {
 	t.Setenv("SSL_CERT_FILE", authority)
 	n, _ := serveAsProcess(t, "--maintenance-engine-secret", "hunter2")
 	n.says(t, exitDone, "namespace create a")
-	n.post(t, "/v1/default/namespaces/a/tables", `{"name":"t","schema":`+ordersSchema+`,
-		"write-order":{"order-id":1,"fields":[{"source-id":1,"transform":"identity","direction":"asc","null-order":"nulls-first"}]}}`)
+	n.post(t, "/v1/default/namespaces/a/tables", `{"name":"t","schema":`+ordersSchema+`,"properties":{"write.format.default":"orc"}}`)
 	n.says(t, exitDone, "warehouse update default --maintenance-engine trino+"+strings.Replace(trino.URL, "//", "//ops@", 1))
 	n.says(t, exitFailed, "table maintain a.t", "ops has sent 7 characters")
 }

@@ -1,17 +1,23 @@
 package iceberg
 
-import "slices"
-
 // Text returns the JSON of the schema, as the header of a manifest has it.
 func (s *Schema) Text() string { return string(s.raw) }
 
 // FieldsText returns the JSON array of the spec's fields, as the header of a manifest has it.
 func (s *PartitionSpec) FieldsText() string { return string(s.appendFields(nil)) }
 
-// HasSortOrder reports whether writers should sort the rows of new files.
-func (t *Table) HasSortOrder() bool {
-	return slices.ContainsFunc(t.sortOrders, func(o *SortOrder) bool { return o.ID == t.defaultSortOrderID && len(o.Fields) > 0 })
+// SortOrder returns the order in which writers should sort the rows of new files. It returns nil if there is none.
+func (t *Table) SortOrder() *SortOrder {
+	for _, o := range t.sortOrders {
+		if o.ID == t.defaultSortOrderID && len(o.Fields) > 0 {
+			return o
+		}
+	}
+	return nil
 }
+
+// HasSortOrder reports whether writers should sort the rows of new files.
+func (t *Table) HasSortOrder() bool { return t.SortOrder() != nil }
 
 // UsesEncryption reports whether the table has encryption keys, or names a key for new files.
 func (t *Table) UsesEncryption() bool {

@@ -149,7 +149,7 @@ func TestClient(t *testing.T) {
 }
 
 // TestFormat checks that internal/iceberg needs the standard library only, and
-// the libraries for JSON, Parquet, Roaring bitmaps and the compression of Avro files.
+// the libraries for JSON, Parquet, Roaring bitmaps and the compression of Avro files and temporary files.
 func TestFormat(t *testing.T) {
 	t.Parallel()
 	all := packages(t)
@@ -158,7 +158,7 @@ func TestFormat(t *testing.T) {
 			continue
 		}
 		for _, imported := range p.Imports {
-			codec := path == module+"/internal/iceberg/manifest" && below(imported, "github.com/klauspost/compress")
+			codec := belowAny(path, []string{module + "/internal/iceberg/manifest", module + "/internal/iceberg/rows"}) && below(imported, "github.com/klauspost/compress")
 			forRows := belowAny(imported, []string{"github.com/parquet-go", "github.com/RoaringBitmap"}) // TestHomes limits them to one package
 			jsontext := imported == "github.com/go-json-experiment/json/jsontext"
 			if !all[imported].Standard && !codec && !forRows && !jsontext && roomOf(imported) != "internal/iceberg" {

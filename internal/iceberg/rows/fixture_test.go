@@ -91,6 +91,9 @@ type fixture struct {
 	inputs     []rows.Input
 	absent     []int
 	paths      int
+	// order is the table's sort order, which has the id 7.
+	order []sortField
+	space rows.SortSpace
 }
 
 func newFixture(t testing.TB, fields ...field) *fixture {
@@ -115,7 +118,7 @@ func (f *fixture) table() *iceberg.Table {
 	t, err := iceberg.ParseTable(fmt.Appendf(nil, `{"format-version":%d,"table-uuid":"9c12d441-03fe-4693-9a96-a0705ddf69c1","location":"s3://b/t",
 		"last-sequence-number":9,"last-updated-ms":1,"last-column-id":999,"next-row-id":0,"current-schema-id":1,"schemas":%s,
 		"default-spec-id":0,"partition-specs":[{"spec-id":0,"fields":[%s]}],"last-partition-id":1000,
-		"default-sort-order-id":0,"sort-orders":[{"order-id":0,"fields":[]}],"properties":%s}`, f.version, schemasText, spec, properties))
+		%s,"properties":%s}`, f.version, schemasText, spec, sortOrderJSON(f.order), properties))
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -145,7 +148,7 @@ func (f *fixture) add(fields []field, data []row, options ...parquet.WriterOptio
 }
 
 func (f *fixture) rewrite() (*rows.Result, error) {
-	return rows.Rewrite(f.t.Context(), f.store, f.table(), f.inputs, f.absent, f.newPath)
+	return rows.Rewrite(f.t.Context(), f.store, f.table(), f.inputs, f.absent, f.space, f.newPath)
 }
 
 // expect rewrites the inputs, and compares the rows of the new files.

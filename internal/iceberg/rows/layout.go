@@ -22,6 +22,7 @@ type layout struct {
 	columns []*column
 	absent  map[int]bool // the ids of fields that are left out
 	mapping nameMapping  // nil if the table has none
+	order   *sortOrder   // nil if the table has none
 	codec   compress.Codec
 
 	fileBytes, rowGroupBytes             int64
@@ -71,6 +72,9 @@ func newLayout(t *iceberg.Table, absent []int) (*layout, error) {
 		return nil, err
 	}
 	if err := setBloomModes(l.columns, properties); err != nil {
+		return nil, err
+	}
+	if l.order, err = newSortOrder(t, l.columns); err != nil {
 		return nil, err
 	}
 	return l, setMetricsModes(l.columns, properties)

@@ -3,18 +3,16 @@ package rows
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 )
 
 // merger copies the rows of data files to new files.
 type merger struct {
 	store      Store
 	layout     *layout
-	newPath    func() string
 	identities map[int][]byte
 	positions  *positionDeletes
 	equalities *equalityDeletes
-	output     *output // nil until there is a row for it
+	to         sink
 	result     Result
 
 	deleted []bool // for each row of a batch
@@ -47,8 +45,7 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 	}
 	keys := len(r.columns) - len(columns)
 	r.buffers = &m.buffers
-	r.batchRows = min(r.batchRows, m.layout.pageRows)
-	r.batchBytes = min(r.batchBytes, m.layout.rowGroupBytes/4, m.layout.fileBytes/4)
+	r.batchRows, r.batchBytes = m.layout.batchLimits()
 	return r.batches(ctx, func(first int64, rows int) error {
 		m.deleted = positions.appendRange(m.deleted[:0], first, rows)
 		if err := filter.mark(r, m.deleted); err != nil {
@@ -62,9 +59,6 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 		}
 		m.result.RowsRead += int64(rows)
 		m.result.RowsDeleted += int64(rows - kept)
-		if kept > 0 && m.output == nil {
-			m.output = newOutput(ctx, m.store, m.layout, m.newPath())
-		}
 		for i, c := range columns {
 			v, err := r.read(keys + i)
 			if err != nil {
@@ -79,17 +73,14 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 			if kept < rows {
 				v.removeRows(m.deleted, c.maxDef)
 			}
-			if err := m.output.add(i, v, kept); err != nil {
+			if err := m.to.add(ctx, i, v, kept); err != nil {
 				return err
 			}
 		}
 		if kept == 0 {
 			return nil
 		}
-		if full, err := m.output.endBatch(kept); err != nil || !full {
-			return err
-		}
-		return m.closeOutput(ctx)
+		return m.to.endBatch(ctx, kept)
 	})
 }
 
@@ -118,18 +109,4 @@ func (m *merger) inheritLineage(v *vector, c *column, in *Input, first int64) {
 		next += step
 	}
 	v.values, *filled = *filled, v.values
-}
-
-// closeOutput completes the current new file, if there is one.
-func (m *merger) closeOutput(ctx context.Context) error {
-	if m.output == nil {
-		return nil
-	}
-	file, err := m.output.finish(ctx)
-	if err != nil {
-		return fmt.Errorf("new file %s: %w", m.output.path, err)
-	}
-	m.output = nil
-	m.result.Files = append(m.result.Files, file)
-	return nil
 }

@@ -31,6 +31,8 @@ type Output struct {
 	SplitOffsets  []int64
 	// Stats are ordered by field id.
 	Stats []scan.Stats
+	// SortOrderID is the order of the rows, or 0 if they are not sorted.
+	SortOrderID int
 }
 
 // Result is the result of Rewrite. Files is empty if all rows were deleted.
@@ -39,7 +41,7 @@ type Result struct {
 	RowsRead, RowsDeleted int64
 }
 
-// Check returns a refusal if the schema or the properties of a table rule out Rewrite.
+// Check returns a refusal if the schema, the sort order or the properties of a table rule out Rewrite.
 func Check(t *iceberg.Table) error {
 	_, err := newLayout(t, nil)
 	return err
@@ -49,9 +51,10 @@ func Check(t *iceberg.Table) error {
 // current schema of about write.target-file-size-bytes, without deleted rows. newPath returns the
 // location of the next new file. Each new file has been read back and compared when Rewrite returns.
 // The new files lack the fields of absent, which is the result of Inspect for each input.
+// If the table has a sort order, the rows are sorted in space.
 //
 // Rewrite deletes nothing: after an error, files may exist at the locations that newPath returned.
-func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input, absent []int, newPath func() string) (*Result, error) {
+func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input, absent []int, space SortSpace, newPath func() string) (*Result, error) {
 	l, err := newLayout(t, absent)
 	if err != nil {
 		return nil, err
@@ -64,26 +67,27 @@ func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input,
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	m := &merger{store: store, layout: l, newPath: newPath, positions: newPositionDeletes(store, inputs)}
+	files := &outputs{store: store, layout: l, newPath: newPath}
+	m := &merger{store: store, layout: l, to: files, positions: newPositionDeletes(store, inputs)}
+	if l.order != nil {
+		m.to, files.sortOrderID = newSorter(l, space, files), l.order.id
+	}
+	defer m.to.abort()
 	if m.identities, err = identityValues(t, &inputs[0].Task.File); err != nil {
 		return nil, err
 	}
 	if m.equalities, err = readEqualityDeletes(ctx, store, t, inputs); err != nil {
 		return nil, err
 	}
-	defer func() {
-		if m.output != nil {
-			m.output.abort()
-		}
-	}()
 	for i, fetch := range prefetch(ctx, store, inputs) {
 		if err := m.copyFile(ctx, &inputs[i], fetch); err != nil {
 			return nil, fmt.Errorf("data file %s: %w", inputs[i].Task.File.Path, err)
 		}
 	}
-	if err := m.closeOutput(ctx); err != nil {
+	if err := m.to.flush(ctx); err != nil {
 		return nil, err
 	}
+	m.result.Files = files.files
 	written := int64(0)
 	for _, f := range m.result.Files {
 		written += f.Records

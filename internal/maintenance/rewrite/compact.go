@@ -58,7 +58,7 @@ func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder
 		}
 	}
 	unique, files := uuid.NewString(), 0
-	result, err := rows.Rewrite(ctx, store, t, inputs, g.Absent, func() string {
+	result, err := rows.Rewrite(ctx, store, t, inputs, g.Absent, sortSpace(), func() string {
 		files++
 		return fmt.Sprintf("%s/%s-%05d.parquet", strings.TrimSuffix(folder, "/"), unique, files)
 	})

@@ -57,9 +57,6 @@ func checkCompactable(t *iceberg.Table) error {
 	if err := checkTable(t); err != nil {
 		return err
 	}
-	if t.HasSortOrder() {
-		return refused("the table has a sort order")
-	}
 	return rows.Check(t)
 }
 

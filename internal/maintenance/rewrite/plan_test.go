@@ -77,7 +77,7 @@ func TestPlanRefusals(t *testing.T) {
 	t.Parallel()
 	for reason, spoil := range map[string]func(*lake, []file){
 		"sort order": func(l *lake, _ []file) {
-			l.update(`{"action":"add-sort-order","sort-order":{"order-id":1,"fields":[{"source-id":1,"transform":"identity","direction":"asc","null-order":"nulls-first"}]}},
+			l.update(`{"action":"add-sort-order","sort-order":{"order-id":1,"fields":[{"source-id":1,"transform":"zorder","direction":"asc","null-order":"nulls-first"}]}},
 				{"action":"set-default-sort-order","sort-order-id":-1}`)
 		},
 		"only Parquet": func(l *lake, _ []file) { l.set("write.format.default", "orc") },

@@ -118,7 +118,7 @@ func (r *replacement) remove(e *manifest.Record) {
 // outputRecord returns the entry of a new data file. The file inherits its file sequence number and its first row id.
 func outputRecord(out *rows.Output) *manifest.Record {
 	r := manifest.NewRecord()
-	r.Path, r.Format, r.Records, r.Size, r.SplitOffsets, r.SortOrderID = out.Path, "PARQUET", out.Records, out.Size, out.SplitOffsets, 0
+	r.Path, r.Format, r.Records, r.Size, r.SplitOffsets, r.SortOrderID = out.Path, "PARQUET", out.Records, out.Size, out.SplitOffsets, int64(out.SortOrderID)
 	for _, s := range out.Stats {
 		id := int64(s.FieldID)
 		for i, n := range [...]int64{manifest.ColumnSize: s.Size, manifest.ValueCount: s.Values, manifest.NullCount: s.Nulls, manifest.NaNCount: s.NaNs} {

@@ -22,6 +22,7 @@ func TestReplaceFollowsAppendsAndEqualityDeletes(t *testing.T) {
 	l := newLake(t, 3)
 	files := l.appendFiles(0, 5)
 	read, done := l.main(), l.compact()
+	done[0].Outputs[0].SortOrderID = 3
 	done[0].Outputs[0].Stats = []scan.Stats{{FieldID: 2, Size: 9, Values: 50, Nulls: 0, NaNs: -1, Lower: []byte{}}}
 	l.appendFiles(0, 1)
 	l.write([]file{l.equalityDeletes(0, l.keys[files[2].Path][3])})
@@ -29,7 +30,7 @@ func TestReplaceFollowsAppendsAndEqualityDeletes(t *testing.T) {
 	c := piped(succeeded(l.replace(done)))
 	l.commitKeepingRows(c)
 	got, want := l.files()[0], l.newFile(0, 0, 50)
-	want.Path, want.Status, want.SortOrderID, want.FirstRowID = done[0].Paths[0], manifest.FileExisting, 0, nextRowID
+	want.Path, want.Status, want.SortOrderID, want.FirstRowID = done[0].Paths[0], manifest.FileExisting, 3, nextRowID
 	want.SnapshotID, want.SequenceNumber, want.FileSequenceNumber = l.main().ID, read.SequenceNumber, l.main().SequenceNumber
 	want.Counts = [4][]manifest.Pair[int64]{{{ID: 2, Value: 9}}, {{ID: 2, Value: 50}}, {{ID: 2, Value: 0}}}
 	want.Bounds[0] = []manifest.Pair[string]{{ID: 2}}

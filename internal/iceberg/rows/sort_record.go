@@ -1,0 +1,117 @@
+package rows
+
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// record is a whole row while it is sorted: the sizes of its key and of the record, the key, and the entries of each
+// column. An entry is a definition level, and a value if it has one. In a list or a map, the repetition level of the next
+// entry follows, or 0 after the last one.
+type record []byte
+
+const recordHeader = 8
+
+// recordSize returns the size of the record with which data begins.
+func recordSize(data []byte) int { return int(binary.LittleEndian.Uint32(data[4:])) }
+
+func (r record) key() []byte { return r[recordHeader:][:binary.LittleEndian.Uint32(r)] }
+
+// cursor is the position of a row in a vector.
+type cursor struct {
+	vector
+	entry, value int
+}
+
+// set copies a vector, and moves to its first row.
+func (c *cursor) set(v *vector) {
+	c.reset(v.width)
+	c.rep, c.def, c.entry, c.value = append(c.rep, v.rep...), append(c.def, v.def...), 0, 0
+	c.addRange(&v.values, 0, v.count())
+}
+
+// appendRecord appends the row at which the cursors are, and moves them to the next one.
+func appendRecord(dst []byte, l *layout, row []cursor) []byte {
+	start := len(dst)
+	dst = l.order.appendKey(binary.LittleEndian.AppendUint64(dst, 0), row)
+	binary.LittleEndian.PutUint32(dst[start:], uint32(len(dst)-start-recordHeader))
+	for i, c := range l.columns {
+		for at := &row[i]; ; {
+			def := at.def[at.entry]
+			dst = append(dst, def)
+			if at.entry++; def == c.maxDef {
+				dst = appendValue(dst, at.at(at.value), c.width)
+				at.value++
+			}
+			if c.maxRep == 0 {
+				break
+			}
+			if at.entry == len(at.rep) || at.rep[at.entry] == 0 {
+				dst = append(dst, 0)
+				break
+			}
+			dst = append(dst, at.rep[at.entry])
+		}
+	}
+	binary.LittleEndian.PutUint32(dst[start+4:], uint32(len(dst)-start))
+	return dst
+}
+
+// appendValue appends a value, after its size if sizes vary. Copying a fixed number of bytes needs no call.
+func appendValue(dst, value []byte, width int) []byte {
+	switch width {
+	case 0:
+		dst = binary.AppendUvarint(dst, uint64(len(value)))
+	case 4:
+		return binary.LittleEndian.AppendUint32(dst, binary.LittleEndian.Uint32(value))
+	case 8:
+		return binary.LittleEndian.AppendUint64(dst, binary.LittleEndian.Uint64(value))
+	}
+	return append(dst, value...)
+}
+
+// recordBatch turns some records back into vectors.
+type recordBatch struct {
+	data []byte
+	// next has for each row the position in data of its next column.
+	next []int
+}
+
+func (b *recordBatch) reset() { b.data, b.next = b.data[:0], b.next[:0] }
+
+func (b *recordBatch) add(r record) {
+	b.next = append(b.next, len(b.data))
+	b.data = append(b.data, r[recordHeader+len(r.key()):]...)
+}
+
+// read replaces the content of v by the next column of all rows.
+func (b *recordBatch) read(v *vector, c *column) {
+	v.reset(c.width)
+	data, reps, defs := b.data, slices.Grow(v.rep, len(b.next)), slices.Grow(v.def, len(b.next))
+	values, offsets := v.data, v.offsets
+	for row, at := range b.next {
+		for rep := byte(0); ; {
+			def := data[at]
+			reps, defs = append(reps, rep), append(defs, def)
+			switch at++; {
+			case def != c.maxDef:
+			case c.width > 0:
+				values = appendValue(values, data[at:at+c.width], c.width)
+				at += c.width
+			default:
+				size, n := binary.Uvarint(data[at:])
+				values = append(values, data[at+n:][:size]...)
+				offsets = append(offsets, uint32(len(values)))
+				at += n + int(size)
+			}
+			if c.maxRep == 0 {
+				break
+			}
+			if rep, at = data[at], at+1; rep == 0 {
+				break
+			}
+		}
+		b.next[row] = at
+	}
+	v.rep, v.def, v.data, v.offsets = reps, defs, values, offsets
+}

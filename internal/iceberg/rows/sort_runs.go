@@ -1,0 +1,119 @@
+package rows
+
+import (
+	"bytes"
+	"cmp"
+	"container/heap"
+	"errors"
+	"io"
+	"iter"
+	"slices"
+
+	"github.com/klauspost/compress/s2"
+)
+
+// runBlockBytes is the unit in which a run is compressed and read.
+const runBlockBytes = 64 << 10
+
+// runFile is a temporary file with runs: sequences of sorted records, compressed and with checksums.
+type runFile struct {
+	file TempFile
+	// size must not exceed limit.
+	size, limit int64
+	ends        []int64 // of each run
+}
+
+// Write implements io.Writer.
+func (f *runFile) Write(p []byte) (int, error) {
+	n, err := f.file.Write(p)
+	f.size += int64(n)
+	return n, err
+}
+
+// add appends a run.
+func (f *runFile) add(records iter.Seq2[record, error]) error {
+	w := s2.NewWriter(f, s2.WriterConcurrency(1), s2.WriterBlockSize(runBlockBytes))
+	for r, err := range records {
+		if err == nil {
+			_, err = w.Write(r)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	err := w.Close()
+	f.ends = append(f.ends, f.size)
+	return err
+}
+
+// merged yields the records of all runs in order. A record is valid until the next one.
+func (f *runFile) merged() iter.Seq2[record, error] {
+	return func(yield func(record, error) bool) {
+		var runs runHeap
+		begin := int64(0)
+		for i, end := range f.ends {
+			r := &runReader{number: i, from: s2.NewReader(io.NewSectionReader(f.file, begin, end-begin), s2.ReaderMaxBlockSize(runBlockBytes))}
+			if err := r.advance(); err != nil {
+				yield(nil, err)
+				return
+			}
+			runs, begin = append(runs, r), end
+		}
+		for heap.Init(&runs); len(runs) > 0 && yield(runs[0].record, nil); {
+			switch err := runs[0].advance(); {
+			case err == nil:
+				heap.Fix(&runs, 0)
+			case errors.Is(err, io.EOF):
+				heap.Pop(&runs)
+			default:
+				yield(nil, err)
+				return
+			}
+		}
+	}
+}
+
+// runReader is at a record of a run.
+type runReader struct {
+	number int
+	from   *s2.Reader
+	record record
+	key    []byte
+}
+
+func (r *runReader) advance() error {
+	header := slices.Grow(r.record[:0], recordHeader)[:recordHeader]
+	if _, err := io.ReadFull(r.from, header); err != nil {
+		return err
+	}
+	size := recordSize(header)
+	r.record = slices.Grow(header, size-recordHeader)[:size]
+	_, err := io.ReadFull(r.from, r.record[recordHeader:])
+	r.key = r.record.key()
+	return err
+}
+
+// runHeap has the run with the least record first. Of equal records, that of the earlier run is less.
+type runHeap []*runReader
+
+// Len implements heap.Interface.
+func (h *runHeap) Len() int { return len(*h) }
+
+// Less implements heap.Interface.
+func (h *runHeap) Less(i, j int) bool {
+	a, b := (*h)[i], (*h)[j]
+	return cmp.Or(bytes.Compare(a.key, b.key), a.number-b.number) < 0
+}
+
+// Swap implements heap.Interface.
+func (h *runHeap) Swap(i, j int) { (*h)[i], (*h)[j] = (*h)[j], (*h)[i] }
+
+// Push implements heap.Interface.
+func (h *runHeap) Push(run any) { *h = append(*h, run.(*runReader)) }
+
+// Pop implements heap.Interface.
+func (h *runHeap) Pop() any {
+	last := (*h)[len(*h)-1]
+	*h = (*h)[:len(*h)-1]
+	return last
+}
