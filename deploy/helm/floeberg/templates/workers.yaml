@@ -46,6 +46,7 @@ spec:
             - --worker-memory-mb={{ int $workers.memoryMB }}
           env:
             - {name: SSL_CERT_DIR, value: "/etc/floeberg:/etc/ssl/certs"}
+            - {name: TMPDIR, value: /tmp}
           envFrom:
             - secretRef: {name: {{ $workers.environmentSecret }}}
           resources:
@@ -57,7 +58,10 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: authority, mountPath: /etc/floeberg, readOnly: true}
+            - {name: temporary, mountPath: /tmp}
       volumes:
+        # For the sorting of tables with a sort order.
+        - {name: temporary, emptyDir: {}}
         - name: authority
           secret: {secretName: {{ $.Values.filesSecret }}, optional: true, items: [{key: ca.crt, path: ca.crt}]}
 {{- end }}
