@@ -140,6 +140,24 @@ func TestWorkers(t *testing.T) {
 	}
 }
 
+// Trino would optimize orders for Orders. A table that Trino does not support must not fail at each run.
+func TestEngineSkips(t *testing.T) {
+	t.Parallel()
+	trino := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"id":"q","error":{"errorName":"NOT_SUPPORTED","message":"too new a format"}}`)
+	}))
+	defer trino.Close()
+	n := serveInProcess(t)
+	n.says(t, exitDone, "namespace create a")
+	for _, name := range []string{"orders", "Orders"} {
+		n.post(t, "/v1/default/namespaces/a/tables", `{"name":"`+name+`","schema":`+ordersSchema+`,"properties":{"write.format.default":"orc"}}`)
+	}
+	n.says(t, exitDone, "warehouse update default --maintenance-engine trino+"+trino.URL)
+	n.says(t, exitDone, "table maintain a.Orders --only compact --dry-run", "skipped", "only Parquet", `reads the name "a.Orders" as "a.orders"`)
+	n.says(t, exitDone, "table maintain a.Orders --only compact", "skipped", "rename the table")
+	n.says(t, exitDone, "table maintain a.orders --only compact", "skipped", "upgrade Trino", "too new a format")
+}
+
 // TestHandOver in test/conformance runs the real engines, without TLS.
 func TestEngineSecret(t *testing.T) {
 	if runtime.GOOS != "linux" {

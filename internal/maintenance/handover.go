@@ -2,6 +2,7 @@ package maintenance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -12,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// handOver has the warehouse's engine compact the table, and completes the result of the worker that could not.
+// handOver has the warehouse's engine compact the table, and completes the result of the worker that could not. If the engine
+// can't either, the worker's outcome stays.
 func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 	e, err := engine.Parse(r.order.Engine)
 	if err != nil {
@@ -20,6 +22,10 @@ func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 	}
 	e.Secret = r.EngineSecret
 	reason := result.Message
+	if err := e.Check(engine.Table{Namespace: r.name.Namespace, Name: r.name.Name}); err != nil {
+		result.Message += "; " + err.Error()
+		return nil
+	}
 	if r.order.DryRun {
 		result.Outcome, result.Message = worker.Done, fmt.Sprintf("would hand the table to %s: %s", e.Name(), reason)
 		return nil
@@ -35,6 +41,8 @@ func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 		return err
 	case refused != "":
 		result.Outcome, result.Message = worker.Skipped, refused
+	case errors.Is(failure, engine.ErrUnsupported):
+		result.Message += "; " + failure.Error()
 	case failure != nil:
 		result.Outcome, result.Message = worker.Failed, failure.Error()
 	default:

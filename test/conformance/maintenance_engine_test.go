@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/process"
 )
 
-// TestHandOver has the catalog start the compaction of a sorted table in Spark and in Trino. Their errors reach the task.
+// TestHandOver has the catalog start compactions in Spark and in Trino. They keep the order and apply deletes, and their errors reach the task.
 func TestHandOver(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
@@ -35,7 +35,7 @@ func TestHandOver(t *testing.T) {
 	url := c.Nodes[0].URL
 	check := func(t *testing.T, table, engine, wrong string) {
 		t.Helper()
-		runJob(t, spark.python, "maintenance/sorted_table.py", map[string]any{"uri": url, "token": cluster.Key, "program": program, "table": table, "engine": engine, "wrong": wrong})
+		runJob(t, spark.python, "maintenance/hand_over.py", map[string]any{"uri": url, "token": cluster.Key, "program": program, "table": table, "engine": engine, "wrong": wrong})
 	}
 	t.Run("Spark", func(t *testing.T) {
 		engine := "sc://" + spark.startConnect(t, properties(t, snippet(t, "Spark", url, cluster.Key)))

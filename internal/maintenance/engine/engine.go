@@ -24,6 +24,9 @@ const (
 
 const forms = "expected sc://HOST[:PORT][/;catalog=NAME;user_id=USER;use_ssl=true] or trino+https://[USER@]HOST[:PORT][/CATALOG]"
 
+// ErrUnsupported is wrapped by the reasons why an engine can't compact a table. A retry fails the same way.
+var ErrUnsupported = errors.New("can't compact the table")
+
 // Engine is a Spark Connect server or a Trino coordinator.
 type Engine struct {
 	spark bool
@@ -90,8 +93,23 @@ func (e *Engine) Name() string {
 	return "Trino"
 }
 
+// Check returns an ErrUnsupported if the engine would misread the table's name, and so could compact another table. It does not call the engine.
+func (e *Engine) Check(t Table) error {
+	reason := misreadByTrino(t)
+	if e.spark {
+		reason = e.misreadBySpark(t)
+	}
+	if reason == "" {
+		return nil
+	}
+	return fmt.Errorf("%s %w, because it %s; rename the table or move it to another namespace", e.Name(), ErrUnsupported, reason)
+}
+
 // Compact returns when the engine has compacted a table. The end of the context cancels the statement.
 func (e *Engine) Compact(ctx context.Context, t Table) error {
+	if err := e.Check(t); err != nil {
+		return err
+	}
 	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout}
 	defer transport.CloseIdleConnections()
 	client := &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}

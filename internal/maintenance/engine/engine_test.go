@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -59,16 +60,24 @@ func TestSecretNeedsTLS(t *testing.T) {
 	}
 }
 
-func TestSparkGetsNoNameWithAVariable(t *testing.T) {
+func TestEngineGetsNoNameThatItMisreads(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("Spark was called") }))
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the engine was called") }))
 	defer server.Close()
-	e, err := engine.Parse("sc://" + server.Listener.Addr().String())
-	if err == nil {
-		err = e.Compact(t.Context(), engine.Table{Namespace: []string{"a"}, Name: "${env:HOME}"})
-	}
-	if err == nil || !strings.Contains(err.Error(), "rename the table") {
-		t.Errorf("got %v", err)
+	for _, c := range []struct{ scheme, namespace, name, reason string }{
+		{"sc", "a", "${env:HOME}", "one of its settings"},
+		{"trino+http", "a", "Orders", `"a.Orders" as "a.orders"`},
+		{"trino+http", "a/Été", "orders", `as "a.été.orders"`},
+		{"trino+http", "a.b", "orders", "a dot"},
+		{"trino+http", "a", "orders$files", "reserves"},
+	} {
+		e, err := engine.Parse(c.scheme + "://" + server.Listener.Addr().String())
+		if err == nil {
+			err = e.Compact(t.Context(), engine.Table{Namespace: strings.Split(c.namespace, "/"), Name: c.name})
+		}
+		if !errors.Is(err, engine.ErrUnsupported) || !strings.Contains(err.Error(), c.reason) {
+			t.Errorf("%+v: %v", c, err)
+		}
 	}
 }
 

@@ -26,7 +26,8 @@ const (
 	sqlQuery                                 = 1       // of SQL
 )
 
-// sparkStatement returns the call of Iceberg's procedure. Its default strategy would lose a table's order.
+// sparkStatement returns the call of Iceberg's procedure. Its default strategy would lose a table's order. Without the threshold, it
+// would rewrite no file for the sake of equality deletes, or of position deletes that name several files.
 func (e *Engine) sparkStatement(t Table) string {
 	var parts []string
 	for _, name := range slices.Concat([]string{e.catalog}, t.Namespace, []string{t.Name}) {
@@ -37,7 +38,15 @@ func (e *Engine) sparkStatement(t Table) string {
 	if t.Sorted {
 		strategy = "sort"
 	}
-	return fmt.Sprintf("CALL %s.system.rewrite_data_files(table => '%s', strategy => '%s')", parts[0], literal, strategy)
+	return fmt.Sprintf("CALL %s.system.rewrite_data_files(table => '%s', strategy => '%s', options => map('delete-file-threshold', '1'))", parts[0], literal, strategy)
+}
+
+// misreadBySpark returns how Spark would misread the name of a table, or "".
+func (e *Engine) misreadBySpark(t Table) string {
+	if strings.Contains(e.sparkStatement(t), "${") {
+		return `replaces "${" in a name by one of its settings`
+	}
+	return ""
 }
 
 func field(number protowire.Number, value []byte) []byte {
@@ -46,12 +55,8 @@ func field(number protowire.Number, value []byte) []byte {
 
 // runOnSpark runs the statement in a session of its own. Releasing the session interrupts what still runs in it.
 func (e *Engine) runOnSpark(ctx context.Context, client *http.Client, t Table) error {
-	statement := e.sparkStatement(t)
-	if strings.Contains(statement, "${") {
-		return errors.New(`it would replace "${" in the table's name by one of its settings; rename the table or its namespace`)
-	}
 	session := slices.Concat(field(requestSession, []byte(uuid.NewString())), field(requestUser, field(userID, []byte(e.user))))
-	plan := field(requestPlan, field(planRoot, field(relationSQL, field(sqlQuery, []byte(statement)))))
+	plan := field(requestPlan, field(planRoot, field(relationSQL, field(sqlQuery, []byte(e.sparkStatement(t))))))
 	err := e.callSpark(ctx, client, "ExecutePlan", slices.Concat(session, plan))
 	releasing, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
 	defer cancel()

@@ -28,8 +28,22 @@ type trinoPage struct {
 	NextURI string `json:"nextUri"`
 	ID      string `json:"id"`
 	Error   *struct {
+		Name    string `json:"errorName"`
 		Message string `json:"message"`
 	} `json:"error"`
+}
+
+// misreadByTrino returns how Trino would misread the name of a table, also in quotes, or "".
+func misreadByTrino(t Table) string {
+	switch full := strings.Join(t.Namespace, ".") + "." + t.Name; {
+	case full != strings.ToLower(full):
+		return fmt.Sprintf("reads the name %q as %q", full, strings.ToLower(full))
+	case strings.Contains(strings.Join(t.Namespace, ""), "."):
+		return "reads a dot in a namespace as the start of another level"
+	case strings.ContainsAny(t.Name, "$@"):
+		return `reserves "$" and "@" in the names of tables`
+	}
+	return ""
 }
 
 // runOnTrino follows the pages of the statement to its end. Trino keeps a table's order by itself.
@@ -50,6 +64,8 @@ func (e *Engine) runOnTrino(ctx context.Context, client *http.Client, t Table) e
 			return err
 		case err != nil:
 			return err
+		case page.Error != nil && page.Error.Name == "NOT_SUPPORTED": // Trino 476 says so of format version 3.
+			return fmt.Errorf("this version %w; upgrade Trino, or set --maintenance-engine to Spark; query %s: %s", ErrUnsupported, page.ID, page.Error.Message)
 		case page.Error != nil:
 			return fmt.Errorf("query %s: %s", page.ID, page.Error.Message)
 		case page.NextURI == "":
