@@ -1,11 +1,11 @@
 """Compacts one table in turns with floeberg and with Spark, and prints their processor time, memory and output.
 
-usage: measure.py PROGRAM PID TABLE JARS
+usage: measure.py PROGRAM PID TABLE COLUMN JARS
 
 FLOEBERG_ADDR and FLOEBERG_KEY lead to a cluster whose processes all descend from PID, as those of "floeberg dev" do. JARS is
 the folder that test/tools/maven.sh prints for test/conformance/spark/pom.xml; "-" leaves Spark out. After each turn the table
-is rolled back. The last turn measures the commits to another table before and during a compaction.
-A table with NaN or zeros needs the property floeberg.maintenance.allow-filter-changes.
+is rolled back. The table has no sort order for three turns, and is then sorted by COLUMN for two. The last turn measures the
+commits to another table before and during a compaction.
 """
 
 import http.client
@@ -14,13 +14,16 @@ import os
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from urllib.parse import urlsplit
 
 from pyiceberg.catalog import load_catalog
+from pyiceberg.transforms import IdentityTransform
 from pyspark.sql import SparkSession
 
-program, cluster, name, jars = sys.argv[1], int(sys.argv[2]), sys.argv[3], sys.argv[4]
+program, cluster, name, column, jars = sys.argv[1], int(sys.argv[2]), sys.argv[3], sys.argv[4], sys.argv[5]
 uri, key = os.environ["FLOEBERG_ADDR"], os.environ["FLOEBERG_KEY"]
 catalog = load_catalog("python", type="rest", uri=uri, token=key)
 table = catalog.load_table(name)
@@ -52,9 +55,18 @@ def peak_mib(pid: int) -> int:
 def report(who: str, cpu: float, mib: int, began: float) -> None:
     summary = table.refresh().current_snapshot().summary
     assert table.metadata.current_snapshot_id != original, f"{who} has not compacted the table"
-    size = int(summary["total-files-size"]) / 1e6
+    size, who = int(summary["total-files-size"]) / 1e6, who if table.sort_order().is_unsorted else f"{who}, sorted"
     print(f"{who}: {cpu:.1f} s of CPU, {mib} MiB, {time.monotonic() - began:.0f} s; {summary['total-data-files']} files, {size:.1f} MB", flush=True)
     table.manage_snapshots().set_current_snapshot(original).commit()
+
+
+@contextmanager
+def sort_order() -> Iterator[None]:
+    table.update_sort_order().asc(column, IdentityTransform()).commit()
+    try:
+        yield
+    finally:
+        table.refresh().update_sort_order().commit()
 
 
 def with_floeberg() -> None:
@@ -70,7 +82,8 @@ def with_floeberg() -> None:
 def with_spark(spark: SparkSession) -> None:
     jvm = spark.sparkContext._gateway.proc.pid
     cpu, began = seconds(jvm), time.monotonic()
-    spark.sql(f"CALL floeberg.system.rewrite_data_files(table => '{name}')").collect()
+    strategy = "binpack" if table.sort_order().is_unsorted else "sort"
+    spark.sql(f"CALL floeberg.system.rewrite_data_files(table => '{name}', strategy => '{strategy}')").collect()
     report("Spark", seconds(jvm) - cpu, peak_mib(jvm), began)
 
 
@@ -90,6 +103,8 @@ def commits(goes_on) -> str:
 
 if jars == "-":
     with_floeberg()
+    with sort_order():
+        with_floeberg()
 else:
     conf = {"type": "rest", "uri": uri, "token": key, "cache-enabled": "false"}
     conf = {f"spark.sql.catalog.floeberg.{setting}": value for setting, value in conf.items()} | {
@@ -105,6 +120,10 @@ else:
     for _ in range(3):
         with_floeberg()
         with_spark(session)
+    with sort_order():
+        for _ in range(2):
+            with_floeberg()
+            with_spark(session)
     session.stop()
     catalog.create_namespace_if_not_exists("measure")
     catalog.create_table_if_not_exists("measure.other", table.schema())
