@@ -169,15 +169,17 @@ func (d *s3Dialect) page(ctx context.Context, b *budget, location, from string) 
 		}
 		seen[info.Key] = true
 		b.extend(0)
-		if info.Key <= from {
-			continue // The store ignores StartAfter; don't loop forever.
+		if info.Key == from { // The store ignores StartAfter, so the keys up to here are known.
+			objects, last = nil, from
+			continue
 		}
+		// SeaweedFS lists folder by folder, so a later key can be lower. Pages end at a higher one, or they could repeat forever.
 		last = info.Key
 		if strings.HasSuffix(info.Key, "/") {
 			continue // a folder's marker
 		}
 		objects = append(objects, Object{Location: schemeS3 + "://" + bucket + "/" + info.Key, Size: info.Size, Modified: info.LastModified})
-		if len(objects) == pageSize {
+		if len(objects) >= pageSize && last > from {
 			return objects, last, nil
 		}
 	}
@@ -187,7 +189,7 @@ func (d *s3Dialect) page(ctx context.Context, b *budget, location, from string) 
 	switch {
 	case err == nil:
 		return objects, "", nil
-	case last == from:
+	case last <= from:
 		return nil, "", classifyS3(err)
 	}
 	return objects, last, nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -455,5 +456,41 @@ func TestListEndsWithTheError(t *testing.T) {
 	}
 	if len(errs) != 1 || !errors.Is(errs[0], storage.ErrDenied) {
 		t.Errorf("List yields %v, want ErrDenied once", errs)
+	}
+}
+
+func TestListInAnotherOrder(t *testing.T) {
+	t.Parallel()
+	// SeaweedFS lists folder by folder, so en-US follows en although it sorts before it.
+	var keys, want []string
+	for _, folder := range []string{"en", "en-US", "fr"} {
+		for i := range 1200 {
+			keys = append(keys, fmt.Sprintf("t/%s/%04d", folder, i))
+			want = append(want, bucketRoot+"/"+keys[len(keys)-1])
+		}
+	}
+	slices.Sort(want)
+	for _, obeysStart := range []bool{true, false} {
+		fake := newFakeS3(t, func(_ *fakeS3, _ int, w http.ResponseWriter, r *http.Request) bool {
+			after := r.URL.Query().Get("continuation-token")
+			if after == "" && obeysStart {
+				after = r.URL.Query().Get("start-after")
+			}
+			rest := keys[slices.Index(keys, after)+1:]
+			page := rest[:min(len(rest), 1000)]
+			_, _ = fmt.Fprint(w, "<ListBucketResult>")
+			if len(page) < len(rest) {
+				_, _ = fmt.Fprintf(w, "<IsTruncated>true</IsTruncated><NextContinuationToken>%s</NextContinuationToken>", page[len(page)-1])
+			}
+			for _, key := range page {
+				_, _ = fmt.Fprintf(w, "<Contents><Key>%s</Key><LastModified>2026-01-02T03:04:05Z</LastModified></Contents>", key)
+			}
+			_, _ = fmt.Fprint(w, "</ListBucketResult>")
+			return true
+		})
+		got := list(t, open(t, bucketRoot, fake.config()), bucketRoot+"/t")
+		if slices.Sort(got); !slices.Equal(got, want) {
+			t.Errorf("with start-after obeyed %v, List yields %d of %d files", obeysStart, len(got), len(want))
+		}
 	}
 }
