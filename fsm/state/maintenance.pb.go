@@ -167,8 +167,11 @@ type TableMaintenance struct {
 	// The metadata_version of its latest ExpiredFiles.
 	MetadataVersion int32 `protobuf:"varint,8,opt,name=metadata_version,json=metadataVersion,proto3" json:"metadata_version,omitempty"`
 	// When its last scheduled run was created, and when a change after that was noticed; 0 if there was none.
-	StartedMs     uint64 `protobuf:"varint,9,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
-	ChangedMs     uint64 `protobuf:"varint,10,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
+	StartedMs uint64 `protobuf:"varint,9,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
+	ChangedMs uint64 `protobuf:"varint,10,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
+	// The tables that have files in this table's folders, and the ids of those in whose folders this table has files.
+	Borrowers     []*Borrower `protobuf:"bytes,20,rep,name=borrowers,proto3" json:"borrowers,omitempty"`
+	Lenders       [][]byte    `protobuf:"bytes,21,rep,name=lenders,proto3" json:"lenders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -273,6 +276,81 @@ func (x *TableMaintenance) GetChangedMs() uint64 {
 	return 0
 }
 
+func (x *TableMaintenance) GetBorrowers() []*Borrower {
+	if x != nil {
+		return x.Borrowers
+	}
+	return nil
+}
+
+func (x *TableMaintenance) GetLenders() [][]byte {
+	if x != nil {
+		return x.Lenders
+	}
+	return nil
+}
+
+// Borrower is a table whose run has found one of its files in another table's folder.
+type Borrower struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       []byte                 `protobuf:"bytes,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Name          *KnownName             `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	File          string                 `protobuf:"bytes,3,opt,name=file,proto3" json:"file,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Borrower) Reset() {
+	*x = Borrower{}
+	mi := &file_fsm_state_maintenance_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Borrower) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Borrower) ProtoMessage() {}
+
+func (x *Borrower) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_maintenance_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Borrower.ProtoReflect.Descriptor instead.
+func (*Borrower) Descriptor() ([]byte, []int) {
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Borrower) GetTableId() []byte {
+	if x != nil {
+		return x.TableId
+	}
+	return nil
+}
+
+func (x *Borrower) GetName() *KnownName {
+	if x != nil {
+		return x.Name
+	}
+	return nil
+}
+
+func (x *Borrower) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
 // MaintenanceSweep is the position of the search for the tables of a warehouse whose parts may have changed.
 type MaintenanceSweep struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -284,7 +362,7 @@ type MaintenanceSweep struct {
 
 func (x *MaintenanceSweep) Reset() {
 	*x = MaintenanceSweep{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[3]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -296,7 +374,7 @@ func (x *MaintenanceSweep) String() string {
 func (*MaintenanceSweep) ProtoMessage() {}
 
 func (x *MaintenanceSweep) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[3]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -309,7 +387,7 @@ func (x *MaintenanceSweep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaintenanceSweep.ProtoReflect.Descriptor instead.
 func (*MaintenanceSweep) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{3}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *MaintenanceSweep) GetNext() []byte {
@@ -335,7 +413,7 @@ type MaintenanceInput struct {
 
 func (x *MaintenanceInput) Reset() {
 	*x = MaintenanceInput{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -347,7 +425,7 @@ func (x *MaintenanceInput) String() string {
 func (*MaintenanceInput) ProtoMessage() {}
 
 func (x *MaintenanceInput) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -360,7 +438,7 @@ func (x *MaintenanceInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaintenanceInput.ProtoReflect.Descriptor instead.
 func (*MaintenanceInput) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{4}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *MaintenanceInput) GetTableId() []byte {
@@ -414,7 +492,7 @@ type ExpiredFiles struct {
 
 func (x *ExpiredFiles) Reset() {
 	*x = ExpiredFiles{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -426,7 +504,7 @@ func (x *ExpiredFiles) String() string {
 func (*ExpiredFiles) ProtoMessage() {}
 
 func (x *ExpiredFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -439,7 +517,7 @@ func (x *ExpiredFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredFiles.ProtoReflect.Descriptor instead.
 func (*ExpiredFiles) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{5}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ExpiredFiles) GetExpiredMs() uint64 {
@@ -489,7 +567,7 @@ type OrphanFiles struct {
 
 func (x *OrphanFiles) Reset() {
 	*x = OrphanFiles{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -501,7 +579,7 @@ func (x *OrphanFiles) String() string {
 func (*OrphanFiles) ProtoMessage() {}
 
 func (x *OrphanFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -514,7 +592,7 @@ func (x *OrphanFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrphanFiles.ProtoReflect.Descriptor instead.
 func (*OrphanFiles) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{6}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OrphanFiles) GetFoundMs() uint64 {
@@ -545,7 +623,7 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\x10_delete_delay_ms\"=\n" +
 	"\tKnownName\x12\x1c\n" +
 	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x12\n" +
-	"\x04path\x18\x02 \x03(\tR\x04path\"\xe5\x02\n" +
+	"\x04path\x18\x02 \x03(\tR\x04path\"\xba\x03\n" +
 	"\x10TableMaintenance\x120\n" +
 	"\x04name\x18\x01 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x15\n" +
 	"\x06due_ms\x18\x02 \x01(\x04R\x05dueMs\x12\x17\n" +
@@ -560,7 +638,13 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"started_ms\x18\t \x01(\x04R\tstartedMs\x12\x1d\n" +
 	"\n" +
 	"changed_ms\x18\n" +
-	" \x01(\x04R\tchangedMs\"&\n" +
+	" \x01(\x04R\tchangedMs\x129\n" +
+	"\tborrowers\x18\x14 \x03(\v2\x1b.floeberg.state.v1.BorrowerR\tborrowers\x12\x18\n" +
+	"\alenders\x18\x15 \x03(\fR\alenders\"k\n" +
+	"\bBorrower\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\fR\atableId\x120\n" +
+	"\x04name\x18\x02 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x12\n" +
+	"\x04file\x18\x03 \x01(\tR\x04file\"&\n" +
 	"\x10MaintenanceSweep\x12\x12\n" +
 	"\x04next\x18\x01 \x01(\fR\x04next\"\x88\x01\n" +
 	"\x10MaintenanceInput\x12\x19\n" +
@@ -594,25 +678,28 @@ func file_fsm_state_maintenance_proto_rawDescGZIP() []byte {
 	return file_fsm_state_maintenance_proto_rawDescData
 }
 
-var file_fsm_state_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_fsm_state_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_fsm_state_maintenance_proto_goTypes = []any{
 	(*MaintenanceSettings)(nil), // 0: floeberg.state.v1.MaintenanceSettings
 	(*KnownName)(nil),           // 1: floeberg.state.v1.KnownName
 	(*TableMaintenance)(nil),    // 2: floeberg.state.v1.TableMaintenance
-	(*MaintenanceSweep)(nil),    // 3: floeberg.state.v1.MaintenanceSweep
-	(*MaintenanceInput)(nil),    // 4: floeberg.state.v1.MaintenanceInput
-	(*ExpiredFiles)(nil),        // 5: floeberg.state.v1.ExpiredFiles
-	(*OrphanFiles)(nil),         // 6: floeberg.state.v1.OrphanFiles
-	(*JobResult)(nil),           // 7: floeberg.state.v1.JobResult
+	(*Borrower)(nil),            // 3: floeberg.state.v1.Borrower
+	(*MaintenanceSweep)(nil),    // 4: floeberg.state.v1.MaintenanceSweep
+	(*MaintenanceInput)(nil),    // 5: floeberg.state.v1.MaintenanceInput
+	(*ExpiredFiles)(nil),        // 6: floeberg.state.v1.ExpiredFiles
+	(*OrphanFiles)(nil),         // 7: floeberg.state.v1.OrphanFiles
+	(*JobResult)(nil),           // 8: floeberg.state.v1.JobResult
 }
 var file_fsm_state_maintenance_proto_depIdxs = []int32{
 	1, // 0: floeberg.state.v1.TableMaintenance.name:type_name -> floeberg.state.v1.KnownName
-	7, // 1: floeberg.state.v1.TableMaintenance.results:type_name -> floeberg.state.v1.JobResult
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	8, // 1: floeberg.state.v1.TableMaintenance.results:type_name -> floeberg.state.v1.JobResult
+	3, // 2: floeberg.state.v1.TableMaintenance.borrowers:type_name -> floeberg.state.v1.Borrower
+	1, // 3: floeberg.state.v1.Borrower.name:type_name -> floeberg.state.v1.KnownName
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_maintenance_proto_init() }
@@ -628,7 +715,7 @@ func file_fsm_state_maintenance_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_maintenance_proto_rawDesc), len(file_fsm_state_maintenance_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -222,6 +222,7 @@ func TestNextAttemptKeepsTheJobsThatAreDone(t *testing.T) {
 		orphan := l.write(l.location+"/data/orphan.parquet", nil)
 		l.twoOldSnapshots()
 		l.expect(worker.Orphans, "found 1 orphan file")
+		l.once(atStep("orphans: reading"), func() error { l.pass(0); return nil }) // The expiry's metadata file gets the virtual time.
 		var failed atomic.Bool
 		l.node.deleting = func(_ *node, locations []string) error {
 			if locations[0] == orphan && !failed.Swap(true) {

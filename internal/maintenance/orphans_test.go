@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -45,6 +47,23 @@ func TestOrphansAreOldAndFoundTwice(t *testing.T) {
 	})
 }
 
+func TestOrphansInPartitionsWithAnUnderscore(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.withoutDelay()
+		s := l.overwrite("")
+		l.commit("t", `[{"action":"add-spec","spec":{"spec-id":1,"fields":[{"source-id":1,"field-id":1000,"name":"_a day","transform":"bucket[4]"}]}}]`)
+		l.write(l.location+"/data/_a+day=1/orphan.parquet", nil)
+		l.write(l.location+"/data/_a%20day=2/orphan.parquet", nil)
+		hidden := []string{l.write(l.location+"/_temporary/_a+day=1/f", nil), l.write(l.location+"/data/_other=1/f", nil)}
+		l.pass(4 * day)
+		for range 2 {
+			l.expect(worker.Orphans, "orphans done")
+		}
+		l.wantData(s.files(), hidden)
+	})
+}
+
 func TestOrphansByTheStoresClock(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
@@ -77,6 +96,9 @@ func TestDoubtsAboutOrphans(t *testing.T) {
 		}},
 		"Flink": {reason: "checkpoint of Flink", forced: true, harm: func(l *lake, _ snapshot) {
 			l.write(l.location+"/metadata/"+strings.Repeat("a", 32)+"-"+strings.Repeat("b", 32)+"-00000-0-7-00001.avro", nil)
+		}},
+		"dynamic sink of Flink": {reason: "--ignore flink-checkpoint", forced: true, harm: func(l *lake, _ snapshot) {
+			l.write(l.location+"/metadata/"+strings.Repeat("a", 32)+"-"+strings.Repeat("b", 32)+"-00000-0-7-00001-"+uuid.NewString()+".avro", nil)
 		}},
 		"most files": {reason: "most files", forced: true, harm: func(l *lake, _ snapshot) {
 			for i := range 100 {

@@ -60,6 +60,8 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		err = r.changeRecords(ctx, func(m *maintained) error { m.forgetExpired(c.ThroughMs); return nil })
 	case worker.OpOrphans:
 		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, r.orphansDue) })
+	case worker.OpBorrowed:
+		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordBorrowed(c.Files, c.Complete) })
 	default:
 		err = skip("this node does not know the operation %.40q; upgrade it", c.Op)
 	}
@@ -94,12 +96,15 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		}
 		out = &worker.Table{
 			Metadata: t.Document(), MetadataLocation: m.Record.MetadataLocation, NowMs: int64(m.tx.NowMs()), MetadataVersion: int(m.schedule.MetadataVersion),
+			CreatedMs: int64(m.Record.CreatedMs), Borrows: len(m.schedule.Lenders) > 0,
 		}
 		if out.Folders, err = m.soleFolders(); err != nil || !withUnused {
 			return err
 		}
-		unused, err = readUnused(m.tx.View, m.id)
-		return err
+		if unused, err = readUnused(m.tx.View, m.id); err != nil {
+			return err
+		}
+		return m.describeBorrower(out)
 	})
 	if err == nil && withUnused { // The state is closed by now: a slow backup store must not hold it.
 		unused.describe(out, r.deletable(ctx, unused, uint64(out.NowMs)), r.attempt.Task.Scheduled)

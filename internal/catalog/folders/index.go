@@ -139,6 +139,22 @@ func (x *Index) IsShared(folder string, own []byte) (bool, error) {
 	return first != nil, err
 }
 
+// OwnersOf returns the ids of the tables and views, in any warehouse, that have a canonical file in one of their folders.
+func (x *Index) OwnersOf(file string) (ids [][]byte, err error) {
+	file = indexed(file)
+	for end := strings.Index(file, "://") + len("://") + 1; end < len(file) && err == nil; end++ {
+		if file[end] == '/' {
+			err = x.eachOwner(state.LocationsAt(file[:end]), nil, func(n neighbour) error {
+				if !n.Common {
+					ids = append(ids, n.Id)
+				}
+				return nil
+			})
+		}
+	}
+	return ids, err
+}
+
 // occupied is the refusal of a location that has a neighbour. It does not name that one, which may
 // be hidden from the caller.
 func occupied(location string, n neighbour) error {

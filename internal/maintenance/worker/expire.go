@@ -93,7 +93,8 @@ func (w *worker) requireSound(ctx context.Context, t *table) error {
 	if t, err = w.load(ctx, OpLoad); err != nil {
 		return err
 	}
-	return w.requireAlone(ctx, t, listed, func(storage.Object) bool { return false })
+	_, err = w.requireAlone(ctx, t, listed, func(storage.Object) bool { return false })
+	return err
 }
 
 // commitExpiry has the node expire snapshots until about the expected number is gone.
@@ -137,7 +138,8 @@ func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.JobR
 		version := iceberg.MetadataVersion(o.Location)
 		return version >= 0 && version < int(last.MetadataVersion)
 	}
-	if err := w.requireAlone(ctx, t, listed, old); err != nil {
+	earlier, err := w.requireAlone(ctx, t, listed, old)
+	if err != nil {
 		return err
 	}
 	for _, o := range listed {
@@ -145,11 +147,32 @@ func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.JobR
 			unused[o.Location] = reach.File{Location: o.Location, Size: o.Size}
 		}
 	}
+	if err := w.spare(ctx, t, earlier, unused); err != nil {
+		return err
+	}
 	if err := w.deleteUnused(ctx, live, slices.Collect(maps.Values(unused)), result); err != nil || w.DryRun {
 		return err
 	}
 	_, err = w.call(ctx, &Call{Op: OpForget, ThroughMs: last.ExpiredMs})
 	return err
+}
+
+// spare takes the files that a predecessor may need out of the unused ones. The table may have taken them by add_files.
+func (w *worker) spare(ctx context.Context, t *table, earlier predecessors, unused map[string]reach.File) error {
+	if earlier.last == nil || len(unused) == 0 {
+		return nil
+	}
+	for _, folder := range t.Folders {
+		for o, err := range w.store.store.List(ctx, folder) {
+			if err != nil {
+				return err
+			}
+			if earlier.mayNeed(o) {
+				delete(unused, o.Location)
+			}
+		}
+	}
+	return nil
 }
 
 // unusedIn returns the files in the table's folders that some records lead to and that are not live, by location.
@@ -171,6 +194,9 @@ func (w *worker) deleteUnused(ctx context.Context, live *liveFiles, files []reac
 		w.step(ctx, "%s: deleting files, %d of %d", result.Job, total-len(files), total)
 		t, err := w.loadOwner(ctx)
 		if err != nil {
+			return err
+		}
+		if err := w.requireNoBorrower(t); err != nil {
 			return err
 		}
 		if err := live.addTable(ctx, t, ignore); err != nil {

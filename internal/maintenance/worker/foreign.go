@@ -1,11 +1,9 @@
 package worker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -39,65 +37,58 @@ func (w *worker) listMetadata(ctx context.Context, t *table) (files []storage.Ob
 	return files, nil
 }
 
-// requireAlone returns a doubt if listed metadata files show that another table uses the folder, or that another catalog
-// continues this table. t must have been loaded after the listing.
-//
-// Files that have left the metadata log are many. Of these it reads only the oldest, those whose version occurs twice, and
-// those that are about to be deleted.
-func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Object, toDelete func(storage.Object) bool) error {
-	logged := map[string]bool{}
-	for _, location := range metadataFiles(t.MetadataLocation, t.meta) {
-		location, _ = storage.CanonicalObject(location) // a file without such a form is in no listing
-		logged[location] = true
-	}
-	listed = slices.SortedFunc(slices.Values(listed), func(a, b storage.Object) int {
-		return cmp.Compare(iceberg.MetadataVersion(a.Location), iceberg.MetadataVersion(b.Location))
-	})
-	versions := map[int]int{}
-	for _, o := range listed {
-		versions[iceberg.MetadataVersion(o.Location)]++
-	}
-	oldest := t.meta.OldestMetadataVersion(t.MetadataLocation)
-	for i, o := range listed {
-		version := iceberg.MetadataVersion(o.Location)
-		if logged[o.Location] || i > 0 && version >= 0 && version < oldest && versions[version] == 1 && !toDelete(o) {
-			continue
-		}
-		if err := w.checkUnlogged(ctx, t, o, logged); err != nil {
-			return err
-		}
-	}
-	return nil
+// predecessors are the other tables that had the table's folder before it, as after a drop without a purge.
+type predecessors struct {
+	// last is the newest metadata file of any of them, or nil.
+	last *storage.Object
 }
 
-// checkUnlogged accepts an earlier version of the table, and the file of a commit that has failed or is under way.
-func (w *worker) checkUnlogged(ctx context.Context, t *table, o storage.Object, logged map[string]bool) error {
+// mayNeed reports whether a file is old enough to belong to a predecessor.
+func (p predecessors) mayNeed(o storage.Object) bool {
+	return p.last != nil && !o.Modified.After(p.last.Modified)
+}
+
+// requireAlone returns a doubt if listed metadata files show that another table uses the folder, or that another catalog
+// continues this table. t must have been loaded after the listing.
+func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Object, toDelete func(storage.Object) bool) (p predecessors, _ error) {
+	own := newOwnVersions(t)
+	for _, o := range own.suspects(listed, toDelete) {
+		if p.mayNeed(o) {
+			break
+		}
+		other, err := w.readUnlogged(ctx, t, o)
+		switch {
+		case err != nil:
+			return p, err
+		case other == nil:
+		case other.UUID() == "" || strings.EqualFold(other.UUID(), t.meta.UUID()):
+			if own.isForked(other, isRecent(t, o)) && !w.ignores(GuardOtherCatalog) {
+				return p, w.guarded(GuardOtherCatalog, "another catalog may have changed the table: its metadata file %s is not in this catalog's history; "+
+					"if no other catalog uses the table, delete that file or", o.Location)
+			}
+		case other.LastUpdatedMs() < t.CreatedMs:
+			p.last = &o
+		default:
+			return p, doubtf("another table has files in this table's folder: %s has the UUID %s; move one of the tables", o.Location, other.UUID())
+		}
+	}
+	return p, nil
+}
+
+// isRecent reports whether the commit of a metadata file can still be under way.
+func isRecent(t *table, o storage.Object) bool {
+	return o.Modified.After(time.UnixMilli(t.NowMs).Add(-commitTime))
+}
+
+// readUnlogged returns nil for a metadata file that is gone, or is being written.
+func (w *worker) readUnlogged(ctx context.Context, t *table, o storage.Object) (*iceberg.Table, error) {
 	other, err := reach.ReadMetadata(ctx, w.store, o.Location)
 	damage, damaged := errors.AsType[*reach.Damage](err)
-	recent := o.Modified.After(time.UnixMilli(t.NowMs).Add(-commitTime))
 	switch {
-	case errors.Is(err, storage.ErrNotFound):
-		return nil
-	case err != nil && !damaged:
-		return err
-	case damaged && (recent || o.Size == 0) && !errors.Is(damage.Cause, storage.ErrTooLarge):
-		return nil // it is being written
+	case errors.Is(err, storage.ErrNotFound), damaged && (isRecent(t, o) || o.Size == 0) && !errors.Is(damage.Cause, storage.ErrTooLarge):
+		return nil, nil
 	case damaged:
-		return doubtf("%s can't be read, so it may belong to another table; delete it if nobody needs it: %v", o.Location, damage.Cause)
-	case other.UUID() != "" && !strings.EqualFold(other.UUID(), t.meta.UUID()):
-		return doubtf("another table has files in this table's folder: %s has the UUID %s", o.Location, other.UUID())
+		return nil, doubtf("%s can't be read, so it may belong to another table; delete it if nobody needs it: %v", o.Location, damage.Cause)
 	}
-	log := other.MetadataLog()
-	if len(log) == 0 {
-		return nil
-	}
-	parent, _ := storage.CanonicalObject(log[len(log)-1].MetadataFile)
-	current, _ := storage.CanonicalObject(t.MetadataLocation)
-	oldest := t.meta.OldestMetadataVersion(t.MetadataLocation)
-	forked := !logged[parent] && (other.LastUpdatedMs() > t.meta.LastUpdatedMs() && !recent || oldest >= 0 && iceberg.MetadataVersion(parent) >= oldest)
-	if forked || parent == current && !recent {
-		return w.guarded(GuardOtherCatalog, "another catalog may have changed the table: its metadata file %s is not in this catalog's history; "+
-			"if no other catalog uses the table, delete that file or", o.Location)
-	}
-	return nil
+	return other, err
 }

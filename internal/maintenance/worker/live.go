@@ -2,6 +2,9 @@ package worker
 
 import (
 	"context"
+	"path"
+	"path/filepath"
+	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -12,19 +15,35 @@ import (
 type liveFiles struct {
 	worker *worker
 	files  map[reach.Digest]struct{}
-	known  reach.Known
+	// names has the names of the files outside of the table's folders. A link or another mount point can lead from there to a file inside.
+	names map[reach.Digest]struct{}
+	known reach.Known
 }
 
 func (w *worker) newLiveFiles() *liveFiles {
-	return &liveFiles{worker: w, files: map[reach.Digest]struct{}{}, known: reach.Known{}}
+	return &liveFiles{worker: w, files: map[reach.Digest]struct{}{}, names: map[reach.Digest]struct{}{}, known: reach.Known{}}
 }
 
 func (l *liveFiles) has(location string) bool {
 	_, ok := l.files[reach.DigestOf(location)]
+	if !ok && len(l.names) > 0 {
+		_, ok = l.names[reach.DigestOf(path.Base(location))]
+	}
 	return ok
 }
 
-func (l *liveFiles) add(f reach.File) { l.files[reach.DigestOf(f.Location)] = struct{}{} }
+func (l *liveFiles) add(f reach.File) {
+	if reach.Inside(l.worker.store.folders, f.Location) {
+		l.files[reach.DigestOf(f.Location)] = struct{}{}
+		return
+	}
+	l.names[reach.DigestOf(path.Base(f.Location))] = struct{}{}
+	if local, ok := strings.CutPrefix(f.Location, "file://"); ok {
+		if target, err := filepath.EvalSymlinks(local); err == nil {
+			l.names[reach.DigestOf(filepath.Base(target))] = struct{}{}
+		}
+	}
+}
 
 // addTable adds the files of a version of the table, and also gives those of its snapshots to visit. It reads only the
 // lists and manifests that are new to it.

@@ -3,6 +3,7 @@ package worker
 import (
 	"cmp"
 	"context"
+	"net/url"
 	"path"
 	"regexp"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -25,16 +27,16 @@ const (
 )
 
 // flinkManifest matches the name of a manifest that a checkpoint of Flink keeps until it is committed: job, operator, subtask,
-// attempt, checkpoint, counter.
-var flinkManifest = regexp.MustCompile(`^[0-9a-f]{32}-([0-9a-f]{32}-)?\d{5}-\d+-\d+-\d{5}\.avro$`)
+// attempt, checkpoint, counter, and the UUID of a dynamic sink.
+var flinkManifest = regexp.MustCompile(`^[0-9a-f]{32}-(.+-)?\d{5,}-\d+-\d+-\d{5,}(-.+)?\.avro$`)
 
 // survey is the result of one listing of a table's location.
 type survey struct {
 	// unused are the files that were not live before the listing, and metadata the metadata files.
 	unused, metadata []storage.Object
 	used             int
-	// behind is how far the store's clock was behind the catalog's at the last commit.
-	behind time.Duration
+	// ahead is how far the store's clock was ahead of the catalog's at the last commit. It is negative if it was behind.
+	ahead time.Duration
 }
 
 // removeOrphans deletes the old unused files that an earlier run has found too, and records the others.
@@ -58,15 +60,44 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	if err := live.addExpired(ctx, t.Expired); err != nil {
 		return err
 	}
-	cutoff := time.UnixMilli(t.NowMs).Add(-OrphanAge - s.behind)
+	cutoff := time.UnixMilli(t.NowMs).Add(min(0, s.ahead) - OrphanAge)
 	orphans := slices.DeleteFunc(s.unused, func(o storage.Object) bool { return !o.Modified.Before(cutoff) || live.has(subject(o.Location)) })
-	if err := w.requireAlone(ctx, t, s.metadata, func(o storage.Object) bool { return o.Modified.Before(cutoff) }); err != nil {
+	earlier, err := w.requireAlone(ctx, t, s.metadata, func(o storage.Object) bool { return o.Modified.Before(cutoff) })
+	if err != nil {
 		return err
 	}
-	if err := w.requirePlausible(orphans, s.used); err != nil {
+	if err := w.requireNoCheckpoint(orphans); err != nil {
 		return err
 	}
-	return w.settleOrphans(ctx, t, live, orphans, result)
+	created := time.UnixMilli(t.CreatedMs).Add(max(0, s.ahead))
+	orphans, older := w.keep(GuardOlderThanTable, orphans, func(o storage.Object) bool { return o.Modified.Before(created) })
+	orphans, inherited := w.keep(GuardOtherTable, orphans, earlier.mayNeed)
+	if err := w.requireFew(orphans, s.used); err != nil {
+		return err
+	}
+	if err := w.settleOrphans(ctx, t, live, orphans, result); err != nil {
+		return err
+	}
+	if len(older) > 0 {
+		report(result, "kept %s from before the table, such as %s; if nobody needs them, %s", counted(len(older), "file"), older[0].Location, GuardOlderThanTable.advice())
+	}
+	if len(inherited) > 0 {
+		report(result, "kept %s that the earlier table of %s may need; if nobody needs that table, %s,%s",
+			counted(len(inherited), "file"), earlier.last.Location, GuardOlderThanTable.advice(), GuardOtherTable)
+	}
+	return nil
+}
+
+// keep takes the files that a guard protects out of the orphans, unless the guard is off.
+func (w *worker) keep(g Guard, orphans []storage.Object, protects func(storage.Object) bool) (others, kept []storage.Object) {
+	others = slices.DeleteFunc(orphans, func(o storage.Object) bool {
+		if w.ignores(g) || !protects(o) {
+			return false
+		}
+		kept = append(kept, o)
+		return true
+	})
+	return others, kept
 }
 
 // survey adds the table's files to live, and lists its location. All files of its snapshots there must be in the listing:
@@ -84,7 +115,7 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 	}
 	w.step(ctx, "orphans: listing the files")
 	current, _ := storage.CanonicalObject(t.MetadataLocation) // addTable has checked it
-	s := &survey{}
+	s, partitions := &survey{}, partitionNames(t.meta)
 	for o, err := range w.store.store.List(ctx, location[0]) {
 		if err != nil {
 			return nil, err
@@ -94,14 +125,14 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 		}
 		delete(expected, reach.DigestOf(o.Location))
 		if o.Location == current {
-			s.behind = max(0, time.UnixMilli(t.meta.LastUpdatedMs()).Sub(o.Modified))
+			s.ahead = o.Modified.Sub(time.UnixMilli(t.meta.LastUpdatedMs()))
 		}
 		if isMetadataFile(o.Location) {
 			s.metadata = append(s.metadata, o)
 		}
 		if name := subject(o.Location); live.has(name) {
 			s.used++
-		} else if !isHidden(strings.TrimPrefix(name, location[0])) {
+		} else if !isHidden(strings.TrimPrefix(name, location[0]), partitions) {
 			s.unused = append(s.unused, o)
 		}
 	}
@@ -127,29 +158,50 @@ func subject(location string) string {
 	return location
 }
 
+// partitionNames returns the names of the fields of all partition specs.
+func partitionNames(t *iceberg.Table) (names []string) {
+	for _, spec := range t.PartitionSpecs() {
+		for _, f := range spec.Fields {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
 // isHidden reports whether a path below a table's location belongs to other programs, such as the checkpoints of a stream.
-func isHidden(relative string) bool {
+// The folder of a partition, such as _day=1, does not.
+func isHidden(relative string, partitions []string) bool {
 	return path.Base(relative) == "version-hint.text" || slices.ContainsFunc(strings.Split(relative, "/"), func(name string) bool {
+		field, _, hasValue := strings.Cut(name, "=")
+		if unescaped, err := url.QueryUnescape(field); hasValue && (slices.Contains(partitions, field) || err == nil && slices.Contains(partitions, unescaped)) {
+			return false
+		}
 		return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_")
 	})
 }
 
-// requirePlausible returns the doubts that only an operator can settle.
-func (w *worker) requirePlausible(orphans []storage.Object, used int) error {
+// requireNoCheckpoint returns a doubt if an orphan is the manifest of a Flink checkpoint.
+func (w *worker) requireNoCheckpoint(orphans []storage.Object) error {
+	i := slices.IndexFunc(orphans, func(o storage.Object) bool { return flinkManifest.MatchString(path.Base(o.Location)) })
+	if i < 0 {
+		return nil
+	}
+	return w.guarded(GuardFlinkCheckpoint, "a checkpoint of Flink may still need %s and its data files; if no Flink job will be restored,", orphans[i].Location)
+}
+
+// requireFew returns a doubt if the orphans outnumber the used files.
+func (w *worker) requireFew(orphans []storage.Object, used int) error {
 	others := 0
 	for _, o := range orphans {
-		if !w.ignores(GuardFlinkCheckpoint) && flinkManifest.MatchString(path.Base(o.Location)) {
-			return w.guarded(GuardFlinkCheckpoint, "a checkpoint of Flink may still need %s and its data files; if no Flink job will be restored,", o.Location)
-		}
 		if !isMetadataFile(subject(o.Location)) {
 			others++
 		}
 	}
-	if others > max(used, fewOrphans) {
-		return w.guarded(GuardMostFilesUnused, "most files in the table's folder are unused (%d of %d, such as %s); if nobody needs them,",
-			len(orphans), len(orphans)+used, orphans[0].Location)
+	if others <= max(used, fewOrphans) {
+		return nil
 	}
-	return nil
+	return w.guarded(GuardMostFilesUnused, "most files in the table's folder are unused (%d of %d, such as %s); if nobody needs them,",
+		len(orphans), len(orphans)+used, orphans[0].Location)
 }
 
 // settleOrphans deletes the orphans that are recorded and due, and has the others recorded.

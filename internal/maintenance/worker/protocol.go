@@ -35,6 +35,8 @@ const (
 	OpForget Op = "forget"
 	// OpOrphans records a search for orphan files. Digests replace the recorded ones, unless these still wait.
 	OpOrphans Op = "orphans"
+	// OpBorrowed records that the table has Files outside of its folders, one for each folder. Complete says that it has no others.
+	OpBorrowed Op = "borrowed"
 	// OpResult ends a part with Result. HandOver is set if the worker has refused a part that an engine could do.
 	OpResult Op = "result"
 )
@@ -49,6 +51,7 @@ type Call struct {
 	Digests   []byte           `json:",omitempty"`
 	Result    *state.JobResult `json:",omitempty"`
 	HandOver  bool             `json:",omitempty"`
+	Complete  bool             `json:",omitempty"`
 }
 
 // Reply is the answer to a Call.
@@ -86,11 +89,15 @@ type Table struct {
 	MetadataLocation string
 	// Folders are the canonical folders that the table has alone, first its location.
 	Folders []string
-	// NowMs is the replicated time.
-	NowMs int64
+	// NowMs is the replicated time, and CreatedMs the time when the table was created or registered.
+	NowMs, CreatedMs int64
+	// Borrows is set if an earlier run has found files of the table in another table's folder.
+	Borrows bool
 	// MetadataVersion is the version below which metadata files are recorded as unused already.
 	MetadataVersion int
 
+	// Borrower is the name of a table that has files in this table's folders, such as BorrowedFile.
+	Borrower, BorrowedFile string
 	// Expired are the table's expired files, the oldest first. The first Due of them may be deleted.
 	Expired []*state.ExpiredFiles
 	Due     int

@@ -49,6 +49,9 @@ func Run(ctx context.Context, node Node) error {
 		return err
 	}
 	w := &worker{Order: begun.Order, node: node, store: &ownStore{store: store}}
+	if !w.DryRun {
+		w.reportBorrowed(ctx)
+	}
 	for _, part := range w.Parts {
 		if err := w.runPart(ctx, part); err != nil {
 			return errors.Join(err, store.Close())

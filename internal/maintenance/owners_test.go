@@ -1,0 +1,209 @@
+package maintenance_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+func ignoring(part worker.Part, guards ...string) maintenance.Request {
+	return maintenance.Request{Parts: []worker.Part{part}, Ignore: guards}
+}
+
+func (l *lake) rename(from, to string) {
+	l.t.Helper()
+	_, err := l.cat.RenameTable(l.t.Context(), ledger.Change{}, "", ident(from), ident(to))
+	l.check(err)
+}
+
+// recreate drops t without a purge, and creates it again at the same location.
+func (l *lake) recreate() {
+	l.t.Helper()
+	l.pass(time.Hour)
+	_, err := l.cat.DropTable(l.t.Context(), ledger.Change{}, "", ident("t"), false)
+	l.check(err)
+	l.create("t", nil)
+}
+
+func (l *lake) exists(location string) bool {
+	_, err := os.Stat(path(location))
+	return err == nil
+}
+
+func TestFilesFromBeforeTheTableAreNoOrphans(t *testing.T) {
+	t.Parallel()
+	inSite(t, func(_ *testing.T, s *site) {
+		l := &lake{site: s}
+		var earlier []string
+		for i := range 150 {
+			earlier = append(earlier, l.write(fmt.Sprintf("%s/ns/t/day-%d.parquet", s.root, i), nil))
+		}
+		l.pass(time.Hour)
+		l.location, l.node = s.create("t", nil), &node{name: "a", work: l.work}
+		s.start(l.node)
+		l.withoutDelay()
+		current := l.overwrite("", earlier[0])
+		l.write(l.location+"/data/orphan.parquet", nil)
+		l.pass(4 * day)
+		for range 2 {
+			l.expect(worker.Orphans, "orphans done", "kept 149 files from before the table", "--ignore older-than-table")
+		}
+		l.wantData(current.files(), earlier)
+
+		l.contains(l.maintain(ignoring(worker.Orphans, "older-than-table")), "orphans skipped", "--ignore most-files-unused")
+		for range 2 {
+			l.maintain(ignoring(worker.Orphans, "older-than-table", "most-files-unused"))
+		}
+		l.wantData(current.files(), earlier[:1])
+	})
+}
+
+func TestSuccessorExpiresAndSparesTheDroppedTable(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.withoutDelay()
+		taken := l.overwrite("")
+		l.recreate()
+		l.overwrite("")
+		l.pass(time.Hour)
+		dropped := l.files()
+		l.recreate()
+		l.set("write.metadata.previous-versions-max", "1")
+		old := l.overwrite("", taken.data)
+		current := l.overwrite("")
+		l.pass(6 * day)
+		l.expect(worker.Expire, "expire done", "expired 1 snapshot")
+		for range 2 {
+			l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Orphans}, Force: true}), "orphans done", "--ignore older-than-table,other-table")
+		}
+		for _, location := range append(dropped, current.files()...) {
+			if !l.exists(location) {
+				t.Errorf("%s was deleted", location)
+			}
+		}
+		if l.exists(old.data) {
+			t.Error("the expired data file of the successor is still there")
+		}
+		for range 2 {
+			l.maintain(ignoring(worker.Orphans, "older-than-table", "other-table"))
+		}
+		l.wantData(current.files())
+	})
+}
+
+func TestLiveFileBehindALinkStays(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.withoutDelay()
+		mounted, linked, elsewhere := l.write(l.location+"/data/mounted.parquet", nil), l.write(l.location+"/data/linked.parquet", nil), t.TempDir()
+		l.check(os.Symlink(path(linked), filepath.Join(elsewhere, "other-name.parquet")))
+		l.overwrite("", mounted, linked)
+		current := l.overwrite("", "file:///mnt/of/the/client/t/data/mounted.parquet", "file://"+elsewhere+"/other-name.parquet")
+		l.pass(6 * day)
+		for range 2 {
+			l.maintain(only(worker.Expire, worker.Orphans))
+		}
+		l.wantData(current.files(), []string{mounted, linked})
+	})
+}
+
+func TestFilesOfABorrowerStay(t *testing.T) {
+	t.Parallel()
+	for name, release := range map[string]func(l *lake, asBorrower func(func())){
+		"its snapshot expires": func(l *lake, asBorrower func(func())) {
+			asBorrower(func() {
+				l.overwrite("")
+				l.expect(worker.Expire, "expired 0 snapshots")
+			})
+			l.expect(worker.Expire, "expire skipped")
+			l.pass(6 * day)
+			asBorrower(func() { l.maintain(only(worker.Expire)); l.maintain(only(worker.Expire)) })
+		},
+		"it ends": func(l *lake, _ func(func())) {
+			_, err := l.cat.UnregisterTable(l.t.Context(), ledger.Change{}, "", ident("copy"))
+			l.check(err)
+		},
+		"the operator decides": func(l *lake, _ func(func())) { l.maintain(ignoring(worker.Expire, "other-table")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(t *testing.T, l *lake) {
+				l.withoutDelay()
+				source, copied := l.location, l.create("copy", nil)
+				asBorrower := func(do func()) {
+					l.rename("t", "source")
+					l.rename("copy", "t")
+					l.location = copied
+					do()
+					l.rename("t", "copy")
+					l.rename("source", "t")
+					l.location = source
+				}
+				lent := l.overwrite("")
+				l.overwrite("")
+				asBorrower(func() { l.overwrite("", lent.data); l.maintain(only(worker.Manifests)) })
+				l.pass(6 * day)
+				l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, Force: true}), "expire skipped", "the table ns.copy uses files", "--ignore other-table")
+				if !l.exists(lent.data) {
+					t.Fatal("the other table's data file was deleted")
+				}
+				release(l, asBorrower)
+				l.expect(worker.Expire, "expire done")
+				if l.exists(lent.data) {
+					t.Error("the file stays although no table needs it")
+				}
+			})
+		})
+	}
+}
+
+func TestOwnCommitsHideNoOtherCatalog(t *testing.T) {
+	t.Parallel()
+	// fork returns a function that writes what another catalog would commit to the table as it is now.
+	fork := func(l *lake) func() {
+		now, meta := l.load()
+		head, _ := meta.CurrentSnapshotID()
+		return func() {
+			at := l.log.NowMs()
+			doc := fmt.Sprintf(`{"format-version":2,"table-uuid":%q,"location":%q,"last-sequence-number":99,"last-updated-ms":%d,"last-column-id":2,
+				"current-schema-id":0,"schemas":[%s],"default-spec-id":0,"partition-specs":[{"spec-id":0,"fields":[]}],"last-partition-id":999,
+				"default-sort-order-id":0,"sort-orders":[{"order-id":0,"fields":[]}],"current-snapshot-id":99,
+				"snapshots":[{"snapshot-id":99,"parent-snapshot-id":%d,"sequence-number":99,"timestamp-ms":%[3]d,"manifest-list":"%[2]s/l","summary":{"operation":"append"}}],
+				"metadata-log":[{"timestamp-ms":%[6]d,"metadata-file":%[7]q}]}`, meta.UUID(), l.location, at, schema, head, meta.LastUpdatedMs(), now.MetadataLocation)
+			l.write(strings.TrimSuffix(now.MetadataLocation, filepath.Base(now.MetadataLocation))+"00003-other.metadata.json", []byte(doc))
+		}
+	}
+	const compaction = `,"operation":"replace","floeberg.maintenance":"compact"`
+	for name, tc := range map[string]struct {
+		history func(*lake)
+		outcome string
+	}{
+		"compaction follows": {func(l *lake) { fork(l)(); l.overwrite(compaction); l.overwrite(compaction) }, "--ignore other-catalog"},
+		"long after a commit here": {func(l *lake) {
+			commit := fork(l)
+			l.overwrite("")
+			l.pass(time.Hour)
+			commit()
+			l.overwrite("")
+		}, "--ignore other-catalog"},
+		"a failed commit is repeated": {func(l *lake) { fork(l)(); l.overwrite(compaction); l.overwrite("") }, "expire done"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(_ *testing.T, l *lake) {
+				l.overwrite("")
+				l.overwrite("")
+				tc.history(l)
+				l.pass(6 * day)
+				l.expect(worker.Expire, tc.outcome)
+			})
+		})
+	}
+}
