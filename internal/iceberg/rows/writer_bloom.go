@@ -60,30 +60,50 @@ func setBloomModes(columns []*column, properties map[string]string) error {
 	return nil
 }
 
-// addToBloom adds values in the form in which the file stores them.
-func addToBloom(filter bloom.SplitBlockFilter, o order, v *values) {
+// addToBloom adds values in the form in which the file stores them, and in the other forms with which engines probe for them.
+func addToBloom(filter bloom.SplitBlockFilter, kind iceberg.Kind, v *values) {
+	var other []byte
 	for i := range v.count() {
 		value := v.at(i)
 		filter.Insert(xxhash.Sum64(value))
-		if o != floatOrder {
-			continue
+		switch kind {
+		case iceberg.KindBinary, iceberg.KindFixed:
+			other = appendEscaped(other[:0], value)
+			filter.Insert(xxhash.Sum64(other))
+		case iceberg.KindFloat, iceberg.KindDouble:
+			// Engines take both zeros for equal, and all NaNs, but they probe with the bytes of their literal.
+			if f := readFloat(value); f == 0 || math.IsNaN(f) {
+				other = appendZeroOrNaN(other[:0], v.width, f != 0)
+				filter.Insert(xxhash.Sum64(other))
+				other[v.width-1] |= 0x80 // the sign
+				filter.Insert(xxhash.Sum64(other))
+			}
 		}
-		// Engines take both zeros for equal, and all NaNs, but they probe the filter with the bytes of their literal.
-		var single uint32
-		var double uint64
-		if f := readFloat(value); math.IsNaN(f) {
-			single, double = 0x7FC00000, 0x7FF8000000000000
-		} else if f != 0 {
-			continue
-		}
-		literal := binary.LittleEndian.AppendUint64(make([]byte, 0, 8), double)
-		if v.width == 4 {
-			literal = binary.LittleEndian.AppendUint32(literal[:0], single)
-		}
-		filter.Insert(xxhash.Sum64(literal))
-		literal[len(literal)-1] |= 0x80 // the sign
-		filter.Insert(xxhash.Sum64(literal))
 	}
+}
+
+// appendEscaped appends DuckDB's text for some bytes. DuckDB 1.5 probes with this text, and would skip their row group.
+func appendEscaped(dst, value []byte) []byte {
+	const digits = "0123456789ABCDEF"
+	for _, b := range value {
+		if b < ' ' || b > '~' || b == '\\' || b == '\'' || b == '"' {
+			dst = append(dst, '\\', 'x', digits[b>>4], digits[b&15])
+		} else {
+			dst = append(dst, b)
+		}
+	}
+	return dst
+}
+
+// appendZeroOrNaN appends 0.0, or the NaN of Java and C. Go's NaN has other bits.
+func appendZeroOrNaN(dst []byte, width int, nan bool) []byte {
+	switch {
+	case !nan:
+		return appendZeros(dst, width)
+	case width == 4:
+		return binary.LittleEndian.AppendUint32(dst, 0x7FC00000)
+	}
+	return binary.LittleEndian.AppendUint64(dst, 0x7FF8000000000000)
 }
 
 // shrinkBloom halves a filter while its share of false positives stays within a limit. The high bits of a hash select its block, so

@@ -87,7 +87,7 @@ func (w *chunkWriter) writePage() error {
 		if w.bloom == nil {
 			w.bloom = make(bloom.SplitBlockFilter, c.bloom.blocks)
 		}
-		addToBloom(w.bloom, c.order, distinct)
+		addToBloom(w.bloom, c.field.Type.Kind, distinct)
 	}
 	page, err := w.endPage(&format.PageHeader{Type: format.DataPage, DataPageHeader: thrift.New(format.DataPageHeader{
 		NumValues: int32(len(v.def)), Encoding: encoding, DefinitionLevelEncoding: format.RLE, RepetitionLevelEncoding: format.RLE,

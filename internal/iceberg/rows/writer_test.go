@@ -119,6 +119,7 @@ func TestBloomFilterValues(t *testing.T) {
 		found, absent any
 	}{
 		{"string", "string", "a", "a", "b"},
+		{"binary", "binary", "\x00 ~\x7f\xff'\"\\", `\x00 ~\x7F\xFF\x27\x22\x5C`, ""},
 		{"uuid", "uuid", [16]byte{200}, [16]byte{200}, [16]byte{}},
 		{"int", "long", int32(-5), int64(-5), int64(5)},
 		{"float", "double", float32(0.1), float64(float32(0.1)), 0.1},
