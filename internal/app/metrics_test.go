@@ -43,7 +43,8 @@ func sum(series map[string]float64, prefix string) float64 {
 // Each operation changes its metrics.
 func TestMetrics(t *testing.T) {
 	t.Parallel()
-	nodes := threeNodes(t, flags{"bootstrap-key": adminKey})
+	// The roles must last: on a busy machine the default timeout ends in elections.
+	nodes := threeNodes(t, flags{"bootstrap-key": adminKey, "raft-heartbeat-timeout": "3s"})
 	before := make([]map[string]float64, len(nodes))
 	var leader, follower int
 	for i, n := range nodes {
