@@ -1,5 +1,7 @@
 package iceberg
 
+import "slices"
+
 // MaintenanceKey is the member of a snapshot's summary that marks the snapshots of the catalog's own maintenance. Its
 // value names the kind of work.
 const MaintenanceKey = "floeberg.maintenance"
@@ -11,6 +13,9 @@ const maxAppends = 100
 // inserts has that form. It returns nil for any other commit.
 func SplitAppends(reqs []Requirement, ups []Update) []*Append {
 	if a, ok := NewAppend(reqs, ups); ok {
+		return []*Append{a}
+	}
+	if a, ok := newMaintenance(reqs, ups); ok {
 		return []*Append{a}
 	}
 	if len(ups) == 0 || ups[len(ups)-1].ref == nil {
@@ -35,6 +40,20 @@ func SplitAppends(reqs []Requirement, ups []Update) []*Append {
 	return appends
 }
 
+// newMaintenance returns the result of ReplaceCommit as an append. The updates after the first two move other branches and
+// set statistics, and a rebase leaves them as they are.
+func newMaintenance(reqs []Requirement, ups []Update) (*Append, bool) {
+	own := min(len(ups), 2)
+	a, ok := NewAppend(reqs, ups[:own])
+	if !ok || !a.IsMaintenance() || slices.ContainsFunc(ups[own:], func(u Update) bool {
+		return u.action != "set-statistics" && (u.ref == nil || u.ref.SnapshotID != a.ID)
+	}) {
+		return nil, false
+	}
+	a.Updates = ups
+	return a, true
+}
+
 // IsLate reports whether other snapshots have come since the append was prepared, and the table lacks its snapshot.
 func (a *Append) IsLate(t *Table) bool {
 	if a.SequenceNumber > t.lastSequenceNumber || t.formatVersion < 2 {
@@ -53,11 +72,11 @@ func isMaintenance(snapshot []byte) bool {
 }
 
 // MissedOnlyMaintenance reports whether the append adds rows and is late only because of the catalog's maintenance. Its
-// branch then still has the rows that the client has read. Maintenance changes only main, but its sequence number makes
-// appends to other branches late, too.
+// branch then still has the rows that the client has read. Maintenance moves only main and the branches that equal it, but
+// its sequence number makes appends to other branches late, too.
 func (a *Append) MissedOnlyMaintenance(t *Table) bool {
 	// Sequence numbers must fall, which also ends a cycle of parents in damaged metadata.
-	id, before := t.currentSnapshotID, t.lastSequenceNumber+1
+	id, before, head := t.currentSnapshotID, t.lastSequenceNumber+1, a.Head(t)
 	for {
 		raw, ok := t.snapshotJSON(id)
 		if !ok || !isMaintenance(raw) {
@@ -67,13 +86,10 @@ func (a *Append) MissedOnlyMaintenance(t *Table) bool {
 		if err != nil || s.SequenceNumber < a.SequenceNumber || s.SequenceNumber >= before {
 			break
 		}
+		if head == id {
+			head = s.Parent()
+		}
 		id, before = s.Parent(), s.SequenceNumber
 	}
-	if a.Operation != "append" || id == t.currentSnapshotID {
-		return false
-	}
-	if a.branch.name != MainBranch {
-		id = a.Head(t)
-	}
-	return id == a.Parent()
+	return a.Operation == "append" && id != t.currentSnapshotID && head == a.Parent()
 }

@@ -3,18 +3,21 @@ package iceberg
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"strconv"
 	"strings"
 )
 
-// Removals returns the updates that remove snapshots and references.
-func Removals(ctx context.Context, snapshots []Snapshot, refs []string) ([]Update, error) {
+// Removals returns the updates that remove snapshots and references. If main would lose its statistics with them, its oldest
+// remaining snapshot gets those.
+func (t *Table) Removals(ctx context.Context, snapshots []Snapshot, refs []string) ([]Update, error) {
 	ids := make([]int64, len(snapshots))
 	for i, s := range snapshots {
 		ids[i] = s.ID
 	}
-	var updates []map[string]any
+	updates, err := t.rescueStatistics(setOf(ids))
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range refs {
 		updates = append(updates, map[string]any{"action": "remove-snapshot-ref", "ref-name": name})
 	}
@@ -22,7 +25,8 @@ func Removals(ctx context.Context, snapshots []Snapshot, refs []string) ([]Updat
 }
 
 // ReplaceCommit returns the commit that moves the main branch from the parent of a snapshot with the operation replace to that
-// snapshot. The branch keeps its retention settings.
+// snapshot. The branches that equal main move along, so that main can be fast-forwarded to them after their next commit. The
+// snapshot gets the statistics of main, because it has the same rows.
 func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requirement, []Update, error) {
 	s, err := parseSnapshot(snapshot)
 	if err != nil {
@@ -31,22 +35,39 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 	if s.Operation != "replace" || s.ParentID == nil {
 		return nil, nil, invalidf("Snapshot %d does not replace files of another snapshot", s.ID)
 	}
-	var ref Ref
-	if i, ok := findRef(t.refs, MainBranch); ok {
-		ref = t.refs[i].Ref
+	own := []map[string]any{{"action": "add-snapshot", "snapshot": json.RawMessage(snapshot)}}
+	for _, name := range append([]string{MainBranch}, t.BranchesAtMain()...) {
+		var ref Ref
+		if i, ok := findRef(t.refs, name); ok {
+			ref = t.refs[i].Ref
+		}
+		own = append(own, map[string]any{
+			"action": "set-snapshot-ref", "ref-name": name, "type": Branch, "snapshot-id": s.ID,
+			"min-snapshots-to-keep": ref.MinSnapshotsToKeep, "max-snapshot-age-ms": ref.MaxSnapshotAgeMs, "max-ref-age-ms": ref.MaxRefAgeMs,
+		})
 	}
-	updates, err := OwnUpdates(ctx, map[string]any{"action": "add-snapshot", "snapshot": json.RawMessage(snapshot)}, map[string]any{
-		"action": "set-snapshot-ref", "ref-name": MainBranch, "type": Branch, "snapshot-id": s.ID,
-		"min-snapshots-to-keep": ref.MinSnapshotsToKeep, "max-snapshot-age-ms": ref.MaxSnapshotAgeMs, "max-ref-age-ms": ref.MaxRefAgeMs,
-	})
+	statistics, err := t.statisticsBySnapshot()
 	if err != nil {
 		return nil, nil, err
 	}
-	requirements, err := ParseRequirements(fmt.Appendf(nil, `[{"type":"assert-ref-snapshot-id","ref":%q,"snapshot-id":%d}]`, MainBranch, *s.ParentID))
-	return requirements, updates, err
+	updates, err := OwnUpdates(ctx, append(own, carryStatistics(statistics[t.currentSnapshotID], s.ID)...)...)
+	if err != nil {
+		return nil, nil, err
+	}
+	return []Requirement{refRequirement(MainBranch, s.ParentID)}, updates, nil
 }
 
-// BranchAheadOfMain returns the name of another branch to which main can be fast-forwarded, or "".
+// BranchesAtMain returns the names of the other branches that have the snapshot of main.
+func (t *Table) BranchesAtMain() (names []string) {
+	for _, ref := range t.refs {
+		if ref.name != MainBranch && ref.Type == Branch && ref.SnapshotID == t.currentSnapshotID {
+			names = append(names, ref.name)
+		}
+	}
+	return names
+}
+
+// BranchAheadOfMain returns the name of a branch with later snapshots to which main can be fast-forwarded, or "".
 func (t *Table) BranchAheadOfMain() string {
 	main, ok := t.Snapshot(t.currentSnapshotID)
 	if !ok {
@@ -54,7 +75,7 @@ func (t *Table) BranchAheadOfMain() string {
 	}
 	seen := map[int64]bool{} // also ends a cycle of parents in damaged metadata
 	for _, ref := range t.refs {
-		if ref.name == MainBranch || ref.Type != Branch {
+		if ref.SnapshotID == main.ID || ref.Type != Branch {
 			continue
 		}
 		for s, ok := t.Snapshot(ref.SnapshotID); ok && !seen[s.ID] && s.SequenceNumber >= main.SequenceNumber; s, ok = t.Snapshot(s.Parent()) {

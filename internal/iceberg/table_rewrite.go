@@ -1,5 +1,10 @@
 package iceberg
 
+import (
+	"crypto/sha256"
+	"fmt"
+)
+
 // Text returns the JSON of the schema, as the header of a manifest has it.
 func (s *Schema) Text() string { return string(s.raw) }
 
@@ -14,6 +19,13 @@ func (t *Table) SortOrder() *SortOrder {
 		}
 	}
 	return nil
+}
+
+// RewriteBasis returns a digest of all that gives the values in data files their meaning: the format version, the current schema
+// and the name mapping. Rewritten files are valid only for the basis that their inputs were read with.
+func (t *Table) RewriteBasis() string {
+	basis := fmt.Appendf(nil, "%d %s %s", t.formatVersion, t.currentSchema().raw, t.properties["schema.name-mapping.default"])
+	return fmt.Sprintf("%x", sha256.Sum256(basis))
 }
 
 // HasSortOrder reports whether writers should sort the rows of new files.

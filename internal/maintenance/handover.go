@@ -26,6 +26,10 @@ func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 		result.Message += "; " + err.Error()
 		return nil
 	}
+	if refused, err := refusalOf(r.read(ctx, r.requireNoBranchAtMain)); err != nil || refused != "" {
+		result.Message += "; " + refused
+		return err
+	}
 	if r.order.DryRun {
 		result.Outcome, result.Message = worker.Done, fmt.Sprintf("would hand the table to %s: %s", e.Name(), reason)
 		return nil

@@ -52,6 +52,10 @@ func TestEngineGetsTableThatExceedsMemory(t *testing.T) {
 		l.once(func(c *worker.Call) bool { return c.Op == worker.OpResult }, func() error { return errors.New("the table needs more memory than 1 MB") })
 		l.contains(l.maintain(dryRun), "would hand the table to Spark", "more memory")
 
+		l.setRef("audit", "branch", l.lastID)
+		l.once(func(c *worker.Call) bool { return c.Op == worker.OpResult }, func() error { return errors.New("the table needs more memory than 1 MB") })
+		l.contains(l.maintain(dryRun), "more memory", "an engine would move only main")
+
 		l.overwrite("", l.location+"_2/data/rows.parquet")
 		l.contains(l.maintain(dryRun), "compact skipped", "a folder that the table has alone")
 	})

@@ -69,6 +69,8 @@ type run struct {
 	interrupted bool
 	// orphansDue is true if the recorded orphan files were due for deletion at the last load.
 	orphansDue bool
+	// seen is the table that the worker's next commit must fit.
+	seen seenTable
 	// forEngine is the result of a compaction that the engine is to complete.
 	forEngine *state.JobResult
 	// announced gets the result of the next part. It is nil until that part is announced.
@@ -171,7 +173,7 @@ func (r *run) announce(ctx context.Context) (err error) {
 func (r *run) end(result *state.JobResult) {
 	result.Message = tasks.Shorten(result.Message, maxMessageBytes)
 	r.results = append(r.results, result)
-	r.order.Parts = r.withoutResult(r.order.Parts)
+	r.order.Parts, r.seen = r.withoutResult(r.order.Parts), seenTable{}
 	r.attempt.Progress(func(p *state.TaskProgress) { p.Step, p.Results = "", slices.Clone(r.results) })
 	log := r.attempt.Logger.Info
 	if result.Outcome != worker.Done {

@@ -7,10 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
-	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -37,7 +34,7 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		if order.Parts = slices.Clone(order.Parts); len(order.Parts) > 0 && r.mayHandOver() {
 			order.Parts = order.Parts[:1]
 		}
-		reply.Order = &order
+		order.MovesBranches, reply.Order = true, &order
 	case worker.OpStep:
 		r.attempt.Progress(func(p *state.TaskProgress) { p.Step = tasks.Shorten(c.Step, maxMessageBytes) })
 	case worker.OpResult:
@@ -94,6 +91,7 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		if err != nil {
 			return err
 		}
+		r.see(t)
 		out = &worker.Table{
 			Metadata: t.Document(), MetadataLocation: m.Record.MetadataLocation, NowMs: int64(m.tx.NowMs()), MetadataVersion: int(m.schedule.MetadataVersion),
 			CreatedMs: int64(m.Record.CreatedMs), Borrows: len(m.schedule.Lenders) > 0,
@@ -147,21 +145,4 @@ func (r *run) checkDeletion(m *maintained, files []string) error {
 		}
 	}
 	return nil
-}
-
-// commit makes a snapshot that changes no rows the head of the main branch. conflict is true if it certainly was not applied.
-func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err error) {
-	err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) error {
-		requirements, updates, err := t.ReplaceCommit(ctx, snapshot)
-		if err != nil {
-			return metadata.Refusal(err)
-		}
-		next, err := m.tx.Commit(ctx, catalog.CommitTable{Identifier: m.Name, Requirements: requirements, Updates: updates})
-		m.tx.Nothing = next == nil
-		return err
-	})
-	if ledger.KindOf(err) == ledger.KindCommitFailed {
-		return true, nil
-	}
-	return false, err
 }

@@ -37,7 +37,7 @@ func (m *maintained) expire(ctx context.Context, t *iceberg.Table) (int, error) 
 		}
 		rec.Manifests = append(rec.Manifests, s.Manifests...)
 	}
-	updates, err := iceberg.Removals(ctx, snapshots, expiry.Refs[:min(len(expiry.Refs), maxExpiredRefs)])
+	updates, err := t.Removals(ctx, snapshots, expiry.Refs[:min(len(expiry.Refs), maxExpiredRefs)])
 	if err != nil {
 		return 0, metadata.Refusal(err)
 	}

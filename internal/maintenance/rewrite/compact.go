@@ -16,7 +16,9 @@ import (
 type Group struct {
 	// SnapshotID and SequenceNumber belong to the snapshot that was read.
 	SnapshotID, SequenceNumber int64
-	Inputs                     []Input
+	// Basis is the RewriteBasis of the table that was read.
+	Basis  string
+	Inputs []Input
 	// Deletes has the delete files that apply to any input.
 	Deletes []scan.File
 	// Absent has the ids of the fields that all inputs lack.
@@ -45,7 +47,7 @@ type Compacted struct {
 	RowsDeleted int64
 }
 
-// Compact writes the rows of a group into new files in folder. The table must not be older than that of the plan.
+// Compact writes the rows of a group into new files in folder. The table must be that of the plan.
 func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder string) (*Compacted, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err

@@ -50,6 +50,10 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, allowFil
 			groups, skipped = append(groups, p.groupByColumns(safe)...), Gravest(skipped, kept)
 		}
 	}
+	basis := t.RewriteBasis()
+	for i := range groups {
+		groups[i].Basis = basis
+	}
 	return groups, skipped
 }
 

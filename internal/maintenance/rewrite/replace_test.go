@@ -75,6 +75,11 @@ func TestReplaceConflicts(t *testing.T) {
 			l.update(`{"action":"upgrade-format-version","format-version":3}`)
 			l.appendFiles(2, 1)
 		},
+		"column added": func(l *lake, _ []file, _ file) {
+			l.update(`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"key","required":true,"type":"long"},
+				{"id":2,"name":"part","required":false,"type":"int"},{"id":3,"name":"more","required":false,"type":"int"}]}},
+				{"action":"set-current-schema","schema-id":-1}`)
+		},
 		"rollback":     func(l *lake, _ []file, _ file) { s := l.main(); l.moveMain(s.Parent()) },
 		"main removed": func(l *lake, _ []file, _ file) { l.update(`{"action":"remove-snapshot-ref","ref-name":"main"}`) },
 	} {
@@ -256,6 +261,7 @@ func TestVectorsOfARefusedSpecStopAllCompaction(t *testing.T) {
 		t.Errorf("the plan has %d groups and the error %v", len(groups), err)
 	}
 	wantRefusal(t, err, "was dropped")
+	done[0].Group.Basis = l.table.RewriteBasis()
 	_, err = l.replace(done)
 	wantRefusal(t, err, "was dropped")
 }

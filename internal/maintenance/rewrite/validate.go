@@ -60,7 +60,7 @@ func newValidation(t *iceberg.Table, done []*Compacted) (*validation, error) {
 	for _, name := range totals {
 		v.totals[name] = 0
 	}
-	ancestors := map[int64]bool{}
+	ancestors, basis := map[int64]bool{}, t.RewriteBasis()
 	for i, c := range done {
 		if err := c.checkRows(); err != nil {
 			return nil, err
@@ -74,6 +74,9 @@ func newValidation(t *iceberg.Table, done []*Compacted) (*validation, error) {
 		}
 		for _, out := range c.Outputs {
 			v.outputs[out.Path] = true
+		}
+		if c.Group.Basis != basis {
+			v.reject(i, "the schema, the name mapping or the format version is no longer that of the plan")
 		}
 		if id := c.Group.SnapshotID; !ancestors[id] {
 			if ancestors[id] = isAncestor(t, id); !ancestors[id] {

@@ -25,7 +25,7 @@ const (
 	OpLoadUnused Op = "load-unused"
 	// OpStep shows Step to those who watch the run.
 	OpStep Op = "step"
-	// OpCommit makes Snapshot the head of the main branch. It returns Conflict if the branch has moved.
+	// OpCommit makes Snapshot the head of the main branch. It returns Conflict if the branch has moved or the schema has changed.
 	OpCommit Op = "commit"
 	// OpExpire removes some or all expired snapshots and references. The reply counts the snapshots in Expired.
 	OpExpire Op = "expire"
@@ -76,6 +76,8 @@ type Order struct {
 	// AllowFilterChanges is set if PropAllowFilterChanges is true, and KeepFilters if it has any other value.
 	AllowFilterChanges bool
 	KeepFilters        bool `json:",omitempty"`
+	// MovesBranches is true if OpCommit also moves the branches that equal main. Older nodes move only main.
+	MovesBranches bool
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string
 	// Root and Storage open the warehouse's store.

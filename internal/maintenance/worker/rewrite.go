@@ -47,7 +47,18 @@ func dataFolder(t *iceberg.Table) string {
 // requireNoBranchAhead returns a doubt if a commit to main would keep a branch from being published.
 func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
 	if name := t.BranchAheadOfMain(); name != "" {
-		return w.guarded(GuardBranchAhead, "a commit to main would prevent a fast-forward to the branch %.200q; drop that branch when it is published, or", name)
+		return w.guarded(GuardBranchAhead, "a commit to main would prevent a fast-forward to the branch %.200q; publish or drop that branch, or", name)
+	}
+	if w.MovesBranches {
+		return nil
+	}
+	return w.RequireNoBranchAtMain(t, "an older node")
+}
+
+// RequireNoBranchAtMain returns a doubt if a branch equals main, and the commit comes from a program that moves only main.
+func (o *Order) RequireNoBranchAtMain(t *iceberg.Table, program string) error {
+	if names := t.BranchesAtMain(); len(names) > 0 {
+		return o.guarded(GuardBranchAhead, "%s would move only main, and so prevent a fast-forward to the branch %.200q; drop that branch, or", program, names[0])
 	}
 	return nil
 }

@@ -94,16 +94,15 @@ def filter_only_zeros(lake) -> None:
 
 
 def publish_branch(lake) -> None:
-    """Maintenance leaves main alone while it can be fast-forwarded to a branch."""
+    """A long-lived audit branch can be published after each run. Maintenance waits while it is ahead of main."""
     name = "lake.audited"
     table = five_files(lake, name, pa.table({"id": [1]}))
-    for statement in (f"ALTER TABLE floeberg.{name} CREATE BRANCH audit", f"INSERT INTO floeberg.{name}.branch_audit VALUES (2)"):
-        lake.spark.sql(statement)
-        assert 'fast-forward to the branch "audit"' in lake.command("table", "maintain", name)
+    lake.spark.sql(f"ALTER TABLE floeberg.{name} CREATE BRANCH audit")
+    assert "compacted 5" in lake.command("table", "maintain", name)
+    lake.spark.sql(f"INSERT INTO floeberg.{name}.branch_audit VALUES (2)")
+    assert 'fast-forward to the branch "audit"' in lake.command("table", "maintain", name)
     lake.spark.sql(f"CALL floeberg.system.fast_forward('{name}', 'main', 'audit')").collect()
-    assert "would compact 6" in lake.command("table", "maintain", name, "--force", "--dry-run")
-    table.refresh().append(pa.table({"id": [3]}))
-    assert "compacted 7" in lake.command("table", "maintain", name)
+    assert sorted(table.refresh().scan().to_arrow()["id"].to_pylist()) == [1, 1, 1, 1, 1, 2]
 
 
 def resume_reader(lake, folder: Path) -> None:

@@ -1,0 +1,79 @@
+package iceberg
+
+import "encoding/json"
+
+// distinctValuesBlob is the type of the blobs that ANALYZE writes. They describe rows. Blobs of other types may describe files.
+const distinctValuesBlob = "apache-datasketches-theta-v1"
+
+// statisticsBySnapshot returns the elements of statistics by their snapshots.
+func (t *Table) statisticsBySnapshot() (map[int64][]byte, error) {
+	all := map[int64][]byte{}
+	for it := range t.lists[Statistics].all() {
+		id, err := storedLong(it.raw, "snapshot-id")
+		if err != nil {
+			return nil, err
+		}
+		all[id] = it.raw
+	}
+	return all, nil
+}
+
+// carryStatistics returns the update that gives a snapshot the statistics file of another, or nothing if raw is nil or does not
+// describe rows. Each blob still names the snapshot that it was computed from.
+func carryStatistics(raw []byte, snapshotID int64) []map[string]any {
+	if raw == nil {
+		return nil
+	}
+	var blobs []json.RawMessage
+	for _, blob := range readObject(raw, "statistics file").array("blob-metadata") {
+		if readObject(blob, "blob metadata").string("type") == distinctValuesBlob {
+			blobs = append(blobs, blob)
+		}
+	}
+	if blobs == nil {
+		return nil
+	}
+	file := map[string]any{}
+	for c := walkObject(raw); c.next(); {
+		file[string(c.key)] = json.RawMessage(c.val)
+	}
+	file["snapshot-id"], file["blob-metadata"] = snapshotID, blobs
+	return []map[string]any{{"action": "set-statistics", "statistics": file}}
+}
+
+// rescueStatistics returns the update that keeps the newest statistics of main if some snapshots are removed, or nothing. Trino
+// searches the ancestors for them, up to the first one that is missing.
+func (t *Table) rescueStatistics(removed map[int64]struct{}) ([]map[string]any, error) {
+	statistics, err := t.statisticsBySnapshot()
+	if err != nil || len(statistics) == 0 {
+		return nil, err
+	}
+	parents := map[int64]int64{}
+	for s, err := range t.AllSnapshots() {
+		if err != nil {
+			return nil, err
+		}
+		parents[s.ID] = s.Parent()
+	}
+	oldest, gap := t.currentSnapshotID, false
+	for id := oldest; ; {
+		parent, ok := parents[id]
+		if !ok {
+			return nil, nil
+		}
+		delete(parents, id) // This ends a cycle of parents in damaged metadata.
+		if _, goes := removed[id]; goes || gap {
+			gap = true
+		} else {
+			oldest = id
+		}
+		switch {
+		case statistics[id] == nil:
+			id = parent
+		case gap:
+			return carryStatistics(statistics[id], oldest), nil
+		default:
+			return nil, nil
+		}
+	}
+}

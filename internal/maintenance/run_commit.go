@@ -1,0 +1,59 @@
+package maintenance
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+// seenTable has the facts about a table that a worker relies on, and that its snapshot does not show.
+type seenTable struct {
+	// basis is the table's RewriteBasis. For a compaction it is that of the first load, which the plan comes from.
+	basis string
+	// branchAhead is true if main could be fast-forwarded at the last load.
+	branchAhead bool
+}
+
+// see records the table that a worker has loaded.
+func (r *run) see(t *iceberg.Table) {
+	if compacts := len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Compact; !compacts || r.seen.basis == "" {
+		r.seen.basis = t.RewriteBasis()
+	}
+	r.seen.branchAhead = t.BranchAheadOfMain() != ""
+}
+
+// commit makes a snapshot that changes no rows the head of the main branch. conflict is true if it certainly was not applied.
+func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err error) {
+	err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) error {
+		if t.RewriteBasis() != r.seen.basis || !r.seen.branchAhead && t.BranchAheadOfMain() != "" {
+			return ledger.Refuse(ledger.KindCommitFailed, "The schema or a branch has changed since the worker has read the table")
+		}
+		requirements, updates, err := t.ReplaceCommit(ctx, snapshot)
+		if err != nil {
+			return metadata.Refusal(err)
+		}
+		next, err := m.tx.Commit(ctx, catalog.CommitTable{Identifier: m.Name, Requirements: requirements, Updates: updates})
+		m.tx.Nothing = next == nil
+		return err
+	})
+	if ledger.KindOf(err) == ledger.KindCommitFailed {
+		return true, nil
+	}
+	return false, err
+}
+
+// requireNoBranchAtMain keeps a table from an engine, whose commit would leave such a branch behind.
+func (r *run) requireNoBranchAtMain(m *maintained) error {
+	t, err := m.metadata()
+	if err != nil {
+		return err
+	}
+	if err := r.order.RequireNoBranchAtMain(t, "an engine"); err != nil {
+		return skip("%v", err)
+	}
+	return nil
+}
