@@ -2,6 +2,7 @@ package iceberg
 
 import (
 	"math"
+	"slices"
 	"strconv"
 )
 
@@ -19,8 +20,10 @@ type Expiry struct {
 	// Snapshots are in the order of the document. Refs are names of branches and tags.
 	Snapshots []Snapshot
 	Refs      []string
-	// Held counts the snapshots that stay only because a streaming writer has its position in them or before them.
-	Held int
+	// Held counts the snapshots that stay only because a writer may have its position in them or before them.
+	// HeldBy has keys of the summaries that hold them. PropIgnoreSummaryKeys frees them.
+	Held   int
+	HeldBy []string
 	// HeldForReaders counts the others that stay only because a streaming reader may have its position there.
 	HeldForReaders int
 	// NextMs is the earliest time at which more may expire without a commit, or math.MaxInt64.
@@ -39,8 +42,8 @@ type expirer struct {
 
 // Expiry applies the specification's retention policy, with three additions that keep more:
 //
-//   - A snapshot ages from the moment when its branch moved on, because queries may have begun until then.
-//   - The last snapshot in which a streaming writer has its position stays, with all after it.
+//   - A snapshot ages from the moment when its branch moved on or main was removed, because queries may have begun until then.
+//   - The last snapshot in which a writer may have its position stays. See keepPositions.
 //   - An append does not age while only compactions follow it, unless the number of snapshots to keep is set.
 func (t *Table) Expiry(nowMs int64) (*Expiry, error) {
 	maxAge, minKept, maxRefAge, err := t.retention()
@@ -82,19 +85,18 @@ func (t *Table) Expiry(nowMs int64) (*Expiry, error) {
 			forReaders = append(forReaders, e.backToReaders(line, age)...)
 		}
 	}
-	// After a rollback, only the snapshot log has the time at which a snapshot stopped being current.
-	log := t.SnapshotLog()
-	for i := 1; i < len(log); i++ {
-		if id := log[i-1].SnapshotID; !e.kept[id] && e.young(log[i].TimestampMs, mainAge) {
-			e.kept[id] = true
-		}
-	}
+	formerHeads := e.keepFormerHeads(mainAge)
 	for _, s := range all {
 		if !e.kept[s.ID] && !e.onBranch[s.ID] && e.young(s.TimestampMs, maxAge) {
 			e.kept[s.ID] = true
 		}
 	}
-	e.keepPositions(branches)
+	for _, head := range formerHeads { // An undo may bring such a branch back, and its writers with it.
+		if !e.onBranch[head.ID] {
+			branches = append(branches, e.ancestors(head))
+		}
+	}
+	e.keepPositions(branches, all)
 	e.HeldForReaders = e.keep(forReaders)
 	for _, s := range all {
 		if !e.kept[s.ID] {
@@ -158,6 +160,19 @@ func (e *expirer) keepBranch(line []Snapshot, maxAgeMs int64, minKept int) {
 	e.keep(line[:last+1])
 }
 
+// keepFormerHeads keeps and returns the snapshots that main had until recently, the newest first. After a rollback or a replacement,
+// only the snapshot log has that time. The removal of main leaves no entry there, so the table's last update stands for it.
+func (e *expirer) keepFormerHeads(maxAgeMs int64) (heads []Snapshot) {
+	untilMs := e.t.lastUpdatedMs
+	for _, entry := range slices.Backward(e.t.SnapshotLog()) {
+		if s, ok := e.snapshots[entry.SnapshotID]; ok && !e.kept[s.ID] && e.young(untilMs, maxAgeMs) {
+			e.kept[s.ID], heads = true, append(heads, s)
+		}
+		untilMs = entry.TimestampMs
+	}
+	return heads
+}
+
 // keep keeps some snapshots, and returns how many of them were not kept yet.
 func (e *expirer) keep(snapshots []Snapshot) (added int) {
 	for _, s := range snapshots {
@@ -182,36 +197,4 @@ func (e *expirer) backToReaders(line []Snapshot, maxAgeMs int64) []Snapshot {
 		}
 	}
 	return line[:last+1]
-}
-
-// keepPositions keeps each branch back to the last position of each streaming writer. The writers search the ancestors for it,
-// and write their rows again if it is gone.
-func (e *expirer) keepPositions(branches [][]Snapshot) {
-	writers := map[int64][]string{}
-	for it := range e.t.lists[Snapshots].all() {
-		writers[it.id] = streamingWriters(it.raw)
-	}
-	for _, line := range branches {
-		seen, last := map[string]bool{}, 0
-		for i, s := range line {
-			for _, writer := range writers[s.ID] {
-				if !seen[writer] {
-					seen[writer], last = true, i
-				}
-			}
-		}
-		e.Held += e.keep(line[:last+1])
-	}
-}
-
-// streamingWriters returns the keys of a snapshot's summary with which Flink, Spark and Kafka Connect find their last commit.
-// It ignores the ids of jobs and queries: each new one would leave an old one behind, which would stop expiry for good.
-func streamingWriters(snapshot []byte) (keys []string) {
-	summary, _ := readObject(snapshot, "snapshot").optional("summary")
-	for c := walkObject(summary); c.next(); {
-		if key := string(c.key); key == flinkJobKey || key == sparkQueryKey || isKafkaOffsets(key) {
-			keys = append(keys, key)
-		}
-	}
-	return keys
 }

@@ -77,6 +77,7 @@ func TestRetention(t *testing.T) {
 		return fmt.Sprintf(`[{"action":"set-snapshot-ref","ref-name":%q,"type":%q,"snapshot-id":%d%s}]`, name, kind, id, more)
 	}
 	const appended, replaced = `,"operation":"append"`, `,"operation":"replace"`
+	const removeMain = `[{"action":"remove-snapshot-ref","ref-name":"main"}]`
 	compacted := map[int]string{1: appended, 2: replaced, 3: appended, 4: replaced, 5: replaced}
 	for name, tc := range map[string]struct {
 		summaries map[int]string
@@ -97,6 +98,22 @@ func TestRetention(t *testing.T) {
 		"wrong summary":       {summaries: map[int]string{5: `,"total-delete-files":"1"`}, change: func(*lake) {}, want: []int64{5}},
 		"just replaced":       {change: func(l *lake) { l.overwrite("") }, want: []int64{5, 6}},
 		"just rolled back":    {change: func(l *lake) { l.commit("t", ref("main", "branch", 2, "")) }, want: []int64{2, 5}},
+		"just emptied":        {change: func(l *lake) { l.commit("t", removeMain) }, want: []int64{5}},
+		"stream just emptied": {summaries: map[int]string{4: `,"flink.job-id":"a"`}, change: func(l *lake) { l.commit("t", removeMain) }, want: []int64{4, 5}},
+		"emptied long ago":    {change: func(l *lake) { l.commit("t", removeMain); l.pass(6 * day) }},
+		"last writer's key":   {summaries: map[int]string{2: `,"at":"1"`, 3: `,"at":"2"`, 4: replaced, 5: replaced}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"earlier writer's key": {summaries: map[int]string{1: `,"at":"1"`, 2: `,"at":"2"`}, want: []int64{2, 5}, change: func(l *lake) {
+			l.expect(worker.Expire, "expired 3 snapshots", "kept 1 older snapshot", "add at to the table property floeberg.maintenance.ignore-summary-keys")
+		}},
+		"position": {summaries: map[int]string{2: `,"sink.Frontier":"1"`, 3: `,"sink.Frontier":"2"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"writers are gone": {summaries: map[int]string{2: `,"flink.job-id":"a","flink.operator-id":"b"`, 3: `,"sink.offset":"2"`}, want: []int64{5}, change: func(l *lake) {
+			l.expect(worker.Expire, "kept 3 older snapshots", "add flink.job-id,sink.offset to")
+			l.set("floeberg.maintenance.ignore-summary-keys", "flink.job-id, sink.")
+		}},
+		"engines' remarks": {
+			summaries: map[int]string{2: `,"trino_query_id":"a","trino_user":"b"`, 3: `,"spark.app.id":"a","app-id":"a","engine-name":"spark","partitions.batch=1":""`},
+			change:    func(*lake) {}, want: []int64{5},
+		},
 		"Flink":               {summaries: map[int]string{2: `,"flink.job-id":"a"`, 3: `,"flink.job-id":"b"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
 		"reader waits":        {summaries: compacted, change: func(*lake) {}, want: []int64{3, 4, 5}},
 		"reader may pause":    {summaries: compacted, change: func(l *lake) { l.overwrite(appended) }, want: []int64{3, 4, 5, 6}},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -73,7 +74,8 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 		report(result, "%s %s", w.did("removed", "remove"), counted(len(expiry.Refs), "reference"))
 	}
 	if expiry.Held > 0 {
-		report(result, "kept %s back to the last commit of a streaming writer", counted(expiry.Held, "older snapshot"))
+		report(result, "kept %s because a writer may look for its last commit there (if none does, add %.300s to the table property %s)",
+			counted(expiry.Held, "older snapshot"), strings.Join(expiry.HeldBy, ","), iceberg.PropIgnoreSummaryKeys)
 	}
 	if expiry.HeldForReaders > 0 {
 		report(result, "kept %s for streaming readers (if there are none, set history.expire.min-snapshots-to-keep=1)", counted(expiry.HeldForReaders, "older snapshot"))

@@ -1,0 +1,93 @@
+package iceberg
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// PropIgnoreSummaryKeys is the table property with the beginnings of those keys of summaries that hold no snapshot, separated by commas.
+const PropIgnoreSummaryKeys = "floeberg.maintenance.ignore-summary-keys"
+
+// plainKeys begin the keys of a summary that only describe a commit, or that come together with the key of a stream.
+var plainKeys = []string{
+	"operation", "added-", "deleted-", "removed-", "total-", "manifests-", "entries-processed", "changed-partition-count", "partitions.",
+	"partition-summaries-included", "replace-partitions", "wap.id", "published-wap-id", "source-snapshot-id", "engine-name", "engine-version",
+	"iceberg-version", "app-id", "app-name", "spark.app.", "trino_query_id", "trino_user", "presto_query_id", "presto_version", "floeberg.",
+	"flink.operator-id", "flink.max-committed-checkpoint-id", "spark.sql.streaming.epochId", "kafka.connect.",
+}
+
+// positionWords are in the keys with which streams name their position.
+var positionWords = append([]string{"bookmark", "cursor", "frontier", "lsn", "position", "progress", "watermark"}, markWords...)
+
+// isStreamKey reports whether Flink, Spark or Kafka Connect finds its last commit by a key.
+func isStreamKey(key string) bool {
+	return key == flinkJobKey || key == sparkQueryKey || isKafkaOffsets(key)
+}
+
+func namesPosition(key string) bool {
+	lower := strings.ToLower(key)
+	return isStreamKey(key) || slices.ContainsFunc(positionWords, func(word string) bool { return strings.Contains(lower, word) })
+}
+
+// keepPositions keeps the snapshots in which writers may have their positions. A writer that misses its own writes its rows again.
+// Only the keys count: each new id of a job would leave an old one behind, which would stop expiry for good.
+//
+//   - The last snapshot with each unknown key stays.
+//   - A branch stays back to such a snapshot if only compactions follow it, because writers search the ancestors.
+//   - A branch stays back to the last snapshot with the key of a stream or of a position, whatever follows. That is not done for
+//     all keys, because one commit with a remark would stop expiry for good.
+func (e *expirer) keepPositions(branches [][]Snapshot, all []Snapshot) {
+	keys, keptBefore, holders := e.t.writersKeys(), maps.Clone(e.kept), map[string]bool{}
+	hold := func(snapshots []Snapshot, key string) {
+		added := e.keep(snapshots)
+		if e.Held += added; added > 0 || !keptBefore[snapshots[len(snapshots)-1].ID] {
+			holders[key] = true
+		}
+	}
+	for _, line := range branches {
+		seen, rowsChanged, held := map[string]bool{}, false, 0
+		for i, s := range line {
+			for _, key := range keys[s.ID] {
+				if !seen[key] && (!rowsChanged || namesPosition(key)) {
+					hold(line[held:i+1], key)
+					held = i
+				}
+				seen[key] = true
+			}
+			rowsChanged = rowsChanged || s.Operation != "replace"
+		}
+	}
+	seen := map[string]bool{}
+	for i, s := range slices.Backward(all) {
+		for _, key := range keys[s.ID] {
+			if !seen[key] && !isStreamKey(key) {
+				hold(all[i:i+1], key)
+			}
+			seen[key] = true
+		}
+	}
+	e.HeldBy = slices.Sorted(maps.Keys(holders))
+}
+
+// writersKeys returns by snapshot id the keys of its summary that may belong to the position of a writer.
+func (t *Table) writersKeys() map[int64][]string {
+	ignored := strings.FieldsFunc(t.properties[PropIgnoreSummaryKeys], func(r rune) bool { return r == ',' || r == ' ' })
+	keys, decided := map[int64][]string{}, map[string]bool{}
+	for it := range t.lists[Snapshots].all() {
+		summary, _ := readObject(it.raw, "snapshot").optional("summary")
+		for c := walkObject(summary); c.next(); {
+			holds, known := decided[string(c.key)]
+			if !known {
+				key := string(c.key)
+				begins := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
+				holds = !slices.ContainsFunc(ignored, begins) && (isStreamKey(key) || !slices.ContainsFunc(plainKeys, begins))
+				decided[key] = holds
+			}
+			if holds {
+				keys[it.id] = append(keys[it.id], string(c.key))
+			}
+		}
+	}
+	return keys
+}
