@@ -21,6 +21,30 @@ func (t *Table) SortOrder() *SortOrder {
 	return nil
 }
 
+// RenamedSince returns the schema with a JSON text if one of its fields has another name in the current schema, or if another field
+// has its name there. It returns nil otherwise, and if the text is no schema.
+func (t *Table) RenamedSince(text []byte) *Schema {
+	text, err := compactJSON(text)
+	if err != nil {
+		return nil
+	}
+	old, err := parseSchema(text)
+	if err != nil {
+		return nil
+	}
+	current, err := t.currentSchema().parsed()
+	if err != nil {
+		return nil
+	}
+	for _, f := range old.body.fields {
+		same := current.fieldByID(f.ID)
+		if _, taken := current.byName[f.path]; same == nil && taken || same != nil && same.path != f.path {
+			return old.withID(old.id)
+		}
+	}
+	return nil
+}
+
 // RewriteBasis returns a digest of all that gives the values in data files their meaning: the format version, the current schema
 // and the name mapping. Rewritten files are valid only for the basis that their inputs were read with.
 func (t *Table) RewriteBasis() string {

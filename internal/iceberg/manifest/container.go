@@ -36,13 +36,6 @@ type container struct {
 // openContainer reads the file header.
 func openContainer(r io.Reader) (*container, error) {
 	f := &container{in: bufio.NewReader(r)}
-	begin := make([]byte, len(magic))
-	if _, err := io.ReadFull(f.in, begin); err != nil {
-		return nil, unexpectedEnd(err)
-	}
-	if !bytes.Equal(begin, magic) {
-		return nil, malformed("missing magic bytes")
-	}
 	header, err := f.readHeader()
 	if err != nil {
 		return nil, err
@@ -57,8 +50,21 @@ func openContainer(r io.Reader) (*container, error) {
 	return f, unexpectedEnd(err)
 }
 
-// readHeader reads the metadata map of the file header.
+// HeaderSchema returns the JSON of the table's schema in the header of a manifest, or nil if there is none.
+func HeaderSchema(r io.Reader) ([]byte, error) {
+	header, err := (&container{in: bufio.NewReader(r)}).readHeader()
+	return header["schema"], err
+}
+
+// readHeader reads the magic bytes and the metadata map of the file header.
 func (f *container) readHeader() (map[string][]byte, error) {
+	begin := make([]byte, len(magic))
+	if _, err := io.ReadFull(f.in, begin); err != nil {
+		return nil, unexpectedEnd(err)
+	}
+	if !bytes.Equal(begin, magic) {
+		return nil, malformed("missing magic bytes")
+	}
 	values := make(map[string][]byte)
 	left := int64(maxHeaderBytes)
 	one := func() ([]byte, error) {

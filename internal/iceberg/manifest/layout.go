@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// Layout is the form of the manifests of one partition spec, with the types of the table's current schema. It is immutable.
+// Layout is the form of the manifests of one partition spec, with the types of one schema. It is immutable.
 type Layout struct {
 	spec   *iceberg.PartitionSpec
 	types  []*iceberg.Type // of the partition values
@@ -22,6 +22,11 @@ type Layout struct {
 // NewLayout returns the layout for a table of format version 2 or 3. It returns ErrUnsupported if the type or the
 // encoding of a partition value is in doubt.
 func NewLayout(t *iceberg.Table, spec *iceberg.PartitionSpec) (*Layout, error) {
+	return NewLayoutOf(t, spec, t.Schema(nil))
+}
+
+// NewLayoutOf is NewLayout for another schema than the current one.
+func NewLayoutOf(t *iceberg.Table, spec *iceberg.PartitionSpec, schema *iceberg.Schema) (*Layout, error) {
 	l := &Layout{spec: spec, version: t.FormatVersion()}
 	if l.version < 2 || l.version >= len(listSchemas) {
 		return nil, fmt.Errorf("%w: manifests of format version %d can't be written", ErrUnsupported, l.version)
@@ -29,7 +34,7 @@ func NewLayout(t *iceberg.Table, spec *iceberg.PartitionSpec) (*Layout, error) {
 	fields := make([]string, len(spec.Fields))
 	for i := range spec.Fields {
 		f := &spec.Fields[i]
-		typ, err := partitionType(t, f)
+		typ, err := partitionType(t, schema, f)
 		if err != nil {
 			return nil, err
 		}
@@ -39,10 +44,10 @@ func NewLayout(t *iceberg.Table, spec *iceberg.PartitionSpec) (*Layout, error) {
 		}
 		l.types, fields[i] = append(l.types, typ), partitionSchema(f, avro)
 	}
-	text, current := entrySchema(l.version, strings.Join(fields, ",")), t.Schema(nil)
+	text := entrySchema(l.version, strings.Join(fields, ","))
 	l.header = []string{
 		"avro.schema", text, "avro.codec", "deflate", "format-version", strconv.Itoa(l.version),
-		"schema", current.Text(), "schema-id", strconv.Itoa(current.ID()),
+		"schema", schema.Text(), "schema-id", strconv.Itoa(schema.ID()),
 		"partition-spec", spec.FieldsText(), "partition-spec-id", strconv.Itoa(spec.ID),
 	}
 	var err error
@@ -75,9 +80,9 @@ func isVoid(f *iceberg.PartitionField) bool { return strings.EqualFold(f.Transfo
 
 // partitionType returns the type of a field's values. Readers bind the spec in a manifest's header to the schema there, so
 // that must have the column.
-func partitionType(t *iceberg.Table, f *iceberg.PartitionField) (*iceberg.Type, error) {
-	source, current, err := t.FieldType(t.Schema(nil), f.SourceIDs[0])
-	if err != nil || !current {
+func partitionType(t *iceberg.Table, schema *iceberg.Schema, f *iceberg.PartitionField) (*iceberg.Type, error) {
+	source, found, err := t.FieldType(schema, f.SourceIDs[0])
+	if err != nil || !found {
 		return nil, fmt.Errorf("%w: the column of partition field %s was dropped", ErrUnsupported, f.Name)
 	}
 	if isVoid(f) {

@@ -2,6 +2,7 @@ package rewrite
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -82,7 +83,7 @@ func (d *draft) rewrite(ctx context.Context, groups [][]*manifest.Listed, edit f
 func (d *draft) add(ctx context.Context, kind manifestKind, r *manifest.Record) error {
 	w := d.open[kind]
 	if w == nil {
-		w = d.layouts[kind.specID].NewWriter(kind.deletes, d.header.SnapshotID, d.header.SequenceNumber)
+		w = cmp.Or(kind.old, d.layouts[kind.specID]).NewWriter(kind.deletes, d.header.SnapshotID, d.header.SequenceNumber)
 		d.open[kind], d.opened = w, append(d.opened, kind)
 	}
 	if err := w.Add(r); err != nil || !w.Reached(d.target) {

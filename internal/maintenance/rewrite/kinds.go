@@ -16,6 +16,8 @@ type manifestKind struct {
 	specID  int
 	deletes bool
 	apart   string // is "" if any summaries will do
+	// old is nil if the header has the current schema. See headers.
+	old *manifest.Layout
 }
 
 // addedApart marks the new files of one group in such a partition. They have the rows of several manifests, so they get their own.
@@ -29,7 +31,7 @@ func (s *source) needsSummaries(specID int, mayBeNull func(position int) bool) b
 
 // kindOf lets a manifest that needs its summaries merge only with those that have the same ones.
 func (s *source) kindOf(l *manifest.Listed) manifestKind {
-	kind := manifestKind{specID: l.SpecID, deletes: l.Deletes}
+	kind := manifestKind{specID: l.SpecID, deletes: l.Deletes, old: s.headers.old[l]}
 	if s.needsSummaries(l.SpecID, l.MayHaveNull) {
 		kind.apart = "summaries " + l.SummariesKey()
 	}
@@ -38,6 +40,9 @@ func (s *source) kindOf(l *manifest.Listed) manifestKind {
 
 // destination returns the kind of the new manifest for an entry that comes from a manifest of some kind.
 func (s *source) destination(kind manifestKind, r *manifest.Record) manifestKind {
+	if r.Status != manifest.FileExisting {
+		kind.old = nil
+	}
 	switch {
 	case kind.apart == "" || r.Status == manifest.FileExisting:
 	case r.Status == manifest.FileDeleted:

@@ -27,12 +27,16 @@ func MergeManifests(ctx context.Context, store Store, t *iceberg.Table, folder s
 	small := slices.DeleteFunc(slices.Clone(s.manifests), func(l *manifest.Listed) bool { return l.Length >= limit })
 	d := newDraft(s, folder)
 	d.dryRun = dryRun
+	enough := func(all []*manifest.Listed) [][]*manifest.Listed {
+		return slices.DeleteFunc(s.byKind(all), func(alike []*manifest.Listed) bool { return len(alike) < minSmallFiles })
+	}
+	small = slices.Concat(enough(small)...)
+	if err := s.readHeaders(ctx, small); err != nil {
+		return nil, err
+	}
 	var skipped error
 	var groups [][]*manifest.Listed
-	for _, manifests := range s.byKind(small) {
-		if len(manifests) < minSmallFiles {
-			continue
-		}
+	for _, manifests := range enough(small) {
 		if _, err := s.layout(manifests[0].SpecID); err != nil {
 			skipped = cmp.Or(skipped, err)
 			continue

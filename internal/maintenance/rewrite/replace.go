@@ -46,6 +46,9 @@ func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compact
 		return nil, err
 	}
 	touched := slices.DeleteFunc(slices.Clone(s.manifests), func(l *manifest.Listed) bool { return !v.touched[l] })
+	if err := s.readHeaders(ctx, touched); err != nil {
+		return nil, err
+	}
 	if err := r.draft.rewrite(ctx, s.byKind(touched), r.edit); err != nil {
 		return nil, err
 	}

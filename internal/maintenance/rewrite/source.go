@@ -28,6 +28,7 @@ type source struct {
 	manifests []*manifest.Listed
 	layouts   map[int]*manifest.Layout
 	withNaN   map[int]bool // by spec
+	headers   headers
 }
 
 // openSource reads the manifest list of main. It returns nil if the table has no snapshot there.
@@ -41,7 +42,7 @@ func openSource(ctx context.Context, store Store, t *iceberg.Table) (*source, er
 
 func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) (*source, error) {
 	snapshot, ok := t.Snapshot(id)
-	s := &source{store: store, table: t, snapshot: snapshot, layouts: map[int]*manifest.Layout{}, withNaN: map[int]bool{}}
+	s := &source{store: store, table: t, snapshot: snapshot, layouts: map[int]*manifest.Layout{}, withNaN: map[int]bool{}, headers: newHeaders()}
 	switch {
 	case !ok || s.snapshot.ManifestList == "":
 		return nil, refused("snapshot %d has no manifest list", id)
@@ -90,6 +91,11 @@ func (s *source) layout(specID int) (*manifest.Layout, error) {
 	}
 	s.layouts[specID] = l
 	return l, nil
+}
+
+func (s *source) hasLayout(specID int) bool {
+	_, err := s.layout(specID)
+	return err == nil
 }
 
 // checkVectors refuses a compaction of any spec if a refused one may have deletion vectors. PyIceberg can't match those with their

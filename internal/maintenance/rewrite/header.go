@@ -1,0 +1,66 @@
+package rewrite
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+)
+
+// headers finds the manifests whose entries must stay below an old schema.
+//
+// If the snapshot that added a file has expired, ClickHouse takes the names of the file's columns from the schema in the header of its
+// manifest. Below the current schema, it would read a renamed column of a file without field ids as null.
+type headers struct {
+	// old has a layout for each such manifest. Manifests with the same spec and schema share it.
+	old map[*manifest.Listed]*manifest.Layout
+	// layouts has the result for each text of a schema that was seen, and for its canonical form.
+	layouts map[headerKey]*manifest.Layout
+}
+
+type headerKey struct {
+	specID int
+	schema string
+}
+
+func newHeaders() headers {
+	return headers{old: map[*manifest.Listed]*manifest.Layout{}, layouts: map[headerKey]*manifest.Layout{}}
+}
+
+// readHeaders must see manifests before kindOf does. It reads nothing if the table still has its first schema alone.
+func (s *source) readHeaders(ctx context.Context, manifests []*manifest.Listed) error {
+	if len(s.table.Schemas()) == 1 && s.table.Schema(nil).ID() == 0 {
+		return nil
+	}
+	return s.fetch(ctx, manifests, s.readHeader)
+}
+
+func (s *source) readHeader(l *manifest.Listed, body []byte) error {
+	text, err := manifest.HeaderSchema(bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	key := headerKey{l.SpecID, string(text)}
+	layout, seen := s.headers.layouts[key]
+	if !seen {
+		layout = s.oldLayout(l.SpecID, s.table.RenamedSince(text))
+		s.headers.layouts[key] = layout
+	}
+	if layout != nil {
+		s.headers.old[l] = layout
+	}
+	return nil
+}
+
+// oldLayout returns nil if the schema is nil, or does not fit the spec. No reader can have used such a header.
+func (s *source) oldLayout(specID int, schema *iceberg.Schema) *manifest.Layout {
+	if schema == nil || !s.hasLayout(specID) {
+		return nil
+	}
+	key := headerKey{specID, schema.Text()}
+	if s.headers.layouts[key] == nil {
+		s.headers.layouts[key], _ = manifest.NewLayoutOf(s.table, s.spec(specID), schema)
+	}
+	return s.headers.layouts[key]
+}
