@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/test/manifesttest"
@@ -42,10 +40,7 @@ func TestEngineGetsNoTableInDoubt(t *testing.T) {
 func TestEngineGetsTableThatExceedsMemory(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
-		warehouse, err := state.Encode(&state.Warehouse{Name: "default", Root: l.root, MaintenanceEngine: "sc://spark.invalid:15002"})
-		l.check(err)
-		_, err = l.log.Propose(t.Context(), &command.Transaction{Writes: []*command.Write{command.PutValue(state.WarehouseKey("default"), warehouse)}})
-		l.check(err)
+		l.nameEngine()
 		dryRun := maintenance.Request{Parts: []worker.Part{worker.Compact}, DryRun: true}
 
 		l.overwrite("")

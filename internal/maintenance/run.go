@@ -73,6 +73,8 @@ type run struct {
 	seen seenTable
 	// forEngine is the result of a compaction that the engine is to complete.
 	forEngine *state.JobResult
+	// fitForEngine is true if the engine may get the table of a worker that runs out of memory.
+	fitForEngine bool
 	// announced gets the result of the next part. It is nil until that part is announced.
 	announced func(*state.JobResult)
 }
@@ -148,7 +150,7 @@ func (r *run) startWorker(ctx context.Context) error {
 		return nil
 	}
 	result := cmp.Or(r.forEngine, &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: cmp.Or(err, worker.ErrDied).Error()})
-	if mayHandOver && (r.forEngine != nil || worker.OutOfMemory(err)) {
+	if mayHandOver && (r.forEngine != nil || r.fitForEngine && worker.OutOfMemory(err)) {
 		if err := r.handOver(ctx, result); err != nil {
 			return err
 		}

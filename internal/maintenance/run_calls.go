@@ -36,6 +36,7 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		}
 		order.MovesBranches, reply.Order = true, &order
 	case worker.OpStep:
+		r.fitForEngine = r.fitForEngine || c.FitForEngine
 		r.attempt.Progress(func(p *state.TaskProgress) { p.Step = tasks.Shorten(c.Step, maxMessageBytes) })
 	case worker.OpResult:
 		err = r.accept(c)

@@ -21,6 +21,9 @@ var (
 	// ErrExists is returned when Put or Upload finds an object of that name.
 	ErrExists = errors.New("object already exists")
 
+	// ErrTooShort is returned when an object ends before the range that is read.
+	ErrTooShort = errors.New("object is too short")
+
 	// ErrTooLarge is returned when an object is larger than the caller or the store allows.
 	ErrTooLarge = errors.New("object is too large")
 

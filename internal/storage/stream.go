@@ -124,7 +124,7 @@ func (f *router) ReadRange(ctx context.Context, location string, offset int64, l
 		}
 		part, err := b.readBlock(ctx, location, offset, length)
 		if errors.Is(err, errRange) || err == nil && len(part.body) != length {
-			return fmt.Errorf("the object has fewer than %d bytes", offset+int64(length))
+			return fmt.Errorf("%w: it has fewer than %d bytes", ErrTooShort, offset+int64(length))
 		}
 		body = part.body
 		return err

@@ -34,13 +34,6 @@ func (l *Listed) HasNaN() bool {
 	return slices.ContainsFunc(l.summaries, func(s storedSummary) bool { return s.hasNaN != nil && s.hasNaN[0] != 0 })
 }
 
-// HasOnePartition reports whether the summaries allow only one partition.
-func (l *Listed) HasOnePartition() bool {
-	return len(l.summaries) > 0 && !l.HasNaN() && !slices.ContainsFunc(l.summaries, func(s storedSummary) bool {
-		return !slices.Equal(s.lower, s.upper) || s.hasNull[0] != 0 && s.lower != nil
-	})
-}
-
 // CopySummaries replaces the summaries by those of another manifest of the spec, which must cover the same partitions.
 func (l *Listed) CopySummaries(from *Listed) { l.summaries = from.summaries }
 

@@ -3,7 +3,6 @@ package rows
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -50,8 +49,10 @@ func readEqualityDeletes(ctx context.Context, store Store, t *iceberg.Table, inp
 			if _, known := d.files[f.Path]; known || f.Content != scan.EqualityDeletes {
 				continue
 			}
-			if err := d.readFile(ctx, store, t, f); err != nil {
-				return nil, fmt.Errorf("delete file %s: %w", f.Path, err)
+			if err := d.readFile(ctx, store, t, f); d.bytes > maxEqualityBytes {
+				return nil, err // No single file is the cause.
+			} else if err != nil {
+				return nil, &FileError{f, err}
 			}
 		}
 	}

@@ -3,6 +3,8 @@ package rows
 import (
 	"errors"
 	"fmt"
+
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
 // ErrRefused is wrapped by each error that says why a table or a file can't be rewritten. A retry
@@ -11,6 +13,21 @@ var ErrRefused = errors.New("can't be rewritten")
 
 // ErrUnsafe marks a refusal after which no engine may get the table.
 var ErrUnsafe = errors.New("clients could read other rows")
+
+// FileError is an error of Rewrite or Inspect that concerns one data file or delete file.
+type FileError struct {
+	File *scan.File
+	Err  error
+}
+
+func (e *FileError) Error() string {
+	if e.File.Content == scan.Data {
+		return fmt.Sprintf("data file %s: %v", e.File.Path, e.Err)
+	}
+	return fmt.Sprintf("delete file %s: %v", e.File.Path, e.Err)
+}
+
+func (e *FileError) Unwrap() error { return e.Err }
 
 // refusal is an ErrRefused whose text is only the reason.
 type refusal string

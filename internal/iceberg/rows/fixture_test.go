@@ -89,7 +89,6 @@ type fixture struct {
 	transform  string // replaces the identity
 	properties map[string]string
 	inputs     []rows.Input
-	absent     []int
 	paths      int
 	// order is the table's sort order, which has the id 7.
 	order []sortField
@@ -148,7 +147,7 @@ func (f *fixture) add(fields []field, data []row, options ...parquet.WriterOptio
 }
 
 func (f *fixture) rewrite() (*rows.Result, error) {
-	return rows.Rewrite(f.t.Context(), f.store, f.table(), f.inputs, f.absent, f.space, f.newPath)
+	return rows.Rewrite(f.t.Context(), f.store, f.table(), f.inputs, f.space, f.newPath)
 }
 
 // expect rewrites the inputs, and compares the rows of the new files.

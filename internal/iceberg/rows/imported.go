@@ -1,21 +1,31 @@
 package rows
 
 import (
+	"bytes"
 	"context"
-	"encoding/json"
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// checkStats compares a column with the statistics in the manifest. In a file without field ids, they differ if the name mapping now
-// leads to another column. A corrected mapping repairs that, but not after a rewrite.
-func (f *file) checkStats(ctx context.Context, c *column, stats scan.Stats) error {
-	contradiction := filterChange("column %.100s has wrong statistics", c.name)
-	if f.mapped {
-		contradiction = unsafely("the file has no field ids, and column %s contradicts its statistics; check the table's %s", c.name, mappingProperty)
+// checkImported compares a column of a file without field ids with the file's entry in the manifest.
+func (f *file) checkImported(ctx context.Context, c *column, stats []scan.Stats, identities map[int][]byte) error {
+	if at := slices.IndexFunc(stats, func(s scan.Stats) bool { return s.FieldID == c.field.ID }); at >= 0 {
+		if err := f.checkStats(ctx, c, stats[at]); err != nil {
+			return err
+		}
 	}
+	if partition, ok := identities[c.field.ID]; ok && f.root.hasPath(c.path) {
+		return f.checkIdentity(ctx, c, partition)
+	}
+	return nil
+}
+
+// checkStats compares a column with its statistics. They differ if the name mapping now leads to another column. A corrected mapping
+// repairs that, but not after a rewrite.
+func (f *file) checkStats(ctx context.Context, c *column, stats scan.Stats) error {
+	contradiction := unsafely("the file has no field ids, and column %s contradicts its statistics; check the table's %s", c.name, mappingProperty)
 	if !f.root.hasPath(c.path) {
 		if stats.Size > 0 && stats.Nulls != stats.Values {
 			return contradiction
@@ -47,30 +57,26 @@ func (f *file) checkStats(ctx context.Context, c *column, stats scan.Stats) erro
 	return err
 }
 
-// checkPartition returns ErrFilterChange if a column does not fit the file's partition. An import reads no rows, and PyIceberg takes the
-// null partition for a column without statistics. Other files are trusted.
-func (f *file) checkPartition(ctx context.Context, c *column, field *iceberg.PartitionField, partition json.RawMessage) error {
-	transform, known := field.TransformOf(c.field.Type)
-	switch stored := f.root.hasPath(c.path); {
-	case known && !stored && !isNull(partition):
-		return filterChange("files lack the partition column %.100s", c.name)
-	case !known || !stored || !f.mapped && !isNull(partition):
-		return nil
-	}
+// checkIdentity compares a column with its identity partition. An import reads no rows, so they can differ. Spark then reads the
+// partition, and other clients the stored values.
+func (f *file) checkIdentity(ctx context.Context, c *column, partition []byte) error {
 	r, err := f.newReader([]*column{c}, nil)
 	if err != nil {
 		return err
 	}
 	fits := func(v *vector) bool { return v.count() == 0 }
 	if !isNull(partition) {
-		raw, parsed := transform.Result().BinaryFromJSON(partition)
-		want, read := transform.Result().ReadValue(string(raw))
-		differs := func(b []byte) bool { return transform.Results(iceberg.Only(c.value(b))).Lower != want }
-		fits = func(v *vector) bool { return parsed && read && v.count() == len(v.def) && !v.contains(differs) }
+		want, err := c.parseConstant(partition)
+		if err != nil {
+			return err
+		}
+		fits = func(v *vector) bool {
+			return v.count() == len(v.def) && !v.contains(func(b []byte) bool { return !bytes.Equal(b, want) })
+		}
 	}
 	return r.eachVector(ctx, func(v *vector) error {
 		if !fits(v) {
-			return filterChange("column %.100s has values that differ from their partition", c.name)
+			return unsafely("the file was imported, and column %.100s has values that differ from its partition; delete its rows and insert them again", c.name)
 		}
 		return nil
 	})

@@ -22,22 +22,22 @@ func TestImportedValuesAreNotReplacedByTheirPartition(t *testing.T) {
 	for _, c := range []struct {
 		typ, transform, partition string
 		values                    []any
-		reason                    string
+		want                      error
 	}{
-		{"string", "identity", `"DE"`, []any{"DE"}, ""},
-		{"string", "identity", `"DE"`, []any{"DE", nil}, "differ"},
-		{"string", "identity", `"DE"`, []any{"DE", "FR"}, "differ"},
-		{"string", "identity", "null", []any{nil}, ""},
-		{"string", "truncate[1]", "null", []any{""}, "differ"},
-		{"string", "void", "null", []any{"DE"}, ""},
-		{"decimal(9,2)", "truncate[100]", `"-3.00"`, []any{int32(-300), int32(-201)}, ""},
-		{"decimal(9,2)", "truncate[100]", `"-3.00"`, []any{int32(-200)}, "differ"},
-		{"timestamp", "day", `"1969-12-31"`, []any{int64(-1)}, ""},
-		{"timestamp", "day", `"1969-12-31"`, []any{int64(0)}, "differ"},
+		{"string", "identity", `"DE"`, []any{"DE"}, nil},
+		{"string", "identity", `"DE"`, []any{"DE", nil}, rows.ErrUnsafe},
+		{"string", "identity", `"DE"`, []any{"DE", "FR"}, rows.ErrUnsafe},
+		{"string", "identity", "null", []any{nil}, nil},
+		{"string", "identity", "null", []any{"DE"}, rows.ErrUnsafe},
+		{"string", "truncate[1]", "null", []any{""}, nil},
+		{"decimal(9,2)", "identity", `"-3.00"`, []any{int32(-300)}, nil},
+		{"decimal(9,2)", "identity", `"-3.00"`, []any{int32(-200)}, rows.ErrUnsafe},
 	} {
 		f := imported(t, c.typ, c.values...)
 		f.identity, f.transform, f.inputs[0].Task.File.Partition = 1, c.transform, []byte("["+c.partition+"]")
-		f.expectFilterChange(c.reason)
+		if err := f.inspect(); !errors.Is(err, c.want) {
+			t.Errorf("%+v: got %v", c, err)
+		}
 		f.expect(column(c.values...))
 	}
 }
@@ -58,7 +58,7 @@ func TestImportedFileMustMatchItsStatistics(t *testing.T) {
 		{scan.Stats{FieldID: 2, Size: 9, Values: 3, Nulls: 1}, rows.ErrUnsafe},
 	} {
 		f.inputs[0].Task.File.Stats = []scan.Stats{c.stats}
-		if _, err := f.inspector(true).Inspect(t.Context(), &f.inputs[0].Task); !errors.Is(err, c.want) {
+		if err := f.inspect(); !errors.Is(err, c.want) {
 			t.Errorf("case %d: got %v, want %v", i, err, c.want)
 		}
 	}
@@ -69,7 +69,7 @@ func TestNameWithTwoIDsIsUnsafe(t *testing.T) {
 	t.Parallel()
 	f := imported(t, "string", "a")
 	f.properties["schema.name-mapping.default"] = `[{"field-id":1,"names":["p"]},{"field-id":2,"names":["other","p"]}]`
-	if _, err := f.absentFields(); !errors.Is(err, rows.ErrUnsafe) {
+	if err := f.inspect(); !errors.Is(err, rows.ErrUnsafe) {
 		t.Errorf("got %v, want ErrUnsafe", err)
 	}
 }

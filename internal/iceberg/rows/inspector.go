@@ -1,89 +1,103 @@
 package rows
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"time"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// Inspector says which data files of a table can be rewritten, and which together. It is safe for concurrent use.
+// Inspector finds the data files of a table that must stay as they are. It is safe for concurrent use.
 type Inspector struct {
+	// AnyEqualityKey turns ErrEqualityKey off.
+	AnyEqualityKey bool
+
 	store   Store
 	table   *iceberg.Table
 	mapping nameMapping
 	fields  []iceberg.Field
-	columns []*column // that a filter can name
-
-	allowFilterChanges bool
+	columns []*column
 }
 
-// NewInspector returns the inspector for the current schema of a table.
-func NewInspector(store Store, t *iceberg.Table, allowFilterChanges bool) (*Inspector, error) {
-	l, err := newLayout(t, nil)
-	if err != nil {
+// NewInspector returns the inspector for the current schema of a table. It also takes a table that Check refuses.
+func NewInspector(store Store, t *iceberg.Table) (in *Inspector, err error) {
+	in = &Inspector{store: store, table: t}
+	if in.mapping, err = parseNameMapping(t); err != nil {
 		return nil, err
 	}
-	fields, err := t.Schema(nil).TopFields()
-	if err != nil {
+	if in.fields, err = t.Schema(nil).TopFields(); err != nil {
 		return nil, err
 	}
-	columns := slices.DeleteFunc(l.columns, func(c *column) bool { return c.maxRep > 0 || c.isLineage() })
-	return &Inspector{store: store, table: t, mapping: l.mapping, fields: fields, columns: columns, allowFilterChanges: allowFilterChanges}, nil
+	in.addColumns(nil, in.fields)
+	return in, nil
 }
 
-// StatsFields returns the ids of the fields whose statistics Inspect needs. Most tables have none.
+// addColumns leaves out the types that are not supported.
+func (in *Inspector) addColumns(parents []*iceberg.Field, fields []iceberg.Field) {
+	for i := range fields {
+		path := append(slices.Clip(parents), &fields[i])
+		if c, err := newColumn(path...); err == nil {
+			in.columns = append(in.columns, c)
+		}
+		in.addColumns(path, fields[i].Type.Fields)
+	}
+}
+
+// StatsFields returns the ids of the fields whose statistics Inspect needs. Only a table with a name mapping has any.
 func (in *Inspector) StatsFields() (ids []int) {
 	for _, c := range in.columns {
-		if in.doubtsStats(c, in.mapping != nil) {
+		if in.mapping != nil && c.maxRep == 0 {
 			ids = append(ids, c.field.ID)
 		}
 	}
 	return ids
 }
 
-// doubtsStats is true for all columns of a file without field ids, and for nanoseconds, of which DuckDB writes wrong bounds.
-func (in *Inspector) doubtsStats(c *column, mapped bool) bool {
-	return mapped || !in.allowFilterChanges && timestampUnit(c.field.Type.Kind) == time.Nanosecond
-}
-
-// Inspect returns a refusal or ErrFilterChange if a data file must stay as it is. Otherwise it returns the ids of the table's fields that
-// the file lacks. Its rewritten rows must lack them too, because clients filter an absent column differently than stored nulls or defaults.
-func (in *Inspector) Inspect(ctx context.Context, task *scan.Task) (absent []int, err error) {
+// Inspect opens a data file, and returns a refusal if the file must stay as it is. It prefers one that wraps ErrUnsafe.
+// It reads rows only from a file without field ids.
+func (in *Inspector) Inspect(ctx context.Context, task *scan.Task) error {
 	if err := checkFormat(&task.File); err != nil {
-		return nil, err
+		return err
 	}
 	identities, err := identityValues(in.table, &task.File)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	f, err := in.open(ctx, &task.File)
-	if err == nil && !in.allowFilterChanges {
-		err = in.checkFilters(ctx, f, task)
-	}
-	for _, stats := range task.File.Stats {
-		at := slices.IndexFunc(in.columns, func(c *column) bool { return c.field.ID == stats.FieldID })
-		if err == nil && at >= 0 && in.doubtsStats(in.columns[at], f.mapped) {
-			err = f.checkStats(ctx, in.columns[at], stats)
-		}
-	}
 	if err == nil {
-		absent, err = f.root.absentFields(in.fields, identities)
+		err = in.checkFile(ctx, f, task, identities)
 	}
-	if err != nil && !errors.Is(err, ErrFilterChange) {
-		return nil, fmt.Errorf("data file %s: %w", task.File.Path, err)
+	if err != nil {
+		return &FileError{&task.File, err}
 	}
-	return absent, err
+	return nil
+}
+
+func (in *Inspector) checkFile(ctx context.Context, f *file, task *scan.Task, identities map[int][]byte) error {
+	if err := in.checkKeys(task.Deletes, f.root.hasPath); err != nil {
+		return err
+	}
+	var refused error
+	for _, c := range in.columns {
+		_, err := f.project(c, identities)
+		if err == nil && f.mapped && c.maxRep == 0 {
+			err = f.checkImported(ctx, c, task.File.Stats, identities)
+		}
+		if errors.Is(err, ErrUnsafe) || err != nil && !errors.Is(err, ErrRefused) {
+			return err
+		}
+		refused = cmp.Or(refused, err)
+	}
+	return cmp.Or(refused, f.root.requireCurrentField(in.fields))
 }
 
 // open fetches a small file with one call if Inspect is likely to read columns, and otherwise only the footer.
 func (in *Inspector) open(ctx context.Context, data *scan.File) (f *file, err error) {
 	src := newRangeSource(ctx, in.store, data.Path, data.Size)
-	if len(data.Stats) > 0 || !in.allowFilterChanges && slices.ContainsFunc(in.columns, (*column).hasSuspectType) {
+	if in.mapping != nil {
 		if src, err = newSource(ctx, in.store, data.Path, data.Size); err != nil {
 			return nil, err
 		}
@@ -93,4 +107,23 @@ func (in *Inspector) open(ctx context.Context, data *scan.File) (f *file, err er
 	}
 	_, err = f.root.field(0) // This checks the ids, so that no column seems absent because of them.
 	return f, err
+}
+
+// requireCurrentField refuses a row or a struct that has none of its current fields. Clients don't agree on whether it is null.
+func (n *node) requireCurrentField(fields []iceberg.Field) error {
+	found := false
+	for _, f := range fields {
+		child, err := n.field(f.ID)
+		if err == nil && child != nil && f.Type.Kind == iceberg.KindStruct {
+			err = child.requireCurrentField(f.Type.Fields)
+		}
+		if err != nil {
+			return err
+		}
+		found = found || child != nil
+	}
+	if !found && len(fields) > 0 {
+		return refuse("the file has neither the column %s nor another current one beside it", fields[0].Name)
+	}
+	return nil
 }

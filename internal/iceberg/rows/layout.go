@@ -20,9 +20,8 @@ import (
 type layout struct {
 	schema  []format.SchemaElement
 	columns []*column
-	absent  map[int]bool // the ids of fields that are left out
-	mapping nameMapping  // nil if the table has none
-	order   *sortOrder   // nil if the table has none
+	mapping nameMapping // nil if the table has none
+	order   *sortOrder  // nil if the table has none
 	codec   compress.Codec
 
 	fileBytes, rowGroupBytes             int64
@@ -35,15 +34,12 @@ const (
 	maxPageBytes     = 16 << 20
 )
 
-func newLayout(t *iceberg.Table, absent []int) (*layout, error) {
+func newLayout(t *iceberg.Table) (*layout, error) {
 	properties := t.Properties()
 	if err := checkProperties(properties); err != nil {
 		return nil, err
 	}
-	l := &layout{absent: map[int]bool{}}
-	for _, id := range absent {
-		l.absent[id] = true
-	}
+	l := &layout{}
 	for _, p := range []struct {
 		to              *int64
 		name            string

@@ -30,9 +30,6 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 	if err != nil {
 		return err
 	}
-	if err := f.root.requireAbsent(m.layout.absent); err != nil {
-		return err
-	}
 	positions, err := m.positions.take(ctx, &in.Task)
 	if err != nil {
 		return err

@@ -43,19 +43,18 @@ type Result struct {
 
 // Check returns a refusal if the schema, the sort order or the properties of a table rule out Rewrite.
 func Check(t *iceberg.Table) error {
-	_, err := newLayout(t, nil)
+	_, err := newLayout(t)
 	return err
 }
 
 // Rewrite merges data files of one partition of one spec, in order, into files of the table's
 // current schema of about write.target-file-size-bytes, without deleted rows. newPath returns the
 // location of the next new file. Each new file has been read back and compared when Rewrite returns.
-// The new files lack the fields of absent, which is the result of Inspect for each input.
 // If the table has a sort order, the rows are sorted in space.
 //
 // Rewrite deletes nothing: after an error, files may exist at the locations that newPath returned.
-func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input, absent []int, space SortSpace, newPath func() string) (*Result, error) {
-	l, err := newLayout(t, absent)
+func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input, space SortSpace, newPath func() string) (*Result, error) {
+	l, err := newLayout(t)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +80,7 @@ func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input,
 	}
 	for i, fetch := range prefetch(ctx, store, inputs) {
 		if err := m.copyFile(ctx, &inputs[i], fetch); err != nil {
-			return nil, fmt.Errorf("data file %s: %w", inputs[i].Task.File.Path, err)
+			return nil, &FileError{&inputs[i].Task.File, err}
 		}
 	}
 	if err := m.to.flush(ctx); err != nil {

@@ -186,7 +186,7 @@ func TestEndedContext(t *testing.T) {
 	f := newFixture(t, required(1, "id", "long"))
 	f.add(f.fields, numbers(1000))
 	ctx, cancel := context.WithCancel(t.Context())
-	_, err := rows.Rewrite(ctx, f.store, f.table(), f.inputs, nil, f.space, func() string { cancel(); return "s3://b/t/new" })
+	_, err := rows.Rewrite(ctx, f.store, f.table(), f.inputs, f.space, func() string { cancel(); return "s3://b/t/new" })
 	if !errors.Is(err, context.Canceled) || f.store.files["s3://b/t/new"] != nil {
 		t.Errorf("got %v, and %d bytes in the store", err, len(f.store.files["s3://b/t/new"]))
 	}

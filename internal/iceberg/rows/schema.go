@@ -96,9 +96,6 @@ func (l *layout) addGroup(group format.SchemaElement, parents []*iceberg.Field, 
 		if f.Type.Kind == iceberg.KindUnknown && group.RepetitionType.V != format.Repeated {
 			continue // Such a column is always null and is not stored.
 		}
-		if l.absent[f.ID] {
-			continue
-		}
 		if f.ID <= 0 {
 			return refuse("column %s has the field id %d; only positive ids are supported", f.Name, f.ID)
 		}

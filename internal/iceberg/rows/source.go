@@ -37,7 +37,7 @@ func newSource(ctx context.Context, store Store, path string, size int64) (*sour
 		return nil, err
 	}
 	if int64(len(s.whole)) != size {
-		return nil, damaged("it has %d bytes, but %d by the manifest", len(s.whole), size)
+		return nil, unsafely("the file has %d bytes, but %d by the manifest", len(s.whole), size)
 	}
 	return s, nil
 }

@@ -10,20 +10,33 @@ const (
 	minDeletedShare = 0.3
 	// maxGroupBytes and maxGroupFiles limit a group, and so the work that one conflict voids.
 	maxGroupBytes, maxGroupFiles = 4 << 30, 10_000
+	// minFilesLeft replaces minSmallFiles for a group from which files were taken out.
+	minFilesLeft = 2
 )
 
+// member is a data file that may be part of a group.
+type member interface {
+	// weight returns its rows, and whether its deletes demand the rewrite.
+	weight() (rows int64, manyDeletes bool)
+}
+
+func (c *candidate) weight() (int64, bool) { return c.File.Records, c.manyDeletes }
+func (in Input) weight() (int64, bool)     { return in.File.Records, in.ManyDeletes }
+
 // choose returns the groups of a partition's files that are worth rewriting.
-func (p *planner) choose(files []liveFile) (groups [][]liveFile) {
-	files = slices.DeleteFunc(files, func(f liveFile) bool { return !p.isSmall(&f) && !p.hasManyDeletes(&f) })
+func (p *planner) choose(files []*candidate) (groups [][]*candidate) {
+	for _, f := range files {
+		f.manyDeletes = p.deletedShare(f) >= minDeletedShare
+	}
+	files = slices.DeleteFunc(files, func(f *candidate) bool { return !p.isSmall(&f.File) && !f.manyDeletes })
 	// The order of arrival keeps the ranges of time columns narrow.
-	slices.SortStableFunc(files, func(a, b liveFile) int { return cmp.Compare(a.sequence, b.sequence) })
+	slices.SortStableFunc(files, func(a, b *candidate) int { return cmp.Compare(a.sequence, b.sequence) })
 	for len(files) > 0 {
 		n, size := 1, files[0].File.Size
 		for ; n < min(len(files), maxGroupFiles) && size+files[n].File.Size <= maxGroupBytes; n++ {
 			size += files[n].File.Size
 		}
-		group := p.withoutDominant(files[:n])
-		if p.isWorthRewriting(group, minSmallFiles) {
+		if group := worthRewriting(files[:n], minSmallFiles); group != nil {
 			groups = append(groups, group)
 		}
 		files = files[n:]
@@ -31,32 +44,37 @@ func (p *planner) choose(files []liveFile) (groups [][]liveFile) {
 	return groups
 }
 
-func (p *planner) isWorthRewriting(files []liveFile, minFiles int) bool {
-	return len(files) >= minFiles || slices.ContainsFunc(files, func(f liveFile) bool { return p.hasManyDeletes(&f) })
-}
-
-// withoutDominant leaves out files until none has more than half of the rows, unless its deletes demand the rewrite. A row's
+// worthRewriting leaves out files until none has more than half of the rows, unless its deletes demand the rewrite. A row's
 // file therefore doubles with each rewrite, and a stream of small files does not rewrite the same rows all day.
-func (p *planner) withoutDominant(files []liveFile) []liveFile {
+// It returns nil if too few files are left.
+func worthRewriting[F member](files []F, minFiles int) []F {
 	var total int64
+	demanded := false
 	for _, f := range files {
-		total += f.File.Records
+		rows, manyDeletes := f.weight()
+		total, demanded = total+rows, demanded || manyDeletes
 	}
 	for {
-		i := slices.IndexFunc(files, func(f liveFile) bool { return f.File.Records > total/2 && !p.hasManyDeletes(&f) })
+		i := slices.IndexFunc(files, func(f F) bool {
+			rows, manyDeletes := f.weight()
+			return rows > total/2 && !manyDeletes
+		})
 		if i < 0 {
-			return files
+			break
 		}
-		total -= files[i].File.Records
-		files = slices.Delete(files, i, i+1)
+		rows, _ := files[i].weight()
+		total, files = total-rows, slices.Delete(files, i, i+1)
 	}
+	if len(files) < minFiles && !demanded {
+		return nil
+	}
+	return files
 }
 
-// hasManyDeletes estimates the deleted rows of a file. A delete file for several data files is assumed to hit them evenly.
-func (p *planner) hasManyDeletes(f *liveFile) bool {
-	share := 0.0
+// deletedShare estimates the deleted rows of a file. A delete file for several data files is assumed to hit them evenly.
+func (p *planner) deletedShare(f *candidate) (share float64) {
 	for _, d := range f.Deletes {
 		share += float64(d.Records) / float64(max(p.covered[d], 1))
 	}
-	return share >= minDeletedShare
+	return share
 }

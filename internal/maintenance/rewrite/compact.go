@@ -2,7 +2,9 @@ package rewrite
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/google/uuid"
@@ -19,10 +21,8 @@ type Group struct {
 	// Basis is the RewriteBasis of the table that was read.
 	Basis  string
 	Inputs []Input
-	// Deletes has the delete files that apply to any input.
+	// Deletes has all delete files that apply to any input, and after Without also others.
 	Deletes []scan.File
-	// Absent has the ids of the fields that all inputs lack.
-	Absent []int
 	// Before counts the inputs.
 	Before Count
 }
@@ -34,6 +34,31 @@ type Input struct {
 	SequenceNumber int64
 	// Deletes has the indexes in Group.Deletes of the files that apply.
 	Deletes []int
+	// ManyDeletes is true if the deletes alone make the file worth rewriting.
+	ManyDeletes bool
+}
+
+// Without returns the group without the file that Compact has refused, and without the inputs to which that file applies.
+// It returns false if no single file is the cause, or if the other inputs are not worth rewriting.
+func (g Group) Without(refusal error) (Group, bool) {
+	var cause *rows.FileError
+	if !errors.Is(refusal, ErrRefused) || !errors.As(refusal, &cause) {
+		return g, false
+	}
+	isAffected := func(in Input) bool {
+		return in.File.Path == cause.File.Path || slices.ContainsFunc(in.Deletes, func(i int) bool { return g.Deletes[i].Path == cause.File.Path })
+	}
+	at := slices.IndexFunc(g.Inputs, isAffected)
+	if at < 0 {
+		return g, false
+	}
+	// The files that were not read yet come first. So all failed attempts together read each file once.
+	g.Inputs = worthRewriting(slices.DeleteFunc(slices.Concat(g.Inputs[at:], g.Inputs[:at]), isAffected), minFilesLeft)
+	g.Before = Count{}
+	for _, in := range g.Inputs {
+		g.Before.add(in.File.Size)
+	}
+	return g, g.Inputs != nil
 }
 
 // Compacted is a group whose rows are in new files, which no snapshot has yet.
@@ -60,7 +85,7 @@ func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder
 		}
 	}
 	unique, files := uuid.NewString(), 0
-	result, err := rows.Rewrite(ctx, store, t, inputs, g.Absent, sortSpace(), func() string {
+	result, err := rows.Rewrite(ctx, store, t, inputs, sortSpace(), func() string {
 		files++
 		return fmt.Sprintf("%s/%s-%05d.parquet", strings.TrimSuffix(folder, "/"), unique, files)
 	})

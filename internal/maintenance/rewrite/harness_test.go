@@ -265,7 +265,7 @@ func (l *lake) merge() (*rewrite.Change, error) {
 }
 
 func (l *lake) plan() ([]rewrite.Group, error) {
-	groups, err := rewrite.PlanCompaction(l.t.Context(), l.store, l.table, true) // The data files are not in the store.
+	groups, err := rewrite.PlanCompaction(l.t.Context(), l.store, l.table, false)
 	return piped(groups), err
 }
 

@@ -2,9 +2,8 @@ package rewrite
 
 import (
 	"context"
-	"encoding/json"
 	"hash/maphash"
-	"strings"
+	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
@@ -12,49 +11,39 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// PlanCompaction returns the groups of data files in main that are worth rewriting. It leaves out groups that can't be
-// rewritten, and returns the gravest such error together with the other groups.
-func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, allowFilterChanges bool) ([]Group, error) {
+// PlanCompaction returns the groups of data files in main that are worth rewriting. It leaves out files that can't be
+// rewritten, and returns the gravest such error together with the groups. anyEqualityKey turns ErrEqualityKey off.
+func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool) ([]Group, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
 	}
-	s, err := openSource(ctx, store, t)
-	if s == nil || err != nil {
+	p, err := newPlanner(ctx, store, t)
+	if p == nil || err != nil {
 		return nil, err
 	}
-	if err := s.checkVectors(); err != nil {
-		return nil, err
-	}
-	p := &planner{
-		source: s, target: sizeProperty(t, "write.target-file-size-bytes", 512<<20), partitions: map[partitionKey]int{},
-		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{}, allowFilterChanges: allowFilterChanges,
-	}
-	if p.fields, err = t.Schema(nil).TopFields(); err != nil {
-		return nil, err
-	}
-	if p.inspector, err = rows.NewInspector(store, t, allowFilterChanges); err != nil {
-		return nil, err
-	}
-	if err := s.walk(ctx, p.visit); err != nil {
+	p.inspector.AnyEqualityKey = anyEqualityKey
+	if err := p.walk(ctx, p.visit); err != nil {
 		return nil, err
 	}
 	var groups []Group
-	var skipped error
+	var kept error
 	for _, files := range p.candidates {
 		for _, files := range p.choose(files) {
-			if err := p.check(files); err != nil {
-				skipped = Gravest(skipped, err)
+			if _, err := p.layout(files[0].File.SpecID); err != nil {
+				kept = Gravest(kept, err)
 				continue
 			}
-			safe, kept := p.inspect(ctx, files)
-			groups, skipped = append(groups, p.groupByColumns(safe)...), Gravest(skipped, kept)
+			fit, err := p.inspect(ctx, files)
+			if kept, fit = Gravest(kept, err), worthRewriting(fit, minFilesLeft); fit != nil {
+				groups = append(groups, newGroup(p.snapshot, fit))
+			}
 		}
 	}
 	basis := t.RewriteBasis()
 	for i := range groups {
 		groups[i].Basis = basis
 	}
-	return groups, skipped
+	return groups, kept
 }
 
 func checkCompactable(t *iceberg.Table) error {
@@ -69,15 +58,23 @@ type partitionKey struct {
 	values string
 }
 
-// planner collects the data files that are small or have deletes.
+// candidate is a data file that is small or has deletes.
+type candidate struct {
+	liveFile
+	// needsFooter is false if the manifest tells all that the inspector needs.
+	needsFooter bool
+	// stats is nil unless the inspector needs the statistics. They take less memory in their manifest.
+	stats       func() []scan.Stats
+	manyDeletes bool
+}
+
+// planner collects the candidates of a snapshot.
 type planner struct {
 	*source
-	allowFilterChanges bool
-
 	target     int64 // size of a data file
 	fields     []iceberg.Field
 	inspector  *rows.Inspector
-	candidates [][]liveFile
+	candidates [][]*candidate
 	partitions map[partitionKey]int // index in candidates
 	// covered has the rows of all data files to which a delete file applies.
 	covered map[*scan.File]int64
@@ -86,10 +83,49 @@ type planner struct {
 	seed     maphash.Seed
 }
 
-func (p *planner) isSmall(f *liveFile) bool { return f.File.Size < p.target-p.target/4 }
+// newPlanner returns nil if main has no snapshot.
+func newPlanner(ctx context.Context, store Store, t *iceberg.Table) (*planner, error) {
+	s, err := openSource(ctx, store, t)
+	if s == nil || err != nil {
+		return nil, err
+	}
+	if err := s.checkVectors(); err != nil {
+		return nil, err
+	}
+	p := &planner{
+		source: s, target: sizeProperty(t, "write.target-file-size-bytes", 512<<20), partitions: map[partitionKey]int{},
+		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{},
+	}
+	if p.fields, err = t.Schema(nil).TopFields(); err != nil {
+		return nil, err
+	}
+	p.inspector, err = rows.NewInspector(store, t)
+	return p, err
+}
+
+func (p *planner) isSmall(f *scan.File) bool { return f.Size < p.target-p.target/4 }
 
 func (p *planner) visit(v *visited) error {
-	rewritten, m, statsFields := v.listed.Deletes, v.manifest, p.inspector.StatsFields()
+	found := p.candidatesOf(v)
+	for _, f := range found {
+		key := partitionKey{f.File.SpecID, string(f.File.Partition)}
+		i, ok := p.partitions[key]
+		if !ok {
+			i = len(p.candidates)
+			p.partitions[key], p.candidates = i, append(p.candidates, nil)
+		}
+		p.candidates[i] = append(p.candidates[i], f)
+	}
+	if layout, _ := p.layout(v.listed.SpecID); layout == nil || found == nil && !v.listed.Deletes {
+		return nil
+	}
+	// If Replace would refuse this manifest, no rows should be written first.
+	return p.readRecords(v.listed, v.body, func(*manifest.Record) error { return nil })
+}
+
+// candidatesOf counts the files of a manifest, and returns its candidates.
+func (p *planner) candidatesOf(v *visited) (found []*candidate) {
+	m, statsFields := v.manifest, p.inspector.StatsFields()
 	for at, f := range v.files {
 		hash := maphash.String(p.seed, f.File.Path)
 		_, seen := p.repeated[hash]
@@ -97,82 +133,25 @@ func (p *planner) visit(v *visited) error {
 		for _, d := range f.Deletes {
 			p.covered[d] += f.File.Records
 		}
-		if !p.isSmall(&f) && len(f.Deletes) == 0 {
+		if !p.isSmall(&f.File) && len(f.Deletes) == 0 {
 			continue
 		}
-		f.hasAllColumns = showsAllFields(m, at, p.fields)
-		if !p.allowFilterChanges {
-			f.keptForNulls = p.checkNulls(v, at)
-		}
+		mayLackKey := slices.ContainsFunc(rows.EqualityKeys(f.Deletes), func(id int64) bool { return !showsField(m, at, int(id)) })
+		c := &candidate{liveFile: f, needsFooter: statsFields != nil || mayLackKey || !showsAllFields(m, at, p.fields)}
 		if statsFields != nil {
-			f.stats = func() []scan.Stats { return scan.StatsOf(m, at, statsFields) }
+			c.stats = func() []scan.Stats { return scan.StatsOf(m, at, statsFields) }
 		}
-		key := partitionKey{f.File.SpecID, string(f.File.Partition)}
-		i, ok := p.partitions[key]
-		if !ok {
-			i = len(p.candidates)
-			p.partitions[key], p.candidates = i, append(p.candidates, nil)
-		}
-		p.candidates[i], rewritten = append(p.candidates[i], f), true
+		found = append(found, c)
 	}
-	if layout, _ := p.layout(v.listed.SpecID); layout == nil || !rewritten {
-		return nil
-	}
-	// If Replace would refuse this manifest, no rows should be written first.
-	return p.readRecords(v.listed, v.body, func(*manifest.Record) error { return nil })
-}
-
-// check returns the reason why some files of a partition can't be rewritten, or nil.
-func (p *planner) check(files []liveFile) error {
-	if _, err := p.layout(files[0].File.SpecID); err != nil {
-		return err
-	}
-	for _, f := range files {
-		switch {
-		case f.File.Format != "parquet":
-			return refused("%s has the format %s, not Parquet", f.File.Path, f.File.Format)
-		case p.repeated[maphash.String(p.seed, f.File.Path)]:
-			return refused("the snapshot lists %s more than once", f.File.Path)
-		case f.sequence == 0 && mayBeRoundedUp(p.spec(f.File.SpecID), f.File.Partition):
-			return refused("%s was written in format version 1 and is in a partition before 1970, which old writers got wrong", f.File.Path)
-		}
-		for _, d := range f.Deletes {
-			if d.Format != "parquet" && d.Format != "puffin" {
-				return refused("%s has the format %s, not Parquet", d.Path, d.Format)
-			}
-		}
-	}
-	return nil
-}
-
-// mayBeRoundedUp reports whether a partition can have times before 1970, which Iceberg 0.10 put into the next partition.
-// Scans allow for that only in files of format version 1.
-func mayBeRoundedUp(spec *iceberg.PartitionSpec, partition []byte) bool {
-	var values []json.RawMessage
-	if json.Unmarshal(partition, &values) != nil {
-		return true
-	}
-	for i, f := range spec.Fields {
-		switch value := string(values[i]); strings.ToLower(f.Transform) {
-		case "year", "month", "hour":
-			if value == "0" || value[0] == '-' {
-				return true
-			}
-		case "day":
-			if value <= `"1970-01-01"` {
-				return true
-			}
-		}
-	}
-	return false
+	return found
 }
 
 // newGroup lists each delete file once, because many data files share it.
-func newGroup(read iceberg.Snapshot, files []liveFile, absent []int) Group {
-	g := Group{SnapshotID: read.ID, SequenceNumber: read.SequenceNumber, Absent: absent}
+func newGroup(read iceberg.Snapshot, files []*candidate) Group {
+	g := Group{SnapshotID: read.ID, SequenceNumber: read.SequenceNumber}
 	indexes := map[*scan.File]int{}
 	for _, f := range files {
-		in := Input{File: f.File, SequenceNumber: f.sequence}
+		in := Input{File: f.File, SequenceNumber: f.sequence, ManyDeletes: f.manyDeletes}
 		for _, d := range f.Deletes {
 			i, ok := indexes[d]
 			if !ok {

@@ -28,8 +28,8 @@ var (
 	ErrRefused = rows.ErrRefused
 	// ErrUnsafe is wrapped by the refusals that also hold for the compaction of an engine.
 	ErrUnsafe = rows.ErrUnsafe
-	// ErrFilterChange is wrapped by the reason to keep files that are compacted only if filter changes are allowed.
-	ErrFilterChange = rows.ErrFilterChange
+	// ErrEqualityKey is wrapped by the refusal of equality deletes that a client applies wrongly.
+	ErrEqualityKey = rows.ErrEqualityKey
 	// ErrConflict is returned if the table has changed so that a compaction is void. No snapshot has its new files.
 	ErrConflict = errors.New("the table has changed during the compaction")
 	// ErrCommitted is returned if a snapshot already has new files of a compaction, because an earlier commit with an unknown
@@ -71,7 +71,7 @@ func Gravest(errs ...error) (gravest error) {
 		switch {
 		case err == nil:
 			return 0
-		case errors.Is(err, ErrUnsafe), errors.Is(err, ErrFilterChange):
+		case errors.Is(err, ErrUnsafe):
 			return 2
 		case errors.Is(err, ErrRefused):
 			return 1

@@ -25,14 +25,6 @@ func keyAt(m *manifest.Manifest, i int) deleteKey {
 type liveFile struct {
 	scan.Task
 	sequence int64 // of the data
-	// hasAllColumns is true if the planner has found statistics of each column.
-	hasAllColumns bool
-	// keptForNulls is the planner's result of checkNulls.
-	keptForNulls error
-	// stats is nil unless the planner needs the statistics. They take less memory in their manifest.
-	stats func() []scan.Stats
-	// absent has the ids of the fields that an inspected file lacks.
-	absent []int
 }
 
 // visited is a manifest of the snapshot.

@@ -17,11 +17,12 @@ const (
 	// A compaction commits after this many groups or bytes of input, so that a failure loses little work.
 	commitGroups, commitBytes = 100, 1 << 30
 	// engineGB is the input that would keep a worker busy for hours.
-	engineGB = 200
+	engineGB     = 200
+	planningStep = "compact: planning"
 )
 
 func (w *worker) compact(ctx context.Context, result *state.JobResult) error {
-	w.step(ctx, "compact: planning")
+	w.step(ctx, planningStep)
 	t, err := w.load(ctx, OpLoad)
 	if err != nil {
 		return err
@@ -35,40 +36,39 @@ func (w *worker) compact(ctx context.Context, result *state.JobResult) error {
 	if err := lists.run(ctx, reach.WithCounts(t.meta, t.meta.Heads()), ignore); err != nil {
 		return err
 	}
-	// This comes first, because the node also hands over the table of a worker that runs out of memory.
+	if err := w.requireStableFilters(t.meta); err != nil {
+		return err
+	}
+	fitForEngine := false
 	if w.Engine != "" {
-		if err := w.requireFitForEngine(ctx, t.meta); err != nil {
+		if fitForEngine, err = w.clearForEngine(ctx, t.meta); err != nil {
 			return err
 		}
 	}
-	switch err = w.planAndCompact(ctx, t.meta, result); {
-	case errors.Is(err, rewrite.ErrFilterChange):
-		return doubtf("%v; to compact such files too, set the property %s to true, or %s", err, PropAllowFilterChanges, GuardFilterChanges.advice())
-	case w.Engine == "" && needsEngine(err): // The result would recommend an engine.
-		return cmp.Or(w.requireFitForEngine(ctx, t.meta), err)
+	switch err = w.planAndCompact(ctx, t.meta, fitForEngine, result); {
+	case errors.Is(err, rewrite.ErrEqualityKey):
+		return w.guarded(GuardEqualityDeletes, "%v; to apply them by the specification for all clients,", err)
+	case needsEngine(err): // Without an engine, the result recommends one.
+		return w.offerToEngine(ctx, err)
 	}
 	return err
 }
 
-// requireFitForEngine returns a doubt if a manifest of main is damaged, or leads out of the table's folders. An engine would make
-// the damage permanent, and could copy another table's rows with its own rights.
-func (w *worker) requireFitForEngine(ctx context.Context, t *iceberg.Table) error {
-	id, _ := t.CurrentSnapshotID()
-	head, ok := t.Snapshot(id)
-	if !ok {
+// requireStableFilters obeys Order.KeepFilters.
+func (w *worker) requireStableFilters(t *iceberg.Table) error {
+	if !w.KeepFilters {
 		return nil
 	}
-	var outside error
-	err := w.newWalk(nil).run(ctx, reach.WithCounts(t, []iceberg.Snapshot{head}), func(f reach.File) {
-		if outside == nil {
-			_, outside = w.store.confine(f.Location)
-		}
-	})
-	return cmp.Or(err, outside)
+	column, err := rewrite.FilterSensitiveColumn(t)
+	if column == nil {
+		return err
+	}
+	return w.guarded(GuardFilterChanges, "%s is false, and a compaction could change the results of filters on the %s column %.100s; remove the property, or",
+		PropAllowFilterChanges, column.Type, column.Name)
 }
 
-func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, result *state.JobResult) error {
-	groups, err := rewrite.PlanCompaction(ctx, w.store, t, w.AllowFilterChanges || w.ignores(GuardFilterChanges))
+func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEngine bool, result *state.JobResult) error {
+	groups, err := rewrite.PlanCompaction(ctx, w.inputs(), t, w.ignores(GuardEqualityDeletes))
 	var input int64
 	for _, g := range groups {
 		input += g.Before.Bytes
@@ -76,7 +76,7 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, result *s
 	switch {
 	case err != nil && len(groups) == 0:
 		return err
-	case w.Engine != "" && input>>30 >= engineGB && (err == nil || needsEngine(err)):
+	case fitForEngine && input>>30 >= engineGB && (err == nil || needsEngine(err)):
 		return fmt.Errorf("%w: the files to compact have more than %d GB", rewrite.ErrRefused, engineGB)
 	case len(groups) == 0:
 		report(result, "nothing to compact")
@@ -100,14 +100,12 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 	var bytes int64
 	for i, g := range groups {
 		w.step(ctx, "compact: group %d of %d, with %s", i+1, len(groups), counted(g.Before.Files, "file"))
-		w.store.uploaded = nil
-		made, err := rewrite.Compact(ctx, w.store, t, g, dataFolder(t))
-		if err != nil {
-			if gravest = rewrite.Gravest(gravest, err); w.discard(ctx, w.store.uploaded) != nil || !isDoubt(err) {
-				return cmp.Or(w.replace(ctx, done, result), err)
-			}
-		} else {
-			done, bytes = append(done, made), bytes+g.Before.Bytes
+		made, err := w.compactGroup(ctx, t, g)
+		if err != nil && !errors.Is(err, rewrite.ErrRefused) {
+			return cmp.Or(w.replace(ctx, done, result), err)
+		}
+		if gravest = rewrite.Gravest(gravest, err); made != nil {
+			done, bytes = append(done, made), bytes+made.Group.Before.Bytes
 		}
 		if len(done) < commitGroups && bytes < commitBytes && i < len(groups)-1 {
 			continue
@@ -119,6 +117,24 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 		gravest, done, bytes = rewrite.Gravest(gravest, err), nil, 0
 	}
 	return gravest
+}
+
+// compactGroup begins again without each file that is refused, and returns the gravest reason together with the result.
+// The result is nil if no rows were rewritten.
+func (w *worker) compactGroup(ctx context.Context, t *iceberg.Table, g rewrite.Group) (made *rewrite.Compacted, gravest error) {
+	for more := true; more; {
+		w.store.uploaded = nil
+		made, err := rewrite.Compact(ctx, w.inputs(), t, g, dataFolder(t))
+		if err == nil {
+			return made, gravest
+		}
+		gravest = rewrite.Gravest(gravest, err)
+		if err := w.discard(ctx, w.store.uploaded); err != nil {
+			return nil, err
+		}
+		g, more = g.Without(err)
+	}
+	return nil, gravest
 }
 
 // replace commits the groups that are still valid, and deletes the new files of the others.

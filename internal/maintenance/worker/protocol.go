@@ -23,7 +23,7 @@ const (
 	// OpLoad returns Table, as a linearizable read. OpLoadUnused adds its unused files.
 	OpLoad       Op = "load"
 	OpLoadUnused Op = "load-unused"
-	// OpStep shows Step to those who watch the run.
+	// OpStep shows Step to those who watch the run. FitForEngine says that the table has passed the checks for a hand-over.
 	OpStep Op = "step"
 	// OpCommit makes Snapshot the head of the main branch. It returns Conflict if the branch has moved or the schema has changed.
 	OpCommit Op = "commit"
@@ -52,6 +52,8 @@ type Call struct {
 	Result    *state.JobResult `json:",omitempty"`
 	HandOver  bool             `json:",omitempty"`
 	Complete  bool             `json:",omitempty"`
+
+	FitForEngine bool `json:",omitempty"`
 }
 
 // Reply is the answer to a Call.

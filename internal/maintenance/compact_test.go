@@ -1,0 +1,226 @@
+package maintenance_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/uuid"
+	"github.com/parquet-go/parquet-go"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+// idRow is a row of t. The column is optional, so that a file can have a null in spite of the table's schema.
+type idRow struct {
+	ID *int64 `parquet:"id,optional,id(1)"`
+}
+
+// dataFile writes a Parquet file with one row. Its entry shows all columns, so the planner does not open it.
+func (l *lake) dataFile(id *int64) *manifest.Record {
+	l.t.Helper()
+	var body bytes.Buffer
+	l.check(parquet.Write(&body, []idRow{{id}}))
+	r := manifest.NewRecord()
+	r.Path, r.Format, r.Records, r.Size = l.write(l.location+"/data/"+uuid.NewString()+".parquet", body.Bytes()), "PARQUET", 1, int64(body.Len())
+	r.Counts[manifest.ColumnSize] = []manifest.Pair[int64]{{ID: 1, Value: 1}, {ID: 2, Value: 1}}
+	return r
+}
+
+func (l *lake) dataFiles(ids ...int64) (files []*manifest.Record) {
+	for _, id := range ids {
+		files = append(files, l.dataFile(&id))
+	}
+	return files
+}
+
+func (l *lake) read(location string) *bytes.Reader {
+	l.t.Helper()
+	body, err := os.ReadFile(path(location))
+	l.check(err)
+	return bytes.NewReader(body)
+}
+
+func (l *lake) manifests() []manifest.Listed {
+	l.t.Helper()
+	_, t := l.load()
+	id, _ := t.CurrentSnapshotID()
+	head, ok := t.Snapshot(id)
+	if !ok {
+		return nil
+	}
+	list, err := manifest.ReadListed(l.read(head.ManifestList))
+	l.check(err)
+	return list
+}
+
+// add commits a snapshot that adds data files or delete files.
+func (l *lake) add(files ...*manifest.Record) {
+	l.t.Helper()
+	l.lastID++
+	_, t := l.load()
+	h, parent := manifest.ListHeader{Version: t.FormatVersion(), SnapshotID: l.lastID}, "null"
+	if id, ok := t.CurrentSnapshotID(); ok {
+		parent = fmt.Sprint(id)
+	}
+	h.SequenceNumber, _ = t.Numbers()
+	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[0])
+	l.check(err)
+	w := layout.NewWriter(files[0].Content != 0, h.SnapshotID, h.SequenceNumber)
+	for _, r := range files {
+		l.check(w.Add(r))
+	}
+	body, listed, err := w.Finish(fmt.Sprintf("%s/metadata/%d-m0.avro", l.location, h.SnapshotID))
+	l.check(err)
+	l.write(listed.Path, body)
+	body, _, err = manifest.ListOf(h, append(l.manifests(), listed))
+	l.check(err)
+	l.commit("t", fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,"sequence-number":%d,"timestamp-ms":%d,
+		"manifest-list":%q,"summary":{"operation":"overwrite"}}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`,
+		h.SnapshotID, parent, h.SequenceNumber, l.log.NowMs(), l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, h.SnapshotID), body)))
+}
+
+// newIDs returns the sorted rows of the files that the last snapshot has added, and the number of all data files.
+func (l *lake) newIDs() (ids []int64, files int) {
+	l.t.Helper()
+	_, t := l.load()
+	head, _ := t.CurrentSnapshotID()
+	for _, listed := range l.manifests() {
+		m, err := manifest.Read(l.read(listed.Path), &listed.File)
+		l.check(err)
+		for i := 0; i < m.Len() && !listed.Deletes; i++ {
+			if files++; m.Number(manifest.SnapshotID, i) != head {
+				continue
+			}
+			location, _ := m.Text(manifest.Path, i)
+			rows, err := parquet.ReadFile[idRow](path(location))
+			l.check(err)
+			for _, r := range rows {
+				ids = append(ids, *r.ID)
+			}
+		}
+	}
+	slices.Sort(ids)
+	return ids, files
+}
+
+func (l *lake) addColumn(typ string) {
+	l.commit("t", fmt.Sprintf(`[{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"id","required":true,"type":"long"},
+		{"id":3,"name":"added","required":false,"type":%q}]}},{"action":"set-current-schema","schema-id":-1}]`, typ))
+}
+
+// deleteByAddedUUID commits equality deletes by the column of addColumn. They match no row.
+func (l *lake) deleteByAddedUUID() {
+	l.t.Helper()
+	type keyRow struct {
+		Key uuid.UUID `parquet:"added,uuid,id(3)"`
+	}
+	var body bytes.Buffer
+	l.check(parquet.Write(&body, []keyRow{{uuid.UUID{1}}}))
+	r := manifest.NewRecord()
+	r.Path, r.Format, r.Records, r.Size = l.write(l.location+"/data/deletes.parquet", body.Bytes()), "PARQUET", 1, int64(body.Len())
+	r.Content, r.EqualityIDs = 2, []int64{3}
+	l.add(r)
+}
+
+func (l *lake) nameEngine() {
+	l.t.Helper()
+	warehouse, err := state.Encode(&state.Warehouse{Name: "default", Root: l.root, MaintenanceEngine: "sc://spark.invalid:15002"})
+	l.check(err)
+	_, err = l.log.Propose(l.t.Context(), &command.Transaction{Writes: []*command.Write{command.PutValue(state.WarehouseKey("default"), warehouse)}})
+	l.check(err)
+}
+
+func TestFileThatCannotBeCompactedKeepsOnlyItself(t *testing.T) {
+	t.Parallel()
+	for reason, spoil := range map[string]func(*lake, *manifest.Record){
+		"the format orc":     func(_ *lake, r *manifest.Record) { r.Format = "ORC" },
+		"more than once":     func(l *lake, r *manifest.Record) { l.add(r) },
+		"bytes, but":         func(_ *lake, r *manifest.Record) { r.Size *= 2 },
+		"another size":       func(_ *lake, r *manifest.Record) { r.Size = 100 << 20 },
+		"restore the file":   func(l *lake, r *manifest.Record) { l.check(os.Remove(path(r.Path))) },
+		"has a null":         func(l *lake, r *manifest.Record) { *r = *l.dataFile(nil) },
+		"table has alone":    func(l *lake, r *manifest.Record) { r.Path = l.location + "_2/" + uuid.NewString() },
+		"the format avro":    func(l *lake, r *manifest.Record) { l.deleteFrom(r, "AVRO") },
+		"lacks the column f": func(l *lake, r *manifest.Record) { l.deleteFrom(r, "PARQUET") },
+	} {
+		t.Run(reason, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(t *testing.T, l *lake) {
+				for _, ids := range [][]int64{{1, 2}, {3, 4}} {
+					bad := l.dataFile(new(int64(9)))
+					spoil(l, bad)
+					l.add(append(l.dataFiles(ids...), bad)...)
+				}
+				l.add(l.dataFiles(5)...)
+				l.expect(worker.Compact, "compact partial: compacted 5 data files", reason)
+				if ids, _ := l.newIDs(); !slices.Equal(ids, []int64{1, 2, 3, 4, 5}) {
+					t.Errorf("the new files have the rows %v", ids)
+				}
+				if made := slices.DeleteFunc(l.files(), func(f string) bool { return !strings.HasSuffix(f, "-00001.parquet") }); len(made) != 1 {
+					t.Errorf("the attempts have left %v", made)
+				}
+				if again := l.maintain(only(worker.Compact)); strings.Contains(again, "compact failed") || strings.Contains(again, "compacted") {
+					t.Errorf("the next run has the result %s", again)
+				}
+			})
+		})
+	}
+}
+
+// deleteFrom commits a position delete file for a data file of the next snapshot. Its content is that of a data file.
+func (l *lake) deleteFrom(data *manifest.Record, format string) {
+	r := l.dataFile(nil)
+	data.SequenceNumber = 1
+	r.Content, r.Format, r.ReferencedFile = 1, format, data.Path
+	l.add(r)
+}
+
+func TestFilterChangesAreAllowedUnlessThePropertyIsFalse(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		dryRun := maintenance.Request{Parts: []worker.Part{worker.Compact}, DryRun: true}
+		l.add(l.dataFiles(1, 2, 3, 4, 5)...)
+		l.set(worker.PropAllowFilterChanges, "false")
+		l.contains(l.maintain(dryRun), "would compact 5")
+
+		l.addColumn("double")
+		l.expect(worker.Compact, "compact skipped", "the double column added", "--ignore filter-changes")
+		l.commit("t", fmt.Sprintf(`[{"action":"remove-properties","removals":[%q]}]`, worker.PropAllowFilterChanges))
+		l.contains(l.maintain(dryRun), "would compact 5")
+		l.set(worker.PropAllowFilterChanges, "false")
+		l.contains(l.maintain(ignoring(worker.Compact, "filter-changes")), "compact done: compacted 5")
+	})
+}
+
+// Spark ignores these deletes, so its compaction would bring their rows back for all clients.
+func TestEqualityDeletesByUUIDNeedTheOperator(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		dryRun := maintenance.Request{Parts: []worker.Part{worker.Compact}, DryRun: true}
+		l.nameEngine()
+		l.add(l.dataFiles(1, 2, 3, 4, 5)...)
+		l.addColumn("uuid")
+		l.deleteByAddedUUID()
+		l.contains(l.maintain(dryRun), "compact skipped", "by a uuid", "--ignore equality-deletes")
+
+		for _, last := range []func(*worker.Call) bool{atStep("planning"), func(c *worker.Call) bool { return c.Op == worker.OpResult }} {
+			l.once(last, func() error { return errors.New("the table needs more memory than 1 MB") })
+			l.contains(l.maintain(dryRun), "compact failed")
+		}
+
+		l.set("write.format.default", "orc")
+		l.contains(l.maintain(ignoring(worker.Compact, "equality-deletes")), "compact skipped", "only Parquet", "no engine gets the table", "by a uuid")
+
+		l.set("write.format.default", "parquet")
+		l.contains(l.maintain(ignoring(worker.Compact, "equality-deletes")), "compact done: compacted 5")
+	})
+}

@@ -1,0 +1,111 @@
+package rewrite
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+)
+
+// inspect returns the files that can be rewritten, together with the gravest reason to keep another one.
+func (p *planner) inspect(ctx context.Context, files []*candidate) (fit []*candidate, err error) {
+	reasons := make([]error, len(files))
+	err = parallel.Each(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, i int, f *candidate) error {
+		err := cmp.Or(ctx.Err(), p.inspectFile(ctx, f))
+		if errors.Is(err, ErrRefused) {
+			reasons[i], err = err, nil
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i, reason := range reasons {
+		if reason == nil {
+			fit = append(fit, files[i])
+		}
+	}
+	return fit, Gravest(reasons...)
+}
+
+// inspectFile opens a file only if its manifest leaves a question open.
+func (p *planner) inspectFile(ctx context.Context, f *candidate) error {
+	if err := p.inspector.CheckKeys(f.Deletes); err != nil {
+		return err
+	}
+	var opened error
+	if task := f.Task; f.needsFooter {
+		if f.stats != nil {
+			task.File.Stats = f.stats()
+		}
+		opened = p.inspector.Inspect(ctx, &task)
+	}
+	return Gravest(p.checkEntry(f), opened)
+}
+
+// checkEntry returns the refusals that follow from the manifests.
+func (p *planner) checkEntry(f *candidate) error {
+	switch {
+	case p.repeated[maphash.String(p.seed, f.File.Path)]:
+		return listedTwice(f.File.Path)
+	case f.File.Format != "parquet":
+		return refused("%s has the format %s, not Parquet", f.File.Path, f.File.Format)
+	case f.sequence == 0 && mayBeRoundedUp(p.spec(f.File.SpecID), f.File.Partition):
+		return refused("%s was written in format version 1 and is in a partition before 1970, which old writers got wrong", f.File.Path)
+	}
+	for _, d := range f.Deletes {
+		if d.Format != "parquet" && d.Format != "puffin" {
+			return refused("%s has the format %s, not Parquet", d.Path, d.Format)
+		}
+	}
+	return nil
+}
+
+// listedTwice is unsafe, because an engine removes all entries of a path, also one that it has not read.
+func listedTwice(path string) error {
+	return unsafely("the snapshot lists %s more than once; delete its rows and insert them again", path)
+}
+
+// mayBeRoundedUp reports whether a partition can have times before 1970, which Iceberg 0.10 put into the next partition.
+// Scans allow for that only in files of format version 1.
+func mayBeRoundedUp(spec *iceberg.PartitionSpec, partition []byte) bool {
+	var values []json.RawMessage
+	if spec == nil || json.Unmarshal(partition, &values) != nil {
+		return true
+	}
+	for i, f := range spec.Fields {
+		switch value := string(values[i]); strings.ToLower(f.Transform) {
+		case "year", "month", "hour":
+			if value == "0" || value[0] == '-' {
+				return true
+			}
+		case "day":
+			if value <= `"1970-01-01"` {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// showsField reports whether the statistics of file i prove that it has a primitive field.
+func showsField(m *manifest.Manifest, i, id int) bool {
+	c := m.Column(id)
+	return c != nil && m.Count(c, manifest.ColumnSize, i) > 0
+}
+
+func showsAllFields(m *manifest.Manifest, i int, fields []iceberg.Field) bool {
+	return !slices.ContainsFunc(fields, func(f iceberg.Field) bool {
+		if len(f.Type.Fields) > 0 {
+			return !showsAllFields(m, i, f.Type.Fields)
+		}
+		return !showsField(m, i, f.ID)
+	})
+}

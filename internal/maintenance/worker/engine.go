@@ -1,0 +1,56 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
+)
+
+// clearForEngine lets the node hand the table over if this worker runs out of memory. It reports whether the table has passed the checks.
+func (w *worker) clearForEngine(ctx context.Context, t *iceberg.Table) (bool, error) {
+	if err := w.requireOwnIntactFiles(ctx, t); err != nil {
+		return false, err
+	}
+	if err := rewrite.CheckForEngine(ctx, w.inputs(), t); isDoubt(err) {
+		return false, nil // The worker can still compact some files.
+	} else if err != nil {
+		return false, err
+	}
+	_, err := w.call(ctx, &Call{Op: OpStep, Step: planningStep, FitForEngine: true})
+	return true, err
+}
+
+// offerToEngine returns a refusal as it is, and so asks for an engine, only if the table passes the checks as it is now.
+func (w *worker) offerToEngine(ctx context.Context, refusal error) error {
+	t, err := w.load(ctx, OpLoad)
+	if err == nil {
+		err = w.requireOwnIntactFiles(ctx, t.meta)
+	}
+	if err == nil {
+		err = rewrite.CheckForEngine(ctx, w.inputs(), t.meta)
+	}
+	if isDoubt(err) {
+		return doubtf("%v; no engine gets the table: %v", refusal, err)
+	}
+	return cmp.Or(err, refusal)
+}
+
+// requireOwnIntactFiles returns a doubt if a manifest of main is damaged, or leads out of the table's folders. An engine would make
+// the damage permanent, and could copy another table's rows with its own rights.
+func (w *worker) requireOwnIntactFiles(ctx context.Context, t *iceberg.Table) error {
+	id, _ := t.CurrentSnapshotID()
+	head, ok := t.Snapshot(id)
+	if !ok {
+		return nil
+	}
+	var outside error
+	err := w.newWalk(nil).run(ctx, reach.WithCounts(t, []iceberg.Snapshot{head}), func(f reach.File) {
+		if outside == nil {
+			_, outside = w.store.confine(f.Location)
+		}
+	})
+	return cmp.Or(err, outside)
+}
