@@ -80,7 +80,12 @@ func (a *Append) Head(t *Table) int64 {
 }
 
 // Numbers returns the sequence number and the first row id of the next snapshot.
-func (t *Table) Numbers() (sequence, firstRowID int64) { return t.lastSequenceNumber + 1, t.nextRowID }
+func (t *Table) Numbers() (sequence, firstRowID int64) {
+	if t.formatVersion < 2 {
+		return 0, 0
+	}
+	return t.lastSequenceNumber + 1, t.nextRowID
+}
 
 // Rebase returns the commit that appends the snapshot to the current one of its branch, with a new
 // manifest list. It returns false if the table changed in a way that the client must know of.

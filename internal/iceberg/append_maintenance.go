@@ -55,8 +55,9 @@ func newMaintenance(reqs []Requirement, ups []Update) (*Append, bool) {
 }
 
 // IsLate reports whether other snapshots have come since the append was prepared, and the table lacks its snapshot.
+// It is false for a snapshot of format version 1, also after an upgrade, because its manifests can't get a sequence number.
 func (a *Append) IsLate(t *Table) bool {
-	if a.SequenceNumber > t.lastSequenceNumber || t.formatVersion < 2 {
+	if a.SequenceNumber > t.lastSequenceNumber || a.SequenceNumber == 0 {
 		return false
 	}
 	_, repeated := t.snapshotJSON(a.ID)

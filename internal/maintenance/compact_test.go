@@ -224,3 +224,47 @@ func TestEqualityDeletesByUUIDNeedTheOperator(t *testing.T) {
 		l.contains(l.maintain(ignoring(worker.Compact, "equality-deletes")), "compact done: compacted 5")
 	})
 }
+
+// The catalog can't rebase a snapshot without a sequence number, so the worker must write its manifests again.
+func TestFormat1IsMaintainedBesideOtherCommits(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		meanwhile func(*lake)
+		files     int
+	}{
+		"nothing": {func(*lake) {}, 1},
+		"append":  {func(l *lake) { l.add(l.dataFiles(6)...) }, 2},
+		"upgrade": {func(l *lake) { l.commit("t", `[{"action":"upgrade-format-version","format-version":2}]`) }, 1},
+		"upgrade and append": {func(l *lake) {
+			l.commit("t", `[{"action":"upgrade-format-version","format-version":2}]`)
+			l.add(l.dataFiles(6)...)
+		}, 2},
+	} {
+		for _, part := range []worker.Part{worker.Manifests, worker.Compact} {
+			t.Run(name+" "+string(part), func(t *testing.T) {
+				t.Parallel()
+				inLakeWith(t, map[string]string{"format-version": "1"}, func(t *testing.T, l *lake) {
+					for _, r := range l.dataFiles(1, 2, 3, 4, 5) {
+						l.add(r)
+					}
+					l.once(func(c *worker.Call) bool { return c.Op == worker.OpCommit }, func() error { c.meanwhile(l); return nil })
+					if part == worker.Manifests {
+						l.expect(part, fmt.Sprintf("done: merged %d manifests", 4+c.files))
+						if _, files := l.newIDs(); files != 4+c.files || len(l.manifests()) != 1 {
+							t.Errorf("%d manifests have %d files", len(l.manifests()), files)
+						}
+						return
+					}
+					if strings.HasPrefix(name, "upgrade") {
+						l.expect(part, "no longer that of the plan")
+						return
+					}
+					l.expect(part, "done: compacted 5 data files")
+					if ids, files := l.newIDs(); !slices.Equal(ids, []int64{1, 2, 3, 4, 5}) || files != c.files {
+						t.Errorf("the table has %d files, and the new ones have the rows %v", files, ids)
+					}
+				})
+			})
+		}
+	}
+}

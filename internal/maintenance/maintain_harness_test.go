@@ -40,8 +40,14 @@ type lake struct {
 
 func inLake(t *testing.T, test func(*testing.T, *lake)) {
 	t.Helper()
+	inLakeWith(t, nil, test)
+}
+
+// inLakeWith creates t with some properties.
+func inLakeWith(t *testing.T, properties map[string]string, test func(*testing.T, *lake)) {
+	t.Helper()
 	inSite(t, func(t *testing.T, s *site) {
-		l := &lake{site: s, location: s.create("t", nil)}
+		l := &lake{site: s, location: s.create("t", properties)}
 		l.node = &node{name: "a", work: l.work}
 		l.runner = s.start(l.node)
 		test(t, l)

@@ -365,9 +365,7 @@ func (l *List) File(parent, sequence, firstRowID int64) []byte {
 		"snapshot-id", strconv.FormatInt(l.Snapshot(), 10), "parent-snapshot-id", strconv.FormatInt(parent, 10),
 		"sequence-number", strconv.FormatInt(sequence, 10), "first-row-id", strconv.FormatInt(firstRowID, 10),
 	}
-	if l.version < 3 {
-		header = header[:len(header)-2]
-	}
+	header = header[:len(header)-2*(3-l.version)] // Each of the last two came with a format version.
 	return append(containerOf(header, l.blocks), l.emptied...)
 }
 
@@ -387,15 +385,28 @@ func appendText[T string | []byte](dst []byte, text T) []byte {
 // listSync separates the blocks of the files. Each needs the same one, as they share blocks.
 const listSync = "floeberg's list\n"
 
-// listFields are the fields of manifest lists up to format version 2.
-const listFields = `{"type":"record","name":"manifest_file","fields":[
+// listStart and listEnd are the fields that all manifest lists have.
+const listStart = `{"type":"record","name":"manifest_file","fields":[
 {"name":"manifest_path","type":"string","field-id":500},{"name":"manifest_length","type":"long","field-id":501},
-{"name":"partition_spec_id","type":"int","field-id":502},{"name":"content","type":"int","field-id":517},
+{"name":"partition_spec_id","type":"int","field-id":502},`
+
+// listFields1 and listFields are the fields of manifest lists of format versions 1 and 2.
+const listFields1 = listStart + `{"name":"added_snapshot_id","type":"long","field-id":503},
+{"name":"added_files_count","type":["null","int"],"default":null,"field-id":504},
+{"name":"existing_files_count","type":["null","int"],"default":null,"field-id":505},
+{"name":"deleted_files_count","type":["null","int"],"default":null,"field-id":506},
+{"name":"added_rows_count","type":["null","long"],"default":null,"field-id":512},
+{"name":"existing_rows_count","type":["null","long"],"default":null,"field-id":513},
+{"name":"deleted_rows_count","type":["null","long"],"default":null,"field-id":514},` + listEnd
+
+const listFields = listStart + `{"name":"content","type":"int","field-id":517},
 {"name":"sequence_number","type":"long","field-id":515},{"name":"min_sequence_number","type":"long","field-id":516},
 {"name":"added_snapshot_id","type":"long","field-id":503},{"name":"added_files_count","type":"int","field-id":504},
 {"name":"existing_files_count","type":"int","field-id":505},{"name":"deleted_files_count","type":"int","field-id":506},
 {"name":"added_rows_count","type":"long","field-id":512},{"name":"existing_rows_count","type":"long","field-id":513},
-{"name":"deleted_rows_count","type":"long","field-id":514},
+{"name":"deleted_rows_count","type":"long","field-id":514},` + listEnd
+
+const listEnd = `
 {"name":"partitions","type":["null",{"type":"array","element-id":508,"items":{"type":"record","name":"r508","fields":[
 {"name":"contains_null","type":"boolean","field-id":509},{"name":"contains_nan","type":["null","boolean"],"default":null,"field-id":518},
 {"name":"lower_bound","type":["null","bytes"],"default":null,"field-id":510},
@@ -404,6 +415,7 @@ const listFields = `{"type":"record","name":"manifest_file","fields":[
 
 // listSchemas are the Avro schemas of manifest lists by format version.
 var listSchemas = [...]string{
+	1: listFields1 + `]}`,
 	2: listFields + `]}`,
 	3: listFields + `,{"name":"first_row_id","type":["null","long"],"default":null,"field-id":520}]}`,
 }

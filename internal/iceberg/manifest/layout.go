@@ -3,6 +3,7 @@ package manifest
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,7 +20,7 @@ type Layout struct {
 	version int
 }
 
-// NewLayout returns the layout for a table of format version 2 or 3. It returns ErrUnsupported if the type or the
+// NewLayout returns the layout for a partition spec of a table. It returns ErrUnsupported if the type or the
 // encoding of a partition value is in doubt.
 func NewLayout(t *iceberg.Table, spec *iceberg.PartitionSpec) (*Layout, error) {
 	return NewLayoutOf(t, spec, t.Schema(nil))
@@ -28,7 +29,7 @@ func NewLayout(t *iceberg.Table, spec *iceberg.PartitionSpec) (*Layout, error) {
 // NewLayoutOf is NewLayout for another schema than the current one.
 func NewLayoutOf(t *iceberg.Table, spec *iceberg.PartitionSpec, schema *iceberg.Schema) (*Layout, error) {
 	l := &Layout{spec: spec, version: t.FormatVersion()}
-	if l.version < 2 || l.version >= len(listSchemas) {
+	if l.version >= len(listSchemas) {
 		return nil, fmt.Errorf("%w: manifests of format version %d can't be written", ErrUnsupported, l.version)
 	}
 	fields := make([]string, len(spec.Fields))
@@ -134,24 +135,34 @@ func mapField(name string, id, key int, value string) string {
 func entrySchema(version int, partition string) string {
 	const integer, long, text, raw = `"int"`, `"long"`, `"string"`, `"bytes"`
 	file := []string{
-		requiredField("content", 134, integer), requiredField("file_path", 100, text), requiredField("file_format", 101, text),
+		requiredField("file_path", 100, text), requiredField("file_format", 101, text),
 		requiredField("partition", 102, `{"type":"record","name":"r102","fields":[`+partition+`]}`),
 		requiredField("record_count", 103, long), requiredField("file_size_in_bytes", 104, long),
+	}
+	stats := []string{
 		mapField("column_sizes", 108, 117, long), mapField("value_counts", 109, 119, long),
 		mapField("null_value_counts", 110, 121, long), mapField("nan_value_counts", 137, 138, long),
 		mapField("lower_bounds", 125, 126, raw), mapField("upper_bounds", 128, 129, raw),
 		optionalField("key_metadata", 131, raw),
 		optionalField("split_offsets", 132, `{"type":"array","items":"long","element-id":133}`),
-		optionalField("equality_ids", 135, `{"type":"array","items":"int","element-id":136}`),
-		optionalField("sort_order_id", 140, integer), optionalField("referenced_data_file", 143, text),
 	}
+	status, sortOrder := requiredField("status", 0, integer), optionalField("sort_order_id", 140, integer)
+	if version == 1 {
+		file = slices.Concat(file, []string{requiredField("block_size_in_bytes", 105, long)}, stats, []string{sortOrder})
+		return entryRecord(file, status, requiredField("snapshot_id", 1, long))
+	}
+	file = slices.Concat([]string{requiredField("content", 134, integer)}, file, stats, []string{
+		optionalField("equality_ids", 135, `{"type":"array","items":"int","element-id":136}`), sortOrder, optionalField("referenced_data_file", 143, text),
+	})
 	if version > 2 {
 		file = append(file, optionalField("first_row_id", 142, long), optionalField("content_offset", 144, long),
 			optionalField("content_size_in_bytes", 145, long))
 	}
-	return `{"type":"record","name":"manifest_entry","fields":[` + strings.Join([]string{
-		requiredField("status", 0, integer), optionalField("snapshot_id", 1, long),
-		optionalField("sequence_number", 3, long), optionalField("file_sequence_number", 4, long),
-		requiredField("data_file", 2, `{"type":"record","name":"r2","fields":[`+strings.Join(file, ",")+`]}`),
-	}, ",") + `]}`
+	return entryRecord(file, status, optionalField("snapshot_id", 1, long), optionalField("sequence_number", 3, long), optionalField("file_sequence_number", 4, long))
+}
+
+// entryRecord returns the record of an entry, whose last field has the fields of its file.
+func entryRecord(file []string, entry ...string) string {
+	entry = append(entry, requiredField("data_file", 2, `{"type":"record","name":"r2","fields":[`+strings.Join(file, ",")+`]}`))
+	return `{"type":"record","name":"manifest_entry","fields":[` + strings.Join(entry, ",") + `]}`
 }

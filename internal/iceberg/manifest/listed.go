@@ -119,8 +119,15 @@ func (l *Listed) numbers() []int64 {
 
 func (l *Listed) append(dst []byte, version int) []byte {
 	dst = appendText(dst, l.Path)
-	for _, n := range l.numbers() {
-		dst = binary.AppendVarint(dst, n)
+	if n := l.numbers(); version == 1 {
+		for _, n := range []int64{l.Length, int64(l.SpecID), l.SnapshotID} {
+			dst = binary.AppendVarint(dst, n)
+		}
+		dst = appendOptional(dst, n[listAddedFiles:]...)
+	} else {
+		for _, n := range n {
+			dst = binary.AppendVarint(dst, n)
+		}
 	}
 	dst = appendArray(dst, l.summaries, func(dst []byte, s storedSummary) []byte {
 		if dst = append(dst, s.hasNull...); s.hasNaN == nil {
@@ -142,7 +149,7 @@ func (l *Listed) append(dst []byte, version int) []byte {
 
 // ListHeader describes the snapshot of a manifest list.
 type ListHeader struct {
-	// Version is the format version, 2 or 3.
+	// Version is the format version. Version 1 has the sequence number 0.
 	Version                                          int
 	SnapshotID, ParentID, SequenceNumber, FirstRowID int64
 }

@@ -60,11 +60,30 @@ func NewRecord() *Record {
 // The branches of an optional field, as Avro encodes them.
 const null, present = 0, 2
 
+// blockSize is the value of block_size_in_bytes, which format version 1 requires and no reader uses.
+const blockSize = 64 << 20
+
+// inVersion1 returns a copy as format version 1 stores it: with the id of its snapshot, and without the sequence number 0.
+func (r *Record) inVersion1(snapshot int64) *Record {
+	stored := *r
+	if stored.SnapshotID == -1 {
+		stored.SnapshotID = snapshot
+	}
+	if max(r.SequenceNumber, r.FileSequenceNumber) == 0 {
+		stored.SequenceNumber, stored.FileSequenceNumber = -1, -1
+	}
+	return &stored
+}
+
 // append appends the record in the schema of a layout.
 func (r *Record) append(dst []byte, l *Layout) []byte {
 	dst = binary.AppendVarint(dst, int64(r.Status))
-	dst = appendOptional(dst, r.SnapshotID, r.SequenceNumber, r.FileSequenceNumber)
-	dst = appendText(appendText(binary.AppendVarint(dst, r.Content), r.Path), r.Format)
+	if l.version == 1 {
+		dst = binary.AppendVarint(dst, r.SnapshotID)
+	} else {
+		dst = binary.AppendVarint(appendOptional(dst, r.SnapshotID, r.SequenceNumber, r.FileSequenceNumber), r.Content)
+	}
+	dst = appendText(appendText(dst, r.Path), r.Format)
 	for i, v := range r.Partition {
 		if v.Valid {
 			dst = l.types[i].AppendAvro(append(dst, present), v.Value)
@@ -73,6 +92,9 @@ func (r *Record) append(dst []byte, l *Layout) []byte {
 		}
 	}
 	dst = binary.AppendVarint(binary.AppendVarint(dst, r.Records), r.Size)
+	if l.version == 1 {
+		dst = binary.AppendVarint(dst, blockSize)
+	}
 	for _, counts := range r.Counts {
 		dst = appendArray(dst, counts, func(dst []byte, p Pair[int64]) []byte {
 			return binary.AppendVarint(binary.AppendVarint(dst, p.ID), p.Value)
@@ -82,8 +104,11 @@ func (r *Record) append(dst []byte, l *Layout) []byte {
 		dst = appendArray(dst, bounds, func(dst []byte, p Pair[string]) []byte { return appendText(binary.AppendVarint(dst, p.ID), p.Value) })
 	}
 	dst = appendOptionalBytes(dst, r.KeyMetadata)
-	dst = appendArray(appendArray(dst, r.SplitOffsets, binary.AppendVarint), r.EqualityIDs, binary.AppendVarint)
-	dst = appendOptional(dst, r.SortOrderID)
+	dst = appendArray(dst, r.SplitOffsets, binary.AppendVarint)
+	if l.version == 1 {
+		return appendOptional(dst, r.SortOrderID)
+	}
+	dst = appendOptional(appendArray(dst, r.EqualityIDs, binary.AppendVarint), r.SortOrderID)
 	if r.ReferencedFile == "" {
 		dst = append(dst, null)
 	} else {

@@ -94,7 +94,7 @@ func (l *Layout) newRecordReader() *recordReader {
 		"key_metadata": readClone(&r.KeyMetadata), "split_offsets": readNumbers(&r.SplitOffsets), "equality_ids": readNumbers(&r.EqualityIDs),
 		"sort_order_id": &r.SortOrderID, "referenced_data_file": readString(&r.ReferencedFile),
 		"first_row_id": &r.FirstRowID, "content_offset": &r.ContentOffset, "content_size_in_bytes": &r.ContentSize,
-		// The specification forbids writing these fields of format version 1.
+		// No reader uses these fields of format version 1.
 		"block_size_in_bytes": skip, "file_ordinal": skip, "sort_columns": skip, "distinct_counts": skip,
 	}
 	return rr

@@ -60,6 +60,9 @@ func (w *Writer) Add(r *Record) error {
 	if len(r.Partition) != len(w.ranges) || w.listed.Deletes != (r.Content != 0) {
 		return fmt.Errorf("%w: %s does not belong in a manifest of spec %d", ErrUnsupported, r.Path, w.listed.SpecID)
 	}
+	if w.layout.version == 1 {
+		r = r.inVersion1(w.listed.SnapshotID)
+	}
 	w.count(r)
 	for i, v := range r.Partition {
 		w.ranges[i].add(v, w.layout.types[i])

@@ -31,7 +31,7 @@ func layoutOf(t *testing.T, version int, typ, transform string) (*manifest.Layou
 
 // copyOf copies the files of a manifest into a new one, and returns that with its entry as a scan reads it from the list.
 func copyOf(l *manifest.Layout, version int, body []byte, f manifest.File) ([]byte, manifest.File, error) {
-	w := l.NewWriter(f.Deletes, 99, 50)
+	w := l.NewWriter(f.Deletes, 99, int64(50*(version-1)))
 	for r, err := range l.Records(bytes.NewReader(body), &f) {
 		if err == nil {
 			r.Status = manifest.FileExisting
@@ -115,6 +115,16 @@ func TestCopyKeepsEveryField(t *testing.T) {
 		if got, want := described(t, copied, listed), described(t, body, f); len(want) == 0 || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: the copy has\n%v, want\n%v", name, got, want)
 		}
+	}
+	// Format version 1 has no sequence numbers.
+	l, _ = layoutOf(t, 1, "string", "identity")
+	old, f := manifesttest.Files(1, fields, []manifesttest.DataFile{data, removed, data}), manifest.File{SnapshotID: 8}
+	copied, listed, err := copyOf(l, 1, old, f)
+	if err != nil || !reflect.DeepEqual(described(t, copied, listed), described(t, old, f)) {
+		t.Errorf("version 1: the copy differs, or has the error %v", err)
+	}
+	if _, _, err := copyOf(l, 1, old, manifest.File{SequenceNumber: 7}); !errors.Is(err, manifest.ErrUnsupported) {
+		t.Errorf("version 1 with a sequence number: got %v", err)
 	}
 	// Format version 2 has no place for the offset of a vector.
 	l, _ = layoutOf(t, 2, "string", "identity")

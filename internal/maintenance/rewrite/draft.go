@@ -136,7 +136,7 @@ func (d *draft) put(ctx context.Context, location string, body []byte) error {
 type snapshotJSON struct {
 	ID             int64             `json:"snapshot-id"`
 	ParentID       int64             `json:"parent-snapshot-id"`
-	SequenceNumber int64             `json:"sequence-number"`
+	SequenceNumber int64             `json:"sequence-number,omitempty"`
 	TimestampMs    int64             `json:"timestamp-ms"`
 	ManifestList   string            `json:"manifest-list"`
 	SchemaID       int               `json:"schema-id"`

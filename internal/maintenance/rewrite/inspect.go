@@ -57,7 +57,7 @@ func (p *planner) checkEntry(f *candidate) error {
 		return listedTwice(f.File.Path)
 	case f.File.Format != "parquet":
 		return refused("%s has the format %s, not Parquet", f.File.Path, f.File.Format)
-	case f.sequence == 0 && mayBeRoundedUp(p.spec(f.File.SpecID), f.File.Partition):
+	case f.sequence == 0 && p.table.FormatVersion() > 1 && mayBeRoundedUp(p.spec(f.File.SpecID), f.File.Partition):
 		return refused("%s was written in format version 1 and is in a partition before 1970, which old writers got wrong", f.File.Path)
 	}
 	for _, d := range f.Deletes {

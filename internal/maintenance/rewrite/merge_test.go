@@ -161,7 +161,6 @@ func TestRefusals(t *testing.T) {
 			f.KeyMetadata = []byte("key")
 			l.write([]file{f})
 		},
-		"format version 1":        func(l *lake) { l.table = newLake(l.t, 1).table },
 		`unknown field "cOntent"`: editFirst(func(b []byte) []byte { return bytes.Replace(b, []byte(`"content"`), []byte(`"cOntent"`), 1) }),
 		"unexpected end of file":  editFirst(func(b []byte) []byte { return b[:len(b)-1] }),
 		"has 0 files":             editFirst(func(b []byte) []byte { return b[:bytes.Index(b, b[len(b)-16:])+16] }),

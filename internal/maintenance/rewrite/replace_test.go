@@ -118,16 +118,18 @@ func TestConflictNamesVoidGroups(t *testing.T) {
 // would allow the caller to delete the new files.
 func TestReplaceAfterUnknownOutcome(t *testing.T) {
 	t.Parallel()
-	l := newLake(t, 2)
-	l.appendFiles(0, 5)
-	read, done := l.main(), l.compact()
-	first := succeeded(l.replace(done))
-	succeeded(l.replace(done))
-	l.commitKeepingRows(first)
-	for _, later := range []func(){func() {}, func() { l.write(nil, l.files()[0]) }, func() { l.moveMain(read.Parent()) }} {
-		later()
-		if _, err := l.replace(done); !errors.Is(err, rewrite.ErrCommitted) || errors.Is(err, rewrite.ErrConflict) {
-			t.Errorf("got %v", err)
+	for _, version := range []int{1, 2} {
+		l := newLake(t, version)
+		l.appendFiles(0, 5)
+		read, done := l.main(), l.compact()
+		first := succeeded(l.replace(done))
+		succeeded(l.replace(done))
+		l.commitKeepingRows(first)
+		for _, later := range []func(){func() {}, func() { l.write(nil, l.files()[0]) }, func() { l.moveMain(read.Parent()) }} {
+			later()
+			if _, err := l.replace(done); !errors.Is(err, rewrite.ErrCommitted) || errors.Is(err, rewrite.ErrConflict) {
+				t.Errorf("version %d: got %v", version, err)
+			}
 		}
 	}
 }

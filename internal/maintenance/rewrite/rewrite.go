@@ -111,10 +111,7 @@ func manifestTarget(t *iceberg.Table) int64 {
 
 // checkTable returns the refusals that hold for manifests and for data files.
 func checkTable(t *iceberg.Table) error {
-	switch {
-	case t.FormatVersion() < 2:
-		return refused("the table has format version 1; upgrade it to version 2")
-	case t.UsesEncryption():
+	if t.UsesEncryption() {
 		return refused("the table is encrypted")
 	}
 	return nil

@@ -188,7 +188,8 @@ func (v *validation) findCommitted(ctx context.Context, store Store, t *iceberg.
 		if err != nil {
 			return err
 		}
-		if snapshot.SequenceNumber <= since.Group.SequenceNumber || snapshot.Operation != "replace" ||
+		// All snapshots of format version 1 have the same sequence number.
+		if snapshot.SequenceNumber < since.Group.SequenceNumber || snapshot.Operation != "replace" ||
 			t.SnapshotSummary(snapshot.ID)[iceberg.MaintenanceKey] != compactWork {
 			continue
 		}
