@@ -71,15 +71,21 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 				v.removeRows(m.deleted, c.maxDef)
 			}
 			if err := m.to.add(ctx, i, v, kept); err != nil {
-				return err
+				return sinkError{err}
 			}
 		}
 		if kept == 0 {
 			return nil
 		}
-		return m.to.endBatch(ctx, kept)
+		if err := m.to.endBatch(ctx, kept); err != nil {
+			return sinkError{err}
+		}
+		return nil
 	})
 }
+
+// sinkError is an error of copyFile that the data file has not caused.
+type sinkError struct{ error }
 
 // inheritLineage replaces the nulls of a lineage column by the values that the rows inherit from
 // their file. Row ids stay null if the file has no first row id: the rows then get their first ids

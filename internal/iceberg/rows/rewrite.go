@@ -3,6 +3,7 @@ package rows
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
@@ -79,7 +80,10 @@ func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input,
 		return nil, err
 	}
 	for i, fetch := range prefetch(ctx, store, inputs) {
-		if err := m.copyFile(ctx, &inputs[i], fetch); err != nil {
+		var ofSink sinkError
+		if err := m.copyFile(ctx, &inputs[i], fetch); errors.As(err, &ofSink) {
+			return nil, ofSink.error
+		} else if err != nil {
 			return nil, &FileError{&inputs[i].Task.File, err}
 		}
 	}
