@@ -160,6 +160,7 @@ engines-tools: test-tools
 	@test/tools/python.sh test/conformance/duckdb/requirements.txt
 	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt test/conformance/duckdb/requirements.txt
 	@test/tools/python.sh test/conformance/clickhouse/requirements.txt
+	@test/tools/python.sh test/conformance/parquet/requirements.txt
 
 .PHONY: chaos
 chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m); CHAOS_SEED repeats a printed seed
