@@ -161,7 +161,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} tables of {{ $labels.job }} wait for maintenance, and their number does not fall."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#the-backlog-grows
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/workers.md#the-backlog-grows
       # 2 % of a month's error budget in an hour. The budget is 0.1 % of all requests.
       - alert: FloebergRequestsFail
         expr: |

@@ -289,4 +289,4 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "999 tables of floeberg wait for maintenance, and their number does not fall."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#the-backlog-grows
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/workers.md#the-backlog-grows

@@ -51,7 +51,7 @@ resources:
   limits:
     memory: 256Mi
 
-# Pods of "floeberg worker", which do the table maintenance of the nodes; see "Workers" in docs/maintenance.md.
+# Pods of "floeberg worker", which do the table maintenance of the nodes; see docs/workers.md.
 # Each connects to one node, so node.crt must also have the names RELEASE-N.RELEASE-nodes.NAMESPACE.svc, with N from 0 to 2.
 workers:
   count: 0
