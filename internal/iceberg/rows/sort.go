@@ -44,7 +44,7 @@ type sorter struct {
 	to     *outputs
 
 	row    []cursor // for each column of a batch
-	block  []byte
+	record record
 	buffer sortBuffer
 	runs   *runFile // nil until the buffer is full
 	// in has the rows that were added, and out those that were passed on.
@@ -64,11 +64,11 @@ func (s *sorter) add(_ context.Context, i int, v *vector, rows int) error {
 
 func (s *sorter) endBatch(ctx context.Context, rows int) error {
 	s.in.endBatch()
-	s.block = s.block[:0]
 	for range rows {
-		s.block = appendRecord(s.block, s.layout, s.row)
+		s.record = nextRecord(s.record, s.layout, s.row)
+		s.buffer.add(s.record)
 	}
-	if s.buffer.add(s.block); s.buffer.size < s.space.MemoryBytes {
+	if s.buffer.size < s.space.MemoryBytes {
 		return nil
 	}
 	if err := s.spill(); err != nil {

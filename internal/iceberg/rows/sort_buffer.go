@@ -10,9 +10,10 @@ import (
 
 // sortBuffer sorts records in memory.
 type sortBuffer struct {
-	blocks  [][]byte
-	entries []sortEntry
-	size    int64
+	// blocks have whole records. spare has empty blocks of blockBytes from earlier runs.
+	blocks, spare [][]byte
+	entries       []sortEntry
+	size          int64
 }
 
 // sortEntry is the position of a record. It has no pointer, so the garbage collector skips the entries.
@@ -22,21 +23,47 @@ type sortEntry struct {
 	block, offset uint32
 }
 
-// entryBytes is the size of a sortEntry, with room for the growth of the slice.
-const entryBytes = 48
+const (
+	blockBytes = 256 << 10
+	// entryBytes is the size of a sortEntry, with room for the growth of the slice.
+	entryBytes = 48
+)
 
-// add copies a block of records.
-func (b *sortBuffer) add(block []byte) {
-	for at := 0; at < len(block); at += recordSize(block[at:]) {
-		var prefix [16]byte
-		if copy(prefix[:], record(block[at:]).key()) == len(prefix) {
-			prefix[len(prefix)-1] = 1
-		}
-		b.entries = append(b.entries, sortEntry{binary.BigEndian.Uint64(prefix[:]), binary.BigEndian.Uint64(prefix[8:]), uint32(len(b.blocks)), uint32(at)})
-		b.size += entryBytes
+// add copies a record.
+func (b *sortBuffer) add(r record) {
+	last := len(b.blocks) - 1
+	if last < 0 || len(b.blocks[last])+len(r) > cap(b.blocks[last]) {
+		b.addBlock(len(r))
+		last++
 	}
-	b.blocks = append(b.blocks, bytes.Clone(block))
-	b.size += int64(len(block))
+	var prefix [16]byte
+	if copy(prefix[:], r.key()) == len(prefix) {
+		prefix[len(prefix)-1] = 1
+	}
+	b.entries = append(b.entries, sortEntry{binary.BigEndian.Uint64(prefix[:]), binary.BigEndian.Uint64(prefix[8:]), uint32(last), uint32(len(b.blocks[last]))})
+	b.blocks[last] = append(b.blocks[last], r...)
+	b.size += entryBytes + int64(len(r))
+}
+
+func (b *sortBuffer) addBlock(size int) {
+	if n := len(b.blocks); n > 0 {
+		b.size += int64(cap(b.blocks[n-1]) - len(b.blocks[n-1]))
+	}
+	if n := len(b.spare); n > 0 && size <= blockBytes {
+		b.blocks, b.spare = append(b.blocks, b.spare[n-1]), b.spare[:n-1]
+	} else {
+		b.blocks = append(b.blocks, make([]byte, 0, max(size, blockBytes)))
+	}
+}
+
+func (b *sortBuffer) reset() {
+	var spare [][]byte
+	for _, block := range b.blocks {
+		if cap(block) == blockBytes {
+			spare = append(spare, block[:0])
+		}
+	}
+	*b = sortBuffer{entries: b.entries[:0], spare: spare}
 }
 
 func (b *sortBuffer) record(e sortEntry) record {
@@ -63,11 +90,18 @@ func (b *sortBuffer) compare(x, y sortEntry) int {
 func (b *sortBuffer) sorted() iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
 		slices.SortFunc(b.entries, b.compare)
-		for _, e := range b.entries {
-			if !yield(b.record(e), nil) {
-				return
+		// The records are scattered, so each one misses the cache. In a short loop, the processor fetches many at once.
+		var records [64]record
+		for entries := range slices.Chunk(b.entries, len(records)) {
+			for i, e := range entries {
+				records[i] = b.record(e)
+			}
+			for _, r := range records[:len(entries)] {
+				if !yield(r, nil) {
+					return
+				}
 			}
 		}
-		*b = sortBuffer{entries: b.entries[:0]}
+		b.reset()
 	}
 }

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"encoding/binary"
 	"hash/maphash"
 	"math/bits"
 )
@@ -18,22 +19,25 @@ func (d *rowDigest) add(v *vector, c *column, rows int) {
 	for len(d.batch) < rows {
 		d.batch = append(d.batch, 0)
 	}
-	row, value := -1, 0
+	batch, reps, data, width, maxDef := d.batch, v.rep[:len(v.def)], v.data, v.width, c.maxDef
+	row, next := -1, 0
 	for i, def := range v.def {
-		rep := v.rep[i]
-		if rep == 0 {
+		if reps[i] == 0 {
 			row++
 		}
-		h := mix(d.batch[row] + uint64(rep)<<8 + uint64(def))
-		if def == c.maxDef {
-			if stored := v.at(value); v.width == 4 || v.width == 8 {
-				h = mix(h + uint64(readInteger(stored)))
-			} else {
-				h = mix(h + maphash.Bytes(d.seed, stored))
-			}
-			value++
+		var value uint64
+		switch {
+		case def != maxDef:
+		case width == 8:
+			value, data = binary.LittleEndian.Uint64(data), data[8:]
+		case width == 4:
+			value, data = uint64(binary.LittleEndian.Uint32(data)), data[4:]
+		default:
+			value, next = maphash.Bytes(d.seed, v.at(next)), next+1
 		}
-		d.batch[row] = h
+		// The levels choose the odd factor, so no value can stand for a null.
+		high, low := bits.Mul64(batch[row]^value^0xA0761D6478BD642F, 0x9E3779B97F4A7C15+uint64(reps[i])<<9+uint64(def)<<1)
+		batch[row] = high ^ low
 	}
 }
 
@@ -43,10 +47,4 @@ func (d *rowDigest) endBatch() {
 		d.sum += h
 	}
 	d.batch = d.batch[:0]
-}
-
-// mix spreads each bit of n over the result.
-func mix(n uint64) uint64 {
-	high, low := bits.Mul64(n^0xA0761D6478BD642F, 0x9E3779B97F4A7C15)
-	return high ^ low
 }

@@ -30,11 +30,10 @@ func (c *cursor) set(v *vector) {
 	c.addRange(&v.values, 0, v.count())
 }
 
-// appendRecord appends the row at which the cursors are, and moves them to the next one.
-func appendRecord(dst []byte, l *layout, row []cursor) []byte {
-	start := len(dst)
-	dst = l.order.appendKey(binary.LittleEndian.AppendUint64(dst, 0), row)
-	binary.LittleEndian.PutUint32(dst[start:], uint32(len(dst)-start-recordHeader))
+// nextRecord returns the row at which the cursors are, in the memory of dst. It moves the cursors to the next row.
+func nextRecord(dst []byte, l *layout, row []cursor) record {
+	dst = l.order.appendKey(binary.LittleEndian.AppendUint64(dst[:0], 0), row)
+	binary.LittleEndian.PutUint32(dst, uint32(len(dst)-recordHeader))
 	for i, c := range l.columns {
 		for at := &row[i]; ; {
 			def := at.def[at.entry]
@@ -53,7 +52,7 @@ func appendRecord(dst []byte, l *layout, row []cursor) []byte {
 			dst = append(dst, at.rep[at.entry])
 		}
 	}
-	binary.LittleEndian.PutUint32(dst[start+4:], uint32(len(dst)-start))
+	binary.LittleEndian.PutUint32(dst[4:], uint32(len(dst)))
 	return dst
 }
 

@@ -192,6 +192,16 @@ func newBlobs(t *testing.T) (*fixture, []row) {
 	return f, data
 }
 
+// Rows fill several blocks of the buffer, which later runs use again. Some rows are larger than a block.
+func TestSortOfLargeRows(t *testing.T) {
+	t.Parallel()
+	f, data := newFixture(t, required(1, "blob", "binary")), slices.Concat(noise(300, 3000), noise(3, 300_000), noise(400, 2000))
+	f.order, f.properties["write.parquet.page-row-limit"] = []sortField{ascending(f.fields[0])}, "50"
+	f.add(f.fields, data)
+	f.sortIn(1<<20, 1<<30, tempFile{})
+	f.expect(sortRows(data, f.order))
+}
+
 func TestSortWithoutTemporarySpace(t *testing.T) {
 	t.Parallel()
 	f, data := newBlobs(t)
