@@ -24,7 +24,7 @@ func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 	reason := result.Message
 	if err := e.Check(engine.Table{Namespace: r.name.Namespace, Name: r.name.Name}); err != nil {
 		result.Message += "; " + err.Error()
-		return nil
+		return nil //nolint:nilerr // the result has the reason
 	}
 	if refused, err := refusalOf(r.read(ctx, r.requireNoBranchAtMain)); err != nil || refused != "" {
 		result.Message += "; " + refused
