@@ -11,7 +11,7 @@ import (
 )
 
 // TestMaintenance has Spark, PyIceberg and DuckDB write drawn tables, and the catalog expire, merge and compact them. The
-// engines must then read the same rows and row ids as before, with and without filters, in each snapshot that is kept.
+// engines must then read the same rows and row ids as before in each snapshot that is kept. maintenance/rule.py judges filters.
 //
 // MAINTENANCE_TABLES=100 makes more tables. MAINTENANCE_SEED selects the first one.
 func TestMaintenance(t *testing.T) {
@@ -25,8 +25,9 @@ func TestMaintenance(t *testing.T) {
 	url, tables := c.Nodes[0].URL, numberOf(t, "MAINTENANCE_TABLES", 3)
 	config := map[string]any{
 		"uri": url, "token": cluster.Key, "program": program, "seed": numberOf(t, "MAINTENANCE_SEED", 1), "tables": tables,
-		"attach": snippet(t, "DuckDB", url, cluster.Key), "duckdb_tables": numberOf(t, "MAINTENANCE_DUCKDB_TABLES", 2+tables/10), "rows": filepath.Join(t.TempDir(), "rows.json"),
-		"types": cmp.Or(os.Getenv("MAINTENANCE_TYPES"), long.Size("none", "uuid")),
+		"attach": snippet(t, "DuckDB", url, cluster.Key), "duckdb_tables": numberOf(t, "MAINTENANCE_DUCKDB_TABLES", 2+tables/10), "filters": filepath.Join(t.TempDir(), "filters.json"),
+		"duckdb": duckdb, "types": cmp.Or(os.Getenv("MAINTENANCE_TYPES"), long.Size("none", "uuid")),
+		"absent": cmp.Or(os.Getenv("MAINTENANCE_ABSENT"), long.Size("none", "int")),
 	}
 	runJob(t, duckdb, "duckdb/small_files.py", config)
 	conf := properties(t, snippet(t, "Spark", url, cluster.Key))
@@ -35,5 +36,4 @@ func TestMaintenance(t *testing.T) {
 	conf["spark.sql.leafNodeDefaultParallelism"], conf["spark.sql.adaptive.enabled"], conf["spark.sql.codegen.wholeStage"] = "3", "false", "false"
 	config["session"] = spark.session(t, conf)
 	runJob(t, spark.python, "maintenance/job.py", config)
-	runJob(t, duckdb, "duckdb/small_files.py", config)
 }

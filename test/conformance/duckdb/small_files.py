@@ -1,9 +1,9 @@
-"""Writes drawn tables with small files and deletes. A second run checks that they still have their rows.
+"""Writes drawn tables with small files and deletes for maintenance/job.py.
 
 usage: small_files.py CONFIG
 
 CONFIG is a JSON file: "attach" is the program that attaches the catalog floeberg, "duckdb_tables" tables are drawn from
-"seed" on, and "rows" is the file in which the first run leaves their filters and rows. "program" is the path of floeberg,
+"seed" on, and "filters" is the file that gets their names and filters. "program" is the path of floeberg,
 and "uri" and "token" lead to the catalog.
 """
 
@@ -35,7 +35,7 @@ COLUMNS = {
     "place": ("STRUCT(city VARCHAR, zip INT)", "{'city': 'c' || i % 2, 'zip': nullif(i % 3, 0)}", None),
     "dict": ("MAP(VARCHAR, INT)", "MAP {'a': i}", None),
 }
-# Half of the tables have one of these as the column "rare". Spark can't read them, or their files stay by default.
+# Half of the tables have one of these as the column "rare". Spark can't read them, or a compaction changes their filters.
 RARE = [
     ("FLOAT", "i / 10", "2.1"),
     ("DOUBLE", "[0, 1, 'NaN'::DOUBLE][1 + i % 3]", "1"),
@@ -85,10 +85,6 @@ def write(con, table: str, seed: int) -> list[str]:
     return filters + [f"{name} {operator} {literals[name]}" for name in special for operator in ("=", "!=", "<", ">=")]
 
 
-def read(con, table: str, filters: list[str]) -> dict[str, str]:
-    return {where: repr(con.execute(f"SELECT t::VARCHAR FROM {table} t WHERE {where} ORDER BY id").fetchall()) for where in ["true", *filters]}
-
-
 def insert_late(con, config: dict, version: int) -> None:
     """A transaction with several inserts succeeds although a compaction has come first."""
     name = f"duck.late{version}"
@@ -107,22 +103,12 @@ def insert_late(con, config: dict, version: int) -> None:
 def main() -> None:
     with open(sys.argv[1]) as f:
         config = json.load(f)
-    seeds, rows = range(config["seed"], config["seed"] + config["duckdb_tables"]), Path(config["rows"])
+    seeds = range(config["seed"], config["seed"] + config["duckdb_tables"])
     with tempfile.TemporaryDirectory() as folder:
-        con = connect(folder).execute(config["attach"])
-        if not rows.exists():
-            con.execute("CREATE SCHEMA floeberg.duck")
-            drawn = {f"duck.t{seed}": write(con, f"floeberg.duck.t{seed}", seed) for seed in seeds}
-            rows.write_text(json.dumps({name: read(con, "floeberg." + name, filters) for name, filters in drawn.items()}))
-            return
-        for version in (2, 3):
+        con = connect(folder).execute(config["attach"]).execute("CREATE SCHEMA floeberg.duck")
+        Path(config["filters"]).write_text(json.dumps({f"duck.t{seed}": write(con, f"floeberg.duck.t{seed}", seed) for seed in seeds}))
+        for version in (2, 3) if config["seed"] == 1 else ():
             insert_late(con, config, version)
-        faults = []
-        for name, before in json.loads(rows.read_text()).items():
-            # A run with --force has come between, which may change the filters on that column.
-            after = read(con, "floeberg." + name, [where for where in before if not where.startswith("rare")])
-            faults += [f"{name} where {where}: {got[:2000]}, not {before[where][:2000]}" for where, got in after.items() if got != before[where]]
-        assert not faults, "\n".join(faults)
 
 
 if __name__ == "__main__":

@@ -36,7 +36,8 @@ class PyIcebergTable:
         # Spark can't read a table with a time.
         columns = {column: kind for column, kind in COLUMNS.items() if column != "clock" or seed % 4 == 0} | _NESTED
         fields = [NestedField(i + 2, column, kind, required=False) for i, (column, (kind, _)) in enumerate(columns.items())]
-        self.table = catalog.create_table(name, Schema(NestedField(1, "id", IntegerType(), required=True), *fields))
+        schema = Schema(NestedField(1, "id", IntegerType(), required=True), *fields)
+        self.table = catalog.create_table(name, schema, properties={"format-version": 2 - seed % 2})
         self.values = {column: values for column, (_, values) in columns.items()}
 
     def write(self) -> list[str]:

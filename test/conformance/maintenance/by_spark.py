@@ -36,9 +36,9 @@ class SparkTable:
     def __init__(self, spark, catalog, name: str, seed: int):
         self.spark, self.catalog, self.name, self.rng = spark, catalog, name, random.Random(seed)
         self.iceberg = spark._jvm.org.apache.iceberg
-        self.drawn = Crowded(self.rng, 2 + seed % 2)
+        self.drawn = Crowded(self.rng, 1 if seed % 7 == 4 else 2 + seed % 2)
         # PyIceberg can't read equality deletes, so half of the tables have none.
-        self.has_equality_deletes = seed % 4 >= 2
+        self.has_equality_deletes = seed % 4 >= 2 and self.drawn.version > 1
         self.has_like_manifests = seed % 5 >= 2
         self.log: list[str] = []
 
@@ -57,9 +57,9 @@ class SparkTable:
             "write.format.default": "parquet",
             "write.parquet.compression-codec": rng.choice(["zstd", "snappy", "gzip", "uncompressed"]),
             "write.distribution-mode": "none",
-            "write.delete.mode": "merge-on-read",
-            "write.update.mode": "merge-on-read",
-        }
+        } | {f"write.{what}.mode": "merge-on-read" if drawn.version > 1 else "copy-on-write" for what in ("delete", "update")}
+        if drawn.version == 1:
+            properties["write.merge.mode"] = "copy-on-write"
         self.sql(f"ALTER TABLE @ SET TBLPROPERTIES ({', '.join(f'{key!r} = {value!r}' for key, value in properties.items())})")
         for last in (False, True):
             steps = [self.insert, self.change_rows, self.delete_equal, self.delete_few]
@@ -72,7 +72,21 @@ class SparkTable:
         filters = [drawn.condition(drawn.columns).replace("%.system", "floeberg.system") for _ in range(4)]
         if self.has_like_manifests:
             self.repeat_rows()
+        self.set_layout()
         return filters
+
+    def set_layout(self) -> None:
+        """Gives half of the tables a sort order, and half Bloom filters."""
+        rng, columns = self.rng, self.drawn.columns
+        if rng.random() < 0.5:
+            terms = [self.drawn.transform(column).format(column.path) for column in rng.sample(columns, 2)]
+            self.sql(
+                "ALTER TABLE @ WRITE LOCALLY ORDERED BY "
+                + ", ".join(f"{term} {rng.choice(['ASC', 'DESC'])} NULLS {rng.choice(['FIRST', 'LAST'])}" for term in terms)
+            )
+        if rng.random() < 0.5:
+            properties = ", ".join(f"'write.parquet.bloom-filter-enabled.column.{column.path}' = 'true'" for column in columns)
+            self.sql(f"ALTER TABLE @ SET TBLPROPERTIES ({properties})")
 
     def repeat_rows(self) -> None:
         """Appends two rows five times, because manifests with a null partition are merged only if their summaries are the same."""

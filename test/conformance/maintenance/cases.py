@@ -6,8 +6,7 @@ from pathlib import Path
 
 import pyarrow as pa
 from pyiceberg.schema import Schema
-from pyiceberg.types import NestedField, UUIDType
-from readers import Readers
+from pyiceberg.types import LongType, NestedField, UUIDType
 from statements import KINDS
 
 ALLOW = "floeberg.maintenance.allow-filter-changes"
@@ -41,7 +40,7 @@ def five_files(lake, name: str, rows: pa.Table):
 def filter_negative_zero(lake) -> None:
     """Neither the bounds nor the dictionary of the new file may hide one zero from Spark's search for the other."""
     table = five_files(lake, "lake.zero", pa.table({"x": [-1.0, -0.0], "y": [-1.0, 0.0]}))
-    lake.command("table", "maintain", "lake.zero", "--force")
+    lake.command("table", "maintain", "lake.zero")
     assert data_files(table.refresh()) == 1
     assert [str(row.x) for row in lake.spark.table("floeberg.lake.zero").where("x = 0 AND y = -0.0D").collect()] == ["-0.0"] * 5
 
@@ -70,7 +69,7 @@ def filter_nan_partition(lake) -> None:
     partitioned_without_statistics(lake, name, pa.table({"p": [0.0], "q": [0]}))
     for _ in range(5):
         lake.spark.sql(f"INSERT INTO floeberg.{name} VALUES (5, NULL), (double('NaN'), NULL)")
-    printed = lake.command("table", "maintain", name, "--force")
+    printed = lake.command("table", "maintain", name)
     assert "the partition NaN" in printed and "--maintenance-engine" not in printed, printed
     assert len(lake.spark.table("floeberg." + name).where("p > 3").collect()) == 10
 
@@ -82,14 +81,14 @@ def filter_uuid_partition(lake) -> None:
     for key in keys * 5:
         lake.spark.sql(f"INSERT INTO floeberg.{name} VALUES ({key})")
     for part in ("manifests", "compact"):
-        assert "ed 10 " in lake.command("table", "maintain", name, "--only", part, "--force")
+        assert "ed 10 " in lake.command("table", "maintain", name, "--only", part)
         assert [len(lake.spark.table("floeberg." + name).where("p = " + key).collect()) for key in keys] == [5, 5], part
 
 
 def filter_only_zeros(lake) -> None:
     """PyIceberg's "x in (0, 2)" would skip a row group with the bounds -0.0 and 0.0."""
     table = five_files(lake, "lake.zeros", pa.table({"x": [0.0]}))
-    assert "compacted 5" in lake.command("table", "maintain", "lake.zeros", "--force")
+    assert "compacted 5" in lake.command("table", "maintain", "lake.zeros")
     assert table.refresh().scan("x in (0, 2)").to_arrow().num_rows == 5
 
 
@@ -125,50 +124,25 @@ def resume_reader(lake, folder: Path) -> None:
 
 
 def filter_added_column(lake) -> None:
-    """Clients filter a column that a file lacks differently than stored values: PyIceberg's "x != 1" selects its rows, but no stored null."""
-    name = "lake.added"
-    sql, readers = lake.spark.sql, Readers(lake.spark, lake.catalog, name)
-    sql(f"CREATE TABLE floeberg.{name} (id bigint, s struct<a: int>) TBLPROPERTIES ('format-version' = '3')")
-    sql(f"INSERT INTO floeberg.{name} VALUES (0, NULL), (1, struct(1)), (2, struct(NULL))")
-    table = lake.catalog.load_table(name)
-    iceberg = lake.spark._jvm.org.apache.iceberg
-    update = iceberg.spark.Spark3Util.loadIcebergTable(lake.spark._jsparkSession, "floeberg." + name).updateSchema()
-    integer, eight = iceberg.types.Types.IntegerType.get(), iceberg.expressions.Expressions.lit(8)
-    update.addColumn("x", integer).addColumn("d", integer, eight).addColumn("s", "d", integer, eight).commit()
-    sql(f"INSERT INTO floeberg.{name} VALUES (3, NULL, NULL, NULL), (4, struct(1, 8), 2, 8), (5, struct(1, 2), 1, 2)")
-    before = readers.read([None], filters := ["x != 1", "x not in (1, 3)", "x is null", "d = 8", "d != 8", "s.d = 8"])
-    assert len(before["PyIceberg", None, "x != 1"]) == 4, before
-    lake.command("table", "maintain", name)
-    assert (after := readers.read([None], filters)) == before, [(key, before[key], rows) for key, rows in after.items() if rows != before[key]]
-    assert data_files(table.refresh()) == 2
-    assert "nothing to compact" in lake.command("table", "maintain", name)
+    """PyIceberg's "x != 1" selects the rows of a file without x, but no stored null."""
+    table = five_files(lake, "lake.added", pa.table({"id": [1]}))
+    table.update_schema().add_column("x", LongType()).commit()
+    table.append(pa.table({"id": [2], "x": [2]}))
+    lake.check("lake.added", ["x != 1", "x is null"], [])
+    assert data_files(table.refresh()) == 1
 
 
 def filter_nan(lake) -> None:
-    """Spark's "x > 3" selects NaN, but skips files whose other values are lower. So each merge changes the result, also Spark's own."""
-    name = "allowing.nan"
-    lake.catalog.create_namespace("allowing")
-    table = lake.catalog.create_table(name, pa.schema([("x", pa.float64())]))
+    """Spark's "x > 3" selects NaN, but skips files whose other values are lower. So each merge changes the result, unless the namespace opts out."""
+    name = "stable.nan"
+    lake.catalog.create_namespace("stable", {ALLOW: "false"})
+    table = lake.catalog.create_table(name, pa.schema([("id", pa.int64()), ("x", pa.float64())]))
     for x in range(5):
-        table.append(pa.table({"x": [float(x), float("nan")]}))
-    original = table.metadata.current_snapshot_id
-
-    def selected() -> int:
-        return len(lake.spark.table("floeberg." + name).where("x > 3").collect())
-
-    lake.spark.sql(f"CALL floeberg.system.rewrite_data_files('{name}')").collect()
-    assert selected() == 6
-    table.refresh().manage_snapshots().set_current_snapshot(original).commit()
-    assert selected() == 2, "Spark is mended: remove NaN from rows/filters.go and from docs/maintenance.md"
-    printed = lake.command("table", "maintain", name)
-    assert "column x has NaN" in printed and "--maintenance-engine" not in printed, printed
-    assert selected() == 2
-    lake.catalog.update_namespace_properties("allowing", updates={ALLOW: "true"})
-    table.refresh().transaction().set_properties({ALLOW: "false"}).commit_transaction()
-    assert ALLOW in lake.command("table", "maintain", name, "--dry-run")
-    table.transaction().remove_properties(ALLOW).commit_transaction()
-    lake.command("table", "maintain", name)
-    assert selected() == 6
+        table.append(pa.table({"id": [x, x], "x": [float(x), float("nan")]}))
+    assert "--ignore filter-changes" in lake.command("table", "maintain", name)
+    table.transaction().set_properties({ALLOW: "true"}).commit_transaction()
+    lake.check(name, ["x > 3"], [])
+    assert len(lake.spark.table("floeberg." + name).where("x > 3").collect()) == 6
 
 
 def append_late(lake, merge: bool) -> None:

@@ -8,7 +8,7 @@ from pyiceberg.schema import Schema
 from pyiceberg.types import IntegerType, NestedField
 from statements import KINDS
 
-_ICEBERG = {"bigint": "long", "timestamp": "timestamptz", "timestamp_ntz": "timestamp"}
+ICEBERG_TYPES = {"bigint": "long", "timestamp": "timestamptz", "timestamp_ntz": "timestamp"}
 
 
 def tables_of_each_type(lake, pattern: str) -> Iterator[tuple[str, list[str]]]:
@@ -26,7 +26,7 @@ def tables_of_each_type(lake, pattern: str) -> Iterator[tuple[str, list[str]]]:
 
 def write(lake, name: str, kind: str) -> None:
     """Spark and PyIceberg each write a file for each value alone, with a null, and with the previous value."""
-    table = lake.catalog.create_table(name, Schema(NestedField(1, "id", IntegerType()), NestedField(2, "x", _ICEBERG.get(kind, kind))))
+    table = lake.catalog.create_table(name, Schema(NestedField(1, "id", IntegerType()), NestedField(2, "x", ICEBERG_TYPES.get(kind, kind))))
     values = KINDS[kind].values
     files = [("NULL", "NULL")] + [(one, other) for i, one in enumerate(values) for other in (one, "NULL", values[i - 1])]
     for i, pair in enumerate(files):
