@@ -120,8 +120,8 @@ func TestHomes(t *testing.T) {
 		for path, p := range product(t) {
 			imports := slices.Concat(p.Imports, p.TestImports, p.XTestImports)
 			switch library {
-			case "github.com/hashicorp/raft", "github.com/go-jose/go-jose":
-				imports = p.Imports // tests make log entries and tokens
+			case "github.com/hashicorp/raft", "github.com/go-jose/go-jose", "github.com/parquet-go":
+				imports = p.Imports // tests make log entries, tokens and data files
 			}
 			for _, imported := range imports {
 				atHome := slices.ContainsFunc(homes, func(home string) bool { return below(path, module+"/"+home) })
