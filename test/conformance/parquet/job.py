@@ -66,7 +66,7 @@ class Job:
         return faults + check_bloom_filters(self.engines, path, values)
 
     def check_kept_files(self) -> list[str]:
-        """A file that the catalog can't read must stay, for a true reason."""
+        """A file that the catalog can't read must stay, for a true reason, while the others are compacted."""
         rows, faults = pa.table({"at": pa.array(range(9), pa.timestamp("us", "UTC"))}), []
         for reason, write in {
             "INT96": lambda path: pq.write_table(rows, path, use_deprecated_int96_timestamps=True),
@@ -79,7 +79,7 @@ class Job:
                 pq.write_table(rows, path)
             add_files(table, paths, len(rows))
             printed, files = self.compact(table)
-            if paths[0] not in files or reason not in printed or "damaged" in printed:
+            if paths[0] not in files or len(files) != 2 or reason not in printed or "damaged" in printed:
                 faults.append(f"a file with {reason}: {printed}")
         return faults
 
@@ -95,7 +95,6 @@ def draw_properties(rng: Random, names: list[str], rows: int) -> dict[str, Any]:
         "write.parquet.row-group-size-bytes": rows * rng.choice([200, 500, 100_000]),
         "write.parquet.dict-size-bytes": rng.choice([300, 2**21]),
         "write.parquet.compression-codec": rng.choice(["zstd", "zstd", "snappy", "gzip", "uncompressed"]),
-        "floeberg.maintenance.allow-filter-changes": "true",
     } | {f"write.parquet.bloom-filter-enabled.column.{name}": "true" for name in names if name == "id" or rng.random() < 0.7}
 
 
