@@ -150,7 +150,7 @@ func TestFileThatCannotBeCompactedKeepsOnlyItself(t *testing.T) {
 		"has a null":         func(l *lake, r *manifest.Record) { *r = *l.dataFile(nil) },
 		"table has alone":    func(l *lake, r *manifest.Record) { r.Path = l.location + "_2/" + uuid.NewString() },
 		"the format avro":    func(l *lake, r *manifest.Record) { l.deleteFrom(r, "AVRO") },
-		"lacks the column f": func(l *lake, r *manifest.Record) { l.deleteFrom(r, "PARQUET") },
+		"lacks the column p": func(l *lake, r *manifest.Record) { l.deleteFrom(r, "PARQUET") },
 	} {
 		t.Run(reason, func(t *testing.T) {
 			t.Parallel()
@@ -176,9 +176,15 @@ func TestFileThatCannotBeCompactedKeepsOnlyItself(t *testing.T) {
 	}
 }
 
-// deleteFrom commits a position delete file for a data file of the next snapshot. Its content is that of a data file.
+// deleteFrom commits a position delete file for a data file of the next snapshot. It has the path, but no position.
 func (l *lake) deleteFrom(data *manifest.Record, format string) {
-	r := l.dataFile(nil)
+	type pathRow struct {
+		Path string `parquet:"file_path,id(2147483546)"`
+	}
+	var body bytes.Buffer
+	l.check(parquet.Write(&body, []pathRow{{data.Path}}))
+	r := manifest.NewRecord()
+	r.Path, r.Records, r.Size = l.write(l.location+"/data/"+uuid.NewString()+".deletes", body.Bytes()), 1, int64(body.Len())
 	data.SequenceNumber = 1
 	r.Content, r.Format, r.ReferencedFile = 1, format, data.Path
 	l.add(r)

@@ -96,17 +96,27 @@ func (d *equalityDeletes) readFile(ctx context.Context, store Store, t *iceberg.
 	})
 }
 
-// keySet returns the set for some field ids. Deletes still apply after their columns were dropped.
+// keySet returns the set for some field ids.
 func (d *equalityDeletes) keySet(t *iceberg.Table, ids []int64) (*keySet, error) {
 	for _, set := range d.sets {
 		if slices.Equal(set.ids, ids) {
 			return set, nil
 		}
 	}
+	columns, err := keyColumns(t, ids)
+	if err != nil {
+		return nil, err
+	}
+	set := &keySet{ids: ids, columns: columns, last: map[string]int32{}, deletions: []deletion{{}}}
+	d.sets = append(d.sets, set)
+	return set, nil
+}
+
+// keyColumns returns the columns of equality deletes. Deletes still apply after their columns were dropped.
+func keyColumns(t *iceberg.Table, ids []int64) (columns []*column, err error) {
 	if len(ids) == 0 {
 		return nil, refuse("the equality deletes have no columns")
 	}
-	set := &keySet{ids: ids, last: map[string]int32{}, deletions: []deletion{{}}}
 	for _, id := range ids {
 		path, err := t.FieldPath(int(id))
 		if err != nil {
@@ -122,10 +132,9 @@ func (d *equalityDeletes) keySet(t *iceberg.Table, ids []int64) (*keySet, error)
 		if c.maxRep > 0 || c.field.Type.IsFloat() {
 			return nil, refuse("the equality deletes use the column %s, which is a floating-point number or in a list or map", c.name)
 		}
-		set.columns = append(set.columns, c)
+		columns = append(columns, c)
 	}
-	d.sets = append(d.sets, set)
-	return set, nil
+	return columns, nil
 }
 
 // readKeys sets keys for the current batch. The set's columns begin at the reader's column first.

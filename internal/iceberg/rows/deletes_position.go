@@ -37,36 +37,42 @@ func (m *rowMask) appendRange(dst []bool, first int64, rows int) []bool {
 // keeps its positions for later data files.
 type positionDeletes struct {
 	store Store
-	// pending has the data files that were not taken yet, by their paths.
-	pending map[string]*pendingFile
-	read    map[string]bool // paths of delete files
-}
-
-type pendingFile struct {
-	task *scan.Task
-	mask rowMask
+	// pending has the masks of the data files that were not taken yet, by their paths.
+	pending map[string]*rowMask
+	// unread has for the path of each delete file that was not read yet the masks of the data files to which it applies.
+	unread map[string]map[string]*rowMask
 }
 
 func newPositionDeletes(store Store, inputs []Input) *positionDeletes {
-	d := &positionDeletes{store: store, pending: map[string]*pendingFile{}, read: map[string]bool{}}
+	d := &positionDeletes{store: store, pending: map[string]*rowMask{}, unread: map[string]map[string]*rowMask{}}
 	for i := range inputs {
 		task := &inputs[i].Task
-		d.pending[task.File.Path] = &pendingFile{task: task, mask: rowMask{rows: task.File.Records}}
+		mask := &rowMask{rows: task.File.Records}
+		d.pending[task.File.Path] = mask
+		for _, f := range task.Deletes {
+			if f.Content != scan.PositionDeletes || isDeletionVector(f) {
+				continue
+			}
+			if d.unread[f.Path] == nil {
+				d.unread[f.Path] = map[string]*rowMask{}
+			}
+			d.unread[f.Path][task.File.Path] = mask
+		}
 	}
 	return d
 }
 
 // take returns the deleted positions of a data file, and forgets them.
 func (d *positionDeletes) take(ctx context.Context, task *scan.Task) (*rowMask, error) {
-	mask := &d.pending[task.File.Path].mask
+	mask := d.pending[task.File.Path]
 	for _, f := range task.Deletes {
 		var err error
 		switch {
 		case isDeletionVector(f):
 			err = readDeletionVector(ctx, d.store, f, task.File.Path, mask)
-		case f.Content == scan.PositionDeletes && !d.read[f.Path]:
-			d.read[f.Path] = true
-			err = d.readFile(ctx, f)
+		case f.Content == scan.PositionDeletes && d.unread[f.Path] != nil:
+			err = d.readFile(ctx, f, d.unread[f.Path])
+			delete(d.unread, f.Path)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("delete file %s: %w", f.Path, err)
@@ -76,27 +82,20 @@ func (d *positionDeletes) take(ctx context.Context, task *scan.Task) (*rowMask, 
 	return mask, nil
 }
 
-// maskOf returns the mask of a pending data file, or nil if the delete file does not apply to it.
-func (d *positionDeletes) maskOf(dataPath string, deletes *scan.File) *rowMask {
-	if p := d.pending[dataPath]; p != nil {
-		for _, f := range p.task.Deletes {
-			if f.Path == deletes.Path {
-				return &p.mask
-			}
-		}
-	}
-	return nil
+// positionColumns returns the columns of position deletes: the path and the position.
+func positionColumns() []*column {
+	// Both types are supported.
+	paths, _ := newColumn(reservedField(filePathField, "file_path", iceberg.KindString, true))
+	positions, _ := newColumn(reservedField(positionField, "pos", iceberg.KindLong, true))
+	return []*column{paths, positions}
 }
 
-func (d *positionDeletes) readFile(ctx context.Context, deletes *scan.File) error {
+func (d *positionDeletes) readFile(ctx context.Context, deletes *scan.File, byPath map[string]*rowMask) error {
 	f, err := openDeleteFile(ctx, d.store, deletes)
 	if err != nil {
 		return err
 	}
-	// Both types are supported.
-	paths, _ := newColumn(reservedField(filePathField, "file_path", iceberg.KindString, true))
-	positions, _ := newColumn(reservedField(positionField, "pos", iceberg.KindLong, true))
-	r, err := f.newStrictReader([]*column{paths, positions})
+	r, err := f.newStrictReader(positionColumns())
 	if err != nil {
 		return err
 	}
@@ -112,7 +111,7 @@ func (d *positionDeletes) readFile(ctx context.Context, deletes *scan.File) erro
 		for i := range rows {
 			if string(v.at(i)) != path {
 				path = string(v.at(i))
-				mask = d.maskOf(path, deletes)
+				mask = byPath[path]
 			}
 			masks = append(masks, mask)
 		}

@@ -16,6 +16,9 @@ const pathColumn = 2147483546
 // Deletes are the delete files of a scan. They are immutable.
 type Deletes struct {
 	files map[deleteScope][]deleteFile // ordered by sequence number
+	// doubted and positions are those of DoubtedDeletes.
+	doubted   bool
+	positions []PositionFile
 }
 
 // deleteScope has the data files to which delete files apply: those of a partition, or one
@@ -44,22 +47,30 @@ type equalityColumn struct {
 
 // Deletes indexes the delete files of the given manifests.
 func (s *Scan) Deletes(manifests []*manifest.Manifest) (*Deletes, error) {
-	d := &Deletes{map[deleteScope][]deleteFile{}}
+	d := &Deletes{}
+	if err := s.indexAll(d, manifests); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+func (s *Scan) indexAll(d *Deletes, manifests []*manifest.Manifest) error {
+	d.files = map[deleteScope][]deleteFile{}
 	for _, m := range manifests {
 		p, err := s.newPlan(m)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for i := range m.Len() {
 			if err := s.index(d, p, i); err != nil {
-				return nil, err
+				return err
 			}
 		}
 	}
 	for _, list := range d.files {
 		slices.SortStableFunc(list, func(a, b deleteFile) int { return cmp.Compare(a.sequence, b.sequence) })
 	}
-	return d, nil
+	return nil
 }
 
 func (s *Scan) index(d *Deletes, p *plan, i int) error {
@@ -74,6 +85,9 @@ func (s *Scan) index(d *Deletes, p *plan, i int) error {
 		if lower, upper, ok, _ := m.Bounds(c, i); ok && lower == upper {
 			f.ReferencedFile = lower
 		}
+	}
+	if d.setAside(f, m, i) {
+		return nil
 	}
 	scope := deleteScope{content: f.Content, path: f.ReferencedFile}
 	switch {
@@ -103,33 +117,35 @@ func (s *Scan) index(d *Deletes, p *plan, i int) error {
 	return nil
 }
 
-// of returns the delete files that apply to data file i.
-func (d *Deletes) of(p *plan, i int, path string) ([]*File, error) {
+// addTo gives the task of data file i the delete files that apply to it.
+func (d *Deletes) addTo(t *Task, p *plan, i int) error {
 	if len(d.files) == 0 {
-		return nil, nil
+		return nil
 	}
-	var out []*File
-	sequence := p.m.Number(manifest.SequenceNumber, i)
-	add := func(scope deleteScope) {
+	path, sequence := t.File.Path, p.m.Number(manifest.SequenceNumber, i)
+	add := func(scope deleteScope) []deleteFile {
 		list := d.files[scope]
-		first := sort.Search(len(list), func(k int) bool { return list[k].sequence >= sequence })
-		for k := range list[first:] {
-			if f := &list[first+k]; f.canApply(p.m, i) {
-				out = append(out, f.File)
+		list = list[sort.Search(len(list), func(k int) bool { return list[k].sequence >= sequence }):]
+		for k := range list {
+			if f := &list[k]; f.canApply(p.m, i) {
+				t.Deletes = append(t.Deletes, f.File)
 			}
 		}
+		return list
 	}
-	add(deleteScope{content: EqualityDeletes})
-	add(p.scope(EqualityDeletes))
+	if everywhere, here := add(deleteScope{content: EqualityDeletes}), add(p.scope(EqualityDeletes)); d.doubted && len(t.Deletes) < len(everywhere)+len(here) {
+		t.equalities = [][]deleteFile{everywhere, here}
+	}
 	if vectors := d.files[deleteScope{content: vector, path: path}]; vectors != nil {
 		if vectors[0].sequence < sequence {
-			return nil, iceberg.Errorf(iceberg.ErrInvalid, "Cannot plan the scan: the deletion vector of %s in %s is older than the file", path, vectors[0].Path)
+			return iceberg.Errorf(iceberg.ErrInvalid, "Cannot plan the scan: the deletion vector of %s in %s is older than the file", path, vectors[0].Path)
 		}
-		return append(out, vectors[0].File), nil
+		t.Deletes = append(t.Deletes, vectors[0].File)
+		return nil
 	}
 	add(p.scope(PositionDeletes))
 	add(deleteScope{content: PositionDeletes, path: path})
-	return out, nil
+	return nil
 }
 
 // canApply reports whether equality deletes can have values of data file i. It is true for

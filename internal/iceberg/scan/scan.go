@@ -229,7 +229,7 @@ func (s *Scan) Files(m *manifest.Manifest, d *Deletes) iter.Seq2[Task, error] {
 			}
 			t := Task{File: *p.describe(i, s.stats), Residual: p.residualJSON()}
 			if d != nil {
-				t.Deletes, err = d.of(p, i, t.File.Path)
+				err = d.addTo(&t, p, i)
 			}
 			if !yield(t, err) || err != nil {
 				return

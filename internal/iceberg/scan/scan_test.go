@@ -160,7 +160,7 @@ func TestFileOfATask(t *testing.T) {
 			SplitOffsets: []int64{4, 8}, SortOrderID: 3, FirstRowID: -1, ContentOffset: -1, ContentSize: -1,
 			Stats: []scan.Stats{{FieldID: 1, Size: 10, Values: -1, Nulls: 0, NaNs: -1, Lower: []byte{1}}},
 		}
-		if diff := cmp.Diff(scan.Task{File: want, Residual: []byte("true")}, task); err != nil || diff != "" {
+		if diff := cmp.Diff(scan.Task{File: want, Residual: []byte("true")}, task, cmp.AllowUnexported(task)); err != nil || diff != "" {
 			t.Errorf("%v %s", err, diff)
 		}
 	}
@@ -249,7 +249,7 @@ func TestMaskedValuesDecideNothing(t *testing.T) {
 				}
 			}
 		}
-		if diff := cmp.Diff(before, d.plan(t, s, nil)); diff != "" {
+		if diff := cmp.Diff(before, d.plan(t, s, nil), cmp.AllowUnexported(scan.Task{})); diff != "" {
 			t.Fatalf("filter %s, column %d: %s", filter.json(d.names), masked, diff)
 		}
 	})

@@ -10,6 +10,9 @@ type Task struct {
 	// all clients accept. It is never nil: PyIceberg reads a missing filter as true, and
 	// other clients as the filter of the request.
 	Residual []byte
+
+	// equalities has the equality deletes that the partition and the sequence number allow, if Excluded has some.
+	equalities [][]deleteFile
 }
 
 // Content is the content of a file.

@@ -25,6 +25,9 @@ type Group struct {
 	Deletes []scan.File
 	// Before counts the inputs.
 	Before Count
+
+	// evidence is that of the plan. Without it, Replace reads the files again.
+	evidence *evidence
 }
 
 // Input is a data file of a group.

@@ -1,6 +1,7 @@
 package rewrite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"hash/maphash"
@@ -21,6 +22,11 @@ func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
 	return p.walk(ctx, func(v *visited) error {
 		if err := p.readRecords(v.listed, v.body, func(*manifest.Record) error { return nil }); isRisk(refusal(err, v.listed.Path)) {
 			return err
+		}
+		for _, f := range v.files {
+			if err := cmp.Or(f.kept, f.disputed); err != nil {
+				return err
+			}
 		}
 		if _, err := p.inspect(ctx, p.candidatesOf(v)); isRisk(err) {
 			return err

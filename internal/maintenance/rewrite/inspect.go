@@ -53,6 +53,8 @@ func (p *planner) inspectFile(ctx context.Context, f *candidate) error {
 // checkEntry returns the refusals that follow from the manifests.
 func (p *planner) checkEntry(f *candidate) error {
 	switch {
+	case f.kept != nil:
+		return f.kept
 	case p.repeated[maphash.String(p.seed, f.File.Path)]:
 		return listedTwice(f.File.Path)
 	case f.File.Format != "parquet":

@@ -1,10 +1,13 @@
 package rewrite_test
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"slices"
 	"strconv"
+
+	"github.com/parquet-go/parquet-go"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
@@ -13,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
-// content has the rows of data files and delete files, which are not in the store. Rows are identified by their unique keys.
+// content has the rows of data files and delete files. Most are not in the store. Rows are identified by their unique keys.
 type content struct {
 	keys      map[string][]int64 // of data files and equality deletes, by path
 	positions map[string][]position
@@ -77,7 +80,22 @@ func (l *lake) positionDeletes(row int, of ...file) file {
 	if len(of) == 1 {
 		f.ReferencedFile = of[0].Path
 	}
+	type stored struct {
+		Path string `parquet:"file_path,id(2147483546)"`
+		Row  int64  `parquet:"pos,id(2147483545)"`
+	}
+	var all []stored
+	for _, data := range of {
+		all = append(all, stored{data.Path, int64(row)})
+	}
+	storeRows(l, f, all)
 	return f
+}
+
+func storeRows[Row any](l *lake, f file, all []Row) {
+	var body bytes.Buffer
+	noError(parquet.Write(&body, all, parquet.PageBufferSize(1<<10), parquet.WriteBufferSize(0)))
+	l.store.files[f.Path], f.Size = body.Bytes(), int64(body.Len())
 }
 
 // vector deletes the first rows of a file.
@@ -118,9 +136,11 @@ func (l *lake) rows() (keys []int64) {
 	return keys
 }
 
-// compact plans a compaction and does the work of Compact on the content.
-func (l *lake) compact() (done []*rewrite.Compacted) {
-	for _, g := range succeeded(l.plan()) {
+func (l *lake) compact() []*rewrite.Compacted { return l.rewritten(succeeded(l.plan())) }
+
+// rewritten does the work of Compact on the content.
+func (l *lake) rewritten(groups []rewrite.Group) (done []*rewrite.Compacted) {
+	for _, g := range groups {
 		c, path := &rewrite.Compacted{Group: g}, l.newFile(0, 0, 0).Path
 		for _, in := range g.Inputs {
 			for row, key := range l.keys[in.File.Path] {

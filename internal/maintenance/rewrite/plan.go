@@ -41,7 +41,7 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqual
 	}
 	basis := t.RewriteBasis()
 	for i := range groups {
-		groups[i].Basis = basis
+		groups[i].Basis, groups[i].evidence = basis, p.evidence
 	}
 	return groups, kept
 }

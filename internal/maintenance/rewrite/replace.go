@@ -30,6 +30,9 @@ func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compact
 	}
 	s, err := openSource(ctx, store, t)
 	if s != nil && err == nil {
+		if g := &done[0].Group; g.evidence != nil && g.Basis == t.RewriteBasis() {
+			s.evidence = g.evidence
+		}
 		err = s.walk(ctx, v.visit)
 	}
 	if err != nil {
@@ -40,6 +43,9 @@ func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compact
 	}
 	if err := s.checkVectors(); err != nil {
 		return nil, err
+	}
+	for _, key := range s.positions.unread {
+		v.deletes[key].needed = true
 	}
 	r := &replacement{validation: v, draft: newDraft(s, folder), begun: make([]bool, len(done))}
 	if err := r.touchUnneededDeletes(); err != nil {

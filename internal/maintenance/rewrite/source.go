@@ -29,6 +29,8 @@ type source struct {
 	layouts   map[int]*manifest.Layout
 	withNaN   map[int]bool // by spec
 	headers   headers
+	evidence  *evidence
+	positions *positionIndex // is set by walk
 }
 
 // openSource reads the manifest list of main. It returns nil if the table has no snapshot there.
@@ -43,6 +45,7 @@ func openSource(ctx context.Context, store Store, t *iceberg.Table) (*source, er
 func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) (*source, error) {
 	snapshot, ok := t.Snapshot(id)
 	s := &source{store: store, table: t, snapshot: snapshot, layouts: map[int]*manifest.Layout{}, withNaN: map[int]bool{}, headers: newHeaders()}
+	s.evidence = newEvidence(store, t)
 	switch {
 	case !ok || s.snapshot.ManifestList == "":
 		return nil, refused("snapshot %d has no manifest list", id)

@@ -141,6 +141,9 @@ func (v *validation) compare(in *replacedFile, now *liveFile) {
 	if in.found || in.SequenceNumber != now.sequence || was.FirstRowID != is.FirstRowID || was.SpecID != is.SpecID || was.Records != is.Records {
 		v.reject(in.group, "%s was added again, or got row ids", was.Path)
 	}
+	if now.kept != nil {
+		v.reject(in.group, "%v", now.kept)
+	}
 	in.found = true
 	applied := make(map[deleteKey]bool, len(in.Deletes)) // true while the file is not found
 	for _, i := range in.Deletes {

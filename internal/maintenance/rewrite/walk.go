@@ -25,6 +25,10 @@ func keyAt(m *manifest.Manifest, i int) deleteKey {
 type liveFile struct {
 	scan.Task
 	sequence int64 // of the data
+	// kept is the reason if it is unknown which of the rows are deleted, so that nobody may rewrite the file.
+	kept error
+	// disputed is the reason if the manifests hide a delete file that applies. An engine goes by them, and must not get the table.
+	disputed error
 }
 
 // visited is a manifest of the snapshot.
@@ -35,7 +39,7 @@ type visited struct {
 	files    []liveFile // nil for delete files
 }
 
-// walk visits the manifests of delete files and then those of data files. Delete files are matched by the rules of scans.
+// walk visits the manifests of delete files and then those of data files. Deletes are matched by the content of the files: see evidence.
 func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 	plan, err := scan.New(s.table, scan.Request{})
 	if err != nil {
@@ -55,11 +59,17 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 	}); err != nil {
 		return err
 	}
-	deletes, err := plan.Deletes(ofDeletes)
+	deletes, positions, err := plan.DoubtedDeletes(ofDeletes)
 	if err != nil {
 		return refusal(err, "delete files")
 	}
-	return s.fetch(ctx, only(false), func(l *manifest.Listed, body []byte) error {
+	if s.positions, err = s.evidence.indexPositions(ctx, s.store, positions); err != nil {
+		return err
+	}
+	// A stream's manifests have few files each, so the keys are read for several manifests together.
+	var waiting []*visited
+	var size int
+	err = s.fetch(ctx, only(false), func(l *manifest.Listed, body []byte) error {
 		m, err := readManifest(l, body)
 		if err != nil {
 			return err
@@ -75,6 +85,35 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 		if err := checkFiles(l, int64(len(v.files))); err != nil {
 			return err
 		}
-		return visit(v)
+		if waiting, size = append(waiting, v), size+len(body); len(waiting) < readAtOnce && size < waitingBytes {
+			return nil
+		}
+		all := waiting
+		waiting, size = nil, 0
+		return s.visitData(ctx, all, visit)
 	})
+	if err != nil {
+		return err
+	}
+	return s.visitData(ctx, waiting, visit)
+}
+
+// waitingBytes limits the manifests that a walk holds before it visits them.
+const waitingBytes = 1 << 20
+
+// visitData completes the deletes of the files in some manifests, and visits those.
+func (s *source) visitData(ctx context.Context, manifests []*visited, visit func(*visited) error) error {
+	if err := s.readKeyRanges(ctx, manifests); err != nil {
+		return err
+	}
+	for _, v := range manifests {
+		for i := range v.files {
+			s.evidence.applyExcluded(&v.files[i])
+			s.positions.apply(s, &v.files[i])
+		}
+		if err := visit(v); err != nil {
+			return refusal(err, v.listed.Path)
+		}
+	}
+	return nil
 }

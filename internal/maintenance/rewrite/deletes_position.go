@@ -1,0 +1,131 @@
+package rewrite
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/iceberg/rows"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
+)
+
+// maxNamings limits how often the position deletes of a snapshot name a data file. Each time takes 24 bytes.
+const maxNamings = 2_000_000
+
+var errTooManyNamings = refused("the files of position deletes name data files more than %d times; merge them with Spark's rewrite_position_delete_files", maxNamings)
+
+// namedFiles is the content of a file of position deletes.
+type namedFiles struct {
+	// hashes are those of the paths. A collision is harmless, because a rewrite compares the paths themselves.
+	hashes []uint64
+	// outsideBounds is true if a path contradicts the bounds in the manifest.
+	outsideBounds bool
+	// refused is the reason if the file can't be read.
+	refused error
+}
+
+// naming says that a file of position deletes has rows of a data file.
+type naming struct {
+	hash    uint64
+	deletes *scan.PositionFile
+}
+
+// positionIndex finds position deletes by the paths in them.
+type positionIndex struct {
+	*evidence
+	namings []naming // sorted by hash
+	// unread has the files whose content is unknown. unreadable is the newest of those that no task lists.
+	unread     []deleteKey
+	unreadable *scan.PositionFile
+}
+
+// indexPositions reads the files that are not known yet.
+func (e *evidence) indexPositions(ctx context.Context, store Store, files []scan.PositionFile) (*positionIndex, error) {
+	var count atomic.Int64
+	contents, err := parallel.Map(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, f scan.PositionFile) (namedFiles, error) {
+		if named, known := e.named[f.Path]; known {
+			return named, nil
+		}
+		return e.readNames(ctx, store, &f, &count)
+	})
+	if err != nil {
+		return nil, err
+	}
+	x := &positionIndex{evidence: e}
+	for i, named := range contents {
+		f := &files[i]
+		e.named[f.Path] = named
+		for _, hash := range named.hashes {
+			x.namings = append(x.namings, naming{hash, f})
+		}
+		if named.refused == nil {
+			continue
+		}
+		x.unread = append(x.unread, keyOf(f.File))
+		// Only Java writes and reads ORC and Avro, so the rules of scans hold for these formats.
+		if f.Format != "orc" && f.Format != "avro" && (x.unreadable == nil || f.Sequence > x.unreadable.Sequence) {
+			x.unreadable = f
+		}
+	}
+	slices.SortStableFunc(x.namings, func(a, b naming) int { return cmp.Compare(a.hash, b.hash) })
+	return x, nil
+}
+
+func (e *evidence) readNames(ctx context.Context, store Store, f *scan.PositionFile, count *atomic.Int64) (named namedFiles, err error) {
+	hashes := map[uint64]bool{}
+	err = rows.DeletedPaths(ctx, store, f.File, func(path []byte) error {
+		if bytes.Compare(path, f.Lower) < 0 || f.Upper != nil && bytes.Compare(path, f.Upper) > 0 {
+			named.outsideBounds = true
+		}
+		hash := maphash.Bytes(e.seed, path)
+		if !hashes[hash] && count.Add(1) > maxNamings {
+			return errTooManyNamings
+		}
+		hashes[hash] = true
+		return nil
+	})
+	switch {
+	case err == nil:
+		named.hashes = slices.Collect(maps.Keys(hashes))
+		return named, nil
+	case errors.Is(err, ErrRefused) && !errors.Is(err, errTooManyNamings):
+		return namedFiles{refused: err}, nil
+	}
+	return named, fmt.Errorf("delete file %s: %w", f.Path, err)
+}
+
+// apply adds the position deletes that name a data file. It also adds them beside a deletion vector, which should have their rows.
+func (x *positionIndex) apply(s *source, f *liveFile) {
+	if d := x.unreadable; d != nil && d.Sequence >= f.sequence {
+		f.kept = unsafely("the delete file %s can't be read, and may have rows of any older data file: %v", d.Path, x.named[d.Path].refused)
+	}
+	hash := maphash.String(x.seed, f.File.Path)
+	at, _ := slices.BinarySearchFunc(x.namings, hash, func(n naming, hash uint64) int { return cmp.Compare(n.hash, hash) })
+	for ; at < len(x.namings) && x.namings[at].hash == hash; at++ {
+		d := x.namings[at].deletes
+		if d.Sequence < f.sequence {
+			f.kept = unsafely("the delete file %s names %s, which is newer, so clients disagree on its rows; overwrite those rows", d.Path, f.File.Path)
+		}
+		if x.named[d.Path].outsideBounds {
+			f.dispute(d.File, "the bounds of its paths")
+		}
+		f.Deletes = append(f.Deletes, d.File)
+	}
+	for _, d := range f.Deletes {
+		switch {
+		case d.Content != scan.PositionDeletes:
+		case d.ReferencedFile != "" && d.ReferencedFile != f.File.Path:
+			f.dispute(d, "its referenced data file")
+		case d.SpecID != f.File.SpecID || !bytes.Equal(d.Partition, f.File.Partition) && s.hasLayout(d.SpecID):
+			// A spec without a layout may have a dropped column, for which Java writes null.
+			f.dispute(d, "its partition")
+		}
+	}
+}
