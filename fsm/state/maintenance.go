@@ -8,6 +8,9 @@ import (
 // TaskKindMaintain is the kind of task that runs the maintenance parts of a table.
 const TaskKindMaintain = "maintain"
 
+// TaskKindMeasure is the kind of task that measures the storage of the tables in a warehouse or below a namespace.
+const TaskKindMeasure = "measure"
+
 // MaintenanceSettingsKey returns the key of the MaintenanceSettings.
 func MaintenanceSettingsKey() []byte { return []byte{byte(SpaceMaintenance)} }
 

@@ -167,8 +167,9 @@ type TableMaintenance struct {
 	// The metadata_version of its latest ExpiredFiles.
 	MetadataVersion int32 `protobuf:"varint,8,opt,name=metadata_version,json=metadataVersion,proto3" json:"metadata_version,omitempty"`
 	// When its last scheduled run was created, and when a change after that was noticed; 0 if there was none.
-	StartedMs uint64 `protobuf:"varint,9,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
-	ChangedMs uint64 `protobuf:"varint,10,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
+	StartedMs uint64      `protobuf:"varint,9,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
+	ChangedMs uint64      `protobuf:"varint,10,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
+	Usage     *TableUsage `protobuf:"bytes,16,opt,name=usage,proto3" json:"usage,omitempty"`
 	// The tables that have files in this table's folders, and the ids of those in whose folders this table has files.
 	Borrowers     []*Borrower `protobuf:"bytes,20,rep,name=borrowers,proto3" json:"borrowers,omitempty"`
 	Lenders       [][]byte    `protobuf:"bytes,21,rep,name=lenders,proto3" json:"lenders,omitempty"`
@@ -274,6 +275,13 @@ func (x *TableMaintenance) GetChangedMs() uint64 {
 		return x.ChangedMs
 	}
 	return 0
+}
+
+func (x *TableMaintenance) GetUsage() *TableUsage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
 }
 
 func (x *TableMaintenance) GetBorrowers() []*Borrower {
@@ -613,7 +621,7 @@ var File_fsm_state_maintenance_proto protoreflect.FileDescriptor
 
 const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\n" +
-	"\x1bfsm/state/maintenance.proto\x12\x11floeberg.state.v1\x1a\x16fsm/state/record.proto\"\xa9\x01\n" +
+	"\x1bfsm/state/maintenance.proto\x12\x11floeberg.state.v1\x1a\x16fsm/state/record.proto\x1a\x15fsm/state/usage.proto\"\xa9\x01\n" +
 	"\x13MaintenanceSettings\x12\x16\n" +
 	"\x06paused\x18\x01 \x01(\bR\x06paused\x12\x18\n" +
 	"\aresumed\x18\x02 \x01(\x04R\aresumed\x12+\n" +
@@ -623,7 +631,7 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\x10_delete_delay_ms\"=\n" +
 	"\tKnownName\x12\x1c\n" +
 	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x12\n" +
-	"\x04path\x18\x02 \x03(\tR\x04path\"\xba\x03\n" +
+	"\x04path\x18\x02 \x03(\tR\x04path\"\xef\x03\n" +
 	"\x10TableMaintenance\x120\n" +
 	"\x04name\x18\x01 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x15\n" +
 	"\x06due_ms\x18\x02 \x01(\x04R\x05dueMs\x12\x17\n" +
@@ -638,7 +646,8 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"started_ms\x18\t \x01(\x04R\tstartedMs\x12\x1d\n" +
 	"\n" +
 	"changed_ms\x18\n" +
-	" \x01(\x04R\tchangedMs\x129\n" +
+	" \x01(\x04R\tchangedMs\x123\n" +
+	"\x05usage\x18\x10 \x01(\v2\x1d.floeberg.state.v1.TableUsageR\x05usage\x129\n" +
 	"\tborrowers\x18\x14 \x03(\v2\x1b.floeberg.state.v1.BorrowerR\tborrowers\x12\x18\n" +
 	"\alenders\x18\x15 \x03(\fR\alenders\"k\n" +
 	"\bBorrower\x12\x19\n" +
@@ -689,17 +698,19 @@ var file_fsm_state_maintenance_proto_goTypes = []any{
 	(*ExpiredFiles)(nil),        // 6: floeberg.state.v1.ExpiredFiles
 	(*OrphanFiles)(nil),         // 7: floeberg.state.v1.OrphanFiles
 	(*JobResult)(nil),           // 8: floeberg.state.v1.JobResult
+	(*TableUsage)(nil),          // 9: floeberg.state.v1.TableUsage
 }
 var file_fsm_state_maintenance_proto_depIdxs = []int32{
 	1, // 0: floeberg.state.v1.TableMaintenance.name:type_name -> floeberg.state.v1.KnownName
 	8, // 1: floeberg.state.v1.TableMaintenance.results:type_name -> floeberg.state.v1.JobResult
-	3, // 2: floeberg.state.v1.TableMaintenance.borrowers:type_name -> floeberg.state.v1.Borrower
-	1, // 3: floeberg.state.v1.Borrower.name:type_name -> floeberg.state.v1.KnownName
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	9, // 2: floeberg.state.v1.TableMaintenance.usage:type_name -> floeberg.state.v1.TableUsage
+	3, // 3: floeberg.state.v1.TableMaintenance.borrowers:type_name -> floeberg.state.v1.Borrower
+	1, // 4: floeberg.state.v1.Borrower.name:type_name -> floeberg.state.v1.KnownName
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_maintenance_proto_init() }
@@ -708,6 +719,7 @@ func file_fsm_state_maintenance_proto_init() {
 		return
 	}
 	file_fsm_state_record_proto_init()
+	file_fsm_state_usage_proto_init()
 	file_fsm_state_maintenance_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -27,7 +27,8 @@ func (a *App) startMaintenance(context.Context) error {
 		},
 		Deleted: a.metrics.FilesPurged,
 	}
-	a.tasks.Register(purge.Kind(), a.maintain().Kind())
+	maintain := a.maintain()
+	a.tasks.Register(purge.Kind(), maintain.Kind(), maintain.MeasureKind())
 	a.schedule = &maintenance.Schedule{Catalog: a.catalog, Ledger: a.ledger, Tasks: a.tasks}
 	a.cleanup.background("scheduling maintenance", a.logger, func(ctx context.Context) {
 		a.schedule.KeepScheduling(ctx, a.node.Leads, a.logger.With("component", "catalog"))

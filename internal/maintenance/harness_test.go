@@ -129,7 +129,7 @@ func newSite(t *testing.T) *site {
 	}
 	l := ledger.New(s.log, ledger.Options{})
 	s.queue = tasks.NewQueue(l, "")
-	s.queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind())
+	s.queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind(), maintenance.Maintain{}.MeasureKind())
 	s.cat, err = catalog.New(catalog.Options{
 		Ledger: l, Tasks: s.queue, Stores: func(context.Context, string) (metadata.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" },
 	})
@@ -169,7 +169,7 @@ func (s *site) start(n *node) *tasks.Runner {
 		},
 	}
 	queue := tasks.NewQueue(ledger.New(n, ledger.Options{}), n.name)
-	queue.Register(purge.Kind(), maintain.Kind())
+	queue.Register(purge.Kind(), maintain.Kind(), maintain.MeasureKind())
 	r, err := queue.Start(tasks.Options{Logger: slog.New(slog.DiscardHandler), RunEnded: n.ended})
 	if err != nil {
 		s.t.Fatal(err)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -48,16 +47,9 @@ func (s *Schedule) Start(ctx context.Context, ch ledger.Change, warehouse string
 }
 
 // planRequest plans a run on request, and completes its task.
-func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) (err error) {
-	if err := requireMaintenance(tx.View); err != nil {
-		return err
-	}
-	m := &maintained{tx: tx}
-	if m.StoredTable, err = tx.Table(req.Identifier); err != nil {
-		return err
-	}
-	tx.Require(command.KeyPresent(m.Key))
-	if m.scheduled, err = readScheduled(tx.View, m.Record.Id); err != nil {
+func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) error {
+	m, err := requestedTable(tx, req.Identifier)
+	if err != nil {
 		return err
 	}
 	input := &state.MaintenanceInput{DryRun: req.DryRun, Force: req.Force, Ignore: slices.Compact(slices.Sorted(slices.Values(req.Ignore)))}
@@ -82,8 +74,7 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) (e
 	}
 	m.schedule.Name, m.schedule.TaskId = &state.KnownName{Warehouse: tx.Warehouse.Name, Path: req.Path()}, task.Id
 	if req.Adopt {
-		m.schedule.Adopted = true
-		m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return r.Message == notAdopted })
+		m.adopt()
 	}
 	if err := tx.MarkChanged(m.StoredTable); err != nil { // the run may have only some of the table's parts
 		return err

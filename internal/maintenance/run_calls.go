@@ -32,7 +32,7 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 	case worker.OpBegin:
 		order := r.order
 		if order.Parts = slices.Clone(order.Parts); len(order.Parts) > 0 && r.mayHandOver() {
-			order.Parts = order.Parts[:1]
+			order.Parts, order.Measure = order.Parts[:1], order.Measure && len(order.Parts) == 1
 		}
 		order.MovesBranches, reply.Order = true, &order
 	case worker.OpStep:
@@ -60,6 +60,8 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, r.orphansDue) })
 	case worker.OpBorrowed:
 		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordBorrowed(c.Files, c.Complete) })
+	case worker.OpUsage:
+		err = r.saveUsage(ctx, c.Usage)
 	default:
 		err = skip("this node does not know the operation %.40q; upgrade it", c.Op)
 	}

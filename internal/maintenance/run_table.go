@@ -39,7 +39,7 @@ func (r *run) find(tx *catalog.Tx) (*maintained, error) {
 	if err != nil {
 		return nil, err
 	}
-	if stored == nil || stored.Dropped {
+	if stored == nil || stored.Dropped && !r.measuresOnly {
 		return nil, catalog.NoSuchTable(r.name)
 	}
 	r.name = stored.Name
@@ -148,6 +148,7 @@ func (r *run) interruption(m *maintained) (string, error) {
 // prepare sets the parts and the order of the run. A scheduled run searches for orphan files only when that is due.
 func (r *run) prepare(m *maintained) error {
 	r.order = worker.Order{DryRun: r.input.DryRun, Force: r.input.Force, Ignore: r.input.Ignore, Engine: m.tx.Warehouse.MaintenanceEngine}
+	r.order.Measure = r.measuresAfterwards(m)
 	if r.attempt.Task.Scheduled {
 		r.parts = worker.AllParts()
 	}

@@ -85,7 +85,7 @@ func (s *Site) Ledger() *ledger.Ledger { return ledger.New(s.Log, ledger.Options
 // Tasks returns the queue of tasks of one more node, which runs none of them.
 func (s *Site) Tasks() *tasks.Queue {
 	queue := tasks.NewQueue(s.Ledger(), "")
-	queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind())
+	queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind(), maintenance.Maintain{}.MeasureKind())
 	return queue
 }
 

@@ -75,6 +75,7 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	if err := w.requireFew(orphans, s.used); err != nil {
 		return err
 	}
+	w.orphans = orphans
 	if err := w.settleOrphans(ctx, t, live, orphans, result); err != nil {
 		return err
 	}

@@ -39,6 +39,8 @@ const (
 	OpBorrowed Op = "borrowed"
 	// OpResult ends a part with Result. HandOver is set if the worker has refused a part that an engine could do.
 	OpResult Op = "result"
+	// OpUsage stores Usage. The reply has More if loads return another table from now on, which is to be measured too.
+	OpUsage Op = "usage"
 )
 
 // Call is a request of a worker to its node.
@@ -53,7 +55,8 @@ type Call struct {
 	HandOver  bool             `json:",omitempty"`
 	Complete  bool             `json:",omitempty"`
 
-	FitForEngine bool `json:",omitempty"`
+	FitForEngine bool              `json:",omitempty"`
+	Usage        *state.TableUsage `json:",omitempty"`
 }
 
 // Reply is the answer to a Call.
@@ -61,6 +64,7 @@ type Reply struct {
 	// Refused is the reason if the node did nothing because it must not. The part is skipped.
 	Refused  string `json:",omitempty"`
 	Conflict bool   `json:",omitempty"`
+	More     bool   `json:",omitempty"`
 	Expired  int    `json:",omitempty"`
 	Order    *Order `json:",omitempty"`
 	Table    *Table `json:",omitempty"`
@@ -80,6 +84,8 @@ type Order struct {
 	KeepFilters        bool `json:",omitempty"`
 	// MovesBranches is true if OpCommit also moves the branches that equal main. Older nodes move only main.
 	MovesBranches bool
+	// Measure has the table measured after the parts, in a dry run with a Forecast. Older workers ignore both.
+	Measure, Forecast bool `json:",omitempty"`
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string
 	// Root and Storage open the warehouse's store.

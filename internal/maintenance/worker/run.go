@@ -23,6 +23,8 @@ type worker struct {
 	store *ownStore
 	// lost is the error of the call that has ended the run.
 	lost error
+	// orphans are the files that the last search has found.
+	orphans []storage.Object
 }
 
 // table is a Table with its decoded metadata.
@@ -57,7 +59,7 @@ func Run(ctx context.Context, node Node) error {
 			return errors.Join(err, store.Close())
 		}
 	}
-	return store.Close()
+	return errors.Join(w.measureTables(ctx), store.Close())
 }
 
 func (w *worker) runPart(ctx context.Context, part Part) error {

@@ -1,0 +1,63 @@
+package maintenance
+
+import (
+	"context"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Adopt confirms that no other catalog uses a registered table, without a run. needed is false if the table was created in
+// this catalog or is adopted already. A dry run only reports that.
+func (s *Schedule) Adopt(ctx context.Context, ch ledger.Change, warehouse string, id catalog.Identifier, dryRun bool) (needed bool, err error) {
+	if err := catalog.CheckIdentifier(id); err != nil {
+		return false, err
+	}
+	err = readIn(ctx, s.Ledger, s.Catalog, ledger.Read{}, warehouse, func(tx *catalog.Tx) error {
+		m, err := requestedTable(tx, id)
+		if err != nil {
+			return err
+		}
+		t, err := m.metadata()
+		needed = err == nil && !m.schedule.Adopted && wasRegistered(m.Record, t)
+		return err
+	})
+	if err != nil || !needed || dryRun {
+		return needed, err
+	}
+	_, err = s.Catalog.ChangeTable(ctx, ch, warehouse, id, recordsQueue, func(_ context.Context, tx *catalog.Tx) error {
+		m, err := requestedTable(tx, id)
+		if err != nil {
+			return err
+		}
+		m.schedule.Name = &state.KnownName{Warehouse: tx.Warehouse.Name, Path: id.Path()}
+		m.adopt()
+		if err := tx.MarkChanged(m.StoredTable); err != nil {
+			return err
+		}
+		return m.save(tx.Plan, m.schedule.DueMs)
+	})
+	return true, catalog.WithoutConflict(id, err)
+}
+
+func (m *maintained) adopt() {
+	m.schedule.Adopted = true
+	m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return r.Message == notAdopted })
+}
+
+// requestedTable returns the table with a name, and requires that it stays.
+func requestedTable(tx *catalog.Tx, id catalog.Identifier) (m *maintained, err error) {
+	if err := requireMaintenance(tx.View); err != nil {
+		return nil, err
+	}
+	m = &maintained{tx: tx}
+	if m.StoredTable, err = tx.Table(id); err != nil {
+		return nil, err
+	}
+	tx.Require(command.KeyPresent(m.Key))
+	m.scheduled, err = readScheduled(tx.View, m.Record.Id)
+	return m, err
+}

@@ -1,0 +1,199 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+const (
+	// A scheduled run measures a table of more than manyFiles only if its figure is older than measureEveryMs.
+	manyFiles, measureEveryMs = 10_000, uint64(24 * time.Hour / time.Millisecond)
+	// measureTurn is how long one worker gets further tables. Runs that wait for it come first then.
+	measureTurn = 5 * time.Second
+)
+
+// MeasureKind returns the kind of task that measures the tables of a warehouse or of a namespace.
+func (m Maintain) MeasureKind() tasks.Kind {
+	return tasks.Kind{Name: state.TaskKindMeasure, Run: m.measure, Takes: m.Workers.takes}
+}
+
+// measurement is one attempt at such a task. It has a dry run without parts for each table, and gives many to one worker.
+type measurement struct {
+	attempt *tasks.Attempt
+	access  *Access
+	// left are the tables without a result, of total. A worker has the first one if begun is set.
+	left  []*run
+	total int
+	begun time.Time
+}
+
+func (m Maintain) measure(ctx context.Context, attempt *tasks.Attempt) error {
+	s := &measurement{attempt: attempt}
+	err := readIn(ctx, m.Ledger, m.Catalog, ledger.Read{}, attempt.Task.Warehouse, func(tx *catalog.Tx) error { return s.findTables(m, tx) })
+	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
+		return nil
+	}
+	if err == nil && len(s.left) > 0 {
+		s.access, err = m.Stores(ctx, attempt.Task.Warehouse)
+	}
+	for err == nil && len(s.left) > 0 {
+		err = s.startWorker(ctx, m.Workers)
+	}
+	return err
+}
+
+// findTables leaves out the tables that an earlier attempt has measured.
+func (s *measurement) findTables(m Maintain, tx *catalog.Tx) error {
+	return tx.EachTable(s.attempt.Task.Namespace, func(t *catalog.StoredTable, _ *catalog.Sighting) error {
+		table, err := readScheduled(tx.View, t.Record.Id)
+		if err != nil {
+			return err
+		}
+		s.total++
+		if usage := table.schedule.Usage; usage.GetForecast() == nil || usage.MeasuredMs <= s.attempt.Task.CreatedMs {
+			input := &state.MaintenanceInput{TableId: t.Record.Id, DryRun: true}
+			s.left = append(s.left, &run{Maintain: m, attempt: s.attempt, input: input, name: t.Name, measuresOnly: true})
+		}
+		return nil
+	})
+}
+
+// startWorker returns when a worker has ended, and at least one more table has a result.
+func (s *measurement) startWorker(ctx context.Context, workers *Workers) error {
+	remote, left := s.doRemote, len(s.left)
+	if s.access.OwnCredentials {
+		remote = nil
+	}
+	s.begun = time.Time{}
+	err := workers.work(ctx, s.do, remote)
+	if err == nil && len(s.left) == left && workers.local != nil { // An older remote worker ends without a result.
+		err = workers.work(ctx, s.do, nil)
+	}
+	switch died := errors.Is(err, worker.ErrDied); {
+	case died && (len(s.left) == left || !s.begun.IsZero()):
+		return s.accept(ctx, &state.TableUsage{Problem: err.Error()})
+	case died:
+		return nil
+	case err == nil && len(s.left) == left:
+		return errors.New("the worker can't measure tables; upgrade floeberg worker")
+	}
+	return err
+}
+
+func (s *measurement) doRemote(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+	reply, err := s.do(ctx, c)
+	if err == nil && reply.Order != nil {
+		reply.Order.Storage = reply.Order.Storage.WithoutCredentials()
+	}
+	return reply, err
+}
+
+// do implements worker.Node.
+func (s *measurement) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+	switch {
+	case len(s.left) == 0:
+		return nil, errors.New("the worker has gone on after its last table")
+	case c.Op == worker.OpBegin:
+		s.begun = time.Now()
+		s.showProgress()
+		return &worker.Reply{Order: &worker.Order{DryRun: true, Measure: true, Forecast: true, Root: s.access.Root, Storage: s.access.Config}}, nil
+	case c.Op == worker.OpStep:
+		return &worker.Reply{}, nil
+	case c.Op == worker.OpUsage:
+		err := s.accept(ctx, c.Usage)
+		if len(s.left) == 0 || time.Since(s.begun) > measureTurn {
+			s.begun = time.Time{}
+		}
+		return &worker.Reply{More: !s.begun.IsZero()}, err
+	}
+	s.left[0].access = s.access
+	return s.left[0].do(ctx, c)
+}
+
+// accept stores the result of the next table.
+func (s *measurement) accept(ctx context.Context, usage *state.TableUsage) error {
+	if err := s.left[0].saveUsage(ctx, usage); err != nil {
+		return err
+	}
+	s.left = s.left[1:]
+	s.showProgress()
+	return nil
+}
+
+func (s *measurement) showProgress() {
+	s.attempt.Progress(func(p *state.TaskProgress) {
+		p.Step = fmt.Sprintf("measured %d of %d tables", s.total-len(s.left), s.total)
+	})
+}
+
+// measuresAfterwards reports whether a run refreshes its table's figure. That reads all manifests and lists all files.
+func (r *run) measuresAfterwards(m *maintained) bool {
+	usage := m.schedule.Usage
+	return !r.input.DryRun && (!r.attempt.Task.Scheduled || usage.GetFiles() <= manyFiles || usage.MeasuredMs+measureEveryMs <= m.tx.NowMs())
+}
+
+// saveUsage stores a worker's measurement, also in a warehouse that is read only. A failed one leaves the earlier figures.
+func (r *run) saveUsage(ctx context.Context, usage *state.TableUsage) error {
+	if usage == nil || r.interrupted {
+		return nil
+	}
+	err := r.attempt.Guard(ctx, func(ctx context.Context) error {
+		_, err := r.Ledger.Transact(ctx, ledger.Change{}.On(state.MaintenanceKey(r.input.TableId)), func(_ context.Context, p *ledger.Plan) error {
+			tx, err := r.Catalog.Begin(p, r.attempt.Task.Warehouse)
+			if err != nil {
+				return err
+			}
+			m, err := r.find(tx)
+			if err != nil {
+				return err
+			}
+			p.Require(command.KeyPresent(m.Key))
+			return m.setUsage(usage)
+		})
+		return err
+	})
+	_, err = refusalOf(err) // the table has ended meanwhile
+	return err
+}
+
+func (m *maintained) setUsage(usage *state.TableUsage) error {
+	if usage.Problem != "" {
+		problem := tasks.Shorten(usage.Problem, maxMessageBytes)
+		usage = cmp.Or(m.schedule.Usage, &state.TableUsage{})
+		usage.Problem, usage.Forecast = problem, nil
+	}
+	if usage.Forecast != nil {
+		if err := m.completeForecast(usage.Forecast); err != nil {
+			return err
+		}
+	}
+	m.schedule.Name, m.schedule.Usage = &state.KnownName{Warehouse: m.tx.Warehouse.Name, Path: m.Name.Path()}, usage
+	return m.save(m.tx.Plan, m.schedule.DueMs)
+}
+
+// completeForecast adds the settings and the reasons that only the node knows.
+func (m *maintained) completeForecast(f *state.Forecast) error {
+	t, err := m.metadata()
+	if err != nil {
+		return err
+	}
+	setting, err := m.tx.NearestProperty(m.Name.Namespace, t, catalog.PropMaintenance, "")
+	if t.NextSnapshotOrdinal() == 0 { // The schedule leaves out a table that has never had a snapshot.
+		setting = "off"
+	}
+	exemption := m.exemption(t)
+	f.Setting = tasks.Shorten(setting, maxMessageBytes)
+	f.ExpireSkipped = tasks.Shorten(cmp.Or(exemption, f.ExpireSkipped), maxMessageBytes)
+	f.OrphansSkipped = tasks.Shorten(cmp.Or(exemption, f.OrphansSkipped), maxMessageBytes)
+	return err
+}

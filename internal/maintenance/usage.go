@@ -1,0 +1,167 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// Usage has the stored figures of the tables in a warehouse or below a namespace.
+type Usage struct {
+	Tables []TableUsage
+	// Measuring is true while the warehouse has an unfinished measurement.
+	Measuring bool
+	// FirstRun is when runs would begin if maintenance were switched on now, and FirstDeletion when their delay would end.
+	FirstRun, FirstDeletion time.Time
+	// Paused and FixedDelay are those of Status.
+	Paused     string
+	FixedDelay bool
+	Index      uint64
+}
+
+// TableUsage is the last measurement of a table.
+type TableUsage struct {
+	Name catalog.Identifier
+	// Dropped is nil unless the table waits for its purge.
+	Dropped *catalog.Sighting
+	// Figures are empty if the table has never been measured.
+	Figures *state.TableUsage
+}
+
+// Usage reads only the state, and no table's metadata.
+func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace) (*Usage, error) {
+	out := &Usage{}
+	return out, readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) error {
+		if err := tx.CheckNamespace(below); err != nil {
+			return err
+		}
+		settings, err := readSettings(tx.View)
+		if err != nil {
+			return err
+		}
+		unfinished, err := unfinishedMeasurements(tx)
+		if err != nil {
+			return err
+		}
+		firstMs := tx.NowMs() + settings.intervalMs
+		*out = Usage{
+			Measuring: len(unfinished) > 0, FirstRun: state.Time(firstMs), FirstDeletion: state.Time(firstMs + settings.delayMs),
+			Paused: settings.paused, FixedDelay: settings.fixedDelay, Index: tx.View.Index,
+		}
+		return tx.EachTable(below, func(t *catalog.StoredTable, dropped *catalog.Sighting) error {
+			table, err := readScheduled(tx.View, t.Record.Id)
+			if err != nil {
+				return err
+			}
+			u := cmp.Or(table.schedule.Usage, &state.TableUsage{})
+			if dropped != nil {
+				u.LiveBytes, u.HeldBytes, u.ForReadersBytes, u.WaitingBytes = 0, 0, 0, u.LiveBytes+u.HeldBytes+u.WaitingBytes
+			}
+			out.Tables = append(out.Tables, TableUsage{t.Name, dropped, u})
+			return ctx.Err()
+		})
+	})
+}
+
+// Removal is what a table's next run would remove, beside the files that already wait.
+type Removal struct {
+	Snapshots, ExpiredBytes, OrphanBytes int64
+	// Skipped is the first reason why a part would not run.
+	Skipped string
+}
+
+// Removal returns the forecast for a setting of the warehouse. ok is false if the table has none.
+func (t TableUsage) Removal(parts []worker.Part) (r Removal, ok bool) {
+	f := t.Figures.Forecast
+	if f == nil {
+		return Removal{Skipped: t.Figures.Problem}, t.Figures.Problem != ""
+	}
+	if f.Setting != "" {
+		var err error
+		if parts, err = worker.ParseParts(f.Setting); err != nil {
+			return Removal{Skipped: fmt.Sprintf("the property %s is invalid: %v", catalog.PropMaintenance, err)}, true
+		}
+	}
+	metadata := f.MetadataBytes
+	if slices.Contains(parts, worker.Expire) {
+		if r.Skipped = f.ExpireSkipped; r.Skipped == "" {
+			r.Snapshots, r.ExpiredBytes, metadata = f.Snapshots, f.ExpiredBytes+metadata, 0
+		}
+	}
+	if slices.Contains(parts, worker.Orphans) {
+		if r.Skipped = cmp.Or(r.Skipped, f.OrphansSkipped); f.OrphansSkipped == "" {
+			r.OrphanBytes = f.OrphanBytes + metadata
+		}
+	}
+	return r, true
+}
+
+// Measure creates the task that measures the tables of a warehouse or below a namespace. It returns an unfinished one instead.
+func (s *Schedule) Measure(ctx context.Context, ch ledger.Change, warehouse string, below catalog.Namespace) (*tasks.Info, error) {
+	var task *state.Task
+	res, err := s.Ledger.Transact(ctx, ch.In(warehouse).On(state.TasksDue(state.TaskKindMeasure).Start), func(_ context.Context, p *ledger.Plan) error {
+		tx, err := s.Catalog.Begin(p, warehouse)
+		if err != nil {
+			return err
+		}
+		unfinished, err := unfinishedMeasurements(tx)
+		if err = cmp.Or(err, requireMaintenance(p.View), tx.CheckNamespace(below)); err != nil {
+			return err
+		}
+		task = &state.Task{Kind: state.TaskKindMeasure, Principal: ch.Principal, Warehouse: tx.Warehouse.Name, Namespace: below}
+		if i := slices.IndexFunc(unfinished, func(other *state.Task) bool { return slices.Equal(other.Namespace, below) }); i >= 0 {
+			task, p.Nothing = unfinished[i], true
+		} else {
+			err = s.Tasks.Add(p, task)
+		}
+		p.Answer = &state.Answer{Outcome: &state.Answer_TaskId{TaskId: task.Id}}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if res.Answer != nil {
+		task = &state.Task{Id: res.Answer.GetTaskId()}
+	}
+	return s.Measurement(ctx, ledger.Read{}, warehouse, tasks.IDOf(task))
+}
+
+// Measurement returns a task of Measure. Those of other warehouses do not exist for the caller.
+func (s *Schedule) Measurement(ctx context.Context, read ledger.Read, warehouse, task string) (*tasks.Info, error) {
+	wh, err := s.Catalog.Warehouse(ctx, read, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	info, err := s.Tasks.Get(ctx, read, task)
+	if err == nil && (info.Kind != state.TaskKindMeasure || info.Warehouse != wh.Name) {
+		return nil, ledger.Refuse(ledger.KindNoSuchTask, "Task does not exist: %s", usertext.Excerpt(task))
+	}
+	return info, err
+}
+
+func unfinishedMeasurements(tx *catalog.Tx) (found []*state.Task, failed error) {
+	err := tx.View.Scan(state.TasksDue(state.TaskKindMeasure), func(key []byte, _ state.Value) bool {
+		var id []byte
+		var task *state.Task
+		if _, _, id, failed = state.TaskDue(key); failed == nil {
+			task, _, _, failed = tx.View.Task(id)
+		}
+		if task.GetWarehouse() == tx.Warehouse.Name && task.FinishedMs == 0 {
+			found = append(found, task)
+		}
+		return failed == nil
+	})
+	if err = cmp.Or(err, failed); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return found, nil
+}

@@ -1,0 +1,265 @@
+package maintenance_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// stored returns the figures by the names of their tables.
+func (l *lake) stored() map[string]maintenance.TableUsage {
+	l.t.Helper()
+	usage, err := l.schedule.Usage(l.t.Context(), ledger.Read{}, "", nil)
+	l.check(err)
+	tables := map[string]maintenance.TableUsage{}
+	for _, t := range usage.Tables {
+		tables[t.Name.Name] = t
+	}
+	return tables
+}
+
+func (l *lake) measure() map[string]maintenance.TableUsage {
+	l.t.Helper()
+	task, err := l.schedule.Measure(l.t.Context(), ledger.Change{}, "", nil)
+	l.check(err)
+	l.await("to be done", func(i tasks.Info) bool { return i.ID == task.ID && i.Status == tasks.Done })
+	return l.stored()
+}
+
+func (l *lake) sizeOf(locations ...[]string) (size int64) {
+	l.t.Helper()
+	for _, location := range slices.Concat(locations...) {
+		info, err := os.Stat(path(location))
+		l.check(err)
+		size += info.Size()
+	}
+	return size
+}
+
+// metadataOf returns the current metadata file of t, those of its log, and the others.
+func (l *lake) metadataOf() (current, logged, older []string) {
+	loaded, t := l.load()
+	for _, e := range t.MetadataLog() {
+		logged = append(logged, e.MetadataFile)
+	}
+	return []string{loaded.MetadataLocation}, logged, slices.DeleteFunc(l.files(), func(f string) bool {
+		return !strings.HasSuffix(f, ".metadata.json") || f == loaded.MetadataLocation || slices.Contains(logged, f)
+	})
+}
+
+// wantUsage compares the live, held, waiting and unreferenced bytes. Together they must be all that the store has.
+func (l *lake) wantUsage(u *state.TableUsage, want ...int64) {
+	l.t.Helper()
+	got := []int64{u.LiveBytes, u.HeldBytes, u.WaitingBytes, u.UnreferencedBytes}
+	if all := l.files(); !slices.Equal(got, want) || got[0]+got[1]+got[2]+got[3] != l.sizeOf(all) || u.Files != int64(len(all)) {
+		l.t.Fatalf("the figures are %v, want %v of %d bytes in %d files", u, want, l.sizeOf(all), len(all))
+	}
+}
+
+func TestUsageFollowsFilesUntilTheirDeletion(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.set("write.metadata.previous-versions-max", "2")
+		first := l.overwrite("")
+		second := l.overwrite("")
+		l.pass(day)
+		orphan, checkpoint := []string{l.write(l.location+"/data/orphan", make([]byte, 70))}, []string{l.write(l.location+"/_checkpoints/0", make([]byte, 9))}
+		l.pass(6 * day)
+		third := l.overwrite("", second.data)
+		l.pass(day)
+		if u := l.stored()["t"]; u.Figures.MeasuredMs != 0 {
+			t.Fatalf("without a measurement, the figures are %v", u.Figures)
+		}
+
+		all, live := l.files(), append(third.files(), second.data)
+		current, logged, older := l.metadataOf()
+		u := l.measure()["t"]
+		l.wantFiles(all)
+		l.wantSnapshots(1, 2, 3)
+		l.wantUsage(u.Figures, l.sizeOf(live, current), l.sizeOf(first.files(), second.files()[:2], logged), 0, l.sizeOf(orphan, checkpoint, older))
+		for setting, want := range map[string]maintenance.Removal{
+			"all":     {Snapshots: 1, ExpiredBytes: l.sizeOf(first.files(), older), OrphanBytes: 70},
+			"expire":  {Snapshots: 1, ExpiredBytes: l.sizeOf(first.files(), older)},
+			"orphans": {OrphanBytes: l.sizeOf(orphan, older)},
+			"compact": {},
+		} {
+			parts, _ := worker.ParseParts(setting)
+			if got, ok := u.Removal(parts); !ok || got != want {
+				t.Errorf("the forecast for %s is %+v, want %+v", setting, got, want)
+			}
+		}
+
+		l.expect(worker.Orphans, "orphans done")
+		l.expect(worker.Expire, "expired 1 snapshot")
+		pushedOut := logged[:1] // of the metadata log, by the commit of the expiry
+		current, logged, _ = l.metadataOf()
+		l.wantUsage(l.stored()["t"].Figures, l.sizeOf(live, current), l.sizeOf(second.files()[:2], logged), l.sizeOf(first.files(), orphan, older), l.sizeOf(checkpoint, pushedOut))
+
+		l.set("history.expire.min-snapshots-to-keep", "2")
+		l.pass(8 * day)
+		l.expect(worker.Orphans, "orphans done")
+		l.expect(worker.Expire, "expire done")
+		current, logged, older = l.metadataOf()
+		l.wantUsage(l.stored()["t"].Figures, l.sizeOf(live, current), l.sizeOf(second.files()[:2], logged), l.sizeOf(older), 9)
+	})
+}
+
+func TestUsageNamesFilesOfTheLastAppend(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		appended := l.overwrite(`,"operation":"append"`)
+		l.overwrite(`,"operation":"replace"`)
+		if u := l.measure()["t"].Figures; u.ForReadersBytes != 0 {
+			t.Errorf("while the append is young, the figures are %v", u)
+		}
+		l.pass(6 * day)
+		if u := l.measure()["t"].Figures; u.ForReadersBytes != l.sizeOf(appended.files()) || u.Forecast.Snapshots != 0 {
+			t.Errorf("the figures are %v", u)
+		}
+		l.set("history.expire.min-snapshots-to-keep", "1")
+		if u := l.measure()["t"].Figures; u.ForReadersBytes != 0 || u.Forecast.ExpiredBytes != l.sizeOf(appended.files()) {
+			t.Errorf("with the property, the figures are %v", u)
+		}
+	})
+}
+
+func TestForecastHasTheReasonsOfARun(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.overwrite("")
+		current := l.overwrite("")
+		l.pass(6 * day)
+		want := func(snapshots int64, reason string) {
+			t.Helper()
+			if got, ok := l.measure()["t"].Removal(worker.AllParts()); !ok || got.Snapshots != snapshots || !strings.Contains(got.Skipped, reason) || (reason == "") != (got.Skipped == "") {
+				t.Errorf("the forecast is %+v, want %d snapshots and the reason %q", got, snapshots, reason)
+			}
+		}
+		want(1, "")
+		l.setNamespace("compact")
+		want(0, "")
+		l.setNamespace("vacuum")
+		want(0, "is invalid")
+		l.setNamespace("all")
+		foreign := l.write(l.location+"/metadata/00009-other.metadata.json", []byte("{"))
+		l.pass(day)
+		want(0, "may belong to another table")
+		l.check(os.Remove(path(foreign)))
+		l.set("gc.enabled", "false")
+		want(0, "gc.enabled")
+
+		before := l.stored()["t"].Figures
+		l.check(os.Remove(path(current.manifest)))
+		want(0, "is missing")
+		if after := l.stored()["t"].Figures; after.MeasuredMs != before.MeasuredMs || after.LiveBytes != before.LiveBytes {
+			t.Errorf("a failed measurement has changed the figures from %v to %v", before, after)
+		}
+	})
+}
+
+func TestUsageOfADroppedTable(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		data, err := state.Encode(&state.Warehouse{Name: "default", Root: l.root, PurgeDelayMs: uint64(day.Milliseconds())})
+		l.check(err)
+		_, err = l.log.Propose(t.Context(), &command.Transaction{Writes: []*command.Write{command.PutValue(state.WarehouseKey("default"), data)}})
+		l.check(err)
+		l.overwrite("")
+		l.overwrite("")
+		l.drop("t")
+		u := l.measure()["t"]
+		if u.Dropped == nil {
+			t.Fatalf("the dropped table has %+v", u)
+		}
+		l.wantUsage(u.Figures, 0, 0, l.sizeOf(l.files()), 0)
+
+		l.create("kept", nil)
+		_, err = l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("kept"), false)
+		l.check(err)
+		if all := l.stored(); len(all) != 1 {
+			t.Errorf("with a table that was dropped without a purge, the tables are %v", all)
+		}
+	})
+}
+
+func TestOneWorkerMeasuresManyTables(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		for i := range 20 {
+			l.create(fmt.Sprintf("u%02d", i), nil)
+		}
+		results := 0
+		l.once(func(c *worker.Call) bool {
+			if c.Op == worker.OpUsage {
+				results++
+			}
+			return results == 5
+		}, func() error { return errors.New("killed") })
+		tables := l.measure()
+		for name, u := range tables {
+			if failed := name == "u03"; failed != strings.Contains(u.Figures.Problem, "killed") || failed != (u.Figures.LiveBytes == 0) {
+				t.Errorf("%s has %v", name, u.Figures)
+			}
+		}
+		if len(tables) != 21 || l.runs.Load() != 2 {
+			t.Errorf("%d workers have measured %d tables", l.runs.Load(), len(tables))
+		}
+	})
+}
+
+// A released worker does the parts of its order, and ignores the rest.
+func TestMeasurementBesideAnOlderWorker(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		orders := 0
+		older := worker.Remote{Logger: slog.New(slog.DiscardHandler), Exchange: l.node.workers.Exchange, Work: func(ctx context.Context, node worker.Node) error {
+			return worker.Run(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+				reply, err := node(ctx, c)
+				if err == nil && reply.Order != nil {
+					if orders++; strings.Contains(fmt.Sprint(reply.Order), "secret") {
+						t.Error("the worker has got the node's credentials")
+					}
+					reply.Order.Measure = false
+				}
+				return reply, err
+			})
+		}}
+		ctx, stop := context.WithCancel(t.Context())
+		stopped := make(chan struct{})
+		go func() { older.Serve(ctx); close(stopped) }()
+		settle()
+		l.expect(worker.Expire, "expire done")
+		settle()
+		u := l.measure()["t"]
+		stop()
+		<-stopped
+		if u.Figures.LiveBytes != l.sizeOf(l.files()) || orders != 2 || l.runs.Load() != 1 {
+			t.Errorf("after %d remote and %d local orders, the figures are %v", orders, l.runs.Load(), u.Figures)
+		}
+	})
+}
+
+func TestScheduledRunsKeepTheFigureOfAQuietTableRight(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.setNamespace("expire")
+		l.overwrite("")
+		last := l.overwrite("")
+		l.keepScheduling()
+		l.live(15)
+		current, logged, _ := l.metadataOf()
+		l.wantUsage(l.stored()["t"].Figures, l.sizeOf(last.files(), current), l.sizeOf(logged), 0, 0)
+	})
+}

@@ -1,0 +1,228 @@
+package worker
+
+import (
+	"context"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
+)
+
+// holder is the reason why a file is stored. A file with several has the first.
+type holder uint8
+
+const (
+	byCurrent holder = iota
+	byKept
+	// byReaders are the snapshots that stay only for streaming readers, and byExpiring those that a run would expire.
+	byReaders
+	byExpiring
+	// byRecords are the records of expired and orphan files.
+	byRecords
+	// byOldLog is for metadata files that have left the metadata log, and are not recorded yet.
+	byOldLog
+	byNothing
+)
+
+// tally sorts the files of a table by their holders.
+type tally struct {
+	*table
+	holders map[reach.Digest]holder
+	// oldestLogged is the lowest version in the metadata log. The versions below recorded wait for their deletion.
+	oldestLogged, recorded int
+	expiring               int
+	files                  int64
+	bytes                  [byNothing + 1]int64
+}
+
+// measureTables measures the run's table, and then each further one that the node has.
+func (w *worker) measureTables(ctx context.Context) error {
+	for more := w.Measure; more; {
+		usage, err := w.measure(ctx)
+		if err != nil {
+			usage = &state.TableUsage{Problem: err.Error()}
+		}
+		reply, err := w.call(ctx, &Call{Op: OpUsage, Usage: usage})
+		if err != nil {
+			return w.lost
+		}
+		more = reply.More
+	}
+	return nil
+}
+
+func (w *worker) measure(ctx context.Context) (*state.TableUsage, error) {
+	w.step(ctx, "measuring the table's storage")
+	t, err := w.load(ctx, OpLoadUnused)
+	if err != nil {
+		return nil, err
+	}
+	y := &tally{table: t, holders: map[reach.Digest]holder{}, oldestLogged: t.meta.OldestMetadataVersion(t.MetadataLocation)}
+	if err := w.findHolders(ctx, y); err != nil {
+		return nil, err
+	}
+	for _, folder := range t.Folders {
+		if reach.Inside(t.Folders, folder) {
+			continue
+		}
+		for o, err := range w.store.store.List(ctx, folder) {
+			if err != nil {
+				return nil, err
+			}
+			y.count(y.holderOf(o.Location), o.Size)
+		}
+	}
+	usage := &state.TableUsage{
+		MeasuredMs: uint64(t.NowMs), Files: y.files, LiveBytes: y.bytes[byCurrent], ForReadersBytes: y.bytes[byReaders],
+		HeldBytes:    y.bytes[byKept] + y.bytes[byReaders] + y.bytes[byExpiring],
+		WaitingBytes: y.bytes[byRecords], UnreferencedBytes: y.bytes[byOldLog] + y.bytes[byNothing],
+	}
+	if w.Forecast && w.DryRun {
+		w.orphans = nil
+		usage.Forecast = w.forecast(ctx, y)
+	}
+	return usage, nil
+}
+
+// findHolders walks through the table once. It counts the files outside of the table's folders, which no listing has.
+func (w *worker) findHolders(ctx context.Context, y *tally) error {
+	snapshots, err := y.snapshotsByHolder(ctx)
+	if err != nil {
+		return err
+	}
+	statistics, err := y.meta.StatisticsFiles()
+	if err != nil {
+		return err
+	}
+	if err := visitNamed(append(statistics, y.MetadataLocation), y.hold(byCurrent)); err != nil {
+		return err
+	}
+	if err := visitNamed(metadataFiles(y.MetadataLocation, y.meta), y.hold(byKept)); err != nil {
+		return err
+	}
+	known := reach.Known{}
+	for h, some := range snapshots {
+		if err := w.newWalk(known).run(ctx, some, y.hold(holder(h))); err != nil {
+			return err
+		}
+	}
+	wait := y.hold(byRecords)
+	err = w.walkExpired(ctx, y.Expired, known, func(f reach.File) {
+		if !f.Outside {
+			wait(f)
+		}
+	})
+	for _, e := range y.Expired {
+		y.recorded = max(y.recorded, int(e.MetadataVersion))
+	}
+	for id := range slices.Chunk(y.Orphans, reach.DigestBytes) {
+		if _, held := y.holders[reach.Digest(id)]; !held {
+			y.holders[reach.Digest(id)] = byRecords
+		}
+	}
+	return err
+}
+
+// snapshotsByHolder sorts the table's snapshots. None expires if the table's retention settings are invalid.
+func (y *tally) snapshotsByHolder(ctx context.Context) (sorted [byRecords][]reach.Snapshot, err error) {
+	holders := map[int64]holder{}
+	if expiry, err := y.meta.Expiry(y.NowMs); err == nil && y.meta.OwnsFiles() {
+		if expiry.HeldForReaders > 0 {
+			unheld, err := y.expiryWithoutReaders(ctx)
+			if err != nil {
+				return sorted, err
+			}
+			for _, s := range unheld.Snapshots {
+				holders[s.ID] = byReaders
+			}
+		}
+		for _, s := range expiry.Snapshots {
+			holders[s.ID] = byExpiring
+		}
+		y.expiring = len(expiry.Snapshots)
+	}
+	if current, ok := y.meta.CurrentSnapshotID(); ok {
+		holders[current] = byCurrent
+	}
+	for s, err := range y.meta.AllSnapshots() {
+		if err != nil {
+			return sorted, err
+		}
+		h, ok := holders[s.ID]
+		if !ok {
+			h = byKept
+		}
+		sorted[h] = append(sorted[h], reach.Snapshot{Snapshot: s})
+	}
+	return sorted, nil
+}
+
+// expiryWithoutReaders returns the expiry after the change that users are told to make.
+func (y *tally) expiryWithoutReaders(ctx context.Context) (*iceberg.Expiry, error) {
+	updates, err := iceberg.ParseUpdates(ctx, []byte(`[{"action":"set-properties","updates":{"history.expire.min-snapshots-to-keep":"1"}}]`))
+	if err != nil {
+		return nil, err
+	}
+	changed, _, err := iceberg.Apply(ctx, iceberg.Env{NowMs: y.NowMs}, y.meta, nil, updates)
+	if err != nil {
+		return nil, err
+	}
+	return changed.Expiry(y.NowMs)
+}
+
+// hold returns a visitor that gives a holder to the files that have none.
+func (y *tally) hold(h holder) func(reach.File) {
+	return func(f reach.File) {
+		id := reach.DigestOf(f.Location)
+		if _, held := y.holders[id]; held {
+			return
+		}
+		if y.holders[id] = h; f.Outside {
+			y.count(h, f.Size)
+		}
+	}
+}
+
+func (y *tally) count(h holder, size int64) {
+	y.files++
+	y.bytes[h] += max(size, 0)
+}
+
+// holderOf returns the holder of a listed file.
+func (y *tally) holderOf(location string) holder {
+	location = subject(location)
+	if h, held := y.holders[reach.DigestOf(location)]; held {
+		return h
+	}
+	switch version := iceberg.MetadataVersion(location); {
+	case !isMetadataFile(location) || version < 0:
+	case version < y.recorded:
+		return byRecords
+	case version < y.oldestLogged:
+		return byOldLog
+	}
+	return byNothing
+}
+
+// forecast makes a dry run of each deleting part that may have work, so that it has the doubts of a real run.
+func (w *worker) forecast(ctx context.Context, y *tally) *state.Forecast {
+	f := &state.Forecast{Snapshots: int64(y.expiring), ExpiredBytes: y.bytes[byExpiring], MetadataBytes: y.bytes[byOldLog]}
+	if y.expiring > 0 || f.MetadataBytes > 0 || !y.meta.OwnsFiles() {
+		if err := w.expire(ctx, &state.JobResult{}); err != nil {
+			f.ExpireSkipped = err.Error()
+		}
+	}
+	if y.bytes[byNothing]+f.MetadataBytes > 0 {
+		if err := w.removeOrphans(ctx, &state.JobResult{}); err != nil {
+			f.OrphansSkipped = err.Error()
+			return f
+		}
+		for _, o := range w.orphans {
+			if y.holderOf(o.Location) == byNothing {
+				f.OrphanBytes += o.Size
+			}
+		}
+	}
+	return f
+}
