@@ -195,6 +195,45 @@ operations:
     tag: maintenance
     summary: Show a run of a table
     answer: { schema: Task, description: The task of the run. }
+  POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/adopt:
+    id: adoptTable
+    tag: maintenance
+    summary: Confirm that no other catalog uses a registered table
+    description: Maintenance may change the table from then on. No run is started.
+    body: AdoptTable
+    answer: { schema: Adoption, description: Whether the table needed that. }
+  GET /management/v1/usage:
+    id: showUsage
+    tag: maintenance
+    summary: Show the storage by warehouse, namespace and table
+    description: The figures are those of each table's last measurement. They cover only the tables that the caller may read in full.
+    query:
+      warehouse: { description: Only this warehouse. Default all. }
+      namespace: { description: "Only the tables below this namespace, with its levels separated by `%1F`. It needs a warehouse." }
+      sort:
+        description: Sizes sort the largest first, and age the oldest. Default total.
+        schema: { enum: [total, live, held, waiting, unreferenced, age, name] }
+    answer: { schema: Usage, description: The figures. }
+  POST /management/v1/warehouses/{warehouse}/measure:
+    id: measureUsage
+    tag: maintenance
+    summary: Start a measurement of the tables' storage
+    description: A worker reads the manifests and lists the files of each table. No table is changed.
+    body: MeasureUsage
+    answer: { schema: Task, description: "The new task, or an unfinished one for the same tables." }
+  GET /management/v1/warehouses/{warehouse}/measure/{task}:
+    id: showMeasurement
+    tag: maintenance
+    summary: Show a measurement
+    answer: { schema: Task, description: The task of the measurement. }
+  GET /management/v1/warehouses/{warehouse}/forecast:
+    id: showForecast
+    tag: maintenance
+    summary: Show what the first runs of maintenance would expire and delete
+    description: The figures are those of the last measurement on request, so start one first.
+    query:
+      maintenance: { description: "The setting to assume: all, off, or a list of parts with commas. Default all." }
+    answer: { schema: Forecast, description: The forecast. }
   GET /management/v1/maintenance:
     id: showMaintenance
     tag: maintenance

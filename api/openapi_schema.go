@@ -35,6 +35,8 @@ func namedTypes() map[string]reflect.Type {
 		management.UndoRequest{}, management.UndoResult{}, management.UndoStep{}, management.Undrop{}, management.UpdateWarehouse{},
 		management.ValidatePolicies{}, management.Verification{}, management.Warehouse{}, management.WarehouseCredentials{},
 		management.WarehouseStatus{},
+		management.AdoptTable{}, management.Adoption{}, management.Forecast{}, management.MeasureUsage{}, management.TableForecast{},
+		management.Usage{}, management.UsageEntry{},
 	} {
 		types[reflect.TypeOf(value).Name()] = reflect.TypeOf(value)
 	}

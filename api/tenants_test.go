@@ -193,6 +193,9 @@ var bodies = map[string][]string{
 	"POST /v1/{prefix}/namespaces/{namespace}/register-view": {`{"name":"v","metadata-location":"ROOT/NS/v/metadata/x.json"}`},
 
 	"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/maintain": {`{}`},
+	"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/adopt":    {`{}`},
+
+	"POST /management/v1/warehouses/{warehouse}/measure": {`{"namespace":["NS"]}`},
 }
 
 // perTenant are routes that tell each tenant of its own, and which test tries them.
@@ -200,6 +203,7 @@ var perTenant = map[string]string{
 	"GET /v1/config":                "TestTenantsListTheirOwn",
 	"GET /management/v1/warehouses": "TestTenantsListTheirOwn",
 	"GET /management/v1/search":     "TestTenantsListTheirOwn",
+	"GET /management/v1/usage":      "TestTenantsListTheirOwn",
 	"GET /management/v1/whoami":     "TestTenantsListTheirOwn",
 	"GET /management/v1/labels":     "TestTenantsManageTheirOwn",
 	"PATCH /management/v1/labels":   "TestTenantsManageTheirOwn",
@@ -509,7 +513,12 @@ func TestTenantsListTheirOwn(t *testing.T) {
 				t.Errorf("%s searches for %s: %s", me, text, got)
 			}
 		}
+		if got := s.ask(me, "GET", "/management/v1/usage", "").Want(t, s, 200).Body.String(); !strings.Contains(got, `"path":["`+me+`","t"]`) ||
+			strings.Contains(got, otherThan(me)) || strings.Contains(got, warehouseOf[otherThan(me)]) {
+			t.Errorf("the usage of %s: %s", me, got)
+		}
 		for _, pair := range pairs(me) {
+			s.alike(t, me, me, "GET", "/management/v1/usage?warehouse=WH&namespace=NS", "", pair)
 			var rights [2]string
 			for i, p := range pair {
 				rights[i] = s.ask(me, "GET", s.fill(p, me).Replace("/management/v1/whoami?warehouse=WH&name=NS%1Ft"), "").Want(t, s, 200).Body.String()

@@ -24,6 +24,12 @@ type Maintainer interface {
 	// Start starts a run, and Task returns it later.
 	Start(ctx context.Context, change ledger.Change, warehouse string, req maintenance.Request) (*tasks.Info, error)
 	Task(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, task string) (*tasks.Info, error)
+	// Adopt adopts a registered table without a run.
+	Adopt(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, dryRun bool) (needed bool, err error)
+	// Usage returns the stored figures. Measure starts a task that replaces them, and Measurement returns it later.
+	Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace) (*maintenance.Usage, error)
+	Measure(ctx context.Context, change ledger.Change, warehouse string, below catalog.Namespace) (*tasks.Info, error)
+	Measurement(ctx context.Context, read ledger.Read, warehouse, task string) (*tasks.Info, error)
 	// Status and Configure show and change the schedule of the cluster.
 	Status(ctx context.Context, read ledger.Read) (*maintenance.Status, error)
 	Configure(ctx context.Context, change ledger.Change, req maintenance.SettingsChange) (uint64, error)
@@ -113,6 +119,7 @@ func (a *api) maintenanceRoutes() []serve.Route {
 	return []serve.Route{
 		{Method: http.MethodPost, Path: pathTable + "/maintain", Action: authz.ActionMaintainTable, Resource: onTable, Body: true, Change: true, Operation: "MaintainTable", Handle: a.maintainTable},
 		{Method: http.MethodGet, Path: pathTable + "/maintain/{task}", Action: authz.ActionMaintainTable, Resource: onTable, Handle: a.showMaintenanceTask},
+		{Method: http.MethodPost, Path: pathTable + "/adopt", Action: authz.ActionMaintainTable, Resource: onTable, Body: true, Change: true, Operation: "MaintainTable", Handle: a.adoptTable},
 		{Method: http.MethodGet, Path: pathMaintenance, Action: authz.ActionListTasks, Resource: onCluster, Handle: a.showMaintenance},
 		{Method: http.MethodPatch, Path: pathMaintenance, Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "SetMaintenance", Handle: a.setMaintenance},
 		// The changes of a worker are those of a task, which has its own author.

@@ -57,6 +57,8 @@ var recordedChanges = []struct {
 	{"POST /v1/{prefix}/tables/rename", "", renaming("s", "u"), 204, "RenameTable table a.s to table a.u"},
 	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/rebuild", "", "", 200, "RebuildTable table a.t"},
 	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/maintain", "", "{}", 200, "MaintainTable table a.t"},
+	{"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/adopt", "", "{}", 200, "MaintainTable table a.t"},
+	{"POST /management/v1/warehouses/{warehouse}/measure", "", "{}", 200, "MeasureUsage warehouse default"},
 	{"DELETE /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders", "?location=s3://b/x", "", 400, "ReleaseFolder table a.t"},
 	{"PATCH /management/v1/labels", "?namespace=a&table=t", `{"labels":{"k":"v"}}`, 204, "ChangeLabels table a.t"},
 	{"DELETE /management/v1/labels", "?namespace=a&table=t", "", 204, "RemoveLabels table a.t"},

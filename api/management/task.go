@@ -22,13 +22,13 @@ type Tasks interface {
 // Task is work that outlives its request.
 type Task struct {
 	ID           string              `json:"id"`
-	Kind         string              `json:"kind" schema:"enum: [purge, maintain]"`
+	Kind         string              `json:"kind" schema:"enum: [purge, maintain, measure]"`
 	Status       string              `json:"status" schema:"enum: [waiting, running, done, cancelled]"`
 	CreatedAt    time.Time           `json:"created_at"`
 	Principal    string              `json:"principal" doc:"The principal that requested the task."`
 	Warehouse    string              `json:"warehouse"`
 	Namespace    []string            `json:"namespace"`
-	Name         string              `json:"name" doc:"The former name of the table."`
+	Name         string              `json:"name" doc:"The former name of the table. Empty for a measurement."`
 	Node         *string             `json:"node" doc:"The node that works on it."`
 	Failures     int                 `json:"failures" doc:"Number of failed attempts."`
 	LastError    *string             `json:"last_error" doc:"The error of the last failed attempt."`

@@ -130,6 +130,13 @@ func (c *Call) restrictions(ctx context.Context, table authz.Resource) (set rest
 	return ruling.Restrictions, ruling.Versions, c.addEvidence(ruling.Evidence)
 }
 
+// MayReadAll reports whether the principal may load a table without restrictions. It is for sums over thousands of tables, so
+// it keeps no evidence: the call must have checked a right on the warehouse, whose evidence has the policies.
+func (c *Call) MayReadAll(ctx context.Context, table authz.Resource) (bool, error) {
+	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(authz.ActionLoadTable, table), false)
+	return err == nil && ruling.Allowed && len(ruling.Restrictions) == 0, err
+}
+
 // FileAccess returns the access to a table's files that the principal may be given: to
 // read if it may load the table, and to write if it may also commit to it. Policies can
 // distinguish both from a request without access to files, by context.access.

@@ -32,7 +32,7 @@ func Operations() []string {
 		CreateView RegisterView ReplaceView RenameView DropView
 		ChangeLabels RemoveLabels
 		Undrop Undo SetHistory ForgetHistory
-		MaintainTable SetMaintenance
+		MaintainTable SetMaintenance MeasureUsage
 		CreateWarehouse UpdateWarehouse DeleteWarehouse
 		CreateKey RotateKey RevokeKey
 		PutPolicies RollbackPolicies

@@ -1,0 +1,267 @@
+package management
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
+)
+
+// Usage is the storage of the tables that the caller may read in full. Each list has one page of its entries.
+type Usage struct {
+	Total         UsageFigures `json:"total"`
+	Warehouses    []UsageEntry `json:"warehouses"`
+	Namespaces    []UsageEntry `json:"namespaces" doc:"Those of the next level, each with all tables below it."`
+	Tables        []UsageEntry `json:"tables" doc:"Those of all levels, and the dropped ones that wait for their purge."`
+	Measuring     bool         `json:"measuring" doc:"True while one of the warehouses has an unfinished measurement."`
+	NextPageToken string       `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
+}
+
+// UsageFigures is the storage of one table, or the sum of several.
+type UsageFigures struct {
+	Tables            int        `json:"tables"`
+	Unmeasured        int        `json:"unmeasured" doc:"Tables without a figure. The sizes lack them."`
+	MeasuredAt        *time.Time `json:"measured_at" doc:"The time of the oldest figure. Null if there is none."`
+	Files             int64      `json:"files"`
+	TotalBytes        int64      `json:"total_bytes" doc:"The sum of the next four."`
+	LiveBytes         int64      `json:"live_bytes" doc:"The current snapshot with its manifests, and the current metadata file."`
+	HeldBytes         int64      `json:"held_bytes" doc:"Files that only old snapshots, tags, other branches or the metadata log need."`
+	WaitingBytes      int64      `json:"waiting_bytes" doc:"Files of expired snapshots, recorded orphan files, and dropped tables that wait for their purge."`
+	UnreferencedBytes int64      `json:"unreferenced_bytes" doc:"All other files in the tables' folders."`
+	ForReadersBytes   int64      `json:"for_readers_bytes" doc:"The part of held_bytes that only the last append holds, for streaming readers."`
+}
+
+// UsageEntry is a warehouse, a namespace or a table.
+type UsageEntry struct {
+	Warehouse string   `json:"warehouse"`
+	Path      []string `json:"path" doc:"Empty for a warehouse."`
+	UsageFigures
+	Dropped bool   `json:"dropped,omitempty"`
+	Problem string `json:"problem,omitempty" doc:"Why the last measurement of the table has failed."`
+}
+
+// MeasureUsage is a request for a measurement.
+type MeasureUsage struct {
+	Namespace []string `json:"namespace,omitempty" nullable:"true" doc:"Only the tables below it. Default all."`
+}
+
+// UsageOrders are the values of the parameter sort. The first is the default.
+var UsageOrders = []string{"total", "live", "held", "waiting", "unreferenced", "age", "name"}
+
+// rank is greater for the entries that an order puts first.
+func (f *UsageFigures) rank(order string) int64 {
+	switch order {
+	case "total":
+		return f.TotalBytes
+	case "live":
+		return f.LiveBytes
+	case "held":
+		return f.HeldBytes
+	case "waiting":
+		return f.WaitingBytes
+	case "unreferenced":
+		return f.UnreferencedBytes
+	case "age":
+		if f.MeasuredAt != nil && f.Unmeasured == 0 {
+			return -f.MeasuredAt.UnixMilli()
+		}
+	}
+	return 0
+}
+
+func (f *UsageFigures) add(u *state.TableUsage) {
+	if f.Tables++; u.MeasuredMs == 0 {
+		f.Unmeasured++
+		return
+	}
+	if at := state.Time(u.MeasuredMs); f.MeasuredAt == nil || at.Before(*f.MeasuredAt) {
+		f.MeasuredAt = &at
+	}
+	f.Files += u.Files
+	f.TotalBytes += u.LiveBytes + u.HeldBytes + u.WaitingBytes + u.UnreferencedBytes
+	f.LiveBytes += u.LiveBytes
+	f.HeldBytes += u.HeldBytes
+	f.WaitingBytes += u.WaitingBytes
+	f.UnreferencedBytes += u.UnreferencedBytes
+	f.ForReadersBytes += u.ForReadersBytes
+}
+
+// The default size of a page of Usage, and the largest. Each page reads the figures of all tables.
+const usagePageSize, maxUsagePageSize = 1000, 10_000
+
+func (a *api) usageRoutes() []serve.Route {
+	return []serve.Route{
+		// The handler checks the right on each warehouse and on each table.
+		{
+			Method: http.MethodGet, Path: pathRoot + "/usage", Action: authz.ActionGetConfig, Resource: onCluster, ByBody: true,
+			Query: append([]string{warehouseQuery, "namespace", "sort"}, pageQuery...), Handle: a.showUsage,
+		},
+		{Method: http.MethodPost, Path: pathWarehouse + "/measure", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Body: true, Change: true, Operation: "MeasureUsage", Handle: a.measureUsage},
+		{Method: http.MethodGet, Path: pathWarehouse + "/measure/{task}", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Handle: a.showMeasurement},
+		{Method: http.MethodGet, Path: pathWarehouse + "/forecast", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Query: []string{"maintenance"}, Handle: a.showForecast},
+	}
+}
+
+func (a *api) measureUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var body MeasureUsage
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	if err := authorizeBelow(ctx, c, c.Param("warehouse"), body.Namespace); err != nil {
+		return nil, err
+	}
+	return taskReply(a.Maintenance.Measure(ctx, c.Change(), c.Param("warehouse"), body.Namespace))
+}
+
+func (a *api) showMeasurement(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return taskReply(a.Maintenance.Measurement(ctx, c.Read, c.Param("warehouse"), c.Param("task")))
+}
+
+// authorizeBelow checks the right to list a namespace's tables, unless the path is empty.
+func authorizeBelow(ctx context.Context, c *serve.Call, warehouse string, path catalog.Namespace) error {
+	if len(path) == 0 {
+		return nil
+	}
+	if err := catalog.CheckPath(catalog.NamespaceObject, path); err != nil {
+		return err
+	}
+	return c.Authorize(ctx, authz.ActionListTables, authz.Resource{Kind: authz.KindNamespace, Warehouse: warehouse, Namespace: path})
+}
+
+func (a *api) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	p, err := page(c)
+	if err != nil {
+		return nil, err
+	}
+	from, err := strconv.ParseUint(cmp.Or(p.Token, "0"), 10, 31)
+	if err != nil {
+		return nil, serve.BadRequest("Invalid query: page_token must be the token of an earlier page")
+	}
+	order := cmp.Or(c.Query.Get("sort"), UsageOrders[0])
+	if !slices.Contains(UsageOrders, order) {
+		return nil, serve.BadRequest("Invalid query: sort must be one of %s, not %q", strings.Join(UsageOrders, ", "), order)
+	}
+	below := serve.SplitNamespace(c.Query.Get("namespace"))
+	warehouses, err := a.usageWarehouses(ctx, c, below)
+	if err != nil {
+		return nil, err
+	}
+	out, index := &Usage{}, uint64(0)
+	for _, warehouse := range warehouses {
+		usage, err := a.Maintenance.Usage(ctx, c.Read, warehouse, below)
+		if err == nil {
+			usage.Tables, err = visibleTables(ctx, c, warehouse, usage.Tables)
+		}
+		if err != nil {
+			return nil, err
+		}
+		out.add(warehouse, len(below), usage.Tables)
+		out.Measuring, index = out.Measuring || usage.Measuring, usage.Index
+	}
+	out.cut(order, int(from), min(cmp.Or(p.Size, usagePageSize), maxUsagePageSize))
+	return serve.JSON(index, out)
+}
+
+// usageWarehouses returns the warehouse of the query, or else all that the caller may use.
+func (a *api) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.Namespace) (names []string, err error) {
+	if name := c.Query.Get(warehouseQuery); name != "" {
+		if err := c.Authorize(ctx, authz.ActionGetConfig, warehouseNamed(name)); err != nil {
+			return nil, err
+		}
+		return []string{name}, authorizeBelow(ctx, c, name, below)
+	}
+	if len(below) > 0 {
+		return nil, serve.BadRequest("Invalid query: namespace needs the parameter warehouse")
+	}
+	list, err := a.Warehouses.List(ctx, c.Read, ledger.Page{Filter: c.Filtered(ctx, authz.ActionGetConfig, warehouseNamed)})
+	if err != nil {
+		return nil, err
+	}
+	for _, wh := range list.Warehouses {
+		names = append(names, wh.Name)
+	}
+	if len(names) == 0 { // An empty answer would hide from the caller that it lacks all rights.
+		return nil, c.Authorize(ctx, authz.ActionListWarehouses, onCluster(c))
+	}
+	return names, nil
+}
+
+// visibleTables leaves out the tables that the caller may not load, and those with restrictions: their size reveals hidden rows.
+func visibleTables(ctx context.Context, c *serve.Call, warehouse string, tables []maintenance.TableUsage) ([]maintenance.TableUsage, error) {
+	visible := tables[:0]
+	for _, t := range tables {
+		var sees bool
+		var err error
+		if t.Dropped != nil {
+			sees, err = c.SeesPast(ctx)(*t.Dropped)
+		} else {
+			sees, err = c.MayReadAll(ctx, authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name})
+		}
+		if err != nil {
+			return nil, err
+		}
+		if sees {
+			visible = append(visible, t)
+		}
+	}
+	return visible, nil
+}
+
+// add adds the tables of a warehouse. depth is the number of levels above the namespaces that are listed.
+func (u *Usage) add(warehouse string, depth int, tables []maintenance.TableUsage) {
+	whole, namespaces := UsageEntry{Warehouse: warehouse, Path: []string{}}, map[string]int{}
+	for _, t := range tables {
+		entry := UsageEntry{Warehouse: warehouse, Path: t.Name.Path(), Dropped: t.Dropped != nil, Problem: t.Figures.Problem}
+		entry.add(t.Figures)
+		whole.add(t.Figures)
+		u.Total.add(t.Figures)
+		u.Tables = append(u.Tables, entry)
+		if len(t.Name.Namespace) == depth {
+			continue
+		}
+		i, known := namespaces[t.Name.Namespace[depth]]
+		if !known {
+			i = len(u.Namespaces)
+			namespaces[t.Name.Namespace[depth]] = i
+			u.Namespaces = append(u.Namespaces, UsageEntry{Warehouse: warehouse, Path: t.Name.Namespace[:depth+1]})
+		}
+		u.Namespaces[i].add(t.Figures)
+	}
+	if depth == 0 {
+		u.Warehouses = append(u.Warehouses, whole)
+	}
+}
+
+// cut sorts the lists, and keeps one page of each.
+func (u *Usage) cut(order string, from, size int) {
+	for _, list := range []*[]UsageEntry{&u.Warehouses, &u.Namespaces, &u.Tables} {
+		slices.SortStableFunc(*list, func(a, b UsageEntry) int {
+			return cmp.Or(cmp.Compare(b.rank(order), a.rank(order)), cmp.Compare(a.Warehouse, b.Warehouse), slices.Compare(a.Path, b.Path))
+		})
+		rest := (*list)[min(from, len(*list)):]
+		if len(rest) > size {
+			rest, u.NextPageToken = rest[:size], strconv.Itoa(from+size)
+		}
+		*list = append([]UsageEntry{}, rest...)
+	}
+}
+
+// ReleaseStatement returns the statement for Spark after which a table's last append expires like other snapshots.
+func ReleaseStatement(table []string) string {
+	quoted := make([]string, len(table))
+	for i, name := range table {
+		quoted[i] = "`" + strings.ReplaceAll(name, "`", "``") + "`"
+	}
+	return "ALTER TABLE " + strings.Join(quoted, ".") + " SET TBLPROPERTIES ('history.expire.min-snapshots-to-keep' = '1')"
+}
