@@ -37,9 +37,9 @@ type source func(cmd *cobra.Command, typed string) []choice
 func argumentSources(path string) []source {
 	tables, views, namespaces := names(client.KindTable), names(client.KindView), names(client.KindNamespace)
 	switch path {
-	case "namespace list", "namespace show", "namespace create", "namespace drop", "table list", "view list":
+	case "namespace list", "namespace show", "namespace create", "namespace drop", "table list", "view list", "usage":
 		return []source{namespaces}
-	case "table show", "table register", "table label", "table drop", "table verify", "table rebuild", "table reports", "table folders":
+	case "table show", "table register", "table label", "table drop", "table verify", "table rebuild", "table reports", "table folders", "table maintain":
 		return []source{tables}
 	case "table rename":
 		return []source{tables, namespaces}

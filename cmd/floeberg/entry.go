@@ -71,13 +71,20 @@ func allNames(listing iter.Seq2[client.Name, error]) ([]client.Name, error) {
 // entriesBelow returns the tables or views in a namespace and in all below it. If top is nil, it
 // lists the whole warehouse. It skips a listing that the caller has no right to, and prints a warning.
 func (r *remote) entriesBelow(ctx context.Context, kind client.Kind, top client.Name) ([]client.Name, error) {
-	var all []client.Name
-	var refused []string
+	all, refused, err := r.listBelow(ctx, kind, top)
+	if len(refused) > 0 {
+		fmt.Fprintf(r.err, "the list may be incomplete: you may not list everything in %s\n", printable(strings.Join(refused, ", ")))
+	}
+	return all, err
+}
+
+// listBelow is entriesBelow without the warning. refused has the namespaces with a skipped listing.
+func (r *remote) listBelow(ctx context.Context, kind client.Kind, top client.Name) (all []client.Name, refused []string, _ error) {
 	for todo := []client.Name{top}; len(todo) > 0; {
 		namespace := todo[0]
 		children, err := allNames(r.Namespaces(ctx, namespace))
 		if len(namespace) == 0 && err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		var entries []client.Name
 		var entriesErr error
@@ -90,15 +97,12 @@ func (r *remote) entriesBelow(ctx context.Context, kind client.Kind, top client.
 				refused = append(refused, namespace.String())
 			case client.IsNotFound(err) && len(namespace) > len(top): // dropped since it was listed
 			case err != nil:
-				return nil, err
+				return nil, nil, err
 			}
 		}
 		all, todo = append(all, entries...), slices.Insert(todo[1:], 0, children...)
 	}
-	if refused = slices.Compact(refused); len(refused) > 0 {
-		fmt.Fprintf(r.err, "the list may be incomplete: you may not list everything in %s\n", printable(strings.Join(refused, ", ")))
-	}
-	return all, nil
+	return all, slices.Compact(refused), nil
 }
 
 func entryShowCommand[T any](

@@ -26,8 +26,13 @@ func tableMaintainCommand(connect connect) *cobra.Command {
 		Long: `Maintain a table now, whatever its schedule is, and wait for the result. Snapshots expire by
 the table's properties, after five days by default. Unused files are deleted after the delay
 that "maintenance status" shows. The exit code is 1 if a part has failed, but not if it was
-skipped. Ctrl-C ends only the wait.`,
-		Args: oneArg("a table"),
+skipped. Ctrl-C ends only the wait.
+
+--adopt also takes a namespace with all below it, or with --warehouse and no name a whole
+warehouse. It starts no run then, and the exit code is 1 if a table could not be adopted:
+
+  floeberg table maintain sales --adopt
+  floeberg table maintain --warehouse lake --adopt --dry-run`,
 	}
 	var body management.MaintainTable
 	flags := cmd.Flags()
@@ -38,7 +43,26 @@ skipped. Ctrl-C ends only the wait.`,
 	flags.BoolVar(&body.Force, "force", false, "skip all safety checks but other-table; prefer --ignore")
 	flags.StringSliceVar(&body.Ignore, "ignore", nil, "skip the safety check that a message has named: "+strings.Join(management.MaintenanceGuards(), ", "))
 	completeFlag(cmd, "ignore", fixed(management.MaintenanceGuards()...))
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case !body.Adopt:
+			return oneArg("a table")(cmd, args)
+		case len(args) == 0 && cmd.Flag("warehouse").Value.String() != "":
+			return nil
+		}
+		return oneArg("a table, a namespace or --warehouse")(cmd, args)
+	}
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
+		if body.Adopt {
+			switch top, many, err := r.adoptionScope(cmd.Context(), args); {
+			case err != nil:
+				return err
+			case many && (flags.Changed("only") || flags.Changed("ignore") || body.Force):
+				return &usageError{errors.New("--adopt starts no run for a namespace or a warehouse: remove --only, --ignore and --force")}
+			case many:
+				return r.adoptBelow(cmd.Context(), top, body.DryRun)
+			}
+		}
 		if flags.Changed("only") && len(body.Only) == 0 {
 			return &usageError{errors.New("--only: expected some of compact, manifests, expire and orphans")}
 		}

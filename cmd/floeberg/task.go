@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -78,6 +79,9 @@ and no later task deletes them.`,
 
 // taskSubject returns the name of the task's table.
 func taskSubject(t *management.Task) string {
+	if t.Name == "" {
+		return strings.TrimPrefix(client.Name(t.Namespace).String()+".*", ".")
+	}
 	return client.Name(append(append([]string{}, t.Namespace...), t.Name)).String()
 }
 

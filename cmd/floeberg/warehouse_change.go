@@ -117,6 +117,7 @@ be dropped afterwards.
 	readOnly := cmd.Flags().Bool("read-only", false, "refuse changes of namespaces, tables and views; --read-only=false allows them again")
 	purgeDelay := durationFlag(cmd.Flags(), "purge-delay", 0, "how long a drop with purge can be undone, such as 7d; 0 deletes the files at once")
 	maintenance := cmd.Flags().String("maintenance", "", "scheduled maintenance of its tables: all, off, or some of compact, manifests, expire and orphans, comma-separated")
+	dryRun := cmd.Flags().Bool("dry-run", false, "change nothing, and show what the first runs with --maintenance would expire and delete")
 	engine := cmd.Flags().String("maintenance-engine", "", "Spark (sc://HOST) or Trino (trino+https://HOST/CATALOG) that compacts what a worker can't; empty removes it")
 	nodes := cmd.Flags().Bool("node-credentials", false, "delete the warehouse's own credentials and endpoint, and use the nodes'")
 	expect := cmd.Flags().Uint64("expect", 0, "only if the warehouse has this generation (default any)")
@@ -153,6 +154,9 @@ be dropped afterwards.
 		if body.Credentials, err = given.read(cmd); err != nil {
 			return err
 		}
+		if *dryRun && *maintenance == "" {
+			return &usageError{errors.New("--dry-run shows the effect of --maintenance: add that flag, as in --maintenance all")}
+		}
 		if body == (management.UpdateWarehouse{}) {
 			return &usageError{fmt.Errorf("expected a flag with a change (see %s --help)", cmd.CommandPath())}
 		}
@@ -162,11 +166,17 @@ be dropped afterwards.
 		if flags.Changed("expect") {
 			body.ExpectedGeneration = expect
 		}
+		if *dryRun {
+			return r.previewMaintenance(cmd.Context(), args[0], *maintenance)
+		}
 		var wh management.Warehouse
 		if err := r.Patch(cmd.Context(), warehousePath(args[0]), body, &wh); err != nil {
 			return err
 		}
-		return r.print(wh, func(w io.Writer) error { return writeWarehouse(w, &wh) })
+		if err = r.print(wh, func(w io.Writer) error { return writeWarehouse(w, &wh) }); err == nil && body.Maintenance != nil {
+			r.announceMaintenance(cmd.Context(), &wh)
+		}
+		return err
 	})
 	return cmd
 }

@@ -1,0 +1,230 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+const (
+	usagePath = "/management/v1/usage"
+	// usagePageSize is the largest page that a node returns.
+	usagePageSize = 10_000
+)
+
+func usageCommand() *cobra.Command {
+	cmd, connect := remoteCommand("usage [NAMESPACE]", "Show the storage of warehouses, namespaces and tables",
+		`The sizes include manifests and metadata files:
+
+  LIVE          the current snapshot
+  HELD          old snapshots, tags, other branches and the metadata log
+  WAITING       expired files, recorded orphan files, dropped tables before their purge
+  UNREFERENCED  all other files in the tables' folders
+
+A worker measures a table after its maintenance, and with --refresh, also if maintenance is off.
+You see only the tables that you may read in full.`)
+	cmd.Args = atMostOneArg
+	cmd.PersistentFlags().Lookup("warehouse").Usage = "name of the warehouse (default all; with NAMESPACE the cluster's default warehouse)"
+	order := cmd.Flags().String("sort", management.UsageOrders[0], "order of the rows: "+strings.Join(management.UsageOrders, ", "))
+	completeFlag(cmd, "sort", fixed(management.UsageOrders...))
+	limit := cmd.Flags().Int("limit", 50, "maximum number of rows of each kind; 0 is all")
+	refresh := cmd.Flags().Bool("refresh", false, "measure the tables first, which lists all their files; Ctrl-C ends only the wait")
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) (err error) {
+		if !slices.Contains(management.UsageOrders, *order) {
+			return &usageError{fmt.Errorf("--sort: expected one of %s, not %q", strings.Join(management.UsageOrders, ", "), *order)}
+		}
+		if *limit < 0 {
+			return &usageError{fmt.Errorf("--limit: expected 0 or more, not %d", *limit)}
+		}
+		at := usageScope{warehouse: cmd.Flag("warehouse").Value.String()}
+		if len(args) > 0 {
+			if at.namespace, err = nameArg(args[0]); err != nil {
+				return err
+			}
+			if at.warehouse, err = r.Warehouse(cmd.Context()); err != nil {
+				return err
+			}
+		}
+		if *refresh {
+			if err := r.refreshUsage(cmd.Context(), at); err != nil {
+				return err
+			}
+		}
+		usage, err := r.usage(cmd.Context(), at, *order, *limit)
+		if err != nil {
+			return err
+		}
+		return r.print(usage, func(w io.Writer) error { return writeUsage(w, at, usage) })
+	})
+	return cmd
+}
+
+// usageScope is a namespace, a warehouse, or all warehouses if it is empty.
+type usageScope struct {
+	warehouse string
+	namespace client.Name
+}
+
+// usage returns up to limit entries of each kind, or all for 0.
+func (r *remote) usage(ctx context.Context, at usageScope, order string, limit int) (all *management.Usage, _ error) {
+	size := usagePageSize
+	if limit > 0 {
+		size = min(limit, size)
+	}
+	query := url.Values{"warehouse": {at.warehouse}, "namespace": {pathParam(at.namespace)}, "sort": {order}, "page_size": {strconv.Itoa(size)}}
+	for page, err := range client.Pages(ctx, r.Client, usagePath, query, func(page *management.Usage) string { return page.NextPageToken }) {
+		if err != nil {
+			return nil, err
+		}
+		if all == nil {
+			all = page
+		} else {
+			all.Warehouses, all.Namespaces = append(all.Warehouses, page.Warehouses...), append(all.Namespaces, page.Namespaces...)
+			all.Tables = append(all.Tables, page.Tables...)
+		}
+		if limit > 0 && max(len(all.Warehouses), len(all.Tables)) >= limit {
+			break
+		}
+	}
+	if limit > 0 {
+		all.Tables = all.Tables[:min(limit, len(all.Tables))]
+	}
+	if len(all.Tables) < all.Total.Tables {
+		fmt.Fprintf(r.err, "showing %d of %d tables; --limit 0 shows all\n", len(all.Tables), all.Total.Tables)
+	}
+	all.NextPageToken = ""
+	return all, nil
+}
+
+// refreshUsage measures each warehouse of a scope. Among all warehouses, it passes over those that the caller may not manage.
+func (r *remote) refreshUsage(ctx context.Context, at usageScope) error {
+	if at.warehouse != "" {
+		return r.measure(ctx, at)
+	}
+	before, err := r.usage(ctx, at, "name", 0)
+	if err != nil {
+		return err
+	}
+	measured := false
+	for _, wh := range before.Warehouses {
+		if wh.Tables == 0 {
+			continue
+		}
+		switch err = r.measure(ctx, usageScope{warehouse: wh.Warehouse}); {
+		case err == nil:
+			measured = true
+		case client.IsForbidden(err):
+			fmt.Fprintf(r.err, "warehouse %s was not measured: that needs the right ManageWarehouse\n", printable(wh.Warehouse))
+		default:
+			return err
+		}
+	}
+	if measured {
+		return nil
+	}
+	return err
+}
+
+// measure starts a measurement and waits for its end.
+func (r *remote) measure(ctx context.Context, at usageScope) error {
+	path, task := warehousePath(at.warehouse)+"/measure", &management.Task{}
+	if err := r.Post(ctx, path, management.MeasureUsage{Namespace: at.namespace}, task); err != nil {
+		return err
+	}
+	task, err := r.awaitRun(ctx, path+"/"+client.Segment(task.ID), task)
+	if err == nil && task.Status != "done" {
+		return fmt.Errorf("task %s was %s", task.ID, task.Status)
+	}
+	return err
+}
+
+func writeUsage(w io.Writer, at usageScope, u *management.Usage) error {
+	rows := [][]string{{"KIND", "WAREHOUSE", "NAME", "TOTAL", "LIVE", "HELD", "WAITING", "UNREFERENCED", "MEASURED"}}
+	add := func(kind string, entries ...management.UsageEntry) {
+		for _, e := range entries {
+			name := orDash(client.Name(e.Path).String())
+			if e.Dropped {
+				name += " (dropped)"
+			}
+			rows = append(rows, append([]string{kind, e.Warehouse, name}, figureCells(&e.UsageFigures)...))
+		}
+	}
+	if len(at.namespace) > 0 {
+		add("namespace", management.UsageEntry{Warehouse: at.warehouse, Path: at.namespace, UsageFigures: u.Total})
+	}
+	add("warehouse", u.Warehouses...)
+	add("namespace", u.Namespaces...)
+	add("table", u.Tables...)
+	if err := writeRows(w, rows); err != nil {
+		return err
+	}
+	for _, note := range usageNotes(u) {
+		fmt.Fprintln(w, "\n"+printable(note))
+	}
+	return nil
+}
+
+func figureCells(f *management.UsageFigures) []string {
+	switch {
+	case f.Tables == 0:
+		return []string{"-", "-", "-", "-", "-", "no tables"}
+	case f.MeasuredAt == nil:
+		return []string{"-", "-", "-", "-", "-", "never"}
+	}
+	measured := ageText(time.Since(*f.MeasuredAt))
+	if f.Unmeasured > 0 {
+		measured += fmt.Sprintf("; %d of %d tables never", f.Unmeasured, f.Tables)
+	}
+	return []string{sizeText(f.TotalBytes), sizeText(f.LiveBytes), sizeText(f.HeldBytes), sizeText(f.WaitingBytes), sizeText(f.UnreferencedBytes), measured}
+}
+
+func ageText(age time.Duration) string {
+	switch {
+	case age < time.Minute:
+		return "just now"
+	case age < time.Hour:
+		return fmt.Sprintf("%dm ago", int(age.Minutes()))
+	case age < 48*time.Hour:
+		return fmt.Sprintf("%dh ago", int(age.Hours()))
+	}
+	return fmt.Sprintf("%dd ago", int(age.Hours()/24))
+}
+
+// usageNotes explains missing figures, and files that stay until the user acts.
+func usageNotes(u *management.Usage) (notes []string) {
+	for _, t := range u.Tables {
+		name := client.Name(t.Path).String()
+		if t.Problem != "" {
+			notes = append(notes, fmt.Sprintf("The last measurement of %s has failed: %s", name, t.Problem))
+		}
+		if t.ForReadersBytes > 0 {
+			notes = append(notes, fmt.Sprintf("Only the last append of %s holds %s, because streaming readers continue from it. If the table has none, run this in Spark, "+
+				"and the next maintenance expires it: %s", name, sizeText(t.ForReadersBytes), management.ReleaseStatement(t.Path)))
+		}
+	}
+	switch {
+	case u.Measuring:
+		notes = append(notes, "A measurement is under way, and replaces these figures.")
+	case u.Total.Unmeasured > 0:
+		notes = append(notes, fmt.Sprintf("No figure for %d of %s. To measure them, run floeberg usage --refresh; it changes no table.", u.Total.Unmeasured, counted(u.Total.Tables, "table")))
+	}
+	return notes
+}
+
+// counted returns a number with a noun that has a regular plural.
+func counted[N int | int64](n N, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
+}

@@ -1,0 +1,76 @@
+package main
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
+func bytesBelow(t *testing.T, folder string) (size int64) {
+	t.Helper()
+	err := filepath.WalkDir(folder, func(_ string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		info, err := d.Info()
+		if err == nil {
+			size += info.Size()
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return size
+}
+
+func TestUsageCommand(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	list := n.agedTable(t)
+	n.says(t, exitDone, "namespace create a.b")
+	n.newTable(t, "a%1Fb", "small")
+	n.says(t, exitDone, "usage", "never", "No figure for 2 of 2 tables", "floeberg usage --refresh")
+	n.says(t, exitUsage, "usage --sort size", "unreferenced")
+	n.says(t, exitFailed, "usage nothing", "does not exist")
+	n.says(t, exitDone, "usage a.b --refresh", "a.b.small", "just now")
+	n.says(t, exitDone, "usage a", "1 of 2 tables never")
+
+	var u management.Usage
+	n.asJSON(t, &u, "usage", "--refresh")
+	whole := bytesBelow(t, filepath.Join(n.root, "a"))
+	if u.Total.TotalBytes != whole || u.Warehouses[0].TotalBytes != whole || u.Namespaces[0].TotalBytes != whole ||
+		u.Tables[0].TotalBytes != bytesBelow(t, filepath.Join(n.root, "a", "t")) || u.Tables[1].HeldBytes != 0 {
+		t.Errorf("of %d bytes, the usage is %+v", whole, u)
+	}
+	if stdout, stderr := n.run(t, exitDone, "usage", "--sort", "name", "--limit", "1"); !strings.Contains(stdout, "a.b.small") || strings.Contains(stdout, "a.t") || !strings.Contains(stderr, "1 of 2 tables") {
+		t.Errorf("the first table by name:\n%s%s", stdout, stderr)
+	}
+	n.says(t, exitDone, "task list", "measure", "a.b.*")
+	if err := os.Remove(list); err != nil {
+		t.Fatal(err)
+	}
+	n.says(t, exitDone, "usage --refresh", "The last measurement of a.t has failed", "snap-1.avro is missing")
+}
+
+func TestDryRunOfAWarehouse(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	info, err := os.Stat(n.agedTable(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.says(t, exitUsage, "warehouse update default --read-only --dry-run", "--maintenance")
+	n.says(t, exitFailed, "warehouse update default --maintenance vacuum --dry-run", "expected all, off or a list")
+	n.says(t, exitDone, "warehouse update default --maintenance all --dry-run", "nothing was changed", "1 snapshot", sizeText(info.Size()), "deletes from", "a.t")
+	var wh management.Warehouse
+	if n.asJSON(t, &wh, "warehouse", "show", "default"); wh.Maintenance != "off" {
+		t.Errorf("after a dry run, maintenance is %s", wh.Maintenance)
+	}
+	n.says(t, exitDone, "warehouse update default --maintenance all", "maintenance expires 1 snapshot; it deletes "+sizeText(info.Size())+", not before")
+	n.says(t, exitDone, "table maintain a.t --only expire", "expired 1 snapshot")
+}

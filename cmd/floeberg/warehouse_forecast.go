@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+const (
+	// forecastPatience is how long a command that has switched maintenance on waits for the measurement.
+	forecastPatience = 5 * time.Second
+	// forecastRows bounds each list of tables in the text of a forecast.
+	forecastRows = 20
+)
+
+func (r *remote) forecast(ctx context.Context, warehouse, setting string) (*management.Forecast, error) {
+	f := &management.Forecast{}
+	return f, r.Get(ctx, warehousePath(warehouse)+"/forecast", url.Values{"maintenance": {setting}}, f)
+}
+
+// previewMaintenance measures a warehouse, and prints what the first runs with a setting would remove.
+func (r *remote) previewMaintenance(ctx context.Context, warehouse, setting string) error {
+	if _, err := r.forecast(ctx, warehouse, setting); err != nil { // An invalid setting must not cost a measurement.
+		return err
+	}
+	if err := r.measure(ctx, usageScope{warehouse: warehouse}); err != nil {
+		return err
+	}
+	f, err := r.forecast(ctx, warehouse, setting)
+	if err != nil {
+		return err
+	}
+	return r.print(f, func(w io.Writer) error { return writeForecast(w, f) })
+}
+
+// announceMaintenance prints one line about the first runs of a warehouse. The setting is changed by then, so it returns no error.
+func (r *remote) announceMaintenance(ctx context.Context, wh *management.Warehouse) {
+	if !strings.Contains(wh.Maintenance, "expire") && !strings.Contains(wh.Maintenance, "orphans") && wh.Maintenance != "all" {
+		return
+	}
+	patient, cancel := context.WithTimeout(ctx, forecastPatience)
+	defer cancel()
+	quiet := &remote{r.Client, &printer{err: io.Discard}}
+	unfinished := quiet.measure(patient, usageScope{warehouse: wh.Name})
+	f, err := r.forecast(ctx, wh.Name, wh.Maintenance)
+	w := r.out
+	if r.format == outputJSON {
+		w = r.err
+	}
+	if err == nil && unfinished != nil && patient.Err() == nil {
+		err = unfinished
+	}
+	if err != nil {
+		fmt.Fprintln(r.err, "maintenance is on, but its forecast has failed: "+printable(err.Error()))
+		return
+	}
+	line := fmt.Sprintf("From %s on, maintenance expires %s; it deletes %s, not before %s", timeText(f.FirstRunAt), counted(f.Snapshots, "snapshot"), sizeText(f.Bytes()), timeText(f.FirstDeletionAt))
+	if lacking := f.Unmeasured + f.Hidden; lacking > 0 || unfinished != nil {
+		line += fmt.Sprintf("; that counts only %d of %s so far", f.Tables-lacking, counted(f.Tables, "table"))
+	}
+	if f.SkippedCount > 0 {
+		line += "; it skips " + counted(f.SkippedCount, "table")
+	}
+	if f.Paused != nil {
+		line += "; " + *f.Paused
+	}
+	fmt.Fprintln(w, printable(line)+" (--dry-run has the details)")
+}
+
+func writeForecast(w io.Writer, f *management.Forecast) error {
+	deletion := timeText(f.FirstDeletionAt)
+	if f.DefaultDelay {
+		deletion += ", or later if a backup needs the files"
+	}
+	fields := []field{
+		{"maintenance", f.Maintenance + " (dry run: nothing was changed)"},
+		{"would expire", counted(f.Snapshots, "snapshot")},
+		{"expires from", timeText(f.FirstRunAt)},
+		{"would delete", fmt.Sprintf("%s (expired %s, orphan files %s)", sizeText(f.Bytes()), sizeText(f.ExpiredBytes), sizeText(f.OrphanBytes))},
+		{"deletes from", deletion},
+		{"tables", fmt.Sprintf("%d, of which %d would lose snapshots or files, and %d would be skipped", f.Tables, f.AffectedCount, f.SkippedCount)},
+		{"paused", text(f.Paused)},
+	}
+	if f.WaitingBytes > 0 {
+		fields = append(fields, field{"already waiting", sizeText(f.WaitingBytes) + ", which may be deleted earlier"})
+	}
+	if f.Unmeasured > 0 {
+		fields = append(fields, field{"not counted", counted(f.Unmeasured, "table") + ", created or maintained during the measurement"})
+	}
+	if f.Hidden > 0 {
+		fields = append(fields, field{"not counted", counted(f.Hidden, "table") + " that you may not read in full"})
+	}
+	affected := rowsOf(f.Affected[:min(len(f.Affected), forecastRows)], func(t *management.TableForecast) []string {
+		return []string{client.Name(t.Path).String(), strconv.FormatInt(t.Snapshots, 10), sizeText(t.ExpiredBytes), sizeText(t.OrphanBytes)}
+	})
+	skipped := rowsOf(f.Skipped[:min(len(f.Skipped), forecastRows)], func(t *management.TableForecast) []string {
+		return []string{client.Name(t.Path).String(), t.Reason}
+	})
+	err := errors.Join(writeFields(w, fields), writeSection(w, []string{"TABLE", "SNAPSHOTS", "EXPIRED", "ORPHANS"}, affected), writeSection(w, []string{"SKIPPED TABLE", "REASON"}, skipped))
+	if max(f.AffectedCount, f.SkippedCount) > forecastRows {
+		fmt.Fprintf(w, "\nEach list has at most %d tables; -o json has more.\n", forecastRows)
+	}
+	return err
+}
