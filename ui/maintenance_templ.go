@@ -374,7 +374,7 @@ func maintenancePage(r *request, m *management.Maintenance) templ.Component {
 				}()
 			}
 			ctx = templ.InitializeContext(ctx)
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 23, "<p class=\"hint\">Compaction, manifests, expiry and orphan files. It is off until “floeberg warehouse update --maintenance” or the property floeberg.maintenance switches it on.</p>")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 23, "<p class=\"hint\">Compaction, manifests, expiry and orphan files. It is off until a warehouse's settings, “floeberg warehouse update --maintenance” or the property floeberg.maintenance switches it on.</p>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"net/url"
+	"strings"
 
 	"github.com/a-h/templ"
 
@@ -42,5 +43,8 @@ var taskTones = map[string]string{"waiting": "warn", "running": "info", "done": 
 
 // subjectOf returns the table that a task is about.
 func subjectOf(t *management.Task) string {
+	if t.Name == "" {
+		return strings.TrimPrefix(client.Name(t.Namespace).String()+".*", ".")
+	}
 	return append(append(client.Name{}, t.Namespace...), t.Name).String()
 }

@@ -68,6 +68,8 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		}
 		mux.HandleFunc("GET "+warehousesPath, c.page(c.warehouses))
 		mux.HandleFunc(warehousePath, c.page(c.warehouse))
+		mux.HandleFunc(switchPath, c.page(c.switchMaintenance))
+		mux.HandleFunc(usagePath, c.page(c.usage))
 		mux.HandleFunc(newWarehousePath, c.page(c.newWarehouse))
 		mux.HandleFunc("GET "+backupsPath, c.page(c.backups))
 		mux.HandleFunc("POST "+backupsPath, c.page(c.startBackup))

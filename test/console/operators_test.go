@@ -46,6 +46,7 @@ func TestConsoleForOperators(t *testing.T) {
 	b.read("/ui/warehouses\n")
 	b.read("yes")
 	b.look("warehouses")
+	b.measureAndSwitchMaintenance()
 
 	b.follow("Keys")
 	b.read("Last used")
@@ -124,4 +125,23 @@ func TestConsoleForOperators(t *testing.T) {
 	if strings.Contains(c.Logs(1<<20), secret) {
 		t.Error("a log has the key")
 	}
+}
+
+// measureAndSwitchMaintenance begins at the list of warehouses.
+func (b *browser) measureAndSwitchMaintenance() {
+	b.follow("Storage of all warehouses")
+	b.read("No figure for 1 of 1 tables")
+	b.followElement(`main th a[href$="usage?warehouse=default"]`)
+	b.follow("Measure now")
+	b.read("just now")
+	b.follow("By held")
+	b.read("fleet.ships")
+	b.look("usage")
+	b.follow("Maintenance")
+	b.click("[name=expire]")
+	b.follow("Dry run")
+	b.read("snapshots expire from")
+	b.look("maintenance-switch")
+	b.follow("Save")
+	b.read("Maintenance\nexpire")
 }

@@ -1,0 +1,71 @@
+package ui
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+const switchPath = warehousesPath + "/maintenance"
+
+func switchLink(warehouse string) string {
+	return switchPath + "?" + url.Values{"name": {warehouse}}.Encode()
+}
+
+// switchMaintenance shows and changes the scheduled parts of a warehouse. A dry run measures it, and leads back here with the
+// chosen setting in the parameter "dry".
+func (c *console) switchMaintenance(r *request) (templ.Component, error) {
+	name, refusal := r.FormValue("name"), ""
+	if name == "" {
+		return nil, errNoPage
+	}
+	if r.Method == http.MethodPost {
+		next, err := r.submitMaintenance(name)
+		if err == nil {
+			return nil, redirect(next)
+		}
+		if refusal, err = refused(err); err != nil {
+			return nil, err
+		}
+	}
+	w := &management.Warehouse{}
+	err := r.api.Get(r.Context(), warehousesAPI+"/"+client.Segment(name), nil, w)
+	return switchPage(r, w, r.URL.Query().Get("dry"), refusal), err
+}
+
+// submitMaintenance carries out the form, and returns the next page.
+func (r *request) submitMaintenance(warehouse string) (next string, err error) {
+	var parts []string
+	for _, p := range maintenanceParts {
+		if r.PostForm.Has(p.name) {
+			parts = append(parts, p.name)
+		}
+	}
+	setting := cmp.Or(strings.Join(parts, ","), "off")
+	if r.PostForm.Has("preview") {
+		return r.with("dry", setting, "follow", "yes"), r.measure(place{warehouse: warehouse})
+	}
+	body := management.UpdateWarehouse{Maintenance: &setting}
+	if generation, err := strconv.ParseUint(r.PostFormValue("generation"), 10, 64); err == nil {
+		body.ExpectedGeneration = &generation
+	}
+	return warehouseLink(warehouse) + "&done=yes", r.api.Patch(r.Context(), warehousesAPI+"/"+client.Segment(warehouse), body, nil)
+}
+
+func (r *request) forecast(warehouse, setting string) (*management.Forecast, error) {
+	f := &management.Forecast{}
+	return f, r.slowAPI.Get(r.Context(), warehousesAPI+"/"+client.Segment(warehouse)+"/forecast", url.Values{"maintenance": {setting}}, f)
+}
+
+// isIn reports whether a setting of maintenance has the part.
+func (p maintenancePart) isIn(setting string) bool {
+	return setting == "all" || slices.Contains(strings.Split(setting, ","), p.name)
+}
