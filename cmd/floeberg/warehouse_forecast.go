@@ -62,10 +62,14 @@ func (r *remote) announceMaintenance(ctx context.Context, wh *management.Warehou
 		fmt.Fprintln(r.err, "maintenance is on, but its forecast has failed: "+printable(err.Error()))
 		return
 	}
-	line := fmt.Sprintf("From %s on, maintenance expires %s; it deletes %s, not before %s", timeText(f.FirstRunAt), counted(f.Snapshots, "snapshot"), sizeText(f.Bytes()), timeText(f.FirstDeletionAt))
-	if lacking := f.Unmeasured + f.Hidden; lacking > 0 || unfinished != nil {
-		line += fmt.Sprintf("; that counts only %d of %s so far", f.Tables-lacking, counted(f.Tables, "table"))
+	snapshots, size, counts := counted(f.Snapshots, "snapshot"), sizeText(f.Bytes()), ""
+	if lacking := f.Unmeasured + f.Hidden; lacking > 0 {
+		snapshots, size = "at least "+snapshots, "at least "+size
+		counts = fmt.Sprintf("; that counts only %d of %s", f.Tables-lacking, counted(f.Tables, "table"))
+	} else if unfinished != nil {
+		counts = "; some of these figures are from an earlier measurement"
 	}
+	line := fmt.Sprintf("From %s on, maintenance expires %s; it deletes %s, not before %s%s", timeText(f.FirstRunAt), snapshots, size, timeText(f.FirstDeletionAt), counts)
 	if f.SkippedCount > 0 {
 		line += "; it skips " + counted(f.SkippedCount, "table")
 	}
