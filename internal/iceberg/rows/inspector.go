@@ -82,7 +82,10 @@ func (in *Inspector) checkFile(ctx context.Context, f *file, task *scan.Task, id
 	}
 	var refused error
 	for _, c := range in.columns {
-		_, err := f.project(c, identities)
+		p, err := f.project(c, identities)
+		if err == nil && p.missing && c.field.Type.Kind == iceberg.KindUUID && !isNull(identities[c.field.ID]) {
+			return unsafely("the file lacks the uuid column %.100s, and DuckDB reads another value from its partition; delete its rows and insert them again", c.name)
+		}
 		if err == nil && f.mapped && c.maxRep == 0 {
 			err = f.checkImported(ctx, c, task.File.Stats, identities)
 		}

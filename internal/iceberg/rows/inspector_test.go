@@ -69,3 +69,15 @@ func TestEqualityKeysThatClientsApplyWrongly(t *testing.T) {
 		}
 	}
 }
+
+func TestUUIDOnlyInPartitionIsUnsafe(t *testing.T) {
+	t.Parallel()
+	for partition, want := range map[string]error{`"70000000-0000-0000-0000-000000000001"`: rows.ErrUnsafe, "null": nil} {
+		f := newFixture(t, optional(1, "id", "long"), optional(2, "key", "uuid"))
+		f.identity, f.partition = 2, partition
+		f.add(f.fields[:1], numbers(1))
+		if err := f.inspect(); !errors.Is(err, want) {
+			t.Errorf("partition %s: got %v, want %v", partition, err, want)
+		}
+	}
+}
