@@ -68,7 +68,7 @@ class Lake:
         printed += self.command("table", "maintain", name)
         kept = [s.snapshot_id for s in table.refresh().snapshots() if s.snapshot_id != table.metadata.current_snapshot_id or s.snapshot_id in old]
         for (engine, snapshot, where), got in readers.read(product(ENGINES, [None, *kept], ["true"])).items():
-            if isinstance(want := before[engine, snapshot if snapshot in old else None, where], list) and got != want:
+            if isinstance(want := before.get((engine, snapshot if snapshot in old else None, where)), list) and got != want:
                 faults.append(describe((engine, snapshot, where), want, got))
         if old[0] in kept and len(old) > keep:
             faults.append("the first snapshot has not expired")
@@ -76,8 +76,8 @@ class Lake:
 
         self.counts.update(["tables", *work, *["needed"] * needed, *["needed and compacted"] * (needed and compacted)])
         print(f"{name}: {files} files became {data_files(table)} by {sorted(work)}, in {time.monotonic() - began:.1f} s", flush=True)
-        if needed and not compacted:
-            print(printed)
+        if faults or (needed and not compacted):
+            print(*faults, printed, sep="\n")
         self.faults += [f"{name}: {fault}" for fault in faults] + (["\n".join([*log, printed])] if faults else [])
 
     def write_again(self, name: str, before: Readings) -> list[str]:

@@ -19,22 +19,24 @@ def judge(readers: Readers, uncompacted: int, before: Readings, after: Readings,
             counts[f"{engine} could not read"] += 1
         elif got == want:
             counts[f"{engine} read"] += 1
-        elif isinstance(got, Exception) or where == "true":
+        elif where == "true":
             faults.append(describe(query, want, got))
+        elif isinstance(got, Exception):
+            disputed[query] = set()
         elif rows := unexplained(got, [want, attempt(partial(readers.without_pruning, engine, where))]):
             disputed[query] = rows
         else:
             counts[f"{engine} read as specified"] += 1
     for query, by_spark in after_spark(readers, uncompacted, list(disputed)).items():
-        if disputed[query] & unexplained(after[query], [before[query], by_spark]):
-            faults.append(describe(query, before[query], after[query]) + f"; after Spark's compaction: {str(by_spark)[:1000]}")
+        got = after[query]
+        if repr(got) != repr(by_spark) if isinstance(got, Exception) else disputed[query] & unexplained(got, [before[query], by_spark]):
+            faults.append(describe(query, before[query], got) + f"; after Spark's compaction: {str(by_spark)[:1000]}")
         counts[f"{query[0]} read as after Spark"] += 1
     return faults
 
 
-def unexplained(got: list[str] | Exception, allowed: list[list[str] | Exception]) -> set[str]:
+def unexplained(got: list[str], allowed: list[list[str] | Exception]) -> set[str]:
     """Returns the rows that a reading has more or less often than each allowed one."""
-    assert isinstance(got, list)
     found, others = Counter(got), [Counter(rows) for rows in allowed if isinstance(rows, list)]
     return {row for row in found.keys() | others[0].keys() if all(found[row] != other[row] for other in others)}
 
