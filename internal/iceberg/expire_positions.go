@@ -14,7 +14,7 @@ var plainKeys = []string{
 	"operation", "added-", "deleted-", "removed-", "total-", "manifests-", "entries-processed", "changed-partition-count", "partitions.",
 	"partition-summaries-included", "replace-partitions", "wap.id", "published-wap-id", "source-snapshot-id", "engine-name", "engine-version",
 	"iceberg-version", "app-id", "app-name", "spark.app.", "trino_query_id", "trino_user", "presto_query_id", "presto_version", "floeberg.",
-	"flink.operator-id", "flink.max-committed-checkpoint-id", "spark.sql.streaming.epochId", "kafka.connect.",
+	"spark.merge-into.", "spark.update.", "spark.delete.", "flink.operator-id", "flink.max-committed-checkpoint-id", "spark.sql.streaming.epochId", "kafka.connect.",
 }
 
 // positionWords are in the keys with which streams name their position.

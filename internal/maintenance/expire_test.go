@@ -111,7 +111,7 @@ func TestRetention(t *testing.T) {
 			l.set("floeberg.maintenance.ignore-summary-keys", "flink.job-id, sink.")
 		}},
 		"engines' remarks": {
-			summaries: map[int]string{2: `,"trino_query_id":"a","trino_user":"b"`, 3: `,"spark.app.id":"a","app-id":"a","engine-name":"spark","partitions.batch=1":""`},
+			summaries: map[int]string{2: `,"trino_query_id":"a","trino_user":"b","spark.merge-into.num-target-rows-copied":"0"`, 3: `,"spark.app.id":"a","app-id":"a","engine-name":"spark","partitions.batch=1":""`},
 			change:    func(*lake) {}, want: []int64{5},
 		},
 		"Flink":               {summaries: map[int]string{2: `,"flink.job-id":"a"`, 3: `,"flink.job-id":"b"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},

@@ -73,9 +73,9 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 	if len(expiry.Refs) > 0 {
 		report(result, "%s %s", w.did("removed", "remove"), counted(len(expiry.Refs), "reference"))
 	}
-	if expiry.Held > 0 {
-		report(result, "kept %s because a writer may look for its last commit there (if none does, add %.300s to the table property %s)",
-			counted(expiry.Held, "older snapshot"), strings.Join(expiry.HeldBy, ","), iceberg.PropIgnoreSummaryKeys)
+	if expiry.Held > 0 { // The next result names further keys. A cut one would free more than was meant.
+		report(result, "kept %s because a writer may look for its last commit there (if none does, add %s to the table property %s)",
+			counted(expiry.Held, "older snapshot"), strings.Join(expiry.HeldBy[:min(len(expiry.HeldBy), 4)], ","), iceberg.PropIgnoreSummaryKeys)
 	}
 	if expiry.HeldForReaders > 0 {
 		report(result, "kept %s for streaming readers (if there are none, set history.expire.min-snapshots-to-keep=1)", counted(expiry.HeldForReaders, "older snapshot"))
