@@ -63,12 +63,14 @@ class Lake:
         printed = "".join(self.command("table", "maintain", name, "--only", parts) for parts in ("manifests", "compact,manifests"))
         work = {s.summary[MARK] for s in table.refresh().snapshots() if s.summary[MARK]}
         compacted = "compact" in work and not re.search("skipped|partial", printed)
-        faults = judge(readers, old[-1], before, readers.read(queries), self.counts)
+        after = readers.read(queries)
+        faults = judge(readers, old[-1], before, after, self.counts)
 
         printed += self.command("table", "maintain", name)
         kept = [s.snapshot_id for s in table.refresh().snapshots() if s.snapshot_id != table.metadata.current_snapshot_id or s.snapshot_id in old]
         for (engine, snapshot, where), got in readers.read(product(ENGINES, [None, *kept], ["true"])).items():
-            if isinstance(want := before.get((engine, snapshot if snapshot in old else None, where)), list) and got != want:
+            want = before.get((engine, snapshot if snapshot in old else None, where))
+            if isinstance(want, list) and got != want and (snapshot in old or got != after[engine, None, where]):
                 faults.append(describe((engine, snapshot, where), want, got))
         if old[0] in kept and len(old) > keep:
             faults.append("the first snapshot has not expired")

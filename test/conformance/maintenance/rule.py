@@ -2,9 +2,13 @@
 
 Each client must read the same rows without a filter. With a filter, it must read what it read before, or what the filter selects
 of all its rows, or what it reads after Spark's own compaction. That holds for each row, because some files may have stayed.
+
+DuckDB applies some deletion vectors to the wrong rows. That error need not survive: see is_corrected.
 """
 
+import re
 from collections import Counter
+from collections.abc import Iterable
 from functools import partial
 
 from readers import Query, Readers, Readings, attempt
@@ -19,6 +23,8 @@ def judge(readers: Readers, uncompacted: int, before: Readings, after: Readings,
             counts[f"{engine} could not read"] += 1
         elif got == want:
             counts[f"{engine} read"] += 1
+        elif where == "true" and is_corrected(before, want, got):
+            counts[f"{engine} had applied deletes wrongly"] += 1
         elif where == "true":
             faults.append(describe(query, want, got))
         elif isinstance(got, Exception):
@@ -33,6 +39,19 @@ def judge(readers: Readers, uncompacted: int, before: Readings, after: Readings,
             faults.append(describe(query, before[query], got) + f"; after Spark's compaction: {str(by_spark)[:1000]}")
         counts[f"{query[0]} read as after Spark"] += 1
     return faults
+
+
+def is_corrected(before: Readings, want: list[str], got: list[str] | Exception) -> bool:
+    """Reports whether a client read other ids than Spark and PyIceberg before, reads theirs now, and has no other change."""
+    by_spark, by_pyiceberg = before["Spark", None, "true"], before["PyIceberg", None, "true"]
+    if not isinstance(got, list) or not isinstance(by_spark, list) or (isinstance(by_pyiceberg, list) and ids(by_pyiceberg) != ids(by_spark)):
+        return False
+    lost, gained = Counter(want) - Counter(got), Counter(got) - Counter(want)
+    return ids(got) == ids(by_spark) != ids(want) and not ids(lost.elements()) & ids(gained.elements())
+
+
+def ids(rows: Iterable[str]) -> Counter[str]:
+    return Counter(match[1] if (match := re.search(r"""['"]id['"]: ?(-?\d+)""", row)) else row for row in rows)
 
 
 def unexplained(got: list[str], allowed: list[list[str] | Exception]) -> set[str]:
