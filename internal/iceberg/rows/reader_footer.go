@@ -74,12 +74,12 @@ func footerMismatch(format string, args ...any) error {
 
 // result is called after the last page.
 func (c *footerCheck) result() error {
-	// A missing count of nulls reads as 0. Within a struct or a list, some writers don't count the nulls of the enclosing fields.
+	// A missing count of nulls reads as 0. Within a struct or a list, writers differ in which nulls of the enclosing fields they count.
 	nulls, nested := c.meta.Statistics.NullCount, len(c.meta.PathInSchema) > 1
 	switch {
 	case c.entries != c.meta.NumValues:
 		return footerMismatch("the column has %d values instead of %d", c.entries, c.meta.NumValues)
-	case nulls > c.nulls || nulls > 0 && nulls < c.nulls && !nested:
+	case nulls > 0 && nulls != c.nulls && !nested:
 		return footerMismatch("the column has %d nulls instead of %d", c.nulls, nulls)
 	case c.outside && !c.hasNaN: // Old writers miss the values beside a NaN.
 		return footerMismatch("the column has a value outside its bounds")

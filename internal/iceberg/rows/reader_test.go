@@ -130,3 +130,14 @@ func TestValuesAgainstFooter(t *testing.T) {
 		f.expectRefusal(reason)
 	}
 }
+
+// DuckDB counts a null element of a list twice.
+func TestNestedNullCountsAreNotCompared(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, optional(1, "l", "list", optional(2, "element", "struct", optional(3, "a", "long"))))
+	data := column([]any{row{3: int64(1)}, nil})
+	f.addFile(withFooter(t, encode(t, f.fields, data, true), func(m *format.FileMetaData) {
+		m.RowGroups[0].Columns[0].MetaData.Statistics.NullCount = 2
+	}), len(data))
+	f.expect(data)
+}
