@@ -57,8 +57,12 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 	return []Requirement{refRequirement(MainBranch, s.ParentID)}, updates, nil
 }
 
-// BranchesAtMain returns the names of the other branches that have the snapshot of main.
+// BranchesAtMain returns the names of the other branches that have the snapshot of main, and can move along with it. After a
+// change of the schema none can: clients read a branch with the schema of its snapshot, and new files lack dropped columns.
 func (t *Table) BranchesAtMain() (names []string) {
+	if main, ok := t.Snapshot(t.currentSnapshotID); !ok || len(t.schemas) > 1 && valueOr(main.SchemaID, -1) != t.Schema(nil).ID() {
+		return nil
+	}
 	for _, ref := range t.refs {
 		if ref.name != MainBranch && ref.Type == Branch && ref.SnapshotID == t.currentSnapshotID {
 			names = append(names, ref.name)
@@ -67,15 +71,16 @@ func (t *Table) BranchesAtMain() (names []string) {
 	return names
 }
 
-// BranchAheadOfMain returns the name of a branch with later snapshots to which main can be fast-forwarded, or "".
+// BranchAheadOfMain returns the name of a branch to which main can be fast-forwarded and that can't move along with it, or "".
 func (t *Table) BranchAheadOfMain() string {
 	main, ok := t.Snapshot(t.currentSnapshotID)
 	if !ok {
 		return ""
 	}
 	seen := map[int64]bool{} // also ends a cycle of parents in damaged metadata
+	movesAlong := len(t.BranchesAtMain()) > 0
 	for _, ref := range t.refs {
-		if ref.SnapshotID == main.ID || ref.Type != Branch {
+		if ref.name == MainBranch || ref.SnapshotID == main.ID && movesAlong || ref.Type != Branch {
 			continue
 		}
 		for s, ok := t.Snapshot(ref.SnapshotID); ok && !seen[s.ID] && s.SequenceNumber >= main.SequenceNumber; s, ok = t.Snapshot(s.Parent()) {

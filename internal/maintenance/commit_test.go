@@ -211,6 +211,20 @@ func TestBranchThatEqualsMainMovesAlong(t *testing.T) {
 	}
 }
 
+func TestBranchKeepsADroppedColumn(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.appendRows(5)
+		l.setRef("backup", "branch", 5)
+		l.commit("t", dropColumn)
+		l.expect(worker.Compact, "compact skipped", "--ignore branch-ahead")
+		l.contains(l.maintain(ignoring(worker.Compact, "branch-ahead")), "compacted 5")
+		if at := l.head("backup"); at != 5 {
+			t.Errorf("the branch has moved to snapshot %d, whose files lack the column", at)
+		}
+	})
+}
+
 func TestBranchChangesBeforeTheCommit(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
