@@ -17,8 +17,10 @@ var plainKeys = []string{
 	"spark.merge-into.", "spark.update.", "spark.delete.", "flink.operator-id", "flink.max-committed-checkpoint-id", "spark.sql.streaming.epochId", "kafka.connect.",
 }
 
-// positionWords are in the keys with which streams name their position.
-var positionWords = append([]string{"bookmark", "cursor", "frontier", "lsn", "position", "progress", "watermark"}, markWords...)
+// positionWords are in the keys with which streams name their position. "commit" is none of them, because of remarks such as git-commit.
+var positionWords = []string{
+	"batch", "bookmark", "checkpoint", "committed", "cursor", "epoch", "frontier", "idempoten", "lsn", "offset", "position", "progress", "transaction", "txn", "watermark",
+}
 
 // isStreamKey reports whether Flink, Spark or Kafka Connect finds its last commit by a key.
 func isStreamKey(key string) bool {
