@@ -2269,8 +2269,10 @@ type Purge struct {
 	MetadataLocation string                 `protobuf:"bytes,2,opt,name=metadata_location,json=metadataLocation,proto3" json:"metadata_location,omitempty"`
 	// Canonical location of the table, and its other folders that it shared with no table.
 	// Files outside of these are never deleted.
-	Location      string   `protobuf:"bytes,3,opt,name=location,proto3" json:"location,omitempty"`
-	Folders       []string `protobuf:"bytes,4,rep,name=folders,proto3" json:"folders,omitempty"`
+	Location string   `protobuf:"bytes,3,opt,name=location,proto3" json:"location,omitempty"`
+	Folders  []string `protobuf:"bytes,4,rep,name=folders,proto3" json:"folders,omitempty"`
+	// Another table uses some of its files, so its data files stay. An older program deletes them.
+	Lent          bool `protobuf:"varint,5,opt,name=lent,proto3" json:"lent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2331,6 +2333,13 @@ func (x *Purge) GetFolders() []string {
 		return x.Folders
 	}
 	return nil
+}
+
+func (x *Purge) GetLent() bool {
+	if x != nil {
+		return x.Lent
+	}
+	return false
 }
 
 // Event describes a change in the timeline.
@@ -2690,12 +2699,13 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\vfiles_after\x18\x06 \x01(\x03R\n" +
 	"filesAfter\x12\x1f\n" +
 	"\vbytes_after\x18\a \x01(\x03R\n" +
-	"bytesAfter\"\x85\x01\n" +
+	"bytesAfter\"\x99\x01\n" +
 	"\x05Purge\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
 	"\blocation\x18\x03 \x01(\tR\blocation\x12\x18\n" +
-	"\afolders\x18\x04 \x03(\tR\afolders\"\x94\x03\n" +
+	"\afolders\x18\x04 \x03(\tR\afolders\x12\x12\n" +
+	"\x04lent\x18\x05 \x01(\bR\x04lent\"\x94\x03\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1c\n" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x1c\n" +

@@ -37,10 +37,18 @@ func (p *plan) purge(principal string, id Identifier, rec *state.Table, atDrop [
 	own = slices.DeleteFunc(own, func(f folders.Folder) bool {
 		return atDrop != nil && f.Location != rec.Location && !slices.Contains(atDrop, f.Location)
 	})
+	maintained, _, err := p.View.TableMaintenance(rec.Id)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	borrower, _, err := BorrowerOf(p.View, maintained)
+	if err != nil {
+		return err
+	}
 	task := &state.Task{
 		Kind: state.TaskKindPurge, Principal: principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name,
 		Work: &state.Task_Purge{Purge: &state.Purge{
-			TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: own[1:].Locations(),
+			TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: own[1:].Locations(), Lent: borrower != nil,
 		}},
 	}
 	if err := p.core.opts.Tasks.Add(p.Plan, task); err != nil {

@@ -70,17 +70,24 @@ func (m *maintained) recordLoan(lenderID []byte, example string) error {
 	return lender.save(m.tx.Plan, lender.schedule.DueMs)
 }
 
-// describeBorrower names a table that has files in the table's folders. A dropped one counts while it can be undropped.
-func (m *maintained) describeBorrower(out *worker.Table) error {
-	for _, b := range m.schedule.Borrowers {
-		borrower, err := catalog.LocateTable(m.tx.View, b.Name.GetWarehouse(), b.TableId, b.Name.GetPath())
-		if err != nil {
-			return err
-		}
-		if borrower != nil {
-			out.Borrower, out.BorrowedFile = borrower.Name.String(), b.File
-			return nil
-		}
+// borrowedFile returns a file in the table's folders that another table uses, or "". The log gets the name of that table.
+func (r *run) borrowedFile(m *maintained) (string, error) {
+	b, name, err := catalog.BorrowerOf(m.tx.View, m.schedule)
+	if b != nil && !r.loggedBorrower {
+		r.loggedBorrower = true
+		r.attempt.Logger.Warn("another table uses files of the maintained table", "file", b.File, "other_warehouse", b.Name.GetWarehouse(), "other_table", name.String())
 	}
-	return nil
+	return b.GetFile(), err
+}
+
+// requireNoBorrower repeats the worker's check before a deletion, because an older worker lacks it. The other parts delete only their own new files.
+func (r *run) requireNoBorrower(m *maintained) error {
+	if part := r.order.Parts[0]; part != worker.Expire && part != worker.Orphans {
+		return nil
+	}
+	file, err := r.borrowedFile(m)
+	if doubt := r.order.RequireNoBorrower(file); doubt != nil {
+		return skip("%v", doubt)
+	}
+	return err
 }

@@ -105,7 +105,8 @@ func TestRetention(t *testing.T) {
 		"earlier writer's key": {summaries: map[int]string{1: `,"at":"1"`, 2: `,"at":"2"`}, want: []int64{2, 5}, change: func(l *lake) {
 			l.expect(worker.Expire, "expired 3 snapshots", "kept 1 older snapshot", "add at to the table property floeberg.maintenance.ignore-summary-keys")
 		}},
-		"position": {summaries: map[int]string{2: `,"sink.Frontier":"1"`, 3: `,"sink.Frontier":"2"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"one remark": {summaries: map[int]string{2: `,"git-commit":"1"`}, change: func(*lake) {}, want: []int64{2, 5}},
+		"position":   {summaries: map[int]string{2: `,"sink.Frontier":"1"`, 3: `,"sink.Frontier":"2"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
 		"writers are gone": {summaries: map[int]string{2: `,"flink.job-id":"a","flink.operator-id":"b"`, 3: `,"sink.offset":"2"`}, want: []int64{5}, change: func(l *lake) {
 			l.expect(worker.Expire, "kept 3 older snapshots", "add flink.job-id,sink.offset to")
 			l.set("floeberg.maintenance.ignore-summary-keys", "flink.job-id, sink.")
@@ -360,6 +361,9 @@ func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
 				}
 				if name == "registered" || name == "other catalog" || name == "cut list" {
 					l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, Adopt: true, Force: true}), "expired 1 snapshot")
+				}
+				if name == "other table" {
+					l.contains(l.maintain(ignoring(worker.Expire, "other-table")), "expired 1 snapshot")
 				}
 				if s := l.status(); name == "registered" && s.SkippedCount != 0 {
 					t.Errorf("the status still asks to adopt the table: %+v", s)

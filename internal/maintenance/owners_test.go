@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/tasks"
 )
 
 func ignoring(part worker.Part, guards ...string) maintenance.Request {
@@ -118,13 +120,9 @@ func TestFilesOfABorrowerStay(t *testing.T) {
 	t.Parallel()
 	for name, release := range map[string]func(l *lake, asBorrower func(func())){
 		"its snapshot expires": func(l *lake, asBorrower func(func())) {
-			asBorrower(func() {
-				l.overwrite("")
-				l.expect(worker.Expire, "expired 0 snapshots")
-			})
+			asBorrower(func() { l.expect(worker.Expire, "expired 1 snapshot") })
 			l.expect(worker.Expire, "expire skipped")
-			l.pass(6 * day)
-			asBorrower(func() { l.maintain(only(worker.Expire)); l.maintain(only(worker.Expire)) })
+			asBorrower(func() { l.maintain(only(worker.Expire)) })
 		},
 		"it ends": func(l *lake, _ func(func())) {
 			_, err := l.cat.UnregisterTable(l.t.Context(), ledger.Change{}, "", ident("copy"))
@@ -148,9 +146,9 @@ func TestFilesOfABorrowerStay(t *testing.T) {
 				}
 				lent := l.overwrite("")
 				l.overwrite("")
-				asBorrower(func() { l.overwrite("", lent.data); l.maintain(only(worker.Manifests)) })
+				asBorrower(func() { l.overwrite("", lent.data); l.overwrite(""); l.maintain(only(worker.Manifests)) })
 				l.pass(6 * day)
-				l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, Force: true}), "expire skipped", "the table ns.copy uses files", "--ignore other-table")
+				l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, Force: true}), "expire skipped", "another table uses files", "--ignore other-table")
 				if !l.exists(lent.data) {
 					t.Fatal("the other table's data file was deleted")
 				}
@@ -162,6 +160,51 @@ func TestFilesOfABorrowerStay(t *testing.T) {
 			})
 		})
 	}
+}
+
+// lend has the table copy take a data file of t, and gives it a run.
+func (l *lake) lend(file string) {
+	l.t.Helper()
+	source := l.location
+	l.location = l.create("copy", nil)
+	l.rename("t", "source")
+	l.rename("copy", "t")
+	l.overwrite("", file)
+	l.maintain(only(worker.Manifests))
+	l.rename("t", "copy")
+	l.rename("source", "t")
+	l.location = source
+}
+
+func TestPurgeKeepsTheFilesOfABorrower(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		lent := l.overwrite("")
+		l.lend(lent.data)
+		l.drop("t")
+		task := l.await("to be purged", func(i tasks.Info) bool { return i.Kind == state.TaskKindPurge && i.Status == tasks.Done })
+		if !l.exists(lent.data) || l.exists(lent.list) || task.FilesKept != 1 {
+			t.Errorf("the purge has kept %d files, and the store has %v", task.FilesKept, l.files())
+		}
+	})
+}
+
+func TestOlderWorkerDeletesNoFileOfABorrower(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.withoutDelay()
+		lent, _ := l.twoOldSnapshots()
+		l.lend(lent.data)
+		l.replaceNode(func(reply *worker.Reply) {
+			if reply.Table != nil {
+				reply.Table.BorrowedFile = ""
+			}
+		})
+		l.expect(worker.Expire, "expire skipped", "--ignore other-table")
+		if !l.exists(lent.data) {
+			t.Error("the other table's data file was deleted")
+		}
+	})
 }
 
 func TestOwnCommitsHideNoOtherCatalog(t *testing.T) {

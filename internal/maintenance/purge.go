@@ -77,13 +77,17 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 			return nil
 		case f.Missing:
 			return nil
-		case !f.Outside:
+		case !f.Outside && (!work.Lent || f.Height != reach.HeightLeaf):
 			return files.add(ctx, f)
 		}
 		kept++
 		attempt.Progress(func(p *state.TaskProgress) { p.FilesKept = max(p.FilesKept, kept) }) // earlier attempts counted the same files
-		if kept <= maxKeptLogged {
+		switch {
+		case kept > maxKeptLogged:
+		case f.Outside:
 			attempt.Logger.Warn("kept a file of a dropped table that is outside the table's own folders", "file", f.Location)
+		default:
+			attempt.Logger.Warn("kept a file of a dropped table because another table uses files in its folder", "file", f.Location)
 		}
 		return nil
 	})

@@ -97,7 +97,7 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		r.see(t)
 		out = &worker.Table{
 			Metadata: t.Document(), MetadataLocation: m.Record.MetadataLocation, NowMs: int64(m.tx.NowMs()), MetadataVersion: int(m.schedule.MetadataVersion),
-			CreatedMs: int64(m.Record.CreatedMs), Borrows: len(m.schedule.Lenders) > 0,
+			CreatedMs: int64(m.Record.CreatedMs), RanMs: int64(m.schedule.RanMs), Borrows: len(m.schedule.Lenders) > 0,
 		}
 		if out.Folders, err = m.soleFolders(); err != nil || !withUnused {
 			return err
@@ -105,7 +105,8 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		if unused, err = readUnused(m.tx.View, m.id); err != nil {
 			return err
 		}
-		return m.describeBorrower(out)
+		out.BorrowedFile, err = r.borrowedFile(m)
+		return err
 	})
 	if err == nil && withUnused { // The state is closed by now: a slow backup store must not hold it.
 		unused.describe(out, r.deletable(ctx, unused, uint64(out.NowMs)), r.attempt.Task.Scheduled)
@@ -147,5 +148,5 @@ func (r *run) checkDeletion(m *maintained, files []string) error {
 			return skip("%q is not a file that maintenance may delete", usertext.Excerpt(location))
 		}
 	}
-	return nil
+	return r.requireNoBorrower(m)
 }

@@ -5,12 +5,17 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 )
 
-// maxBorrowedFolders bounds the folders that one run reports.
-const maxBorrowedFolders = 10_000
+const (
+	// maxBorrowedFolders bounds the folders that one run reports.
+	maxBorrowedFolders = 10_000
+	// writeTime is how much older than the end of a run a snapshot can be that the run has not seen.
+	writeTime = 24 * time.Hour
+)
 
 // reportBorrowed tells the node about the files of the table that lie outside of its folders, as after add_files. The tables
 // in whose folders they lie then delete nothing. The parts report a damaged table, so this only leaves the records as they are.
@@ -19,12 +24,15 @@ func (w *worker) reportBorrowed(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	// Only all snapshots can prove that a file is no longer needed. They are many, so the usual run reads only the heads.
-	snapshots := reach.WithCounts(t.meta, t.meta.Heads())
-	if t.Borrows {
-		if snapshots, err = reach.AllSnapshots(t.meta); err != nil {
-			return
-		}
+	snapshots, err := reach.AllSnapshots(t.meta)
+	if err != nil {
+		return
+	}
+	// Only all snapshots can prove that a file is no longer needed. They are many, so the usual run leaves out those that an earlier one has read.
+	if current, _ := t.meta.CurrentSnapshotID(); !t.Borrows {
+		snapshots = slices.DeleteFunc(snapshots, func(s reach.Snapshot) bool {
+			return s.ID != current && s.TimestampMs < t.RanMs-writeTime.Milliseconds()
+		})
 	}
 	byFolder := map[string]string{}
 	walker := reach.Walker{Store: w.store, Folders: t.Folders}
@@ -45,11 +53,12 @@ func (w *worker) reportBorrowed(ctx context.Context) {
 	}
 }
 
-// requireNoBorrower returns a doubt if another table has files in this table's folders.
-func (w *worker) requireNoBorrower(t *table) error {
-	if t.Borrower == "" {
+// RequireNoBorrower returns a doubt if another table has a file in this table's folders. It does not name that table, which may be
+// hidden from the caller.
+func (o *Order) RequireNoBorrower(borrowedFile string) error {
+	if borrowedFile == "" {
 		return nil
 	}
-	return w.guarded(GuardOtherTable, "no file is deleted, because the table %s uses files in this table's folder, such as %s; "+
-		"give it its own copies and maintain it, or if it needs none of the unused files,", t.Borrower, t.BorrowedFile)
+	return o.guarded(GuardOtherTable, "no file is deleted, because another table uses files in this table's folder, such as %s (the node's log names it); "+
+		"give it its own copies and maintain it, or if it needs none of the unused files,", borrowedFile)
 }

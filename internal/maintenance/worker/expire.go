@@ -198,7 +198,7 @@ func (w *worker) deleteUnused(ctx context.Context, live *liveFiles, files []reac
 		if err != nil {
 			return err
 		}
-		if err := w.requireNoBorrower(t); err != nil {
+		if err := w.RequireNoBorrower(t.BorrowedFile); err != nil {
 			return err
 		}
 		if err := live.addTable(ctx, t, ignore); err != nil {

@@ -66,10 +66,11 @@ func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Ob
 				return p, w.guarded(GuardOtherCatalog, "another catalog may have changed the table: its metadata file %s is not in this catalog's history; "+
 					"if no other catalog uses the table, delete that file or", o.Location)
 			}
-		case other.LastUpdatedMs() < t.CreatedMs:
+		case other.LastUpdatedMs() < t.CreatedMs || w.ignores(GuardOtherTable):
 			p.last = &o
 		default:
-			return p, doubtf("another table has files in this table's folder: %s has the UUID %s; move one of the tables", o.Location, other.UUID())
+			return p, w.guarded(GuardOtherTable, "another table has files in this table's folder: %s has the UUID %s; "+
+				"move one of the tables, or if nobody needs the other one,", o.Location, other.UUID())
 		}
 	}
 	return p, nil

@@ -101,13 +101,15 @@ type Table struct {
 	Folders []string
 	// NowMs is the replicated time, and CreatedMs the time when the table was created or registered.
 	NowMs, CreatedMs int64
+	// RanMs is the end of the table's last run, or 0.
+	RanMs int64
 	// Borrows is set if an earlier run has found files of the table in another table's folder.
 	Borrows bool
 	// MetadataVersion is the version below which metadata files are recorded as unused already.
 	MetadataVersion int
 
-	// Borrower is the name of a table that has files in this table's folders, such as BorrowedFile.
-	Borrower, BorrowedFile string
+	// BorrowedFile is a file in this table's folders that another table uses, or "".
+	BorrowedFile string
 	// Expired are the table's expired files, the oldest first. The first Due of them may be deleted.
 	Expired []*state.ExpiredFiles
 	Due     int
