@@ -32,7 +32,8 @@ func usageCommand() *cobra.Command {
   UNREFERENCED  all other files in the tables' folders
 
 A worker measures a table after its maintenance, and with --refresh, also if maintenance is off.
-You see only the tables that you may read in full.`)
+You see only the tables that you may read in full. Files of tables that were dropped without a
+purge are not counted, unless another table has their folder now.`)
 	cmd.Args = atMostOneArg
 	cmd.PersistentFlags().Lookup("warehouse").Usage = "name of the warehouse (default all; with NAMESPACE the cluster's default warehouse)"
 	order := cmd.Flags().String("sort", management.UsageOrders[0], "order of the rows: "+strings.Join(management.UsageOrders, ", "))

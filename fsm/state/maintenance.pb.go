@@ -568,7 +568,9 @@ type OrphanFiles struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	FoundMs uint64                 `protobuf:"varint,1,opt,name=found_ms,json=foundMs,proto3" json:"found_ms,omitempty"`
 	// 16 bytes for each file: the start of the SHA-256 of its canonical location.
-	Digests       []byte `protobuf:"bytes,2,opt,name=digests,proto3" json:"digests,omitempty"`
+	Digests []byte `protobuf:"bytes,2,opt,name=digests,proto3" json:"digests,omitempty"`
+	// The guards that the run was told to ignore. They keep none of these files in later runs.
+	Ignored       []string `protobuf:"bytes,3,rep,name=ignored,proto3" json:"ignored,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -613,6 +615,13 @@ func (x *OrphanFiles) GetFoundMs() uint64 {
 func (x *OrphanFiles) GetDigests() []byte {
 	if x != nil {
 		return x.Digests
+	}
+	return nil
+}
+
+func (x *OrphanFiles) GetIgnored() []string {
+	if x != nil {
+		return x.Ignored
 	}
 	return nil
 }
@@ -670,10 +679,11 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\n" +
 	"statistics\x18\x04 \x03(\tR\n" +
 	"statistics\x12)\n" +
-	"\x10metadata_version\x18\x05 \x01(\x05R\x0fmetadataVersion\"B\n" +
+	"\x10metadata_version\x18\x05 \x01(\x05R\x0fmetadataVersion\"\\\n" +
 	"\vOrphanFiles\x12\x19\n" +
 	"\bfound_ms\x18\x01 \x01(\x04R\afoundMs\x12\x18\n" +
-	"\adigests\x18\x02 \x01(\fR\adigestsB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\adigests\x18\x02 \x01(\fR\adigests\x12\x18\n" +
+	"\aignored\x18\x03 \x03(\tR\aignoredB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_maintenance_proto_rawDescOnce sync.Once

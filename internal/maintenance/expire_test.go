@@ -356,6 +356,9 @@ func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
 				if s := l.status(); s.SkippedCount != 1 || !strings.Contains(s.Skipped[0].Results[0].Message, tc.reason) {
 					t.Errorf("the status is %+v", s)
 				}
+				if name == "registered" {
+					l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, DryRun: true}), "would expire 1 snapshot", "a real run needs --adopt")
+				}
 				if name == "cut list" { // A compaction would write new totals, and so hide the damage.
 					l.expect(worker.Compact, "compact skipped", tc.reason)
 				}

@@ -60,9 +60,17 @@ func TestFilesFromBeforeTheTableAreNoOrphans(t *testing.T) {
 		l.wantData(current.files(), earlier)
 
 		l.contains(l.maintain(ignoring(worker.Orphans, "older-than-table")), "orphans skipped", "--ignore most-files-unused")
-		for range 2 {
-			l.maintain(ignoring(worker.Orphans, "older-than-table", "most-files-unused"))
-		}
+
+		// One run with the flags is enough, also beside a record that waits. Runs without them don't begin the wait again.
+		l.configure(maintenance.SettingsChange{DeleteDelay: new(7 * day)})
+		l.write(l.location+"/data/second.parquet", nil)
+		l.pass(4 * day)
+		l.expect(worker.Orphans, "found 1 orphan file")
+		l.contains(l.maintain(ignoring(worker.Orphans, "older-than-table", "most-files-unused")), "found 150 orphan files")
+		l.pass(6 * day)
+		l.expect(worker.Orphans, "deleted 0 files")
+		l.pass(2 * day)
+		l.expect(worker.Orphans, "deleted 150 files")
 		l.wantData(current.files(), earlier[:1])
 	})
 }

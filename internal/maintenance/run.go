@@ -73,6 +73,8 @@ type run struct {
 	orphansDue bool
 	// seen is the table that the worker's next commit must fit.
 	seen seenTable
+	// unadopted is true in the dry run of a table whose real run would be skipped for that.
+	unadopted bool
 	// loggedBorrower is true if the log has named a table that uses this one's files.
 	loggedBorrower bool
 	// forEngine is the result of a compaction that the engine is to complete.

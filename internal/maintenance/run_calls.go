@@ -57,7 +57,7 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 	case worker.OpForget:
 		err = r.changeRecords(ctx, func(m *maintained) error { m.forgetExpired(c.ThroughMs); return nil })
 	case worker.OpOrphans:
-		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, r.orphansDue) })
+		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, r.orphansDue, &r.order) })
 	case worker.OpBorrowed:
 		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordBorrowed(c.Files, c.Complete) })
 	case worker.OpUsage:
@@ -82,6 +82,9 @@ func (r *run) accept(c *worker.Call) error {
 		return nil
 	case c.HandOver:
 		c.Result.Message += "; warehouse update --maintenance-engine lets Spark or Trino compact it"
+	}
+	if r.unadopted && c.Result.Outcome != worker.Failed {
+		c.Result.Message += "; a real run needs --adopt, because the table was registered or imported"
 	}
 	r.end(c.Result)
 	return nil

@@ -156,6 +156,7 @@ func (r *run) prepare(m *maintained) error {
 	if err != nil {
 		return err
 	}
+	r.unadopted = r.input.DryRun && m.exemption(t) == notAdopted
 	allowed, err := m.tx.NearestProperty(m.Name.Namespace, t, worker.PropAllowFilterChanges, "")
 	if err != nil {
 		return err

@@ -76,8 +76,8 @@ func (m *maintained) forgetExpired(throughMs uint64) {
 	m.tx.Write(command.DeleteKeys(state.ExpiredFilesOf(m.id).Start, state.ExpiredFilesKey(m.id, throughMs+1, 0)))
 }
 
-// recordOrphans plans the record of a search for orphan files. An earlier record stays until its files were due.
-func (m *maintained) recordOrphans(digests []byte, wereDue bool) error {
+// recordOrphans plans the record of a search for orphan files. An earlier record stays until its files were due, or a run ignores more guards.
+func (m *maintained) recordOrphans(digests []byte, wereDue bool, order *worker.Order) error {
 	earlier, err := m.tx.View.OrphanFiles(m.id)
 	if err != nil {
 		return ledger.Unreadable(err)
@@ -88,8 +88,8 @@ func (m *maintained) recordOrphans(digests []byte, wereDue bool) error {
 		return skip("the digests of the orphan files are incomplete")
 	case len(digests) == 0:
 		m.tx.Write(command.DeleteKey(key))
-	case wereDue || earlier.FoundMs == 0:
-		if err := m.tx.Put(key, &state.OrphanFiles{FoundMs: m.tx.NowMs(), Digests: digests}); err != nil {
+	case wereDue || earlier.FoundMs == 0 || order.IgnoresMoreThan(earlier.Ignored):
+		if err := m.tx.Put(key, &state.OrphanFiles{FoundMs: m.tx.NowMs(), Digests: digests, Ignored: order.Ignore}); err != nil {
 			return err
 		}
 	}
@@ -158,7 +158,7 @@ func (u *unusedFiles) describe(t *worker.Table, h horizon, scheduled bool) {
 	if u.delayMs > 0 {
 		t.NewWait = wait(now)
 	}
-	t.Expired, t.Orphans = u.expired, u.orphans.Digests
+	t.Expired, t.Orphans, t.OrphansIgnored = u.expired, u.orphans.Digests, u.orphans.Ignored
 	if gathers := scheduled && len(u.expired) > 0 && u.expired[0].ExpiredMs+u.delayMs+u.gatherMs() > now; !gathers {
 		for t.Due < len(u.expired) && u.expired[t.Due].ExpiredMs <= h.timeMs {
 			t.Due++

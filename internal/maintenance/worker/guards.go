@@ -46,6 +46,11 @@ func (o *Order) ignores(g Guard) bool {
 	return o.Force && g != GuardOtherTable || slices.Contains(o.Ignore, string(g))
 }
 
+// IgnoresMoreThan reports whether the order names a guard that is not among some.
+func (o *Order) IgnoresMoreThan(guards []string) bool {
+	return slices.ContainsFunc(o.Ignore, func(name string) bool { return !slices.Contains(guards, name) })
+}
+
 // guarded returns a doubt, or nil if its guard is off. The text ends with a condition, such as "if nobody needs them,",
 // and the guard's advice follows it.
 func (o *Order) guarded(g Guard, format string, args ...any) error {

@@ -66,17 +66,20 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	if err != nil {
 		return err
 	}
-	if err := w.requireNoCheckpoint(orphans); err != nil {
+	known := recordOf(t)
+	if err := w.requireNoCheckpoint(known.guardedBy(GuardFlinkCheckpoint, orphans)); err != nil {
 		return err
 	}
 	created := time.UnixMilli(t.CreatedMs).Add(max(0, s.ahead))
-	orphans, older := w.keep(GuardOlderThanTable, orphans, func(o storage.Object) bool { return o.Modified.Before(created) })
-	orphans, inherited := w.keep(GuardOtherTable, orphans, earlier.mayNeed)
-	if err := w.requireFew(orphans, s.used); err != nil {
+	orphans, older := w.keep(GuardOlderThanTable, orphans, func(o storage.Object) bool {
+		return o.Modified.Before(created) && !known.waives(GuardOlderThanTable, o)
+	})
+	orphans, inherited := w.keep(GuardOtherTable, orphans, func(o storage.Object) bool { return earlier.mayNeed(o) && !known.waives(GuardOtherTable, o) })
+	if err := w.requireFew(known.guardedBy(GuardMostFilesUnused, orphans), s.used); err != nil {
 		return err
 	}
 	w.orphans = orphans
-	if err := w.settleOrphans(ctx, t, live, orphans, result); err != nil {
+	if err := w.settleOrphans(ctx, t, live, known, orphans, result); err != nil {
 		return err
 	}
 	if len(older) > 0 {
@@ -206,14 +209,10 @@ func (w *worker) requireFew(orphans []storage.Object, used int) error {
 }
 
 // settleOrphans deletes the orphans that are recorded and due, and has the others recorded.
-func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, orphans []storage.Object, result *state.JobResult) error {
-	recorded := map[reach.Digest]bool{}
-	for id := range slices.Chunk(t.Orphans, reach.DigestBytes) {
-		recorded[reach.Digest(id)] = t.OrphansDue
-	}
+func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, known orphanRecord, orphans []storage.Object, result *state.JobResult) error {
 	var due, waiting []reach.File
 	for _, o := range orphans {
-		if f := (reach.File{Location: o.Location, Size: o.Size}); recorded[reach.DigestOf(o.Location)] {
+		if f := (reach.File{Location: o.Location, Size: o.Size}); t.OrphansDue && known.has(o) {
 			due = append(due, f)
 		} else {
 			waiting = append(waiting, f)
@@ -227,8 +226,11 @@ func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, o
 		id := reach.DigestOf(f.Location)
 		digests = append(digests, id[:]...)
 	}
-	if len(waiting) > 0 {
-		report(result, "found %s (such as %s); a later run deletes them if they stay unused %s", counted(len(waiting), "orphan file"), waiting[0].Location, t.OrphansWait)
+	if wait := t.OrphansWait; len(waiting) > 0 {
+		if w.IgnoresMoreThan(t.OrphansIgnored) { // The wait begins again.
+			wait = cmp.Or(t.NewWait, wait)
+		}
+		report(result, "found %s (such as %s); a later run deletes them if they stay unused %s", counted(len(waiting), "orphan file"), waiting[0].Location, wait)
 	}
 	if w.DryRun {
 		return nil

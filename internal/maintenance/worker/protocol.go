@@ -116,6 +116,8 @@ type Table struct {
 	// Orphans are the digests of the files that an earlier run has found. They may be deleted if OrphansDue is set.
 	Orphans    []byte
 	OrphansDue bool
+	// OrphansIgnored are the guards that were ignored by name in that run.
+	OrphansIgnored []string `json:",omitempty"`
 	// ExpiredWait and OrphansWait say how long the files wait that are not due, as in "until …".
 	ExpiredWait, OrphansWait string
 	// NewWait says the same of files that become unused now. It is "" if they don't wait.

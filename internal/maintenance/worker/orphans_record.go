@@ -1,0 +1,34 @@
+package worker
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// orphanRecord has the orphan files that an earlier run has found, and the guards that it has ignored.
+type orphanRecord struct {
+	files   map[reach.Digest]bool
+	ignored []string
+}
+
+func recordOf(t *table) orphanRecord {
+	r := orphanRecord{files: map[reach.Digest]bool{}, ignored: t.OrphansIgnored}
+	for id := range slices.Chunk(t.Orphans, reach.DigestBytes) {
+		r.files[reach.Digest(id)] = true
+	}
+	return r
+}
+
+func (r orphanRecord) has(o storage.Object) bool { return r.files[reach.DigestOf(o.Location)] }
+
+// waives reports whether the operator has ignored a guard for a file. A scheduled run can then complete the deletion.
+func (r orphanRecord) waives(g Guard, o storage.Object) bool {
+	return slices.Contains(r.ignored, string(g)) && r.has(o)
+}
+
+// guardedBy returns the orphans for which a guard still holds.
+func (r orphanRecord) guardedBy(g Guard, orphans []storage.Object) []storage.Object {
+	return slices.DeleteFunc(slices.Clone(orphans), func(o storage.Object) bool { return r.waives(g, o) })
+}
