@@ -2,7 +2,6 @@ package worker
 
 import (
 	"context"
-	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -116,9 +115,9 @@ func (w *worker) findHolders(ctx context.Context, y *tally) error {
 	for _, e := range y.Expired {
 		y.recorded = max(y.recorded, int(e.MetadataVersion))
 	}
-	for id := range slices.Chunk(y.Orphans, reach.DigestBytes) {
-		if _, held := y.holders[reach.Digest(id)]; !held {
-			y.holders[reach.Digest(id)] = byRecords
+	for id := range recordOf(y.table).files {
+		if _, held := y.holders[id]; !held {
+			y.holders[id] = byRecords
 		}
 	}
 	return err
