@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// Forecast is what the first runs would remove from a warehouse, by its last measurement.
+// Forecast counts the snapshots and bytes that a warehouse's first runs would remove, by its last measurement.
 type Forecast struct {
 	Maintenance string `json:"maintenance" doc:"The setting of the warehouse that is assumed."`
 	Removal

@@ -26,7 +26,7 @@ func (r *remote) forecast(ctx context.Context, warehouse, setting string) (*mana
 	return f, r.Get(ctx, warehousePath(warehouse)+"/forecast", url.Values{"maintenance": {setting}}, f)
 }
 
-// previewMaintenance measures a warehouse, and prints what the first runs with a setting would remove.
+// previewMaintenance measures a warehouse, and prints the forecast of the first runs with a setting.
 func (r *remote) previewMaintenance(ctx context.Context, warehouse, setting string) error {
 	if _, err := r.forecast(ctx, warehouse, setting); err != nil { // An invalid setting must not cost a measurement.
 		return err

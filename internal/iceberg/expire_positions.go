@@ -37,8 +37,8 @@ func namesPosition(key string) bool {
 //
 //   - The last snapshot with each unknown key stays.
 //   - A branch stays back to such a snapshot if only compactions follow it, because writers search the ancestors.
-//   - A branch stays back to the last snapshot with the key of a stream or of a position, whatever follows. That is not done for
-//     all keys, because one commit with a remark would stop expiry for good.
+//   - A branch stays back to the last snapshot with the key of a stream or of a position, whatever follows. Other keys hold no
+//     branch, because one commit with a remark would stop expiry for good.
 func (e *expirer) keepPositions(branches [][]Snapshot, all []Snapshot) {
 	keys, keptBefore, holders := e.t.writersKeys(), maps.Clone(e.kept), map[string]bool{}
 	hold := func(snapshots []Snapshot, key string) {

@@ -136,7 +136,7 @@ func (s *measurement) showProgress() {
 	})
 }
 
-// measuresAfterwards reports whether a run refreshes its table's figure. That reads all manifests and lists all files.
+// measuresAfterwards reports whether a run refreshes its table's figure. A measurement reads all manifests and lists all files.
 func (r *run) measuresAfterwards(m *maintained) bool {
 	usage := m.schedule.Usage
 	return !r.input.DryRun && (!r.attempt.Task.Scheduled || usage.GetFiles() <= manyFiles || usage.MeasuredMs+measureEveryMs <= m.tx.NowMs())

@@ -12,7 +12,7 @@ import (
 
 // seenTable has the facts about a table that a worker relies on, and that its snapshot does not show.
 type seenTable struct {
-	// basis is the table's RewriteBasis. For a compaction it is that of the first load, which the plan comes from.
+	// basis is the table's RewriteBasis. A compaction keeps the basis of its first load, because its plan comes from that load.
 	basis string
 	// branchAhead is true if main could be fast-forwarded at the last load.
 	branchAhead bool

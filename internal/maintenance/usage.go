@@ -72,7 +72,7 @@ func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string
 	})
 }
 
-// Removal is what a table's next run would remove, beside the files that already wait.
+// Removal counts the snapshots and bytes that a table's next run would remove, beside the files that already wait.
 type Removal struct {
 	Snapshots, ExpiredBytes, OrphanBytes int64
 	// Skipped is the first reason why a part would not run.

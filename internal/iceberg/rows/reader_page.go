@@ -71,7 +71,7 @@ func (r *chunkReader) splitVersion1(header *format.DataPageHeader, body []byte) 
 	return p, err
 }
 
-// splitVersion2 gets a stored body, of which only the values can be compressed. size is that of the decompressed body.
+// splitVersion2 gets a stored body, in which only the values can be compressed. size is the body's decompressed size.
 func (r *chunkReader) splitVersion2(header *format.DataPageHeaderV2, body []byte, size int, buffer *[]byte) (p pageParts, err error) {
 	rep, def := int(header.RepetitionLevelsByteLength), int(header.DefinitionLevelsByteLength)
 	if rep < 0 || def < 0 || rep+def > len(body) {

@@ -26,7 +26,7 @@ type Group struct {
 	// Before counts the inputs.
 	Before Count
 
-	// evidence is that of the plan. Without it, Replace reads the files again.
+	// evidence comes from the plan. Without it, Replace reads the files again.
 	evidence *evidence
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// evidence has what was read from files to match deletes with data files. Writers get bounds, partitions and references wrong, and
+// evidence holds the paths and keys from files that match deletes with data files. Writers get bounds, partitions and references wrong, and
 // DuckDB applies such deletes all the same. Files don't change, so Replace takes the evidence of the plan.
 type evidence struct {
 	named     map[string]namedFiles // by the path of position deletes

@@ -61,7 +61,7 @@ type partitionKey struct {
 // candidate is a data file that is small or has deletes.
 type candidate struct {
 	liveFile
-	// needsFooter is false if the manifest tells all that the inspector needs.
+	// needsFooter is false if the manifest entry is enough for the inspector.
 	needsFooter bool
 	// stats is nil unless the inspector needs the statistics. They take less memory in their manifest.
 	stats       func() []scan.Stats

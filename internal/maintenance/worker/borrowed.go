@@ -17,7 +17,7 @@ const (
 	writeTime = 24 * time.Hour
 )
 
-// reportBorrowed tells the node about the files of the table that lie outside of its folders, as after add_files. The tables
+// reportBorrowed reports the table's files outside of its own folders to the node. add_files makes such files. The tables
 // in whose folders they lie then delete nothing. The parts report a damaged table, so this only leaves the records as they are.
 func (w *worker) reportBorrowed(ctx context.Context) {
 	t, err := w.load(ctx, OpLoad)
