@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
@@ -14,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 // clusterNote is the note with the cluster's id.
@@ -179,24 +181,32 @@ func (i *identity) watch(ctx context.Context, learned func()) {
 	}
 }
 
-// create gives a new cluster its id. The precondition makes this happen once,
-// however many leaders try.
-func (i *identity) create(ctx context.Context, nowMs func() uint64, propose proposeFunc) {
-	if i.clusterID() != "" {
-		return
+// create gives a new cluster its id. The precondition makes this happen once, however many leaders try.
+// No node is ready without the id, so a leader tries until it succeeds.
+func (i *identity) create(ctx context.Context, leads func() bool, nowMs func() uint64, propose proposeFunc) {
+	pauses := backoff.Pauses{First: 100 * time.Millisecond, Longest: 5 * time.Second}
+	for i.clusterID() == "" && leads() {
+		err := proposeID(ctx, nowMs, propose)
+		if err == nil {
+			return
+		}
+		i.logger.Warn("the cluster has no id yet; retrying", "error", err)
+		if !pauses.Wait(ctx) {
+			return
+		}
 	}
+}
+
+func proposeID(ctx context.Context, nowMs func() uint64, propose proposeFunc) error {
 	value, err := state.Encode(&state.Cluster{Id: uuid.NewString(), CreatedMs: nowMs()})
 	if err != nil {
-		i.logger.Error("encoding the cluster's id failed", "error", err)
-		return
+		return err
 	}
 	_, err = propose(ctx, &command.Transaction{
 		Preconditions: []*command.Precondition{command.KeyAbsent(state.ClusterKey())},
 		Writes:        []*command.Write{command.PutValue(state.ClusterKey(), value)},
 	})
-	if err != nil {
-		i.logger.Warn("the cluster has no id yet; the next leader will retry", "error", err)
-	}
+	return err
 }
 
 // belonging gives Node and its exported parts the same two methods.

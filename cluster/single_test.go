@@ -23,6 +23,13 @@ import (
 // single starts a cluster of one node, and waits until it leads.
 func single(t *testing.T, adjust func(Machine) Machine) *Node {
 	t.Helper()
+	n := startSingle(t, adjust)
+	await.Success(t, "a ready node", n.Ready)
+	return n
+}
+
+func startSingle(t *testing.T, adjust func(Machine) Machine) *Node {
+	t.Helper()
 	dir := t.TempDir()
 	machine, err := fsm.Open(fsm.Options{Dir: filepath.Join(dir, "state")})
 	if err != nil {
@@ -39,9 +46,33 @@ func single(t *testing.T, adjust func(Machine) Machine) *Node {
 			t.Error(err)
 		}
 	})
-	await.True(t, "the cluster's id", func() bool { return n.ClusterID() != "" })
-	await.Success(t, "a ready node", n.Ready)
 	return n
+}
+
+// flushingMachine calls a function before each flush.
+type flushingMachine struct {
+	Machine
+	before func()
+}
+
+func (m flushingMachine) Flush() error {
+	m.before()
+	return m.Machine.Flush()
+}
+
+// A node flushes its state before it uses the cluster's id. Backups need the id, so the node is not ready meanwhile.
+func TestReadyNeedsTheClusterID(t *testing.T) {
+	t.Parallel()
+	flushed := make(chan struct{})
+	n := startSingle(t, func(m Machine) Machine { return flushingMachine{m, func() { <-flushed }} })
+	flush := sync.OnceFunc(func() { close(flushed) })
+	defer flush()
+	await.True(t, "the missing id as the only reason", func() bool { return strings.Contains(n.notReady(), "cluster's id") })
+	flush()
+	await.Success(t, "a ready node", n.Ready)
+	if n.ClusterID() == "" {
+		t.Error("a ready node has no id")
+	}
 }
 
 // Anybody can read the reason, so it must not contain paths.

@@ -163,7 +163,7 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft) (err error)
 func (n *Node) runParts() {
 	createID := func(ctx context.Context) {
 		n.upgrades.begin(ctx)
-		n.identity.create(ctx, n.clock.now, n.proposals.propose)
+		n.identity.create(ctx, n.consensus.leads, n.clock.now, n.proposals.propose)
 	}
 	n.goRun(func(context.Context) { n.readIndexes.answerTermStreams(n.admission.guard(n.port.Terms())) })
 	n.goRun(func(ctx context.Context) { n.leaderLog.openTerms(ctx, createID) })

@@ -108,6 +108,8 @@ func (n *Node) notReady() string {
 		return n.probe.why(leader)
 	case !n.catchUp.done.Load():
 		return n.catchUp.why()
+	case n.ClusterID() == "":
+		return "this node does not know its cluster's id yet"
 	case behind > n.opts.ReadyDelay:
 		return behindText(behind)
 	}
