@@ -7,6 +7,7 @@ import (
 	"os"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
@@ -62,7 +63,7 @@ func newNode(t *testing.T) *node {
 	})
 	purge := maintenance.Purge{Stores: func(context.Context, string) (maintenance.Store, error) { return n.recorder, nil }}.Kind()
 	maintain := maintenance.Maintain{
-		Catalog: cat, Ledger: l, Workers: maintenance.NewWorkers(worker.Run, func() bool { return false }),
+		Catalog: cat, Ledger: l, Workers: maintenance.NewWorkers(runWorker, func() bool { return false }),
 		Stores: func(context.Context, string) (*maintenance.Access, error) {
 			return &maintenance.Access{Store: n.recorder, Root: n.root}, nil
 		},
@@ -82,6 +83,14 @@ func newNode(t *testing.T) *node {
 	opts.Moments = cat.History
 	n.handler = n.site.Handler(opts, routes)
 	return n
+}
+
+// runWorker lets the janitor delete old metadata files before the worker goes on, because the worker may list them.
+func runWorker(ctx context.Context, node worker.Node) error {
+	return worker.Run(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+		defer synctest.Wait()
+		return node(ctx, c)
+	})
 }
 
 // alone makes the tasks of a kind wait for the end of the previous task.
