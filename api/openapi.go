@@ -175,7 +175,9 @@ func (d *document) describe(r serve.Route, op operation, derived *schemas) (obje
 
 // usualErrors names the responses for the statuses that follow from a route's declaration.
 func usualErrors(r serve.Route) map[string]string {
-	out := map[string]string{"400": "invalid", "401": "unauthorized", "403": "forbidden", "406": "notAcceptable", "500": "failed", "503": "unavailable"}
+	out := map[string]string{
+		"400": "invalid", "401": "unauthorized", "403": "forbidden", "406": "notAcceptable", "429": "tooOften", "500": "failed", "503": "unavailable",
+	}
 	if strings.Contains(r.Path, "{") {
 		out["404"] = "notFound"
 	}

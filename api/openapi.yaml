@@ -214,6 +214,7 @@ operations:
         description: Sizes sort the largest first, and age the oldest. Default total.
         schema: { enum: [total, live, held, waiting, unreferenced, age, name] }
     answer: { schema: Usage, description: The figures. }
+    errors: { 404: notFound }
   POST /management/v1/warehouses/{warehouse}/measure:
     id: measureUsage
     tag: maintenance
@@ -1029,6 +1030,9 @@ components:
       content: *error
     notAcceptable:
       description: Accept-Encoding allows no supported encoding.
+      content: *error
+    tooOften:
+      description: The client has exceeded a rate limit. Nothing was changed, and Retry-After has the seconds to wait.
       content: *error
     failed:
       description: |

@@ -5,8 +5,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/long"
 )
@@ -26,6 +29,13 @@ func TestSchemathesis(t *testing.T) {
 	if res, err := c.Client().CreateTable(ctx, "sales", "orders"); err != nil || res.Status != http.StatusOK {
 		t.Fatalf("%s, %v", res, err)
 	}
+	// It would revoke its own key, and then test nothing but refusals.
+	var spare management.NewKey
+	body := client.Object{"name": "spare", "groups": []string{"reader"}}
+	res, err := c.Client().Do(ctx, client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: body})
+	if err != nil || res.Decode(&spare) != nil || spare.ID == "" {
+		t.Fatalf("%s, %v", res, err)
+	}
 	config, err := filepath.Abs("schemathesis/schemathesis.toml")
 	if err != nil {
 		t.Fatal(err)
@@ -34,10 +44,13 @@ func TestSchemathesis(t *testing.T) {
 		"--header", "Authorization: Bearer "+cluster.Key,
 		"--checks", "all", "--max-examples", long.Size("5", "30"), "--seed", "1", "--request-timeout", "20", "--no-color")
 	cmd.Dir = t.TempDir() // it keeps what it found there
-	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1")
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	if err := cmd.Run(); err != nil {
-		t.Errorf("schemathesis: %v", err)
+	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "SPARE_KEY="+spare.ID)
+	if printed, err := cmd.CombinedOutput(); err != nil {
+		_, failures, _ := strings.Cut(string(printed), "= FAILURES =")
+		t.Errorf("schemathesis: %v: %.1000s\n%s", err, strings.Join(strings.Fields(strings.TrimLeft(failures, "=")), " "), printed)
+	}
+	if res, err := c.Client().Do(ctx, client.Request{Method: http.MethodGet, Path: "/management/v1/keys"}); err != nil || res.Status != http.StatusOK {
+		t.Errorf("it has locked itself out: %s, %v", res, err)
 	}
 	if err := c.Nodes[0].Ready(ctx); err != nil {
 		t.Errorf("after it: %v", err)
