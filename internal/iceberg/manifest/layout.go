@@ -79,12 +79,11 @@ func (l *Layout) HidingField(listed *Listed, r *Record) string {
 
 func isVoid(f *iceberg.PartitionField) bool { return strings.EqualFold(f.Transform, "void") }
 
-// partitionType returns the type of a field's values. Readers bind the spec in a manifest's header to the schema there, so
-// that must have the column.
+// partitionType returns the type of a field's values. For a dropped column, it follows the last schema that has it.
 func partitionType(t *iceberg.Table, schema *iceberg.Schema, f *iceberg.PartitionField) (*iceberg.Type, error) {
-	source, found, err := t.FieldType(schema, f.SourceIDs[0])
-	if err != nil || !found {
-		return nil, fmt.Errorf("%w: the column of partition field %s was dropped", ErrUnsupported, f.Name)
+	source, _, err := t.FieldType(schema, f.SourceIDs[0])
+	if err != nil {
+		return nil, fmt.Errorf("%w: no schema has the column of partition field %s", ErrUnsupported, f.Name)
 	}
 	if isVoid(f) {
 		return source, nil

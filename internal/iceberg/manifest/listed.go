@@ -29,6 +29,11 @@ func (l *Listed) MayHaveNull(position int) bool {
 	return position >= len(l.summaries) || l.summaries[position].hasNull[0] != 0
 }
 
+// MayHaveOnlyNull is false if the summaries show a value in the partition field at a position.
+func (l *Listed) MayHaveOnlyNull(position int) bool {
+	return position >= len(l.summaries) || l.summaries[position].lower == nil
+}
+
 // HasNaN reports whether the summaries say that a partition value is NaN.
 func (l *Listed) HasNaN() bool {
 	return slices.ContainsFunc(l.summaries, func(s storedSummary) bool { return s.hasNaN != nil && s.hasNaN[0] != 0 })

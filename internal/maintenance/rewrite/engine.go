@@ -19,7 +19,7 @@ func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
 	if p == nil || err != nil {
 		return err
 	}
-	return p.walk(ctx, func(v *visited) error {
+	err = p.walk(ctx, func(v *visited) error {
 		if err := p.readRecords(v.listed, v.body, func(*manifest.Record) error { return nil }); isRisk(refusal(err, v.listed.Path)) {
 			return err
 		}
@@ -36,6 +36,7 @@ func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
 		}
 		return nil
 	})
+	return cmp.Or(err, p.checkVectors())
 }
 
 // isRisk is false for a refusal that is only a limit of this package.

@@ -139,6 +139,11 @@ func (l *lake) set(property, value string) {
 	l.update(fmt.Sprintf(`{"action":"set-properties","updates":{%q:%q}}`, property, value))
 }
 
+func (l *lake) dropPart() {
+	l.update(`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"key","required":true,"type":"long"}]}},
+		{"action":"set-current-schema","schema-id":-1}`)
+}
+
 func (l *lake) moveMain(snapshot int64) {
 	l.update(fmt.Sprintf(`{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%d}`, snapshot))
 }

@@ -170,10 +170,6 @@ func TestRefusals(t *testing.T) {
 				return list
 			})
 		},
-		"partition field part was dropped": func(l *lake) {
-			l.update(`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"key","required":true,"type":"long"}]}},
-				{"action":"set-current-schema","schema-id":-1}`)
-		},
 	} {
 		t.Run(reason, func(t *testing.T) {
 			t.Parallel()

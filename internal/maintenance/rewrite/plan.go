@@ -25,6 +25,9 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqual
 	if err := p.walk(ctx, p.visit); err != nil {
 		return nil, err
 	}
+	if err := p.checkVectors(); err != nil {
+		return nil, err
+	}
 	var groups []Group
 	var kept error
 	for _, files := range p.candidates {
@@ -87,9 +90,6 @@ type planner struct {
 func newPlanner(ctx context.Context, store Store, t *iceberg.Table) (*planner, error) {
 	s, err := openSource(ctx, store, t)
 	if s == nil || err != nil {
-		return nil, err
-	}
-	if err := s.checkVectors(); err != nil {
 		return nil, err
 	}
 	p := &planner{

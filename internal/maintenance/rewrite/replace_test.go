@@ -254,10 +254,11 @@ func TestVectorsOfARefusedSpecStopAllCompaction(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 3)
 	small, other := l.appendFiles(unpartitioned, 5), l.appendFiles(0, 1)
-	l.write([]file{l.vector("shared", small[0], 1), l.vector("shared", other[0], 1)})
+	byJava := l.vector("shared", other[0], 1)
+	byJava.Partition[0].Valid = false
+	l.write([]file{l.vector("shared", small[0], 1), byJava})
 	done := l.compact()
-	l.update(`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"key","required":true,"type":"long"}]}},
-		{"action":"set-current-schema","schema-id":-1}`)
+	l.dropPart()
 	groups, err := l.plan()
 	if len(groups) > 0 || !errors.Is(err, rewrite.ErrUnsafe) {
 		t.Errorf("the plan has %d groups and the error %v", len(groups), err)
@@ -265,5 +266,29 @@ func TestVectorsOfARefusedSpecStopAllCompaction(t *testing.T) {
 	wantRefusal(t, err, "was dropped")
 	done[0].Group.Basis = l.table.RewriteBasis()
 	_, err = l.replace(done)
+	wantRefusal(t, err, "was dropped")
+}
+
+func TestSpecWithADroppedColumn(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 2)
+	l.appendFiles(3, 5)
+	l.write([]file{l.positionDeletes(1, l.appendFiles(4, 5)...)})
+	l.dropPart()
+	clear(l.layouts)
+	l.commit(succeeded(l.merge()).Snapshot)
+	l.commitKeepingRows(succeeded(l.replace(l.compact())))
+	if files := l.files(); len(files) != 2 || files[0].part()+files[1].part() != 3+4 {
+		t.Errorf("the files are %v", files)
+	}
+}
+
+func TestEqualityDeletesKeepASpecWithADroppedColumn(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 2)
+	l.appendFiles(3, 5)
+	l.write([]file{l.equalityDeletes(4, 1)})
+	l.dropPart()
+	_, err := l.plan()
 	wantRefusal(t, err, "was dropped")
 }

@@ -27,10 +27,11 @@ type source struct {
 	// manifests leaves out those that only record removed files.
 	manifests []*manifest.Listed
 	layouts   map[int]*manifest.Layout
-	withNaN   map[int]bool // by spec
-	headers   headers
-	evidence  *evidence
-	positions *positionIndex // is set by walk
+	// withNaN has the specs with the partition NaN. withEquality has those with equality deletes, from the walk on.
+	withNaN, withEquality map[int]bool
+	headers              headers
+	evidence             *evidence
+	positions            *positionIndex // is set by walk
 }
 
 // openSource reads the manifest list of main. It returns nil if the table has no snapshot there.
@@ -44,8 +45,8 @@ func openSource(ctx context.Context, store Store, t *iceberg.Table) (*source, er
 
 func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) (*source, error) {
 	snapshot, ok := t.Snapshot(id)
-	s := &source{store: store, table: t, snapshot: snapshot, layouts: map[int]*manifest.Layout{}, withNaN: map[int]bool{}, headers: newHeaders()}
-	s.evidence = newEvidence(store, t)
+	s := &source{store: store, table: t, snapshot: snapshot, layouts: map[int]*manifest.Layout{}, headers: newHeaders()}
+	s.withNaN, s.withEquality, s.evidence = map[int]bool{}, map[int]bool{}, newEvidence(store, t)
 	switch {
 	case !ok || s.snapshot.ManifestList == "":
 		return nil, refused("snapshot %d has no manifest list", id)
@@ -88,6 +89,9 @@ func (s *source) layout(specID int) (*manifest.Layout, error) {
 	if s.withNaN[specID] {
 		return nil, unsafely("partition spec %d has the partition NaN, which Spark finds or misses by the others in its manifest", specID)
 	}
+	if err := s.checkDropped(spec); err != nil {
+		return nil, err
+	}
 	l, err := manifest.NewLayout(s.table, spec)
 	if err != nil {
 		return nil, refusal(err, fmt.Sprintf("partition spec %d", specID))
@@ -95,6 +99,7 @@ func (s *source) layout(specID int) (*manifest.Layout, error) {
 	s.layouts[specID] = l
 	return l, nil
 }
+
 
 func (s *source) hasLayout(specID int) bool {
 	_, err := s.layout(specID)
@@ -109,7 +114,7 @@ func (s *source) checkVectors() error {
 			if _, err := s.layout(l.SpecID); errors.Is(err, ErrUnsafe) {
 				return err
 			} else if err != nil {
-				return fmt.Errorf("%w, because of delete files in %w", ErrUnsafe, err)
+				return fmt.Errorf("%w, because of deletion vectors: %w", ErrUnsafe, err)
 			}
 		}
 	}

@@ -55,6 +55,7 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 			return err
 		}
 		ofDeletes = append(ofDeletes, m)
+		s.noteEquality(l, m)
 		return visit(&visited{listed: l, body: body, manifest: m})
 	}); err != nil {
 		return err
