@@ -544,10 +544,12 @@ func TestFeedFiltersWaitsAndRefusesLostPositions(t *testing.T) {
 	l.rename("n.t", "n.u")
 	l.label("n.u", "a")
 	for query, want := range map[*client.Object]string{
-		{"catalog-objects-by-name": [][]string{levels("n.t")}}:    "create-table rename-table",
-		{"catalog-objects-by-uuid": []string{id}, "page-size": 1}: "create-table rename-table x-label-table",
-		{"object-types": []string{"namespace"}}:                   "create-namespace",
-		{"operation-types": []string{"create-table"}}:             "create-table create-table",
+		{"catalog-objects-by-name": [][]string{levels("n.t")}}:       "create-table rename-table",
+		{"catalog-objects-by-uuid": []string{id}, "page-size": 1}:    "create-table rename-table x-label-table",
+		{"object-types": []string{"namespace"}}:                      "create-namespace",
+		{"operation-types": []string{"create-table"}}:                "create-table create-table",
+		{"operation-types": []string{"merge-table"}}:                 "",
+		{"operation-types": []string{"merge-table", "rename-table"}}: "rename-table",
 	} {
 		if events, _ := l.feed("admin", "default", *query); strings.Join(typesOf(events), " ") != want {
 			t.Errorf("%v: %v, want %s", *query, typesOf(events), want)
@@ -557,7 +559,7 @@ func TestFeedFiltersWaitsAndRefusesLostPositions(t *testing.T) {
 	if len(events) != 1 {
 		t.Errorf("since %s: %v", moment, events)
 	}
-	l.do(400, "POST", "/v1/default/events", client.Object{"operation-types": []string{"update-tabel"}})
+	l.do(400, "POST", "/v1/default/events", client.Object{"object-types": []string{"tabel"}})
 	l.do(400, "POST", "/v1/other/events", client.Object{"continuation-token": token})
 
 	waited := make(chan []string)

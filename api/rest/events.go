@@ -145,17 +145,9 @@ func operationType(c *catalog.Change) string {
 	return cmp.Or(operationTypes[string(c.Kind)+"."+c.Verb], "x-"+c.Verb+"-"+string(c.Kind))
 }
 
-// checkFilters refuses a filter that would match nothing because of a typing error.
+// checkFilters refuses unknown object types and oversized filters. An unknown operation type is allowed and
+// matches nothing, because Iceberg's proposal expects new ones.
 func checkFilters(f *wire.EventFilters) error {
-	for _, name := range f.OperationTypes {
-		known := strings.HasPrefix(name, "x-")
-		for _, other := range operationTypes {
-			known = known || name == other
-		}
-		if !known {
-			return jsonbody.Fault("operation-types", "must have types such as update-table, not %q", name)
-		}
-	}
 	for _, name := range f.ObjectTypes {
 		if !slices.Contains(catalog.ObjectKinds, catalog.ObjectKind(name)) {
 			return jsonbody.Fault("object-types", "must have namespace, table or view, not %q", name)
