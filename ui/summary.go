@@ -60,7 +60,7 @@ func rowChange(s, parent *client.Summary) string {
 	totals := parent != nil && parent.TotalRecords.Known && s.TotalRecords.Known
 	hadDeletes := s.TotalDeleteFiles.N > s.AddedDeleteFiles.N || s.RemovedDeleteFiles.N > 0 || parent != nil && hasDeletes(parent)
 	switch {
-	case s.Operation == "replace": // it rewrites files, and keeps the rows
+	case s.Operation == "replace" || s.Maintenance != "": // it rewrites files, and keeps the rows
 		return "0"
 	case anyInvalid(s.AddedRecords, s.DeletedRecords, s.AddedDeleteFiles, s.AddedPositionDeletes, s.AddedEqualityDeletes):
 		return unknown

@@ -10,6 +10,8 @@ import (
 // those that delete files hide. Engines leave out an addition or removal of 0.
 type Summary struct {
 	Operation string `json:"operation"`
+	// Maintenance names the kind of work if the catalog's maintenance wrote the snapshot.
+	Maintenance string `json:"floeberg.maintenance"`
 
 	AddedRecords   Count `json:"added-records"`
 	DeletedRecords Count `json:"deleted-records"`

@@ -22,7 +22,7 @@ func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableE
 	if len(appends) == 0 || req.Rebase == RebaseNever {
 		return req.Requirements, req.Updates
 	}
-	if first := appends[0]; !first.IsLate(t) || !first.IsMaintenance() && !first.MissedOnlyMaintenance(t) {
+	if first := appends[0]; !first.IsLate(t) || !first.Maintenance && !first.MissedOnlyMaintenance(t) {
 		return req.Requirements, req.Updates
 	}
 	reqs, ups, err := p.rebaseInTurn(ctx, appends, e, t)
@@ -90,7 +90,7 @@ func (a *lateAppend) writeList(ctx context.Context, e *tableEntry, parent iceber
 		return err
 	}
 	rebase := a.appendTo
-	if a.IsMaintenance() {
+	if a.Maintenance {
 		rebase = a.replaceIn
 	}
 	if list, err = rebase(ctx, withFiles(list), parent, h.SequenceNumber); err != nil {

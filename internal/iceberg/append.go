@@ -34,6 +34,12 @@ func (a *Append) Branch() string { return a.branch.name }
 
 // NewAppend returns a commit as an append, or false if it is none.
 func NewAppend(reqs []Requirement, ups []Update) (*Append, bool) {
+	a, ok := newBranchCommit(reqs, ups)
+	return a, ok && a.KeepsRows()
+}
+
+// newBranchCommit is NewAppend for a snapshot with any operation.
+func newBranchCommit(reqs []Requirement, ups []Update) (*Append, bool) {
 	a := &Append{Requirements: reqs, Updates: ups}
 	for _, u := range ups {
 		switch {
@@ -47,7 +53,7 @@ func NewAppend(reqs []Requirement, ups []Update) (*Append, bool) {
 			return nil, false
 		}
 	}
-	if !a.KeepsRows() || a.ManifestList == "" || a.KeyID != "" || a.branch.Type != Branch || a.branch.SnapshotID != a.ID {
+	if a.ManifestList == "" || a.KeyID != "" || a.branch.Type != Branch || a.branch.SnapshotID != a.ID {
 		return nil, false
 	}
 	asserted := false

@@ -6,6 +6,10 @@ import "slices"
 // value names the kind of work.
 const MaintenanceKey = "floeberg.maintenance"
 
+// DeletesWork is the value of MaintenanceKey in a snapshot that replaces delete files by others that hide the same rows. Its
+// operation may be overwrite: a compaction by Java looks for new delete files only in overwrites and deletes.
+const DeletesWork = "deletes"
+
 // maxAppends bounds the snapshots of a commit that is rebased, because each one needs a new manifest list.
 const maxAppends = 100
 
@@ -44,8 +48,8 @@ func SplitAppends(reqs []Requirement, ups []Update) []*Append {
 // set statistics, and a rebase leaves them as they are.
 func newMaintenance(reqs []Requirement, ups []Update) (*Append, bool) {
 	own := min(len(ups), 2)
-	a, ok := NewAppend(reqs, ups[:own])
-	if !ok || !a.IsMaintenance() || slices.ContainsFunc(ups[own:], func(u Update) bool {
+	a, ok := newBranchCommit(reqs, ups[:own])
+	if !ok || !a.Maintenance || slices.ContainsFunc(ups[own:], func(u Update) bool {
 		return u.action != "set-statistics" && (u.ref == nil || u.ref.SnapshotID != a.ID)
 	}) {
 		return nil, false
@@ -64,13 +68,25 @@ func (a *Append) IsLate(t *Table) bool {
 	return !repeated
 }
 
-// IsMaintenance reports whether the commit is one of the catalog's maintenance.
-func (a *Append) IsMaintenance() bool { return isMaintenance(a.json) }
-
-func isMaintenance(snapshot []byte) bool {
-	summary := summaryOf(snapshot)
-	return summary["operation"] == "replace" && summary[MaintenanceKey] != ""
+// isMaintenance reports whether a summary is that of the catalog's maintenance. An overwrite that changes data files is none.
+func isMaintenance(operation string, summary []byte) bool {
+	if operation != "replace" && operation != "overwrite" {
+		return false
+	}
+	work, changesData := "", false
+	for c := walkObject(summary); c.next(); {
+		switch string(c.key) {
+		case MaintenanceKey:
+			work, _ = decodeString(c.val)
+		case "added-data-files", "deleted-data-files":
+			changesData = changesData || string(c.val) != `"0"`
+		}
+	}
+	return operation == "replace" && work != "" || work == DeletesWork && !changesData
 }
+
+// ChangesRows reports whether the snapshot may have other rows than its parent.
+func (s *Snapshot) ChangesRows() bool { return s.Operation != "replace" && !s.Maintenance }
 
 // MissedOnlyMaintenance reports whether the append adds rows and is late only because of the catalog's maintenance. Its
 // branch then still has the rows that the client has read. Maintenance moves only main and the branches that equal it, but
@@ -79,12 +95,8 @@ func (a *Append) MissedOnlyMaintenance(t *Table) bool {
 	// Sequence numbers must fall, which also ends a cycle of parents in damaged metadata.
 	id, before, head := t.currentSnapshotID, t.lastSequenceNumber+1, a.Head(t)
 	for {
-		raw, ok := t.snapshotJSON(id)
-		if !ok || !isMaintenance(raw) {
-			break
-		}
-		s, err := parseSnapshot(raw)
-		if err != nil || s.SequenceNumber < a.SequenceNumber || s.SequenceNumber >= before {
+		s, ok := t.Snapshot(id)
+		if !ok || !s.Maintenance || s.SequenceNumber < a.SequenceNumber || s.SequenceNumber >= before {
 			break
 		}
 		if head == id {

@@ -189,10 +189,10 @@ func (e *expirer) keep(snapshots []Snapshot) (added int) {
 func (e *expirer) backToReaders(line []Snapshot, maxAgeMs int64) []Snapshot {
 	last, changedMs := 0, int64(math.MaxInt64)
 	for i, s := range line {
-		if s.Operation == "append" && i > 0 && line[i-1].Operation == "replace" && e.young(changedMs, maxAgeMs) {
+		if s.Operation == "append" && i > 0 && !line[i-1].ChangesRows() && e.young(changedMs, maxAgeMs) {
 			last = i
 		}
-		if s.Operation != "replace" {
+		if s.ChangesRows() {
 			changedMs = s.TimestampMs
 		}
 	}

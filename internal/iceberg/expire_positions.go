@@ -57,7 +57,7 @@ func (e *expirer) keepPositions(branches [][]Snapshot, all []Snapshot) {
 				}
 				seen[key] = true
 			}
-			rowsChanged = rowsChanged || s.Operation != "replace"
+			rowsChanged = rowsChanged || s.ChangesRows()
 		}
 	}
 	seen := map[string]bool{}

@@ -24,7 +24,7 @@ func (t *Table) Removals(ctx context.Context, snapshots []Snapshot, refs []strin
 	return OwnUpdates(ctx, append(updates, map[string]any{"action": "remove-snapshots", "snapshot-ids": ids})...)
 }
 
-// ReplaceCommit returns the commit that moves the main branch from the parent of a snapshot with the operation replace to that
+// ReplaceCommit returns the commit that moves the main branch from the parent of a snapshot that changes no row to that
 // snapshot. The branches that equal main move along, so that main can be fast-forwarded to them after their next commit. The
 // snapshot gets the statistics of main, because it has the same rows.
 func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requirement, []Update, error) {
@@ -32,7 +32,7 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 	if err != nil {
 		return nil, nil, err
 	}
-	if s.Operation != "replace" || s.ParentID == nil {
+	if s.ChangesRows() || s.ParentID == nil {
 		return nil, nil, invalidf("Snapshot %d does not replace files of another snapshot", s.ID)
 	}
 	own := []map[string]any{{"action": "add-snapshot", "snapshot": json.RawMessage(snapshot)}}

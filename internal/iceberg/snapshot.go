@@ -17,6 +17,8 @@ type Snapshot struct {
 	AddedRows    *int64
 	SchemaID     *int
 	Operation    string // such as append; empty if unknown
+	// Maintenance is true if the summary says that the catalog's maintenance wrote the snapshot.
+	Maintenance bool
 }
 
 // parseSnapshot parses and checks a snapshot.
@@ -48,6 +50,7 @@ func readSnapshot(r *reader) Snapshot {
 				break
 			}
 		}
+		s.Maintenance = r.err == nil && isMaintenance(s.Operation, summary)
 	}
 	if list := r.optString("manifest-list"); list != nil {
 		s.ManifestList = *list

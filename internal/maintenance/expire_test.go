@@ -77,6 +77,7 @@ func TestRetention(t *testing.T) {
 		return fmt.Sprintf(`[{"action":"set-snapshot-ref","ref-name":%q,"type":%q,"snapshot-id":%d%s}]`, name, kind, id, more)
 	}
 	const appended, replaced = `,"operation":"append"`, `,"operation":"replace"`
+	const converted = `,"operation":"overwrite","floeberg.maintenance":"deletes"`
 	const removeMain = `[{"action":"remove-snapshot-ref","ref-name":"main"}]`
 	compacted := map[int]string{1: appended, 2: replaced, 3: appended, 4: replaced, 5: replaced}
 	for name, tc := range map[string]struct {
@@ -117,6 +118,9 @@ func TestRetention(t *testing.T) {
 		},
 		"Flink":               {summaries: map[int]string{2: `,"flink.job-id":"a"`, 3: `,"flink.job-id":"b"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
 		"reader waits":        {summaries: compacted, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"deletes converted":   {summaries: map[int]string{3: appended, 4: converted, 5: replaced}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"key, then converted": {summaries: map[int]string{3: `,"at":"1"`, 4: converted, 5: converted}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"client's overwrite":  {summaries: map[int]string{3: appended, 4: converted + `,"added-data-files":"1"`}, change: func(*lake) {}, want: []int64{5}},
 		"reader may pause":    {summaries: compacted, change: func(l *lake) { l.overwrite(appended) }, want: []int64{3, 4, 5, 6}},
 		"reader has moved on": {summaries: compacted, change: func(l *lake) { l.overwrite(appended); l.pass(6 * day) }, want: []int64{6}},
 		"no readers":          {summaries: compacted, change: func(l *lake) { l.set("history.expire.min-snapshots-to-keep", "1") }, want: []int64{5}},

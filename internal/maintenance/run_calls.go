@@ -34,7 +34,7 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		if order.Parts = slices.Clone(order.Parts); len(order.Parts) > 0 && r.mayHandOver() {
 			order.Parts, order.Measure = order.Parts[:1], order.Measure && len(order.Parts) == 1
 		}
-		order.MovesBranches, reply.Order = true, &order
+		order.MovesBranches, order.ConvertsDeletes, reply.Order = true, true, &order
 	case worker.OpStep:
 		r.fitForEngine = r.fitForEngine || c.FitForEngine
 		r.attempt.Progress(func(p *state.TaskProgress) { p.Step = tasks.Shorten(c.Step, maxMessageBytes) })

@@ -84,6 +84,8 @@ type Order struct {
 	KeepFilters        bool `json:",omitempty"`
 	// MovesBranches is true if OpCommit also moves the branches that equal main. Older nodes move only main.
 	MovesBranches bool
+	// ConvertsDeletes is true if OpCommit accepts an overwrite with iceberg.DeletesWork. Older nodes refuse it.
+	ConvertsDeletes bool `json:",omitempty"`
 	// Measure has the table measured after the parts. Forecast adds dry runs of the deleting parts. Older workers ignore both.
 	Measure, Forecast bool `json:",omitempty"`
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
