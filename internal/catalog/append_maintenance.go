@@ -7,14 +7,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// aroundMaintenance returns a commit as it is applied. Appends and the catalog's maintenance don't conflict, whatever the
-// table's property says: it rebases an append that has missed only maintenance, which changes no row, and maintenance that
-// has missed only appends, which would otherwise never get past a steady writer. If that fails, the commit gets its conflict.
+// aroundMaintenance returns a commit as it is applied. Appends and stream commits don't conflict with the catalog's maintenance,
+// whatever the table's property says. It rebases those that have missed only maintenance, which changes no row. It also rebases
+// maintenance that has missed only those, which would otherwise never get past a steady writer. If that fails, the commit gets its conflict.
 //
 // This is a part of the commit's own change, because that change would store the conflict under the Idempotency-Key.
 func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableEntry, t *iceberg.Table) ([]iceberg.Requirement, []iceberg.Update) {
@@ -73,6 +74,9 @@ type lateAppend struct {
 	location string // of its new manifest list
 }
 
+// lateLists has the manifests of the branch's current snapshot, of the snapshot that the writer has built on, and of the late one.
+type lateLists struct{ current, parent, own []manifest.Listed }
+
 // writeList writes a manifest list that makes the snapshot's change to the branch's current manifests. parent is the
 // snapshot that the writer has built on.
 func (a *lateAppend) writeList(ctx context.Context, e *tableEntry, parent iceberg.Snapshot) (err error) {
@@ -85,15 +89,20 @@ func (a *lateAppend) writeList(ctx context.Context, e *tableEntry, parent iceber
 	h := manifest.ListHeader{Version: a.files.version, SnapshotID: a.ID, ParentID: a.Head(a.table)}
 	h.SequenceNumber, h.FirstRowID = a.table.Numbers()
 	head, _ := a.table.Snapshot(h.ParentID)
-	list, err := a.readList(ctx, head)
+	read, err := parallel.Map(ctx, parallel.AtOnce(replayedAtOnce), []iceberg.Snapshot{head, parent, a.Snapshot}, a.readList)
 	if err != nil {
 		return err
 	}
-	rebase := a.appendTo
-	if a.Maintenance {
-		rebase = a.replaceIn
+	var list []manifest.Listed
+	switch lists := (lateLists{withFiles(read[0]), withFiles(read[1]), read[2]}); {
+	case a.Maintenance:
+		list, err = a.replaceIn(ctx, lists, parent, h.SequenceNumber)
+	case a.Operation == "append":
+		list, err = a.appendTo(ctx, lists, parent, h.SequenceNumber)
+	default:
+		list, err = a.streamTo(ctx, lists, h.SequenceNumber)
 	}
-	if list, err = rebase(ctx, withFiles(list), parent, h.SequenceNumber); err != nil {
+	if err != nil {
 		return err
 	}
 	body, rowIDs, err := manifest.ListOf(h, list)
@@ -109,49 +118,46 @@ func withFiles(list []manifest.Listed) []manifest.Listed {
 }
 
 // replaceIn returns the current manifests after a snapshot of maintenance. They must be those of its parent and others
-// with only newer data files: then the files that it replaces are unchanged, and no delete file that it removes is needed.
-func (a *lateAppend) replaceIn(ctx context.Context, current []manifest.Listed, parent iceberg.Snapshot, sequence int64) (next []manifest.Listed, err error) {
-	before, err := a.readList(ctx, parent)
-	if err != nil {
-		return nil, err
-	}
-	after, err := a.readList(ctx, a.Snapshot)
-	if err != nil {
-		return nil, err
-	}
+// with only newer files of appends and stream commits: then the files that it replaces have no new position deletes, and no
+// delete file that it removes is needed.
+func (a *lateAppend) replaceIn(ctx context.Context, lists lateLists, parent iceberg.Snapshot, sequence int64) ([]manifest.Listed, error) {
+	var own, missed, others []manifest.Listed
 	missing, kept := map[string]manifest.Listed{}, map[string]bool{}
-	for _, l := range withFiles(before) {
+	for _, l := range lists.parent {
 		missing[l.Path] = l
 	}
-	for _, l := range after {
+	for _, l := range lists.own {
 		if kept[l.Path] = l.SnapshotID != a.ID; !kept[l.Path] {
 			l.Renumber(sequence)
-			next = append(next, l)
+			own = append(own, l)
 		}
 	}
-	for _, l := range current {
+	for _, l := range lists.current {
 		old, seen := missing[l.Path]
 		// After an upgrade to format version 3, an append gives row ids to the old manifests.
-		if seen && (old.FirstRowID == nil) != (l.FirstRowID == nil) || !seen && (l.Deletes || l.MinSequenceNumber <= parent.SequenceNumber) {
+		if seen && (old.FirstRowID == nil) != (l.FirstRowID == nil) || !seen && l.MinSequenceNumber <= parent.SequenceNumber {
 			return nil, errNotRebased
 		}
-		if delete(missing, l.Path); !seen || kept[l.Path] {
-			next = append(next, l)
+		if delete(missing, l.Path); !seen {
+			missed = append(missed, l)
+		}
+		if !seen || kept[l.Path] {
+			others = append(others, l)
 		}
 	}
 	if len(missing) > 0 {
 		return nil, errNotRebased
 	}
-	return next, nil
+	return slices.Concat(own, others), a.checkMissedStream(ctx, missed, own, parent)
 }
 
 // appendTo returns the current manifests after a client's append.
-func (a *lateAppend) appendTo(ctx context.Context, current []manifest.Listed, parent iceberg.Snapshot, sequence int64) ([]manifest.Listed, error) {
+func (a *lateAppend) appendTo(ctx context.Context, lists lateLists, parent iceberg.Snapshot, sequence int64) ([]manifest.Listed, error) {
 	if err := a.checkKeepsParent(ctx, parent); err != nil {
 		return nil, err
 	}
-	own, err := a.addingManifests(ctx, sequence)
-	return append(own, current...), err
+	own, err := a.addingManifests(ctx, lists.own, sequence)
+	return append(own, lists.current...), err
 }
 
 // checkKeepsParent checks that the client's manifest list has all rows of its parent, and no new delete files.
@@ -182,23 +188,28 @@ func (a *lateAppend) readList(ctx context.Context, s iceberg.Snapshot) ([]manife
 	return manifest.ReadListed(bytes.NewReader(body))
 }
 
-// addingManifests returns manifests that have the new files of the append and no others.
-func (a *lateAppend) addingManifests(ctx context.Context, sequence int64) (own []manifest.Listed, err error) {
-	list, err := a.readList(ctx, a.Snapshot)
-	if err != nil {
-		return nil, err
+// specOf returns the partition spec of a manifest, or nil if the table lacks it.
+func (a *lateAppend) specOf(l *manifest.Listed) *iceberg.PartitionSpec {
+	for _, spec := range a.table.PartitionSpecs() {
+		if spec.ID == l.SpecID {
+			return spec
+		}
 	}
-	specs := a.table.PartitionSpecs()
+	return nil
+}
+
+// addingManifests returns manifests that have the new files of the snapshot's list and no others.
+func (a *lateAppend) addingManifests(ctx context.Context, list []manifest.Listed, sequence int64) (own []manifest.Listed, err error) {
 	for _, l := range list {
-		spec := slices.IndexFunc(specs, func(s *iceberg.PartitionSpec) bool { return s.ID == l.SpecID })
+		spec := a.specOf(&l)
 		switch {
 		case l.SnapshotID != a.ID:
-		case spec < 0 || l.DeletedFiles > 0 && !l.Deletes:
+		case spec == nil || l.DeletedFiles > 0 && !l.Deletes:
 			return nil, errNotRebased
 		case l.AddedFiles > 0:
 			if l.Renumber(sequence); l.ExistingFiles > 0 {
 				location := a.location[:strings.LastIndexByte(a.location, '/')+1] + a.plan.newUUID() + "-m0.avro"
-				if l, err = a.copyAdded(ctx, &l, specs[spec], location); err != nil {
+				if l, err = a.copyAdded(ctx, &l, spec, location); err != nil {
 					return nil, err
 				}
 			}
@@ -219,7 +230,7 @@ func (a *lateAppend) copyAdded(ctx context.Context, merged *manifest.Listed, spe
 	if err != nil {
 		return l, err
 	}
-	w := layout.NewWriter(false, a.ID, merged.SequenceNumber)
+	w := layout.NewWriter(merged.Deletes, a.ID, merged.SequenceNumber)
 	for r, err := range layout.Records(bytes.NewReader(body), &merged.File) {
 		if err == nil && r.Status == manifest.FileAdded {
 			err = w.Add(r)

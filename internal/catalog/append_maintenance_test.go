@@ -149,9 +149,9 @@ func TestMaintenanceHidesNoConflict(t *testing.T) {
 			succeeded(m.commit(m.t.Context(), edit(m, m.merging(), iceberg.MaintenanceKey, "other")))
 			return late
 		},
-		"overwrite": func(m *maintainedTable, late CommitTable) CommitTable {
+		"client's compaction": func(m *maintainedTable, late CommitTable) CommitTable {
 			succeeded(m.commit(m.t.Context(), m.merging()))
-			return edit(m, late, `"operation":"append"`, `"operation":"overwrite"`)
+			return edit(m, late, `"operation":"append"`, `"operation":"replace"`)
 		},
 		"client needs the conflict": func(m *maintainedTable, late CommitTable) CommitTable {
 			succeeded(m.commit(m.t.Context(), m.merging()))

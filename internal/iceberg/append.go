@@ -17,7 +17,7 @@ func (t *Table) RebasesAppends() bool { return t.properties[propRebaseAppends] =
 func (s *Snapshot) KeepsRows() bool { return s.Operation == "append" || s.Operation == "replace" }
 
 // Append is a commit that appends a snapshot to a branch and changes nothing else. The snapshot adds
-// rows, or rewrites files without changing the table's rows. The commit may remove old snapshots.
+// files, or rewrites files without changing the table's rows. The commit may remove old snapshots.
 type Append struct {
 	Snapshot
 	// Requirements and Updates are the commit as requested.

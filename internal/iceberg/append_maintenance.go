@@ -14,12 +14,16 @@ const DeletesWork = "deletes"
 const maxAppends = 100
 
 // SplitAppends returns a commit as appends to one branch, each of which follows the one before. A transaction with several
-// inserts has that form. It returns nil for any other commit.
+// inserts has that form. It also accepts one overwrite or delete, which only its manifests can show to add nothing but files.
+// It returns nil for any other commit.
 func SplitAppends(reqs []Requirement, ups []Update) []*Append {
 	if a, ok := NewAppend(reqs, ups); ok {
 		return []*Append{a}
 	}
 	if a, ok := newMaintenance(reqs, ups); ok {
+		return []*Append{a}
+	}
+	if a, ok := newBranchCommit(reqs, ups); ok && !a.Maintenance && (a.Operation == "overwrite" || a.Operation == "delete") {
 		return []*Append{a}
 	}
 	if len(ups) == 0 || ups[len(ups)-1].ref == nil {
@@ -88,7 +92,7 @@ func isMaintenance(operation string, summary []byte) bool {
 // ChangesRows reports whether the snapshot may have other rows than its parent.
 func (s *Snapshot) ChangesRows() bool { return s.Operation != "replace" && !s.Maintenance }
 
-// MissedOnlyMaintenance reports whether the append adds rows and is late only because of the catalog's maintenance. Its
+// MissedOnlyMaintenance reports whether the append changes rows and is late only because of the catalog's maintenance. Its
 // branch then still has the rows that the client has read. Maintenance moves only main and the branches that equal it, but
 // its sequence number makes appends to other branches late, too.
 func (a *Append) MissedOnlyMaintenance(t *Table) bool {
@@ -104,5 +108,5 @@ func (a *Append) MissedOnlyMaintenance(t *Table) bool {
 		}
 		id, before = s.Parent(), s.SequenceNumber
 	}
-	return a.Operation == "append" && id != t.currentSnapshotID && head == a.Parent()
+	return a.ChangesRows() && id != t.currentSnapshotID && head == a.Parent()
 }

@@ -57,6 +57,28 @@ func NewRecord() *Record {
 	}
 }
 
+// pathField is the id of the column file_path of position delete files.
+const pathField = 2147483546
+
+// DeletesFrom returns the only data file to which position deletes apply, or "" if the entry does not show one.
+func (r *Record) DeletesFrom() string {
+	if r.ReferencedFile != "" {
+		return r.ReferencedFile
+	}
+	var bounds [2]string
+	for i, pairs := range r.Bounds {
+		for _, p := range pairs {
+			if p.ID == pathField {
+				bounds[i] = p.Value
+			}
+		}
+	}
+	if bounds[0] != bounds[1] {
+		return ""
+	}
+	return bounds[0]
+}
+
 // The branches of an optional field, as Avro encodes them.
 const null, present = 0, 2
 

@@ -20,7 +20,7 @@ func (l *Layout) Records(r io.Reader, f *File) iter.Seq2[*Record, error] {
 		if f.FirstRowID != nil && !f.Deletes {
 			nextRowID = *f.FirstRowID
 		}
-		for e, err := range readObjects(r, l.newRecordReader().read) {
+		for e, err := range l.StoredRecords(r) {
 			if err == nil && e.Status == FileDeleted {
 				continue
 			}
@@ -32,6 +32,11 @@ func (l *Layout) Records(r io.Reader, f *File) iter.Seq2[*Record, error] {
 			}
 		}
 	}
+}
+
+// StoredRecords is Records for all entries as they are stored: they have -1 for the numbers that they inherit.
+func (l *Layout) StoredRecords(r io.Reader) iter.Seq2[*Record, error] {
+	return readObjects(r, l.newRecordReader().read)
 }
 
 // inherit sets the fields that a record leaves to the entry of the manifest list.
