@@ -40,18 +40,23 @@ func TestSchemathesis(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(ctx, python, "-m", "schemathesis.cli", "--config-file", config, "run", c.Nodes[0].URL+"/openapi.json",
-		"--header", "Authorization: Bearer "+cluster.Key,
-		"--checks", "all", "--max-examples", long.Size("5", "30"), "--seed", "1", "--request-timeout", "20", "--no-color")
-	cmd.Dir = t.TempDir() // it keeps what it found there
-	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "SPARE_KEY="+spare.ID)
-	if printed, err := cmd.CombinedOutput(); err != nil {
-		_, failures, _ := strings.Cut(string(printed), "= FAILURES =")
-		t.Errorf("schemathesis: %v: %.1000s\n%s", err, strings.Join(strings.Fields(strings.TrimLeft(failures, "=")), " "), printed)
+	run := func(selection string) {
+		cmd := exec.CommandContext(ctx, python, "-m", "schemathesis.cli", "--config-file", config, "run", c.Nodes[0].URL+"/openapi.json",
+			"--header", "Authorization: Bearer "+cluster.Key, selection, "^(putPolicies|rollbackPolicies)$",
+			"--checks", "all", "--max-examples", long.Size("5", "30"), "--seed", "1", "--request-timeout", "20", "--no-color")
+		cmd.Dir = t.TempDir() // it keeps what it found there
+		cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "SPARE_KEY="+spare.ID)
+		if printed, err := cmd.CombinedOutput(); err != nil {
+			_, failures, _ := strings.Cut(string(printed), "= FAILURES =")
+			t.Errorf("schemathesis: %v: %.1000s\n%s", err, strings.Join(strings.Fields(strings.TrimLeft(failures, "=")), " "), printed)
+		}
 	}
+	// A forced change of the policies takes its rights, so those come last.
+	run("--exclude-operation-id-regex")
 	if res, err := c.Client().Do(ctx, client.Request{Method: http.MethodGet, Path: "/management/v1/keys"}); err != nil || res.Status != http.StatusOK {
 		t.Errorf("it has locked itself out: %s, %v", res, err)
 	}
+	run("--include-operation-id-regex")
 	if err := c.Nodes[0].Ready(ctx); err != nil {
 		t.Errorf("after it: %v", err)
 	}
