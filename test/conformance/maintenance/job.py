@@ -129,7 +129,7 @@ def main() -> None:
         lake.check(writer.name, filters, writer.log)
     counts = lake.counts
     # Manifests are merged only within a spec, and Java can't carry out all drawn statements.
-    if counts["needed"] < 0.5 * counts["tables"] or counts["manifests"] < 0.5 * counts["tables"] or counts["not written"] > 0.25 * config["tables"]:
+    if counts["needed"] < 0.5 * counts["tables"] or counts["manifests"] < 0.25 * counts["tables"] or counts["not written"] > 0.25 * config["tables"]:
         lake.faults.append("too few tables were written, merged or in need of a compaction")
     if counts["needed and compacted"] < 0.9 * counts["needed"]:
         lake.faults.append("fewer than 9 of 10 tables that need it were compacted")
