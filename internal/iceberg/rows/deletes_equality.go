@@ -1,72 +1,104 @@
 package rows
 
 import (
+	"cmp"
 	"context"
-	"encoding/binary"
+	"errors"
 	"slices"
+
+	"github.com/RoaringBitmap/roaring/v2"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-const (
-	// maxEqualityBytes limits the memory for the keys of equality deletes.
-	maxEqualityBytes = 128 << 20
-	// keyOverhead and deletionBytes estimate the memory for a key besides its bytes, and for a deletion.
-	keyOverhead, deletionBytes = 56, 12
-)
+// keyOverhead estimates the memory for a key in a map, besides its bytes.
+const keyOverhead = 64
 
-// equalityDeletes has the keys of all equality deletes of a rewrite. A row costs one look-up for
-// each set of key columns, however many delete files there are.
-type equalityDeletes struct {
-	files map[string]equalityFile // by path
-	sets  []*keySet
-	bytes int64
-	keys  [][]byte // for each row of a batch
+// Sequenced is a file with its data sequence number.
+type Sequenced struct {
+	File           *scan.File
+	SequenceNumber int64
 }
 
-type equalityFile struct {
-	number int32
-	set    *keySet
+// Match has the rows of a data file that equality deletes remove.
+type Match struct {
+	// Deleted has their positions. It is nil if there are none.
+	Deleted *roaring.Bitmap
+	// Refused is the reason if they are unknown, because the file or one of its delete files can't be read.
+	Refused error
+}
+
+// MatchKeys applies equality deletes to the data files of their partition that have a lower sequence number. It reads only
+// key columns. Each time the keys fill memoryBytes, it searches the data files and goes on with the next keys.
+func MatchKeys(ctx context.Context, store Store, t *iceberg.Table, data, deletes []Sequenced, memoryBytes int64) ([]Match, error) {
+	mapping, err := parseNameMapping(t)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	m := &matcher{store: store, table: t, mapping: mapping, data: data, matches: make([]Match, len(data)), limit: memoryBytes}
+	deletes = slices.Clone(deletes)
+	slices.SortStableFunc(deletes, func(a, b Sequenced) int { return cmp.Compare(a.SequenceNumber, b.SequenceNumber) })
+	for i, fetch := range prefetch(ctx, store, len(deletes), func(i int) *scan.File { return deletes[i].File }) {
+		if err := m.addFile(ctx, deletes[i], fetch); errors.Is(err, ErrRefused) {
+			m.refuseOlder(deletes[i], err)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return m.matches, m.search(ctx)
+}
+
+// matcher is the state of MatchKeys. Only the newest deletion of a key matters, so a row costs one look-up for each set of
+// key columns, however many delete files there are.
+type matcher struct {
+	store   Store
+	table   *iceberg.Table
+	mapping nameMapping
+	data    []Sequenced
+	matches []Match // for each data file
+
+	sets         []*keySet
+	bytes, limit int64
+	keys         keyBuffer
+	buffers      readBuffers
 }
 
 // keySet has the deleted keys of one set of columns.
 type keySet struct {
 	ids     []int64
 	columns []*column
-	// last has the index of each key's last deletion. The indexes start at 1, so that 0 means none.
-	last      map[string]int32
-	deletions []deletion
+	// deleted has the sequence number of each key's last deletion. newest is the highest one.
+	deleted map[string]int64
+	newest  int64
 }
 
-// deletion is a key in a delete file. previous is the index of the same key in another file, or 0.
-type deletion struct{ file, previous int32 }
-
-func readEqualityDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []Input) (*equalityDeletes, error) {
-	d := &equalityDeletes{files: map[string]equalityFile{}}
-	for i := range inputs {
-		for _, f := range inputs[i].Task.Deletes {
-			if _, known := d.files[f.Path]; known || f.Content != scan.EqualityDeletes {
-				continue
-			}
-			if err := d.readFile(ctx, store, t, f); d.bytes > maxEqualityBytes {
-				return nil, err // No single file is the cause.
-			} else if err != nil {
-				return nil, &FileError{f, err}
-			}
-		}
+func (m *matcher) keySet(ids []int64) (*keySet, error) {
+	ids = slices.Sorted(slices.Values(ids))
+	if i := slices.IndexFunc(m.sets, func(set *keySet) bool { return slices.Equal(set.ids, ids) }); i >= 0 {
+		return m.sets[i], nil
 	}
-	return d, nil
+	columns, err := keyColumns(m.table, ids)
+	if err != nil {
+		return nil, err
+	}
+	m.sets = append(m.sets, &keySet{ids: ids, columns: columns, deleted: map[string]int64{}})
+	return m.sets[len(m.sets)-1], nil
 }
 
-func (d *equalityDeletes) readFile(ctx context.Context, store Store, t *iceberg.Table, deletes *scan.File) error {
-	set, err := d.keySet(t, slices.Sorted(slices.Values(deletes.EqualityIDs)))
+// addFile adds the keys of a delete file that is not older than those before it.
+func (m *matcher) addFile(ctx context.Context, deletes Sequenced, fetch func() (*source, error)) error {
+	src, err := fetch()
+	if err := cmp.Or(checkFormat(deletes.File), err); err != nil {
+		return err
+	}
+	set, err := m.keySet(deletes.File.EqualityIDs)
 	if err != nil {
 		return err
 	}
-	number := int32(len(d.files))
-	d.files[deletes.Path] = equalityFile{number, set}
-	f, err := openDeleteFile(ctx, store, deletes)
+	f, err := openFile(src, deletes.File.Records, nil)
 	if err != nil {
 		return err
 	}
@@ -74,140 +106,96 @@ func (d *equalityDeletes) readFile(ctx context.Context, store Store, t *iceberg.
 	if err != nil {
 		return err
 	}
+	r.buffers = &m.buffers
 	return r.batches(ctx, func(int64, int) error {
-		if err := d.readKeys(r, 0, set); err != nil {
+		keys, err := m.keys.read(r, 0, set.columns)
+		if err != nil {
 			return err
 		}
-		for _, key := range d.keys[:r.rows] {
-			previous := set.last[string(key)]
-			if previous == 0 {
-				d.bytes += int64(len(key)) + keyOverhead
-			} else if set.deletions[previous].file == number {
-				continue
+		for _, key := range keys {
+			known := len(set.deleted)
+			if set.deleted[string(key)] = deletes.SequenceNumber; len(set.deleted) > known {
+				m.bytes += int64(len(key)) + keyOverhead
 			}
-			d.bytes += deletionBytes
-			set.last[string(key)] = int32(len(set.deletions))
-			set.deletions = append(set.deletions, deletion{number, previous})
 		}
-		if d.bytes > maxEqualityBytes {
-			return refuse("the equality deletes need more than %d MiB of memory", maxEqualityBytes>>20)
+		if set.newest = deletes.SequenceNumber; m.bytes < m.limit {
+			return nil
+		}
+		return m.search(ctx)
+	})
+}
+
+func (m *matcher) refuseOlder(deletes Sequenced, reason error) {
+	for i, f := range m.data {
+		if f.SequenceNumber < deletes.SequenceNumber && m.matches[i].Refused == nil {
+			m.matches[i] = Match{Refused: &FileError{deletes.File, reason}}
+		}
+	}
+}
+
+// search looks for the keys in all data files that are old enough, and then forgets the keys.
+func (m *matcher) search(ctx context.Context) error {
+	var older []int
+	for i, f := range m.data {
+		if m.matches[i].Refused == nil && slices.ContainsFunc(m.sets, func(set *keySet) bool { return set.appliesTo(f) }) {
+			older = append(older, i)
+		}
+	}
+	for k, fetch := range prefetch(ctx, m.store, len(older), func(k int) *scan.File { return m.data[older[k]].File }) {
+		f, match := m.data[older[k]], &m.matches[older[k]]
+		if err := m.searchFile(ctx, f, fetch, match); errors.Is(err, ErrRefused) {
+			*match = Match{Refused: &FileError{f.File, err}}
+		} else if err != nil {
+			return &FileError{f.File, err}
+		}
+	}
+	for _, set := range m.sets {
+		set.deleted = map[string]int64{}
+	}
+	m.bytes = 0
+	return nil
+}
+
+func (s *keySet) appliesTo(data Sequenced) bool {
+	return len(s.deleted) > 0 && s.newest > data.SequenceNumber
+}
+
+func (m *matcher) searchFile(ctx context.Context, data Sequenced, fetch func() (*source, error), match *Match) error {
+	src, err := fetch()
+	if err := cmp.Or(checkDataFile(data.File), err); err != nil {
+		return err
+	}
+	sets := slices.DeleteFunc(slices.Clone(m.sets), func(set *keySet) bool { return !set.appliesTo(data) })
+	var columns []*column
+	for _, set := range sets {
+		columns = append(columns, set.columns...)
+	}
+	r, err := openColumns(src, m.table, m.mapping, data.File, columns)
+	if err != nil {
+		return err
+	}
+	r.buffers = &m.buffers
+	return r.batches(ctx, func(first int64, _ int) error {
+		at := 0
+		for _, set := range sets {
+			keys, err := m.keys.read(r, at, set.columns)
+			if err != nil {
+				return err
+			}
+			at += len(set.columns)
+			for row, key := range keys {
+				if sequence, found := set.deleted[string(key)]; found && sequence > data.SequenceNumber {
+					match.add(first + int64(row))
+				}
+			}
 		}
 		return nil
 	})
 }
 
-// keySet returns the set for some field ids.
-func (d *equalityDeletes) keySet(t *iceberg.Table, ids []int64) (*keySet, error) {
-	for _, set := range d.sets {
-		if slices.Equal(set.ids, ids) {
-			return set, nil
-		}
+func (m *Match) add(position int64) {
+	if m.Deleted == nil {
+		m.Deleted = roaring.New()
 	}
-	columns, err := keyColumns(t, ids)
-	if err != nil {
-		return nil, err
-	}
-	set := &keySet{ids: ids, columns: columns, last: map[string]int32{}, deletions: []deletion{{}}}
-	d.sets = append(d.sets, set)
-	return set, nil
-}
-
-// keyColumns returns the columns of equality deletes. Deletes still apply after their columns were dropped.
-func keyColumns(t *iceberg.Table, ids []int64) (columns []*column, err error) {
-	if len(ids) == 0 {
-		return nil, refuse("the equality deletes have no columns")
-	}
-	for _, id := range ids {
-		path, err := t.FieldPath(int(id))
-		if err != nil {
-			return nil, err
-		}
-		if path == nil {
-			return nil, refuse("the equality deletes use the field id %d, which no schema of the table has", id)
-		}
-		c, err := newColumn(path...)
-		if err != nil {
-			return nil, err
-		}
-		if c.maxRep > 0 || c.field.Type.IsFloat() {
-			return nil, refuse("the equality deletes use the column %s, which is a floating-point number or in a list or map", c.name)
-		}
-		columns = append(columns, c)
-	}
-	return columns, nil
-}
-
-// readKeys sets keys for the current batch. The set's columns begin at the reader's column first.
-func (d *equalityDeletes) readKeys(r *reader, first int, set *keySet) error {
-	for len(d.keys) < r.rows {
-		d.keys = append(d.keys, nil)
-	}
-	for row := range r.rows {
-		d.keys[row] = d.keys[row][:0]
-	}
-	for i, c := range set.columns {
-		v, err := r.read(first + i)
-		if err != nil {
-			return err
-		}
-		next := 0
-		for row, def := range v.def {
-			if def < c.maxDef {
-				d.keys[row] = append(d.keys[row], 0)
-				continue
-			}
-			value := v.at(next)
-			d.keys[row] = append(binary.AppendUvarint(d.keys[row], uint64(len(value))+1), value...)
-			next++
-		}
-	}
-	return nil
-}
-
-// equalityFilter is the equality deletes that apply to one data file.
-type equalityFilter struct {
-	deletes *equalityDeletes
-	sets    []*keySet
-	applies []bool // by the number of the delete file
-}
-
-func (d *equalityDeletes) filter(task *scan.Task) *equalityFilter {
-	filter := &equalityFilter{deletes: d, applies: make([]bool, len(d.files))}
-	for _, deletes := range task.Deletes {
-		if deletes.Content != scan.EqualityDeletes {
-			continue
-		}
-		f := d.files[deletes.Path]
-		filter.applies[f.number] = true
-		if !slices.Contains(filter.sets, f.set) {
-			filter.sets = append(filter.sets, f.set)
-		}
-	}
-	return filter
-}
-
-// columns returns the columns that mark reads.
-func (f *equalityFilter) columns() (all []*column) {
-	for _, set := range f.sets {
-		all = append(all, set.columns...)
-	}
-	return all
-}
-
-// mark sets deleted for the rows of the current batch that have a deleted key. The reader's first
-// columns must be those of the filter.
-func (f *equalityFilter) mark(r *reader, deleted []bool) error {
-	first := 0
-	for _, set := range f.sets {
-		if err := f.deletes.readKeys(r, first, set); err != nil {
-			return err
-		}
-		first += len(set.columns)
-		for row, key := range f.deletes.keys[:r.rows] {
-			for at := set.last[string(key)]; at != 0 && !deleted[row]; at = set.deletions[at].previous {
-				deleted[row] = f.applies[set.deletions[at].file]
-			}
-		}
-	}
-	return nil
+	m.Deleted.Add(uint32(position)) // A file has at most maxRecords rows.
 }

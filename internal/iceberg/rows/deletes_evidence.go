@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
@@ -35,52 +35,38 @@ func DeletedPaths(ctx context.Context, store Store, deletes *scan.File, visit fu
 	})
 }
 
-// KeyRange describes the values that a file has in a column, by its rows and not by its statistics.
-type KeyRange struct {
-	nulls  bool
-	values iceberg.Range // has no bounds if there is no value
-}
-
-// Overlaps reports whether two files can have the same value, or both have null.
-func (k *KeyRange) Overlaps(other *KeyRange) bool {
-	return k.nulls && other.nulls || k.values.HasLower && other.values.HasLower && k.values.Overlaps(&other.values)
-}
-
-func (k *KeyRange) add(c *column, v *vector) {
-	k.nulls = k.nulls || v.count() < len(v.def)
-	for i := range v.count() {
-		switch value, r := c.value(v.at(i)), &k.values; {
-		case !r.HasLower:
-			*r = iceberg.Only(value)
-		case value.Compare(r.Upper) > 0:
-			r.Upper = value
-		case value.Compare(r.Lower) < 0:
-			r.Lower = value
-		}
-	}
-}
-
-// KeyRanges reads some key columns of a data file or of equality deletes, as Rewrite reads them.
-func (in *Inspector) KeyRanges(ctx context.Context, of *scan.File, ids []int64) ([]KeyRange, error) {
+// HasTrueStatistics reads some key columns of file i of a manifest, which has data or equality deletes. It reports whether
+// the values agree with the statistics there.
+func (in *Inspector) HasTrueStatistics(ctx context.Context, of *scan.File, ids []int64, m *manifest.Manifest, i int) (bool, error) {
 	columns, err := keyColumns(in.table, ids)
 	if err != nil {
-		return nil, err
+		return false, err
 	}
 	r, err := in.openKeys(ctx, of, columns)
 	if err != nil {
-		return nil, err
+		return false, err
 	}
-	ranges := make([]KeyRange, len(columns))
-	return ranges, r.batches(ctx, func(int64, int) error {
-		for i, c := range columns {
-			v, err := r.read(i)
+	agree := true
+	err = r.batches(ctx, func(int64, int) error {
+		for k, c := range columns {
+			v, err := r.read(k)
 			if err != nil {
 				return err
 			}
-			ranges[i].add(c, v)
+			agree = agree && c.meetsClaim(v, scan.ClaimOf(m, i, c.field.ID, c.field.Type))
 		}
 		return nil
 	})
+	return agree, err
+}
+
+func (c *column) meetsClaim(v *vector, claim scan.Claim) bool {
+	for i := range v.count() {
+		if !claim.Values || claim.Range.Excludes(c.value(v.at(i))) {
+			return false
+		}
+	}
+	return claim.Nulls || v.count() == len(v.def)
 }
 
 func (in *Inspector) openKeys(ctx context.Context, of *scan.File, columns []*column) (*reader, error) {
@@ -94,17 +80,9 @@ func (in *Inspector) openKeys(ctx context.Context, of *scan.File, columns []*col
 		}
 		return f.newStrictReader(columns)
 	}
-	identities, err := identityValues(in.table, of)
-	if err != nil {
-		return nil, err
-	}
 	src, err := newSource(ctx, in.store, of.Path, of.Size)
 	if err != nil {
 		return nil, err
 	}
-	f, err := openFile(src, of.Records, in.mapping)
-	if err != nil {
-		return nil, err
-	}
-	return f.newReader(columns, identities)
+	return openColumns(src, in.table, in.mapping, of, columns)
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/RoaringBitmap/roaring/v2"
+
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
@@ -22,6 +24,19 @@ func (m *rowMask) set(position int64) error {
 		m.bits = make([]uint64, (m.rows+63)/64)
 	}
 	m.bits[position/64] |= 1 << (position % 64)
+	return nil
+}
+
+// setAll sets the bits of some positions, which may be nil.
+func (m *rowMask) setAll(positions *roaring.Bitmap) error {
+	if positions == nil {
+		return nil
+	}
+	for position := range roaring.Values(positions) {
+		if err := m.set(int64(position)); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -82,11 +97,16 @@ func (d *positionDeletes) take(ctx context.Context, task *scan.Task) (*rowMask, 
 	return mask, nil
 }
 
-// positionColumns returns the columns of position deletes: the path and the position.
+// positionFields returns the fields of position deletes: the path and the position.
+func positionFields() []iceberg.Field {
+	return []iceberg.Field{*reservedField(filePathField, "file_path", iceberg.KindString, true), *reservedField(positionField, "pos", iceberg.KindLong, true)}
+}
+
 func positionColumns() []*column {
+	fields := positionFields()
 	// Both types are supported.
-	paths, _ := newColumn(reservedField(filePathField, "file_path", iceberg.KindString, true))
-	positions, _ := newColumn(reservedField(positionField, "pos", iceberg.KindLong, true))
+	paths, _ := newColumn(&fields[0])
+	positions, _ := newColumn(&fields[1])
 	return []*column{paths, positions}
 }
 

@@ -1,15 +1,18 @@
 package rows_test
 
 import (
+	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/parquet-go/parquet-go"
+	"github.com/RoaringBitmap/roaring/v2"
 
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
@@ -103,7 +106,21 @@ func TestDeletionVectors(t *testing.T) {
 	}
 }
 
-// Equality deletes apply only to the data files for which the planner lists them.
+// match applies equality deletes to an input.
+func (f *fixture) match(in *rows.Input, deletes ...*scan.File) error {
+	var newer []rows.Sequenced
+	for _, d := range deletes {
+		newer = append(newer, rows.Sequenced{File: d, SequenceNumber: 1})
+	}
+	matches, err := rows.MatchKeys(f.t.Context(), f.store, f.table(), []rows.Sequenced{{File: &in.Task.File}}, newer, 1<<20)
+	if err != nil {
+		return err
+	}
+	in.Matched = matches[0].Deleted
+	return matches[0].Refused
+}
+
+// Keys have the values that a reader sees: widened, null within a struct, of a dropped column, or a default.
 func TestEqualityDeletes(t *testing.T) {
 	t.Parallel()
 	id, name, dropped := optional(1, "id", "int"), optional(3, "name", "string"), optional(4, "dropped", "string")
@@ -128,7 +145,9 @@ func TestEqualityDeletes(t *testing.T) {
 		{[]*scan.File{byDropped}, []int{0, 1, 2, 4}},
 		{[]*scan.File{byDefault}, nil},
 	} {
-		f.add(old, data).Task.Deletes = c.deletes
+		if err := f.match(f.add(old, data), c.deletes...); err != nil {
+			t.Fatal(err)
+		}
 		for _, i := range c.kept {
 			want = append(want, row{1: project(f.fields[0], data[i][1]), 2: data[i][2], 5: "new", lastUpdated: int64(0)})
 		}
@@ -136,27 +155,90 @@ func TestEqualityDeletes(t *testing.T) {
 	f.expect(want)
 
 	for reason, ids := range map[string][]int64{"lacks the column s.name": {3}, "no schema": {9}, "no columns": nil, "type struct": {2}} {
-		f.inputs[0].Task.Deletes = []*scan.File{f.equalityDeletes([]field{id}, ids, row{})}
-		f.expectRefusal(reason)
+		if err := f.match(&f.inputs[0], f.equalityDeletes([]field{id}, ids, row{})); !errors.Is(err, rows.ErrRefused) || !strings.Contains(err.Error(), reason) {
+			t.Errorf("got %v, want a refusal with %q", err, reason)
+		}
 	}
 }
 
-func TestTooManyEqualityDeletes(t *testing.T) {
+// A stream's deletes remove the same rows with any memory. A damaged delete file concerns only the older data files.
+func TestEqualityDeletesInSeveralPasses(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("it needs 130 MiB of keys")
+	f, draw := newFixture(t, required(1, "id", "long"), required(2, "other", "long")), rand.New(rand.NewPCG(1, 1))
+	const checkpoints, damaged = 12, 3
+	var data, deletes []rows.Sequenced
+	var written [][]row
+	last := map[[2]int64]int64{} // the last deletion by field and value
+	for sequence := range int64(checkpoints) {
+		var changed []row
+		for range 100 {
+			changed = append(changed, row{1: draw.Int64N(1500), 2: draw.Int64N(1500)})
+		}
+		id := 1 + sequence%3/2
+		for _, r := range changed {
+			last[[2]int64{id, r[int(id)].(int64)}] = sequence
+		}
+		written = append(written, changed)
+		data = append(data, rows.Sequenced{File: f.file(scan.Data, encode(t, f.fields, changed, true), len(changed)), SequenceNumber: sequence})
+		deletes = append(deletes, rows.Sequenced{File: f.equalityDeletes(f.fields, []int64{id}, changed...), SequenceNumber: sequence})
 	}
-	f := newFixture(t, required(1, "key", "string"))
-	in := f.add(f.fields, column("a"))
-	// Each key has the large value eight times, so the file is small.
-	keys := []field{f.fields[0], required(2, "large", "string").storedAs(parquet.Encoded(parquet.String(), &parquet.RLEDictionary))}
-	f.earlier = keys
-	var data []row
-	for i, large := 0, strings.Repeat("x", 128<<10); i < 130; i++ {
-		data = append(data, row{1: fmt.Sprint(i), 2: large})
+	clear(f.store.files[deletes[damaged].File.Path])
+	slices.Reverse(deletes)
+	for _, memory := range []int64{1, 20_000, 1 << 20} {
+		matches, err := rows.MatchKeys(t.Context(), f.store, f.table(), data, deletes, memory)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, m := range matches {
+			want := roaring.New()
+			for position, r := range written[i] {
+				if i >= damaged && max(last[[2]int64{1, r[1].(int64)}], last[[2]int64{2, r[2].(int64)}]) > int64(i) {
+					want.AddInt(position)
+				}
+			}
+			if !cmp.Or(m.Deleted, roaring.New()).Equals(want) || errors.Is(m.Refused, rows.ErrRefused) != (i < damaged) {
+				t.Errorf("with %d bytes, file %d loses %v (%v), want %v", memory, i, m.Deleted, m.Refused, want)
+			}
+		}
 	}
-	in.Task.Deletes = []*scan.File{f.equalityDeletes(keys, []int64{1, 2, 2, 2, 2, 2, 2, 2, 2}, data...)}
-	f.expectRefusal("MiB of memory")
+}
+
+// The merged deletes of a file remove the rows that its former ones did, and are not written a second time.
+func TestMergeDeletes(t *testing.T) {
+	t.Parallel()
+	for version, format := range map[int]string{2: "parquet", 3: "puffin"} {
+		f := newFixture(t, required(1, "id", "long"))
+		f.version = version
+		all := numbers(20_000)
+		in := f.add(f.fields, all)
+		path := in.Task.File.Path
+		in.Task.Deletes = []*scan.File{f.positionDeletes(map[string][]int{path: {0, 19_999}, "s3://b/other": {3}}), f.positionDeletes(map[string][]int{path: {0, 1}})}
+		in.Matched = roaring.New()
+		in.Matched.AddRange(5, 19_999)
+		files, err := rows.MergeDeletes(t.Context(), f.store, f.table(), f.inputs, f.newPath)
+		if err != nil || len(files) != 1 || files[0].Records != 19_997 || files[0].Size != int64(len(f.store.files[files[0].Path])) {
+			t.Fatalf("got %+v, %v", files, err)
+		}
+		out := files[0]
+		if version == 2 && (string(out.Stats[1].Lower) != path || string(out.Stats[1].Upper) != path) {
+			t.Errorf("the statistics are %+v", out.Stats)
+		}
+		in.Task.Deletes = []*scan.File{{
+			Content: scan.PositionDeletes, Path: out.Path, Format: format, Records: out.Records, Size: out.Size,
+			ReferencedFile: out.DataPath, ContentOffset: out.ContentOffset, ContentSize: out.ContentSize,
+		}}
+		if again, err := rows.MergeDeletes(t.Context(), f.store, f.table(), f.inputs, f.newPath); again != nil || err != nil {
+			t.Errorf("a second merge returns %+v, %v", again, err)
+		}
+		in.Matched, f.version = nil, 2
+		f.expect(all[2:5])
+
+		f.version, in.Matched = version, roaring.BitmapOf(2)
+		f.store.change = func(b []byte) []byte { return append(slices.Clone(b[:12]), make([]byte, len(b)-12)...) }
+		if _, err := rows.MergeDeletes(t.Context(), f.store, f.table(), f.inputs, f.newPath); err == nil || errors.Is(err, rows.ErrRefused) {
+			t.Errorf("a store that damages the new file gives %v", err)
+		}
+	}
 }
 
 func TestRowLineage(t *testing.T) {

@@ -57,27 +57,27 @@ func (in *Inspector) StatsFields() (ids []int) {
 }
 
 // Inspect opens a data file, and returns a refusal if the file must stay as it is. It prefers one that wraps ErrUnsafe.
-// It reads rows only from a file without field ids.
-func (in *Inspector) Inspect(ctx context.Context, task *scan.Task) error {
-	if err := checkFormat(&task.File); err != nil {
+// It reads rows only from a file without field ids. keys has the fields of the equality deletes that apply.
+func (in *Inspector) Inspect(ctx context.Context, data *scan.File, keys []int64) error {
+	if err := checkFormat(data); err != nil {
 		return err
 	}
-	identities, err := identityValues(in.table, &task.File)
+	identities, err := identityValues(in.table, data)
 	if err != nil {
 		return err
 	}
-	f, err := in.open(ctx, &task.File)
+	f, err := in.open(ctx, data)
 	if err == nil {
-		err = in.checkFile(ctx, f, task, identities)
+		err = in.checkFile(ctx, f, data, keys, identities)
 	}
 	if err != nil {
-		return &FileError{&task.File, err}
+		return &FileError{data, err}
 	}
 	return nil
 }
 
-func (in *Inspector) checkFile(ctx context.Context, f *file, task *scan.Task, identities map[int][]byte) error {
-	if err := in.checkKeys(task.Deletes, f.root.hasPath); err != nil {
+func (in *Inspector) checkFile(ctx context.Context, f *file, data *scan.File, keys []int64, identities map[int][]byte) error {
+	if err := in.checkKeys(keys, f.root.hasPath); err != nil {
 		return err
 	}
 	var refused error
@@ -87,7 +87,7 @@ func (in *Inspector) checkFile(ctx context.Context, f *file, task *scan.Task, id
 			return unsafely("the file lacks the uuid column %.100s, and DuckDB reads another value from its partition; delete its rows and insert them again", c.name)
 		}
 		if err == nil && f.mapped && c.maxRep == 0 {
-			err = f.checkImported(ctx, c, task.File.Stats, identities)
+			err = f.checkImported(ctx, c, data.Stats, identities)
 		}
 		if errors.Is(err, ErrUnsafe) || err != nil && !errors.Is(err, ErrRefused) {
 			return err

@@ -8,7 +8,6 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
-	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
 func (f *fixture) inspector() *rows.Inspector {
@@ -21,7 +20,9 @@ func (f *fixture) inspector() *rows.Inspector {
 }
 
 // inspect checks the first input.
-func (f *fixture) inspect() error { return f.inspector().Inspect(f.t.Context(), &f.inputs[0].Task) }
+func (f *fixture) inspect() error {
+	return f.inspector().Inspect(f.t.Context(), &f.inputs[0].Task.File, nil)
+}
 
 func TestAbsentColumnsAreStored(t *testing.T) {
 	t.Parallel()
@@ -56,15 +57,14 @@ func TestEqualityKeysThatClientsApplyWrongly(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, optional(1, "id", "long"), optional(2, "s", "struct", optional(3, "x", "long")), optional(4, "key", "uuid"), optional(5, "added", "long"))
 	f.properties["write.format.default"] = "orc" // The inspector must take a table that Rewrite refuses.
-	task := &f.add(f.fields[:3], []row{{}}).Task
+	data := &f.add(f.fields[:3], []row{{}}).Task.File
 	for id, want := range map[int64]error{1: nil, 3: rows.ErrEqualityKey, 4: rows.ErrEqualityKey, 5: rows.ErrEqualityKey} {
-		task.Deletes = []*scan.File{{Content: scan.EqualityDeletes, EqualityIDs: []int64{1, id}}}
 		in := f.inspector()
-		if err := in.Inspect(t.Context(), task); !errors.Is(err, want) || want != nil && !errors.Is(err, rows.ErrUnsafe) {
+		if err := in.Inspect(t.Context(), data, []int64{1, id}); !errors.Is(err, want) || want != nil && !errors.Is(err, rows.ErrUnsafe) {
 			t.Errorf("field %d: got %v, want %v", id, err, want)
 		}
 		in.AnyEqualityKey = true
-		if err := in.Inspect(t.Context(), task); err != nil {
+		if err := in.Inspect(t.Context(), data, []int64{1, id}); err != nil {
 			t.Errorf("field %d, with any key: %v", id, err)
 		}
 	}

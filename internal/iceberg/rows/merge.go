@@ -11,7 +11,6 @@ type merger struct {
 	layout     *layout
 	identities map[int][]byte
 	positions  *positionDeletes
-	equalities *equalityDeletes
 	to         sink
 	result     Result
 
@@ -34,20 +33,18 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 	if err != nil {
 		return err
 	}
-	filter := m.equalities.filter(&in.Task)
+	if err := positions.setAll(in.Matched); err != nil {
+		return err
+	}
 	columns := m.layout.columns
-	r, err := f.newReader(append(filter.columns(), columns...), m.identities)
+	r, err := f.newReader(columns, m.identities)
 	if err != nil {
 		return err
 	}
-	keys := len(r.columns) - len(columns)
 	r.buffers = &m.buffers
 	r.batchRows, r.batchBytes = m.layout.batchLimits()
 	return r.batches(ctx, func(first int64, rows int) error {
 		m.deleted = positions.appendRange(m.deleted[:0], first, rows)
-		if err := filter.mark(r, m.deleted); err != nil {
-			return err
-		}
 		kept := 0
 		for _, deleted := range m.deleted {
 			if !deleted {
@@ -57,7 +54,7 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 		m.result.RowsRead += int64(rows)
 		m.result.RowsDeleted += int64(rows - kept)
 		for i, c := range columns {
-			v, err := r.read(keys + i)
+			v, err := r.read(i)
 			if err != nil {
 				return err
 			}

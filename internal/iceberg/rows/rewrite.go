@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/RoaringBitmap/roaring/v2"
+
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
@@ -18,9 +20,11 @@ type Store interface {
 	ReadRange(ctx context.Context, location string, offset int64, length int) ([]byte, error)
 }
 
-// Input is a whole data file with the delete files that apply to it.
+// Input is a whole data file with the position deletes that apply to it.
 type Input struct {
 	Task scan.Task
+	// Matched has the rows that equality deletes remove, by MatchKeys, or is nil.
+	Matched *roaring.Bitmap
 	// SequenceNumber is the data sequence number of the file.
 	SequenceNumber int64
 }
@@ -76,10 +80,7 @@ func Rewrite(ctx context.Context, store Store, t *iceberg.Table, inputs []Input,
 	if m.identities, err = identityValues(t, &inputs[0].Task.File); err != nil {
 		return nil, err
 	}
-	if m.equalities, err = readEqualityDeletes(ctx, store, t, inputs); err != nil {
-		return nil, err
-	}
-	for i, fetch := range prefetch(ctx, store, inputs) {
+	for i, fetch := range prefetch(ctx, store, len(inputs), func(i int) *scan.File { return &inputs[i].Task.File }) {
 		var ofSink sinkError
 		if err := m.copyFile(ctx, &inputs[i], fetch); errors.As(err, &ofSink) {
 			return nil, ofSink.error
@@ -114,15 +115,13 @@ func checkInputs(inputs []Input) error {
 			return refuse("the table has the data file %s twice", f.Path)
 		case f.SpecID != first.SpecID || !bytes.Equal(f.Partition, first.Partition):
 			return refuse("the data files %s and %s are in different partitions", first.Path, f.Path)
-		case f.Records < 0 || f.Records > maxRecords:
-			return refuse("data file %s has %d rows; at most %d are supported", f.Path, f.Records, maxRecords)
 		}
 		seen[f.Path] = true
-		if err := checkFormat(f); err != nil {
+		if err := checkDataFile(f); err != nil {
 			return err
 		}
 		for _, d := range inputs[i].Task.Deletes {
-			if d.Content != scan.PositionDeletes && d.Content != scan.EqualityDeletes {
+			if d.Content != scan.PositionDeletes {
 				return refuse("delete file %s has the content %q", d.Path, d.Content)
 			}
 			if err := checkFormat(d); err != nil {
@@ -131,6 +130,13 @@ func checkInputs(inputs []Input) error {
 		}
 	}
 	return nil
+}
+
+func checkDataFile(f *scan.File) error {
+	if f.Records < 0 || f.Records > maxRecords {
+		return refuse("data file %s has %d rows; at most %d are supported", f.Path, f.Records, maxRecords)
+	}
+	return checkFormat(f)
 }
 
 func checkFormat(f *scan.File) error {

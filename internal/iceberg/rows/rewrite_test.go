@@ -61,7 +61,7 @@ func TestRefusedInputs(t *testing.T) {
 		"different partitions": func(task *scan.Task) { task.File.Partition = []byte("[1]") },
 		"format orc":           func(task *scan.Task) { task.File.Format = "orc" },
 		"encrypted":            func(task *scan.Task) { task.File.KeyMetadata = []byte{1} },
-		"format avro":          func(task *scan.Task) { task.Deletes = []*scan.File{{Content: scan.EqualityDeletes, Format: "avro"}} },
+		"format avro":          func(task *scan.Task) { task.Deletes = []*scan.File{{Content: scan.PositionDeletes, Format: "avro"}} },
 	} {
 		f := newFixture(t, required(1, "id", "long"))
 		f.add(f.fields, numbers(3))
@@ -161,7 +161,8 @@ func TestStoreFails(t *testing.T) {
 	f := newFixture(t, required(1, "blob", "binary"))
 	f.properties["write.parquet.compression-codec"] = "uncompressed"
 	in := f.add(f.fields, noise(900, 10_000))
-	in.Task.Deletes = []*scan.File{f.positionDeletes(map[string][]int{in.Task.File.Path: {1}}), f.equalityDeletes(f.fields, []int64{1}, row{1: "x"})}
+	in.Task.Deletes = []*scan.File{f.positionDeletes(map[string][]int{in.Task.File.Path: {1}})}
+	equal := f.equalityDeletes(f.fields, []int64{1}, row{1: "x"})
 	broken := errors.New("the store is down")
 	for failing := 1; ; failing++ {
 		calls := 0
@@ -171,7 +172,10 @@ func TestStoreFails(t *testing.T) {
 			}
 			return nil
 		}
-		_, err := f.rewrite()
+		err := f.match(in, equal)
+		if err == nil {
+			_, err = f.rewrite()
+		}
 		if calls < failing && err == nil {
 			return
 		}

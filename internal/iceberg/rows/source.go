@@ -4,6 +4,8 @@ import (
 	"context"
 	"io"
 	"iter"
+
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
 const (
@@ -74,14 +76,14 @@ func (s *source) explain(err error) error {
 	return damaged("%v", err)
 }
 
-// prefetch yields for each input a function that returns its source. It reads some files ahead,
+// prefetch yields for each of some files a function that returns its source. It reads some files ahead,
 // until ctx ends.
-func prefetch(ctx context.Context, store Store, inputs []Input) iter.Seq2[int, func() (*source, error)] {
-	start := func(in *Input) func() (*source, error) {
+func prefetch(ctx context.Context, store Store, count int, file func(i int) *scan.File) iter.Seq2[int, func() (*source, error)] {
+	start := func(f *scan.File) func() (*source, error) {
 		var s *source
 		var err error
 		done := make(chan struct{})
-		path, size := in.Task.File.Path, in.Task.File.Size
+		path, size := f.Path, f.Size
 		go func() {
 			defer close(done)
 			s, err = newSource(ctx, store, path, size)
@@ -93,9 +95,9 @@ func prefetch(ctx context.Context, store Store, inputs []Input) iter.Seq2[int, f
 	}
 	return func(yield func(int, func() (*source, error)) bool) {
 		var ahead []func() (*source, error)
-		for i := range inputs {
-			for len(ahead) <= prefetchFiles && i+len(ahead) < len(inputs) {
-				ahead = append(ahead, start(&inputs[i+len(ahead)]))
+		for i := range count {
+			for len(ahead) <= prefetchFiles && i+len(ahead) < count {
+				ahead = append(ahead, start(file(i+len(ahead))))
 			}
 			if !yield(i, ahead[0]) {
 				return

@@ -16,9 +16,8 @@ const pathColumn = 2147483546
 // Deletes are the delete files of a scan. They are immutable.
 type Deletes struct {
 	files map[deleteScope][]deleteFile // ordered by sequence number
-	// doubted and positions are those of DoubtedDeletes.
-	doubted   bool
-	positions []PositionFile
+	// doubted is nil unless DoubtedDeletes has made the index.
+	doubted *Doubted
 }
 
 // deleteScope has the data files to which delete files apply: those of a partition, or one
@@ -86,7 +85,7 @@ func (s *Scan) index(d *Deletes, p *plan, i int) error {
 			f.ReferencedFile = lower
 		}
 	}
-	if d.setAside(f, m, i) {
+	if d.doubted != nil && d.doubted.setAside(f, p, i) {
 		return nil
 	}
 	scope := deleteScope{content: f.Content, path: f.ReferencedFile}
@@ -119,11 +118,14 @@ func (s *Scan) index(d *Deletes, p *plan, i int) error {
 
 // addTo gives the task of data file i the delete files that apply to it.
 func (d *Deletes) addTo(t *Task, p *plan, i int) error {
+	if d.doubted != nil {
+		t.Scope = p.scope(EqualityDeletes).partition
+	}
 	if len(d.files) == 0 {
 		return nil
 	}
 	path, sequence := t.File.Path, p.m.Number(manifest.SequenceNumber, i)
-	add := func(scope deleteScope) []deleteFile {
+	add := func(scope deleteScope) {
 		list := d.files[scope]
 		list = list[sort.Search(len(list), func(k int) bool { return list[k].sequence >= sequence }):]
 		for k := range list {
@@ -131,11 +133,9 @@ func (d *Deletes) addTo(t *Task, p *plan, i int) error {
 				t.Deletes = append(t.Deletes, f.File)
 			}
 		}
-		return list
 	}
-	if everywhere, here := add(deleteScope{content: EqualityDeletes}), add(p.scope(EqualityDeletes)); d.doubted && len(t.Deletes) < len(everywhere)+len(here) {
-		t.equalities = [][]deleteFile{everywhere, here}
-	}
+	add(deleteScope{content: EqualityDeletes})
+	add(p.scope(EqualityDeletes))
 	if vectors := d.files[deleteScope{content: vector, path: path}]; vectors != nil {
 		if vectors[0].sequence < sequence {
 			return iceberg.Errorf(iceberg.ErrInvalid, "Cannot plan the scan: the deletion vector of %s in %s is older than the file", path, vectors[0].Path)

@@ -1,10 +1,16 @@
 package scan
 
 import (
-	"iter"
-
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
+
+// Doubted has the delete files that a caller must read to match them with data files.
+type Doubted struct {
+	// Positions lacks the deletion vectors that name their data file.
+	Positions []PositionFile
+	Equality  []EqualityFile
+}
 
 // PositionFile is a file of position deletes with the claims of its manifest.
 type PositionFile struct {
@@ -14,41 +20,54 @@ type PositionFile struct {
 	Lower, Upper []byte
 }
 
-// DoubtedDeletes is Deletes for a caller that reads the files, because it must not rely on their manifests. It returns the files of
-// position deletes, except for deletion vectors that name their data file. Tasks lack those in Parquet, and [Task.Excluded] works.
-func (s *Scan) DoubtedDeletes(manifests []*manifest.Manifest) (*Deletes, []PositionFile, error) {
-	d := &Deletes{doubted: true}
+// EqualityFile is a file of equality deletes. It applies to the data files with a lower sequence number in its scope.
+type EqualityFile struct {
+	*File
+	Sequence int64
+	// Scope is the [Task.Scope] of those data files, or "" for all.
+	Scope string
+}
+
+// DoubtedDeletes is Deletes for a caller that reads the files, because it must not rely on their manifests. Tasks lack
+// equality deletes, and position deletes in Parquet.
+func (s *Scan) DoubtedDeletes(manifests []*manifest.Manifest) (*Deletes, *Doubted, error) {
+	d := &Deletes{doubted: &Doubted{}}
 	if err := s.indexAll(d, manifests); err != nil {
 		return nil, nil, err
 	}
-	return d, d.positions, nil
+	return d, d.doubted, nil
 }
 
-// setAside records file i of a manifest for DoubtedDeletes. It reports whether the file stays out of the index.
-func (d *Deletes) setAside(f deleteFile, m *manifest.Manifest, i int) bool {
-	if !d.doubted || f.Content != PositionDeletes || f.Format == "puffin" && f.ReferencedFile != "" {
+// setAside records file i of a manifest. It reports whether the file stays out of the index.
+func (d *Doubted) setAside(f deleteFile, p *plan, i int) bool {
+	switch {
+	case f.Content == EqualityDeletes:
+		e := EqualityFile{File: f.File, Sequence: f.sequence}
+		if p.spec.partitioned {
+			e.Scope = p.scope(EqualityDeletes).partition
+		}
+		d.Equality = append(d.Equality, e)
+		return true
+	case f.Content != PositionDeletes || f.Format == "puffin" && f.ReferencedFile != "":
 		return false
 	}
-	p := PositionFile{File: f.File, Sequence: f.sequence}
-	for _, stats := range StatsOf(m, i, []int{pathColumn}) {
-		p.Lower, p.Upper = stats.Lower, stats.Upper
+	position := PositionFile{File: f.File, Sequence: f.sequence}
+	for _, stats := range StatsOf(p.m, i, []int{pathColumn}) {
+		position.Lower, position.Upper = stats.Lower, stats.Upper
 	}
-	d.positions = append(d.positions, p)
+	d.Positions = append(d.Positions, position)
 	return f.Format == "parquet" || f.Format == "puffin"
 }
 
-// Excluded yields the equality deletes that only statistics keep from the task. Deletes must be as the scan has made it.
-func (t *Task) Excluded() iter.Seq[*File] {
-	return func(yield func(*File) bool) {
-		applied := t.Deletes // begins with those of the lists, in their order
-		for _, list := range t.equalities {
-			for k := range list {
-				if f := list[k].File; len(applied) > 0 && applied[0] == f {
-					applied = applied[1:]
-				} else if !yield(f) {
-					return
-				}
-			}
-		}
-	}
+// Claim is what the statistics of a file say about a column. Scans keep equality deletes from data files by that.
+type Claim struct {
+	// Nulls and Values are false if the file has no null, and nothing else.
+	Nulls, Values bool
+	Range         iceberg.Range
+}
+
+// ClaimOf returns the claim of file i of a manifest about a field.
+func ClaimOf(m *manifest.Manifest, i, fieldID int, t *iceberg.Type) Claim {
+	c := (&fileRows{m: m, i: i}).column(fieldID, t)
+	return Claim{Nulls: c.nulls, Values: c.values, Range: c.Range}
 }

@@ -87,11 +87,16 @@ func (p *plan) describe(i int, stats []int) *File {
 	if p.partitionText == nil {
 		p.partitionText = p.json()
 	}
-	m := p.m
+	f := FileAt(p.m, i)
+	f.Partition, f.Stats = p.partitionText, StatsOf(p.m, i, stats)
+	return f
+}
+
+// FileAt returns file i of a manifest, without its partition and its statistics.
+func FileAt(m *manifest.Manifest, i int) *File {
 	f := &File{
 		Content:       Data,
-		SpecID:        p.spec.id,
-		Partition:     p.partitionText,
+		SpecID:        m.SpecID,
 		Records:       m.Number(manifest.Records, i),
 		Size:          m.Number(manifest.Size, i),
 		SplitOffsets:  m.List(manifest.SplitOffsets, i),
@@ -111,7 +116,6 @@ func (p *plan) describe(i int, stats []int) *File {
 	if key, ok := m.Text(manifest.KeyMetadata, i); ok {
 		f.KeyMetadata = []byte(key)
 	}
-	f.Stats = StatsOf(m, i, stats)
 	return f
 }
 

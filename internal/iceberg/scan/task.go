@@ -10,9 +10,8 @@ type Task struct {
 	// all clients accept. It is never nil: PyIceberg reads a missing filter as true, and
 	// other clients as the filter of the request.
 	Residual []byte
-
-	// equalities has the equality deletes that the partition and the sequence number allow, if Excluded has some.
-	equalities [][]deleteFile
+	// Scope identifies the spec and the partition for equality deletes. Only [Scan.DoubtedDeletes] has it set.
+	Scope string
 }
 
 // Content is the content of a file.

@@ -3,6 +3,8 @@ package rewrite
 import (
 	"cmp"
 	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
 const (
@@ -12,6 +14,8 @@ const (
 	maxGroupBytes, maxGroupFiles = 4 << 30, 10_000
 	// minFilesLeft replaces minSmallFiles for a group from which files were taken out.
 	minFilesLeft = 2
+	// minDeleteFiles is the number of files of position deletes from which those of a data file are merged.
+	minDeleteFiles = 5
 )
 
 // member is a data file that may be part of a group.
@@ -71,8 +75,31 @@ func worthRewriting[F member](files []F, minFiles int) []F {
 	return files
 }
 
-// deletedShare estimates the deleted rows of a file. A delete file for several data files is assumed to hit them evenly.
+// chooseToKeep returns the files of a partition that are in no group and get their deletes merged: those with equality
+// deletes or many delete files, and those that share one of the many, which could not be removed otherwise.
+func chooseToKeep(files []*candidate) (chosen []*candidate) {
+	many := map[*scan.File]bool{}
+	for _, f := range files {
+		if !f.grouped && len(f.Deletes) >= minDeleteFiles {
+			for _, d := range f.Deletes {
+				many[d] = true
+			}
+		}
+	}
+	for _, f := range files {
+		f.manyDeleteFiles = slices.ContainsFunc(f.Deletes, func(d *scan.File) bool { return many[d] })
+		if !f.grouped && (f.hasEquality || f.manyDeleteFiles) {
+			chosen = append(chosen, f)
+		}
+	}
+	return chosen
+}
+
+// deletedShare estimates the deleted rows of a file. Position deletes for several data files are assumed to hit them evenly.
 func (p *planner) deletedShare(f *candidate) (share float64) {
+	if f.matched != nil {
+		share = float64(f.matched.GetCardinality()) / float64(f.File.Records)
+	}
 	for _, d := range f.Deletes {
 		share += float64(d.Records) / float64(max(p.covered[d], 1))
 	}

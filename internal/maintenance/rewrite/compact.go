@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/RoaringBitmap/roaring/v2"
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -16,12 +17,14 @@ import (
 
 // Group has whole data files of one partition of one spec, which are rewritten together.
 type Group struct {
+	// KeepsFiles is true if the data files stay, and only their deletes are rewritten. Such a group may have no inputs.
+	KeepsFiles bool
 	// SnapshotID and SequenceNumber belong to the snapshot that was read.
 	SnapshotID, SequenceNumber int64
 	// Basis is the RewriteBasis of the table that was read.
 	Basis  string
 	Inputs []Input
-	// Deletes has all delete files that apply to any input, and after Without also others.
+	// Deletes has all position deletes that apply to any input, and after Without also others.
 	Deletes []scan.File
 	// Before counts the inputs.
 	Before Count
@@ -39,6 +42,13 @@ type Input struct {
 	Deletes []int
 	// ManyDeletes is true if the deletes alone make the file worth rewriting.
 	ManyDeletes bool
+	// Matched has the rows that equality deletes remove, or is nil.
+	Matched *roaring.Bitmap
+
+	// equality is the digest of those deletes.
+	equality uint64
+	// mergesDeletes is true if the file needs a new delete file, unless it is rewritten.
+	mergesDeletes bool
 }
 
 // Without returns the group without the file that Compact has refused, and without the inputs to which that file applies.
@@ -56,49 +66,58 @@ func (g Group) Without(refusal error) (Group, bool) {
 		return g, false
 	}
 	// The files that were not read yet come first. So all failed attempts together read each file once.
-	g.Inputs = worthRewriting(slices.DeleteFunc(slices.Concat(g.Inputs[at:], g.Inputs[:at]), isAffected), minFilesLeft)
+	if g.Inputs = slices.DeleteFunc(slices.Concat(g.Inputs[at:], g.Inputs[:at]), isAffected); !g.KeepsFiles {
+		g.Inputs = worthRewriting(g.Inputs, minFilesLeft)
+	}
 	g.Before = Count{}
 	for _, in := range g.Inputs {
 		g.Before.add(in.File.Size)
 	}
-	return g, g.Inputs != nil
+	return g, len(g.Inputs) > 0
 }
 
-// Compacted is a group whose rows are in new files, which no snapshot has yet.
+// Compacted is a group whose rows or deletes are in new files, which no snapshot has yet.
 type Compacted struct {
 	Group Group
-	// Outputs has the new data files, Paths their locations and After their count. There are none if all rows were deleted.
+	// Outputs has the new data files. There are none if all rows were deleted.
 	Outputs []rows.Output
-	Paths   []string
-	After   Count
+	// Deletes has the new delete files of a group that keeps its files.
+	Deletes []rows.DeleteOutput
+	// Paths has the locations of both.
+	Paths []string
 	// RowsDeleted counts the rows of the inputs that delete files have removed.
 	RowsDeleted int64
 }
 
-// Compact writes the rows of a group into new files in folder. The table must be that of the plan.
-func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder string) (*Compacted, error) {
+// Compact writes the rows or the deletes of a group into new files in folder. The table must be that of the plan.
+func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder string) (c *Compacted, err error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
 	}
-	inputs := make([]rows.Input, len(g.Inputs))
-	for i, in := range g.Inputs {
-		inputs[i] = rows.Input{Task: scan.Task{File: in.File}, SequenceNumber: in.SequenceNumber}
-		for _, d := range in.Deletes {
-			inputs[i].Task.Deletes = append(inputs[i].Task.Deletes, &g.Deletes[d])
+	c = &Compacted{Group: g}
+	unique, files := uuid.NewString(), 0
+	newPath := func(suffix string) func() string {
+		return func() string {
+			files++
+			return fmt.Sprintf("%s/%s-%05d%s", strings.TrimSuffix(folder, "/"), unique, files, suffix)
 		}
 	}
-	unique, files := uuid.NewString(), 0
-	result, err := rows.Rewrite(ctx, store, t, inputs, sortSpace(), func() string {
-		files++
-		return fmt.Sprintf("%s/%s-%05d.parquet", strings.TrimSuffix(folder, "/"), unique, files)
-	})
+	if g.KeepsFiles {
+		if c.Deletes, err = rows.MergeDeletes(ctx, store, t, g.rowInputs(), newPath("-deletes")); err != nil {
+			return nil, err
+		}
+		for _, out := range c.Deletes {
+			c.Paths = append(c.Paths, out.Path)
+		}
+		return c, nil
+	}
+	result, err := rows.Rewrite(ctx, store, t, g.rowInputs(), sortSpace(), newPath(".parquet"))
 	if err != nil {
 		return nil, err
 	}
-	c := &Compacted{Group: g, Outputs: result.Files, RowsDeleted: result.RowsDeleted}
+	c.Outputs, c.RowsDeleted = result.Files, result.RowsDeleted
 	for _, out := range result.Files {
 		c.Paths = append(c.Paths, out.Path)
-		c.After.add(out.Size)
 	}
 	if err := c.checkRows(); err != nil {
 		return nil, err
@@ -106,8 +125,31 @@ func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder
 	return c, nil
 }
 
+// rowInputs returns the inputs that have to be read.
+func (g *Group) rowInputs() (inputs []rows.Input) {
+	for _, in := range g.Inputs {
+		if g.KeepsFiles && !in.mergesDeletes {
+			continue
+		}
+		task := scan.Task{File: in.File}
+		for _, d := range in.Deletes {
+			task.Deletes = append(task.Deletes, &g.Deletes[d])
+		}
+		inputs = append(inputs, rows.Input{Task: task, SequenceNumber: in.SequenceNumber, Matched: in.Matched})
+	}
+	return inputs
+}
+
+// hasMatches reports whether equality deletes remove rows of the inputs.
+func (g *Group) hasMatches() bool {
+	return slices.ContainsFunc(g.Inputs, func(in Input) bool { return in.Matched != nil })
+}
+
 // checkRows checks that each row of the inputs is either in an output or deleted.
 func (c *Compacted) checkRows() error {
+	if c.Group.KeepsFiles {
+		return nil
+	}
 	var read, written int64
 	for _, in := range c.Group.Inputs {
 		read += in.File.Records
@@ -115,7 +157,7 @@ func (c *Compacted) checkRows() error {
 	for _, out := range c.Outputs {
 		written += out.Records
 	}
-	if read != written+c.RowsDeleted || c.RowsDeleted > 0 && len(c.Group.Deletes) == 0 {
+	if read != written+c.RowsDeleted || c.RowsDeleted > 0 && len(c.Group.Deletes) == 0 && !c.Group.hasMatches() {
 		return refused("the manifests count %d rows in a group of files, but %d were written and %d deleted", read, written, c.RowsDeleted)
 	}
 	return nil

@@ -2,108 +2,92 @@ package rewrite
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"fmt"
-	"maps"
+	"hash/maphash"
 	"slices"
+	"sort"
 
-	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// keyRanges has the ranges of some columns in a data file or in equality deletes.
-type keyRanges struct {
-	file   *scan.File
-	ids    []int64
-	ranges []rows.KeyRange // for each id
-	// refused is the reason if the file can't be read.
-	refused error
+// equalityIndex has the equality deletes of a snapshot by their scope. A data file gets no list of them, because in a stream
+// each of the n files has up to n. Statistics play no part: the partition and the sequence number decide.
+type equalityIndex map[string]*equalityScope
+
+// everywhere is the scope of the deletes that apply to all partitions.
+const everywhere = ""
+
+type equalityScope struct {
+	files []rows.Sequenced // ordered by sequence number
+	// sums has the sum of the hashes of the first i files.
+	sums []uint64
+	// newest has the highest sequence number of the deletes by each field.
+	newest map[int64]int64
 }
 
-func (k *keyRanges) has(ids []int64) bool {
-	return !slices.ContainsFunc(ids, func(id int64) bool { return !slices.Contains(k.ids, id) })
-}
+var equalitySeed = maphash.MakeSeed()
 
-func (k *keyRanges) of(id int64) *rows.KeyRange { return &k.ranges[slices.Index(k.ids, id)] }
-
-// mayShareKey reports whether two files can have the same values in some columns.
-func (k *keyRanges) mayShareKey(other *keyRanges, ids []int64) bool {
-	return k.refused != nil || other.refused != nil || !slices.ContainsFunc(ids, func(id int64) bool { return !k.of(id).Overlaps(other.of(id)) })
-}
-
-// readKeyRanges reads the key columns of the files whose statistics keep equality deletes from a data file, unless they are known.
-func (s *source) readKeyRanges(ctx context.Context, manifests []*visited) error {
-	known, wanted := s.evidence.keys, map[string]*keyRanges{}
-	want := func(f *scan.File, ids []int64) {
-		if k := cmp.Or(wanted[f.Path], known[f.Path]); k == nil {
-			wanted[f.Path] = &keyRanges{file: f, ids: ids}
-		} else if !k.has(ids) {
-			wanted[f.Path] = &keyRanges{file: f, ids: withIDs(slices.Clone(k.ids), ids)}
+func indexEquality(files []scan.EqualityFile) equalityIndex {
+	slices.SortStableFunc(files, func(a, b scan.EqualityFile) int { return cmp.Compare(a.Sequence, b.Sequence) })
+	x := equalityIndex{}
+	for _, f := range files {
+		s := x[f.Scope]
+		if s == nil {
+			s = &equalityScope{sums: []uint64{0}, newest: map[int64]int64{}}
+			x[f.Scope] = s
+		}
+		hash := maphash.Comparable(equalitySeed, struct {
+			path     string
+			sequence int64
+		}{f.Path, f.Sequence})
+		s.files, s.sums = append(s.files, rows.Sequenced{File: f.File, SequenceNumber: f.Sequence}), append(s.sums, s.sums[len(s.files)]+hash)
+		for _, id := range f.EqualityIDs {
+			s.newest[id] = f.Sequence
 		}
 	}
-	for _, v := range manifests {
-		for i := range v.files {
-			var ids []int64
-			for d := range v.files[i].Excluded() {
-				want(d, d.EqualityIDs)
-				ids = withIDs(ids, d.EqualityIDs)
+	return x
+}
+
+// after returns the index of the first file with a higher sequence number.
+func (s *equalityScope) after(sequence int64) int {
+	return sort.Search(len(s.files), func(i int) bool { return s.files[i].SequenceNumber > sequence })
+}
+
+// scopes returns the scopes that have deletes for a partition.
+func (x equalityIndex) scopes(partition string) []*equalityScope {
+	return slices.DeleteFunc([]*equalityScope{x[everywhere], x[partition]}, func(s *equalityScope) bool { return s == nil })
+}
+
+// newerThan returns the deletes that apply to a data file.
+func (x equalityIndex) newerThan(partition string, sequence int64) (files []rows.Sequenced) {
+	for _, s := range x.scopes(partition) {
+		files = append(files, s.files[s.after(sequence):]...)
+	}
+	return files
+}
+
+// applyTo reports whether any deletes apply to a data file.
+func (x equalityIndex) applyTo(f *liveFile) bool {
+	return slices.ContainsFunc(x.scopes(f.Scope), func(s *equalityScope) bool { return s.after(f.sequence) < len(s.files) })
+}
+
+// keys returns the sorted ids of the fields by which rows of a data file are deleted.
+func (x equalityIndex) keys(f *liveFile) (ids []int64) {
+	for _, s := range x.scopes(f.Scope) {
+		for id, newest := range s.newest {
+			if newest > f.sequence {
+				ids = append(ids, id)
 			}
-			if ids != nil {
-				want(&v.files[i].File, ids)
-			}
 		}
 	}
-	if len(wanted) == 0 {
-		return nil
-	}
-	inspector, err := s.evidence.inspector()
-	if err != nil {
-		return err
-	}
-	err = parallel.Each(ctx, parallel.AtOnce(keyFilesAtOnce), slices.Collect(maps.Values(wanted)), func(ctx context.Context, _ int, k *keyRanges) (err error) {
-		if k.ranges, err = inspector.KeyRanges(ctx, k.file, k.ids); errors.Is(err, ErrRefused) {
-			k.refused = err
-		} else if err != nil {
-			return fmt.Errorf("read the keys in %s: %w", k.file.Path, err)
-		}
-		k.file = nil
-		return nil
-	})
-	if err == nil {
-		maps.Copy(known, wanted)
-	}
-	return err
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
-// keyFilesAtOnce limits the files whose keys are read together. Each takes up to 8 MiB and the buffers of a reader.
-const keyFilesAtOnce = 4
-
-func withIDs(ids, more []int64) []int64 {
-	for _, id := range more {
-		if !slices.Contains(ids, id) {
-			ids = append(ids, id)
-		}
+// digest identifies the deletes up to a sequence number that apply to a data file.
+func (x equalityIndex) digest(f *liveFile, through int64) (sum uint64) {
+	for _, s := range x.scopes(f.Scope) {
+		sum += s.sums[s.after(max(through, f.sequence))] - s.sums[s.after(f.sequence)]
 	}
-	return ids
-}
-
-// applyExcluded adds the equality deletes that statistics keep from a data file, unless the values in both files agree with that.
-func (e *evidence) applyExcluded(f *liveFile) {
-	var applied []*scan.File
-	data := e.keys[f.File.Path]
-	for d := range f.Excluded() {
-		deletes := e.keys[d.Path]
-		if !data.mayShareKey(deletes, d.EqualityIDs) {
-			continue
-		}
-		applied = append(applied, d)
-		if unread := Gravest(data.refused, deletes.refused); unread == nil {
-			f.dispute(d, "their statistics")
-		} else if errors.Is(unread, ErrUnsafe) && f.disputed == nil {
-			f.disputed = unread
-		}
-	}
-	f.Task = scan.Task{File: f.File, Deletes: append(f.Deletes, applied...)}
+	return sum
 }

@@ -20,16 +20,8 @@ func (f file) claimKeys(lower, upper int64) {
 	f.Counts[manifest.NullCount] = []manifest.Pair[int64]{{ID: 1}}
 }
 
-// withKeys stores the keys of a data file or of equality deletes, and gives it true statistics.
+// withKeys gives a data file or equality deletes true statistics.
 func (l *lake) withKeys(f file) file {
-	type row struct {
-		Key int64 `parquet:"key,id(1)"`
-	}
-	var all []row
-	for _, key := range l.keys[f.Path] {
-		all = append(all, row{key})
-	}
-	storeRows(l, f, all)
 	f.claimKeys(slices.Min(l.keys[f.Path]), slices.Max(l.keys[f.Path]))
 	return f
 }
@@ -111,7 +103,7 @@ func TestPositionDeletesInDoubtKeepFiles(t *testing.T) {
 	}
 }
 
-// Statistics keep equality deletes from a data file only if the values in both files agree.
+// Statistics keep no equality deletes from a data file, and an engine gets the table only if they are true.
 func TestEqualityDeletesApplyWhateverTheBounds(t *testing.T) {
 	t.Parallel()
 	for name, mislead := range map[string]func(data, deletes file, key int64){
@@ -149,7 +141,8 @@ func TestEqualityDeletesApplyWhateverTheBounds(t *testing.T) {
 			done := l.compact()
 			l.write([]file{later})
 			l.commitKeepingRows(succeeded(l.replace(done)))
-			if l.has(applied) || !l.has(needed) || !l.has(later) || len(l.rows()) != 147 {
+			noError(l.maintain())
+			if l.has(applied) || l.has(needed) || l.has(later) || len(l.rows()) != 147 {
 				t.Errorf("the table has %d rows; of the delete files: %t, %t, %t", len(l.rows()), l.has(applied), l.has(needed), l.has(later))
 			}
 		})
@@ -165,9 +158,8 @@ func TestEqualityDeletesStayForUnreadableFile(t *testing.T) {
 	l.write([]file{large})
 	deletes := l.withKeys(l.equalityDeletes(0, l.keys[small[0].Path][0], l.keys[large.Path][0]))
 	l.write([]file{deletes})
-	l.commitKeepingRows(succeeded(l.replace(l.compact())))
-	if !l.has(deletes) {
-		t.Error("the delete file is gone")
+	if wantRefusal(t, l.maintain(), "the format orc"); !l.has(deletes) || l.has(small[0]) {
+		t.Error("the delete file is gone, or the other files are not compacted")
 	}
 }
 

@@ -145,8 +145,8 @@ type snapshotJSON struct {
 	Summary        map[string]string `json:"summary"`
 }
 
-// finish writes the manifest list and completes a change. The kind of work and the counts go into the snapshot's summary.
-func (d *draft) finish(ctx context.Context, c *Change, work string, counts counts) error {
+// finish writes the manifest list and completes a change. The operation, the kind of work and the counts go into the snapshot's summary.
+func (d *draft) finish(ctx context.Context, c *Change, operation, work string, counts counts) error {
 	list := slices.Clone(d.created)
 	for _, l := range d.manifests {
 		if !d.replaced[l] {
@@ -162,7 +162,7 @@ func (d *draft) finish(ctx context.Context, c *Change, work string, counts count
 		ID: h.SnapshotID, ParentID: h.ParentID, SequenceNumber: h.SequenceNumber, SchemaID: d.table.Schema(nil).ID(),
 		TimestampMs:  max(time.Now().UnixMilli(), d.snapshot.TimestampMs),
 		ManifestList: fmt.Sprintf("%s/snap-%d-1-%s.avro", d.folder, h.SnapshotID, d.unique),
-		Summary:      map[string]string{"operation": "replace", iceberg.MaintenanceKey: work},
+		Summary:      map[string]string{"operation": operation, iceberg.MaintenanceKey: work},
 	}
 	if h.Version > 2 {
 		s.FirstRowID, s.AddedRows = &h.FirstRowID, &addedRows

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"hash/maphash"
 	"slices"
 
+	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
 // CheckForEngine returns a refusal if an engine's compaction could change the rows that clients read, or if the manifests
@@ -28,6 +31,9 @@ func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
 				return err
 			}
 		}
+		if err := p.checkKeyStatistics(ctx, v); err != nil {
+			return err
+		}
 		if _, err := p.inspect(ctx, p.candidatesOf(v)); isRisk(err) {
 			return err
 		}
@@ -39,7 +45,39 @@ func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
 	return cmp.Or(err, p.checkVectors())
 }
 
+// keyFilesAtOnce limits the files whose keys are read together. Each takes up to 8 MiB and the buffers of a reader.
+const keyFilesAtOnce = 4
+
+// checkKeyStatistics reads the keys in the equality deletes of a manifest, or in the data files to which those apply. An engine
+// keeps deletes from a data file by the statistics of both.
+func (p *planner) checkKeyStatistics(ctx context.Context, v *visited) error {
+	type keyed struct {
+		at   int
+		file *scan.File
+		keys []int64
+	}
+	var files []keyed
+	for at := range v.manifest.Len() {
+		if v.listed.Deletes {
+			if f := scan.FileAt(v.manifest, at); f.Content == scan.EqualityDeletes {
+				files = append(files, keyed{at, f, f.EqualityIDs})
+			}
+		} else if keys := p.equality.keys(&v.files[at]); keys != nil {
+			files = append(files, keyed{at, &v.files[at].File, keys})
+		}
+	}
+	return parallel.Each(ctx, parallel.AtOnce(keyFilesAtOnce), files, func(ctx context.Context, _ int, f keyed) error {
+		switch agree, err := p.inspector.HasTrueStatistics(ctx, f.file, f.keys, v.manifest, f.at); {
+		case isRisk(err):
+			return fmt.Errorf("read the keys in %s: %w", f.file.Path, err)
+		case err == nil && !agree:
+			return unsafely("%s has keys that its statistics deny, so an engine could bring deleted rows back", f.file.Path)
+		}
+		return nil
+	})
+}
+
 // isRisk is false for a refusal that is only a limit of this package.
 func isRisk(err error) bool {
-	return errors.Is(err, ErrUnsafe) || err != nil && !errors.Is(err, ErrRefused)
+	return errors.Is(err, ErrUnsafe) || isFailure(err)
 }

@@ -2,27 +2,19 @@ package rewrite
 
 import (
 	"hash/maphash"
-	"sync"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/iceberg/rows"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// evidence holds the paths and keys from files that match deletes with data files. Writers get bounds, partitions and references wrong, and
+// evidence holds the paths in files of position deletes. Writers get bounds, partitions and references wrong, and
 // DuckDB applies such deletes all the same. Files don't change, so Replace takes the evidence of the plan.
 type evidence struct {
-	named     map[string]namedFiles // by the path of position deletes
-	keys      map[string]*keyRanges // by path
-	seed      maphash.Seed
-	inspector func() (*rows.Inspector, error)
+	named map[string]namedFiles // by the path of position deletes
+	seed  maphash.Seed
 }
 
-func newEvidence(store Store, t *iceberg.Table) *evidence {
-	return &evidence{
-		named: map[string]namedFiles{}, keys: map[string]*keyRanges{}, seed: maphash.MakeSeed(),
-		inspector: sync.OnceValues(func() (*rows.Inspector, error) { return rows.NewInspector(store, t) }),
-	}
+func newEvidence() *evidence {
+	return &evidence{named: map[string]namedFiles{}, seed: maphash.MakeSeed()}
 }
 
 // dispute records that a delete file applies although its manifest says otherwise.

@@ -270,10 +270,9 @@ func (l *lake) merge() (*rewrite.Change, error) {
 }
 
 func (l *lake) plan() ([]rewrite.Group, error) {
-	groups, err := rewrite.PlanCompaction(l.t.Context(), l.store, l.table, false)
-	return piped(groups), err
+	return rewrite.PlanCompaction(l.t.Context(), l.store, l.table, false)
 }
 
 func (l *lake) replace(done []*rewrite.Compacted) (*rewrite.Change, error) {
-	return rewrite.Replace(l.t.Context(), l.store, l.table, piped(done), folder)
+	return rewrite.Replace(l.t.Context(), l.store, l.table, done, folder)
 }

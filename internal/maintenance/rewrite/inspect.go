@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"hash/maphash"
 	"slices"
 	"strings"
@@ -16,36 +15,39 @@ import (
 
 // inspect returns the files that can be rewritten, together with the gravest reason to keep another one.
 func (p *planner) inspect(ctx context.Context, files []*candidate) (fit []*candidate, err error) {
-	reasons := make([]error, len(files))
-	err = parallel.Each(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, i int, f *candidate) error {
-		err := cmp.Or(ctx.Err(), p.inspectFile(ctx, f))
-		if errors.Is(err, ErrRefused) {
-			reasons[i], err = err, nil
+	err = parallel.Each(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, _ int, f *candidate) error {
+		if f.inspected {
+			return nil
 		}
-		return err
+		err := cmp.Or(ctx.Err(), p.inspectFile(ctx, f))
+		if isFailure(err) {
+			return err
+		}
+		f.inspected, f.refused = true, err
+		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	for i, reason := range reasons {
-		if reason == nil {
-			fit = append(fit, files[i])
+	for _, f := range files {
+		if err = Gravest(err, f.refused); f.refused == nil {
+			fit = append(fit, f)
 		}
 	}
-	return fit, Gravest(reasons...)
+	return fit, err
 }
 
 // inspectFile opens a file only if its manifest leaves a question open.
 func (p *planner) inspectFile(ctx context.Context, f *candidate) error {
-	if err := p.inspector.CheckKeys(f.Deletes); err != nil {
+	if err := p.inspector.CheckKeys(f.keys); err != nil {
 		return err
 	}
 	var opened error
-	if task := f.Task; f.needsFooter {
+	if file := f.File; f.needsFooter {
 		if f.stats != nil {
-			task.File.Stats = f.stats()
+			file.Stats = f.stats()
 		}
-		opened = p.inspector.Inspect(ctx, &task)
+		opened = p.inspector.Inspect(ctx, &file, f.keys)
 	}
 	return Gravest(p.checkEntry(f), opened)
 }

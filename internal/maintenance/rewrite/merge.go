@@ -56,7 +56,7 @@ func MergeManifests(ctx context.Context, store Store, t *iceberg.Table, folder s
 	for _, l := range d.created {
 		c.After.add(l.Length)
 	}
-	if err := d.finish(ctx, c, "manifests", totalsOf(t, s.snapshot.ID)); err != nil {
+	if err := d.finish(ctx, c, "replace", "manifests", totalsOf(t, s.snapshot.ID)); err != nil {
 		return nil, err
 	}
 	return c, nil

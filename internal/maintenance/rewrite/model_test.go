@@ -4,19 +4,20 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strconv"
 
+	"github.com/RoaringBitmap/roaring/v2/roaring64"
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
-	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
-// content has the rows of data files and delete files. Most are not in the store. Rows are identified by their unique keys.
+// content has the rows of data files and delete files. Rows are identified by their unique keys.
 type content struct {
 	keys      map[string][]int64 // of data files and equality deletes, by path
 	positions map[string][]position
@@ -59,7 +60,20 @@ func (l *lake) data(part, records int) file {
 	for range records {
 		l.keys[f.Path] = append(l.keys[f.Path], l.next())
 	}
+	l.storeKeys(f)
 	return f
+}
+
+// storeKeys stores the keys of a data file or of equality deletes.
+func (l *lake) storeKeys(f file) {
+	type row struct {
+		Key int64 `parquet:"key,id(1)"`
+	}
+	var all []row
+	for _, key := range l.keys[f.Path] {
+		all = append(all, row{key})
+	}
+	storeRows(l, f, all)
 }
 
 // appendFiles commits each of some new files of ten rows by itself.
@@ -98,10 +112,16 @@ func storeRows[Row any](l *lake, f file, all []Row) {
 	l.store.files[f.Path], f.Size = body.Bytes(), int64(body.Len())
 }
 
-// vector deletes the first rows of a file.
+// vector deletes the first rows of a file. It adds a blob to the Puffin file.
 func (l *lake) vector(puffin string, of file, deleted int) file {
+	bitmap := roaring64.New()
+	bitmap.AddRange(0, uint64(deleted))
+	body := append([]byte("\xD1\xD3\x39\x64"), succeeded(bitmap.ToBytes())...)
+	blob := binary.BigEndian.AppendUint32(append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...), crc32.ChecksumIEEE(body))
 	f := l.newFile(1, of.part(), deleted)
-	f.Path, f.Format, f.ReferencedFile, f.ContentOffset, f.ContentSize = "s3://lake/t/data/"+puffin, "PUFFIN", of.Path, l.next(), 40
+	f.Path, f.Format, f.ReferencedFile, f.ContentSize = "s3://lake/t/data/"+puffin, "PUFFIN", of.Path, int64(len(blob))
+	f.ContentOffset = int64(len(l.store.files[f.Path]))
+	l.store.files[f.Path] = append(l.store.files[f.Path], blob...)
 	for row := range deleted {
 		l.positions[f.id()] = append(l.positions[f.id()], position{of.Path, row})
 	}
@@ -111,6 +131,7 @@ func (l *lake) vector(puffin string, of file, deleted int) file {
 func (l *lake) equalityDeletes(part int, keys ...int64) file {
 	f := l.newFile(2, part, len(keys))
 	f.EqualityIDs, l.keys[f.Path] = []int64{1}, keys
+	l.storeKeys(f)
 	return f
 }
 
@@ -136,36 +157,75 @@ func (l *lake) rows() (keys []int64) {
 	return keys
 }
 
-func (l *lake) compact() []*rewrite.Compacted { return l.rewritten(succeeded(l.plan())) }
+// compact rewrites the groups of a plan that don't keep their files.
+func (l *lake) compact() []*rewrite.Compacted {
+	return l.rewritten(slices.DeleteFunc(succeeded(l.plan()), func(g rewrite.Group) bool { return g.KeepsFiles }))
+}
 
-// rewritten does the work of Compact on the content.
+// mergeDeletes rewrites the other groups.
+func (l *lake) mergeDeletes() []*rewrite.Compacted {
+	return l.rewritten(slices.DeleteFunc(succeeded(l.plan()), func(g rewrite.Group) bool { return !g.KeepsFiles }))
+}
+
+// maintain commits both kinds of groups of one plan, as a worker does. It returns the refusal of the plan.
+func (l *lake) maintain() error {
+	l.t.Helper()
+	groups, refusal := l.plan()
+	for _, keepsFiles := range []bool{false, true} {
+		if done := l.rewritten(slices.DeleteFunc(slices.Clone(groups), func(g rewrite.Group) bool { return g.KeepsFiles != keepsFiles })); done != nil {
+			l.commitKeepingRows(succeeded(l.replace(done)))
+		}
+	}
+	return refusal
+}
+
+// rewritten compacts groups, and reads the new files with the libraries of their formats.
 func (l *lake) rewritten(groups []rewrite.Group) (done []*rewrite.Compacted) {
 	for _, g := range groups {
-		c, path := &rewrite.Compacted{Group: g}, l.newFile(0, 0, 0).Path
-		for _, in := range g.Inputs {
-			for row, key := range l.keys[in.File.Path] {
-				if slices.ContainsFunc(in.Deletes, func(i int) bool {
-					d := g.Deletes[i]
-					return slices.Contains(l.keys[d.Path], key) || slices.Contains(l.positions[fmt.Sprint(d.Path, " ", d.ContentOffset)], position{in.File.Path, row})
-				}) {
-					c.RowsDeleted++
-				} else {
-					l.keys[path] = append(l.keys[path], key)
-				}
+		c := succeeded(rewrite.Compact(l.t.Context(), l.store, l.table, g, "s3://lake/t/data"))
+		for _, out := range c.Outputs {
+			type row struct {
+				Key int64 `parquet:"key"`
+				ID  int64 `parquet:"id"` // the name of key after a rename
+			}
+			for _, r := range succeeded(parquet.Read[row](bytes.NewReader(l.store.files[out.Path]), out.Size)) {
+				l.keys[out.Path] = append(l.keys[out.Path], r.Key+r.ID)
 			}
 		}
-		if n := int64(len(l.keys[path])); n > 0 {
-			sizes := []scan.Stats{{FieldID: 1, Size: 1, Values: -1, Nulls: -1, NaNs: -1}, {FieldID: 2, Size: 1, Values: -1, Nulls: -1, NaNs: -1}}
-			c.Outputs, c.Paths = []rows.Output{{Path: path, Size: 1000 + n, Records: n, Stats: sizes}}, []string{path}
+		for _, out := range c.Deletes {
+			l.positions[fmt.Sprint(out.Path, " ", out.ContentOffset)] = l.readPositions(&out)
 		}
 		done = append(done, c)
 	}
 	return done
 }
 
+func (l *lake) readPositions(out *rows.DeleteOutput) (all []position) {
+	body := l.store.files[out.Path]
+	if out.ContentSize < 0 {
+		type row struct {
+			Path string `parquet:"file_path"`
+			Row  int64  `parquet:"pos"`
+		}
+		for _, r := range succeeded(parquet.Read[row](bytes.NewReader(body), out.Size)) {
+			all = append(all, position{r.Path, int(r.Row)})
+		}
+		return all
+	}
+	bitmap := roaring64.New()
+	noError(bitmap.UnmarshalBinary(body[out.ContentOffset+8 : out.ContentOffset+out.ContentSize-4]))
+	for row := range roaring64.Values(bitmap) {
+		all = append(all, position{out.DataPath, int(row)})
+	}
+	return all
+}
+
 // commitKeepingRows commits a compaction, and checks the rows and the summary.
 func (l *lake) commitKeepingRows(c *rewrite.Change) {
 	l.t.Helper()
+	if c == nil {
+		return
+	}
 	before := l.rows()
 	l.commit(c.Snapshot)
 	if after := l.rows(); !slices.Equal(after, before) {

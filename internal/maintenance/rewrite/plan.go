@@ -5,14 +5,17 @@ import (
 	"hash/maphash"
 	"slices"
 
+	"github.com/RoaringBitmap/roaring/v2"
+
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// PlanCompaction returns the groups of data files in main that are worth rewriting. It leaves out files that can't be
-// rewritten, and returns the gravest such error together with the groups. anyEqualityKey turns ErrEqualityKey off.
+// PlanCompaction returns the groups of data files in main that are worth rewriting, and after them those that keep their files.
+// It reads the key columns of all files to which equality deletes apply. It leaves out files that can't be rewritten, and returns
+// the gravest such error together with the groups. anyEqualityKey turns ErrEqualityKey off.
 func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool) ([]Group, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
@@ -22,31 +25,52 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqual
 		return nil, err
 	}
 	p.inspector.AnyEqualityKey = anyEqualityKey
-	if err := p.walk(ctx, p.visit); err != nil {
+	uses := newDeleteUses()
+	if err := p.walk(ctx, func(v *visited) error {
+		uses.visit(v)
+		return p.visit(v)
+	}); err != nil {
 		return nil, err
 	}
 	if err := p.checkVectors(); err != nil {
 		return nil, err
 	}
-	var groups []Group
 	var kept error
 	for _, files := range p.candidates {
-		for _, files := range p.choose(files) {
-			if _, err := p.layout(files[0].File.SpecID); err != nil {
-				kept = Gravest(kept, err)
-				continue
-			}
-			fit, err := p.inspect(ctx, files)
-			if kept, fit = Gravest(kept, err), worthRewriting(fit, minFilesLeft); fit != nil {
-				groups = append(groups, newGroup(p.snapshot, fit))
-			}
+		if kept = Gravest(kept, p.planPartition(ctx, files)); isFailure(kept) {
+			return nil, kept
 		}
 	}
-	basis := t.RewriteBasis()
-	for i := range groups {
-		groups[i].Basis, groups[i].evidence = basis, p.evidence
+	groups := slices.Concat(p.rewriting, p.keeping)
+	if len(groups) == 0 && len(uses.unused(p.source)) > 0 {
+		groups = []Group{p.newGroup(nil, true)}
 	}
 	return groups, kept
+}
+
+// planPartition adds the groups of one partition, and returns the gravest reason for which a file stays as it is.
+func (p *planner) planPartition(ctx context.Context, files []*candidate) error {
+	if _, err := p.layout(files[0].File.SpecID); err != nil {
+		if p.choose(slices.Clone(files)) == nil && chooseToKeep(files) == nil {
+			return nil
+		}
+		return err
+	}
+	kept := p.matchKeys(ctx, files)
+	if isFailure(kept) {
+		return kept
+	}
+	for _, group := range p.choose(slices.Clone(files)) {
+		fit, err := p.inspect(ctx, group)
+		if kept, fit = Gravest(kept, err), worthRewriting(fit, minFilesLeft); fit != nil {
+			p.rewriting = append(p.rewriting, p.newGroup(fit, false))
+		}
+	}
+	fit, err := p.inspect(ctx, chooseToKeep(files))
+	if fit != nil {
+		p.keeping = append(p.keeping, p.newGroup(fit, true))
+	}
+	return Gravest(kept, err)
 }
 
 func checkCompactable(t *iceberg.Table) error {
@@ -57,8 +81,8 @@ func checkCompactable(t *iceberg.Table) error {
 }
 
 type partitionKey struct {
-	specID int
-	values string
+	specID        int
+	values, scope string
 }
 
 // candidate is a data file that is small or has deletes.
@@ -67,8 +91,17 @@ type candidate struct {
 	// needsFooter is false if the manifest entry is enough for the inspector.
 	needsFooter bool
 	// stats is nil unless the inspector needs the statistics. They take less memory in their manifest.
-	stats       func() []scan.Stats
-	manyDeletes bool
+	stats func() []scan.Stats
+	// hasEquality is true if equality deletes apply. keys has their fields, and matched the rows that they remove, or nil.
+	hasEquality bool
+	keys        []int64
+	matched     *roaring.Bitmap
+	// refused is the reason to leave the file as it is, once it is inspected.
+	refused   error
+	inspected bool
+	// manyDeletes demands a rewrite, and manyDeleteFiles one delete file in place of the present ones.
+	manyDeletes, manyDeleteFiles bool
+	grouped                      bool
 }
 
 // planner collects the candidates of a snapshot.
@@ -84,6 +117,11 @@ type planner struct {
 	// repeated has the hashes of all paths, and is true for those that the snapshot lists twice.
 	repeated map[uint64]bool
 	seed     maphash.Seed
+
+	basis string
+	// rewriting and keeping have the groups so far, and matchedBytes the memory of their matches.
+	rewriting, keeping []Group
+	matchedBytes       int64
 }
 
 // newPlanner returns nil if main has no snapshot.
@@ -94,7 +132,7 @@ func newPlanner(ctx context.Context, store Store, t *iceberg.Table) (*planner, e
 	}
 	p := &planner{
 		source: s, target: sizeProperty(t, "write.target-file-size-bytes", 512<<20), partitions: map[partitionKey]int{},
-		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{},
+		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{}, basis: t.RewriteBasis(),
 	}
 	if p.fields, err = t.Schema(nil).TopFields(); err != nil {
 		return nil, err
@@ -108,7 +146,7 @@ func (p *planner) isSmall(f *scan.File) bool { return f.Size < p.target-p.target
 func (p *planner) visit(v *visited) error {
 	found := p.candidatesOf(v)
 	for _, f := range found {
-		key := partitionKey{f.File.SpecID, string(f.File.Partition)}
+		key := partitionKey{f.File.SpecID, string(f.File.Partition), f.Scope}
 		i, ok := p.partitions[key]
 		if !ok {
 			i = len(p.candidates)
@@ -133,11 +171,13 @@ func (p *planner) candidatesOf(v *visited) (found []*candidate) {
 		for _, d := range f.Deletes {
 			p.covered[d] += f.File.Records
 		}
-		if !p.isSmall(&f.File) && len(f.Deletes) == 0 {
+		hasEquality := p.equality.applyTo(&f)
+		if !p.isSmall(&f.File) && len(f.Deletes) == 0 && !hasEquality {
 			continue
 		}
-		mayLackKey := slices.ContainsFunc(rows.EqualityKeys(f.Deletes), func(id int64) bool { return !showsField(m, at, int(id)) })
-		c := &candidate{liveFile: f, needsFooter: statsFields != nil || mayLackKey || !showsAllFields(m, at, p.fields)}
+		c := &candidate{liveFile: f, hasEquality: hasEquality, keys: p.equality.keys(&f)}
+		mayLackKey := slices.ContainsFunc(c.keys, func(id int64) bool { return !showsField(m, at, int(id)) })
+		c.needsFooter = statsFields != nil || mayLackKey || !showsAllFields(m, at, p.fields)
 		if statsFields != nil {
 			c.stats = func() []scan.Stats { return scan.StatsOf(m, at, statsFields) }
 		}
@@ -147,11 +187,15 @@ func (p *planner) candidatesOf(v *visited) (found []*candidate) {
 }
 
 // newGroup lists each delete file once, because many data files share it.
-func newGroup(read iceberg.Snapshot, files []*candidate) Group {
-	g := Group{SnapshotID: read.ID, SequenceNumber: read.SequenceNumber}
+func (p *planner) newGroup(files []*candidate, keepsFiles bool) Group {
+	g := Group{SnapshotID: p.snapshot.ID, SequenceNumber: p.snapshot.SequenceNumber, Basis: p.basis, KeepsFiles: keepsFiles, evidence: p.evidence}
 	indexes := map[*scan.File]int{}
 	for _, f := range files {
-		in := Input{File: f.File, SequenceNumber: f.sequence, ManyDeletes: f.manyDeletes}
+		f.grouped = true
+		in := Input{
+			File: f.File, SequenceNumber: f.sequence, ManyDeletes: f.manyDeletes, Matched: f.matched,
+			equality: p.equality.digest(&f.liveFile, g.SequenceNumber), mergesDeletes: f.matched != nil || f.manyDeleteFiles,
+		}
 		for _, d := range f.Deletes {
 			i, ok := indexes[d]
 			if !ok {

@@ -21,20 +21,22 @@ func TestPlanChoosesFiles(t *testing.T) {
 		"four small files":   {func(l *lake) { l.appendFiles(0, 4) }, nil},
 		"five small files":   {func(l *lake) { l.appendFiles(0, 5) }, []int64{5}},
 		"a large one":        {func(l *lake) { l.write([]file{large(l)}); l.appendFiles(0, 4) }, nil},
-		"a smaller target":   {func(l *lake) { l.appendFiles(0, 5); l.set("write.target-file-size-bytes", "1300") }, nil},
+		"a smaller target":   {func(l *lake) { l.appendFiles(0, 5); l.set("write.target-file-size-bytes", "400") }, nil},
 		"most of the rows":   {func(l *lake) { l.write([]file{l.data(0, 51)}); l.appendFiles(0, 5) }, []int64{5}},
 		"half of the rows":   {func(l *lake) { l.write([]file{l.data(0, 50)}); l.appendFiles(0, 5) }, []int64{6}},
 		"partitions, specs":  {func(l *lake) { l.appendFiles(0, 5); l.appendFiles(1, 4); l.appendFiles(unpartitioned, 6) }, []int64{5, 6}},
 		"a fifth is deleted": {func(l *lake) { f := large(l); l.write([]file{f, l.vector("a", f, 2)}) }, nil},
 		"30 % are deleted":   {func(l *lake) { f := large(l); l.write([]file{f, l.vector("a", f, 3), large(l)}) }, []int64{1}},
 		"few equal rows": {func(l *lake) {
-			l.write([]file{large(l), large(l)})
-			l.write([]file{l.equalityDeletes(0, 1, 2, 3, 4, 5)})
+			f := l.data(0, 10)
+			l.write([]file{f})
+			l.write([]file{l.equalityDeletes(0, -1, -2, l.keys[f.Path][0])})
 		}, nil},
 		"many equal rows": {func(l *lake) {
-			l.write([]file{large(l), large(l)})
-			l.write([]file{l.equalityDeletes(0, 1, 2, 3, 4, 5, 6, 7)})
-		}, []int64{2}},
+			f := l.data(0, 10)
+			l.write([]file{f, l.data(0, 100)})
+			l.write([]file{l.equalityDeletes(0, l.keys[f.Path][:3]...)})
+		}, []int64{1}},
 		"more than 4 GiB": {func(l *lake) {
 			for range 25 {
 				f := l.data(0, 10)
@@ -47,7 +49,9 @@ func TestPlanChoosesFiles(t *testing.T) {
 		c.write(l)
 		var got []int64
 		for _, g := range succeeded(l.plan()) {
-			got = append(got, g.Before.Files)
+			if !g.KeepsFiles {
+				got = append(got, g.Before.Files)
+			}
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: groups of %v files, want %v", name, got, c.want)

@@ -11,12 +11,16 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 )
 
-// compactWork marks the summary of a snapshot of Replace.
-const compactWork = "compact"
+// The kinds of work in the summary of a snapshot of Replace.
+const (
+	compactWork = "compact"
+	deletesWork = "deletes"
+)
 
-// Replace returns a snapshot in which the new files of the groups replace their inputs, and writes its manifests into
-// folder. The table is the current one: Replace validates the groups against all commits since their plan, and returns a
-// [*ConflictError] if one is void. It also removes the delete files that no longer apply to any data file.
+// Replace returns a snapshot in which the new files of the groups replace their inputs or their deletes, and writes its manifests
+// into folder. Either all groups keep their files, or none. The table is the current one: Replace validates the groups against all
+// commits since their plan, and returns a [*ConflictError] if one is void. It also removes the delete files that no longer apply
+// to any data file. It returns nil if nothing would change.
 func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compacted, folder string) (*Change, error) {
 	if len(done) == 0 {
 		return nil, errors.New("rewrite: no group to replace")
@@ -33,6 +37,7 @@ func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compact
 		if g := &done[0].Group; g.evidence != nil && g.Basis == t.RewriteBasis() {
 			s.evidence = g.evidence
 		}
+		v.source = s
 		err = s.walk(ctx, v.visit)
 	}
 	if err != nil {
@@ -44,57 +49,68 @@ func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compact
 	if err := s.checkVectors(); err != nil {
 		return nil, err
 	}
-	for _, key := range s.positions.unread {
-		v.deletes[key].needed = true
-	}
-	r := &replacement{validation: v, draft: newDraft(s, folder), begun: make([]bool, len(done))}
-	if err := r.touchUnneededDeletes(); err != nil {
-		return nil, err
-	}
-	touched := slices.DeleteFunc(slices.Clone(s.manifests), func(l *manifest.Listed) bool { return !v.touched[l] })
-	if err := s.readHeaders(ctx, touched); err != nil {
-		return nil, err
-	}
-	if err := r.draft.rewrite(ctx, s.byKind(touched), r.edit); err != nil {
-		return nil, err
-	}
-	if err := r.draft.finish(ctx, &r.change, compactWork, v.totals); err != nil {
-		return nil, err
-	}
-	return &r.change, nil
+	r := &replacement{validation: v, draft: newDraft(s, folder), begun: make([]bool, len(done)), removed: v.unused(s)}
+	return r.write(ctx)
 }
 
 // replacement edits the manifests of a snapshot for groups that are valid.
 type replacement struct {
 	*validation
-	draft  *draft
-	begun  []bool // by group: its new files are in a manifest
-	change Change
+	draft   *draft
+	begun   []bool // by group: its new files are in a manifest
+	removed map[deleteKey]*liveDelete
+	change  Change
 }
 
-// touchUnneededDeletes selects the manifests with delete files to remove. It keeps those whose spec can't be written, which
-// is harmless unless they have the vector of an input: the specification demands that it goes with its data file.
-func (r *replacement) touchUnneededDeletes() error {
-	for _, d := range r.deletes {
-		if d.needed {
-			continue
+func (r *replacement) keepsFiles() bool { return r.done[0].Group.KeepsFiles }
+
+func (r *replacement) write(ctx context.Context) (*Change, error) {
+	work := compactWork
+	if r.keepsFiles() {
+		if work = deletesWork; len(r.outputs)+len(r.removed) == 0 {
+			return nil, nil
 		}
+		if err := r.addMergedDeletes(ctx); err != nil {
+			return nil, err
+		}
+		clear(r.touched)
+	}
+	for _, d := range r.removed {
 		for _, l := range d.manifests {
-			if _, err := r.draft.layout(l.SpecID); err == nil {
-				r.touched[l] = true
-			} else if d.isInputVector {
-				return err
-			}
+			r.touched[l] = true
 		}
 	}
-	return nil
+	touched := r.touchedManifests()
+	if err := r.source.readHeaders(ctx, touched); err != nil {
+		return nil, err
+	}
+	if err := r.draft.rewrite(ctx, r.source.byKind(touched), r.edit); err != nil {
+		return nil, err
+	}
+	if err := r.draft.finish(ctx, &r.change, r.operation(), work, r.totals); err != nil {
+		return nil, err
+	}
+	return &r.change, nil
+}
+
+func (r *replacement) touchedManifests() []*manifest.Listed {
+	return slices.DeleteFunc(slices.Clone(r.source.manifests), func(l *manifest.Listed) bool { return !r.touched[l] })
+}
+
+// operation is overwrite if position deletes take the place of equality deletes. An engine's compaction that began before those
+// relies on them for its new files. Java looks for new position deletes, and then fails, only behind an overwrite or a delete.
+func (r *replacement) operation() string {
+	if slices.ContainsFunc(r.done, func(c *Compacted) bool { return len(c.Deletes) > 0 && c.Group.hasMatches() }) {
+		return "overwrite"
+	}
+	return "replace"
 }
 
 // edit returns the entries that take the place of one.
 func (r *replacement) edit(e *manifest.Record) []*manifest.Record {
 	entries := []*manifest.Record{e}
 	if e.Content != contentData {
-		if d := r.deletes[deleteKey{e.Path, e.ContentOffset, e.ContentSize}]; d != nil && !d.needed {
+		if r.removed[deleteKey{e.Path, e.ContentOffset, e.ContentSize}] != nil {
 			r.remove(e)
 		}
 		return entries
@@ -104,27 +120,33 @@ func (r *replacement) edit(e *manifest.Record) []*manifest.Record {
 		return entries
 	}
 	r.remove(e)
-	r.change.Before.add(e.Size)
 	if !r.begun[in.group] {
 		r.begun[in.group] = true
 		for _, out := range r.done[in.group].Outputs {
-			added := outputRecord(&out)
-			// Deletes that came after the snapshot that was read must apply to the new file.
-			added.SnapshotID, added.SequenceNumber, added.Partition = e.SnapshotID, r.done[in.group].Group.SequenceNumber, e.Partition
-			r.totals.added(added)
-			r.change.After.add(out.Size)
-			entries = append(entries, added)
+			entries = append(entries, r.add(outputRecord(&out), in.group, e.Partition))
 		}
 	}
 	return entries
 }
 
+// add completes and counts the entry of a new file.
+func (r *replacement) add(e *manifest.Record, group int, partition []manifest.PartitionValue) *manifest.Record {
+	// Deletes that came after the snapshot that was read must apply to a new data file.
+	e.SnapshotID, e.SequenceNumber, e.Partition = r.draft.header.SnapshotID, r.done[group].Group.SequenceNumber, partition
+	r.totals.added(e)
+	r.change.After.add(storedBytes(e.Size, e.ContentSize))
+	return e
+}
+
 func (r *replacement) remove(e *manifest.Record) {
 	e.Status, e.SnapshotID = manifest.FileDeleted, r.draft.header.SnapshotID
 	r.totals.removed(e)
+	if e.Content == contentData || r.keepsFiles() {
+		r.change.Before.add(storedBytes(e.Size, e.ContentSize))
+	}
 }
 
-// outputRecord returns the entry of a new data file. The file inherits its file sequence number and its first row id.
+// outputRecord returns the entry of a new file. The file inherits its file sequence number and its first row id.
 func outputRecord(out *rows.Output) *manifest.Record {
 	r := manifest.NewRecord()
 	r.Path, r.Format, r.Records, r.Size, r.SplitOffsets, r.SortOrderID = out.Path, "PARQUET", out.Records, out.Size, out.SplitOffsets, int64(out.SortOrderID)

@@ -22,24 +22,29 @@ func TestReplaceFollowsAppendsAndEqualityDeletes(t *testing.T) {
 	l := newLake(t, 3)
 	files := l.appendFiles(0, 5)
 	read, done := l.main(), l.compact()
-	done[0].Outputs[0].SortOrderID = 3
+	done[0].Outputs[0].SortOrderID, done[0].Outputs[0].Size, done[0].Outputs[0].SplitOffsets = 3, 1050, nil
+	var size int64
+	for _, f := range files {
+		size += f.Size
+	}
 	done[0].Outputs[0].Stats = []scan.Stats{{FieldID: 2, Size: 9, Values: 50, Nulls: 0, NaNs: -1, Lower: []byte{}}}
 	l.appendFiles(0, 1)
 	l.write([]file{l.equalityDeletes(0, l.keys[files[2].Path][3])})
 	_, nextRowID := l.table.Numbers()
 	c := piped(succeeded(l.replace(done)))
 	l.commitKeepingRows(c)
-	got, want := l.files()[0], l.newFile(0, 0, 50)
+	got := l.files()[slices.IndexFunc(l.files(), func(f file) bool { return f.Path == done[0].Paths[0] })]
+	want := l.newFile(0, 0, 50)
 	want.Path, want.Status, want.SortOrderID, want.FirstRowID = done[0].Paths[0], manifest.FileExisting, 3, nextRowID
 	want.SnapshotID, want.SequenceNumber, want.FileSequenceNumber = l.main().ID, read.SequenceNumber, l.main().SequenceNumber
 	want.Counts = [4][]manifest.Pair[int64]{{{ID: 2, Value: 9}}, {{ID: 2, Value: 50}}, {{ID: 2, Value: 0}}}
 	want.Bounds[0] = []manifest.Pair[string]{{ID: 2}}
-	if !reflect.DeepEqual(got, want) || len(l.rows()) != 59 || c.Before != (rewrite.Count{Files: 5, Bytes: 5050}) || c.After != (rewrite.Count{Files: 1, Bytes: 1050}) {
+	if !reflect.DeepEqual(got, want) || len(l.rows()) != 59 || c.Before != (rewrite.Count{Files: 5, Bytes: size}) || c.After != (rewrite.Count{Files: 1, Bytes: 1050}) {
 		t.Errorf("the change %+v has the file %+v, want %+v", c, got.Record, want.Record)
 	}
 	for name, want := range map[string]string{
 		"operation": "replace", "floeberg.maintenance": "compact", "flink.job-id": "", "added-data-files": "1", "deleted-data-files": "5",
-		"added-records": "50", "deleted-records": "50", "added-files-size": "1050", "removed-files-size": "5050", "removed-delete-files": "",
+		"added-records": "50", "deleted-records": "50", "added-files-size": "1050", "removed-files-size": fmt.Sprint(size), "removed-delete-files": "",
 	} {
 		if got := l.summary()[name]; got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)
@@ -139,7 +144,6 @@ func TestReplaceDropsDeleteFiles(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 3)
 	large, elsewhere := l.data(0, 100), l.data(1, 100)
-	large.Size = 1 << 30
 	small, alone := l.appendFiles(0, 5), l.appendFiles(2, 5)
 	onlyOlder := l.equalityDeletes(0, l.keys[small[0].Path][5], l.keys[large.Path][5])
 	l.write([]file{large, onlyOlder})
@@ -227,9 +231,9 @@ func TestCompactionKeepsRows(t *testing.T) {
 		for range 60 {
 			l.change(draw)
 			if draw.IntN(4) == 0 {
-				pending = append(pending, l.compact())
+				pending = append(pending, l.compact(), l.mergeDeletes())
 			}
-			if len(pending) == 0 || draw.IntN(3) > 0 {
+			if len(pending) == 0 || draw.IntN(3) == 0 {
 				continue
 			}
 			done := pending[0]

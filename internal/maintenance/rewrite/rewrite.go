@@ -44,9 +44,10 @@ func (c *Count) add(bytes int64) { c.Files, c.Bytes = c.Files+1, c.Bytes+bytes }
 
 // Change is a change of a table that keeps its rows.
 type Change struct {
-	// Snapshot has the operation replace, and its parent is the snapshot of main. It is empty in a dry run.
+	// The parent of Snapshot is the snapshot of main. It is empty in a dry run.
 	Snapshot json.RawMessage `json:",omitempty"`
-	// Before counts the replaced files and After the new ones: manifests for MergeManifests, data files for Replace.
+	// Before counts the replaced files and After the new ones: manifests for MergeManifests, and data files for Replace, or
+	// delete files if the groups keep their data files.
 	Before, After Count
 	// Written has the new manifests and the new manifest list.
 	Written []string
@@ -63,6 +64,9 @@ func refused(format string, args ...any) error { return reasonError(fmt.Sprintf(
 func unsafely(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrUnsafe, refused(format, args...))
 }
+
+// isFailure reports whether an error is no refusal, so that a retry may succeed.
+func isFailure(err error) bool { return err != nil && !errors.Is(err, ErrRefused) }
 
 // Gravest returns the first of the errors that decide how a compaction ends. A failure comes before a risk for the
 // rows, and that before a mere refusal, after which an engine would get the whole table.

@@ -29,9 +29,11 @@ type source struct {
 	layouts   map[int]*manifest.Layout
 	// withNaN has the specs with the partition NaN. withEquality has those with equality deletes, from the walk on.
 	withNaN, withEquality map[int]bool
-	headers              headers
-	evidence             *evidence
-	positions            *positionIndex // is set by walk
+	headers               headers
+	evidence              *evidence
+	// positions and equality are set by walk, before it visits data files.
+	positions *positionIndex
+	equality  equalityIndex
 }
 
 // openSource reads the manifest list of main. It returns nil if the table has no snapshot there.
@@ -46,7 +48,7 @@ func openSource(ctx context.Context, store Store, t *iceberg.Table) (*source, er
 func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) (*source, error) {
 	snapshot, ok := t.Snapshot(id)
 	s := &source{store: store, table: t, snapshot: snapshot, layouts: map[int]*manifest.Layout{}, headers: newHeaders()}
-	s.withNaN, s.withEquality, s.evidence = map[int]bool{}, map[int]bool{}, newEvidence(store, t)
+	s.withNaN, s.withEquality, s.evidence = map[int]bool{}, map[int]bool{}, newEvidence()
 	switch {
 	case !ok || s.snapshot.ManifestList == "":
 		return nil, refused("snapshot %d has no manifest list", id)
@@ -99,7 +101,6 @@ func (s *source) layout(specID int) (*manifest.Layout, error) {
 	s.layouts[specID] = l
 	return l, nil
 }
-
 
 func (s *source) hasLayout(specID int) bool {
 	_, err := s.layout(specID)

@@ -63,31 +63,29 @@ func (c counts) addManifest(m *manifest.Manifest) {
 	}
 }
 
-// added counts a new data file.
-func (c counts) added(r *manifest.Record) {
-	c.addTotals(1, r.Content, r.Records, r.Size)
-	c["added-data-files"]++
-	c["added-records"] += r.Records
-	c["added-files-size"] += r.Size
-}
+// added counts a new file.
+func (c counts) added(r *manifest.Record) { c.count(r, 1, "added-", "added-") }
 
 // removed counts a removed file.
-func (c counts) removed(r *manifest.Record) {
+func (c counts) removed(r *manifest.Record) { c.count(r, -1, "removed-", "deleted-") }
+
+// count counts a file under the names with a prefix. Those of data files have their own.
+func (c counts) count(r *manifest.Record, sign int64, prefix, dataPrefix string) {
 	bytes := storedBytes(r.Size, r.ContentSize)
-	c.addTotals(-1, r.Content, r.Records, bytes)
-	c["removed-files-size"] += bytes
-	files, rows := "removed-position-delete-files", "removed-position-deletes"
+	c.addTotals(sign, r.Content, r.Records, bytes)
+	c[prefix+"files-size"] += bytes
+	files, rows := prefix+"position-delete-files", prefix+"position-deletes"
 	switch {
 	case r.Content == contentData:
-		files, rows = "deleted-data-files", "deleted-records"
+		files, rows = dataPrefix+"data-files", dataPrefix+"records"
 	case r.Content == contentEqualityDeletes:
-		files, rows = "removed-equality-delete-files", "removed-equality-deletes"
+		files, rows = prefix+"equality-delete-files", prefix+"equality-deletes"
 	case r.ContentSize >= 0:
-		files = "removed-dvs"
+		files = prefix + "dvs"
 	}
 	c[files]++
 	c[rows] += r.Records
 	if r.Content != contentData {
-		c["removed-delete-files"]++
+		c[prefix+"delete-files"]++
 	}
 }

@@ -3,13 +3,13 @@ package rewrite
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
-	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
 // ConflictError is the ErrConflict of Replace. The groups that it does not name can be passed to Replace again.
@@ -27,14 +27,15 @@ func (e *ConflictError) Unwrap() error { return ErrConflict }
 
 // validation compares compacted groups with the snapshot that main has now.
 type validation struct {
+	*deleteUses
+	source  *source
 	done    []*Compacted
 	inputs  map[string]*replacedFile // by path
 	outputs map[string]bool
 	void    map[int]string // reasons by group
 	totals  counts
 
-	deletes map[deleteKey]*liveDelete
-	// touched has the manifests with inputs.
+	// touched has the manifests with inputs that are removed or get a new delete file.
 	touched map[*manifest.Listed]bool
 }
 
@@ -42,20 +43,14 @@ type replacedFile struct {
 	*Input
 	group int
 	found bool
-}
-
-// liveDelete is a delete file of the snapshot.
-type liveDelete struct {
-	manifests []*manifest.Listed // that list it
-	sequence  int64              // the highest one of its entries
-	// needed is true if the file can apply to rows that remain. isInputVector is true for the deletion vector of an input.
-	needed, isInputVector bool
+	// merged is true if the file has a new delete file.
+	merged bool
 }
 
 func newValidation(t *iceberg.Table, done []*Compacted) (*validation, error) {
 	v := &validation{
 		done: done, inputs: map[string]*replacedFile{}, outputs: map[string]bool{}, void: map[int]string{}, totals: counts{},
-		deletes: map[deleteKey]*liveDelete{}, touched: map[*manifest.Listed]bool{},
+		deleteUses: newDeleteUses(), touched: map[*manifest.Listed]bool{},
 	}
 	for _, name := range totals {
 		v.totals[name] = 0
@@ -72,8 +67,14 @@ func newValidation(t *iceberg.Table, done []*Compacted) (*validation, error) {
 			}
 			v.inputs[in.File.Path] = &replacedFile{Input: in, group: i}
 		}
-		for _, out := range c.Outputs {
-			v.outputs[out.Path] = true
+		for _, out := range c.Deletes {
+			v.inputs[out.DataPath].merged = true
+		}
+		for _, path := range c.Paths {
+			v.outputs[path] = true
+		}
+		if c.Group.KeepsFiles != done[0].Group.KeepsFiles {
+			return nil, errors.New("rewrite: groups that keep their files need a snapshot of their own")
 		}
 		if c.Group.Basis != basis {
 			v.reject(i, "the schema, the name mapping or the format version is no longer that of the plan")
@@ -108,27 +109,28 @@ func (v *validation) reject(group int, format string, args ...any) {
 
 func (v *validation) visit(m *visited) error {
 	v.totals.addManifest(m.manifest)
-	if m.listed.Deletes {
-		for i := range m.manifest.Len() {
-			key := keyAt(m.manifest, i)
-			if v.deletes[key] == nil {
-				v.deletes[key] = &liveDelete{}
-			}
-			d := v.deletes[key]
-			d.manifests, d.sequence = append(d.manifests, m.listed), max(d.sequence, m.manifest.Number(manifest.SequenceNumber, i))
-		}
+	v.addDeletes(m)
+	if v.hasOutput(m.manifest) {
+		return ErrCommitted
 	}
-	for _, f := range m.files {
-		if v.outputs[f.File.Path] {
-			return ErrCommitted
-		}
-		if in := v.inputs[f.File.Path]; in != nil {
-			v.touched[m.listed] = true
-			v.compare(in, &f)
+	for i := range m.files {
+		f := &m.files[i]
+		in := v.inputs[f.File.Path]
+		if in == nil {
+			v.needPositions(f)
+			v.needEquality(f.Scope, f.sequence)
 			continue
 		}
+		v.compare(in, f)
+		g := &v.done[in.group].Group
+		v.needEquality(f.Scope, g.SequenceNumber)
+		if g.KeepsFiles && !in.merged {
+			v.needPositions(f)
+			continue
+		}
+		v.touched[m.listed] = true
 		for _, d := range f.Deletes {
-			v.deletes[keyOf(d)].needed = true
+			v.deletes[keyOf(d)].mustGo = d.Format == "puffin"
 		}
 	}
 	return nil
@@ -150,17 +152,13 @@ func (v *validation) compare(in *replacedFile, now *liveFile) {
 		applied[keyOf(&g.Deletes[i])] = true
 	}
 	for _, d := range now.Deletes {
-		live := v.deletes[keyOf(d)]
-		_, known := applied[keyOf(d)]
-		applied[keyOf(d)] = false
-		switch {
-		case d.Content == scan.EqualityDeletes && live.sequence > g.SequenceNumber:
-			live.needed = true
-		case !known:
+		if _, known := applied[keyOf(d)]; !known {
 			v.reject(in.group, "rows of %s were deleted by %s", was.Path, d.Path)
-		case d.Format == "puffin":
-			live.isInputVector = true
 		}
+		applied[keyOf(d)] = false
+	}
+	if v.source.equality.digest(now, g.SequenceNumber) != in.equality {
+		v.reject(in.group, "older equality deletes of %s were added or removed", was.Path)
 	}
 	for key, missing := range applied {
 		if missing {
@@ -192,8 +190,8 @@ func (v *validation) findCommitted(ctx context.Context, store Store, t *iceberg.
 			return err
 		}
 		// All snapshots of format version 1 have the same sequence number.
-		if snapshot.SequenceNumber < since.Group.SequenceNumber || snapshot.Operation != "replace" ||
-			t.SnapshotSummary(snapshot.ID)[iceberg.MaintenanceKey] != compactWork {
+		if snapshot.SequenceNumber < since.Group.SequenceNumber || snapshot.Operation == "append" ||
+			!slices.Contains([]string{compactWork, deletesWork}, t.SnapshotSummary(snapshot.ID)[iceberg.MaintenanceKey]) {
 			continue
 		}
 		s, err := openSnapshot(ctx, store, t, snapshot.ID)
@@ -210,13 +208,17 @@ func (v *validation) findCommitted(ctx context.Context, store Store, t *iceberg.
 
 func (v *validation) findOutput(l *manifest.Listed, body []byte) error {
 	m, err := readManifest(l, body)
-	if err != nil {
-		return err
+	if err == nil && v.hasOutput(m) {
+		return ErrCommitted
 	}
+	return err
+}
+
+func (v *validation) hasOutput(m *manifest.Manifest) bool {
 	for i := range m.Len() {
 		if path, _ := m.Text(manifest.Path, i); v.outputs[path] {
-			return ErrCommitted
+			return true
 		}
 	}
-	return nil
+	return false
 }

@@ -21,7 +21,7 @@ func keyAt(m *manifest.Manifest, i int) deleteKey {
 	return deleteKey{path, m.Number(manifest.ContentOffset, i), m.Number(manifest.ContentSize, i)}
 }
 
-// liveFile is a data file of the snapshot, with the delete files that apply to it.
+// liveFile is a data file of the snapshot, with the position deletes that apply to it.
 type liveFile struct {
 	scan.Task
 	sequence int64 // of the data
@@ -39,7 +39,7 @@ type visited struct {
 	files    []liveFile // nil for delete files
 }
 
-// walk visits the manifests of delete files and then those of data files. Deletes are matched by the content of the files: see evidence.
+// walk visits the manifests of delete files and then those of data files. Position deletes are matched by the content of the files: see evidence.
 func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 	plan, err := scan.New(s.table, scan.Request{})
 	if err != nil {
@@ -60,17 +60,15 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 	}); err != nil {
 		return err
 	}
-	deletes, positions, err := plan.DoubtedDeletes(ofDeletes)
+	deletes, doubted, err := plan.DoubtedDeletes(ofDeletes)
 	if err != nil {
 		return refusal(err, "delete files")
 	}
-	if s.positions, err = s.evidence.indexPositions(ctx, s.store, positions); err != nil {
+	s.equality = indexEquality(doubted.Equality)
+	if s.positions, err = s.evidence.indexPositions(ctx, s.store, doubted.Positions); err != nil {
 		return err
 	}
-	// A stream's manifests have few files each, so the keys are read for several manifests together.
-	var waiting []*visited
-	var size int
-	err = s.fetch(ctx, only(false), func(l *manifest.Listed, body []byte) error {
+	return s.fetch(ctx, only(false), func(l *manifest.Listed, body []byte) error {
 		m, err := readManifest(l, body)
 		if err != nil {
 			return err
@@ -81,40 +79,13 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 			if err != nil {
 				return err
 			}
-			v.files = append(v.files, liveFile{Task: task, sequence: m.Number(manifest.SequenceNumber, len(v.files))})
+			f := liveFile{Task: task, sequence: m.Number(manifest.SequenceNumber, len(v.files))}
+			s.positions.apply(s, &f)
+			v.files = append(v.files, f)
 		}
 		if err := checkFiles(l, int64(len(v.files))); err != nil {
 			return err
 		}
-		if waiting, size = append(waiting, v), size+len(body); len(waiting) < readAtOnce && size < waitingBytes {
-			return nil
-		}
-		all := waiting
-		waiting, size = nil, 0
-		return s.visitData(ctx, all, visit)
+		return visit(v)
 	})
-	if err != nil {
-		return err
-	}
-	return s.visitData(ctx, waiting, visit)
-}
-
-// waitingBytes limits the manifests that a walk holds before it visits them.
-const waitingBytes = 1 << 20
-
-// visitData completes the deletes of the files in some manifests, and visits those.
-func (s *source) visitData(ctx context.Context, manifests []*visited, visit func(*visited) error) error {
-	if err := s.readKeyRanges(ctx, manifests); err != nil {
-		return err
-	}
-	for _, v := range manifests {
-		for i := range v.files {
-			s.evidence.applyExcluded(&v.files[i])
-			s.positions.apply(s, &v.files[i])
-		}
-		if err := visit(v); err != nil {
-			return refusal(err, v.listed.Path)
-		}
-	}
-	return nil
 }

@@ -69,48 +69,49 @@ func (w *worker) requireStableFilters(t *iceberg.Table) error {
 
 func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEngine bool, result *state.JobResult) error {
 	groups, err := rewrite.PlanCompaction(ctx, w.inputs(), t, w.ignores(GuardEqualityDeletes))
-	var input int64
+	if !w.ConvertsDeletes {
+		groups = slices.DeleteFunc(groups, func(g rewrite.Group) bool { return g.KeepsFiles })
+	}
+	var planned, made progress
 	for _, g := range groups {
-		input += g.Before.Bytes
+		if planned.wouldMergeDeletes = g.KeepsFiles; !g.KeepsFiles {
+			planned.data.add(g.Before, rewrite.Count{})
+		}
 	}
 	switch {
 	case err != nil && len(groups) == 0:
 		return err
-	case fitForEngine && input>>30 >= engineGB && (err == nil || needsEngine(err)):
+	case fitForEngine && planned.data.before.Bytes>>30 >= engineGB && (err == nil || needsEngine(err)):
 		return fmt.Errorf("%w: the files to compact have more than %d GB", rewrite.ErrRefused, engineGB)
-	case len(groups) == 0:
-		report(result, "nothing to compact")
-		return nil
 	case w.DryRun:
-		for _, g := range groups {
-			addCounts(result, g.Before, rewrite.Count{})
-		}
+		made = planned
 	default:
-		err = rewrite.Gravest(w.compactGroups(ctx, t, groups, result), err)
+		err = rewrite.Gravest(w.compactGroups(ctx, t, groups, &made), err)
 	}
-	if result.FilesBefore > 0 {
-		report(result, "%s %s", w.did("compacted", "compact"), counted(result.FilesBefore, "data file"))
+	if w.reportProgress(result, &made); result.Message == "" && err == nil {
+		report(result, "nothing to compact")
 	}
 	return err
 }
 
-// compactGroups goes on after a group that is refused or void, and returns the gravest such reason.
-func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, result *state.JobResult) (gravest error) {
+// compactGroups goes on after a group that is refused or void, and returns the gravest such reason. The groups that keep their
+// files get the last commit together, because equality deletes can apply to all of them.
+func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, made *progress) (gravest error) {
 	var done []*rewrite.Compacted
 	var bytes int64
 	for i, g := range groups {
 		w.step(ctx, "compact: group %d of %d, with %s", i+1, len(groups), counted(g.Before.Files, "file"))
-		made, err := w.compactGroup(ctx, t, g)
+		c, err := w.compactGroup(ctx, t, g)
 		if err != nil && !errors.Is(err, rewrite.ErrRefused) {
-			return cmp.Or(w.replace(ctx, done, result), err)
+			return cmp.Or(w.replace(ctx, done, made), err)
 		}
-		if gravest = rewrite.Gravest(gravest, err); made != nil {
-			done, bytes = append(done, made), bytes+made.Group.Before.Bytes
+		if gravest = rewrite.Gravest(gravest, err); c != nil {
+			done, bytes = append(done, c), bytes+c.Group.Before.Bytes
 		}
-		if len(done) < commitGroups && bytes < commitBytes && i < len(groups)-1 {
+		if i < len(groups)-1 && groups[i+1].KeepsFiles == g.KeepsFiles && (g.KeepsFiles || len(done) < commitGroups && bytes < commitBytes) {
 			continue
 		}
-		err = w.replace(ctx, done, result)
+		err = w.replace(ctx, done, made)
 		if err != nil && !errors.Is(err, rewrite.ErrConflict) {
 			return err
 		}
@@ -120,7 +121,7 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 }
 
 // compactGroup begins again without each file that is refused, and returns the gravest reason together with the result.
-// The result is nil if no rows were rewritten.
+// The result is nil if nothing was rewritten.
 func (w *worker) compactGroup(ctx context.Context, t *iceberg.Table, g rewrite.Group) (made *rewrite.Compacted, gravest error) {
 	for more := true; more; {
 		w.store.uploaded = nil
@@ -138,7 +139,7 @@ func (w *worker) compactGroup(ctx context.Context, t *iceberg.Table, g rewrite.G
 }
 
 // replace commits the groups that are still valid, and deletes the new files of the others.
-func (w *worker) replace(ctx context.Context, done []*rewrite.Compacted, result *state.JobResult) (void error) {
+func (w *worker) replace(ctx context.Context, done []*rewrite.Compacted, total *progress) (void error) {
 	for len(done) > 0 {
 		var refused error // by the validation, so that no commit was tried
 		made, err := w.commit(ctx, func(t *iceberg.Table) (made *rewrite.Change, err error) {
@@ -150,7 +151,7 @@ func (w *worker) replace(ctx context.Context, done []*rewrite.Compacted, result 
 		var conflict *rewrite.ConflictError
 		switch {
 		case err == nil:
-			addCounts(result, made.Before, made.After)
+			total.add(made, done[0].Group.KeepsFiles)
 			return void
 		case errors.As(err, &conflict):
 			void = fmt.Errorf("%w; the next run tries again", err)

@@ -1,0 +1,77 @@
+package rows
+
+import (
+	"encoding/binary"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
+)
+
+// keyColumns returns the columns of equality deletes. Deletes still apply after their columns were dropped.
+func keyColumns(t *iceberg.Table, ids []int64) (columns []*column, err error) {
+	if len(ids) == 0 {
+		return nil, refuse("the equality deletes have no columns")
+	}
+	for _, id := range ids {
+		path, err := t.FieldPath(int(id))
+		if err != nil {
+			return nil, err
+		}
+		if path == nil {
+			return nil, refuse("the equality deletes use the field id %d, which no schema of the table has", id)
+		}
+		c, err := newColumn(path...)
+		if err != nil {
+			return nil, err
+		}
+		if c.maxRep > 0 || c.field.Type.IsFloat() {
+			return nil, refuse("the equality deletes use the column %s, which is a floating-point number or in a list or map", c.name)
+		}
+		columns = append(columns, c)
+	}
+	return columns, nil
+}
+
+// openColumns returns a reader of some columns of a data file, with the values that a rewrite would give them.
+func openColumns(src *source, t *iceberg.Table, mapping nameMapping, data *scan.File, columns []*column) (*reader, error) {
+	identities, err := identityValues(t, data)
+	if err != nil {
+		return nil, err
+	}
+	f, err := openFile(src, data.Records, mapping)
+	if err != nil {
+		return nil, err
+	}
+	return f.newReader(columns, identities)
+}
+
+// keyBuffer has the memory for the keys of a batch.
+type keyBuffer [][]byte
+
+// read returns the key of each row of the current batch. The key's columns begin at the reader's column first.
+func (b *keyBuffer) read(r *reader, first int, columns []*column) ([][]byte, error) {
+	for len(*b) < r.rows {
+		*b = append(*b, nil)
+	}
+	keys := (*b)[:r.rows]
+	for row := range keys {
+		keys[row] = keys[row][:0]
+	}
+	for i, c := range columns {
+		v, err := r.read(first + i)
+		if err != nil {
+			return nil, err
+		}
+		next := 0
+		for row, def := range v.def {
+			if def < c.maxDef {
+				keys[row] = append(keys[row], 0)
+				continue
+			}
+			value := v.at(next)
+			keys[row] = append(binary.AppendUvarint(keys[row], uint64(len(value))+1), value...)
+			next++
+		}
+	}
+	return keys, nil
+}

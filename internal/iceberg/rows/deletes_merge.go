@@ -1,0 +1,116 @@
+package rows
+
+import (
+	"context"
+	"encoding/binary"
+	"math"
+	"slices"
+
+	"github.com/RoaringBitmap/roaring/v2"
+	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
+)
+
+// DeleteOutput is a new delete file with all deleted positions of one data file.
+type DeleteOutput struct {
+	Output
+	DataPath string
+	// ContentOffset and ContentSize locate a deletion vector in its Puffin file. They are -1 for position deletes in Parquet.
+	ContentOffset, ContentSize int64
+}
+
+// MergeDeletes writes one delete file for each input: position deletes, or a deletion vector from format version 3 on. It
+// leaves out an input that has such a file already. newPath returns the location of the next new file, without its extension.
+// Each new file has been read back and compared.
+//
+// MergeDeletes deletes nothing: after an error, files may exist at the locations that newPath returned.
+func MergeDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []Input, newPath func() string) (files []DeleteOutput, err error) {
+	l, err := newPositionLayout(t)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkInputs(inputs); err != nil {
+		return nil, err
+	}
+	positions := newPositionDeletes(store, inputs)
+	for i := range inputs {
+		in := &inputs[i]
+		mask, err := positions.take(ctx, &in.Task)
+		if err != nil {
+			return nil, &FileError{&in.Task.File, err}
+		}
+		deleted := roaring.FromDense(mask.bits, true)
+		before := int64(deleted.GetCardinality())
+		if in.Matched != nil {
+			deleted.Or(in.Matched)
+		}
+		if count := int64(deleted.GetCardinality()); count == 0 || count == before && isMerged(&in.Task, count) {
+			continue
+		}
+		file := DeleteOutput{DataPath: in.Task.File.Path, ContentOffset: -1, ContentSize: -1}
+		if t.FormatVersion() > 2 {
+			err = file.writeVector(ctx, store, newPath()+".puffin", deleted, mask.rows)
+		} else {
+			err = file.writePositions(ctx, &outputs{store: store, layout: l, newPath: func() string { return newPath() + ".parquet" }}, deleted)
+		}
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, file)
+	}
+	return files, nil
+}
+
+// isMerged reports whether a new delete file would be no better. The files that a data file shares can stay for the others.
+func isMerged(task *scan.Task, deleted int64) bool {
+	own := slices.DeleteFunc(slices.Clone(task.Deletes), func(d *scan.File) bool { return d.ReferencedFile != task.File.Path })
+	return len(own) == 1 && own[0].Records == deleted
+}
+
+// newPositionLayout returns the form of position deletes. Clients find a file's deletes by the bounds of the path, so those are whole.
+func newPositionLayout(t *iceberg.Table) (*layout, error) {
+	codec, err := newCodec(t.Properties())
+	if err != nil {
+		return nil, err
+	}
+	l := &layout{codec: codec, fileBytes: math.MaxInt64, rowGroupBytes: 32 << 20, pageBytes: 1 << 20, pageRows: 1 << 17, dictionaryBytes: 1 << 16}
+	if err := l.addGroup(format.SchemaElement{Name: "table"}, nil, positionFields()); err != nil {
+		return nil, err
+	}
+	for _, c := range l.columns {
+		c.metrics = metricsMode{counts: true, boundLength: math.MaxInt}
+	}
+	return l, nil
+}
+
+func (f *DeleteOutput) writePositions(ctx context.Context, to *outputs, deleted *roaring.Bitmap) error {
+	defer to.abort()
+	var paths, positions vector
+	batch, next := make([]uint32, batchRows), deleted.ManyIterator()
+	for rows := next.NextMany(batch); rows > 0; rows = next.NextMany(batch) {
+		paths.reset(0)
+		positions.reset(8)
+		for _, position := range batch[:rows] {
+			paths.add([]byte(f.DataPath))
+			positions.data = binary.LittleEndian.AppendUint64(positions.data, uint64(position))
+		}
+		for i, v := range []*vector{&paths, &positions} {
+			v.rep, v.def = appendZeros(v.rep[:0], rows), appendZeros(v.def[:0], rows)
+			if err := to.add(ctx, i, v, rows); err != nil {
+				return err
+			}
+		}
+		if err := to.endBatch(ctx, rows); err != nil {
+			return err
+		}
+	}
+	if err := to.flush(ctx); err != nil {
+		return err
+	}
+	if f.Output = to.files[0]; f.Records != int64(deleted.GetCardinality()) {
+		return refuse("the deletes of %s don't fit into one file", f.DataPath)
+	}
+	return nil
+}

@@ -1,0 +1,48 @@
+package worker
+
+import (
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
+)
+
+// progress counts the files that a compaction has replaced.
+type progress struct {
+	// deletes has the delete files of data files that stay.
+	data, deletes replaced
+	// wouldMergeDeletes stands for deletes in a dry run.
+	wouldMergeDeletes bool
+}
+
+type replaced struct{ before, after rewrite.Count }
+
+func (r *replaced) add(before, after rewrite.Count) {
+	r.before.Files, r.before.Bytes = r.before.Files+before.Files, r.before.Bytes+before.Bytes
+	r.after.Files, r.after.Bytes = r.after.Files+after.Files, r.after.Bytes+after.Bytes
+}
+
+// add counts a commit. The change is nil if none was needed.
+func (p *progress) add(c *rewrite.Change, ofDeletes bool) {
+	switch {
+	case c == nil:
+	case ofDeletes:
+		p.deletes.add(c.Before, c.After)
+	default:
+		p.data.add(c.Before, c.After)
+	}
+}
+
+func (w *worker) reportProgress(result *state.JobResult, p *progress) {
+	addCounts(result, p.data.before, p.data.after)
+	addCounts(result, p.deletes.before, p.deletes.after)
+	if n := p.data.before.Files; n > 0 {
+		report(result, "%s %s", w.did("compacted", "compact"), counted(n, "data file"))
+	}
+	switch removed, written := p.deletes.before.Files, p.deletes.after.Files; {
+	case p.wouldMergeDeletes:
+		report(result, "would merge or remove delete files")
+	case written > 0:
+		report(result, "replaced %s by %d", counted(removed, "delete file"), written)
+	case removed > 0:
+		report(result, "removed %s", counted(removed, "delete file"))
+	}
+}
