@@ -43,7 +43,7 @@ type Change struct {
 	Set, Removed []string
 
 	event *state.Event
-	// expired are the keys of the snapshots that the change has removed.
+	// expired are the keys of the snapshots that the change has removed, or whose parent it has removed.
 	expired [][]byte
 }
 
@@ -234,8 +234,8 @@ func (c *Change) describeTable(before, after *state.View) error {
 	}
 	// The end keeps the scan from the snapshots of later commits.
 	added := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Snapshots), 0), End: state.PartKey(id, uint8(iceberg.Snapshots), t.NextSnapshotOrdinal())}
+	var expired []state.KeyRange
 	if c.Verb != "create" {
-		var expired []state.KeyRange
 		for _, key := range slices.SortedFunc(slices.Values(c.expired), bytes.Compare) {
 			expired = append(expired, state.KeyRange{Start: key, End: append(slices.Clip(key), 0)})
 		}
@@ -244,8 +244,12 @@ func (c *Change) describeTable(before, after *state.View) error {
 		}
 		added.Start = state.PartKey(id, uint8(iceberg.Snapshots), old.NextSnapshotOrdinal())
 	}
+	changed := expired
 	if bytes.Compare(added.Start, added.End) < 0 {
-		t, err = metadata.ReadOutline(after, id, []state.KeyRange{added})
+		changed = append(changed, added)
+	}
+	if changed != nil {
+		t, err = metadata.ReadOutline(after, id, changed)
 	}
 	switch {
 	case err != nil:

@@ -78,6 +78,7 @@ type builder struct {
 	addedMs                               int64   // latest timestamp of these
 	addedToMain                           []int64 // snapshots of this commit that main referred to
 	snapshotsRemoved                      bool
+	expires                               bool // the commit has remove-snapshots, perhaps without an effect
 	replaced                              bool // the commit gives the table new content
 	ownsProperties                        bool
 	ownsRefs                              bool
@@ -152,6 +153,7 @@ func (b *builder) now() int64 {
 }
 
 func (b *builder) build() (*Table, Changes, error) {
+	b.forgetExpiredParents()
 	if b.base != nil && !b.changed {
 		return b.base, Changes{Empty: true}, nil
 	}

@@ -128,6 +128,7 @@ func (b *builder) ownRefs() {
 }
 
 func (b *builder) removeSnapshots(ids []int64) error {
+	b.expires = true
 	gone := setOf(slices.DeleteFunc(slices.Clone(ids), func(id int64) bool { return !b.hasSnapshot(id) }))
 	if len(gone) == 0 {
 		return nil

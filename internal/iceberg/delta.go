@@ -210,10 +210,16 @@ func (d *Delta) properties(before, after map[string]string) {
 	}
 }
 
+// snapshotsOnlyIn returns the snapshots that another version lacks. One that has only forgotten its parent is the same.
+func snapshotsOnlyIn(t, other *Table) []item {
+	return onlyIn(slices.Collect(t.lists[Snapshots].all()), slices.Collect(other.lists[Snapshots].all()), func(it item) []byte {
+		return fmt.Append(nil, it.ordinal, it.id)
+	})
+}
+
 func (d *Delta) snapshots(before, after *Table) {
-	old, current := slices.Collect(before.lists[Snapshots].all()), slices.Collect(after.lists[Snapshots].all())
 	added := map[int64]bool{}
-	for _, it := range onlyIn(current, old, rawItem) {
+	for _, it := range snapshotsOnlyIn(after, before) {
 		d.addSnapshot(it.raw)
 		added[it.id] = true
 	}
@@ -237,7 +243,7 @@ func (d *Delta) snapshots(before, after *Table) {
 
 func (d *Delta) expired(before, after *Table) {
 	var removed []int64
-	for _, it := range onlyIn(slices.Collect(before.lists[Snapshots].all()), slices.Collect(after.lists[Snapshots].all()), rawItem) {
+	for _, it := range snapshotsOnlyIn(before, after) {
 		removed = append(removed, it.id)
 	}
 	if removed != nil {

@@ -26,9 +26,14 @@ type Expiry struct {
 	HeldBy []string
 	// HeldForReaders counts the others that stay only because a streaming reader may have its position there.
 	HeldForReaders int
+	// BlocksUpserts is true if the id of a parent that has expired earlier stops Flink's upserts. Any expiry mends that.
+	BlocksUpserts bool
 	// NextMs is the earliest time at which more may expire without a commit, or math.MaxInt64.
 	NextMs int64
 }
+
+// HasWork reports whether an expiry would change the table.
+func (e *Expiry) HasWork() bool { return len(e.Snapshots)+len(e.Refs) > 0 || e.BlocksUpserts }
 
 // expirer is the state of one call of Expiry.
 type expirer struct {
@@ -97,7 +102,7 @@ func (t *Table) Expiry(nowMs int64) (*Expiry, error) {
 		}
 	}
 	e.keepPositions(branches, all)
-	e.HeldForReaders = e.keep(forReaders)
+	e.HeldForReaders, e.BlocksUpserts = e.keep(forReaders), len(t.blockingUpserts()) > 0
 	for _, s := range all {
 		if !e.kept[s.ID] {
 			e.Snapshots = append(e.Snapshots, s)

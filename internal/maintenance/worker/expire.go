@@ -51,7 +51,7 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 		return doubtf("%v", err)
 	}
 	expired := len(expiry.Snapshots)
-	if expired+len(expiry.Refs) > 0 || t.meta.OldestMetadataVersion(t.MetadataLocation) > t.MetadataVersion {
+	if expiry.HasWork() || t.meta.OldestMetadataVersion(t.MetadataLocation) > t.MetadataVersion {
 		w.step(ctx, "expire: checking the table")
 		if err := w.requireSound(ctx, t); err != nil {
 			return err
@@ -72,6 +72,9 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 	}
 	if len(expiry.Refs) > 0 {
 		report(result, "%s %s", w.did("removed", "remove"), counted(len(expiry.Refs), "reference"))
+	}
+	if expiry.BlocksUpserts {
+		report(result, "%s the ids of expired parents, which stop Flink's upserts", w.did("removed", "remove"))
 	}
 	if expiry.Held > 0 { // The next result names further keys. A cut one would free more than was meant.
 		report(result, "kept %s because a writer may look for its last commit there (if none does, add %s to the table property %s)",

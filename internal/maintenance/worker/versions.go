@@ -32,7 +32,7 @@ func newOwnVersions(t *table) *ownVersions {
 	for id, ok := t.meta.CurrentSnapshotID(); ok && !own.quiet[id]; {
 		own.quiet[id] = true
 		s, found := t.meta.Snapshot(id)
-		id, ok = s.Parent(), found && isMaintenance(t.meta, id)
+		id, ok = s.Parent(), found && s.ParentID != nil && isMaintenance(t.meta, id)
 	}
 	return own
 }

@@ -1,0 +1,108 @@
+package iceberg
+
+import (
+	"bytes"
+	"strings"
+)
+
+// A parent that has expired stops Flink's upserts in format version 3: before Iceberg 1.12 commits a deletion vector without a
+// starting snapshot, it requires that the oldest ancestor has no parent. So such tables forget the ids of expired parents.
+// Other tables keep them, because readers use them to notice that history is missing, and to go on after the last expired snapshot.
+
+const (
+	propUpsert = "write.upsert.enabled"
+	parentKey  = "parent-snapshot-id"
+)
+
+// isFlinkUpsert reports whether Flink has committed a snapshot that may have delete files.
+func isFlinkUpsert(snapshot []byte) bool {
+	if !bytes.Contains(snapshot, []byte(flinkJobKey)) {
+		return false
+	}
+	summary := summaryOf(snapshot)
+	return summary[flinkJobKey] != "" && summary["replace-partitions"] != "true" && (summary["operation"] == "overwrite" || summary["operation"] == "delete")
+}
+
+func (t *Table) takesUpserts() bool {
+	if strings.EqualFold(t.properties[propUpsert], "true") {
+		return true
+	}
+	for it := range t.lists[Snapshots].newestFirst() {
+		if isFlinkUpsert(it.raw) {
+			return true
+		}
+	}
+	return false
+}
+
+// parentOf returns the parent's id in a stored snapshot, or false if it has none.
+func parentOf(snapshot []byte) (int64, bool) {
+	for c := walkObject(snapshot); c.next(); {
+		if string(c.key) == parentKey {
+			return decodeInt(c.val, 64)
+		}
+	}
+	return 0, false
+}
+
+// blockingUpserts returns the ids of the snapshots that must forget their parents.
+func (t *Table) blockingUpserts() map[int64]bool {
+	if t.formatVersion < 3 || !t.takesUpserts() {
+		return nil
+	}
+	present, blocking := map[int64]bool{}, map[int64]bool{}
+	for it := range t.lists[Snapshots].all() {
+		present[it.id] = true
+	}
+	for it := range t.lists[Snapshots].all() {
+		if parent, ok := parentOf(it.raw); ok && !present[parent] {
+			blocking[it.id] = true
+		}
+	}
+	return blocking
+}
+
+// mayBlockUpserts reports whether a commit is worth a search through all snapshots.
+func (b *builder) mayBlockUpserts() bool {
+	if b.base == nil || b.formatVersion < 3 {
+		return false
+	}
+	if b.expires || b.formatVersion != b.base.formatVersion || b.properties[propUpsert] != b.base.properties[propUpsert] {
+		return true
+	}
+	// The first upsert may come after an expiry. The first snapshot of the list has a parent only then.
+	for first := range b.lists[Snapshots].all() {
+		if _, expired := parentOf(first.raw); !expired {
+			return false
+		}
+		break
+	}
+	for last := range b.lists[Snapshots].newestFirst() {
+		return len(b.added) > 0 && isFlinkUpsert(last.raw)
+	}
+	return false
+}
+
+// forgetExpiredParents removes the ids of expired parents if they would stop upserts.
+func (b *builder) forgetExpiredParents() {
+	if !b.mayBlockUpserts() {
+		return
+	}
+	blocking := b.blockingUpserts()
+	if len(blocking) == 0 {
+		return
+	}
+	b.changed = true
+	b.lists[Snapshots].edit(func(it item) []byte {
+		if !blocking[it.id] {
+			return it.raw
+		}
+		dst := []byte{'{'}
+		for c := walkObject(it.raw); c.next(); {
+			if string(c.key) != parentKey {
+				dst = appendRawMember(dst, string(c.key), c.val)
+			}
+		}
+		return append(dst, '}')
+	})
+}
