@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/floeberg/floeberg/fsm/state"
@@ -56,30 +55,19 @@ func describeView(_ *state.View, rec *state.ViewEntry, out *Overview) error {
 }
 
 func describeTable(v *state.View, rec *state.Table, out *Overview) error {
-	raw, err := metadata.ReadHead(v, rec.Id)
-	if err != nil {
-		return err
-	}
-	head, err := iceberg.ReadHeadOverview(raw)
+	head, err := metadata.ReadHeadOverview(v, rec.Id)
 	if out.UpdatedMs = head.LastUpdatedMs; err != nil || head.CurrentSnapshotID < 0 {
 		return err
 	}
-	// The current snapshot is nearly always the last one, so the search goes backwards in growing steps.
-	for end, step := head.NextSnapshot, uint64(1); end > 0 && out.Counts == nil; step *= 8 {
-		start := end - min(step, end)
-		keys := state.KeyRange{Start: state.PartKey(rec.Id, uint8(iceberg.Snapshots), start), End: state.PartKey(rec.Id, uint8(iceberg.Snapshots), end)}
-		var damaged error
-		err := v.Scan(keys, func(_ []byte, part state.Value) bool {
-			id, counts, err := iceberg.SnapshotCounts(part.Data)
-			if damaged = err; id == head.CurrentSnapshotID {
-				out.Counts = counts
-			}
-			return err == nil && out.Counts == nil
-		})
-		if err = cmp.Or(err, damaged); err != nil {
+	// The current snapshot is nearly always the last one.
+	for part, err := range metadata.NewestSnapshots(v, rec.Id, head.NextSnapshot, head.NextSnapshot) {
+		if err != nil {
 			return err
 		}
-		end = start
+		if id, counts, err := iceberg.SnapshotCounts(part); err != nil || id == head.CurrentSnapshotID {
+			out.Counts = counts
+			return err
+		}
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func (m *maintained) dueTimes(t *iceberg.Table) (map[worker.Part]uint64, error) 
 
 func expiryDue(t *iceberg.Table, unused *unusedFiles, nowMs uint64) uint64 {
 	due := notDue
-	if expiry, err := t.Expiry(int64(nowMs)); err == nil && len(expiry.Snapshots)+len(expiry.Refs) > 0 {
+	if expiry, err := t.Expiry(int64(nowMs)); err == nil && expiry.HasWork() {
 		due = nowMs
 	} else if err == nil && expiry.NextMs != math.MaxInt64 {
 		due = uint64(expiry.NextMs)
@@ -99,6 +99,11 @@ func (m *maintained) nextRun(results []*state.JobResult, interrupted bool) (uint
 	next := notDue
 	if m.schedule.ChangedMs != 0 {
 		next = soon
+		if _, compacts := due[worker.Compact]; compacts {
+			if next, err = m.busyDue(m.tx.View, settings, now, soon); err != nil {
+				return 0, err
+			}
+		}
 	}
 	for part, at := range due {
 		held := slices.ContainsFunc(results, func(r *state.JobResult) bool {

@@ -133,7 +133,7 @@ func (s *scheduler) sweepPage(p *ledger.Plan, warehouse string, from []byte) ([]
 	return nil, nil
 }
 
-// takeMarks makes the marked tables due within the interval. A mark that is written meanwhile may be deleted unread: the run
+// takeMarks makes the marked tables due within the interval, and busy ones sooner. A mark that is written meanwhile may be deleted unread: the run
 // comes after its commit in any case.
 func (s *scheduler) takeMarks(p *ledger.Plan, settings *clusterSettings) (bool, error) {
 	now, n := s.Ledger.NowMs(), 0
@@ -149,7 +149,10 @@ func (s *scheduler) takeMarks(p *ledger.Plan, settings *clusterSettings) (bool, 
 			return false, err
 		}
 		p.Write(command.DeleteKey(e.Key))
-		due := min(cmp.Or(table.schedule.DueMs, notDue), now+settings.intervalMs)
+		due, err := s.hasten(p, settings, table, e.Record, min(cmp.Or(table.schedule.DueMs, notDue), now+settings.intervalMs))
+		if err != nil {
+			return false, err
+		}
 		if due == table.schedule.DueMs && table.schedule.ChangedMs != 0 {
 			p.Require(command.KeyUnchanged(state.MaintenanceKey(table.id), table.revision))
 			continue

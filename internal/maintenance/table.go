@@ -68,7 +68,11 @@ func (m *maintained) scheduledParts() ([]worker.Part, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := m.tx.NearestProperty(m.Name.Namespace, t, catalog.PropMaintenance, m.tx.Warehouse.Maintenance)
+	return partsOf(m.tx, m.Name.Namespace, t)
+}
+
+func partsOf(tx *catalog.Tx, namespace catalog.Namespace, t *iceberg.Table) ([]worker.Part, error) {
+	text, err := tx.NearestProperty(namespace, t, catalog.PropMaintenance, tx.Warehouse.Maintenance)
 	if err != nil {
 		return nil, err
 	}

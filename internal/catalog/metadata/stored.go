@@ -6,6 +6,7 @@ import (
 	"errors"
 	"iter"
 	"math"
+	"slices"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -48,6 +49,42 @@ func ReadHead(v *state.View, id []byte) ([]byte, error) {
 		return nil, ledger.Unreadable(errHeadMissing)
 	}
 	return bytes.Clone(value.Data), nil
+}
+
+// ReadHeadOverview reads a few members of a table's head.
+func ReadHeadOverview(v *state.View, id []byte) (iceberg.HeadOverview, error) {
+	head, err := ReadHead(v, id)
+	if err != nil {
+		return iceberg.HeadOverview{}, err
+	}
+	overview, err := iceberg.ReadHeadOverview(head)
+	if err != nil {
+		err = ledger.Unreadable(err)
+	}
+	return overview, err
+}
+
+// NewestSnapshots yields the stored snapshots with some of the ordinals below next, the newest first. It reads them in pages
+// that grow, because most callers stop early.
+func NewestSnapshots(v *state.View, id []byte, next, ordinals uint64) iter.Seq2[[]byte, error] {
+	const maxPage = 128
+	return func(yield func([]byte, error) bool) {
+		for end, size, oldest := next, uint64(2), next-min(next, ordinals); end > oldest; size = min(4*size, maxPage) {
+			start := end - min(size, end-oldest)
+			var page [][]byte
+			keys := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Snapshots), start), End: state.PartKey(id, uint8(iceberg.Snapshots), end)}
+			if err := eachPartIn(v, keys, func(part iceberg.Part) bool { page = append(page, bytes.Clone(part.JSON)); return true }); err != nil {
+				yield(nil, err)
+				return
+			}
+			for _, part := range slices.Backward(page) {
+				if !yield(part, nil) {
+					return
+				}
+			}
+			end = start
+		}
+	}
 }
 
 // eachPart calls fn for each part of a table in order, until it returns false. The bytes

@@ -1,0 +1,101 @@
+package maintenance
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+const (
+	// A table is busy if main has got so many commits or delete files since its last run began, or deletes for such a part of its rows.
+	busyCommits, busyDeleteFiles, busyDeletedShare = 100, 20, 10
+	// busyShare is the part of the interval that a busy table waits after a run.
+	busyShare = 12
+	// busyLookBack bounds the snapshots that are read, with those of maintenance and of other branches.
+	busyLookBack = 256
+)
+
+// busyDue returns the time of the next run if the table is busy and that is before dueMs, or else dueMs. It does not check that
+// the table is compacted at all.
+func (s *scheduled) busyDue(v *state.View, settings *clusterSettings, nowMs, dueMs uint64) (uint64, error) {
+	if slices.ContainsFunc(s.schedule.Results, func(r *state.JobResult) bool { return r.Job == string(worker.Compact) && r.Outcome != worker.Done }) {
+		return dueMs, nil
+	}
+	task, _, known, err := v.Task(s.schedule.TaskId)
+	if err != nil {
+		return 0, ledger.Unreadable(err)
+	}
+	beganMs, endedMs := cmp.Or(s.schedule.StartedMs, s.schedule.RanMs), s.schedule.RanMs
+	if known {
+		beganMs, endedMs = task.CreatedMs, max(endedMs, task.FinishedMs)
+	}
+	// Runs take at most a third of the table's time.
+	early := max(nowMs, cmp.Or(endedMs, nowMs)+max(settings.intervalMs/busyShare, 2*(endedMs-min(beganMs, endedMs))))
+	if early >= dueMs || !isBusy(v, s.id, int64(beganMs)) {
+		return dueMs, nil
+	}
+	return early, nil
+}
+
+// isBusy reads only the summaries of the snapshots since a time, and decodes no table. It is false for a damaged table, whose
+// regular run reports the damage.
+func isBusy(v *state.View, tableID []byte, sinceMs int64) bool {
+	head, err := metadata.ReadHeadOverview(v, tableID)
+	if err != nil {
+		return false
+	}
+	var commits, deleteFiles, deletes, records int64
+	next := head.CurrentSnapshotID
+	for part, err := range metadata.NewestSnapshots(v, tableID, head.NextSnapshot, busyLookBack) {
+		if err != nil {
+			return false
+		}
+		s := iceberg.ReadActivity(part)
+		if s.ID != next {
+			continue
+		}
+		if s.TimestampMs < sinceMs {
+			return false
+		}
+		if next = s.ParentID; s.ID == head.CurrentSnapshotID {
+			records = s.TotalRecords
+		}
+		if !s.Maintenance {
+			commits, deleteFiles, deletes = commits+1, deleteFiles+s.DeleteFiles, deletes+s.Deletes
+		}
+		if commits >= busyCommits || deleteFiles >= busyDeleteFiles || records > 0 && deletes*busyDeletedShare >= records {
+			return true
+		}
+	}
+	return false
+}
+
+// hasten returns the due time of a marked table, which is before dueMs if the table is busy and compacted.
+func (s *scheduler) hasten(p *ledger.Plan, settings *clusterSettings, table *scheduled, name *state.KnownName, dueMs uint64) (uint64, error) {
+	if running, err := table.running(p.View); err != nil || running != nil {
+		return dueMs, err // The end of the run decides.
+	}
+	early, err := table.busyDue(p.View, settings, s.Ledger.NowMs(), dueMs)
+	if err != nil || early == dueMs || !s.isCompacted(p, table.id, name) {
+		return dueMs, err
+	}
+	return early, nil
+}
+
+// isCompacted reports whether compact is switched on for a table. It is false after an error, which the regular run meets too.
+func (s *scheduler) isCompacted(p *ledger.Plan, tableID []byte, name *state.KnownName) bool {
+	tx, errBegin := s.Catalog.Begin(p, name.Warehouse)
+	t, err := metadata.ReadOutline(p.View, tableID, nil)
+	if errors.Join(errBegin, err) != nil {
+		return false
+	}
+	parts, err := partsOf(tx, catalog.Path(name.Path).Identifier().Namespace, t)
+	return err == nil && slices.Contains(parts, worker.Compact)
+}
