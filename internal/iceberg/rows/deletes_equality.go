@@ -21,10 +21,13 @@ type Sequenced struct {
 	SequenceNumber int64
 }
 
+// Positions is a set of rows in one data file.
+type Positions = roaring.Bitmap
+
 // Match has the rows of a data file that equality deletes remove.
 type Match struct {
 	// Deleted has their positions. It is nil if there are none.
-	Deleted *roaring.Bitmap
+	Deleted *Positions
 	// Refused is the reason if they are unknown, because the file or one of its delete files can't be read.
 	Refused error
 }

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/RoaringBitmap/roaring/v2"
-
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
@@ -24,7 +22,7 @@ type Store interface {
 type Input struct {
 	Task scan.Task
 	// Matched has the rows that equality deletes remove, by MatchKeys, or is nil.
-	Matched *roaring.Bitmap
+	Matched *Positions
 	// SequenceNumber is the data sequence number of the file.
 	SequenceNumber int64
 }

@@ -2,6 +2,7 @@ package rewrite
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
@@ -16,16 +17,18 @@ const (
 	minFilesLeft = 2
 	// minDeleteFiles is the number of files of position deletes from which those of a data file are merged.
 	minDeleteFiles = 5
+	// costlyBytes is the size from which a file is not rewritten for the sake of much smaller ones.
+	costlyBytes = 8 << 20
 )
 
 // member is a data file that may be part of a group.
 type member interface {
-	// weight returns its rows, and whether its deletes demand the rewrite.
-	weight() (rows int64, manyDeletes bool)
+	// weight returns the file, and whether its deletes demand the rewrite.
+	weight() (f *scan.File, manyDeletes bool)
 }
 
-func (c *candidate) weight() (int64, bool) { return c.File.Records, c.manyDeletes }
-func (in Input) weight() (int64, bool)     { return in.File.Records, in.ManyDeletes }
+func (c *candidate) weight() (*scan.File, bool) { return &c.File, c.manyDeletes }
+func (in Input) weight() (*scan.File, bool)     { return &in.File, in.ManyDeletes }
 
 // choose returns the groups of a partition's files that are worth rewriting.
 func (p *planner) choose(files []*candidate) (groups [][]*candidate) {
@@ -48,31 +51,43 @@ func (p *planner) choose(files []*candidate) (groups [][]*candidate) {
 	return groups
 }
 
-// worthRewriting leaves out files until none has more than half of the rows, unless its deletes demand the rewrite. A row's
-// file therefore doubles with each rewrite, and a stream of small files does not rewrite the same rows all day.
-// It returns nil if too few files are left.
+// worthRewriting leaves out the files that dwarf the others, unless their deletes demand the rewrite. A row's file therefore
+// doubles with each rewrite, and a stream of small files does not rewrite the same rows all day. It returns nil if too few files are left.
 func worthRewriting[F member](files []F, minFiles int) []F {
 	var total int64
-	demanded := false
-	for _, f := range files {
-		rows, manyDeletes := f.weight()
-		total, demanded = total+rows, demanded || manyDeletes
-	}
-	for {
-		i := slices.IndexFunc(files, func(f F) bool {
-			rows, manyDeletes := f.weight()
-			return rows > total/2 && !manyDeletes
-		})
-		if i < 0 {
-			break
+	var optional []*scan.File
+	for _, member := range files {
+		f, manyDeletes := member.weight()
+		if total += f.Records; !manyDeletes {
+			optional = append(optional, f)
 		}
-		rows, _ := files[i].weight()
-		total, files = total-rows, slices.Delete(files, i, i+1)
 	}
+	demanded, limit := len(optional) < len(files), dwarfingRows(optional, total)
+	files = slices.DeleteFunc(files, func(member F) bool {
+		f, manyDeletes := member.weight()
+		return f.Records >= limit && !manyDeletes
+	})
 	if len(files) < minFiles && !demanded {
 		return nil
 	}
 	return files
+}
+
+// dwarfingRows returns the rows from which a file stays out of a group with a total of rows. That holds for a file with more rows than
+// all smaller ones. It also holds for up to four costly files, if each has more than twice the rows of all smaller ones.
+func dwarfingRows(files []*scan.File, total int64) (limit int64) {
+	slices.SortFunc(files, func(a, b *scan.File) int { return cmp.Compare(b.Records, a.Records) })
+	limit, larger := math.MaxInt64, 0
+	for _, f := range files {
+		total -= f.Records
+		if larger++; larger == minSmallFiles {
+			break
+		}
+		if larger == 1 && f.Records > total || f.Size >= costlyBytes && f.Records > 2*total {
+			limit, larger = f.Records, 0
+		}
+	}
+	return limit
 }
 
 // chooseToKeep returns the files of a partition that are in no group and get their deletes merged: those with equality

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/RoaringBitmap/roaring/v2"
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -43,7 +42,7 @@ type Input struct {
 	// ManyDeletes is true if the deletes alone make the file worth rewriting.
 	ManyDeletes bool
 	// Matched has the rows that equality deletes remove, or is nil.
-	Matched *roaring.Bitmap
+	Matched *rows.Positions
 
 	// equality is the digest of those deletes.
 	equality uint64

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/RoaringBitmap/roaring/v2/roaring64"
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -114,9 +113,9 @@ func storeRows[Row any](l *lake, f file, all []Row) {
 
 // vector deletes the first rows of a file. It adds a blob to the Puffin file.
 func (l *lake) vector(puffin string, of file, deleted int) file {
-	bitmap := roaring64.New()
+	bitmap := new(rows.Positions)
 	bitmap.AddRange(0, uint64(deleted))
-	body := append([]byte("\xD1\xD3\x39\x64"), succeeded(bitmap.ToBytes())...)
+	body := slices.Concat([]byte("\xD1\xD3\x39\x64\x01"), make([]byte, 11), succeeded(bitmap.ToBytes()))
 	blob := binary.BigEndian.AppendUint32(append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...), crc32.ChecksumIEEE(body))
 	f := l.newFile(1, of.part(), deleted)
 	f.Path, f.Format, f.ReferencedFile, f.ContentSize = "s3://lake/t/data/"+puffin, "PUFFIN", of.Path, int64(len(blob))
@@ -212,9 +211,9 @@ func (l *lake) readPositions(out *rows.DeleteOutput) (all []position) {
 		}
 		return all
 	}
-	bitmap := roaring64.New()
-	noError(bitmap.UnmarshalBinary(body[out.ContentOffset+8 : out.ContentOffset+out.ContentSize-4]))
-	for row := range roaring64.Values(bitmap) {
+	bitmap := new(rows.Positions)
+	noError(bitmap.UnmarshalBinary(body[out.ContentOffset+20 : out.ContentOffset+out.ContentSize-4]))
+	for _, row := range bitmap.ToArray() {
 		all = append(all, position{out.DataPath, int(row)})
 	}
 	return all

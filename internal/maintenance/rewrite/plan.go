@@ -5,8 +5,6 @@ import (
 	"hash/maphash"
 	"slices"
 
-	"github.com/RoaringBitmap/roaring/v2"
-
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
@@ -95,7 +93,7 @@ type candidate struct {
 	// hasEquality is true if equality deletes apply. keys has their fields, and matched the rows that they remove, or nil.
 	hasEquality bool
 	keys        []int64
-	matched     *roaring.Bitmap
+	matched     *rows.Positions
 	// refused is the reason to leave the file as it is, once it is inspected.
 	refused   error
 	inspected bool

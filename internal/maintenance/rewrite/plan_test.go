@@ -14,6 +14,13 @@ func TestPlanChoosesFiles(t *testing.T) {
 		f.Size = 384 << 20
 		return f
 	}
+	costly := func(l *lake, count int) (files []file) {
+		for range count {
+			f := l.data(0, 101)
+			f.Size, files = 8<<20, append(files, f)
+		}
+		return files
+	}
 	for name, c := range map[string]struct {
 		write func(*lake)
 		want  []int64 // files by group
@@ -24,6 +31,9 @@ func TestPlanChoosesFiles(t *testing.T) {
 		"a smaller target":   {func(l *lake) { l.appendFiles(0, 5); l.set("write.target-file-size-bytes", "400") }, nil},
 		"most of the rows":   {func(l *lake) { l.write([]file{l.data(0, 51)}); l.appendFiles(0, 5) }, []int64{5}},
 		"half of the rows":   {func(l *lake) { l.write([]file{l.data(0, 50)}); l.appendFiles(0, 5) }, []int64{6}},
+		"four costly files":  {func(l *lake) { l.write(costly(l, 4)); l.appendFiles(0, 5) }, []int64{5}},
+		"five costly files":  {func(l *lake) { l.write(costly(l, 5)); l.appendFiles(0, 5) }, []int64{10}},
+		"half a costly file": {func(l *lake) { l.write(costly(l, 4)); l.appendFiles(0, 6) }, []int64{10}},
 		"partitions, specs":  {func(l *lake) { l.appendFiles(0, 5); l.appendFiles(1, 4); l.appendFiles(unpartitioned, 6) }, []int64{5, 6}},
 		"a fifth is deleted": {func(l *lake) { f := large(l); l.write([]file{f, l.vector("a", f, 2)}) }, nil},
 		"30 % are deleted":   {func(l *lake) { f := large(l); l.write([]file{f, l.vector("a", f, 3), large(l)}) }, []int64{1}},

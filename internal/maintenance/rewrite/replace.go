@@ -11,11 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 )
 
-// The kinds of work in the summary of a snapshot of Replace.
-const (
-	compactWork = "compact"
-	deletesWork = "deletes"
-)
+// compactWork marks the summary of a snapshot that replaces data files.
+const compactWork = "compact"
 
 // Replace returns a snapshot in which the new files of the groups replace their inputs or their deletes, and writes its manifests
 // into folder. Either all groups keep their files, or none. The table is the current one: Replace validates the groups against all
@@ -67,7 +64,7 @@ func (r *replacement) keepsFiles() bool { return r.done[0].Group.KeepsFiles }
 func (r *replacement) write(ctx context.Context) (*Change, error) {
 	work := compactWork
 	if r.keepsFiles() {
-		if work = deletesWork; len(r.outputs)+len(r.removed) == 0 {
+		if work = iceberg.DeletesWork; len(r.outputs)+len(r.removed) == 0 {
 			return nil, nil
 		}
 		if err := r.addMergedDeletes(ctx); err != nil {

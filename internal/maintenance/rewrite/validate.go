@@ -191,7 +191,7 @@ func (v *validation) findCommitted(ctx context.Context, store Store, t *iceberg.
 		}
 		// All snapshots of format version 1 have the same sequence number.
 		if snapshot.SequenceNumber < since.Group.SequenceNumber || snapshot.Operation == "append" ||
-			!slices.Contains([]string{compactWork, deletesWork}, t.SnapshotSummary(snapshot.ID)[iceberg.MaintenanceKey]) {
+			!slices.Contains([]string{compactWork, iceberg.DeletesWork}, t.SnapshotSummary(snapshot.ID)[iceberg.MaintenanceKey]) {
 			continue
 		}
 		s, err := openSnapshot(ctx, store, t, snapshot.ID)
