@@ -16,9 +16,9 @@ import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
 from urllib.parse import urlsplit
 
+from processes import measure_command, peak_mib, seconds
 from pyiceberg.catalog import load_catalog
 from pyiceberg.transforms import IdentityTransform
 from pyspark.sql import SparkSession
@@ -29,27 +29,6 @@ catalog = load_catalog("python", type="rest", uri=uri, token=key)
 table = catalog.load_table(name)
 original = table.metadata.current_snapshot_id
 COMPACT = [program, "table", "maintain", name, "--only", "compact"]
-
-
-def read(path: Path | str) -> str:
-    try:
-        return Path(path).read_text()
-    except OSError:  # the process has ended
-        return ""
-
-
-def family(pid: int) -> list[int]:
-    children = [int(child) for task in Path(f"/proc/{pid}/task").glob("*") for child in read(task / "children").split()]
-    return [pid, *(member for child in children for member in family(child))]
-
-
-def seconds(root: int) -> float:
-    """Returns the processor time of a process and its descendants, also of those that have ended."""
-    return sum(int(n) for pid in family(root) for n in read(f"/proc/{pid}/stat").rpartition(")")[2].split()[11:15]) / os.sysconf("SC_CLK_TCK")
-
-
-def peak_mib(pid: int) -> int:
-    return next((int(line.split()[1]) >> 10 for line in read(f"/proc/{pid}/status").splitlines() if line.startswith("VmHWM")), 0)
 
 
 def report(who: str, cpu: float, mib: int, began: float) -> None:
@@ -70,13 +49,9 @@ def sort_order() -> Iterator[None]:
 
 
 def with_floeberg() -> None:
-    nodes, mib, cpu, began = set(family(cluster)), 0, seconds(cluster), time.monotonic()
-    with subprocess.Popen(COMPACT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as command:
-        while command.poll() is None:
-            mib = max([mib, *(peak_mib(pid) for pid in family(cluster) if pid not in nodes)])
-            time.sleep(0.1)
-    assert command.returncode == 0
-    report("floeberg", seconds(cluster) - cpu, mib, began)
+    began = time.monotonic()
+    cpu, mib, _ = measure_command(cluster, COMPACT)
+    report("floeberg", cpu, mib, began)
 
 
 def with_spark(spark: SparkSession) -> None:
