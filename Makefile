@@ -88,7 +88,7 @@ test-all: ## Run test, race, faults and engines, as CI does
 
 # The tests that use test/long, and the race detector with the tests that it leaves out in CI.
 .PHONY: long
-long: faults-tools engines-tools build ## Run the slow tests that CI leaves out or shortens; needs all that race, faults and engines need
+long: faults-tools long-tools build ## Run the slow tests that CI leaves out or shortens; needs all that race, faults and engines need
 	tests=$$(test/tools/long.sh); FLOEBERG_TEST_LONG=1 $(PROCESS_TEST) -p 2 -timeout 1h -tags faults,engines $$tests
 	FLOEBERG_TEST_LONG=1 $(MAKE) race
 
@@ -152,6 +152,8 @@ engines-tools: test-tools
 	@test/tools/maven.sh test/conformance/rck/pom.xml
 	@test/tools/maven.sh test/conformance/spark/pom.xml
 	@test/tools/maven.sh test/conformance/trino/pom.xml
+	@test/tools/maven.sh test/conformance/flink/pom.xml
+	@test/tools/maven.sh test/conformance/flink/iceberg.xml
 	@test/tools/python.sh test/awskms/requirements.txt
 	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt
 	@test/tools/python.sh test/conformance/pyiceberg/requirements-old.txt
@@ -161,6 +163,11 @@ engines-tools: test-tools
 	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt test/conformance/duckdb/requirements.txt
 	@test/tools/python.sh test/conformance/clickhouse/requirements.txt
 	@test/tools/python.sh test/conformance/parquet/requirements.txt
+
+.PHONY: long-tools
+long-tools: engines-tools
+	@test/tools/maven.sh test/conformance/kafka/pom.xml
+	@test/tools/maven.sh test/conformance/kafka/iceberg.xml
 
 .PHONY: chaos
 chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m); CHAOS_SEED repeats a printed seed

@@ -1,0 +1,103 @@
+package conformance_test
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/output"
+	"github.com/floeberg/floeberg/test/process"
+)
+
+// coprocess is a program that answers each line of JSON with a list of strings, or with an error as one string.
+type coprocess struct {
+	name     string
+	requests *json.Encoder
+	answers  *json.Decoder
+}
+
+// startProgram runs a program until the test ends, and logs its output if the test fails.
+func startProgram(t *testing.T, name string, cmd *exec.Cmd) {
+	t.Helper()
+	var printed output.Buffer
+	if cmd.Stderr = &printed; cmd.Stdout == nil {
+		cmd.Stdout = &printed
+	}
+	if err := process.Start(cmd); err != nil {
+		t.Fatalf("starting %s: %v", name, err)
+	}
+	t.Cleanup(func() {
+		// The errors only report the kill, or an earlier end.
+		_, _ = cmd.Process.Kill(), cmd.Wait()
+		if t.Failed() {
+			t.Logf("%s printed:\n%s", name, printed.String())
+		}
+	})
+}
+
+func startCoprocess(t *testing.T, name string, cmd *exec.Cmd) *coprocess {
+	t.Helper()
+	in, errIn := cmd.StdinPipe()
+	out, errOut := cmd.StdoutPipe()
+	if err := errors.Join(errIn, errOut); err != nil {
+		t.Fatal(err)
+	}
+	startProgram(t, name, cmd)
+	return &coprocess{name: name, requests: json.NewEncoder(in), answers: json.NewDecoder(out)}
+}
+
+// ask sends a request and returns the answer. An error fails the test.
+func (p *coprocess) ask(t *testing.T, request any) []string {
+	t.Helper()
+	var raw json.RawMessage
+	if err := errors.Join(p.requests.Encode(request), p.answers.Decode(&raw)); err != nil {
+		t.Fatalf("%s: %v", p.name, err)
+	}
+	var failure string
+	if json.Unmarshal(raw, &failure) == nil {
+		t.Fatalf("%s: %.200v: %s", p.name, request, failure)
+	}
+	var answer []string
+	if err := json.Unmarshal(raw, &answer); err != nil {
+		t.Fatalf("%s: %v", p.name, err)
+	}
+	return answer
+}
+
+func startPython(t *testing.T, name, python string, args ...string) *coprocess {
+	t.Helper()
+	cmd := exec.Command(python, args...)
+	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH=steps", "TMPDIR="+t.TempDir())
+	return startCoprocess(t, name, cmd)
+}
+
+// startDuckDB returns a DuckDB that answers queries of the catalog floeberg.
+func startDuckDB(t *testing.T, url string) *coprocess {
+	t.Helper()
+	return startPython(t, "DuckDB", environment(t, "duckdb"), "duckdb/reader.py", snippet(t, "DuckDB", url, cluster.Key))
+}
+
+// startSpark returns a session of Spark that answers queries of the catalog floeberg.
+func startSpark(t *testing.T, url string) *coprocess {
+	t.Helper()
+	spark := newSparkTools(t)
+	session, err := json.Marshal(spark.session(t, properties(t, snippet(t, "Spark", url, cluster.Key))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return startPython(t, "Spark", spark.python, "spark/reader.py", string(session))
+}
+
+// expectRows compares rows in any order.
+func expectRows(t *testing.T, what string, got, want []string) {
+	t.Helper()
+	if got, want = slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want)); !slices.Equal(got, want) {
+		t.Errorf("%s: %d rows, want %d (-want +got):\n%.2000s", what, len(got), len(want), cmp.Diff(want, got))
+	}
+}

@@ -1,0 +1,140 @@
+package conformance_test
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/long"
+)
+
+const (
+	checkpointsPerMinute = 30
+	// backlog is the number of checkpoints whose files and snapshots a table may have at its best moment in each minute.
+	backlog = 20
+	// killPause is the time before a leader is killed, and before it returns. Another node can so take over its tasks between two kills.
+	killPause = 25 * time.Second
+)
+
+// TestFlinkUpserts lets Flink mirror changes into four tables through HAProxy, while scheduled maintenance runs and leaders
+// are killed. Halfway, the catalog is restored from a backup and the job from its checkpoint. The job must never fail, files
+// and snapshots must level off, and Spark and DuckDB must read the rows of the model. FLINK_MINUTES=30 runs longer.
+func TestFlinkUpserts(t *testing.T) {
+	long.Only(t)
+	checkpoints := checkpointsPerMinute * numberOf(t, "FLINK_MINUTES", 3)
+	options := onMinIO(t, 3, "--snapshot-store", "file://"+t.TempDir())
+	c := cluster.Start(t, options)
+	url := balance(t, c).URL
+	f := startFlink(t, c, flinkCatalog(t, url))
+
+	// The first load fills files of the target size, which a few changes don't make worth rewriting.
+	const properties, ids = "'history.expire.max-snapshot-age-ms' = '10000', 'write.target-file-size-bytes' = '65536'", 100_000
+	tables := []upsertTable{{"v2", 2, false}, {"v2_partitioned", 2, true}, {"v3", 3, false}, {"v3_partitioned", 3, true}}
+	var names, creates, inserts []string
+	for _, table := range tables {
+		names, creates, inserts = append(names, table.name), append(creates, table.create(properties)), append(inserts, table.insert())
+	}
+	f.batch(t, creates...)
+	mustCommand(t, c, "maintenance", "set", "--interval", "5s", "--delete-delay", "20s")
+	mustCommand(t, c, "warehouse", "update", "default", "--maintenance", "all")
+	f.start(t, "", inserts...)
+	f.load(t, ids)
+	checkpoint := f.checkpoint(t, names...)
+
+	series := map[string]*levels{}
+	for _, name := range names {
+		series[name] = &levels{}
+	}
+	stream := func() {
+		pace := time.NewTicker(time.Minute / checkpointsPerMinute)
+		defer pace.Stop()
+		for range checkpoints / 2 {
+			<-pace.C
+			f.change(t, 100, ids)
+			checkpoint = f.checkpoint(t, names...)
+			for _, name := range names {
+				series[name].add(loadStreamTable(t, c, name))
+			}
+		}
+	}
+	whileLeadersDie(t, c, killPause, stream)
+
+	// No checkpoint has these events, so the restored job must read them again.
+	f.change(t, 100, ids)
+	f.ask(t, []string{"cancel"})
+	c = restoreCatalog(t, c, options)
+	url = balance(t, c).URL
+	f.cluster, f.catalogs = c, []string{flinkCatalog(t, url)}
+	f.start(t, checkpoint, inserts...)
+	whileLeadersDie(t, c, killPause, stream)
+	f.ask(t, []string{"cancel"})
+
+	// A slow reader could outlast the short retention of its snapshot.
+	t.Log(mustCommand(t, c, "maintenance", "status"))
+	mustCommand(t, c, "maintenance", "pause")
+	spark, duckdb, latest := startSpark(t, url), startDuckDB(t, url), slices.Collect(maps.Values(f.latest))
+	for _, table := range tables {
+		expectRows(t, table.name+" in Spark", spark.ask(t, selectRows(table.name)), latest)
+		expectRows(t, table.name+" in DuckDB", duckdb.ask(t, selectRows(table.name)), latest)
+		series[table.name].check(t, table)
+	}
+}
+
+// restoreCatalog ends a cluster after a backup, and returns a new one that is restored from it. The writers must have
+// stopped: a restored catalog lacks later commits, and Flink does not write their rows again.
+func restoreCatalog(t *testing.T, old *cluster.Cluster, options cluster.Options) *cluster.Cluster {
+	t.Helper()
+	mustCommand(t, old, "maintenance", "pause")
+	var backup struct {
+		ClusterID string `json:"cluster_id"`
+	}
+	if err := json.Unmarshal([]byte(mustCommand(t, old, "backup", "create", "--output", "json")), &backup); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range old.Nodes {
+		if err := n.Kill9(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c := cluster.Start(t, options)
+	mustCommand(t, c, "backup", "restore", "--yes", "--cluster-id", backup.ClusterID)
+	mustCommand(t, c, "maintenance", "resume")
+	return c
+}
+
+// levels has the counts of a table after each checkpoint.
+type levels struct{ dataFiles, deleteFiles, snapshots []int }
+
+func (l *levels) add(s streamTable) {
+	l.dataFiles = append(l.dataFiles, s.total("total-data-files"))
+	l.deleteFiles = append(l.deleteFiles, s.total("total-delete-files"))
+	l.snapshots = append(l.snapshots, len(s.Snapshots))
+}
+
+// check requires each count to fall below a limit in each minute. The limits don't depend on the test's length, and a
+// table without maintenance exceeds them in the second minute.
+func (l *levels) check(t *testing.T, table upsertTable) {
+	t.Helper()
+	// At each checkpoint, each of two tasks writes a data file and up to two delete files into each partition.
+	writers := 2
+	if table.partitioned {
+		writers *= 2
+	}
+	for _, count := range []struct {
+		name   string
+		series []int
+		limit  int
+	}{{"data files", l.dataFiles, backlog * writers}, {"delete files", l.deleteFiles, backlog * writers}, {"snapshots", l.snapshots, backlog}} {
+		var lowest, highest []int
+		for minute := range slices.Chunk(count.series, checkpointsPerMinute) {
+			lowest, highest = append(lowest, slices.Min(minute)), append(highest, slices.Max(minute))
+		}
+		t.Logf("%s: %s in each minute: lowest %v, highest %v", table.name, count.name, lowest, highest)
+		if slices.Max(lowest) > count.limit {
+			t.Errorf("%s: the %s stayed above %d for a minute: %v", table.name, count.name, count.limit, count.series)
+		}
+	}
+}

@@ -1,0 +1,16 @@
+"""Answers queries with Spark, like duckdb/reader.py.
+
+usage: reader.py SESSION
+
+SESSION has the arguments for session.py in JSON. Each line of the input is SQL in JSON. Each line of the output is the first
+column of its result as a list in JSON.
+"""
+
+import json
+import sys
+
+from session import start
+
+spark = start(**json.loads(sys.argv[1]))
+for line in sys.stdin:
+    print(json.dumps([row[0] for row in spark.sql(json.loads(line)).collect()]), flush=True)

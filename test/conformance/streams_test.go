@@ -1,0 +1,145 @@
+package conformance_test
+
+import (
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/minioserver"
+)
+
+// This file has the parts that the tests of Flink and Kafka Connect share. Their tables are in the namespace "streams".
+
+// onMinIO starts MinIO, and returns the settings of a cluster that gives its clients temporary credentials for it.
+func onMinIO(t *testing.T, nodes int, args ...string) cluster.Options {
+	t.Helper()
+	store := minioserver.Start(t, "lake")
+	return cluster.Options{
+		Nodes: nodes, Warehouse: "s3://lake/warehouse", Args: append(args, "--s3-sts-endpoint", store.Endpoint),
+		S3: &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
+	}
+}
+
+// command runs floeberg as the cluster's administrator, and returns its output.
+func command(c *cluster.Cluster, args ...string) (string, error) {
+	program, err := cluster.Binary()
+	if err != nil {
+		return "", err
+	}
+	cmd := exec.Command(program, args...)
+	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+strings.Join(c.URLs(), ","), "FLOEBERG_KEY="+cluster.Key)
+	var messages strings.Builder
+	cmd.Stderr = &messages
+	printed, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("floeberg %s: %w\n%s%s", strings.Join(args, " "), err, printed, messages.String())
+	}
+	return string(printed), nil
+}
+
+func mustCommand(t *testing.T, c *cluster.Cluster, args ...string) string {
+	t.Helper()
+	printed, err := command(c, args...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return printed
+}
+
+// javaCommand returns a JVM that writes only into the test's folders, and does not search for credentials of AWS.
+func javaCommand(t *testing.T, classPath []string, args ...string) *exec.Cmd {
+	t.Helper()
+	flags := javaFlags("-Xmx1g", "-XX:-UsePerfData", "-Djava.io.tmpdir="+t.TempDir(), "-Daws.disableEc2Metadata=true",
+		"-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", strings.Join(classPath, ":"))
+	return exec.Command("java", append(flags, args...)...)
+}
+
+// manualJars returns the folder with the jars of a pom. The list in a section of docs/clients.md must be the same.
+func manualJars(t *testing.T, heading, pom string) string {
+	t.Helper()
+	manual, errManual := os.ReadFile("../../docs/clients.md")
+	raw, errPom := os.ReadFile(pom)
+	var project struct {
+		Dependencies []struct {
+			Group    string `xml:"groupId"`
+			Artifact string `xml:"artifactId"`
+			Version  string `xml:"version"`
+		} `xml:"dependencies>dependency"`
+	}
+	if err := errors.Join(errManual, errPom, xml.Unmarshal(raw, &project)); err != nil {
+		t.Fatal(err)
+	}
+	var listed, used []string
+	for _, d := range project.Dependencies {
+		used = append(used, d.Group+":"+d.Artifact+":"+d.Version)
+	}
+	_, section, _ := strings.Cut(string(manual), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for _, item := range regexp.MustCompile("(?m)^- `(.+)`$").FindAllStringSubmatch(section, -1) {
+		listed = append(listed, item[1])
+	}
+	if !slices.Equal(listed, used) {
+		t.Fatalf("docs/clients.md lists the jars %q for %s, but %s has %q", listed, heading, pom, used)
+	}
+	return tool(t, "maven.sh", pom)
+}
+
+// streamTable has the snapshots of a table.
+type streamTable struct {
+	Current   int64 `json:"current-snapshot-id"`
+	Snapshots []struct {
+		ID      int64 `json:"snapshot-id"`
+		Summary map[string]string
+	}
+}
+
+// loadStreamTable returns a table, which is empty if it does not exist yet.
+func loadStreamTable(t *testing.T, c *cluster.Cluster, name string) streamTable {
+	t.Helper()
+	var loaded struct{ Metadata streamTable }
+	await.Success(t, "the table "+name, func() error {
+		res, err := c.Client().LoadTable(t.Context(), "streams", name)
+		if err != nil {
+			return err
+		}
+		if res.Status != http.StatusOK && res.Status != http.StatusNotFound {
+			return errors.New(res.String())
+		}
+		return res.Decode(&loaded)
+	})
+	return loaded.Metadata
+}
+
+// total returns a number from the summary of the current snapshot, or 0 if there is none.
+func (s streamTable) total(key string) (n int) {
+	for _, snapshot := range s.Snapshots {
+		if snapshot.ID == s.Current {
+			n, _ = strconv.Atoi(snapshot.Summary[key])
+		}
+	}
+	return n
+}
+
+// highest returns the highest number that the summaries have for a key, or 0 if there is none.
+func (s streamTable) highest(key string) (highest int) {
+	for _, snapshot := range s.Snapshots {
+		n, _ := strconv.Atoi(snapshot.Summary[key])
+		highest = max(highest, n)
+	}
+	return highest
+}
+
+// selectRows returns a query for the rows of a table, each as "id v". Flink, Spark and DuckDB understand it.
+func selectRows(table string) string {
+	return "SELECT CAST(id AS STRING) || ' ' || CAST(v AS STRING) FROM floeberg.streams." + table
+}
