@@ -46,7 +46,7 @@ type History struct {
 
 // SetHistory changes the limits that it has, and may release the purges that are on hold.
 type SetHistory struct {
-	MaxAgeSeconds *jsonbody.Integer `json:"max_age_seconds,omitempty" schema:"minimum: 1"`
+	MaxAgeSeconds *jsonbody.Integer `json:"max_age_seconds,omitempty" schema:"maximum: 8589934592, minimum: 1"`
 	MaxBytes      *jsonbody.Integer `json:"max_bytes,omitempty" schema:"minimum: 1048576"`
 	ReleasePurges bool              `json:"release_purges,omitempty"`
 }
