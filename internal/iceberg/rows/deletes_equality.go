@@ -76,6 +76,8 @@ type keySet struct {
 	// deleted has the sequence number of each key's last deletion. newest is the highest one.
 	deleted map[string]int64
 	newest  int64
+	// filter has the same keys during a search.
+	filter keyFilter
 }
 
 func (m *matcher) keySet(ids []int64) (*keySet, error) {
@@ -144,6 +146,9 @@ func (m *matcher) search(ctx context.Context) error {
 			older = append(older, i)
 		}
 	}
+	for _, set := range m.sets {
+		set.filter = newKeyFilter(set.deleted)
+	}
 	for k, fetch := range prefetch(ctx, m.store, len(older), func(k int) *scan.File { return m.data[older[k]].File }) {
 		f, match := m.data[older[k]], &m.matches[older[k]]
 		if err := m.searchFile(ctx, f, fetch, match); errors.Is(err, ErrRefused) {
@@ -161,6 +166,14 @@ func (m *matcher) search(ctx context.Context) error {
 
 func (s *keySet) appliesTo(data Sequenced) bool {
 	return len(s.deleted) > 0 && s.newest > data.SequenceNumber
+}
+
+func (s *keySet) removes(key []byte, data Sequenced) bool {
+	if !s.filter.mayHave(key) {
+		return false
+	}
+	sequence, found := s.deleted[string(key)]
+	return found && sequence > data.SequenceNumber
 }
 
 func (m *matcher) searchFile(ctx context.Context, data Sequenced, fetch func() (*source, error), match *Match) error {
@@ -187,7 +200,7 @@ func (m *matcher) searchFile(ctx context.Context, data Sequenced, fetch func() (
 			}
 			at += len(set.columns)
 			for row, key := range keys {
-				if sequence, found := set.deleted[string(key)]; found && sequence > data.SequenceNumber {
+				if set.removes(key, data) {
 					match.add(first + int64(row))
 				}
 			}

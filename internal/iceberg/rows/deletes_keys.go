@@ -2,6 +2,8 @@ package rows
 
 import (
 	"encoding/binary"
+	"hash/maphash"
+	"math/bits"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
@@ -74,4 +76,28 @@ func (b *keyBuffer) read(r *reader, first int, columns []*column) ([][]byte, err
 		}
 	}
 	return keys, nil
+}
+
+// keyFilter has two bits for the hash of each key in a map. It rules out most other keys, and fits into the processor's cache when the map does not.
+type keyFilter struct {
+	seed  maphash.Seed
+	words []uint64 // Their number is a power of two.
+}
+
+func newKeyFilter(keys map[string]int64) keyFilter {
+	f := keyFilter{seed: maphash.MakeSeed(), words: make([]uint64, 1<<bits.Len(uint(len(keys)/8)))}
+	for key := range keys {
+		word, mask := f.locate(maphash.String(f.seed, key))
+		*word |= mask
+	}
+	return f
+}
+
+func (f *keyFilter) locate(hash uint64) (word *uint64, mask uint64) {
+	return &f.words[hash>>12&uint64(len(f.words)-1)], 1<<(hash&63) | 1<<(hash>>6&63)
+}
+
+func (f *keyFilter) mayHave(key []byte) bool {
+	word, mask := f.locate(maphash.Bytes(f.seed, key))
+	return *word&mask == mask
 }
