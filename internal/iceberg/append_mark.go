@@ -73,3 +73,13 @@ func (a *Append) mayRepeat(t *Table) bool {
 	}
 	return false
 }
+
+// AddsOnlyNewFiles reports whether a snapshot is one of a stream or of maintenance. These add only files that they have written.
+func (t *Table) AddsOnlyNewFiles(snapshotID int64) bool {
+	for key := range t.SnapshotSummary(snapshotID) {
+		if key == flinkJobKey || key == sparkQueryKey || key == MaintenanceKey || isKafkaOffsets(key) {
+			return true
+		}
+	}
+	return false
+}

@@ -28,10 +28,11 @@ func (w *worker) reportBorrowed(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	// Only all snapshots can prove that a file is no longer needed. They are many, so the usual run leaves out those that an earlier one has read.
+	// Only all snapshots can prove that a file is no longer needed. They are many, so the usual run leaves out those that an earlier one has read,
+	// and those that take no file from elsewhere.
 	if current, _ := t.meta.CurrentSnapshotID(); !t.Borrows {
 		snapshots = slices.DeleteFunc(snapshots, func(s reach.Snapshot) bool {
-			return s.ID != current && s.TimestampMs < t.RanMs-writeTime.Milliseconds()
+			return s.ID != current && (s.TimestampMs < t.RanMs-writeTime.Milliseconds() || t.meta.AddsOnlyNewFiles(s.ID))
 		})
 	}
 	byFolder := map[string]string{}
