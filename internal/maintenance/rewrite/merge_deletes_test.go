@@ -129,3 +129,18 @@ func TestCommitsDuringAMergeOfDeletes(t *testing.T) {
 		}
 	}
 }
+
+// The first commit after an upgrade gives the files row ids, which don't concern their deletes. A vector takes over the position deletes.
+func TestDeletesAreMergedAfterAnUpgrade(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 2)
+	large := l.data(0, 1000)
+	l.write([]file{large, l.positionDeletes(7, large)})
+	l.appendFiles(0, 5)
+	l.write([]file{l.equalityDeletes(0, l.keys[large.Path][0])})
+	l.update(`{"action":"upgrade-format-version","format-version":3}`)
+	noError(l.maintain())
+	if deletes := l.deleteFiles(); len(deletes) != 1 || deletes[0].Format != "PUFFIN" || deletes[0].Records != 2 {
+		t.Errorf("the delete files are %v", deletes)
+	}
+}

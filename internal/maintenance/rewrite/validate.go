@@ -140,7 +140,8 @@ func (v *validation) visit(m *visited) error {
 // deletes apply to the new files too, because these get the sequence number of the snapshot that was read.
 func (v *validation) compare(in *replacedFile, now *liveFile) {
 	g, was, is := &v.done[in.group].Group, &in.File, &now.File
-	if in.found || in.SequenceNumber != now.sequence || was.FirstRowID != is.FirstRowID || was.SpecID != is.SpecID || was.Records != is.Records {
+	hasOtherRowIDs := was.FirstRowID != is.FirstRowID && !g.KeepsFiles
+	if in.found || in.SequenceNumber != now.sequence || hasOtherRowIDs || was.SpecID != is.SpecID || was.Records != is.Records {
 		v.reject(in.group, "%s was added again, or got row ids", was.Path)
 	}
 	if now.kept != nil {
