@@ -46,7 +46,7 @@ func MergeDeletes(ctx context.Context, store Store, t *iceberg.Table, inputs []I
 		if in.Matched != nil {
 			deleted.Or(in.Matched)
 		}
-		if count := int64(deleted.GetCardinality()); count == 0 || count == before && isMerged(&in.Task, count) {
+		if count := int64(deleted.GetCardinality()); count == 0 || count == before && !in.MovesDeletes && isMerged(&in.Task, count) {
 			continue
 		}
 		file := DeleteOutput{DataPath: in.Task.File.Path, ContentOffset: -1, ContentSize: -1}

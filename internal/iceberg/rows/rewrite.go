@@ -23,6 +23,8 @@ type Input struct {
 	Task scan.Task
 	// Matched has the rows that equality deletes remove, by MatchKeys, or is nil.
 	Matched *Positions
+	// MovesDeletes makes MergeDeletes write a new file even if the input has one with all its deletes.
+	MovesDeletes bool
 	// SequenceNumber is the data sequence number of the file.
 	SequenceNumber int64
 }

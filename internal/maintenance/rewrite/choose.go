@@ -15,8 +15,6 @@ const (
 	maxGroupBytes, maxGroupFiles = 4 << 30, 10_000
 	// minFilesLeft replaces minSmallFiles for a group from which files were taken out.
 	minFilesLeft = 2
-	// minDeleteFiles is the number of files of position deletes from which those of a data file are merged.
-	minDeleteFiles = 5
 	// costlyBytes is the size from which a file is not rewritten for the sake of much smaller ones.
 	costlyBytes = 8 << 20
 )
@@ -88,26 +86,6 @@ func dwarfingRows(files []*scan.File, total int64) (limit int64) {
 		}
 	}
 	return limit
-}
-
-// chooseToKeep returns the files of a partition that are in no group and get their deletes merged: those with equality
-// deletes or many delete files, and those that share one of the many, which could not be removed otherwise.
-func chooseToKeep(files []*candidate) (chosen []*candidate) {
-	many := map[*scan.File]bool{}
-	for _, f := range files {
-		if !f.grouped && len(f.Deletes) >= minDeleteFiles {
-			for _, d := range f.Deletes {
-				many[d] = true
-			}
-		}
-	}
-	for _, f := range files {
-		f.manyDeleteFiles = slices.ContainsFunc(f.Deletes, func(d *scan.File) bool { return many[d] })
-		if !f.grouped && (f.hasEquality || f.manyDeleteFiles) {
-			chosen = append(chosen, f)
-		}
-	}
-	return chosen
 }
 
 // deletedShare estimates the deleted rows of a file. Position deletes for several data files are assumed to hit them evenly.

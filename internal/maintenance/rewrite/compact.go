@@ -46,8 +46,8 @@ type Input struct {
 
 	// equality is the digest of those deletes.
 	equality uint64
-	// mergesDeletes is true if the file needs a new delete file, unless it is rewritten.
-	mergesDeletes bool
+	// mergesDeletes is true if a file that stays is to have one delete file, and movesDeletes if that must be a new one.
+	mergesDeletes, movesDeletes bool
 }
 
 // Without returns the group without the file that Compact has refused, and without the inputs to which that file applies.
@@ -134,7 +134,7 @@ func (g *Group) rowInputs() (inputs []rows.Input) {
 		for _, d := range in.Deletes {
 			task.Deletes = append(task.Deletes, &g.Deletes[d])
 		}
-		inputs = append(inputs, rows.Input{Task: task, SequenceNumber: in.SequenceNumber, Matched: in.Matched})
+		inputs = append(inputs, rows.Input{Task: task, SequenceNumber: in.SequenceNumber, Matched: in.Matched, MovesDeletes: in.movesDeletes})
 	}
 	return inputs
 }

@@ -144,3 +144,30 @@ func TestDeletesAreMergedAfterAnUpgrade(t *testing.T) {
 		t.Errorf("the delete files are %v", deletes)
 	}
 }
+
+// Spark's rewrite_position_delete_files would add a second vector from a shared file that stays.
+func TestAVectorEndsThePositionDeletesOfItsPartition(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 2)
+	changed, second, third := l.data(0, 100), l.data(0, 100), l.data(0, 100)
+	l.write([]file{changed, second, third, l.positionDeletes(1, changed, second), l.positionDeletes(2, second, third)})
+	l.write([]file{l.equalityDeletes(0, l.keys[changed.Path][0])})
+	l.update(`{"action":"upgrade-format-version","format-version":3}`)
+	noError(l.maintain())
+	if deletes := l.deleteFiles(); len(deletes) != 3 || slices.ContainsFunc(deletes, func(d file) bool { return d.Format != "PUFFIN" }) {
+		t.Errorf("the delete files are %v", deletes)
+	}
+}
+
+// DuckDB's result depends on the order of the manifests that share a Puffin file.
+func TestVectorsInSeveralManifestsGetOwnFiles(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 3)
+	old, a, b, c := l.data(unpartitioned, 100), l.data(0, 100), l.data(1, 100), l.data(2, 100)
+	scattered, together := []file{l.vector("two specs", old, 1), l.vector("two specs", a, 2)}, []file{l.vector("one spec", b, 3), l.vector("one spec", c, 4)}
+	l.write(slices.Concat([]file{old, a, b, c}, scattered, together))
+	noError(l.maintain())
+	if l.has(scattered[0]) || l.has(scattered[1]) || !l.has(together[0]) || !l.has(together[1]) || len(succeeded(l.plan())) > 0 {
+		t.Errorf("the delete files are %v", l.deleteFiles())
+	}
+}

@@ -49,7 +49,7 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqual
 // planPartition adds the groups of one partition, and returns the gravest reason for which a file stays as it is.
 func (p *planner) planPartition(ctx context.Context, files []*candidate) error {
 	if _, err := p.layout(files[0].File.SpecID); err != nil {
-		if p.choose(slices.Clone(files)) == nil && chooseToKeep(files) == nil {
+		if p.choose(slices.Clone(files)) == nil && p.chooseToKeep(files) == nil {
 			return nil
 		}
 		return err
@@ -64,7 +64,7 @@ func (p *planner) planPartition(ctx context.Context, files []*candidate) error {
 			p.rewriting = append(p.rewriting, p.newGroup(fit, false))
 		}
 	}
-	fit, err := p.inspect(ctx, chooseToKeep(files))
+	fit, err := p.inspect(ctx, p.chooseToKeep(files))
 	if fit != nil {
 		p.keeping = append(p.keeping, p.newGroup(fit, true))
 	}
@@ -97,9 +97,9 @@ type candidate struct {
 	// refused is the reason to leave the file as it is, once it is inspected.
 	refused   error
 	inspected bool
-	// manyDeletes demands a rewrite, and manyDeleteFiles one delete file in place of the present ones.
-	manyDeletes, manyDeleteFiles bool
-	grouped                      bool
+	// manyDeletes demands a rewrite. The others are as in Input.
+	manyDeletes, mergesDeletes, movesDeletes bool
+	grouped                                  bool
 }
 
 // planner collects the candidates of a snapshot.
@@ -116,7 +116,8 @@ type planner struct {
 	repeated map[uint64]bool
 	seed     maphash.Seed
 
-	basis string
+	puffins puffins
+	basis   string
 	// rewriting and keeping have the groups so far, and matchedBytes the memory of their matches.
 	rewriting, keeping []Group
 	matchedBytes       int64
@@ -130,7 +131,7 @@ func newPlanner(ctx context.Context, store Store, t *iceberg.Table) (*planner, e
 	}
 	p := &planner{
 		source: s, target: sizeProperty(t, "write.target-file-size-bytes", 512<<20), partitions: map[partitionKey]int{},
-		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{}, basis: t.RewriteBasis(),
+		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{}, basis: t.RewriteBasis(), puffins: newPuffins(),
 	}
 	if p.fields, err = t.Schema(nil).TopFields(); err != nil {
 		return nil, err
@@ -142,6 +143,7 @@ func newPlanner(ctx context.Context, store Store, t *iceberg.Table) (*planner, e
 func (p *planner) isSmall(f *scan.File) bool { return f.Size < p.target-p.target/4 }
 
 func (p *planner) visit(v *visited) error {
+	p.puffins.visit(v)
 	found := p.candidatesOf(v)
 	for _, f := range found {
 		key := partitionKey{f.File.SpecID, string(f.File.Partition), f.Scope}
@@ -192,7 +194,7 @@ func (p *planner) newGroup(files []*candidate, keepsFiles bool) Group {
 		f.grouped = true
 		in := Input{
 			File: f.File, SequenceNumber: f.sequence, ManyDeletes: f.manyDeletes, Matched: f.matched,
-			equality: p.equality.digest(&f.liveFile, g.SequenceNumber), mergesDeletes: f.matched != nil || f.manyDeleteFiles,
+			equality: p.equality.digest(&f.liveFile, g.SequenceNumber), mergesDeletes: f.mergesDeletes, movesDeletes: f.movesDeletes,
 		}
 		for _, d := range f.Deletes {
 			i, ok := indexes[d]

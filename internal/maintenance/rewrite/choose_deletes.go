@@ -1,0 +1,59 @@
+package rewrite
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
+)
+
+// minDeleteFiles is the number of files of position deletes from which those of a data file are merged.
+const minDeleteFiles = 5
+
+// chooseToKeep returns the files of a partition that are in no group, and whose deletes are rewritten.
+func (p *planner) chooseToKeep(files []*candidate) (chosen []*candidate) {
+	files = slices.DeleteFunc(slices.Clone(files), func(f *candidate) bool { return f.grouped })
+	// A shared delete file can go only if all its data files get their own.
+	leaving, writes := map[*scan.File]bool{}, false
+	for _, f := range files {
+		f.movesDeletes = slices.ContainsFunc(f.Deletes, func(d *scan.File) bool { return p.puffins.scattered[d.Path] })
+		many := len(f.Deletes) >= minDeleteFiles
+		writes = writes || many || f.movesDeletes || f.matched != nil
+		for _, d := range f.Deletes {
+			leaving[d] = leaving[d] || many
+		}
+	}
+	// Spark could make a second vector for a data file from old position deletes that stay.
+	toVectors := writes && p.table.FormatVersion() > 2
+	for _, f := range files {
+		f.mergesDeletes = f.matched != nil || f.movesDeletes ||
+			slices.ContainsFunc(f.Deletes, func(d *scan.File) bool { return leaving[d] || toVectors && d.Format != "puffin" })
+		if f.hasEquality || f.mergesDeletes {
+			chosen = append(chosen, f)
+		}
+	}
+	return chosen
+}
+
+// puffins finds the Puffin files whose vectors are in several manifests, as after Spark's DELETE in two specs. Each of those vectors
+// gets a file of its own. DuckDB 1.5 takes one for another if it reads them out of order, and new manifests change the order.
+type puffins struct {
+	first     map[string]*manifest.Listed
+	scattered map[string]bool
+}
+
+func newPuffins() puffins {
+	return puffins{first: map[string]*manifest.Listed{}, scattered: map[string]bool{}}
+}
+
+func (p puffins) visit(v *visited) {
+	for i := 0; v.listed.Deletes && i < v.manifest.Len(); i++ {
+		switch key := keyAt(v.manifest, i); {
+		case key.size < 0:
+		case p.first[key.path] == nil:
+			p.first[key.path] = v.listed
+		case p.first[key.path] != v.listed:
+			p.scattered[key.path] = true
+		}
+	}
+}
