@@ -231,6 +231,42 @@ func TestEqualityDeletesByUUIDNeedTheOperator(t *testing.T) {
 	})
 }
 
+func TestDeletesOfAFileThatStaysAreReplaced(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		withIDs := func(from, to int64) *manifest.Record {
+			var all []idRow
+			for id := from; id < to; id++ {
+				all = append(all, idRow{&id})
+			}
+			var body bytes.Buffer
+			l.check(parquet.Write(&body, all))
+			r := l.dataFile(nil)
+			r.Path, r.Records, r.Size = l.write(r.Path+"-rows", body.Bytes()), to-from, int64(body.Len())
+			return r
+		}
+		deleteIDs := func(from, to int64) {
+			r := withIDs(from, to)
+			r.Content, r.EqualityIDs = 2, []int64{1}
+			l.add(r)
+		}
+		compact := maintenance.Request{Parts: []worker.Part{worker.Compact}}
+		l.add(withIDs(0, 100))
+		deleteIDs(0, 2)
+		deleteIDs(1, 3)
+		l.contains(l.maintain(maintenance.Request{Parts: compact.Parts, DryRun: true}), "compact done: would merge the deletes of 1 data file")
+		l.contains(l.maintain(compact), "compact done: replaced 2 delete files by 1")
+		deleteIDs(2, 3)
+		l.contains(l.maintain(compact), "compact done: removed 1 delete file")
+		l.contains(l.maintain(compact), "compact done: nothing to compact")
+		deleteIDs(3, 98)
+		l.contains(l.maintain(compact), "compact done: compacted 1 data file")
+		if ids, files := l.newIDs(); !slices.Equal(ids, []int64{98, 99}) || files != 1 {
+			t.Errorf("%d files are left, with the new rows %v", files, ids)
+		}
+	})
+}
+
 // The catalog can't rebase a snapshot without a sequence number, so the worker must write its manifests again.
 func TestFormat1IsMaintainedBesideOtherCommits(t *testing.T) {
 	t.Parallel()

@@ -74,7 +74,9 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 	}
 	var planned, made progress
 	for _, g := range groups {
-		if planned.wouldMergeDeletes = g.KeepsFiles; !g.KeepsFiles {
+		if g.KeepsFiles {
+			planned.keeping = append(planned.keeping, g)
+		} else {
 			planned.data.add(g.Before, rewrite.Count{})
 		}
 	}

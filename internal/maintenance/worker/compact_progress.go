@@ -9,8 +9,8 @@ import (
 type progress struct {
 	// deletes has the delete files of data files that stay.
 	data, deletes replaced
-	// wouldMergeDeletes stands for deletes in a dry run.
-	wouldMergeDeletes bool
+	// keeping has the groups that keep their files, in a dry run.
+	keeping []rewrite.Group
 }
 
 type replaced struct{ before, after rewrite.Count }
@@ -37,9 +37,15 @@ func (w *worker) reportProgress(result *state.JobResult, p *progress) {
 	if n := p.data.before.Files; n > 0 {
 		report(result, "%s %s", w.did("compacted", "compact"), counted(n, "data file"))
 	}
+	staying := 0
+	for _, g := range p.keeping {
+		staying += len(g.Inputs)
+	}
 	switch removed, written := p.deletes.before.Files, p.deletes.after.Files; {
-	case p.wouldMergeDeletes:
-		report(result, "would merge or remove delete files")
+	case staying > 0:
+		report(result, "would merge the deletes of %s", counted(staying, "data file"))
+	case len(p.keeping) > 0:
+		report(result, "would remove the delete files that apply to no data file")
 	case written > 0:
 		report(result, "replaced %s by %d", counted(removed, "delete file"), written)
 	case removed > 0:
