@@ -15,6 +15,7 @@ from typing import Any
 
 import pyarrow as pa
 import pyarrow.parquet as pq
+from delete_manifests import DeleteManifestWriter
 from pyarrow import orc
 from pyiceberg import manifest
 from pyiceberg.catalog import load_catalog
@@ -25,7 +26,7 @@ from pyiceberg.table.sorting import SortField, SortOrder
 from pyiceberg.table.update import AddSnapshotUpdate, SetSnapshotRefUpdate, UpgradeFormatVersionUpdate
 from pyiceberg.transforms import IdentityTransform
 from pyiceberg.typedef import Record
-from pyiceberg.types import IntegerType, ListType, LongType, NestedField, StructType
+from pyiceberg.types import LongType, NestedField
 
 with open(sys.argv[1]) as f:
     config = json.load(f)
@@ -67,20 +68,6 @@ def stored(table: Table) -> list[int]:
     (entry,) = [entry for m in manifests for entry in m.fetch_manifest_entry(table.io)]
     with table.io.new_input(entry.data_file.file_path).open() as file:
         return orc.read_table(file)["n"].to_pylist()
-
-
-# PyIceberg would write the ids as longs, which Java can't read.
-EQUALITY_IDS = NestedField(135, "equality_ids", ListType(136, IntegerType()))
-manifest.DATA_FILE_TYPE[2] = StructType(*(EQUALITY_IDS if f.name == EQUALITY_IDS.name else f for f in manifest.DATA_FILE_TYPE[2].fields))
-
-
-class DeleteManifestWriter(manifest.ManifestWriterV2):
-    def content(self) -> manifest.ManifestContent:
-        return manifest.ManifestContent.DELETES
-
-    @property
-    def _meta(self) -> dict[str, str]:
-        return super()._meta | {"content": "deletes"}
 
 
 def delete_below(table: Table, limit: int) -> None:

@@ -20,11 +20,12 @@ from random import Random
 import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
+from delete_manifests import DeleteManifestWriter
 from processes import measure_command
 from pyiceberg import manifest
 from pyiceberg.catalog import load_catalog
 from pyiceberg.io.pyarrow import schema_to_pyarrow
-from pyiceberg.manifest import DataFile, DataFileContent, ManifestContent, ManifestEntry, ManifestEntryStatus
+from pyiceberg.manifest import DataFile, DataFileContent, ManifestEntry, ManifestEntryStatus
 from pyiceberg.table import Table
 from pyiceberg.typedef import Record
 
@@ -33,15 +34,6 @@ CHANGED, FILES, PER_SNAPSHOT = 200, 4, 100
 program, cluster, rows, checkpoints, version = sys.argv[1], *map(int, sys.argv[2:6])
 uri, key = os.environ["FLOEBERG_ADDR"], os.environ["FLOEBERG_KEY"]
 catalog, namespace = load_catalog("python", type="rest", uri=uri, token=key), "upserts_" + uuid.uuid4().hex[:8]
-
-
-class DeletesWriter(manifest.ManifestWriterV2):
-    def content(self) -> ManifestContent:
-        return ManifestContent.DELETES
-
-    @property
-    def _meta(self) -> dict[str, str]:
-        return super()._meta | {"content": "deletes"}
 
 
 def orders(ids: pa.Array, changed: int) -> pa.Table:
@@ -83,7 +75,7 @@ def write_file(table: Table, content: DataFileContent, data: pa.Table) -> DataFi
 def commit(table: Table, changes: list[pa.Table]) -> None:
     parent, snapshot, first = table.refresh().current_snapshot(), uuid.uuid4().int >> 66, table.metadata.last_sequence_number + 1
     manifests, last, folder = parent.manifests(table.io), first + len(changes) - 1, table.location() + "/metadata"
-    for kind, content in (manifest.ManifestWriterV2, DataFileContent.DATA), (DeletesWriter, DataFileContent.EQUALITY_DELETES):
+    for kind, content in (manifest.ManifestWriterV2, DataFileContent.DATA), (DeleteManifestWriter, DataFileContent.EQUALITY_DELETES):
         with kind(table.spec(), table.schema(), table.io.new_output(f"{folder}/{uuid.uuid4()}.avro"), snapshot, "deflate") as writer:
             for sequence, data in enumerate(changes, first):
                 file = write_file(table, content, data if content == DataFileContent.DATA else data.select(["id"]))
