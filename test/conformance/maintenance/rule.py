@@ -3,7 +3,7 @@
 Each client must read the same rows without a filter. With a filter, it must read what it read before, or what the filter selects
 of all its rows, or what it reads after Spark's own compaction. That holds for each row, because some files may have stayed.
 
-DuckDB confuses some deletion vectors that share a Puffin file. That error need not survive: see is_corrected.
+DuckDB applies some equality deletes to rows of other partitions. That error need not survive: see is_corrected.
 """
 
 import re
