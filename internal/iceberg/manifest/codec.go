@@ -23,9 +23,7 @@ func decompressorFor(codec string) (decompressor, error) {
 	case "", "null":
 		return func(_, block []byte) ([]byte, error) { return block, nil }, nil
 	case "deflate":
-		return func(dst, block []byte) ([]byte, error) {
-			return readBlock(dst, flate.NewReader(bytes.NewReader(block)))
-		}, nil
+		return inflate, nil
 	case "bzip2":
 		return func(dst, block []byte) ([]byte, error) {
 			return readBlock(dst, bzip2.NewReader(bytes.NewReader(block)))
@@ -55,6 +53,24 @@ func readBlock(dst []byte, in io.Reader) ([]byte, error) {
 		return nil, tooLarge()
 	}
 	return out.Bytes(), nil
+}
+
+// inflater is the result of flate.NewReader.
+type inflater interface {
+	io.Reader
+	flate.Resetter
+}
+
+// inflaters are reused, because each has a window of 32 KiB, and PyIceberg writes a block for each entry.
+var inflaters = sync.Pool{New: func() any { return flate.NewReader(bytes.NewReader(nil)) }}
+
+func inflate(dst, block []byte) ([]byte, error) {
+	r, _ := inflaters.Get().(inflater)
+	defer inflaters.Put(r)
+	if err := r.Reset(bytes.NewReader(block), nil); err != nil {
+		return nil, err
+	}
+	return readBlock(dst, r)
 }
 
 // decompressSnappy reads a snappy block and the CRC-32 checksum that follows it.
