@@ -300,9 +300,16 @@ func TestNoRemovalByAnotherCluster(t *testing.T) {
 		leader := c.Leader()
 		alone, gone := (leader+1)%3, (leader+2)%3
 		c.KillNode(gone)
-		clustertest.Start(t, clustertest.Options{
+		nameless := clustertest.Start(t, clustertest.Options{
 			Network: c.Network, Nodes: 1, Adjust: func(_ int, o *cluster.Options) { o.ID, o.Listen = clustertest.ID(gone), c.Address(gone) },
-			Machine: func(_ int, m *fsm.Machine) cluster.Machine { return &namelessMachine{Machine: m} },
+			Machine: func(_ int, m *fsm.Machine) cluster.Machine { return &namelessMachine{Machine: m} }, Stopped: true,
+		})
+		nameless.StartAll()
+		c.Await("the other leader to lack only its id", func() string {
+			if err := nameless.Node(0).Ready(); err == nil || !strings.Contains(err.Error(), "cluster's id") {
+				return fmt.Sprint(err)
+			}
+			return ""
 		})
 		c.KillNode(leader)
 		c.Await("the node to miss its leader", func() string {
