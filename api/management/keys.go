@@ -58,14 +58,14 @@ type CreateKey struct {
 	Name             string   `json:"name" schema:"maxLength: 128, minLength: 1"`
 	Groups           []string `json:"groups" schema:"items: {maxLength: 128, minLength: 1}, maxItems: 32, minItems: 1"`
 	Tenant           *string  `json:"tenant,omitempty"`
-	ExpiresInSeconds *int64   `json:"expires_in_seconds,omitempty" schema:"maximum: 8589934592, minimum: 1" doc:"Lifetime of the key. Null is unlimited."`
+	ExpiresInSeconds *int64   `json:"expires_in_seconds,omitempty" schema:"maximum: 3153600000, minimum: 1" doc:"Lifetime of the key. Null is unlimited."`
 	Force            bool     `json:"force,omitempty" doc:"Accept names of groups that look misspelled."`
 }
 
 // RotateKey is a request to replace a key.
 type RotateKey struct {
 	OverlapSeconds   *int64 `json:"overlap_seconds,omitempty" schema:"maximum: 7776000, minimum: 0" doc:"How long the old key stays valid. Null is a day."`
-	ExpiresInSeconds *int64 `json:"expires_in_seconds,omitempty" schema:"maximum: 8589934592, minimum: 1" doc:"Lifetime of the new key. Null is that of the old one."`
+	ExpiresInSeconds *int64 `json:"expires_in_seconds,omitempty" schema:"maximum: 3153600000, minimum: 1" doc:"Lifetime of the new key. Null is that of the old one."`
 	Force            bool   `json:"force,omitempty" doc:"Rotate even if this shortens the time for which an admin has a key."`
 }
 

@@ -40,10 +40,12 @@ func TestSchemathesis(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// The last two phases draw from the node's answers, which have random ids, so a seed does not repeat them.
+	phases := long.Size("examples,coverage", "examples,coverage,fuzzing,stateful")
 	run := func(selection string) {
 		cmd := exec.CommandContext(ctx, python, "-m", "schemathesis.cli", "--config-file", config, "run", c.Nodes[0].URL+"/openapi.json",
 			"--header", "Authorization: Bearer "+cluster.Key, selection, "^(putPolicies|rollbackPolicies)$",
-			"--checks", "all", "--max-examples", long.Size("5", "30"), "--seed", "1", "--request-timeout", "20", "--no-color")
+			"--checks", "all", "--phases", phases, "--max-examples", "30", "--seed", "1", "--request-timeout", "20", "--no-color")
 		cmd.Dir = t.TempDir() // it keeps what it found there
 		cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "SPARE_KEY="+spare.ID)
 		if printed, err := cmd.CombinedOutput(); err != nil {
