@@ -10,7 +10,7 @@ type Activity struct {
 	// ParentID is negative if the snapshot has no parent.
 	ID, ParentID, TimestampMs int64
 	Maintenance               bool
-	// DeleteFiles and Deletes count what the snapshot has added. A count that the summary lacks is 0.
+	// DeleteFiles and Deletes count the snapshot's new delete files and their rows. A count that the summary lacks is 0.
 	DeleteFiles, Deletes, TotalRecords int64
 }
 

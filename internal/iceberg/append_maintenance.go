@@ -72,7 +72,7 @@ func (a *Append) IsLate(t *Table) bool {
 	return !repeated
 }
 
-// isMaintenance reports whether a summary is that of the catalog's maintenance. An overwrite that changes data files is none.
+// isMaintenance reports whether the catalog's maintenance wrote a summary. It is false for an overwrite that changes data files.
 func isMaintenance(operation string, summary []byte) bool {
 	if operation != "replace" && operation != "overwrite" {
 		return false

@@ -59,7 +59,7 @@ func (d *Doubted) setAside(f deleteFile, p *plan, i int) bool {
 	return f.Format == "parquet" || f.Format == "puffin"
 }
 
-// Claim is what the statistics of a file say about a column. Scans keep equality deletes from data files by that.
+// Claim describes a column by the statistics of its file. Scans use it to keep equality deletes from data files.
 type Claim struct {
 	// Nulls and Values are false if the file has no null, and nothing else.
 	Nulls, Values bool

@@ -71,8 +71,8 @@ func worthRewriting[F member](files []F, minFiles int) []F {
 	return files
 }
 
-// dwarfingRows returns the rows from which a file stays out of a group with a total of rows. That holds for a file with more rows than
-// all smaller ones. It also holds for up to four costly files, if each has more than twice the rows of all smaller ones.
+// dwarfingRows returns the rows from which a file stays out of a group with a total of rows. A file stays out if it has more rows
+// than all smaller ones together. Up to four costly files stay out if each has more than twice the rows of the remaining ones.
 func dwarfingRows(files []*scan.File, total int64) (limit int64) {
 	slices.SortFunc(files, func(a, b *scan.File) int { return cmp.Compare(b.Records, a.Records) })
 	limit, larger := math.MaxInt64, 0
