@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -52,7 +51,7 @@ func (a *lateAppend) checkStream(ctx context.Context, list []manifest.Listed, is
 
 func (a *lateAppend) readStreamFiles(ctx context.Context, l *manifest.Listed, isNew func(*manifest.Record) (bool, error)) (files streamFiles, err error) {
 	lacksSource := func(f iceberg.PartitionField) bool {
-		return !strings.EqualFold(f.Transform, "void") && a.isDropped(int64(f.SourceIDs[0]))
+		return !f.IsVoid() && a.isDropped(int64(f.SourceIDs[0]))
 	}
 	spec := a.specOf(l)
 	if spec == nil || l.Deletes && slices.ContainsFunc(spec.Fields, lacksSource) {

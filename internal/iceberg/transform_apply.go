@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -25,6 +26,9 @@ func (f *PartitionField) TransformOf(source *Type) (Transform, bool) {
 	}
 	return newTransform(f.Transform, source)
 }
+
+// IsVoid reports whether the field's value is always null.
+func (f *PartitionField) IsVoid() bool { return strings.EqualFold(f.Transform, "void") }
 
 // ResultWithoutSource returns the type of the field's values if it is the same for all types of
 // the column, and otherwise nil.

@@ -70,14 +70,12 @@ func (l *Layout) HidingField(listed *Listed, r *Record) string {
 			bounds := l.types[i].ReadRange(string(s.lower), string(s.upper), true, true)
 			hides = s.lower == nil || s.upper == nil || !l.HasDisputedOrder(i) && bounds.Excludes(v.Value)
 		}
-		if f := &l.spec.Fields[i]; hides && !isVoid(f) {
+		if f := &l.spec.Fields[i]; hides && !f.IsVoid() {
 			return f.Name
 		}
 	}
 	return ""
 }
-
-func isVoid(f *iceberg.PartitionField) bool { return strings.EqualFold(f.Transform, "void") }
 
 // partitionType returns the type of a field's values. For a dropped column, it follows the last schema that has it.
 func partitionType(t *iceberg.Table, schema *iceberg.Schema, f *iceberg.PartitionField) (*iceberg.Type, error) {
@@ -85,7 +83,7 @@ func partitionType(t *iceberg.Table, schema *iceberg.Schema, f *iceberg.Partitio
 	if err != nil {
 		return nil, fmt.Errorf("%w: no schema has the column of partition field %s", ErrUnsupported, f.Name)
 	}
-	if isVoid(f) {
+	if f.IsVoid() {
 		return source, nil
 	}
 	transform, ok := f.TransformOf(source)

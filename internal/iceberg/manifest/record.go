@@ -57,8 +57,8 @@ func NewRecord() *Record {
 	}
 }
 
-// pathField is the id of the column file_path of position delete files.
-const pathField = 2147483546
+// PathField is the id of the column file_path of position delete files.
+const PathField = 2147483546
 
 // DeletesFrom returns the only data file to which position deletes apply, or "" if the entry does not show one.
 func (r *Record) DeletesFrom() string {
@@ -68,7 +68,7 @@ func (r *Record) DeletesFrom() string {
 	var bounds [2]string
 	for i, pairs := range r.Bounds {
 		for _, p := range pairs {
-			if p.ID == pathField {
+			if p.ID == PathField {
 				bounds[i] = p.Value
 			}
 		}

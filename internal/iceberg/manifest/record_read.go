@@ -237,7 +237,7 @@ func (rr *recordReader) readPartition(d *decoder, s *schema) error {
 		}
 	}
 	for i := range spec {
-		if !found[i] && !isVoid(&spec[i]) {
+		if !found[i] && !spec[i].IsVoid() {
 			return fmt.Errorf("%w: partition field %s is missing", ErrUnsupported, spec[i].Name)
 		}
 	}

@@ -9,10 +9,6 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
-// pathColumn is the id of the column of a position delete file that has the path of the
-// data file.
-const pathColumn = 2147483546
-
 // Deletes are the delete files of a scan. They are immutable.
 type Deletes struct {
 	files map[deleteScope][]deleteFile // ordered by sequence number
@@ -79,7 +75,7 @@ func (s *Scan) index(d *Deletes, p *plan, i int) error {
 		return err
 	}
 	f := deleteFile{File: p.describe(i, nil), sequence: m.Number(manifest.SequenceNumber, i)}
-	if c := m.Column(pathColumn); c != nil && f.ReferencedFile == "" && f.Content == PositionDeletes {
+	if c := m.Column(manifest.PathField); c != nil && f.ReferencedFile == "" && f.Content == PositionDeletes {
 		// Clients can't see the bounds, but engines need the path when they replace the file.
 		if lower, upper, ok, _ := m.Bounds(c, i); ok && lower == upper {
 			f.ReferencedFile = lower

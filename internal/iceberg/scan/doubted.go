@@ -52,7 +52,7 @@ func (d *Doubted) setAside(f deleteFile, p *plan, i int) bool {
 		return false
 	}
 	position := PositionFile{File: f.File, Sequence: f.sequence}
-	for _, stats := range StatsOf(p.m, i, []int{pathColumn}) {
+	for _, stats := range StatsOf(p.m, i, []int{manifest.PathField}) {
 		position.Lower, position.Upper = stats.Lower, stats.Upper
 	}
 	d.Positions = append(d.Positions, position)

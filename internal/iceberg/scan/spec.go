@@ -1,8 +1,6 @@
 package scan
 
 import (
-	"strings"
-
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
@@ -49,7 +47,7 @@ func (s *Scan) newSpec(p *iceberg.PartitionSpec, masked map[int]bool) (*spec, er
 }
 
 func (s *Scan) newField(p *iceberg.PartitionField) specField {
-	f := specField{id: p.FieldID, source: p.SourceIDs[0], name: p.Name, void: strings.EqualFold(p.Transform, "void"), shown: p.ResultWithoutSource()}
+	f := specField{id: p.FieldID, source: p.SourceIDs[0], name: p.Name, void: p.IsVoid(), shown: p.ResultWithoutSource()}
 	t, current, err := s.table.FieldType(s.table.Schema(nil), f.source)
 	f.dropped, f.untyped = !current, !current && f.shown == nil
 	if err != nil {
@@ -75,7 +73,7 @@ func (s *Scan) newField(p *iceberg.PartitionField) specField {
 func (s *Scan) partitionsBy(column int) bool {
 	for _, p := range s.table.PartitionSpecs() {
 		for i := range p.Fields {
-			if p.Fields[i].SourceIDs[0] == column && !strings.EqualFold(p.Fields[i].Transform, "void") {
+			if p.Fields[i].SourceIDs[0] == column && !p.Fields[i].IsVoid() {
 				return true
 			}
 		}

@@ -1,8 +1,6 @@
 package rewrite
 
 import (
-	"strings"
-
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
@@ -14,7 +12,7 @@ import (
 func (s *source) checkDropped(spec *iceberg.PartitionSpec) error {
 	for position := range spec.Fields {
 		f := &spec.Fields[position]
-		if _, found, _ := s.table.FieldType(s.table.Schema(nil), f.SourceIDs[0]); found || strings.EqualFold(f.Transform, "void") {
+		if _, found, _ := s.table.FieldType(s.table.Schema(nil), f.SourceIDs[0]); found || f.IsVoid() {
 			continue
 		}
 		var hasDeletes, hasOnlyNull bool

@@ -1,8 +1,6 @@
 package rewrite
 
 import (
-	"strings"
-
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
@@ -59,7 +57,7 @@ func (s *source) destination(kind manifestKind, r *manifest.Record) manifestKind
 func (s *source) anyPartitionField(specID int, has func(position int) bool) bool {
 	if spec := s.spec(specID); spec != nil {
 		for i, f := range spec.Fields {
-			if !strings.EqualFold(f.Transform, "void") && has(i) {
+			if !f.IsVoid() && has(i) {
 				return true
 			}
 		}
