@@ -140,7 +140,7 @@ operations:
     id: listDropped
     tag: history
     summary: List the dropped objects that can come back
-    description: Those that the caller may see, sorted by name.
+    description: Those that the caller may see, sorted by name. Its own drops need no right LoadDropped.
     query:
       kind: { description: Default table., schema: { enum: [namespace, table, view] } }
       path: { description: Only at and below this name. Its levels are separated by `%1F`. }

@@ -17,7 +17,8 @@ type Ruling struct {
 	// They must go out with the table's metadata. Access to its files must be refused to
 	// readers that can't enforce them.
 	Restrictions restriction.Set
-	// Policies are the policies that decided, by scope and name.
+	// Policies are the policies that decided, by scope and name. A denial has those that forbid, and
+	// none if only a permit is missing.
 	Policies []string
 	// Failures are the policies that could not be evaluated, with the reason.
 	Failures []string

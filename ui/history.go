@@ -40,9 +40,9 @@ func tableAPI(at place, rest string) string {
 // mayUndrop reports whether to offer the dropped objects of a warehouse or a namespace. No right on a warehouse says that.
 func (r *request) mayUndrop(at place) bool {
 	if len(at.name) == 0 {
-		return r.mayAt(authz.ActionManageWarehouse, at)
+		return r.mayAt(authz.ActionManageWarehouse, at) || r.mayAt(authz.ActionCreateNamespace, at)
 	}
-	return r.mayAt(authz.ActionLoadDropped, at)
+	return r.mayAt(authz.ActionLoadDropped, at) || r.mayAt(authz.ActionCreateTable, at)
 }
 
 // dropped lists the dropped objects of a kind below a place. A POST brings one back.

@@ -132,8 +132,7 @@ func (a *api) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	return serve.JSON(0, out)
 }
 
-// findDropped returns the dropped object that a request means, or nil, and checks the right to it. Without the right, the
-// answer does not depend on whether there is one.
+// findDropped returns the visible dropped object that a request means, or nil, and the resource that policies see.
 func (a *api) findDropped(ctx context.Context, c *serve.Call, kind catalog.ObjectKind, path catalog.Path, id string) (*catalog.Dropped, authz.Resource, error) {
 	name := catalog.LabelledName{Path: path, Labels: &state.Labels{}}
 	d, err := a.History.FindDropped(ctx, c.Param("warehouse"), kind, path, id, c.SeesPast(ctx))
@@ -141,7 +140,10 @@ func (a *api) findDropped(ctx context.Context, c *serve.Call, kind catalog.Objec
 		name = d.Names[0]
 	}
 	on := serve.Resource(kind, c.Param("warehouse"), name)
-	return d, on, cmp.Or(c.Authorize(ctx, authz.ActionLoadDropped, on), err)
+	if err != nil { // which may reveal the warehouse
+		err = cmp.Or(c.Authorize(ctx, authz.ActionLoadDropped, on), err)
+	}
+	return d, on, err
 }
 
 func (a *api) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -165,12 +167,12 @@ func (a *api) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if req.Dropped, on, err = a.findDropped(ctx, c, kind, req.Path, body.ID); err != nil {
 		return nil, err
 	}
+	if req.Dropped == nil {
+		return a.undropNothing(ctx, c, req, on)
+	}
 	needed := rightsToCreate(c, kind, req.As)
 	if kind != catalog.NamespaceObject && !slices.Equal(req.As, req.Path) {
 		needed = append(needed, right{actionsOf[kind].rename, on})
-	}
-	if req.Dropped == nil {
-		needed = nil // The answer must not reveal a hidden table with the name.
 	}
 	for _, r := range needed {
 		if err := c.AuthorizeNew(ctx, r.action, r.on); err != nil {
@@ -178,6 +180,18 @@ func (a *api) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		}
 	}
 	return serve.NoContent(a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
+}
+
+// undropNothing answers the repeat of an undrop, and refuses any other request. The refusal does not reveal a hidden object.
+func (a *api) undropNothing(ctx context.Context, c *serve.Call, req catalog.Undrop, on authz.Resource) (*serve.Reply, error) {
+	if err := c.Authorize(ctx, authz.ActionGetConfig, onWarehouse(c)); err != nil {
+		return nil, err
+	}
+	index, err := a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req)
+	if err != nil {
+		err = cmp.Or(c.Authorize(ctx, authz.ActionLoadDropped, on), err)
+	}
+	return serve.NoContent(index, err)
 }
 
 // purgeNow needs ActionLoadDropped also for a table in the catalog: the delay protects from those who may only drop.
@@ -201,8 +215,10 @@ func (a *api) purgeNow(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 		exists = ledger.KindOf(err) != ledger.KindNoSuchTable
 	}
 	d, on, err := a.findDropped(ctx, c, catalog.TableObject, path, body.ID)
-	if err == nil {
-		err = c.Authorize(ctx, authz.ActionDropTable, on)
+	for _, action := range []authz.Action{authz.ActionLoadDropped, authz.ActionDropTable} {
+		if err == nil {
+			err = c.Authorize(ctx, action, on)
+		}
 	}
 	switch {
 	case err != nil:

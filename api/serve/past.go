@@ -105,10 +105,14 @@ func (c *Call) SeesPast(ctx context.Context) catalog.Sees {
 }
 
 // authorizeSighting decides a request under each name of an object, and joins the restrictions. An object that is dropped
-// also needs ActionLoadDropped.
+// also needs ActionLoadDropped, unless it is the principal's own drop.
 func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Ruling, err error) {
 	actions := []authz.Action{r.Action}
-	if s.Dropped {
+	own, evidence, err := isOwnDrop(ctx, a, r, s, firm)
+	if err != nil {
+		return authz.Ruling{}, err
+	}
+	if s.Dropped && !own {
 		actions = append(actions, authz.ActionLoadDropped)
 	}
 	then := Resource(s.Kind, s.Warehouse, s.Names[0])
@@ -116,6 +120,7 @@ func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *ca
 		for j, action := range actions {
 			r.Action, r.Resource = action, Resource(s.Kind, s.Warehouse, name)
 			one, err := a.Authorize(ctx, r, firm)
+			one.Evidence = slices.Concat(one.Evidence, evidence)
 			if err != nil || !one.Allowed {
 				if i+j > 0 {
 					one.Missing = &then // The answer must not reveal another name.
@@ -133,6 +138,36 @@ func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *ca
 		}
 	}
 	return joint, nil
+}
+
+// isOwnDrop reports whether the principal has dropped an object itself, may still load it and create it under its last name, and
+// no policy forbids ActionLoadDropped. It also returns the records that this depends on.
+func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (own bool, evidence []authz.Evidence, err error) {
+	if !s.Dropped || s.DroppedBy == "" || s.DroppedBy != r.Principal.ID {
+		return false, nil, nil
+	}
+	r.Context.Access = authz.AccessNone
+	passes := func(action authz.Action, on authz.Resource) bool {
+		var one authz.Ruling
+		r.Action, r.Resource = action, on
+		one, err = a.Authorize(ctx, r, firm)
+		evidence = append(evidence, one.Evidence...)
+		return err == nil && (one.Allowed || action == authz.ActionLoadDropped && len(one.Policies) == 0)
+	}
+	last, parent := s.Names[len(s.Names)-1], authz.Resource{Kind: authz.KindWarehouse, Warehouse: s.Warehouse}
+	if in := last.Path.Identifier().Namespace; len(in) > 0 {
+		parent.Kind, parent.Namespace = authz.KindNamespace, in
+	}
+	own = passes(createActions[s.Kind], parent)
+	for _, name := range s.Names {
+		on := Resource(s.Kind, s.Warehouse, name)
+		own = own && passes(LoadAction(s.Kind), on) && passes(authz.ActionLoadDropped, on)
+	}
+	return own, evidence, err
+}
+
+var createActions = map[catalog.ObjectKind]authz.Action{
+	catalog.NamespaceObject: authz.ActionCreateNamespace, catalog.TableObject: authz.ActionCreateTable, catalog.ViewObject: authz.ActionCreateView,
 }
 
 // pastAuthorizer allows only reads, of objects that the principal may see as they were at a revision and as they are.

@@ -269,7 +269,9 @@ type Whereabouts struct {
 	Namespace []string               `protobuf:"bytes,1,rep,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// The last labels of one that has ended.
-	Labels        *Labels `protobuf:"bytes,3,opt,name=labels,proto3" json:"labels,omitempty"`
+	Labels *Labels `protobuf:"bytes,3,opt,name=labels,proto3" json:"labels,omitempty"`
+	// The id of the principal that took such a one out of the catalog.
+	DroppedBy     string `protobuf:"bytes,4,opt,name=dropped_by,json=droppedBy,proto3" json:"dropped_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -325,6 +327,13 @@ func (x *Whereabouts) GetLabels() *Labels {
 	return nil
 }
 
+func (x *Whereabouts) GetDroppedBy() string {
+	if x != nil {
+		return x.DroppedBy
+	}
+	return ""
+}
+
 var File_fsm_state_history_proto protoreflect.FileDescriptor
 
 const file_fsm_state_history_proto_rawDesc = "" +
@@ -350,11 +359,13 @@ const file_fsm_state_history_proto_rawDesc = "" +
 	" \x01(\tR\rprincipalName\x12\x19\n" +
 	"\buntil_ms\x18\v \x01(\x04R\auntilMs\x12#\n" +
 	"\rpurge_folders\x18\f \x03(\tR\fpurgeFoldersB\b\n" +
-	"\x06object\"r\n" +
+	"\x06object\"\x91\x01\n" +
 	"\vWhereabouts\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x03(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x121\n" +
-	"\x06labels\x18\x03 \x01(\v2\x19.floeberg.state.v1.LabelsR\x06labelsB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\x06labels\x18\x03 \x01(\v2\x19.floeberg.state.v1.LabelsR\x06labels\x12\x1d\n" +
+	"\n" +
+	"dropped_by\x18\x04 \x01(\tR\tdroppedByB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_history_proto_rawDescOnce sync.Once

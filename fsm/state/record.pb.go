@@ -692,8 +692,11 @@ type Table struct {
 	// False for a table of an older program until its folders have been searched for.
 	FoldersComplete bool        `protobuf:"varint,7,opt,name=folders_complete,json=foldersComplete,proto3" json:"folders_complete,omitempty"`
 	Origin          TableOrigin `protobuf:"varint,8,opt,name=origin,proto3,enum=floeberg.state.v1.TableOrigin" json:"origin,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The metadata files that were current when a register replaced them by an older one.
+	// Their versions descend.
+	Overwritten   []string `protobuf:"bytes,9,rep,name=overwritten,proto3" json:"overwritten,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Table) Reset() {
@@ -780,6 +783,13 @@ func (x *Table) GetOrigin() TableOrigin {
 		return x.Origin
 	}
 	return TableOrigin_TABLE_ORIGIN_UNSPECIFIED
+}
+
+func (x *Table) GetOverwritten() []string {
+	if x != nil {
+		return x.Overwritten
+	}
+	return nil
 }
 
 // Folder is a folder in which a table has files.
@@ -2565,7 +2575,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"created_ms\x18\x04 \x01(\x04R\tcreatedMs\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xab\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xcd\x02\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -2575,7 +2585,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"created_ms\x18\x05 \x01(\x04R\tcreatedMs\x123\n" +
 	"\afolders\x18\x06 \x03(\v2\x19.floeberg.state.v1.FolderR\afolders\x12)\n" +
 	"\x10folders_complete\x18\a \x01(\bR\x0ffoldersComplete\x126\n" +
-	"\x06origin\x18\b \x01(\x0e2\x1e.floeberg.state.v1.TableOriginR\x06origin\"<\n" +
+	"\x06origin\x18\b \x01(\x0e2\x1e.floeberg.state.v1.TableOriginR\x06origin\x12 \n" +
+	"\voverwritten\x18\t \x03(\tR\voverwritten\"<\n" +
 	"\x06Folder\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x16\n" +
 	"\x06common\x18\x02 \x01(\bR\x06common\"+\n" +

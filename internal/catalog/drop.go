@@ -60,7 +60,8 @@ func (p *plan) erase(o *object, purged bool) error {
 	}
 	name := o.path.Identifier()
 	p.Write(command.PutValue(state.EndedKey(p.nowMs(), id), nil))
-	return p.Put(state.WhereaboutsKey(id), &state.Whereabouts{Namespace: name.Namespace, Name: name.Name, Labels: o.labels})
+	by := cmp.Or(o.dropped.GetPrincipal(), p.principal)
+	return p.Put(state.WhereaboutsKey(id), &state.Whereabouts{Namespace: name.Namespace, Name: name.Name, Labels: o.labels, DroppedBy: by})
 }
 
 // keepForMaxAge keeps a dropped object for as long as history is kept.

@@ -16,6 +16,8 @@ type Sighting struct {
 	Names []LabelledName
 	// Dropped is true if the object does not exist today.
 	Dropped bool
+	// DroppedBy is the id of the principal that has dropped it, or "" if that is unknown.
+	DroppedBy string
 }
 
 // LabelledName is the name of an object and the labels that it had under that name. Labels is never nil.
@@ -59,12 +61,26 @@ func sighting(v *state.View, warehouse string, then, today *object) (*Sighting, 
 	if today != nil && today != then && (s.Dropped || !slices.Equal(today.path, then.path) || today.labelsRevision != then.labelsRevision) {
 		s.Names = append(s.Names, today.name())
 	}
-	if today == nil && then.record != nil {
+	switch {
+	case today != nil && today.dropped != nil:
+		s.DroppedBy = today.dropped.Principal
+	case then.kind == NamespaceObject && (today == nil || today.namespace.CreatedMs != then.namespace.CreatedMs):
+		s.Dropped = true
+		for e, err := range state.All[state.Dropped](v.Present(), state.DroppedAt(warehouse, state.SpaceNamespace, then.path)) {
+			if err != nil {
+				return nil, ledger.Unreadable(err)
+			}
+			if e.Record.GetNamespace().GetCreatedMs() == then.namespace.CreatedMs {
+				s.DroppedBy = e.Record.Principal
+			}
+		}
+	case today == nil:
 		last, known, err := v.Whereabouts(then.record.GetId())
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
 		if known {
+			s.DroppedBy = last.DroppedBy
 			s.Names = append(s.Names, LabelledName{Identifier{last.Namespace, last.Name}.Path(), cmp.Or(last.Labels, &state.Labels{})})
 		}
 	}
