@@ -693,7 +693,6 @@ type Table struct {
 	FoldersComplete bool        `protobuf:"varint,7,opt,name=folders_complete,json=foldersComplete,proto3" json:"folders_complete,omitempty"`
 	Origin          TableOrigin `protobuf:"varint,8,opt,name=origin,proto3,enum=floeberg.state.v1.TableOrigin" json:"origin,omitempty"`
 	// The metadata files that were current when a register replaced them by an older one.
-	// Their versions descend.
 	Overwritten   []string `protobuf:"bytes,9,rep,name=overwritten,proto3" json:"overwritten,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

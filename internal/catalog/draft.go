@@ -63,7 +63,11 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 	if err != nil {
 		return err
 	}
-	location, doc, err := p.core.files.WriteTable(ctx, p.wh.Name, d.table, folder, d.before)
+	mark, err := metadata.MarkOf(p.View, d.record.Id)
+	if err != nil {
+		return err
+	}
+	location, doc, err := p.core.files.WriteTable(ctx, p.wh.Name, d.table, folder, d.before, mark)
 	if err == nil {
 		d.record.MetadataLocation, d.doc = location, doc
 	}

@@ -159,13 +159,19 @@ func (h *History) changeDropped(
 // PurgeDropped ends a dropped table of FindDropped, and has its files deleted now. It returns the log index of that.
 func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped) (uint64, error) {
 	return h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) error {
-		switch newer, err := p.core.files.NewerVersion(ctx, p.wh.Name, o.record.GetMetadataLocation(), o.record.GetUuid()); {
-		case err != nil:
+		if err := p.requireNoNewerVersion(ctx, o); err != nil {
 			return err
-		case newer != "":
-			return ledger.Refuse(ledger.KindUnprocessable, "Nothing was purged: table %s has a newer metadata file, so another table or catalog may need its files: %s", path, newer)
 		}
 		p.deleteDropped(o)
 		return cmp.Or(p.erase(o, true), p.purge(ch.Principal, path.Identifier(), o.asTable().record, o.dropped.PurgeFolders))
 	})
+}
+
+// requireNoNewerVersion refuses the purge of a dropped table that has gone on elsewhere, with KindUnprocessable.
+func (p *plan) requireNoNewerVersion(ctx context.Context, o *object) error {
+	newer, err := p.core.files.NewerVersion(ctx, p.View, p.wh.Name, o.asTable().record)
+	if err != nil || newer == "" {
+		return err
+	}
+	return ledger.Refuse(ledger.KindUnprocessable, "Nothing was purged: table %s has a newer metadata file, so another table or catalog may need its files: %s", o.path, newer)
 }

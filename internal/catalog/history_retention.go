@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -89,17 +90,33 @@ func (h *History) forgetEnded(ctx context.Context) error {
 	}
 }
 
-// endDue ends a page of the dropped objects whose time is over.
-func (h *History) endDue(ctx context.Context) error {
+// endDue ends a page of the dropped objects whose time is over. A purge asks the store, so after a failure the other purges of
+// that warehouse wait for the next call, and leave the page to the rest.
+func (h *History) endDue(ctx context.Context) (failed error) {
 	now := binary.BigEndian.AppendUint64([]byte{byte(state.SpaceDroppedDue)}, h.ledger.NowMs())
-	due, _, err := h.endable(state.KeyRange{Start: []byte{byte(state.SpaceDroppedDue)}, End: now}, func(v *state.View, o *object) (bool, error) {
-		held, err := purgeOnHold(v, o)
-		return !held, err
-	})
-	for _, key := range due {
-		err = errors.Join(err, h.endDropped(ctx, ledger.Change{}, key))
+	failing, purgeIn := map[string]bool{}, map[string]string{}
+	for start := []byte{byte(state.SpaceDroppedDue)}; ; {
+		due, rest, err := h.endable(state.KeyRange{Start: start, End: now}, func(v *state.View, o *object) (bool, error) {
+			if len(o.dropped.PurgeFolders) > 0 {
+				purgeIn[string(o.key)] = o.dropped.Warehouse
+			}
+			held, err := purgeOnHold(v, o)
+			return !held, err
+		})
+		failed = errors.Join(failed, err)
+		for _, key := range due {
+			warehouse, purges := purgeIn[string(key)]
+			if purges && failing[warehouse] {
+				continue
+			}
+			if err := h.endDropped(ctx, ledger.Change{}, key); err != nil {
+				failed, failing[warehouse] = errors.Join(failed, err), true
+			}
+		}
+		if start = rest; failed == nil || rest == nil {
+			return failed
+		}
 	}
-	return err
 }
 
 // endable returns the keys of a page of the dropped objects in a range of SpaceDroppedDue that pass a test, and the start of
@@ -146,7 +163,7 @@ func purgeOnHold(v *state.View, o *object) (bool, error) {
 
 // endDropped ends a dropped object, and begins its purge if that is due.
 func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) error {
-	_, err := h.ledger.Transact(ctx, ch, func(_ context.Context, lp *ledger.Plan) error {
+	_, err := h.ledger.Transact(ctx, ch, func(ctx context.Context, lp *ledger.Plan) error {
 		o, err := findDropped(lp.View, key)
 		if err != nil || o == nil {
 			lp.Nothing = true
@@ -164,7 +181,7 @@ func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 			if lp.Nothing = lp.Nothing || o.dropped.UntilMs > h.ledger.NowMs(); lp.Nothing {
 				return nil
 			}
-			if purged, err = h.beginPurge(lp, o); err != nil {
+			if purged, err = h.beginPurge(ctx, lp, o); err != nil {
 				return err
 			}
 		}
@@ -175,8 +192,12 @@ func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 	return err
 }
 
-// beginPurge adds the purge of a dropped table, and reports whether it did. The files stay if its warehouse is gone, or if another table may need them.
-func (h *History) beginPurge(lp *ledger.Plan, o *object) (bool, error) {
+// newerVersionTimeout keeps a store that hangs from stopping the trimming of history.
+const newerVersionTimeout = 2 * time.Minute
+
+// beginPurge adds the purge of a dropped table, and reports whether it did. The files stay if its warehouse is gone, or if another table or
+// catalog may need them.
+func (h *History) beginPurge(ctx context.Context, lp *ledger.Plan, o *object) (bool, error) {
 	rec := o.dropped
 	// A restore makes each plan fail that was made before it, and so puts this purge on hold.
 	if _, err := lp.RequireUnchanged(state.ClusterKey()); err != nil {
@@ -190,14 +211,22 @@ func (h *History) beginPurge(lp *ledger.Plan, o *object) (bool, error) {
 		return false, err
 	}
 	p, err := h.plan(lp, rec.Warehouse)
-	switch {
-	case err == nil && o.revision < created:
+	if err == nil && o.revision < created {
 		err = ledger.NoSuchWarehouse(rec.Warehouse)
-	case err == nil:
+	}
+	if err == nil {
+		_, err = p.purgedFolders(o.path.Identifier(), o.asTable().record) // The store may not reach a location that is refused.
+	}
+	if err == nil {
+		ctx, cancel := context.WithTimeout(ctx, newerVersionTimeout)
+		defer cancel()
+		err = p.requireNoNewerVersion(ctx, o)
+	}
+	if err == nil {
 		err = p.purge(rec.Principal, o.path.Identifier(), o.asTable().record, rec.PurgeFolders)
 	}
 	switch ledger.KindOf(err) {
-	case ledger.KindNoSuchWarehouse, ledger.KindInvalid, ledger.KindForbiddenLocation:
+	case ledger.KindNoSuchWarehouse, ledger.KindInvalid, ledger.KindForbiddenLocation, ledger.KindUnprocessable:
 		lp.OnApplied(func(ledger.Result) {
 			h.opts.Logger.Warn("the files of a dropped table are not purged", "warehouse", rec.Warehouse, "table", o.path.String(), "reason", ledger.MessageOf(err))
 		})

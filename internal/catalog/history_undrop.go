@@ -39,7 +39,7 @@ func (h *History) Undrop(ctx context.Context, ch ledger.Change, warehouse string
 		}
 		t, err := p.core.cache.Table(p.View, back.record.GetId(), back.revision)
 		if err == nil {
-			err = p.core.files.CheckComplete(ctx, p.wh.Name, back.record.GetMetadataLocation(), t, t)
+			err = p.core.files.CheckComplete(ctx, p.View, p.wh.Name, back.asTable().record, t, t)
 		}
 		if ledger.KindOf(err) == ledger.KindUnprocessable {
 			return ledger.Refuse(ledger.KindUnprocessable, "Table %s stays dropped. %s. With --force it comes back as it is", o.path, ledger.MessageOf(err))

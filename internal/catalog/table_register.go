@@ -93,7 +93,7 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 	}
 	rec := &state.Table{Id: id, MetadataLocation: r.req.MetadataLocation, Uuid: r.table.UUID(), CreatedMs: p.nowMs(), Origin: state.TableOrigin_TABLE_ORIGIN_REGISTERED}
 	if old != nil {
-		rec.CreatedMs = old.record.CreatedMs
+		rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, metadata.Overwritten(old.record, rec)
 		if err := p.removeTable(r.req.Identifier, old); err != nil {
 			return nil, err
 		}

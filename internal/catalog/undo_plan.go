@@ -139,7 +139,7 @@ func (h *History) checkUndroppedFiles(ctx context.Context, v *state.View, wh *Wa
 		}
 		wanted, err := metadata.ReadOutline(v.At(plan.To), s.then.record.GetId(), nil)
 		if err == nil {
-			err = h.files.CheckComplete(ctx, wh.Name, s.today.record.GetMetadataLocation(), t, wanted)
+			err = h.files.CheckComplete(ctx, v, wh.Name, s.today.asTable().record, t, wanted)
 		}
 		if isProblem(err) {
 			s.Problem, err = ledger.MessageOf(err), nil

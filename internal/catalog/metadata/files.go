@@ -98,12 +98,12 @@ func (f *Files) deleteNow(ctx context.Context, warehouse, location string) error
 
 // WriteTable writes the metadata file of a table's generation and returns its location
 // and its document. The file is numbered after the version before it; -1 is none.
-func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder string, before int) (location string, doc [][]byte, err error) {
+func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder string, before int, mark Mark) (location string, doc [][]byte, err error) {
 	doc = t.Pieces(false)
 	if n := Size(doc); int64(n) > f.opts.MaxBytes {
 		return "", nil, ledger.Refuse(ledger.KindTooLarge, "The table's metadata is too large: %d bytes, at most %d are possible; expire snapshots", n, f.opts.MaxBytes)
 	}
-	location, err = f.write(ctx, warehouse, t, folder, doc, codecNone, before)
+	location, err = f.write(ctx, warehouse, t, folder, doc, codecNone, before, mark.apply(f.opts.NewUUID()))
 	return location, doc, err
 }
 
@@ -114,13 +114,13 @@ func (f *Files) WriteView(ctx context.Context, warehouse string, view *iceberg.V
 	if err := CheckViewSize(doc); err != nil {
 		return "", nil, err
 	}
-	location, err = f.write(ctx, warehouse, view, folder, [][]byte{doc}, codecGzip, before)
+	location, err = f.write(ctx, warehouse, view, folder, [][]byte{doc}, codecGzip, before, f.opts.NewUUID())
 	return location, doc, err
 }
 
 // write writes a metadata file under a new name, compressed by the codec in the
 // properties, or by defaultCodec.
-func (f *Files) write(ctx context.Context, warehouse string, m interface{ Property(string) (string, bool) }, folder string, doc [][]byte, defaultCodec string, before int) (string, error) {
+func (f *Files) write(ctx context.Context, warehouse string, m interface{ Property(string) (string, bool) }, folder string, doc [][]byte, defaultCodec string, before int, uuid string) (string, error) {
 	codec, _ := m.Property(propMetadataCodec)
 	if codec == "" {
 		codec = defaultCodec
@@ -137,7 +137,7 @@ func (f *Files) write(ctx context.Context, warehouse string, m interface{ Proper
 	default:
 		return "", ledger.Refuse(ledger.KindInvalid, "Invalid %s %q: none and gzip are possible", propMetadataCodec, usertext.Excerpt(codec))
 	}
-	location := folder + "/" + iceberg.MetadataFileName(before+1, f.opts.NewUUID(), zipped)
+	location := folder + "/" + iceberg.MetadataFileName(before+1, uuid, zipped)
 	store, err := f.Store(ctx, warehouse)
 	if err != nil {
 		return "", err

@@ -6,18 +6,20 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
 )
 
 // CheckComplete refuses a dropped table whose files have changed, with KindUnprocessable. Engines may delete the files of a
 // table themselves, or go on with it in another catalog. The current snapshot is that of the version wanted.
-func (f *Files) CheckComplete(ctx context.Context, warehouse string, metadataFile string, t, wanted *iceberg.Table) error {
+func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse string, rec *state.Table, t, wanted *iceberg.Table) error {
 	store, err := f.Store(ctx, warehouse)
 	if err != nil {
 		return err
 	}
-	needed := []string{metadataFile}
+	needed := []string{rec.MetadataLocation}
 	if id, ok := wanted.CurrentSnapshotID(); ok {
 		if s, _ := t.Snapshot(id); s.ManifestList != "" {
 			needed = append(needed, s.ManifestList)
@@ -36,7 +38,7 @@ func (f *Files) CheckComplete(ctx context.Context, warehouse string, metadataFil
 	if missing != nil {
 		return ledger.Refuse(ledger.KindUnprocessable, "Files of the table are gone, and probably its data too: %s", strings.Join(missing, ", "))
 	}
-	newer, err := f.NewerVersion(ctx, warehouse, metadataFile, t.UUID())
+	newer, err := f.NewerVersion(ctx, v, warehouse, rec)
 	if err == nil && newer != "" {
 		err = ledger.Refuse(ledger.KindUnprocessable, "The table has a newer metadata file, so it may have been registered in this or another catalog: %s", newer)
 	}
@@ -46,9 +48,11 @@ func (f *Files) CheckComplete(ctx context.Context, warehouse string, metadataFil
 // comparedFiles bounds the metadata files that are read to find a newer version of a table.
 const comparedFiles = 16
 
-// NewerVersion returns a metadata file of a table with a higher number than the given one beside it, or "". Other tables may
-// have used the folder too, so it reads those with the next numbers, and the highest.
-func (f *Files) NewerVersion(ctx context.Context, warehouse string, metadataFile, uuid string) (string, error) {
+// NewerVersion returns a metadata file of a table with a higher number than the current one beside it, or "". Files that this
+// catalog has left behind don't count. Other tables may have used the folder too, so it reads those with the next numbers, and
+// the highest.
+func (f *Files) NewerVersion(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (string, error) {
+	metadataFile := rec.MetadataLocation
 	version := iceberg.MetadataVersion(metadataFile)
 	if version < 0 {
 		return "", nil
@@ -57,15 +61,20 @@ func (f *Files) NewerVersion(ctx context.Context, warehouse string, metadataFile
 	if err != nil {
 		return "", err
 	}
-	var newer []string
+	own, err := ownFilesOf(v, rec)
+	if err != nil {
+		return "", err
+	}
+	var listed []storage.Object
 	for file, err := range store.List(ctx, metadataFile[:strings.LastIndexByte(metadataFile, '/')]) {
 		if err != nil {
 			return "", StoreFailed(err, "The table's metadata files can't be listed")
 		}
 		if iceberg.MetadataVersion(file.Location) > version {
-			newer = append(newer, file.Location)
+			listed = append(listed, file)
 		}
 	}
+	newer := own.others(listed)
 	slices.SortFunc(newer, func(a, b string) int { return iceberg.MetadataVersion(a) - iceberg.MetadataVersion(b) })
 	if len(newer) > comparedFiles {
 		newer = append(newer[:comparedFiles-1], newer[len(newer)-1])
@@ -73,7 +82,7 @@ func (f *Files) NewerVersion(ctx context.Context, warehouse string, metadataFile
 	for _, location := range newer {
 		switch doc, err := f.read(ctx, warehouse, location, smallDocument); ledger.KindOf(err) {
 		case "":
-			if bytes.Contains(doc, []byte(uuid)) {
+			if bytes.Contains(doc, []byte(rec.Uuid)) {
 				return location, nil
 			}
 		case ledger.KindTooLarge:
