@@ -106,7 +106,7 @@ func TestSmallHead(t *testing.T) {
 			t.Errorf("version %s: the head had %d bytes and has %d; stored %d parts", version, whole, size, len(changes.Put))
 		}
 		for updates, want := range map[string]string{
-			`[{"action":"set-properties","updates":{"a":"c"}}]`: "metadata-log members -members",
+			`[{"action":"set-properties","updates":{"a":"c"}}]`: "metadata-log members",
 			`[{"action":"remove-schemas","schema-ids":[3,5]}]`:  "metadata-log -schemas -schemas",
 			list(addSchema(99)): "metadata-log schemas",
 			`[{"action":"add-spec","spec":{"fields":[{"source-id":1,"name":"p","transform":"void"}]}}]`: "metadata-log partition-specs",

@@ -159,7 +159,7 @@ func (l *list) add(it item) {
 	case n == 0:
 		l.own = &chunk{}
 		l.chunks = append(l.chunks, l.own)
-	case len(l.chunks[n-1].text)+len(it.raw) >= chunkBytes:
+	case len(l.chunks[n-1].text) > 0 && len(l.chunks[n-1].text)+len(it.raw) >= chunkBytes:
 		l.own = &chunk{text: make([]byte, 0, max(chunkBytes, len(it.raw)+1))}
 		l.chunks = append(l.chunks, l.own)
 	case l.own == nil:
@@ -223,6 +223,17 @@ func (l *list) set(elems [][]byte) {
 		}
 		l.add(old[n])
 		old = old[n+1:]
+	}
+}
+
+// setOnly makes a text the only element of a list. It keeps the ordinal of the previous one, so that the catalog's history
+// needs only the difference.
+func (l *list) setOnly(raw []byte) {
+	if l.len() != 1 {
+		l.set([][]byte{raw})
+	} else if old := l.chunks[0].item(0); !sameText(old.raw, raw) {
+		l.chunks, l.own = nil, nil
+		l.add(item{ordinal: old.ordinal, raw: raw})
 	}
 }
 

@@ -25,9 +25,10 @@ func (t *Table) WithSmallHead() *Table {
 // separate makes the head small, and updates the parts that a small head has.
 func (t *Table) separate() {
 	t.small = true
-	for l := Schemas; l <= numLists; l++ {
+	for l := Schemas; l < Members; l++ {
 		t.lists[l].set(t.elements(l))
 	}
+	t.lists[Members].setOnly(t.elements(Members)[0])
 }
 
 // lastList returns the last of the table's lists.
