@@ -31,6 +31,8 @@ type batch struct {
 
 	// entry collects the timeline entry of the current transaction.
 	entry state.TimelineEntry
+	// large has the values that the current transaction has replaced, and that may become patches.
+	large []retired
 
 	hash    hasher
 	key     []byte

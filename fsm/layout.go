@@ -16,6 +16,10 @@ const (
 	keepEvents = 4096
 	// forgetRows is the number of rows after which a transaction stops deleting history.
 	forgetRows = 1024
+	// patchFromBytes is the size from which an old value may be stored as a patch. Those of an ordinary append are smaller.
+	patchFromBytes = 2048
+	// patchRowBytes is what the reading of one more row costs, in bytes of a value.
+	patchRowBytes = 256
 	// sweepPerCommand limits how many expired keys one command removes, so that many keys that expire together can't
 	// stall the log. It is well above the number of keys that one transaction can add, so sweeping keeps up.
 	sweepPerCommand = 32
@@ -30,9 +34,12 @@ const (
 // valueVersion is the first byte of every stored value and identifies its layout:
 //
 //	version 1 | flags 1 | revision 8 | expires_ms 8, if flagExpires | data
+//
+// Only old values have flagPatch.
 const (
 	valueVersion   = 1
 	flagExpires    = 0x01
+	flagPatch      = 0x02
 	valueFixed     = 2 + 8
 	valueExpiresAt = valueFixed
 )
@@ -40,6 +47,7 @@ const (
 type storedValue struct {
 	revision  uint64
 	expiresMs uint64
+	patch     bool
 	data      []byte
 }
 
@@ -47,6 +55,9 @@ func appendValue(dst []byte, v storedValue) []byte {
 	var flags byte
 	if v.expiresMs != 0 {
 		flags |= flagExpires
+	}
+	if v.patch {
+		flags |= flagPatch
 	}
 	dst = append(dst, valueVersion, flags)
 	dst = binary.BigEndian.AppendUint64(dst, v.revision)
@@ -58,10 +69,10 @@ func appendValue(dst []byte, v storedValue) []byte {
 
 // parseValue parses a stored value. Its data points into raw.
 func parseValue(raw []byte) (storedValue, error) {
-	if len(raw) < valueFixed || raw[0] != valueVersion || raw[1]&^flagExpires != 0 {
+	if len(raw) < valueFixed || raw[0] != valueVersion || raw[1]&^(flagExpires|flagPatch) != 0 {
 		return storedValue{}, fmt.Errorf("%w: stored value of an unknown layout", ErrCorrupt)
 	}
-	v := storedValue{revision: binary.BigEndian.Uint64(raw[2:]), data: raw[valueFixed:]}
+	v := storedValue{revision: binary.BigEndian.Uint64(raw[2:]), patch: raw[1]&flagPatch != 0, data: raw[valueFixed:]}
 	if raw[1]&flagExpires == 0 {
 		return v, nil
 	}

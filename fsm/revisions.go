@@ -7,7 +7,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/zeebo/xxh3"
 
-	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // A restore or a recovery continues an earlier state. The lost history went on from that state too, and so may other
@@ -55,7 +55,7 @@ func (m *Machine) SkipRevisions(id []byte, committed uint64) (err error) {
 // skipRevisions advances all revisions after one.
 func (b *batch) skipRevisions(stored pebble.Reader, after uint64, id []byte) error {
 	skip := revisionsToSkip(id)
-	for row, err := range scan(stored, []byte{command.FirstOpenSpace}, nil) {
+	for row, err := range scan(stored, []byte{byte(state.SpaceHorizon)}, nil) { // the horizons and all records
 		if err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/zeebo/xxh3"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -43,15 +44,56 @@ func (b *batch) retire(key, raw []byte) (expiresMs uint64, err error) {
 	if err != nil || !b.pos.keepsHistory() || !state.HasHistory(key) || v.revision == b.pos.revision {
 		return v.expiresMs, err
 	}
-	b.key = state.AppendOldValueKey(b.key[:0], key, b.pos.revision)
 	b.entry.Replaced = append(b.entry.Replaced, key)
+	if b.pos.version >= command.PatchesVersion && len(v.data) >= patchFromBytes && v.expiresMs == 0 {
+		v.data = bytes.Clone(v.data)
+		b.large = append(b.large, retired{key, v})
+		return 0, nil
+	}
+	return v.expiresMs, b.insertOld(key, raw)
+}
+
+func (b *batch) insertOld(key, raw []byte) error {
+	b.key = state.AppendOldValueKey(b.key[:0], key, b.pos.revision)
 	b.entry.OldBytes += uint64(len(b.key) + len(raw))
-	return v.expiresMs, b.insert(b.key, raw)
+	return b.insert(b.key, raw)
+}
+
+// retired is a value that a transaction has replaced or deleted.
+type retired struct {
+	key []byte
+	storedValue
+}
+
+// insertLarge keeps a large value, after all writes of its transaction: as a patch of its successor, if it has one.
+func (b *batch) insertLarge(old retired) error {
+	err := readRow(b.rows, old.key, func(raw []byte) error {
+		next, err := parseValue(raw)
+		if err != nil || next.expiresMs != 0 {
+			return err
+		}
+		// A read follows patches up to a whole value. This lot makes that cost about as much as reading the value itself.
+		patch := state.MakePatch(old.data, next.data)
+		if xxh3.HashSeed(old.key, b.pos.revision)%uint64(len(old.data)) >= uint64(len(patch)+patchRowBytes) {
+			old.data, old.patch = patch, true
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return b.insertOld(old.key, appendValue(nil, old.storedValue))
 }
 
 // record writes the timeline entry of a transaction whose writes were made, and deletes the history that it names. A
 // transaction without writes has no revision, and so no entry.
 func (b *batch) record(t *command.Transaction) error {
+	for _, old := range b.large {
+		if err := b.insertLarge(old); err != nil {
+			return err
+		}
+	}
+	b.large = nil
 	if len(t.GetWrites()) > 0 && len(t.GetEvents())+len(b.entry.Replaced) > 0 {
 		for _, e := range t.GetEvents() {
 			b.entry.Events = append(b.entry.Events, e.GetPayload())
@@ -60,6 +102,9 @@ func (b *batch) record(t *command.Transaction) error {
 		if err := b.insertEntry(&b.entry); err != nil {
 			return err
 		}
+	}
+	if err := b.shorten(t.GetShorten()); err != nil {
+		return err
 	}
 	return b.forget(t.GetForgetThrough())
 }
@@ -83,19 +128,28 @@ func eachEntry(r pebble.Reader, after uint64, fn func(*state.TimelineEntry) (boo
 		if err != nil {
 			return err
 		}
-		v, err := parseValue(bytes.Clone(row.value))
+		e, err := parseEntry(row.value)
 		if err != nil {
 			return err
-		}
-		e, err := state.ParseTimelineEntry(state.Value{Data: v.data, Revision: v.revision})
-		if err != nil {
-			return fmt.Errorf("%w: %w", ErrCorrupt, err)
 		}
 		if more, err := fn(e); err != nil || !more {
 			return err
 		}
 	}
 	return nil
+}
+
+// parseEntry parses a copy of a stored timeline entry.
+func parseEntry(raw []byte) (*state.TimelineEntry, error) {
+	v, err := parseValue(bytes.Clone(raw))
+	if err != nil {
+		return nil, err
+	}
+	e, err := state.ParseTimelineEntry(state.Value{Data: v.data, Revision: v.revision})
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
+	}
+	return e, nil
 }
 
 // forget deletes the oldest timeline entries up to a revision, with their old values. It deletes whole entries, so each
@@ -122,7 +176,7 @@ func (b *batch) forget(through uint64) error {
 		}
 		b.pos.past.Oldest, b.pos.past.OldestMs, b.pos.past.OldestID = e.Revision, e.TimeMs, e.ID
 	}
-	return nil
+	return b.removePassedHorizons()
 }
 
 // removeEntry deletes a timeline entry with its old values. If seen is not nil, it is called with each of those.

@@ -56,6 +56,9 @@ func (p *pastModel) write() {
 			maps.DeleteFunc(next, func(other, _ string) bool { return other >= name })
 		default:
 			next[name] = fmt.Sprint(p.index, len(tx.Writes))
+			if at := rapid.IntRange(-1000, len(largeText)).Draw(p.rt, "place in a large value"); at >= 0 {
+				next[name] = largeText[:at] + next[name] + largeText[at:]
+			}
 			tx.Writes = append(tx.Writes, command.PutValue(headKey(name), []byte(next[name])))
 		}
 	}
@@ -112,20 +115,37 @@ func (p *pastModel) forget() {
 	}
 }
 
-func (p *pastModel) present() *state.View {
+// shorten deletes the history of warehouse w, which has all keys, up to a new revision.
+func (p *pastModel) shorten() {
+	p.write()
+	through, s := p.revision, &command.Shorten{Warehouse: "w", Revisions: slices.Sorted(maps.Keys(p.states))}
+	p.write()
+	p.apply(&command.Transaction{Shorten: s})
+	maps.DeleteFunc(p.states, func(revision uint64, _ map[string]string) bool { return revision < through })
+	if oldest := p.present().History.Oldest; oldest != through {
+		p.rt.Fatalf("the oldest revision of the warehouse is %d, want %d", oldest, through)
+	}
+}
+
+func (p *pastModel) view() *state.View {
 	v, err := p.machine.View()
+	if err == nil {
+		v, err = v.In("w")
+	}
 	if err != nil {
 		p.rt.Fatal(err)
 	}
+	return v
+}
+
+func (p *pastModel) present() *state.View {
+	v := p.view()
 	v.Close()
 	return v
 }
 
 func (p *pastModel) check() {
-	v, err := p.machine.View()
-	if err != nil {
-		p.rt.Fatal(err)
-	}
+	v := p.view()
 	defer v.Close()
 	from := rapid.SampledFrom(pastNames).Draw(p.rt, "from")
 	for revision, want := range p.states {
@@ -160,7 +180,7 @@ func (p *pastModel) check() {
 		}
 	}
 	size := uint64(0)
-	err = v.Scan(state.KeyRange{Start: []byte{byte(state.SpaceOldValue)}, End: []byte{byte(state.SpaceTimeline) + 1}}, func(key []byte, value state.Value) bool {
+	err := v.Scan(state.KeyRange{Start: []byte{byte(state.SpaceOldValue)}, End: []byte{byte(state.SpaceTimeline) + 1}}, func(key []byte, value state.Value) bool {
 		size += uint64(len(key) + 10 + len(value.Data))
 		return true
 	})
@@ -183,9 +203,9 @@ func TestPast(t *testing.T) {
 		p.write()
 		delete(p.states, 0) // It is from before the history.
 		p.index++
-		apply(t, p.machine, p.index, raise(p.now, command.HistoryVersion))
+		apply(t, p.machine, p.index, raise(p.now, rapid.SampledFrom([]uint32{command.PatchesVersion, command.HistoryVersion}).Draw(rt, "version")))
 		for range rapid.IntRange(1, 12).Draw(rt, "steps") {
-			switch rapid.IntRange(0, 8).Draw(rt, "step") {
+			switch rapid.IntRange(0, 9).Draw(rt, "step") {
 			case 0:
 				p.forget()
 			case 1:
@@ -197,6 +217,10 @@ func TestPast(t *testing.T) {
 			case 4:
 				p.disturb("snapshot")
 				p.disturb("new node")
+			case 5:
+				p.index++
+				apply(t, p.machine, p.index, raise(p.now, command.ShortenVersion))
+				p.shorten()
 			default:
 				for range rapid.SampledFrom([]int{1, 3, 70}).Draw(rt, "transactions") {
 					p.write()

@@ -291,6 +291,8 @@ type Transaction struct {
 	// Deletes the oldest history, up to this revision. One transaction deletes a limited
 	// amount, so the proposer repeats it. From command version 4 on.
 	ForgetThrough uint64 `protobuf:"varint,7,opt,name=forget_through,json=forgetThrough,proto3" json:"forget_through,omitempty"`
+	// Deletes history of one warehouse. From command version 5 on.
+	Shorten       *Shorten `protobuf:"bytes,8,opt,name=shorten,proto3" json:"shorten,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -374,6 +376,69 @@ func (x *Transaction) GetForgetThrough() uint64 {
 	return 0
 }
 
+func (x *Transaction) GetShorten() *Shorten {
+	if x != nil {
+		return x.Shorten
+	}
+	return nil
+}
+
+// Shorten deletes timeline entries with their old values. The newest of them becomes the
+// oldest revision at which the warehouse can be read.
+type Shorten struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The only warehouse whose past needs the entries.
+	Warehouse string `protobuf:"bytes,1,opt,name=warehouse,proto3" json:"warehouse,omitempty"`
+	// A revision without an entry is skipped. The proposer limits the number of rows.
+	Revisions     []uint64 `protobuf:"varint,2,rep,packed,name=revisions,proto3" json:"revisions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Shorten) Reset() {
+	*x = Shorten{}
+	mi := &file_fsm_command_command_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Shorten) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Shorten) ProtoMessage() {}
+
+func (x *Shorten) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_command_command_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Shorten.ProtoReflect.Descriptor instead.
+func (*Shorten) Descriptor() ([]byte, []int) {
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Shorten) GetWarehouse() string {
+	if x != nil {
+		return x.Warehouse
+	}
+	return ""
+}
+
+func (x *Shorten) GetRevisions() []uint64 {
+	if x != nil {
+		return x.Revisions
+	}
+	return nil
+}
+
 // Restore replaces the state by that of a snapshot stream, which earlier transactions
 // wrote into the state. fsm/DESIGN.md lists what is kept. If the stream is damaged, the
 // transaction is rejected as malformed.
@@ -387,7 +452,7 @@ type Restore struct {
 
 func (x *Restore) Reset() {
 	*x = Restore{}
-	mi := &file_fsm_command_command_proto_msgTypes[5]
+	mi := &file_fsm_command_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -399,7 +464,7 @@ func (x *Restore) String() string {
 func (*Restore) ProtoMessage() {}
 
 func (x *Restore) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[5]
+	mi := &file_fsm_command_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -412,7 +477,7 @@ func (x *Restore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restore.ProtoReflect.Descriptor instead.
 func (*Restore) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{5}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Restore) GetStream() *Range {
@@ -438,7 +503,7 @@ type Precondition struct {
 
 func (x *Precondition) Reset() {
 	*x = Precondition{}
-	mi := &file_fsm_command_command_proto_msgTypes[6]
+	mi := &file_fsm_command_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -450,7 +515,7 @@ func (x *Precondition) String() string {
 func (*Precondition) ProtoMessage() {}
 
 func (x *Precondition) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[6]
+	mi := &file_fsm_command_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -463,7 +528,7 @@ func (x *Precondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Precondition.ProtoReflect.Descriptor instead.
 func (*Precondition) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{6}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Precondition) GetKind() isPrecondition_Kind {
@@ -551,7 +616,7 @@ type KeyAtRevision struct {
 
 func (x *KeyAtRevision) Reset() {
 	*x = KeyAtRevision{}
-	mi := &file_fsm_command_command_proto_msgTypes[7]
+	mi := &file_fsm_command_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -563,7 +628,7 @@ func (x *KeyAtRevision) String() string {
 func (*KeyAtRevision) ProtoMessage() {}
 
 func (x *KeyAtRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[7]
+	mi := &file_fsm_command_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -576,7 +641,7 @@ func (x *KeyAtRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyAtRevision.ProtoReflect.Descriptor instead.
 func (*KeyAtRevision) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{7}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *KeyAtRevision) GetKey() []byte {
@@ -604,7 +669,7 @@ type Range struct {
 
 func (x *Range) Reset() {
 	*x = Range{}
-	mi := &file_fsm_command_command_proto_msgTypes[8]
+	mi := &file_fsm_command_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -616,7 +681,7 @@ func (x *Range) String() string {
 func (*Range) ProtoMessage() {}
 
 func (x *Range) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[8]
+	mi := &file_fsm_command_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -629,7 +694,7 @@ func (x *Range) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Range.ProtoReflect.Descriptor instead.
 func (*Range) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{8}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Range) GetStart() []byte {
@@ -661,7 +726,7 @@ type Write struct {
 
 func (x *Write) Reset() {
 	*x = Write{}
-	mi := &file_fsm_command_command_proto_msgTypes[9]
+	mi := &file_fsm_command_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -673,7 +738,7 @@ func (x *Write) String() string {
 func (*Write) ProtoMessage() {}
 
 func (x *Write) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[9]
+	mi := &file_fsm_command_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -686,7 +751,7 @@ func (x *Write) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Write.ProtoReflect.Descriptor instead.
 func (*Write) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{9}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Write) GetKind() isWrite_Kind {
@@ -759,7 +824,7 @@ type Put struct {
 
 func (x *Put) Reset() {
 	*x = Put{}
-	mi := &file_fsm_command_command_proto_msgTypes[10]
+	mi := &file_fsm_command_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -771,7 +836,7 @@ func (x *Put) String() string {
 func (*Put) ProtoMessage() {}
 
 func (x *Put) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[10]
+	mi := &file_fsm_command_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -784,7 +849,7 @@ func (x *Put) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Put.ProtoReflect.Descriptor instead.
 func (*Put) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{10}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Put) GetKey() []byte {
@@ -818,7 +883,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsm_command_command_proto_msgTypes[11]
+	mi := &file_fsm_command_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -830,7 +895,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[11]
+	mi := &file_fsm_command_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -843,7 +908,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{11}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Event) GetPayload() []byte {
@@ -869,7 +934,7 @@ const file_fsm_command_command_proto_rawDesc = "" +
 	"\bOpenTerm\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\"(\n" +
 	"\fRaiseVersion\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\"\xce\x02\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\"\x86\x03\n" +
 	"\vTransaction\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1f\n" +
 	"\vdeadline_ms\x18\x02 \x01(\x04R\n" +
@@ -878,7 +943,11 @@ const file_fsm_command_command_proto_rawDesc = "" +
 	"\x06writes\x18\x04 \x03(\v2\x1a.floeberg.command.v1.WriteR\x06writes\x122\n" +
 	"\x06events\x18\x05 \x03(\v2\x1a.floeberg.command.v1.EventR\x06events\x126\n" +
 	"\arestore\x18\x06 \x01(\v2\x1c.floeberg.command.v1.RestoreR\arestore\x12%\n" +
-	"\x0eforget_through\x18\a \x01(\x04R\rforgetThrough\"=\n" +
+	"\x0eforget_through\x18\a \x01(\x04R\rforgetThrough\x126\n" +
+	"\ashorten\x18\b \x01(\v2\x1c.floeberg.command.v1.ShortenR\ashorten\"E\n" +
+	"\aShorten\x12\x1c\n" +
+	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x1c\n" +
+	"\trevisions\x18\x02 \x03(\x04R\trevisions\"=\n" +
 	"\aRestore\x122\n" +
 	"\x06stream\x18\x01 \x01(\v2\x1a.floeberg.command.v1.RangeR\x06stream\"\xd2\x01\n" +
 	"\fPrecondition\x12\x18\n" +
@@ -920,40 +989,42 @@ func file_fsm_command_command_proto_rawDescGZIP() []byte {
 	return file_fsm_command_command_proto_rawDescData
 }
 
-var file_fsm_command_command_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_fsm_command_command_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_fsm_command_command_proto_goTypes = []any{
 	(*Entry)(nil),         // 0: floeberg.command.v1.Entry
 	(*Command)(nil),       // 1: floeberg.command.v1.Command
 	(*OpenTerm)(nil),      // 2: floeberg.command.v1.OpenTerm
 	(*RaiseVersion)(nil),  // 3: floeberg.command.v1.RaiseVersion
 	(*Transaction)(nil),   // 4: floeberg.command.v1.Transaction
-	(*Restore)(nil),       // 5: floeberg.command.v1.Restore
-	(*Precondition)(nil),  // 6: floeberg.command.v1.Precondition
-	(*KeyAtRevision)(nil), // 7: floeberg.command.v1.KeyAtRevision
-	(*Range)(nil),         // 8: floeberg.command.v1.Range
-	(*Write)(nil),         // 9: floeberg.command.v1.Write
-	(*Put)(nil),           // 10: floeberg.command.v1.Put
-	(*Event)(nil),         // 11: floeberg.command.v1.Event
+	(*Shorten)(nil),       // 5: floeberg.command.v1.Shorten
+	(*Restore)(nil),       // 6: floeberg.command.v1.Restore
+	(*Precondition)(nil),  // 7: floeberg.command.v1.Precondition
+	(*KeyAtRevision)(nil), // 8: floeberg.command.v1.KeyAtRevision
+	(*Range)(nil),         // 9: floeberg.command.v1.Range
+	(*Write)(nil),         // 10: floeberg.command.v1.Write
+	(*Put)(nil),           // 11: floeberg.command.v1.Put
+	(*Event)(nil),         // 12: floeberg.command.v1.Event
 }
 var file_fsm_command_command_proto_depIdxs = []int32{
 	1,  // 0: floeberg.command.v1.Entry.commands:type_name -> floeberg.command.v1.Command
 	4,  // 1: floeberg.command.v1.Command.transaction:type_name -> floeberg.command.v1.Transaction
 	2,  // 2: floeberg.command.v1.Command.open_term:type_name -> floeberg.command.v1.OpenTerm
 	3,  // 3: floeberg.command.v1.Command.raise_version:type_name -> floeberg.command.v1.RaiseVersion
-	6,  // 4: floeberg.command.v1.Transaction.preconditions:type_name -> floeberg.command.v1.Precondition
-	9,  // 5: floeberg.command.v1.Transaction.writes:type_name -> floeberg.command.v1.Write
-	11, // 6: floeberg.command.v1.Transaction.events:type_name -> floeberg.command.v1.Event
-	5,  // 7: floeberg.command.v1.Transaction.restore:type_name -> floeberg.command.v1.Restore
-	8,  // 8: floeberg.command.v1.Restore.stream:type_name -> floeberg.command.v1.Range
-	7,  // 9: floeberg.command.v1.Precondition.at_revision:type_name -> floeberg.command.v1.KeyAtRevision
-	8,  // 10: floeberg.command.v1.Precondition.range_empty:type_name -> floeberg.command.v1.Range
-	10, // 11: floeberg.command.v1.Write.put:type_name -> floeberg.command.v1.Put
-	8,  // 12: floeberg.command.v1.Write.delete_range:type_name -> floeberg.command.v1.Range
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	7,  // 4: floeberg.command.v1.Transaction.preconditions:type_name -> floeberg.command.v1.Precondition
+	10, // 5: floeberg.command.v1.Transaction.writes:type_name -> floeberg.command.v1.Write
+	12, // 6: floeberg.command.v1.Transaction.events:type_name -> floeberg.command.v1.Event
+	6,  // 7: floeberg.command.v1.Transaction.restore:type_name -> floeberg.command.v1.Restore
+	5,  // 8: floeberg.command.v1.Transaction.shorten:type_name -> floeberg.command.v1.Shorten
+	9,  // 9: floeberg.command.v1.Restore.stream:type_name -> floeberg.command.v1.Range
+	8,  // 10: floeberg.command.v1.Precondition.at_revision:type_name -> floeberg.command.v1.KeyAtRevision
+	9,  // 11: floeberg.command.v1.Precondition.range_empty:type_name -> floeberg.command.v1.Range
+	11, // 12: floeberg.command.v1.Write.put:type_name -> floeberg.command.v1.Put
+	9,  // 13: floeberg.command.v1.Write.delete_range:type_name -> floeberg.command.v1.Range
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_fsm_command_command_proto_init() }
@@ -966,13 +1037,13 @@ func file_fsm_command_command_proto_init() {
 		(*Command_OpenTerm)(nil),
 		(*Command_RaiseVersion)(nil),
 	}
-	file_fsm_command_command_proto_msgTypes[6].OneofWrappers = []any{
+	file_fsm_command_command_proto_msgTypes[7].OneofWrappers = []any{
 		(*Precondition_Absent)(nil),
 		(*Precondition_Present)(nil),
 		(*Precondition_AtRevision)(nil),
 		(*Precondition_RangeEmpty)(nil),
 	}
-	file_fsm_command_command_proto_msgTypes[9].OneofWrappers = []any{
+	file_fsm_command_command_proto_msgTypes[10].OneofWrappers = []any{
 		(*Write_Put)(nil),
 		(*Write_Delete)(nil),
 		(*Write_DeleteRange)(nil),
@@ -983,7 +1054,7 @@ func file_fsm_command_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_command_command_proto_rawDesc), len(file_fsm_command_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

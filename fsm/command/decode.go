@@ -103,6 +103,9 @@ func (t *Transaction) unknownBytes() int {
 	if r := t.GetRestore(); r != nil {
 		unknown += unknownBytes(r) + unknownBytes(r.GetStream())
 	}
+	if s := t.GetShorten(); s != nil {
+		unknown += unknownBytes(s)
+	}
 	return unknown
 }
 

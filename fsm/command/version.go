@@ -34,9 +34,13 @@ const (
 	RandomSkipVersion = FoldersVersion
 	// HistoryVersion is the version from which on the state keeps its history, and what was dropped.
 	HistoryVersion uint32 = 4
+	// PatchesVersion is the version from which on large old values are stored as patches.
+	PatchesVersion uint32 = 5
+	// ShortenVersion is the version from which on the history of one warehouse can be deleted.
+	ShortenVersion = PatchesVersion
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
-	NewestVersion = HistoryVersion + versionsAhead
+	NewestVersion = PatchesVersion + versionsAhead
 
 	// maxVersion is the largest version that fits in the first byte of an entry.
 	maxVersion uint32 = 255

@@ -15,6 +15,10 @@ func (v *View) HistorySettings() (*HistorySettings, uint64, error) {
 	return rec, revision, err
 }
 
+// HistoryCutKey returns a key that is present while history lacks changes that only its size limit has deleted. It ends in
+// two bytes with which no name begins.
+func HistoryCutKey() []byte { return append(HistorySettingsKey(), escape, escape) }
+
 // WarehouseCreatedKey returns a key whose revision is that of a warehouse's creation. Earlier history under the name is of
 // another warehouse. The default warehouse, and those of older programs, have no such key.
 func WarehouseCreatedKey(name string) []byte { return appendName(HistorySettingsKey(), name) }

@@ -27,6 +27,8 @@ const (
 	SpaceOldValue Space = 0x06
 	// SpaceTimeline has an entry for each revision with events or old values.
 	SpaceTimeline Space = 0x07
+	// SpaceHorizon has the oldest readable revisions of the warehouses whose history was shortened, by name.
+	SpaceHorizon Space = 0x08
 
 	// SpaceCluster has the identity of the cluster.
 	SpaceCluster Space = 0x10
@@ -81,7 +83,7 @@ const (
 	SpaceSharedFolder Space = 0x3E
 	// SpaceTaskDue has the unfinished tasks by kind, due time and id.
 	SpaceTaskDue Space = 0x3F
-	// SpaceHistory has the limits of history, and a mark for the creation of each warehouse.
+	// SpaceHistory has the limits of history, a mark for the creation of each warehouse, and one for a cut by the size limit.
 	SpaceHistory Space = 0x40
 	// SpaceDropped has dropped namespaces, tables and views by warehouse, kind, path and id.
 	SpaceDropped Space = 0x41

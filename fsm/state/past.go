@@ -24,7 +24,8 @@ func AppendOldValueKey(dst, key []byte, replacedBy uint64) []byte {
 }
 
 // At returns the view as it was at a revision, which must not be before History.Oldest. Keys without a history have their
-// present values. The result lives as long as v, and closing it closes v.
+// present values. A read by name fails with a ForgottenError if its warehouse has lost that revision.
+// The result lives as long as v, and closing it closes v.
 func (v *View) At(revision uint64) *View {
 	present := v.Present()
 	then := *present
@@ -53,6 +54,9 @@ type past struct {
 
 // Get implements Reader.
 func (p past) Get(key []byte) (Value, bool, error) {
+	if err := p.checkHorizon(key); err != nil {
+		return Value{}, false, err
+	}
 	v, ok, err := p.present.Get(key)
 	if err != nil || !HasHistory(key) || ok && v.Revision <= p.revision {
 		return v, ok, err
@@ -61,17 +65,44 @@ func (p past) Get(key []byte) (Value, bool, error) {
 	later := KeyRange{Start: AppendOldValueKey(nil, key, p.revision+1), End: AppendOldValueKey(nil, key, math.MaxUint64)}
 	err = p.present.Scan(later, func(_ []byte, old Value) bool {
 		if ok = old.Revision <= p.revision; ok {
-			v = Value{Data: bytes.Clone(old.Data), Revision: old.Revision}
+			v = Value{Data: bytes.Clone(old.Data), Revision: old.Revision, Patch: old.Patch}
 		}
 		return false
 	})
+	if err == nil {
+		v, err = p.whole(key, v)
+	}
 	return v, ok, err
+}
+
+// whole returns the old value that a key had at the revision, from its row.
+func (p past) whole(key []byte, row Value) (Value, error) {
+	if !row.Patch {
+		return row, nil
+	}
+	var chain patchChain
+	later := KeyRange{Start: AppendOldValueKey(nil, key, p.revision+1), End: AppendOldValueKey(nil, key, math.MaxUint64)}
+	more := true
+	err := p.present.Scan(later, func(_ []byte, old Value) bool { more = chain.add(old); return more })
+	if err == nil && more {
+		var newest Value
+		newest, _, err = p.present.Get(key)
+		chain.add(newest)
+	}
+	if err != nil {
+		return Value{}, err
+	}
+	data, err := chain.result()
+	return Value{Data: data, Revision: row.Revision}, err
 }
 
 // Scan implements Reader, for a range in one keyspace.
 func (p past) Scan(r KeyRange, fn func(key []byte, v Value) bool) error {
 	if !HasHistory(r.Start) {
 		return p.present.Scan(r, fn)
+	}
+	if err := p.checkHorizon(r.Start); err != nil {
+		return err
 	}
 	var failed error
 	next, stop := iter.Pull2(func(yield func([]byte, Value) bool) { failed = p.scanOld(r, yield) })
@@ -120,7 +151,8 @@ func (p past) scanOld(r KeyRange, fn func(key []byte, v Value) bool) error {
 			}
 			switch {
 			case replacedLater && v.Revision <= p.revision:
-				return fn([]byte(key), v)
+				v, failed = p.whole([]byte(key), v)
+				return failed == nil && fn([]byte(key), v)
 			case repeats < seekAfter:
 				return true
 			case replacedLater:

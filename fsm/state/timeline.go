@@ -15,6 +15,8 @@ type History struct {
 	Bytes uint64
 	// Continued is the revision after the last restore or recovery, or 0.
 	Continued uint64
+	// Warehouse is set if the oldest revision is that of one warehouse, whose history is shorter than the cluster's; see View.In.
+	Warehouse string
 }
 
 // TimelineEntry describes one revision. The state machine writes it, so its encoding is a part of the replicated format:

@@ -19,6 +19,8 @@ type Value struct {
 	Data []byte
 	// Revision is the revision of the transaction that wrote the value. The first transaction of a cluster has revision 1.
 	Revision uint64
+	// Patch is true for a row of SpaceOldValue whose Data is from MakePatch.
+	Patch bool
 }
 
 // Reader reads one fixed state. It skips expired values.

@@ -1,0 +1,59 @@
+package fsm
+
+import (
+	"bytes"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// shorten deletes timeline entries of one warehouse, and moves its horizon to the newest of them.
+func (b *batch) shorten(s *command.Shorten) error {
+	var newest *state.TimelineEntry
+	for _, revision := range s.GetRevisions() {
+		var e *state.TimelineEntry
+		err := readRow(b.rows, state.TimelineKey(revision), func(raw []byte) (err error) {
+			e, err = parseEntry(raw)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		if e == nil || e.LostFrom != 0 { // All warehouses need the mark of a restore.
+			continue
+		}
+		if err := b.removeEntry(e, nil); err != nil {
+			return err
+		}
+		if newest == nil || e.Revision > newest.Revision {
+			newest = e
+		}
+	}
+	if newest == nil {
+		return nil
+	}
+	key := state.HorizonKey(s.GetWarehouse())
+	if horizon, _, err := b.revision(key); err != nil || horizon > newest.Revision {
+		return err
+	}
+	// The horizon is the revision of its row, so a recovery moves it like all others.
+	return b.set(key, appendValue(nil, storedValue{revision: newest.Revision, data: newest.Horizon()}))
+}
+
+// removePassedHorizons deletes the horizons that the oldest revision of the cluster has reached.
+func (b *batch) removePassedHorizons() error {
+	var passed [][]byte
+	horizons := state.SpaceRange(state.SpaceHorizon)
+	err := scanLive(b.rows, horizons.Start, horizons.End, b.pos.timeMs, func(key []byte, v storedValue) bool {
+		if v.revision <= b.pos.past.Oldest {
+			passed = append(passed, bytes.Clone(key))
+		}
+		return true
+	})
+	for _, key := range passed {
+		if err == nil {
+			err = b.remove(key, nil)
+		}
+	}
+	return err
+}
