@@ -104,6 +104,14 @@ var (
 	DiskHangSeconds  = newSeries("disk_hang_seconds", "How long an access to the log, the state or the audit file has been hanging; 0 while the disk works.")
 )
 
+// The history of the catalog.
+var (
+	HistoryReachSeconds  = newSeries("history_reach_seconds", "Age of the oldest moment that all warehouses have.")
+	HistoryMaxAgeSeconds = newSeries("history_max_age_seconds", "The age limit of history.")
+	HistoryCutBySize     = newSeries("history_cut_by_size", "1 if the size limit keeps the reach of history below its age limit.")
+	HistoryBytes         = newSeries("history_bytes", "Size of the history before compression.")
+)
+
 // The cache of manifests for plans of scans.
 var (
 	MaintenanceBacklog = newSeries("maintenance_backlog_tables", "Tables whose maintenance is due and has not begun.")

@@ -120,7 +120,7 @@ func TestClusterStatusIsShownWhole(t *testing.T) {
 		`{"id":"n2","role":"leader","health":"unreachable","http":"","cluster":"","gossip":"","version":"","applied_index":null,"lag":null,"last_contact_ms":null,"disk_free_bytes":null}]`
 	for path, want := range map[string]string{
 		"/cluster": `{"cluster_id":"c","leader":"n2","term":3,"commit_index":9,"failure_tolerance":1,"snapshot_age_seconds":null,"warnings":["w"],"members":` + members + `,"leaders":[{"leader":"n2","term":3,"since":"1970-01-01T00:00:00Z"}],` +
-			`"history":{"oldest_revision":4,"oldest_at":"1970-01-01T00:00:00Z","newest_revision":8,"bytes":1,"max_bytes":2,"max_age_seconds":60,"purges_on_hold":false}}`,
+			`"history":{"oldest_revision":4,"oldest_at":"1970-01-01T00:00:00Z","newest_revision":8,"bytes":1,"max_bytes":2,"max_age_seconds":60,"purges_on_hold":false,"reach_seconds":0,"cut_by_size":false}}`,
 		"/members": `{"members":` + members + `}`,
 	} {
 		// Without proof that the key still holds: it is needed most when there is none.

@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -42,6 +43,17 @@ type History struct {
 	MaxBytes       uint64    `json:"max_bytes"`
 	MaxAgeSeconds  int64     `json:"max_age_seconds" schema:"minimum: 0"`
 	PurgesOnHold   bool      `json:"purges_on_hold" doc:"True after a restore or a recovery, until they are released."`
+	ReachSeconds   int64     `json:"reach_seconds" schema:"minimum: 0" doc:"Age of the oldest moment that all warehouses have."`
+	CutBySize      bool      `json:"cut_by_size" doc:"True if max_bytes keeps the reach below max_age_seconds."`
+
+	Shortened []ShortenedHistory `json:"shortened_warehouses,omitempty" doc:"The warehouses whose history begins after oldest_revision."`
+}
+
+// ShortenedHistory is the oldest moment of a warehouse that has lost more history than the others.
+type ShortenedHistory struct {
+	Warehouse      string    `json:"warehouse"`
+	OldestRevision uint64    `json:"oldest_revision"`
+	OldestAt       time.Time `json:"oldest_at"`
 }
 
 // SetHistory changes the limits that it has, and may release the purges that are on hold.
@@ -136,10 +148,14 @@ func (a *api) showHistory(ctx context.Context, c *serve.Call) (*serve.Reply, err
 }
 
 func historyOf(s *catalog.HistoryStatus) *History {
-	return &History{
+	out := &History{
 		OldestRevision: s.Oldest, OldestAt: s.OldestAt, NewestRevision: s.Newest, Bytes: s.Bytes, MaxBytes: s.MaxBytes,
-		MaxAgeSeconds: int64(s.MaxAge / time.Second), PurgesOnHold: s.PurgesOnHold,
+		MaxAgeSeconds: int64(s.MaxAge / time.Second), PurgesOnHold: s.PurgesOnHold, ReachSeconds: int64(s.Reach / time.Second), CutBySize: s.Cut,
 	}
+	for _, h := range s.Shortened {
+		out.Shortened = append(out.Shortened, ShortenedHistory{Warehouse: h.Warehouse, OldestRevision: h.Oldest, OldestAt: state.Time(h.OldestMs)})
+	}
+	return out
 }
 
 func (a *api) setHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

@@ -198,7 +198,7 @@ func writeClusterStatus(w io.Writer, s *management.ClusterStatus) error {
 	err := writeFields(w, []field{
 		{"cluster", orDash(text(s.ClusterID))}, {"leader", orDash(text(s.Leader))}, {"term", strconv.FormatUint(s.Term, 10)},
 		{"commit index", strconv.FormatUint(s.CommitIndex, 10)}, {"failure tolerance", strconv.Itoa(s.FailureTolerance)},
-		{"backup age", age}, {"oldest moment", oldestMoment(s.History)},
+		{"backup age", age}, {"oldest moment", oldestMoment(s.History)}, {"history cut", historyCut(s.History)},
 	})
 	if err != nil {
 		return err

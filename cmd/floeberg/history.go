@@ -78,15 +78,40 @@ func oldestMoment(h *management.History) string {
 	if h == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s (r%d)", timeText(h.OldestAt.Add(time.Second-1)), h.OldestRevision) // rounded up, so that it can be used
+	return momentText(h.OldestAt, h.OldestRevision)
+}
+
+// momentText rounds the time up, so that it can be used as a moment.
+func momentText(at time.Time, revision uint64) string {
+	return fmt.Sprintf("%s (r%d)", timeText(at.Add(time.Second-1)), revision)
+}
+
+// historyCut returns "" unless the size limit deletes history before the age limit does.
+func historyCut(h *management.History) string {
+	if h == nil || !h.CutBySize {
+		return ""
+	}
+	reach := time.Duration(h.ReachSeconds) * time.Second
+	if reach > time.Hour {
+		reach = reach.Truncate(time.Hour)
+	}
+	return fmt.Sprintf("to %s of %s by the size limit; raise it with floeberg history set --max-mb",
+		timetext.FormatDuration(reach), timetext.FormatDuration(time.Duration(h.MaxAgeSeconds)*time.Second))
 }
 
 func writeHistory(w io.Writer, h *management.History) error {
-	return writeFields(w, []field{
+	err := writeFields(w, []field{
 		{"oldest moment", oldestMoment(h)}, {"newest revision", fmt.Sprint("r", h.NewestRevision)},
 		{"size", strconv.FormatFloat(float64(h.Bytes)/(1<<20), 'f', 1, 64) + " MB"}, {"max size", fmt.Sprint(h.MaxBytes>>20, " MB")},
-		{"max age", timetext.FormatDuration(time.Duration(h.MaxAgeSeconds) * time.Second)}, {"purges on hold", yes(h.PurgesOnHold)},
+		{"max age", timetext.FormatDuration(time.Duration(h.MaxAgeSeconds) * time.Second)}, {"history cut", historyCut(h)},
+		{"purges on hold", yes(h.PurgesOnHold)},
 	})
+	if err != nil {
+		return err
+	}
+	return writeSection(w, []string{"SHORTENED WAREHOUSE", "OLDEST MOMENT"}, rowsOf(h.Shortened, func(s *management.ShortenedHistory) []string {
+		return []string{s.Warehouse, momentText(s.OldestAt, s.OldestRevision)}
+	}))
 }
 
 func historySetCommand(connect connect) *cobra.Command {
@@ -94,7 +119,8 @@ func historySetCommand(connect connect) *cobra.Command {
 		Use:   "set",
 		Short: "Change the limits of history",
 		Long: `Change the limits of history for the whole cluster. What is beyond a new limit is deleted at
-once. Later drops can be undone for --max-age, whatever the size.`,
+once. Beyond --max-mb the oldest changes go first, but those of the last day go only from the
+warehouse that has the most history. Later drops can be undone for --max-age, whatever the size.`,
 		Args: noArgs,
 	}
 	age := durationFlag(cmd.Flags(), "max-age", 0, "keep history for this long, such as 30d")

@@ -162,6 +162,15 @@ groups:
         annotations:
           summary: "{{ $value }} tables of {{ $labels.job }} wait for maintenance, and their number does not fall."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/workers.md#the-backlog-grows
+      - alert: FloebergHistoryShort
+        expr: |
+          min by (job) (floeberg_history_reach_seconds and floeberg_history_cut_by_size == 1)
+          < max by (job) (floeberg_history_max_age_seconds) / 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The size limit has cut the history of {{ $labels.job }} to {{ $value | humanizeDuration }}: older changes can't be undone."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#history-is-too-short
       # 2 % of a month's error budget in an hour. The budget is 0.1 % of all requests.
       - alert: FloebergRequestsFail
         expr: |

@@ -169,7 +169,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	a.node.HandleService(traffic.Service, requests.Answer)
 	a.cleanup.background("recording the history of requests", a.logger, requests.Run)
 	opts.Traffic = cluster.ServicePeers{Node: a.node, Service: traffic.Service, MembersOnly: true}
-	figures := []func() ops.Figures{a.maintenanceFigures()}
+	figures := []func() ops.Figures{a.maintenanceFigures(), a.historyFigures()}
 	if a.backups != nil {
 		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus
 		figures = append(figures, a.backups.Figures)

@@ -6,10 +6,14 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/app/metrics"
+	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/tasks"
+	"github.com/floeberg/floeberg/ops"
 )
 
 // appendService is the name of the service by which the leader combines the appends to a table. Programs that know command
@@ -44,6 +48,26 @@ func (a *App) openCatalog(context.Context) error {
 	a.node.HandleService(appendService, cat.Appends.Answer)
 	a.node.HandleService(oldAppendService, cat.Appends.AnswerOld)
 	return nil
+}
+
+// historyFigures returns a source of the extent of history for metrics. It has none until history begins.
+func (a *App) historyFigures() func() ops.Figures {
+	var status disk.Figure[*catalog.HistoryStatus]
+	return func() ops.Figures {
+		s, err := status.Get(time.Second, func() (*catalog.HistoryStatus, error) {
+			return a.catalog.History.Status(context.Background(), ledger.Read{Consistency: cluster.Local})
+		})
+		if err != nil || s == nil {
+			return nil
+		}
+		figures := ops.Figures{
+			ops.HistoryReachSeconds: s.Reach.Seconds(), ops.HistoryMaxAgeSeconds: s.MaxAge.Seconds(), ops.HistoryBytes: float64(s.Bytes), ops.HistoryCutBySize: 0,
+		}
+		if s.Cut {
+			figures[ops.HistoryCutBySize] = 1
+		}
+		return figures
+	}
 }
 
 func (a *App) startTasks(context.Context) error {

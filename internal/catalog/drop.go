@@ -58,6 +58,9 @@ func (p *plan) erase(o *object, purged bool) error {
 	if !p.keepsHistory() {
 		return nil
 	}
+	if o.dropped != nil { // The event charges the deleted metadata to the history of its warehouse.
+		p.Event(&state.Event{Kind: "dropped.end", Warehouse: o.dropped.Warehouse})
+	}
 	name := o.path.Identifier()
 	p.Write(command.PutValue(state.EndedKey(p.nowMs(), id), nil))
 	by := cmp.Or(o.dropped.GetPrincipal(), p.principal)

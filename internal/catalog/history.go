@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/floeberg/floeberg/fsm/state"
@@ -11,15 +12,16 @@ import (
 // It is safe for concurrent use.
 type History struct{ *core }
 
-// viewOf is view for a request that needs history.
+// viewOf is view for a request that needs history. The view has the oldest moment of the warehouse.
 func (h *History) viewOf(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
 	v, wh, err := h.view(ctx, read, warehouse)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := ledger.RequireHistory(v); err != nil {
+	in, err := ledger.InWarehouse(v, wh.Name)
+	if err = cmp.Or(err, ledger.RequireHistory(v)); err != nil {
 		v.Close()
 		return nil, nil, err
 	}
-	return v, wh, nil
+	return in, wh, nil
 }

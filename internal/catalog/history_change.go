@@ -54,6 +54,9 @@ func eachRevision(ctx context.Context, v *state.View, warehouse string, after ui
 	if err != nil {
 		return err
 	}
+	if v, err = ledger.InWarehouse(v, warehouse); err != nil {
+		return err
+	}
 	var failed error
 	err = v.Timeline(max(after, created), func(e *state.TimelineEntry) bool {
 		var changes []*Change

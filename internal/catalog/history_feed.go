@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -126,6 +127,9 @@ func (q *FeedQuery) start(v *state.View, warehouse string) (Position, error) {
 	if err != nil {
 		return Position{}, err
 	}
+	if v, err = ledger.InWarehouse(v, warehouse); err != nil {
+		return Position{}, err
+	}
 	if q.After != nil {
 		if q.After.Revision < created {
 			return Position{}, ledger.Refuse(ledger.KindGone, "The position is before warehouse %s was created; start without a token", warehouse)
@@ -152,7 +156,8 @@ func (q *FeedQuery) start(v *state.View, warehouse string) (Position, error) {
 
 func (p Position) check(v *state.View) error {
 	if p.Revision < v.History.Oldest || p.Revision == v.History.Oldest && p.Next != 0 {
-		return ledger.Refuse(ledger.KindGone, "Changes after the position were deleted from the history; list the tables again, and follow from there")
+		return ledger.Refuse(ledger.KindGone, "Changes after the position were deleted from the history, whose oldest moment is %s (r%d); list the tables again, and follow from there",
+			state.Time(v.History.OldestMs).Format(time.RFC3339Nano), v.History.Oldest)
 	}
 	if err := ledger.CheckRevision(v, p.Revision); err != nil || p.Transaction == 0 {
 		return err
@@ -160,11 +165,14 @@ func (p Position) check(v *state.View) error {
 	found := v.History.OldestID
 	if p.Revision > v.History.Oldest {
 		e, err := v.EntryAfter(p.Revision - 1)
-		if err != nil {
-			return ledger.Unreadable(err)
-		}
-		if found = 0; e != nil && e.Revision == p.Revision {
+		completeAfter, errComplete := v.CompleteAfter()
+		switch found = 0; {
+		case err != nil || errComplete != nil:
+			return ledger.Unreadable(errors.Join(err, errComplete))
+		case e != nil && e.Revision == p.Revision:
 			found = e.ID
+		case p.Revision <= completeAfter: // The entry was of another warehouse, which has lost it.
+			return nil
 		}
 	}
 	if found != p.Transaction {

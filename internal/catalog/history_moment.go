@@ -63,6 +63,10 @@ func (h *History) Resolve(ctx context.Context, warehouse string, m Moment) (uint
 }
 
 func (h *History) resolve(v *state.View, wh *WarehouseInfo, m Moment) (uint64, error) {
+	v, err := ledger.InWarehouse(v, wh.Name)
+	if err != nil {
+		return 0, err
+	}
 	revision, err := m.revision(v, h.ledger.NowMs())
 	if err == nil {
 		err = ledger.CheckRevision(v, revision)

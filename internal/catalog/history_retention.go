@@ -25,42 +25,19 @@ func (h *History) KeepTrimming(ctx context.Context) {
 // Trim deletes the history beyond the limits, and ends some of the dropped objects whose time is over.
 func (h *History) Trim(ctx context.Context) error {
 	for {
-		through, err := h.beyondLimits()
+		deletions, err := h.beyondLimits(ctx)
 		if err != nil {
 			return err
 		}
-		if through == 0 {
+		if deletions == nil {
 			return errors.Join(h.endDue(ctx), h.forgetEnded(ctx))
 		}
-		if _, err := h.ledger.Apply(ctx, &command.Transaction{ForgetThrough: through}); err != nil {
-			return err
+		for _, tx := range deletions {
+			if _, err := h.ledger.Apply(ctx, tx); err != nil {
+				return err
+			}
 		}
 	}
-}
-
-// beyondLimits returns a revision up to which history must be deleted, or 0.
-func (h *History) beyondLimits() (through uint64, err error) {
-	v, err := h.ledger.Local()
-	if err != nil {
-		return 0, err
-	}
-	defer v.Close()
-	if v.History.Bytes == 0 {
-		return 0, nil
-	}
-	limits, _, err := HistoryLimits(v)
-	if err != nil {
-		return 0, err
-	}
-	left, now, read := v.History.Bytes, h.ledger.NowMs(), 0
-	err = v.Timeline(0, func(e *state.TimelineEntry) bool {
-		if left <= limits.MaxBytes && e.TimeMs+limits.MaxAgeMs >= now {
-			return false
-		}
-		through, left, read = e.Revision, left-e.Bytes(), read+1
-		return read < trimPage
-	})
-	return through, err
 }
 
 // forgetEnded deletes the last names of the tables and views that history no longer has.

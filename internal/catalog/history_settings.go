@@ -34,6 +34,11 @@ type HistoryStatus struct {
 	OldestAt        time.Time
 	Bytes, MaxBytes uint64
 	MaxAge          time.Duration
+	// Shortened has the warehouses whose history begins after Oldest, by name.
+	Shortened []state.History
+	// Reach is the age of the oldest moment that all warehouses have. Cut is true if the size limit keeps it below MaxAge.
+	Reach time.Duration
+	Cut   bool
 	// PurgesOnHold is true from a restore or a recovery until an operator releases the purges that waited then.
 	PurgesOnHold bool
 	Index        uint64
@@ -57,10 +62,34 @@ func (h *History) Status(ctx context.Context, read ledger.Read) (*HistoryStatus,
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	return &HistoryStatus{
+	s := &HistoryStatus{
 		Oldest: v.History.Oldest, Newest: v.Revision, OldestAt: state.Time(v.History.OldestMs), Bytes: v.History.Bytes, MaxBytes: limits.MaxBytes,
 		MaxAge: time.Duration(limits.MaxAgeMs) * time.Millisecond, PurgesOnHold: !nothingWaits && limits.PurgesReleased < v.History.Continued, Index: v.Index,
-	}, nil
+	}
+	if err := s.addReach(v, max(h.ledger.NowMs(), v.TimeMs)); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return s, nil
+}
+
+func (s *HistoryStatus) addReach(v *state.View, nowMs uint64) error {
+	horizons, err := v.Horizons()
+	if err != nil {
+		return err
+	}
+	fromMs := v.History.OldestMs
+	for _, horizon := range horizons {
+		switch _, exists, err := v.Get(state.WarehouseKey(horizon.Warehouse)); {
+		case err != nil:
+			return err
+		case exists:
+			s.Shortened, fromMs = append(s.Shortened, horizon), max(fromMs, horizon.OldestMs)
+		}
+	}
+	_, cut, err := v.Get(state.HistoryCutKey())
+	s.Reach = time.Duration(nowMs-fromMs) * time.Millisecond
+	s.Cut = cut && s.Reach < s.MaxAge
+	return err
 }
 
 // SetHistory changes the settings of history. Zero values change nothing.
@@ -79,6 +108,9 @@ func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistor
 		rec, revision, err := p.View.HistorySettings()
 		if err != nil {
 			return ledger.Unreadable(err)
+		}
+		if req.MaxBytes > cmp.Or(rec.MaxBytes, defaultHistoryBytes) { // History grows again.
+			p.Write(command.DeleteKey(state.HistoryCutKey()))
 		}
 		rec.MaxAgeMs, rec.MaxBytes = cmp.Or(uint64(req.MaxAge.Milliseconds()), rec.MaxAgeMs), cmp.Or(req.MaxBytes, rec.MaxBytes)
 		if req.ReleasePurges {

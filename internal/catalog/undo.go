@@ -19,7 +19,7 @@ import (
 func (h *History) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error) {
 	steps, _ := undo.NextSteps()
 	return h.transact(ctx, ch, undo.warehouse, func(ctx context.Context, p *plan) error {
-		if err := ledger.CheckRevision(p.View, undo.To); err != nil {
+		if _, err := h.resolve(p.View, p.wh, AtRevision(undo.To)); err != nil {
 			return err
 		}
 		for _, s := range undo.Steps {

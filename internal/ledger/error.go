@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // Kind is the class of a refusal. Kinds are stored in answers to idempotent
@@ -126,8 +128,11 @@ func RefuseBecause(kind Kind, cause error, format string, args ...any) *Error {
 	return &Error{Kind: kind, Message: fmt.Sprintf(format, args...), Cause: cause}
 }
 
-// Unreadable is the refusal for an error of this node's disk or of a record on it.
+// Unreadable is the refusal for an error of this node's disk or of a record on it, or for a past that is deleted.
 func Unreadable(err error) error {
+	if gone, ok := errors.AsType[*state.ForgottenError](err); ok {
+		return forgotten(gone.History)
+	}
 	return RefuseBecause(KindUnavailable, err, "The catalog's state can't be read on this node")
 }
 

@@ -21,12 +21,27 @@ func RequireRelease(v *state.View, feature string) error {
 }
 
 // Forgotten is the refusal of a moment that history does not reach.
-func Forgotten(v *state.View) error {
-	return Refuse(KindGone, "The moment is before the oldest one that is kept, which is %s (r%d); floeberg history show has the limits",
-		state.Time(v.History.OldestMs).Format(time.RFC3339Nano), v.History.Oldest)
+func Forgotten(v *state.View) error { return forgotten(v.History) }
+
+func forgotten(h state.History) error {
+	of := ""
+	if h.Warehouse != "" {
+		of = " of warehouse " + h.Warehouse
+	}
+	return Refuse(KindGone, "The moment is before the oldest one that is kept%s, which is %s (r%d); floeberg history show has the limits",
+		of, state.Time(h.OldestMs).Format(time.RFC3339Nano), h.Oldest)
 }
 
-// CheckRevision refuses a revision whose state a view can't show.
+// InWarehouse returns a view whose History is that of one warehouse. Closing it closes v.
+func InWarehouse(v *state.View, warehouse string) (*state.View, error) {
+	in, err := v.In(warehouse)
+	if err != nil {
+		return nil, Unreadable(err)
+	}
+	return in, nil
+}
+
+// CheckRevision refuses a revision whose state a view can't show. For a warehouse, the view must be from InWarehouse.
 func CheckRevision(v *state.View, revision uint64) error {
 	if err := RequireHistory(v); err != nil {
 		return err

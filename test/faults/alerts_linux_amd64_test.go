@@ -56,6 +56,7 @@ var causes = map[string]cause{
 	"FloebergStatesDiffer":       never,
 	"FloebergSecretsLocked":      never,
 	"FloebergMaintenanceBacklog": never,
+	"FloebergHistoryShort":       never,
 	// A new leader counts the entries as not archived until it has read the archive.
 	"FloebergLogNotArchived":  election,
 	"FloebergNoLeader":        anyFault,

@@ -277,6 +277,22 @@ tests:
       - {series: 'floeberg_cluster_members{job="floeberg",instance="n1",health="healthy"}', values: '1x20'}
     alert_rule_test:
       - {alertname: FloebergRedundancyLost, eval_time: 20m}
+  # The history of a young cluster is short too, and a small cut needs no operator.
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_history_reach_seconds{job="floeberg",instance="n1"}', values: '72000x29 500000x29 72000x29'}
+      - {series: 'floeberg_history_cut_by_size{job="floeberg",instance="n1"}', values: '0x29 1x59'}
+      - {series: 'floeberg_history_max_age_seconds{job="floeberg",instance="n1"}', values: '604800x89'}
+    alert_rule_test:
+      - {alertname: FloebergHistoryShort, eval_time: 29m}
+      - {alertname: FloebergHistoryShort, eval_time: 59m}
+      - alertname: FloebergHistoryShort
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: floeberg}
+            exp_annotations:
+              summary: "The size limit has cut the history of floeberg to 20h 0m 0s: older changes can't be undone."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#history-is-too-short
   # A backlog that falls is being worked off.
   - interval: 1m
     input_series:

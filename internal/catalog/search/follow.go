@@ -14,8 +14,11 @@ import (
 // changedKeys returns the keys of the entries that the timeline names after a revision, in order. known is false if the
 // timeline does not lead from there to the present.
 func changedKeys(v *state.View, since uint64) (keys []string, known bool, err error) {
-	if since == 0 || v.CommandVersion < command.HistoryVersion || since < max(v.History.Oldest, v.History.Continued) {
+	if since == 0 || v.CommandVersion < command.HistoryVersion || since < v.History.Continued {
 		return nil, false, nil
+	}
+	if completeAfter, err := v.CompleteAfter(); err != nil || since < completeAfter {
+		return nil, false, err
 	}
 	changed := map[string]bool{}
 	var failed error

@@ -1,0 +1,180 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sort"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+)
+
+const (
+	// protectedAge is the age up to which a change is only deleted for the size of its own warehouse's history.
+	protectedAge = timetext.Day
+	// spareShare is the part of the size limit that a shortening frees in advance, because it reads the whole timeline.
+	spareShare = 16
+)
+
+// trimming plans the deletion of history in one state. Beyond the size limit the oldest changes go first, but those of the
+// last day go only from the warehouses that have the most history.
+type trimming struct {
+	v      *state.View
+	limits *state.HistorySettings
+	nowMs  uint64
+}
+
+// beyondLimits returns the next transactions that delete history, or nil.
+func (h *History) beyondLimits(ctx context.Context) ([]*command.Transaction, error) {
+	v, err := h.ledger.Local()
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	if v.History.Bytes == 0 {
+		return nil, nil
+	}
+	t := &trimming{v: v, nowMs: h.ledger.NowMs()}
+	if t.limits, _, err = HistoryLimits(v); err != nil {
+		return nil, err
+	}
+	deletions, err := t.oldest()
+	if err != nil || deletions != nil || v.History.Bytes <= t.limits.MaxBytes {
+		return deletions, err
+	}
+	return t.largest(ctx)
+}
+
+// oldest deletes a page of the oldest changes of all warehouses.
+func (t *trimming) oldest() ([]*command.Transaction, error) {
+	warehouses := 0
+	if err := t.v.Scan(state.SpaceRange(state.SpaceWarehouse), func([]byte, state.Value) bool { warehouses++; return warehouses < 2 }); err != nil {
+		return nil, err
+	}
+	protects := warehouses > 1 && t.v.CommandVersion >= command.ShortenVersion
+	tx, left, read := &command.Transaction{}, t.v.History.Bytes, 0
+	var lastMs uint64
+	err := t.v.Timeline(0, func(e *state.TimelineEntry) bool {
+		protected := protects && e.TimeMs+uint64(protectedAge.Milliseconds()) >= t.nowMs
+		if (left <= t.limits.MaxBytes || protected) && e.TimeMs+t.limits.MaxAgeMs >= t.nowMs {
+			return false
+		}
+		tx.ForgetThrough, lastMs, left, read = e.Revision, e.TimeMs, left-e.Bytes(), read+1
+		return read < trimPage
+	})
+	if err != nil || read == 0 {
+		return nil, err
+	}
+	return []*command.Transaction{tx}, t.markCut(tx, lastMs)
+}
+
+// markCut lets a transaction record that it deletes a change before its time. The record ends with that time.
+func (t *trimming) markCut(tx *command.Transaction, changeMs uint64) error {
+	if changeMs+t.limits.MaxAgeMs < t.nowMs {
+		return nil
+	}
+	horizons, err := t.v.Horizons()
+	for _, h := range horizons {
+		changeMs = max(changeMs, h.OldestMs)
+	}
+	tx.Writes = []*command.Write{command.PutExpiring(state.HistoryCutKey(), nil, changeMs+t.limits.MaxAgeMs)}
+	return err
+}
+
+// largest deletes the oldest changes of the owners with the most history, until these have equal amounts.
+func (t *trimming) largest(ctx context.Context) ([]*command.Transaction, error) {
+	sizes := map[historyOwner]uint64{}
+	if err := t.eachEntry(ctx, func(owner historyOwner, e *state.TimelineEntry) bool { sizes[owner] += e.Bytes(); return true }); err != nil {
+		return nil, err
+	}
+	share := largestShare(slices.Collect(maps.Values(sizes)), t.limits.MaxBytes-t.limits.MaxBytes/spareShare)
+	maps.DeleteFunc(sizes, func(_ historyOwner, size uint64) bool { return size <= share })
+	cluster, _, err := t.v.Get(state.ClusterKey())
+	if err != nil {
+		return nil, err
+	}
+	var deletions []*command.Transaction
+	var lastMs uint64
+	open, rows := map[historyOwner]*command.Transaction{}, map[historyOwner]int{}
+	err = t.eachEntry(ctx, func(owner historyOwner, e *state.TimelineEntry) bool {
+		if sizes[owner] == 0 {
+			return true
+		}
+		if open[owner] == nil || rows[owner] >= trimPage {
+			// After a restore, which writes the cluster's record, a revision may be of another warehouse.
+			open[owner], rows[owner] = &command.Transaction{Preconditions: []*command.Precondition{command.KeyUnchanged(state.ClusterKey(), cluster.Revision)}}, 0
+			deletions = append(deletions, open[owner])
+		}
+		if tx := open[owner]; owner.unknown {
+			tx.ForgetThrough = e.Revision
+		} else {
+			tx.Shorten = &command.Shorten{Warehouse: owner.warehouse, Revisions: append(tx.GetShorten().GetRevisions(), e.Revision)}
+		}
+		lastMs, rows[owner] = e.TimeMs, rows[owner]+1+len(e.Replaced)
+		if sizes[owner] -= e.Bytes(); sizes[owner] <= share {
+			delete(sizes, owner)
+		}
+		return len(sizes) > 0
+	})
+	if err != nil || deletions == nil {
+		return nil, err
+	}
+	return deletions, t.markCut(deletions[0], lastMs)
+}
+
+// largestShare returns the largest limit for each size with which their sum is within a total.
+func largestShare(sizes []uint64, total uint64) uint64 {
+	return uint64(sort.Search(int(total), func(share int) bool {
+		sum := uint64(0)
+		for _, size := range sizes {
+			sum += min(size, uint64(share)+1)
+		}
+		return sum > total
+	}))
+}
+
+// eachEntry calls fn for the timeline entries until it returns false.
+func (t *trimming) eachEntry(ctx context.Context, fn func(historyOwner, *state.TimelineEntry) bool) error {
+	var failed error
+	err := t.v.Timeline(0, func(e *state.TimelineEntry) bool {
+		owner, err := ownerOf(e)
+		failed = cmp.Or(err, ctx.Err())
+		return failed == nil && fn(owner, e)
+	})
+	return cmp.Or(err, failed)
+}
+
+// historyOwner is the warehouse whose past needs a timeline entry. The zero value stands for entries that none needs, such as
+// those of keys and of failed uploads.
+type historyOwner struct {
+	warehouse string
+	// unknown is true if any warehouse may need the entry. It can then only be deleted with all that are older.
+	unknown bool
+}
+
+func ownerOf(e *state.TimelineEntry) (historyOwner, error) {
+	var named []string
+	for _, payload := range e.Events {
+		event := &state.Event{}
+		if err := state.Decode(state.Value{Data: payload}, event); err != nil {
+			return historyOwner{}, err
+		}
+		if event.Warehouse != "" {
+			named = append(named, event.Warehouse)
+		}
+	}
+	ofTable := false // Each change of a table's parts replaces its head.
+	for _, key := range e.Replaced {
+		if warehouse, ok := state.KeyWarehouse(key); ok {
+			named = append(named, warehouse)
+		}
+		ofTable = ofTable || state.Space(key[0]) == state.SpaceHead
+	}
+	if named = slices.Compact(named); len(named) == 1 {
+		return historyOwner{warehouse: named[0]}, nil
+	}
+	return historyOwner{unknown: named != nil || ofTable || e.LostFrom != 0}, nil
+}
