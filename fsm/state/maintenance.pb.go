@@ -484,7 +484,7 @@ func (x *MaintenanceInput) GetIgnore() []string {
 	return nil
 }
 
-// ExpiredFiles leads to the files that one expiry took from a table. They wait for their deletion.
+// ExpiredFiles leads to the files that one expiry or undo took from a table. They wait for their deletion.
 type ExpiredFiles struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	ExpiredMs uint64                 `protobuf:"varint,1,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"`
@@ -494,8 +494,10 @@ type ExpiredFiles struct {
 	Statistics    []string `protobuf:"bytes,4,rep,name=statistics,proto3" json:"statistics,omitempty"`
 	// Metadata files with a lower version had left the metadata log.
 	MetadataVersion int32 `protobuf:"varint,5,opt,name=metadata_version,json=metadataVersion,proto3" json:"metadata_version,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// A run may have begun to delete the files, so no undo brings these snapshots back.
+	Deleting      bool `protobuf:"varint,6,opt,name=deleting,proto3" json:"deleting,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExpiredFiles) Reset() {
@@ -561,6 +563,13 @@ func (x *ExpiredFiles) GetMetadataVersion() int32 {
 		return x.MetadataVersion
 	}
 	return 0
+}
+
+func (x *ExpiredFiles) GetDeleting() bool {
+	if x != nil {
+		return x.Deleting
+	}
+	return false
 }
 
 // OrphanFiles are the files that one run found unused. A later run deletes those that it finds too.
@@ -670,7 +679,7 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\x04jobs\x18\x02 \x03(\tR\x04jobs\x12\x17\n" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x14\n" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
-	"\x06ignore\x18\x05 \x03(\tR\x06ignore\"\xbd\x01\n" +
+	"\x06ignore\x18\x05 \x03(\tR\x06ignore\"\xd9\x01\n" +
 	"\fExpiredFiles\x12\x1d\n" +
 	"\n" +
 	"expired_ms\x18\x01 \x01(\x04R\texpiredMs\x12%\n" +
@@ -679,7 +688,8 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\n" +
 	"statistics\x18\x04 \x03(\tR\n" +
 	"statistics\x12)\n" +
-	"\x10metadata_version\x18\x05 \x01(\x05R\x0fmetadataVersion\"\\\n" +
+	"\x10metadata_version\x18\x05 \x01(\x05R\x0fmetadataVersion\x12\x1a\n" +
+	"\bdeleting\x18\x06 \x01(\bR\bdeleting\"\\\n" +
 	"\vOrphanFiles\x12\x19\n" +
 	"\bfound_ms\x18\x01 \x01(\x04R\afoundMs\x12\x18\n" +
 	"\adigests\x18\x02 \x01(\fR\adigests\x12\x18\n" +

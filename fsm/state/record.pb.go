@@ -2374,7 +2374,9 @@ type Event struct {
 	SnapshotId int64  `protobuf:"varint,12,opt,name=snapshot_id,json=snapshotId,proto3" json:"snapshot_id,omitempty"`
 	Branch     string `protobuf:"bytes,13,opt,name=branch,proto3" json:"branch,omitempty"`
 	// The last of those appends.
-	Last          bool `protobuf:"varint,14,opt,name=last,proto3" json:"last,omitempty"`
+	Last bool `protobuf:"varint,14,opt,name=last,proto3" json:"last,omitempty"`
+	// The catalog's maintenance has made the commit, whoever asked for the run.
+	Maintenance   bool `protobuf:"varint,15,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2503,6 +2505,13 @@ func (x *Event) GetBranch() string {
 func (x *Event) GetLast() bool {
 	if x != nil {
 		return x.Last
+	}
+	return false
+}
+
+func (x *Event) GetMaintenance() bool {
+	if x != nil {
+		return x.Maintenance
 	}
 	return false
 }
@@ -2715,7 +2724,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
 	"\blocation\x18\x03 \x01(\tR\blocation\x12\x18\n" +
 	"\afolders\x18\x04 \x03(\tR\afolders\x12\x12\n" +
-	"\x04lent\x18\x05 \x01(\bR\x04lent\"\x94\x03\n" +
+	"\x04lent\x18\x05 \x01(\bR\x04lent\"\xb6\x03\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1c\n" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x1c\n" +
@@ -2732,7 +2741,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\vsnapshot_id\x18\f \x01(\x03R\n" +
 	"snapshotId\x12\x16\n" +
 	"\x06branch\x18\r \x01(\tR\x06branch\x12\x12\n" +
-	"\x04last\x18\x0e \x01(\bR\x04last*b\n" +
+	"\x04last\x18\x0e \x01(\bR\x04last\x12 \n" +
+	"\vmaintenance\x18\x0f \x01(\bR\vmaintenance*b\n" +
 	"\vTableOrigin\x12\x1c\n" +
 	"\x18TABLE_ORIGIN_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14TABLE_ORIGIN_CREATED\x10\x01\x12\x1b\n" +

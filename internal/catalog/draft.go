@@ -26,6 +26,8 @@ type draft struct {
 	changes iceberg.Changes
 	before  int // version of the last metadata file; -1 is none
 
+	// byMaintenance is true for a commit of package maintenance.
+	byMaintenance bool
 	// emptied is the new snapshot without files of an undo, or nil.
 	emptied *iceberg.Snapshot
 
@@ -142,7 +144,9 @@ func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 // putTable adds the record and the event of a table's new generation.
 func (p *plan) putTable(d *draft) error {
 	rec := d.record
-	p.Event(eventOf(d.event, p.wh, d.id, rec))
+	event := eventOf(d.event, p.wh, d.id, rec)
+	event.Maintenance = d.byMaintenance
+	p.Event(event)
 	p.OnApplied(func(res ledger.Result) { p.core.cache.PutTable(rec.Id, res.Revision, d.table, metadata.Size(d.doc)) })
 	if err := p.markChanged(d.id, rec.Id, d.table); err != nil {
 		return err

@@ -17,6 +17,9 @@ import (
 // begin with it.
 const PropMaintenance = "floeberg.maintenance"
 
+// MaintenancePrincipal is the author of scheduled runs and of their commits.
+const MaintenancePrincipal = "maintenance"
+
 // nearestProperty returns a property of a table, or else of the nearest namespace that has it.
 func (p *plan) nearestProperty(namespace Namespace, t *iceberg.Table, name, byDefault string) (string, error) {
 	if text, given := t.Property(name); given {
@@ -77,10 +80,11 @@ func (p *plan) forgetMaintenance(tableID []byte, purged bool) error {
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	if revision == 0 {
-		return nil
+	if revision != 0 {
+		p.Write(command.DeleteKey(state.MaintenanceKey(tableID)), command.DeleteKey(state.MaintenanceDueKey(rec.DueMs, tableID)), command.DeleteKey(state.TableChangedKey(tableID)))
+	} else if byUndo, err := readWaitingFiles(p.View, tableID); err != nil || len(byUndo) == 0 {
+		return err
 	}
-	p.Write(command.DeleteKey(state.MaintenanceKey(tableID)), command.DeleteKey(state.MaintenanceDueKey(rec.DueMs, tableID)), command.DeleteKey(state.TableChangedKey(tableID)))
 	if unused := state.UnusedFilesOf(tableID); !purged {
 		p.Write(command.DeleteKeys(unused.Start, unused.End))
 	}

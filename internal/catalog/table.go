@@ -228,8 +228,20 @@ func (c *Catalog) requireSnapshot(then *state.View, warehouse string, id Identif
 	if err != nil {
 		return err
 	}
-	if _, ok := t.Snapshot(snapshot); !ok {
-		return ledger.Refuse(ledger.KindGone, "Snapshot %d of table %s has expired since that moment, and its files may be deleted", snapshot, id)
+	if _, ok := t.Snapshot(snapshot); ok {
+		return nil
 	}
-	return nil
+	waiting, err := readWaitingFiles(then.Present(), e.record.Id)
+	if err != nil {
+		return err
+	}
+	if old, err = c.cache.Table(then, e.record.Id, e.revision); err != nil {
+		return err
+	}
+	if s, ok := old.Snapshot(snapshot); ok {
+		if _, waits := waiting.of(s); waits {
+			return nil
+		}
+	}
+	return ledger.Refuse(ledger.KindGone, "Snapshot %d of table %s has expired since that moment, and its files may be deleted", snapshot, id)
 }

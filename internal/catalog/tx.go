@@ -88,8 +88,8 @@ func (tx *Tx) Metadata(t *StoredTable) (*iceberg.Table, error) {
 	return tx.plan.core.cache.Table(tx.View, t.Record.Id, t.Revision)
 }
 
-// Commit writes the metadata file of a commit, and plans it as the table's next generation. It returns the new metadata, or nil
-// if the commit changes nothing.
+// Commit writes the metadata file of a commit of maintenance, and plans it as the table's next generation. It returns the new
+// metadata, or nil if the commit changes nothing.
 func (tx *Tx) Commit(ctx context.Context, req CommitTable) (*iceberg.Table, error) {
 	d, _, err := tx.plan.draft(ctx, req)
 	if d == nil {
@@ -98,6 +98,7 @@ func (tx *Tx) Commit(ctx context.Context, req CommitTable) (*iceberg.Table, erro
 		}
 		return nil, err
 	}
+	d.byMaintenance = true
 	_, err = tx.plan.storeOne(ctx, d)
 	return d.table, err
 }

@@ -111,11 +111,25 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		out.BorrowedFile, err = r.borrowedFile(m)
 		return err
 	})
-	if err == nil && withUnused { // The state is closed by now: a slow backup store must not hold it.
-		unused.describe(out, r.deletable(ctx, unused, uint64(out.NowMs)), r.attempt.Task.Scheduled)
-		r.orphansDue = out.OrphansDue
+	if err != nil || !withUnused {
+		return out, err
 	}
-	return out, err
+	// The state is closed by now: a slow backup store must not hold it.
+	unused.describe(out, r.deletable(ctx, unused, uint64(out.NowMs)), r.attempt.Task.Scheduled)
+	r.orphansDue = out.OrphansDue
+	return out, r.closeToUndo(ctx, out.Expired[:out.Due])
+}
+
+// closeToUndo marks the records whose files the worker is about to delete. It loads the table again before it deletes, and so
+// sees each undo that came before the mark.
+func (r *run) closeToUndo(ctx context.Context, due []*state.ExpiredFiles) error {
+	expires := !r.input.DryRun && len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Expire
+	if !expires || !slices.ContainsFunc(due, func(e *state.ExpiredFiles) bool { return !e.Deleting }) {
+		return nil
+	}
+	return r.change(ctx, recordsQueue, func(_ context.Context, m *maintained, _ *iceberg.Table) error {
+		return m.beginDeletion(due[len(due)-1].ExpiredMs)
+	})
 }
 
 // delete deletes the files that a worker has found unused.

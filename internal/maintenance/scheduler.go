@@ -24,9 +24,6 @@ const (
 	markedShare = 60
 )
 
-// maintenancePrincipal is the author of scheduled runs and of their commits.
-const maintenancePrincipal = "maintenance"
-
 // KeepScheduling schedules maintenance while this node leads, until the context ends.
 func (s *Schedule) KeepScheduling(ctx context.Context, leads func() bool, logger *slog.Logger) {
 	background.WhileLeading(ctx, leads, logger, (&scheduler{Schedule: s}).poll, "failed to schedule the maintenance of tables; retrying")
@@ -239,7 +236,7 @@ func (s *scheduler) startRun(m *maintained, settings *clusterSettings) error {
 			return cmp.Or(err, m.save(m.tx.Plan, 0))
 		}
 	}
-	task := &state.Task{Principal: maintenancePrincipal, Scheduled: true}
+	task := &state.Task{Principal: catalog.MaintenancePrincipal, Scheduled: true}
 	if err := s.addRun(m, task, &state.MaintenanceInput{}); err != nil {
 		return err
 	}

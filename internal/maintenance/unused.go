@@ -30,13 +30,8 @@ func (m *maintained) expire(ctx context.Context, t *iceberg.Table) (int, error) 
 		return 0, metadata.Refusal(err)
 	}
 	snapshots := expiry.Snapshots[:min(len(expiry.Snapshots), maxExpired)]
-	rec := &state.ExpiredFiles{ExpiredMs: m.tx.NowMs(), MetadataVersion: int32(t.OldestMetadataVersion(m.Record.MetadataLocation))}
-	for _, s := range snapshots {
-		if s.ManifestList != "" {
-			rec.ManifestLists = append(rec.ManifestLists, s.ManifestList)
-		}
-		rec.Manifests = append(rec.Manifests, s.Manifests...)
-	}
+	rec := catalog.FilesOf(snapshots, m.tx.NowMs())
+	rec.MetadataVersion = int32(t.OldestMetadataVersion(m.Record.MetadataLocation))
 	updates, err := t.Removals(ctx, snapshots, expiry.Refs[:min(len(expiry.Refs), maxExpiredRefs)])
 	if err != nil {
 		return 0, metadata.Refusal(err)
@@ -69,6 +64,24 @@ func removedStatistics(before, after *iceberg.Table) ([]string, error) {
 	}
 	slices.Sort(kept)
 	return slices.DeleteFunc(removed, func(location string) bool { _, found := slices.BinarySearch(kept, location); return found }), nil
+}
+
+// beginDeletion plans that no undo brings back the snapshots that have expired up to a time.
+func (m *maintained) beginDeletion(throughMs uint64) error {
+	for e, err := range state.All[state.ExpiredFiles](m.tx.View, state.ExpiredFilesOf(m.id)) {
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if e.Record.ExpiredMs > throughMs || e.Record.Deleting {
+			continue
+		}
+		e.Record.Deleting = true
+		m.tx.Require(command.KeyUnchanged(e.Key, e.Revision))
+		if err := m.tx.Put(e.Key, e.Record); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // forgetExpired plans the deletion of the records of expired files up to a time.
