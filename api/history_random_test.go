@@ -108,6 +108,11 @@ func content(t *testing.T, answers map[string]string) map[string]string {
 		var loaded struct{ Metadata map[string]json.RawMessage }
 		var view struct {
 			Metadata struct {
+				Schema int `json:"current-schema-id"`
+				Schemas []struct {
+					ID int `json:"schema-id"`
+					Fields []struct{ Name string }
+				}
 				Current  int `json:"current-version-id"`
 				Versions []struct {
 					ID              int `json:"version-id"`
@@ -132,8 +137,13 @@ func content(t *testing.T, answers map[string]string) map[string]string {
 			loaded.Metadata["current-snapshot-id"] = []byte("-1")
 		}
 		out[path] = ""
-		for _, name := range []string{"table-uuid", "view-uuid", "location", "properties", "refs", "current-snapshot-id", "current-schema-id", "default-spec-id"} {
+		for _, name := range []string{"table-uuid", "view-uuid", "location", "properties", "refs", "current-snapshot-id", "default-spec-id"} {
 			out[path] += string(loaded.Metadata[name]) + " "
+		}
+		for _, s := range view.Metadata.Schemas {
+			if s.ID == view.Metadata.Schema && view.Metadata.Versions == nil {
+				out[path] += fmt.Sprint(s.Fields) // without their types, which stay wide
+			}
 		}
 		for _, v := range view.Metadata.Versions {
 			if v.ID == view.Metadata.Current {

@@ -234,7 +234,7 @@ func TestUndoKeepsRowIDsAndPartitionIDs(t *testing.T) {
 		{"action":"add-snapshot","snapshot":{"snapshot-id":7,"sequence-number":1,"timestamp-ms":%d,"manifest-list":%q,"first-row-id":0,"added-rows":20,"summary":{"operation":"append"}}},
 		{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":7}]}`, schema(false), time.Now().UnixMilli(), l.load("n.t").Metadata.Location+"/list"))
 	l.do(200, "POST", ownPath+"/undo", l.undoOf("n.t", moment))
-	for _, want := range []string{`"next-row-id":20`, `"last-partition-id":1000`, `"key-id":"k"`, `"current-schema-id":0`, `"default-spec-id":0`, `"total-records":"0"`} {
+	for _, want := range []string{`"next-row-id":20`, `"last-partition-id":1000`, `"key-id":"k"`, `"current-schema-id":1`, `"default-spec-id":0`, `"total-records":"0"`} {
 		l.refused(200, want, "GET", tableAt("n.t"), nil)
 	}
 }
@@ -252,7 +252,7 @@ func TestPreviewWarns(t *testing.T) {
 		{"action":"add-spec","spec":{"fields":[{"source-id":2,"name":"b","transform":"identity"}]}},{"action":"set-default-spec","spec-id":-1}]}`)
 	l.rename("hr.t", "n.t")
 	told := fmt.Sprint(l.preview("writer", "n.t", moment, "").Steps[0].Warnings)
-	for _, want := range []string{"partition field b", "format 2", "hidden from you"} {
+	for _, want := range []string{"partitioning by b", "format 2", "hidden from you"} {
 		if !strings.Contains(told, want) {
 			t.Errorf("no %q in %s", want, told)
 		}

@@ -11,52 +11,10 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 )
-
-// UndoRequest brings a table, a view, or a namespace with all below it back to a moment.
-type UndoRequest struct {
-	Path           []string `json:"path" schema:"minItems: 1"`
-	To             string   `json:"to" doc:"An age, a time with its zone, or a revision such as r1234."`
-	By             string   `json:"by,omitempty"`
-	UnchangedSince uint64   `json:"unchanged_since" schema:"minimum: 1" doc:"The revision of the preview. The undo fails if one of its objects has changed since."`
-	Partial        bool     `json:"partial,omitempty" doc:"Leaves out the steps that have a problem."`
-}
-
-// UndoPreview is what an undo would do.
-type UndoPreview struct {
-	To          uint64     `json:"to" doc:"The revision of the moment."`
-	Revision    uint64     `json:"revision" doc:"The revision that the preview shows."`
-	Steps       []UndoStep `json:"steps"`
-	Changes     []Change   `json:"changes" doc:"Those of the objects since the moment, the oldest first."`
-	MoreChanges bool       `json:"more_changes" doc:"Later changes are left out."`
-}
-
-// UndoStep is what an undo does to one object.
-type UndoStep struct {
-	Kind string `json:"kind" schema:"enum: [namespace, table, view]"`
-	// Then and Today are null if the object is not in the catalog at that time.
-	Then     []string `json:"then" nullable:"true" doc:"Its name at the moment."`
-	Today    []string `json:"today" nullable:"true" doc:"Its name now."`
-	Actions  []string `json:"actions" schema:"items: {enum: [drop, undrop, rename, revert]}"`
-	Problem  *string  `json:"problem" doc:"Why the step is impossible."`
-	Skipped  *string  `json:"skipped" doc:"Why the step is left out."`
-	Warnings []string `json:"warnings" doc:"Consequences that users may not expect."`
-}
-
-// Path returns the name of then, or else that of today.
-func (s *UndoStep) Path() []string {
-	if s.Then != nil {
-		return s.Then
-	}
-	return s.Today
-}
-
-// UndoResult is the result of one transaction of an undo.
-type UndoResult struct {
-	Revision uint64 `json:"revision" doc:"That of the transaction. 0 if none was made."`
-	Done     int    `json:"done" schema:"minimum: 0"`
-	Left     int    `json:"left" schema:"minimum: 0" doc:"Steps that need the same request again."`
-}
 
 // undoTimeout allows for the files of a thousand tables in a distant store.
 const undoTimeout = 5 * time.Minute
@@ -75,6 +33,75 @@ func undone(c *serve.Call) []serve.Target {
 		return target(c.AuditResource(named(c, catalog.NamespaceObject, path)))
 	}
 	return nil
+}
+
+func (a *api) planUndo(ctx context.Context, c *serve.Call, req *UndoRequest, preview bool) (*catalog.UndoPlan, error) {
+	if req.To == "" {
+		return nil, serve.BadRequest("Invalid undo: to must be a moment, such as 10m, 2026-01-31T12:00Z or r1234")
+	}
+	return a.History.PlanUndo(ctx, c.Param("warehouse"), catalog.Undo{
+		Path: req.Path, To: catalog.Moment(req.To), By: req.By, Sees: c.SeesPast(ctx), MayWrite: c.MayWrite(ctx),
+		Loads: func(s catalog.Sighting) (bool, error) {
+			return c.Allowed(ctx, serve.LoadAction(s.Kind), serve.Resource(s.Kind, s.Warehouse, s.Names[0]))
+		},
+		MissingFiles: func(ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error) {
+			return reach.MissingFiles(ctx, store, folders, snapshots)
+		},
+		Denied: func(s *catalog.UndoStep) (string, error) {
+			for _, r := range rightsFor(c, s) {
+				if allowed, err := c.Allowed(ctx, r.action, r.on); err != nil || !allowed {
+					return fmt.Sprintf("You lack the right %s on %s", r.action, r.on), err
+				}
+			}
+			return "", nil
+		},
+	}, preview)
+}
+
+func (a *api) previewUndo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	plan, err := a.planUndo(ctx, c, &UndoRequest{Path: serve.SplitNamespace(c.Query.Get("path")), To: c.Query.Get("to"), By: c.Query.Get("by")}, true)
+	if err != nil {
+		return nil, err
+	}
+	out := UndoPreview{To: plan.To, Revision: plan.Revision, Steps: []UndoStep{}, Changes: changesOf(plan.Changes), MoreChanges: plan.MoreChanges, HiddenDrops: plan.HiddenDrops}
+	for _, s := range plan.Steps {
+		out.Steps = append(out.Steps, stepOf(s))
+	}
+	return serve.JSON(plan.Index, out)
+}
+
+func (a *api) undo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var req UndoRequest
+	if err := jsonbody.Decode(c.Body, &req); err != nil {
+		return nil, err
+	}
+	if req.UnchangedSince == 0 {
+		return nil, jsonbody.Fault("unchanged_since", "must be the revision of a preview")
+	}
+	plan, err := a.planUndo(ctx, c, &req, false)
+	if err != nil {
+		return nil, err
+	}
+	steps, left := plan.NextSteps()
+	var targets []serve.Target
+	for _, s := range steps {
+		targets = append(targets, serve.Target{Object: c.AuditResource(named(c, s.Kind, s.Path()))})
+	}
+	c.SetTargets(targets)
+	res, err := a.History.Undo(ctx, c.Change(), plan, req.UnchangedSince, req.Partial)
+	if err != nil {
+		return nil, err
+	}
+	out := UndoResult{Revision: res.Revision, Done: len(steps), Left: left, LeftOut: []UndoStep{}}
+	for _, s := range plan.Steps {
+		if s.LeftOut() {
+			out.LeftOut = append(out.LeftOut, stepOf(s))
+		}
+	}
+	if res.Answer != nil { // a repeat does nothing
+		out.Done, out.Left = 0, len(steps)+left
+	}
+	return serve.JSON(res.Index, out)
 }
 
 // right is an action on a resource.
@@ -123,68 +150,4 @@ func rightsFor(c *serve.Call, s *catalog.UndoStep) (rights []right) {
 		rights = append(rights, right{actions.change, today})
 	}
 	return rights
-}
-
-func (a *api) planUndo(ctx context.Context, c *serve.Call, req *UndoRequest, preview bool) (*catalog.UndoPlan, error) {
-	if req.To == "" {
-		return nil, serve.BadRequest("Invalid undo: to must be a moment, such as 10m, 2026-01-31T12:00Z or r1234")
-	}
-	return a.History.PlanUndo(ctx, c.Param("warehouse"), catalog.Undo{
-		Path: req.Path, To: catalog.Moment(req.To), By: req.By, Sees: c.SeesPast(ctx), MayWrite: c.MayWrite(ctx),
-		Denied: func(s *catalog.UndoStep) (string, error) {
-			for _, r := range rightsFor(c, s) {
-				if allowed, err := c.Allowed(ctx, r.action, r.on); err != nil || !allowed {
-					return fmt.Sprintf("You lack the right %s on %s", r.action, r.on), err
-				}
-			}
-			return "", nil
-		},
-	}, preview)
-}
-
-func (a *api) previewUndo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	plan, err := a.planUndo(ctx, c, &UndoRequest{Path: serve.SplitNamespace(c.Query.Get("path")), To: c.Query.Get("to"), By: c.Query.Get("by")}, true)
-	if err != nil {
-		return nil, err
-	}
-	out := UndoPreview{To: plan.To, Revision: plan.Revision, Steps: []UndoStep{}, Changes: changesOf(plan.Changes), MoreChanges: plan.MoreChanges}
-	for _, s := range plan.Steps {
-		step := UndoStep{Kind: string(s.Kind), Then: s.Then, Today: s.Today, Problem: optionalText(s.Problem), Skipped: optionalText(s.Skipped), Warnings: append([]string{}, s.Warnings...)}
-		for i, applies := range []bool{s.Drops(), s.Undrops(), s.Renames(), s.Reverts} {
-			if applies {
-				step.Actions = append(step.Actions, []string{"drop", "undrop", "rename", "revert"}[i])
-			}
-		}
-		out.Steps = append(out.Steps, step)
-	}
-	return serve.JSON(plan.Index, out)
-}
-
-func (a *api) undo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	var req UndoRequest
-	if err := jsonbody.Decode(c.Body, &req); err != nil {
-		return nil, err
-	}
-	if req.UnchangedSince == 0 {
-		return nil, jsonbody.Fault("unchanged_since", "must be the revision of a preview")
-	}
-	plan, err := a.planUndo(ctx, c, &req, false)
-	if err != nil {
-		return nil, err
-	}
-	steps, left := plan.NextSteps()
-	var targets []serve.Target
-	for _, s := range steps {
-		targets = append(targets, serve.Target{Object: c.AuditResource(named(c, s.Kind, s.Path()))})
-	}
-	c.SetTargets(targets)
-	res, err := a.History.Undo(ctx, c.Change(), plan, req.UnchangedSince, req.Partial)
-	if err != nil {
-		return nil, err
-	}
-	out := UndoResult{Revision: res.Revision, Done: len(steps), Left: left}
-	if res.Answer != nil { // a repeat does nothing
-		out.Done, out.Left = 0, len(steps)+left
-	}
-	return serve.JSON(res.Index, out)
 }

@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -15,15 +16,18 @@ import (
 )
 
 // Undo makes the next steps of a plan in one transaction. It refuses if one of the plan's objects was changed after a
-// revision, and if a step is impossible unless partial is set. The result has no revision if nothing was left to do.
+// revision, and if an object can't go back unless partial is set. The result has no revision if nothing was left to do.
 func (h *History) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error) {
 	steps, _ := undo.NextSteps()
 	return h.transact(ctx, ch, undo.warehouse, func(ctx context.Context, p *plan) error {
 		if _, err := h.resolve(p.View, p.wh, AtRevision(undo.To)); err != nil {
 			return err
 		}
+		if err := undo.checkWhole(); err != nil && !partial {
+			return err
+		}
 		for _, s := range undo.Steps {
-			if err := s.checkAgreed(p.View, unchangedSince, partial); err != nil {
+			if err := s.checkAgreed(p.View, unchangedSince); err != nil {
 				return err
 			}
 		}
@@ -39,11 +43,25 @@ func (h *History) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, un
 	})
 }
 
-// checkAgreed refuses a step that the caller has not seen, or that is impossible.
-func (s *UndoStep) checkAgreed(v *state.View, unchangedSince uint64, partial bool) error {
-	if s.Problem != "" && !partial {
-		return ledger.Refuse(ledger.KindUndoRefused, "Nothing was undone: %s %s: %s. With --partial the undo leaves such objects out", s.Kind, s.Path(), s.Problem)
+// checkWhole refuses an undo that does less than was asked.
+func (p *UndoPlan) checkWhole() error {
+	const mend = "With --partial the undo leaves such objects out"
+	if p.HiddenDrops {
+		return ledger.Refuse(ledger.KindUndoRefused, "Nothing was undone: some objects were dropped by others, and you lack the right LoadDropped to bring them back. %s", mend)
 	}
+	i := slices.IndexFunc(p.Steps, func(s *UndoStep) bool { return s.Problem != "" })
+	if i < 0 && !p.selective {
+		i = slices.IndexFunc(p.Steps, (*UndoStep).LeftOut)
+	}
+	if i < 0 {
+		return nil
+	}
+	s := p.Steps[i]
+	return ledger.Refuse(ledger.KindUndoRefused, "Nothing was undone: %s %s: %s. %s", s.Kind, s.Path(), cmp.Or(s.Problem, s.Skipped), mend)
+}
+
+// checkAgreed refuses a step that the caller has not seen.
+func (s *UndoStep) checkAgreed(v *state.View, unchangedSince uint64) error {
 	unchanged := s.last <= unchangedSince
 	if o := s.today; o != nil && s.Possible() {
 		guards := []ledger.Guard{{Key: o.key, Revision: o.revision}}
@@ -167,7 +185,7 @@ func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 		return err
 	}
 	d, err := u.revertedTable(s, u.View.At(undo.To))
-	if err != nil {
+	if err != nil || d == nil {
 		return err
 	}
 	d.record = nextRecord(o.asTable(), d.table)
@@ -193,25 +211,45 @@ func (u *undoing) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	earlier, err := metadata.ReadOutline(then, e.record.Id, nil)
+	earlier, err := u.core.cache.Table(then, e.record.Id, s.then.revision)
 	if err != nil {
 		return nil, err
 	}
-	t, changes, err := iceberg.Revert(u.env(e.record.MetadataLocation), base, earlier, folders.PropReleased)
+	waiting, err := readWaitingFiles(u.View, e.record.Id)
+	if err != nil {
+		return nil, err
+	}
+	r, err := iceberg.Revert(u.env(e.record.MetadataLocation), base, iceberg.Reversion{
+		Earlier: earlier, KeepProperties: folders.PropReleased, WhyGone: func(snapshot iceberg.Snapshot) string {
+			if _, waits := waiting.of(snapshot); !waits {
+				return "has expired since, and its files may be deleted"
+			}
+			if file := s.lacking[snapshot.ID]; file != "" {
+				return "has expired since, and this file of it is gone or damaged: " + file
+			}
+			return ""
+		},
+	})
 	if err != nil {
 		return nil, metadata.Refusal(err)
 	}
-	if changes.Empty {
+	if s.Kept, s.Warnings, s.returned = r.Kept, r.Warnings, r.Returned; r.Changes.Empty {
 		return nil, nil
 	}
-	s.Warnings = base.RevertWarnings(earlier)
-	d := &draft{id: s.Then.Identifier(), event: "table.undo", base: base, table: t, changes: changes, before: iceberg.MetadataVersion(e.record.MetadataLocation)}
-	if t.NextSnapshotOrdinal() != base.NextSnapshotOrdinal() {
-		id, _ := t.CurrentSnapshotID()
-		emptied, _ := t.Snapshot(id)
-		d.emptied = &emptied
+	for _, snapshot := range r.Returned {
+		unchanged, _ := waiting.of(snapshot)
+		u.Require(unchanged...)
 	}
-	return d, nil
+	if r.Removed != nil {
+		files := FilesOf(r.Removed, u.nowMs())
+		if err := u.Put(state.ExpiredFilesKey(e.record.Id, files.ExpiredMs, u.View.Revision), files); err != nil {
+			return nil, err
+		}
+	}
+	return &draft{
+		id: s.Then.Identifier(), event: "table.undo", base: base, table: r.Table, changes: r.Changes, emptied: r.Emptied,
+		before: iceberg.MetadataVersion(e.record.MetadataLocation),
+	}, nil
 }
 
 // revertedView returns a view as it is, and with the content of then. The second is nil if it has that content.

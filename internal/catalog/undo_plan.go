@@ -7,8 +7,6 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/base/parallel"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -28,9 +26,13 @@ type UndoPlan struct {
 	// Changes are those that the steps remove, or would remove, the oldest first. MoreChanges is true if some are left out.
 	Changes     []*Change
 	MoreChanges bool
+	// HiddenDrops is true if objects stay dropped because the caller may not see dropped ones.
+	HiddenDrops bool
 	Index       uint64
 
 	warehouse string
+	// selective is true if the caller has asked only for the changes of one principal.
+	selective bool
 	mayWrite  MayWrite
 }
 
@@ -44,36 +46,42 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 		return nil, err
 	}
 	defer v.Close()
-	plan := &UndoPlan{Revision: v.Revision, Index: v.Index, warehouse: wh.Name, mayWrite: u.MayWrite}
+	plan := &UndoPlan{Revision: v.Revision, Index: v.Index, warehouse: wh.Name, selective: u.By != "", mayWrite: u.MayWrite}
 	if plan.To, err = h.resolve(v, wh, u.To); err != nil {
 		return nil, err
 	}
-	steps, err := h.findSteps(ctx, v, wh, plan.To, &u)
-	if err != nil {
+	f := &finder{Undo: &u, history: h, v: v, then: v.At(plan.To), wh: wh, steps: map[string]*UndoStep{}, vacated: map[string]bool{}}
+	if err := f.find(ctx, plan.To); err != nil {
 		return nil, err
 	}
-	if len(steps) == 0 && preview {
-		return plan, u.requireObject(v, wh.Name, plan.To)
+	if len(f.steps) == 0 && preview {
+		if err := f.requireObject(); err != nil {
+			return nil, err
+		}
 	}
-	plan.Steps = slices.SortedFunc(maps.Values(steps), compareSteps)
-	if err := h.checkUndroppedFiles(ctx, v, wh, plan); err != nil {
+	plan.Steps, plan.HiddenDrops = slices.SortedFunc(maps.Values(f.steps), compareSteps), f.hiddenDrops
+	if err := f.checkFiles(ctx, plan.possible()); err != nil {
 		return nil, err
 	}
 	// A step that fails leaves its object where it is, which may stop others.
 	for failed := true; failed; {
-		failed = plan.keepReplacements()
-		err := h.tryUndo(v, wh).planSteps(plan, plan.possible(), func(s *UndoStep, err error) error {
-			s.Problem, failed = ledger.MessageOf(err), true
-			return nil
-		})
+		if failed, err = f.keepNamesFilled(plan.possible()); err == nil && !failed {
+			err = h.tryUndo(v, wh).planSteps(plan, plan.possible(), func(s *UndoStep, err error) error {
+				s.Problem, failed = ledger.MessageOf(err), true
+				return nil
+			})
+		}
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return nil, err
 		}
 	}
-	if preview {
-		err = plan.listChanges(ctx, v, steps, u.Sees)
+	if !preview || len(plan.Steps) == 0 {
+		return plan, nil
 	}
-	return plan, err
+	for _, s := range plan.Steps {
+		f.countRows(s)
+	}
+	return plan, plan.listChanges(ctx, v, f.steps, u.Sees)
 }
 
 // The phases of an undo. Each frees or creates what later ones need.
@@ -110,42 +118,6 @@ func compareSteps(a, b *UndoStep) int {
 
 func (p *UndoPlan) possible() []*UndoStep {
 	return slices.DeleteFunc(slices.Clone(p.Steps), func(s *UndoStep) bool { return !s.Possible() })
-}
-
-// keepReplacements skips the drop of each object that has the name of one that does not come back. It reports whether there
-// was such a step.
-func (p *UndoPlan) keepReplacements() (found bool) {
-	lost := map[string]bool{}
-	for _, s := range p.Steps {
-		if !s.Possible() && s.Undrops() && s.Kind != NamespaceObject {
-			lost[string(state.NamespaceKey("", s.Then))] = true
-		}
-	}
-	for _, s := range p.possible() {
-		if s.phase() == dropping && lost[string(state.NamespaceKey("", s.Today))] {
-			s.Skipped, found = "The table or view that had its name does not come back", true
-		}
-	}
-	return found
-}
-
-// checkUndroppedFiles marks the tables that can't come back because of their files.
-func (h *History) checkUndroppedFiles(ctx context.Context, v *state.View, wh *WarehouseInfo, plan *UndoPlan) error {
-	steps := slices.DeleteFunc(plan.possible(), func(s *UndoStep) bool { return s.Kind != TableObject || !s.Undrops() })
-	return parallel.Each(ctx, h.calls, steps, func(ctx context.Context, _ int, s *UndoStep) error {
-		t, err := h.cache.Table(v, s.today.record.GetId(), s.today.revision)
-		if err != nil {
-			return err
-		}
-		wanted, err := metadata.ReadOutline(v.At(plan.To), s.then.record.GetId(), nil)
-		if err == nil {
-			err = h.files.CheckComplete(ctx, v, wh.Name, s.today.asTable().record, t, wanted)
-		}
-		if isProblem(err) {
-			s.Problem, err = ledger.MessageOf(err), nil
-		}
-		return err
-	})
 }
 
 func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[string]*UndoStep, sees Sees) error {
@@ -186,7 +158,8 @@ func (p *UndoPlan) NextSteps() (steps []*UndoStep, left int) {
 		entries, bytes = entries+1, bytes+s.bytes
 		full := entries > maxTransactionTables || entries > 1 && bytes > maxUndoBytes
 		if full && (s.phase() != renaming || steps[i-1].phase() != renaming) {
-			return steps[:i], len(steps) - i
+			next := withUndrops(steps[:i], steps[i:])
+			return next, len(steps) - len(next)
 		}
 	}
 	return steps, 0

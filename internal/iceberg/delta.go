@@ -219,9 +219,18 @@ func snapshotsOnlyIn(t, other *Table) []item {
 
 func (d *Delta) snapshots(before, after *Table) {
 	added := map[int64]bool{}
+	returned := 0
 	for _, it := range snapshotsOnlyIn(after, before) {
+		if n, err := storedLong(it.raw, "sequence-number"); err == nil && n > 0 && n < before.lastSequenceNumber { // by an undo
+			d.add("add-snapshot", member{name: "snapshot", raw: it.raw})
+			returned++
+			continue
+		}
 		d.addSnapshot(it.raw)
 		added[it.id] = true
+	}
+	if returned > 0 {
+		d.say("snapshots back: %d", returned)
 	}
 	refsBefore, refs := before.allRefs(), after.allRefs()
 	for _, ref := range refs {

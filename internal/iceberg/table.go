@@ -282,3 +282,14 @@ func (t *Table) Locations() ([]NamedLocation, error) {
 	}
 	return found, nil
 }
+
+// allRefs returns the refs with the main branch, which old documents leave out.
+func (h *head) allRefs() []namedRef {
+	if i, ok := findRef(h.refs, MainBranch); !ok && h.currentSnapshotID != noSnapshot {
+		return slices.Insert(slices.Clone(h.refs), i, newRef(MainBranch, Ref{SnapshotID: h.currentSnapshotID, Type: Branch}))
+	}
+	return h.refs
+}
+
+// NextSnapshotOrdinal returns the ordinal of the next snapshot that is added.
+func (t *Table) NextSnapshotOrdinal() uint64 { return t.lists[Snapshots].next }

@@ -129,14 +129,7 @@ func TestScheduleFollowsUndoOfNamespace(t *testing.T) {
 		l.live(2)
 		l.wantData(old.files(), current.files())
 
-		plan, err := l.cat.History.PlanUndo(t.Context(), "", catalog.Undo{
-			Path: catalog.Path{"ns"}, To: "3d",
-			Sees:   func(catalog.Sighting) (bool, error) { return true, nil },
-			Denied: func(*catalog.UndoStep) (string, error) { return "", nil },
-		}, false)
-		l.check(err)
-		_, err = l.cat.History.Undo(t.Context(), ledger.Change{}, plan, plan.Revision, false)
-		l.check(err)
+		l.check(l.undo(catalog.Undo{Path: catalog.Path{"ns"}, To: "3d"}))
 		l.live(10)
 		l.wantData(current.files())
 	})

@@ -59,7 +59,8 @@ class Lake:
             frame, table = self.spark.table(f"{catalog}.lake.{name}"), python.load_table(f"lake.{name}")
             rows = sorted((tuple(row) for row in frame.collect()), key=repr)
             assert rows == sorted((tuple(row.values()) for row in table.scan().to_arrow().to_pylist()), key=repr), (warehouse, name)
-            tables[name] = (frame.dtypes, str(table.spec()), table.refs(), table.properties, rows)
+            # An undo leaves a widened column wide.
+            tables[name] = (frame.columns, str(table.spec()), table.refs(), table.properties, rows)
         return tables
 
     def create(self, name: str, how: str = "CREATE") -> str:

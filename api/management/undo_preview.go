@@ -1,0 +1,88 @@
+package management
+
+import (
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// UndoRequest brings a table, a view, or a namespace with all below it back to a moment.
+type UndoRequest struct {
+	Path           []string `json:"path" schema:"minItems: 1"`
+	To             string   `json:"to" doc:"An age, a time with its zone, or a revision such as r1234."`
+	By             string   `json:"by,omitempty"`
+	UnchangedSince uint64   `json:"unchanged_since" schema:"minimum: 1" doc:"The revision of the preview. The undo fails if one of its objects has changed since."`
+	Partial        bool     `json:"partial,omitempty" doc:"Leaves out the objects that can't go back."`
+}
+
+// UndoPreview is what an undo would do.
+type UndoPreview struct {
+	To          uint64     `json:"to" doc:"The revision of the moment."`
+	Revision    uint64     `json:"revision" doc:"The revision that the preview shows."`
+	Steps       []UndoStep `json:"steps"`
+	Changes     []Change   `json:"changes" doc:"Those of the objects since the moment, the oldest first."`
+	MoreChanges bool       `json:"more_changes" doc:"Later changes are left out."`
+	HiddenDrops bool       `json:"hidden_drops" doc:"Objects that others have dropped are not considered, because the caller lacks LoadDropped."`
+}
+
+// UndoStep is what an undo does to one object.
+type UndoStep struct {
+	Kind string `json:"kind" schema:"enum: [namespace, table, view]"`
+	// Then and Today are null if the object is not in the catalog at that time.
+	Then      []string `json:"then" nullable:"true" doc:"Its name at the moment."`
+	Today     []string `json:"today" nullable:"true" doc:"Its name now."`
+	Actions   []string `json:"actions" schema:"items: {enum: [drop, undrop, rename, revert]}"`
+	Problem   *string  `json:"problem" doc:"Why the step is impossible."`
+	Skipped   *string  `json:"skipped" doc:"Why the step is left out."`
+	Warnings  []string `json:"warnings" doc:"Consequences that users may not expect."`
+	Kept      []string `json:"kept" doc:"What does not go back, such as the format version or a widened column."`
+	RowsThen  *Rows    `json:"rows_then" doc:"Those of a table at the moment, if its metadata counts them."`
+	RowsToday *Rows    `json:"rows_today"`
+}
+
+// Rows is the number of rows of a table.
+type Rows struct {
+	Count int64 `json:"count" schema:"minimum: 0"`
+	Exact bool  `json:"exact" doc:"False if the table has delete files."`
+}
+
+// Path returns the name of then, or else that of today.
+func (s *UndoStep) Path() []string {
+	if s.Then != nil {
+		return s.Then
+	}
+	return s.Today
+}
+
+// UndoResult is the result of one transaction of an undo.
+type UndoResult struct {
+	Revision uint64     `json:"revision" doc:"That of the transaction. 0 if none was made."`
+	Done     int        `json:"done" schema:"minimum: 0"`
+	Left     int        `json:"left" schema:"minimum: 0" doc:"Steps that need the same request again."`
+	LeftOut  []UndoStep `json:"left_out" doc:"The steps that have a problem or are skipped. There may be more than in the preview."`
+}
+
+func stepOf(s *catalog.UndoStep) UndoStep {
+	step := UndoStep{
+		Kind: string(s.Kind), Then: s.Then, Today: s.Today, Actions: []string{}, Problem: optionalText(s.Problem), Skipped: optionalText(s.Skipped),
+		Warnings: []string{}, Kept: append([]string{}, s.Kept...), RowsThen: rowsOf(s.RowsThen), RowsToday: rowsOf(s.RowsToday),
+	}
+	if s.Kept != nil {
+		step.Warnings = append(step.Warnings, "It keeps "+strings.Join(s.Kept, ", "))
+	}
+	step.Warnings = append(step.Warnings, s.Warnings...)
+	for i, applies := range []bool{s.Drops(), s.Undrops(), s.Renames(), s.Reverts} {
+		if applies {
+			step.Actions = append(step.Actions, []string{"drop", "undrop", "rename", "revert"}[i])
+		}
+	}
+	return step
+}
+
+func rowsOf(c *iceberg.RowCount) *Rows {
+	if c == nil {
+		return nil
+	}
+	return &Rows{c.Rows, c.Exact}
+}

@@ -1,0 +1,95 @@
+package management
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// This file has the words for an undo that the command line and the console share.
+
+// Possible reports whether the step is to be made.
+func (s *UndoStep) Possible() bool { return s.Problem == nil && s.Skipped == nil }
+
+// LeftOut reports whether the object's rows or name may stay different from those of the moment.
+func (s *UndoStep) LeftOut() bool { return !s.Possible() && len(s.Actions) > 0 }
+
+// String returns the number, which may be an estimate, or a question mark.
+func (r *Rows) String() string {
+	switch {
+	case r == nil:
+		return "?"
+	case !r.Exact:
+		return "about " + strconv.FormatInt(r.Count, 10)
+	}
+	return strconv.FormatInt(r.Count, 10)
+}
+
+// RowsText returns the rows of a table now and after the step. A dash stands for no table.
+func (s *UndoStep) RowsText() (now, after string) {
+	if s.Kind != "table" {
+		return "", ""
+	}
+	now, after = "-", "-"
+	if s.Today != nil {
+		now = s.RowsToday.String()
+	}
+	switch {
+	case !s.Possible():
+		after = now
+	case s.Then != nil:
+		after = s.RowsThen.String()
+	}
+	return now, after
+}
+
+// Whole reports whether all objects get their names and rows back.
+func (p *UndoPreview) Whole() bool {
+	return !p.HiddenDrops && !slices.ContainsFunc(p.Steps, func(s UndoStep) bool { return s.LeftOut() })
+}
+
+// Settle marks the steps that the undo itself has left out.
+func (p *UndoPreview) Settle(result *UndoResult) {
+	for _, s := range result.LeftOut {
+		i := slices.IndexFunc(p.Steps, func(seen UndoStep) bool {
+			return seen.Kind == s.Kind && slices.Equal(seen.Then, s.Then) && slices.Equal(seen.Today, s.Today)
+		})
+		if i < 0 {
+			p.Steps = append(p.Steps, s)
+			continue
+		}
+		p.Steps[i].Problem, p.Steps[i].Skipped = s.Problem, s.Skipped
+	}
+}
+
+// Remarks names what an undo leaves out, does not consider, or keeps. The function name spells the name of an object.
+func (p *UndoPreview) Remarks(name func([]string) string) (remarks []string) {
+	var leftOut, kept []string
+	for _, s := range p.Steps {
+		switch {
+		case s.LeftOut():
+			leftOut = append(leftOut, name(s.Path()))
+		case len(s.Kept) > 0:
+			kept = append(kept, name(s.Path())+" ("+firstOf(s.Kept)+")")
+		}
+	}
+	if leftOut != nil {
+		remarks = append(remarks, "not back: "+firstOf(slices.Compact(slices.Sorted(slices.Values(leftOut)))))
+	}
+	if p.HiddenDrops {
+		remarks = append(remarks, "not considered: what others have dropped, which needs the right LoadDropped")
+	}
+	if kept != nil {
+		remarks = append(remarks, "kept: "+firstOf(kept))
+	}
+	return remarks
+}
+
+func firstOf(names []string) string {
+	const most = 10
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}

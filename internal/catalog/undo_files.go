@@ -1,0 +1,78 @@
+package catalog
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// checkFiles marks the tables that can't go back because of their files.
+func (f *finder) checkFiles(ctx context.Context, steps []*UndoStep) error {
+	return parallel.Each(ctx, f.history.calls, steps, func(ctx context.Context, _ int, s *UndoStep) (err error) {
+		if s.Kind == TableObject && s.Undrops() {
+			err = f.checkUndropped(ctx, s)
+		}
+		if err == nil && s.returned != nil {
+			err = f.checkReturned(ctx, s)
+		}
+		if isProblem(err) {
+			s.Problem, err = ledger.MessageOf(err), nil
+		}
+		return err
+	})
+}
+
+func (f *finder) checkUndropped(ctx context.Context, s *UndoStep) error {
+	t, err := f.history.cache.Table(f.v, s.today.record.GetId(), s.today.revision)
+	if err != nil {
+		return err
+	}
+	wanted, err := metadata.ReadOutline(f.then, s.then.record.GetId(), nil)
+	if err != nil {
+		return err
+	}
+	return f.history.files.CheckComplete(ctx, f.v, f.wh.Name, s.today.asTable().record, t, wanted)
+}
+
+// checkReturned looks for each file of the snapshots that come back. The catalog has kept them, but an engine's own expiry or
+// search for orphans does not know that.
+func (f *finder) checkReturned(ctx context.Context, s *UndoStep) error {
+	own, err := f.history.trial(f.v, f.wh).folders.Own(s.today.asTable().record)
+	if err != nil {
+		return err
+	}
+	store, err := f.history.files.Store(ctx, f.wh.Name)
+	if err != nil {
+		return err
+	}
+	if s.lacking, err = f.MissingFiles(ctx, store, own.Locations(), s.returned); err != nil {
+		return metadata.StoreFailed(err, "The object store can't tell whether the files of expired snapshots exist")
+	}
+	if len(s.lacking) == 0 {
+		return nil
+	}
+	if err := f.compare(s); err != nil || s.Differs() {
+		return err
+	}
+	s.Skipped = onlyKept
+	return nil
+}
+
+// countRows adds the rows of a table before and after a step. A damaged table has no count, and can still be dropped.
+func (f *finder) countRows(s *UndoStep) {
+	if s.Kind != TableObject {
+		return
+	}
+	if s.then != nil {
+		if t, err := f.history.cache.Table(f.then, s.then.record.GetId(), s.then.revision); err == nil {
+			s.RowsThen = t.CurrentRows()
+		}
+	}
+	if s.Today != nil && s.today != nil {
+		if t, err := f.history.cache.Table(f.v, s.today.record.GetId(), s.today.revision); err == nil {
+			s.RowsToday = t.CurrentRows()
+		}
+	}
+}

@@ -1,0 +1,58 @@
+package catalog
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// This file has one rule: a name that had a table or a view at the moment, and has one now, has one after each transaction of an undo.
+
+// nameOf returns a path as the key of a map.
+func nameOf(p Path) string { return string(state.NamespaceKey("", p)) }
+
+// fills reports whether a table or a view gets a name that it does not have today.
+func (s *UndoStep) fills() bool { return s.Kind != NamespaceObject && (s.Undrops() || s.Renames()) }
+
+// keepNamesFilled skips each step that would leave such a name empty. It reports whether there was one.
+func (f *finder) keepNamesFilled(possible []*UndoStep) (found bool, err error) {
+	filled := map[string]bool{}
+	for _, s := range possible {
+		if s.fills() {
+			filled[nameOf(s.Then)] = true
+		}
+	}
+	for _, s := range possible {
+		if !s.vacates() || filled[nameOf(s.Today)] {
+			continue
+		}
+		for _, kind := range []ObjectKind{TableObject, ViewObject} {
+			earlier, err := findObject(f.then, f.wh.Name, kind, s.Today)
+			if err != nil {
+				return false, err
+			}
+			if earlier != nil {
+				s.Skipped, found = "The table or view that had the name "+s.Today.String()+" does not come back", true
+			}
+		}
+	}
+	return found, nil
+}
+
+// withUndrops moves the undrops of later transactions forward, if they take a name that a step of the next one vacates.
+func withUndrops(next, later []*UndoStep) []*UndoStep {
+	vacated := map[string]bool{}
+	for _, s := range next {
+		if s.vacates() {
+			vacated[nameOf(s.Today)] = true
+		}
+	}
+	for _, s := range later {
+		// Renames stay together.
+		if s.Renames() && vacated[nameOf(s.Then)] {
+			renames := slices.DeleteFunc(slices.Clone(later), func(s *UndoStep) bool { return s.phase() > renaming })
+			return withUndrops(slices.Concat(next, renames), later[len(renames):])
+		}
+	}
+	return slices.Concat(next, slices.DeleteFunc(slices.Clone(later), func(s *UndoStep) bool { return !s.fills() || !vacated[nameOf(s.Then)] }))
+}

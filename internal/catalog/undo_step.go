@@ -1,0 +1,61 @@
+package catalog
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// UndoStep is what an undo does to one object.
+type UndoStep struct {
+	// Then and Today are its names. Then is nil if it is newer than the moment, and Today if it is not in the catalog.
+	Then, Today Path
+	// Sighting has its kind and its labels.
+	Sighting
+	// Reverts is true if its metadata or its properties change.
+	Reverts bool
+	// Kept names what does not go back, such as "format version 3". Warnings are consequences that users may not expect.
+	Kept, Warnings []string
+	// RowsThen and RowsToday are nil unless the object is a table at that time, with a count. Only a preview has them.
+	RowsThen, RowsToday *iceberg.RowCount
+	// Problem is why the step is impossible, and Skipped why it is not asked for. Both may be "".
+	Problem, Skipped string
+
+	then, today *object // today may be dropped
+	last        uint64  // the revision of the last change that bears on the step
+	bytes       int64   // of its metadata in memory
+	// returned are the snapshots that come back to the table. lacking has a missing file of each one that can't, by its id.
+	returned []iceberg.Snapshot
+	lacking  map[int64]string
+}
+
+// Drops reports whether the object is newer than the moment.
+func (s *UndoStep) Drops() bool { return s.Then == nil }
+
+// Undrops reports whether the object comes back.
+func (s *UndoStep) Undrops() bool { return s.Today == nil }
+
+// Renames reports whether an object in the catalog gets its old name.
+func (s *UndoStep) Renames() bool {
+	return !s.Drops() && !s.Undrops() && !slices.Equal(s.Then, s.Today)
+}
+
+// Path returns the name of then, or else that of today.
+func (s *UndoStep) Path() Path {
+	if s.Then != nil {
+		return s.Then
+	}
+	return s.Today
+}
+
+// Possible reports whether the step is to be made.
+func (s *UndoStep) Possible() bool { return s.Problem == "" && s.Skipped == "" }
+
+// Differs reports whether the object differs from what it was in a way that an undo can change.
+func (s *UndoStep) Differs() bool { return s.Drops() || s.Undrops() || s.Renames() || s.Reverts }
+
+// LeftOut reports whether the object stays different from what it was.
+func (s *UndoStep) LeftOut() bool { return s.Differs() && !s.Possible() }
+
+// vacates reports whether a table or a view leaves the name that it has today.
+func (s *UndoStep) vacates() bool { return s.Kind != NamespaceObject && (s.Drops() || s.Renames()) }

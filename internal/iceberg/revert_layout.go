@@ -1,0 +1,144 @@
+package iceberg
+
+import (
+	"bytes"
+	"slices"
+)
+
+// revertLayout brings the earlier partition specs and sort orders back, and removes the later ones that don't fit the restored
+// schema. Java's clients bind each of them to the current schema, and can't load the table if one fails.
+func (b *reverter) revertLayout() error {
+	schema, err := b.currentSchema().parsed()
+	if err != nil {
+		return err
+	}
+	removedSpec := b.revertSpecs(schema)
+	b.revertSortOrders(schema)
+	if b.formatVersion == 1 && b.lastPartitionID > b.Earlier.lastPartitionID {
+		b.warn("Spark can add further partition fields only after an upgrade to format 2")
+	}
+	if err := b.setDefaultSpec(b.Earlier.defaultSpecID); err != nil {
+		return err
+	}
+	if err := b.setDefaultSortOrder(b.Earlier.defaultSortOrderID); err != nil {
+		return err
+	}
+	return b.removeMisfits(schema, removedSpec)
+}
+
+func (b *reverter) anyRetyped(sources []int) bool {
+	return slices.ContainsFunc(sources, func(id int) bool { return b.retyped[id] })
+}
+
+// revertSpecs reports whether a later spec has lost its fields. Such a spec keeps its id: a writer may still commit files with it,
+// and the next spec would give their partitions another meaning.
+func (b *reverter) revertSpecs(schema *schemaBody) (removed bool) {
+	specs := slices.Clone(b.specs)
+	for i, spec := range specs {
+		old := b.Earlier.spec(spec.ID)
+		switch {
+		case old != nil && bytes.Equal(old.raw, spec.raw):
+			continue
+		case old != nil:
+			specs[i] = old
+		case spec.check(schema) != nil || slices.ContainsFunc(spec.Fields, func(f PartitionField) bool { return b.anyRetyped(f.SourceIDs) }):
+			specs[i] = newSpec(spec.ID, nil)
+		default:
+			continue
+		}
+		removed, b.changed, b.bindingChanged = true, true, true
+		if len(spec.Fields) > 0 {
+			b.warn("It removes the partitioning by %s, which does not fit the columns", partitionNames(spec))
+		}
+	}
+	for _, old := range b.Earlier.specs {
+		if b.spec(old.ID) == nil && b.needsSpec(old) {
+			specs, b.changed = append(specs, old), true
+		}
+	}
+	b.specs = specs
+	return removed
+}
+
+// needsSpec reports whether a spec that a client has removed as unused may be used again.
+func (b *reverter) needsSpec(spec *PartitionSpec) bool {
+	return spec.ID == b.Earlier.defaultSpecID || slices.ContainsFunc(b.Earlier.allRefs(), func(ref namedRef) bool { return !b.hasSnapshot(ref.SnapshotID) })
+}
+
+func partitionNames(spec *PartitionSpec) string {
+	names := make([]string, len(spec.Fields))
+	for i := range spec.Fields {
+		names[i] = spec.Fields[i].Name
+	}
+	return someOf(names)
+}
+
+// revertSortOrders needs no placeholders: the id of an order in a file is only a hint.
+func (b *reverter) revertSortOrders(schema *schemaBody) {
+	orders := slices.Clone(b.Earlier.sortOrders)
+	for _, order := range b.sortOrders {
+		switch old := b.Earlier.sortOrder(order.ID); {
+		case old != nil:
+			b.changed = b.changed || !bytes.Equal(old.raw, order.raw)
+		case order.check(schema) == nil:
+			orders = append(orders, order)
+		default:
+			b.changed = true
+			b.warn("It removes sort order %d, which does not fit the columns", order.ID)
+		}
+	}
+	b.sortOrders = orders
+}
+
+// removeMisfits removes the later snapshots whose files can't be read with the restored schema. Only manifests say which spec
+// they have, so all later snapshots go with a spec.
+func (b *reverter) removeMisfits(schema *schemaBody, all bool) error {
+	if !all && len(b.retyped) == 0 {
+		return nil
+	}
+	var ids []int64
+	for it := range b.base.lists[Snapshots].all() {
+		if _, later := b.later[it.id]; !later {
+			continue
+		}
+		s, err := parseSnapshot(it.raw)
+		if err != nil {
+			return corrupt(err)
+		}
+		if all || !b.fits(s, schema) {
+			ids, b.Removed = append(ids, s.ID), append(b.Removed, s)
+		}
+	}
+	if ids == nil {
+		return nil
+	}
+	b.warn("It removes %d of its later snapshots, which don't fit the columns. Taking the undo back returns to the last one", len(ids))
+	// Unlike an expiry, this leaves the earlier entries of the log, so that time travel still finds their snapshots.
+	gone := setOf(ids)
+	b.lists[SnapshotLog].edit(func(it item) []byte {
+		id, _ := storedLong(it.raw, "snapshot-id") // it was checked before it was stored
+		if _, remove := gone[id]; remove {
+			return nil
+		}
+		return it.raw
+	})
+	return b.removeSnapshots(ids)
+}
+
+// fits reports whether a snapshot was written with the types of a schema.
+func (b *reverter) fits(s Snapshot, schema *schemaBody) bool {
+	written := b.schema(valueOr(s.SchemaID, lastAdded))
+	if written == nil {
+		return false
+	}
+	body, err := written.parsed()
+	if err != nil {
+		return false
+	}
+	for id := range b.retyped {
+		if f, restored := body.fieldByID(id), schema.fieldByID(id); f != nil && !f.Type.widensTo(restored.Type) {
+			return false
+		}
+	}
+	return true
+}

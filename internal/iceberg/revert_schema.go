@@ -1,0 +1,105 @@
+package iceberg
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+)
+
+// revertSchema sets the earlier schema, as wide as later ones were. A writer may still have one of those, and nothing in its
+// commit shows that.
+func (b *reverter) revertSchema() error {
+	earlier := b.Earlier.currentSchema()
+	then, err := earlier.parsed()
+	if err != nil {
+		return err
+	}
+	fields := then.root.Fields
+	for _, s := range b.base.schemas {
+		if old := b.Earlier.schema(s.id); s.id != b.base.currentSchemaID && old != nil && bytes.Equal(old.raw, s.raw) {
+			continue
+		}
+		later, err := s.parsed()
+		if err != nil {
+			return err
+		}
+		fields = b.widened(fields, later)
+	}
+	restored, err := newSchema(earlier.id, fields, nil)
+	if err != nil {
+		return err
+	}
+	identifiers := then.identifiers
+	if slices.ContainsFunc(identifiers, func(id int) bool { return restored.body.checkIdentifier(id) != nil }) {
+		identifiers = nil
+		b.warn("It gets no identifier fields, because one is optional now. If no row has a null there, set the table property %s to true, and set them again", propAllowRequired)
+	}
+	if restored, err = newSchema(earlier.id, fields, identifiers); err != nil {
+		return err
+	}
+	if err := b.tellColumns(then, restored.body); err != nil {
+		return err
+	}
+	if s := b.schema(earlier.id); s != nil && bytes.Equal(s.raw, earlier.raw) && then.sameSchema(restored.body) {
+		return b.setCurrentSchema(earlier.id)
+	}
+	if err := b.addSchema(restored); err != nil {
+		return err
+	}
+	return b.setCurrentSchema(lastAdded)
+}
+
+// widened returns fields that can also hold the values of a later schema, as far as their types allow that.
+func (b *reverter) widened(fields []Field, later *schemaBody) []Field {
+	fields = slices.Clone(fields)
+	for i := range fields {
+		f := &fields[i]
+		other := later.fieldByID(f.ID)
+		if other == nil {
+			f.Required = f.Required && f.InitialDefault != nil
+			continue
+		}
+		f.Required = f.Required && other.Required
+		switch {
+		case f.Type.Kind == other.Type.Kind && f.Type.Kind >= KindStruct:
+			nested := *f.Type
+			nested.Fields = b.widened(nested.Fields, later)
+			f.Type = &nested
+		case f.Type.widensTo(other.Type):
+			f.Type = other.Type
+		case !other.Type.widensTo(f.Type):
+			b.retyped[f.ID] = true
+		}
+	}
+	return fields
+}
+
+// widensTo is readableAs for the changes that all engines follow. They can't read dates as timestamps.
+func (t *Type) widensTo(to *Type) bool {
+	return t.text == to.text && t.Kind == to.Kind || t.Kind != KindDate && to.Kind < KindStruct && t.readableAs(to)
+}
+
+// tellColumns names the columns that stay wider than they were, and those that change their type.
+func (b *reverter) tellColumns(then, restored *schemaBody) error {
+	today, err := b.base.currentSchema().parsed()
+	if err != nil {
+		return err
+	}
+	var retyped []string
+	for _, f := range restored.fields {
+		old := then.fieldByID(f.ID)
+		if old.Type.text != f.Type.text {
+			b.keep("column %s as %s", f.path, f.Type)
+		}
+		if old.Required != f.Required {
+			b.keep("column %s as optional", f.path)
+		}
+		if now := today.fieldByID(f.ID); now != nil && b.retyped[f.ID] && now.Type.String() != f.Type.String() {
+			retyped = append(retyped, fmt.Sprintf("%s from %s to %s", f.path, now.Type, f.Type))
+		}
+	}
+	if retyped != nil {
+		b.warn("It changes column %s. Stop the writers that have loaded the table since the moment: their files could not be read", someOf(retyped))
+	}
+	return nil
+}
