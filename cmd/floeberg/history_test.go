@@ -71,7 +71,7 @@ func TestUndoAndEventCommands(t *testing.T) {
 	n.says(t, exitDone, "table history a.second --limit 2", "append +3 rows", "from a.first", "older changes")
 	n.says(t, exitDone, "table wait a.second --since "+good, "update-table", "append +3 rows")
 	n.says(t, exitFailed, "table wait a.second --for 50ms", "got no snapshot")
-	n.says(t, exitDone, "undo a --dry-run --to "+good, "rename, revert (today a.second)", "table a.third  drop", "--unchanged-since ")
+	n.says(t, exitDone, "undo a --dry-run --to "+good, "gets its name back from a.second", "is dropped", "--unchanged-since ")
 	n.says(t, exitFailed, "undo a --yes --unchanged-since "+good[1:]+" --to "+good, "has changed since")
 	n.says(t, exitDone, "undo a --yes --to "+good, "to take that back: floeberg undo a --to r")
 	n.says(t, exitDone, "undo a --yes --to "+good, "nothing to undo")

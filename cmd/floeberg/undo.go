@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
 // undoOutput is the form of --output json.
@@ -23,15 +25,17 @@ type undoOutput struct {
 }
 
 func undoCommand() *cobra.Command {
-	cmd, connect := remoteCommand("undo NAME --to MOMENT", "Bring a table, a view, or a namespace with all below it back to a moment",
+	cmd, connect := remoteCommand("undo NAME [--before REVISION | --to MOMENT]", "Bring a table, a view, or a namespace with all below it back to a moment",
 		`It shows what it removes, and asks. Rows, schemas, partitioning, properties and names
 go back, dropped tables return, and newer ones are dropped. Labels, policies and keys stay.
-An undo is a new commit, and can itself be undone. It fails if an object changes after the
+An undo is a new commit, and can itself be undone. The exit code is 1 if the rows or the name
+of an object are not back, unless --partial is given. It fails if an object changes after the
 preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-since.`)
 	cmd.Args = oneArg("a table, a view or a namespace")
 	var req management.UndoRequest
 	flags := cmd.Flags()
 	flags.SortFlags = false
+	before := flags.String("before", "", "go back to just before the change with this revision, such as r1234")
 	pastFlag(flags, &req.To, "to", "the moment")
 	flags.StringVar(&req.By, "by", "", "only objects that this principal alone has changed, by its name or id")
 	dryRun := flags.Bool("dry-run", false, "only show the preview")
@@ -40,6 +44,9 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect.withTimeout(registerTimeout), func(cmd *cobra.Command, r *remote, args []string) (err error) {
 		if req.Path, err = nameArg(args[0]); err != nil {
+			return err
+		}
+		if req.To, err = undoMoment(req.To, *before); err != nil {
 			return err
 		}
 		if req.To == "" {
@@ -62,95 +69,103 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		if req.UnchangedSince == 0 {
 			req.UnchangedSince = out.Revision
 		}
-		result := fmt.Sprintf("nothing was changed; to do it, run the command with --to %s --unchanged-since %d", req.To, out.Revision)
-		switch possible, problems := countSteps(out.Steps); {
-		case problems > 0 && (!req.Partial || possible == 0):
-			result = fmt.Sprintf("nothing was changed: %d of %d objects can't be brought back; --partial leaves them out", problems, problems+possible)
-			if !*dryRun {
-				return errors.New(result)
-			}
+		var result string
+		switch possible := out.possible(); {
+		case out.refused(&req):
+			result = out.lastLine("nothing was changed, because not all objects can be brought back", "--partial leaves those out")
 		case possible == 0:
 			result = fmt.Sprintf("nothing to undo in %s since %s", client.Name(req.Path), req.To)
-			if req.By != "" {
-				result += fmt.Sprintf(" that %q alone has changed", req.By)
+			if !out.Whole() {
+				result = "nothing was changed"
+			} else if len(out.Steps) > 0 {
+				result = "nothing was changed: the names and rows are those of " + req.To
+			} else if req.By != "" {
+				result += fmt.Sprintf(" that %q has changed", req.By)
 			}
-		case !*dryRun:
+			result = out.lastLine(result)
+		case *dryRun:
+			result = out.lastLine("nothing was changed", fmt.Sprintf("to do it, run the command with --to %s --unchanged-since %d", req.To, out.Revision))
+		default:
 			if err := confirm(fmt.Sprintf("Bring %d objects back to %s?", possible, req.To)); err != nil {
 				return err
 			}
-			if out.Undone, err = r.undo(cmd.Context(), path, &req); err != nil {
+			if err = r.undo(cmd.Context(), path, &req, &out); err != nil {
 				return err
 			}
-			result = fmt.Sprintf("undone; to take that back: floeberg undo %s --to r%d", shellWord(client.Name(req.Path).String()), out.Revision)
+			if result = "undone"; !out.Whole() {
+				result = "undone in part"
+			}
+			result = out.lastLine(result, fmt.Sprintf("to take that back: floeberg undo %s --to r%d", shellWord(client.Name(req.Path).String()), out.Revision))
 		}
-		return r.print(out, func(w io.Writer) error {
-			_, err := fmt.Fprintln(w, result)
+		var failure error
+		if !*dryRun && !out.Whole() && (!req.Partial || out.possible() == 0) {
+			failure = errors.New(result)
+		}
+		return cmp.Or(r.print(out, func(w io.Writer) (err error) {
+			if failure == nil {
+				_, err = fmt.Fprintln(w, result)
+			}
 			return err
-		})
+		}), failure)
 	})
 	return cmd
 }
 
-func countSteps(steps []management.UndoStep) (possible, problems int) {
-	for _, s := range steps {
-		if s.Problem != nil {
-			problems++
-		} else if s.Skipped == nil {
-			possible++
-		}
+// undoMoment returns the moment of the flags --to and --before, or "".
+func undoMoment(to, before string) (string, error) {
+	if before == "" {
+		return to, nil
 	}
-	return possible, problems
+	revision, ok := timetext.ParseRevision(before)
+	switch {
+	case to != "":
+		return "", &usageError{errors.New("--to and --before exclude each other: use one")}
+	case !ok || revision == 0:
+		return "", &usageError{fmt.Errorf("--before takes the revision of a change, such as r1234, not %q; for a time or an age, use --to", before)}
+	}
+	return fmt.Sprint("r", revision-1), nil
 }
 
-// undo repeats the request until no steps are left, and returns the revisions of its transactions.
-func (r *remote) undo(ctx context.Context, path string, req *management.UndoRequest) (revisions []uint64, err error) {
-	revisions = []uint64{}
+func (o *undoOutput) possible() (steps int) {
+	for _, s := range o.Steps {
+		if s.Possible() {
+			steps++
+		}
+	}
+	return steps
+}
+
+// refused reports whether a request can't be carried out. With --by, the objects that others have changed too stop nothing.
+func (o *undoOutput) refused(req *management.UndoRequest) bool {
+	if req.Partial {
+		return false
+	}
+	return req.By == "" && !o.Whole() || o.HiddenDrops || slices.ContainsFunc(o.Steps, func(s management.UndoStep) bool { return s.Problem != nil })
+}
+
+// lastLine joins an outcome, all that is left out or kept, and advice.
+func (o *undoOutput) lastLine(outcome string, advice ...string) string {
+	remarks := o.Remarks(func(path []string) string { return client.Name(path).String() })
+	return printable(strings.Join(slices.Concat([]string{outcome}, remarks, advice), "; "))
+}
+
+// undo repeats the request until no steps are left, and adds its transactions to out.
+func (r *remote) undo(ctx context.Context, path string, req *management.UndoRequest, out *undoOutput) error {
 	for done := 0; ; {
 		var result management.UndoResult
 		if err := r.Post(ctx, path, req, &result); err != nil {
 			if done > 0 {
 				err = fmt.Errorf("%d objects were brought back, and then: %w", done, err)
 			}
-			return nil, err
+			return err
 		}
 		if done += result.Done; result.Revision != 0 {
-			revisions = append(revisions, result.Revision)
+			out.Undone = append(out.Undone, result.Revision)
 		}
 		if result.Left == 0 {
-			return revisions, nil
+			out.Settle(&result)
+			return nil
 		}
 		fmt.Fprintf(r.err, "the undo takes several transactions: %d objects are back, %d are left\n", done, result.Left)
 	}
-}
-
-func writePreview(w io.Writer, p *management.UndoPreview) error {
-	if len(p.Steps) == 0 {
-		return nil
-	}
-	if err := writeChanges(w, p.Changes); err != nil {
-		return err
-	}
-	if p.MoreChanges {
-		fmt.Fprintln(w, "and later changes")
-	}
-	rows := rowsOf(p.Steps, func(s *management.UndoStep) []string {
-		what := strings.Join(s.Actions, ", ")
-		if slices.Contains(s.Actions, "rename") {
-			what += " (today " + client.Name(s.Today).String() + ")"
-		}
-		switch {
-		case s.Problem != nil:
-			what = "impossible: " + *s.Problem
-		case s.Skipped != nil:
-			what = "skipped: " + *s.Skipped
-		case len(s.Warnings) > 0:
-			what += ". " + strings.Join(s.Warnings, ". ")
-		}
-		return []string{s.Kind + " " + client.Name(s.Path()).String(), what}
-	})
-	if err := writeSection(w, []string{"OBJECT", "UNDO"}, rows); err != nil {
-		return err
-	}
-	_, err := fmt.Fprintln(w)
-	return err
 }

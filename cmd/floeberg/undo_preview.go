@@ -1,0 +1,74 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// writePreview prints the changes that an undo removes, its steps, and their consequences.
+func writePreview(w io.Writer, p *management.UndoPreview) error {
+	if len(p.Steps) == 0 {
+		return nil
+	}
+	if err := writeChanges(w, p.Changes); err != nil {
+		return err
+	}
+	if p.MoreChanges {
+		fmt.Fprintln(w, "and later changes")
+	}
+	rows := rowsOf(p.Steps, func(s *management.UndoStep) []string {
+		now, after := s.RowsText()
+		return []string{s.Kind + " " + client.Name(s.Path()).String(), now, after, stepText(s)}
+	})
+	if err := writeSection(w, []string{"OBJECT", "ROWS NOW", "ROWS AFTER", "UNDO"}, rows); err != nil {
+		return err
+	}
+	fmt.Fprintln(w)
+	writeUndoWarnings(w, p.Steps)
+	return nil
+}
+
+func stepText(s *management.UndoStep) string {
+	switch {
+	case s.Problem != nil:
+		return "impossible: " + *s.Problem
+	case s.Skipped != nil:
+		return "skipped: " + *s.Skipped
+	}
+	words := map[string]string{"drop": "is dropped", "undrop": "comes back", "rename": "gets its name back from " + client.Name(s.Today).String(), "revert": "goes back"}
+	if s.Kind == "table" {
+		words["revert"] = "gets its rows and settings back"
+	}
+	var texts []string
+	for _, action := range s.Actions {
+		texts = append(texts, words[action])
+	}
+	return strings.Join(texts, ", ")
+}
+
+// writeUndoWarnings prints each warning once, behind the objects that it concerns.
+func writeUndoWarnings(w io.Writer, steps []management.UndoStep) {
+	var texts []string
+	objects := map[string][]string{}
+	for _, s := range steps {
+		if s.LeftOut() {
+			continue
+		}
+		for _, text := range s.Warnings {
+			if objects[text] = append(objects[text], client.Name(s.Path()).String()); len(objects[text]) == 1 {
+				texts = append(texts, text)
+			}
+		}
+	}
+	for _, text := range texts {
+		fmt.Fprintln(w, printable(strings.Join(slices.Compact(objects[text]), ", ")+": "+text+"."))
+	}
+	if texts != nil {
+		fmt.Fprintln(w)
+	}
+}
