@@ -181,7 +181,15 @@ operations:
     id: tableHistory
     tag: history
     summary: List the changes of a table
-    description: The newest first. If no table has the name, this is the newest dropped one.
+    description: The newest first, of each table that has had the name, until it lost the name.
+    answer: { schema: ChangeList, description: One page. }
+  GET /management/v1/warehouses/{warehouse}/changes:
+    id: listChanges
+    tag: history
+    summary: List the last changes at and below a name
+    description: Those that the caller may see, the newest first. An object's changes before it got such a name are listed too.
+    query:
+      path: { description: "A table, a view or a namespace. Its levels are separated by `%1F`. Default the whole warehouse." }
     answer: { schema: ChangeList, description: One page. }
   POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/maintain:
     id: maintainTable

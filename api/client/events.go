@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 )
 
@@ -15,8 +16,7 @@ type EventQuery struct {
 	// SinceMs is where the feed begins without a token.
 	SinceMs int64 `json:"since-timestamp-ms,omitempty"`
 	// Names selects objects with all below them.
-	Names          []Name   `json:"catalog-objects-by-name,omitempty"`
-	OperationTypes []string `json:"operation-types,omitempty"`
+	Names []Name `json:"catalog-objects-by-name,omitempty"`
 	// After is a moment after which the feed begins without a token. It replaces SinceMs.
 	After string `json:"-"`
 	// Wait is how long the server may wait for an event.
@@ -41,6 +41,8 @@ type Event struct {
 	}
 	Revision uint64 `json:"x-revision"`
 	Summary  string `json:"x-summary"`
+	// RowsChanged is nil in the events of nodes that don't know it.
+	RowsChanged []string `json:"x-rows-changed"`
 	// JSON is the whole event.
 	JSON json.RawMessage `json:"-"`
 }
@@ -55,6 +57,19 @@ func (e *Event) Object() Name {
 		return e.Operation.Namespace
 	}
 	return append(append(Name{}, id.Namespace...), id.Name)
+}
+
+// ChangesRows reports whether a branch may have other rows under the name of the event's table than before.
+func (e *Event) ChangesRows(branch string) bool {
+	if e.RowsChanged != nil {
+		return slices.Contains(e.RowsChanged, branch)
+	}
+	for _, u := range e.Operation.Updates {
+		if u.Action == "set-snapshot-ref" && u.RefName == branch {
+			return true
+		}
+	}
+	return false
 }
 
 // Events returns one page of the change feed and the token of the next one. Like any read, it goes to the next node after a

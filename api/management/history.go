@@ -1,11 +1,8 @@
 package management
 
 import (
-	"cmp"
 	"context"
 	"net/http"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
@@ -15,24 +12,6 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
-
-// ChangeList is one page of a table's history, the newest change first.
-type ChangeList struct {
-	Changes       []Change `json:"changes"`
-	NextPageToken string   `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
-}
-
-// Change is a change of a namespace, a table or a view.
-type Change struct {
-	Revision uint64    `json:"revision"`
-	Time     time.Time `json:"time"`
-	By       Author    `json:"by"`
-	Kind     string    `json:"kind" schema:"enum: [namespace, table, view]"`
-	Path     []string  `json:"path"`
-	// Operation is create, register, commit, replace, rebuild, properties, label, rename, drop, unregister, undrop or undo.
-	Operation string `json:"operation" doc:"Such as create, commit, rename, label, drop, undrop or undo."`
-	Summary   string `json:"summary" doc:"For people."`
-}
 
 // History is the extent of the cluster's history, and its limits.
 type History struct {
@@ -77,8 +56,8 @@ type Histories interface {
 	Undrop(ctx context.Context, change ledger.Change, warehouse string, req catalog.Undrop) (uint64, error)
 	// PurgeDropped has the files of a dropped table deleted now.
 	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped) (uint64, error)
-	// OfTable returns changes of a table, the newest first.
-	OfTable(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, before uint64, size int, sees catalog.Sees) ([]*catalog.Change, bool, error)
+	// Changes returns the changes at and below a name, the newest first.
+	Changes(ctx context.Context, read ledger.Read, warehouse string, q catalog.ListChanges) ([]*catalog.Change, bool, error)
 	// PlanUndo returns what an undo would do, and Undo does it.
 	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
 	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)
@@ -92,51 +71,16 @@ const (
 	pathHistory = pathRoot + "/history"
 	// leastHistoryBytes keeps an operator from writing megabytes as bytes.
 	leastHistoryBytes = 1 << 20
-	defaultChanges    = 100
-	maxChanges        = 1000
 )
 
 func (a *api) historyRoutes() []serve.Route {
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathTable + "/history", Action: authz.ActionLoadTable, Resource: onTable, Query: pageQuery, Handle: a.tableHistory},
+		{Method: http.MethodGet, Path: pathWarehouse + "/changes", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path"}, pageQuery...), Handle: a.listChanges},
 		{Method: http.MethodGet, Path: pathHistory, Action: authz.ActionShowCluster, Resource: onCluster, Handle: a.showHistory},
 		{Method: http.MethodPatch, Path: pathHistory, Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "SetHistory", Handle: a.setHistory},
 		{Method: http.MethodPost, Path: pathHistory + "/forget", Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "ForgetHistory", Timeout: undoTimeout, Handle: a.forgetHistory},
 	}
-}
-
-func changesOf(changes []*catalog.Change) []Change {
-	out := make([]Change, len(changes))
-	for i, c := range changes {
-		out[i] = Change{
-			Revision: c.Revision, Time: c.Time, By: Author{c.Principal, c.PrincipalName}, Kind: string(c.Kind), Path: c.Path,
-			Operation: c.Verb, Summary: strings.Join(c.Summary, "; "),
-		}
-	}
-	return out
-}
-
-func (a *api) tableHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	p, err := page(c)
-	if err != nil {
-		return nil, err
-	}
-	before, err := strconv.ParseUint(cmp.Or(p.Token, "0"), 10, 64)
-	if err != nil {
-		return nil, serve.BadRequest("Invalid page token: use the one of the page before")
-	}
-	if c.Restricted(ctx, onTable(c)) {
-		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: the policies restrict what you may read of %s, and its history has no place for restrictions", onTable(c))
-	}
-	changes, more, err := a.History.OfTable(ctx, c.Read, c.Param("warehouse"), c.Identifier(), before, min(cmp.Or(p.Size, defaultChanges), maxChanges), c.SeesPast(ctx))
-	if err != nil {
-		return nil, err
-	}
-	out := ChangeList{Changes: changesOf(changes)}
-	if more {
-		out.NextPageToken = strconv.FormatUint(changes[len(changes)-1].Revision, 10)
-	}
-	return serve.JSON(0, out)
 }
 
 func (a *api) showHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

@@ -97,10 +97,11 @@ func (r *remote) printEvent(e *client.Event) error {
 func tableWaitCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wait NAMESPACE.TABLE",
-		Short: "Wait until a branch of a table gets another snapshot",
-		Long: `Wait until a branch of a table gets another snapshot, and print that change. The table need not
-exist yet. The exit code is 1 if the time is over. A script passes the revision that the last
-call has printed as --since, and so misses no change.`,
+		Short: "Wait until the rows behind a table's name change",
+		Long: `Wait until the rows behind a table's name change, and print that change: a write, a swap with
+another table, the publication of a branch, a rollback or an undo. Maintenance does not count.
+The table need not exist yet. The exit code is 1 if the time is over. A script passes the
+revision that the last call has printed as --since, and so misses no change.`,
 		Args: oneArg("a table"),
 	}
 	var since string
@@ -119,17 +120,15 @@ call has printed as --since, and so misses no change.`,
 			defer cancel()
 		}
 		q := feedFrom(since, true)
-		q.Names, q.OperationTypes, q.Wait = []client.Name{name}, []string{"create-table", "update-table"}, timeoutOf(cmd)/2
+		q.Names, q.Wait = []client.Name{name}, timeoutOf(cmd)/2
 		err = r.readFeed(ctx, q, func(e *client.Event) (bool, error) {
-			for _, u := range e.Operation.Updates {
-				if u.Action == "set-snapshot-ref" && u.RefName == *branch && slices.Equal(e.Object(), name) {
-					return false, r.printEvent(e)
-				}
+			if e.ChangesRows(*branch) && slices.Equal(e.Object(), name) {
+				return false, r.printEvent(e)
 			}
 			return true, nil
 		})
 		if err != nil && ctx.Err() != nil {
-			return fmt.Errorf("branch %s of %s got no snapshot within %s", *branch, name, timetext.FormatDuration(*limit))
+			return fmt.Errorf("branch %s of %s got no snapshot with other rows within %s", *branch, name, timetext.FormatDuration(*limit))
 		}
 		return err
 	})

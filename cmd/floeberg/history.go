@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -22,7 +23,10 @@ func tableHistoryCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history NAMESPACE.TABLE",
 		Short: "List the changes of a table with time, revision and principal, the newest first",
-		Args:  oneArg("a table"),
+		Long: `List the changes of a table with time, revision and principal, the newest first. If other tables
+have had the name, their changes are listed too, and the column TABLE tells them apart. ROWS is
+the number of rows after a change, as the engine has written it into the snapshot.`,
+		Args: oneArg("a table"),
 	}
 	limit := cmd.Flags().Uint("limit", 100, "list at most this many; 0 is all")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
@@ -50,14 +54,29 @@ func tableHistoryCommand(connect connect) *cobra.Command {
 				break
 			}
 		}
-		return r.print(changes, func(w io.Writer) error { return writeChanges(w, changes) })
+		return r.print(changes, func(w io.Writer) error { return writeTableHistory(w, name, changes) })
 	})
 	return cmd
 }
 
 func writeChanges(w io.Writer, changes []management.Change) error {
 	return writeTable(w, []string{"TIME", "REVISION", "BY", "NAME", "CHANGE", "DETAILS"}, rowsOf(changes, func(c *management.Change) []string {
-		return []string{timeText(c.Time), fmt.Sprint("r", c.Revision), c.By.String(), client.Name(c.Path).String(), c.Operation, c.Summary}
+		return []string{timeText(c.Time), fmt.Sprint("r", c.Revision), c.By.String(), client.Name(c.Path).String(), c.Label(), c.Summary}
+	}))
+}
+
+func writeTableHistory(w io.Writer, name client.Name, changes []management.Change) error {
+	header := []string{"TIME", "REVISION", "BY", "NAME", "CHANGE", "ROWS", "DETAILS"}
+	several := slices.ContainsFunc(changes, func(c management.Change) bool { return !slices.Equal(c.Today, name) })
+	if several {
+		header = slices.Insert(header, 3, "TABLE")
+	}
+	return writeTable(w, header, rowsOf(changes, func(c *management.Change) []string {
+		row := []string{timeText(c.Time), fmt.Sprint("r", c.Revision), c.By.String(), client.Name(c.Path).String(), c.Label(), c.Rows.String(), c.Summary}
+		if several {
+			row = slices.Insert(row, 3, c.Holder(name))
+		}
+		return row
 	}))
 }
 

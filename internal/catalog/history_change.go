@@ -34,8 +34,12 @@ type Change struct {
 	Principal, PrincipalName string
 	Purge                    bool
 
-	// UUID is that of a table or a view. It is set once the change was found visible.
-	UUID string
+	// UUID is that of a table or a view, and Today the name of the object now, or nil if it is not in the catalog. Both are set
+	// once the change was found visible.
+	UUID  string
+	Today Path
+	// Rows are those of the main branch after a change of them, if the snapshot's summary has them. Only Changes sets it.
+	Rows *iceberg.RowRange
 	// The fields below are set by describe. Properties are those of a namespace after the change, and Set and Removed the
 	// names of those that it has changed.
 	iceberg.Delta
@@ -163,6 +167,9 @@ func (c *Change) visible(v *state.View, sees Sees) (bool, error) {
 		if visible, err := sees(*s); err != nil || !visible {
 			return false, err
 		}
+		if today != nil && today.dropped == nil {
+			c.Today = today.path
+		}
 		if then.record != nil {
 			c.UUID = strings.ToLower(then.record.GetUuid())
 		}
@@ -173,6 +180,11 @@ func (c *Change) visible(v *state.View, sees Sees) (bool, error) {
 // describe derives the content of a change from the object before and after it.
 func (c *Change) describe(v *state.View) error {
 	before, after := v.At(c.Revision-1), v.At(c.Revision)
+	if c.Kind == TableObject && (c.arrives() || c.Verb == "rebuild") {
+		if err := c.describeArrival(after); err != nil {
+			return err
+		}
+	}
 	switch {
 	case c.Verb == "rename":
 		c.Summary = []string{"from " + c.From.String()}

@@ -2,6 +2,7 @@ package iceberg
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -16,6 +17,10 @@ type Delta struct {
 	Updates []json.RawMessage
 	// Summary has the same in a few words for people.
 	Summary []string
+	// RowsChanged has the branches that may have other rows than before.
+	RowsChanged []string
+
+	edits bool // an update is no maintenance
 }
 
 // add adds an update. Its members are pairs of a name and JSON.
@@ -25,6 +30,7 @@ func (d *Delta) add(action string, members ...member) {
 		dst = appendRawMember(dst, m.name, m.raw)
 	}
 	d.Updates = append(d.Updates, append(dst, '}'))
+	d.edits = d.edits || !slices.Contains(upkeepActions, action)
 }
 
 func (d *Delta) say(format string, args ...any) {
@@ -234,23 +240,37 @@ func (d *Delta) snapshots(before, after *Table) {
 	}
 	refsBefore, refs := before.allRefs(), after.allRefs()
 	for _, ref := range refs {
-		if i, had := findRef(refsBefore, ref.name); had && refsBefore[i].equal(ref.Ref) {
+		i, had := findRef(refsBefore, ref.name)
+		if had && refsBefore[i].equal(ref.Ref) {
 			continue
 		}
 		if d.setRef(ref); ref.name != MainBranch || !added[ref.SnapshotID] {
 			d.say("%s %s at snapshot %d", ref.Type, ref.name, ref.SnapshotID)
 		}
+		sameRows := had && after.onlyRewrites(refsBefore[i].SnapshotID, ref.SnapshotID)
+		if !sameRows && ref.Type == Branch {
+			d.RowsChanged = append(d.RowsChanged, ref.name)
+		}
+		d.edits = d.edits || !sameRows || ref.Type != Branch || refsBefore[i].SnapshotID == ref.SnapshotID
 	}
+	var removesRefs bool
 	for _, ref := range refsBefore {
 		if _, has := findRef(refs, ref.name); !has {
 			d.add("remove-snapshot-ref", valued("ref-name", ref.name))
 			d.say("no %s %s", ref.Type, ref.name)
+			if removesRefs = true; ref.name == MainBranch {
+				d.RowsChanged, d.edits = append(d.RowsChanged, MainBranch), true
+			}
 		}
 	}
-	d.expired(before, after)
+	// An expiry removes aged refs together with snapshots.
+	if !d.expired(before, after) && removesRefs {
+		d.edits = true
+	}
 }
 
-func (d *Delta) expired(before, after *Table) {
+// expired adds the removal of snapshots, and reports whether there is one.
+func (d *Delta) expired(before, after *Table) bool {
 	var removed []int64
 	for _, it := range snapshotsOnlyIn(before, after) {
 		removed = append(removed, it.id)
@@ -259,19 +279,23 @@ func (d *Delta) expired(before, after *Table) {
 		d.add("remove-snapshots", valued("snapshot-ids", removed))
 		d.say("snapshots expired: %d", len(removed))
 	}
+	return removed != nil
 }
 
 func (d *Delta) addSnapshot(raw []byte) {
 	d.add("add-snapshot", member{name: "snapshot", raw: raw})
-	var s struct {
-		Summary map[string]any `json:"summary"`
+	summary := summaryOf(raw)
+	if s, err := parseSnapshot(raw); err == nil && !s.ChangesRows() {
+		d.say("files rewritten (%s)", cmp.Or(summary[MaintenanceKey], s.Operation))
+		return
 	}
-	text := "snapshot"
-	if json.Unmarshal(raw, &s) == nil && s.Summary["operation"] != nil {
-		text = fmt.Sprint(s.Summary["operation"])
-	}
-	for _, count := range [][2]string{{"added-records", " +%v rows"}, {"deleted-records", " -%v rows"}} {
-		if n := s.Summary[count[0]]; n != nil {
+	d.edits = true
+	text := cmp.Or(summary["operation"], "snapshot")
+	for _, count := range [][2]string{
+		{"added-records", " +%s rows"}, {"deleted-records", " -%s rows"},
+		{"added-position-deletes", ", %s position deletes"}, {"added-equality-deletes", ", %s equality deletes"},
+	} {
+		if n := summary[count[0]]; n != "" && n != "0" {
 			text += fmt.Sprintf(count[1], n)
 		}
 	}
@@ -303,6 +327,11 @@ func AppendDelta(before, after *Table, snapshotID int64, branch string, last boo
 	var d Delta
 	if raw, ok := after.snapshotJSON(snapshotID); ok {
 		d.addSnapshot(raw)
+	} else {
+		d.edits = true
+	}
+	if d.edits {
+		d.RowsChanged = []string{branch}
 	}
 	ref := Ref{Type: Branch}
 	if i, ok := findRef(after.refs, branch); ok {

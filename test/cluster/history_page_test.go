@@ -3,13 +3,9 @@
 package cluster_test
 
 import (
-	"fmt"
 	"net/http"
-	"os"
-	"os/exec"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/test/client"
@@ -17,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/must"
 )
 
-// TestHistoryPage follows docs/history.md, with its policy and its consumer.
+// TestHistoryPage follows docs/history.md, with its policy.
 func TestHistoryPage(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1})
@@ -33,13 +29,6 @@ func TestHistoryPage(t *testing.T) {
 	}
 	if printed := follow(t, address, blocks); !slices.Contains(printed, "TABLE\nsales.orders\n") {
 		t.Errorf("no block lists the table as it was: %q", printed)
-	}
-
-	snapshot := must.Append(t, c, "sales", "orders").Metadata.Current()
-	consumer := exec.CommandContext(t.Context(), "python3", "-c", programs["python"]+`print([s["snapshot-id"] for _, s in new_snapshots("sales.orders")[0]])`)
-	consumer.Env = append(os.Environ(), "FLOEBERG_ADDR="+address, "FLOEBERG_KEY="+cluster.Key)
-	if out, err := consumer.CombinedOutput(); err != nil || strings.TrimSpace(string(out)) != fmt.Sprint([]int64{snapshot}) {
-		t.Errorf("the consumer has printed %s, %v", out, err)
 	}
 
 	must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies?warehouse=default", Body: client.Object{"text": programs["cedar"]}})

@@ -23,7 +23,9 @@ type Event struct {
 	Actor       map[string]string `json:"actor,omitempty"`
 	// Operation has the members of its operation-type.
 	Operation map[string]any `json:"operation"`
-	// Revision and Summary are not in Iceberg's proposal.
+	// Revision, Summary and RowsChanged are not in Iceberg's proposal.
 	Revision uint64 `json:"x-revision"`
 	Summary  string `json:"x-summary,omitempty"`
+	// RowsChanged has the branches that may have other rows under the table's name than before. Maintenance changes none.
+	RowsChanged []string `json:"x-rows-changed"`
 }

@@ -1,0 +1,61 @@
+package catalog
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// recentSnapshots is the number of the newest snapshots among which the current one is looked for first.
+const recentSnapshots = 8
+
+// IsMaintenance reports whether a described change only rewrites files, expires snapshots or sets statistics.
+func (c *Change) IsMaintenance() bool { return c.Verb == "commit" && c.OnlyMaintenance() }
+
+// arrives reports whether the change gives a name to a table or view that had another one, or none.
+func (c *Change) arrives() bool {
+	return c.Verb == "rename" || c.Verb == "undrop" || c.Verb == "register"
+}
+
+// describeArrival counts all branches as changed, because the name had other rows before, or none.
+func (c *Change) describeArrival(after *state.View) error {
+	t, err := metadata.ReadOutline(after, c.event.Id, nil)
+	if err == nil {
+		c.RowsChanged = t.Branches()
+	}
+	return err
+}
+
+// countRows sets Rows of a described change.
+func (c *Change) countRows(v *state.View) error {
+	if !slices.Contains(c.RowsChanged, iceberg.MainBranch) {
+		return nil
+	}
+	after, id := v.At(c.Revision), c.event.Id
+	t, err := metadata.ReadOutline(after, id, nil)
+	if err != nil {
+		return err
+	}
+	snapshot, ok := t.CurrentSnapshotID()
+	if !ok {
+		c.Rows = &iceberg.RowRange{}
+		return nil
+	}
+	if c.event.Branch != "" {
+		snapshot = c.event.SnapshotId
+	}
+	end := t.NextSnapshotOrdinal()
+	for _, start := range []uint64{end - min(end, recentSnapshots), 0} {
+		keys := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Snapshots), start), End: state.PartKey(id, uint8(iceberg.Snapshots), end)}
+		if t, err = metadata.ReadOutline(after, id, []state.KeyRange{keys}); err != nil {
+			return err
+		}
+		if summary := t.SnapshotSummary(snapshot); summary != nil {
+			c.Rows = iceberg.RowRangeOf(summary)
+			break
+		}
+	}
+	return nil
+}
