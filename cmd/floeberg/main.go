@@ -40,6 +40,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		return exitDone
 	}
+	err = withRightCommand(cmd, err)
 	fmt.Fprintln(stderr, "floeberg: "+strings.ReplaceAll(withLookalike(err.Error(), args), "\n", "; "))
 	var usage *usageError
 	var problem *config.Problem

@@ -50,7 +50,11 @@ func connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run
 			return err
 		}
 		defer c.Close()
-		return run(cmd, c, args)
+		err = run(cmd, c, args)
+		if r, ok := any(c).(*remote); ok {
+			return r.withWayBack(cmd, args, err)
+		}
+		return err
 	}
 }
 

@@ -50,7 +50,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 			return err
 		}
 		if req.To == "" {
-			return &usageError{errors.New("--to is required: a moment such as 10m")}
+			return r.listUndoOffers(cmd, req.Path)
 		}
 		path, err := r.ownWarehousePath(cmd.Context(), "/undo")
 		if err != nil {
