@@ -114,10 +114,12 @@ func TestEventsSayWhoseRowsChange(t *testing.T) {
 		{"rollback", "main", false, func() { good = l.now(); commit(client.SetRef("main", first)) }},
 		{"undo", "main", false, func() { l.do(200, "POST", ownPath+"/undo", l.undoOf("n.t", good)) }},
 		{"drop", "", false, func() { l.do(204, "DELETE", tableAt("n.t"), nil) }},
-		{"undrop", "main audit", false, func() { l.do(204, "POST", ownPath+"/undrop", undropOf("n.t")) }},
+		{"undrop", "audit main", false, func() { l.do(204, "POST", ownPath+"/undrop", undropOf("n.t")) }},
 		{"removal of a branch", "", false, func() { commit(client.Object{"action": "remove-snapshot-ref", "ref-name": "audit"}) }},
-		{"removal of main", "main", false, func() { commit(client.Object{"action": "remove-snapshot-ref", "ref-name": "main"}) }},
 		{"rename", "main", false, func() { l.rename("n.t", "n.u") }},
+		{"rename back", "main", false, func() { l.rename("n.u", "n.t") }},
+		{"removal of main", "main", false, func() { commit(client.Object{"action": "remove-snapshot-ref", "ref-name": "main"}) }},
+		{"rename without a snapshot", "", false, func() { l.rename("n.t", "n.u") }},
 	} {
 		before := l.now()
 		step.do()

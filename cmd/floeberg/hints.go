@@ -82,7 +82,7 @@ func withRightCommand(cmd *cobra.Command, err error) error {
 	}
 	tried := len(words) - cmd.Flags().NArg() + 1
 	right, known := rightCommands[strings.Join(words[:tried], " ")]
-	if !known && words[0] == "history" && didYouMean(cmd, words[tried-1], "") == "" {
+	if !known && words[0] == "history" && (strings.Contains(words[1], ".") || didYouMean(cmd, words[1], "") == "") {
 		right, known, tried = "floeberg table history NAME, or floeberg undo NAME", true, 1
 	}
 	if !known {

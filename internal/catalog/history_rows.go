@@ -19,7 +19,8 @@ func (c *Change) arrives() bool {
 	return c.Verb == "rename" || c.Verb == "undrop" || c.Verb == "register"
 }
 
-// describeArrival counts all branches as changed, because the name had other rows before, or none.
+// describeArrival counts all branches as changed, because the name had other rows before, or none. A table without a snapshot
+// has no branch, like a new one.
 func (c *Change) describeArrival(after *state.View) error {
 	t, err := metadata.ReadOutline(after, c.event.Id, nil)
 	if err == nil {
@@ -30,7 +31,7 @@ func (c *Change) describeArrival(after *state.View) error {
 
 // countRows sets Rows of a described change.
 func (c *Change) countRows(v *state.View) error {
-	if !slices.Contains(c.RowsChanged, iceberg.MainBranch) {
+	if c.Kind != TableObject || !c.arrives() && !slices.Contains(c.RowsChanged, iceberg.MainBranch) {
 		return nil
 	}
 	after, id := v.At(c.Revision), c.event.Id

@@ -26,11 +26,10 @@ func (t *Table) onlyRewrites(from, to int64) bool {
 	return to == from
 }
 
-// Branches returns the names of the table's branches. It has main, even without a snapshot.
-func (t *Table) Branches() []string {
-	names := []string{MainBranch}
-	for _, ref := range t.refs {
-		if ref.Type == Branch && ref.name != MainBranch {
+// Branches returns the names of the table's branches.
+func (t *Table) Branches() (names []string) {
+	for _, ref := range t.allRefs() {
+		if ref.Type == Branch {
 			names = append(names, ref.name)
 		}
 	}
