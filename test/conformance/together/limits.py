@@ -1,0 +1,28 @@
+"""The faults and limits of clients that the test works around. Each would be the same with any other catalog."""
+
+import re
+
+from catalog import Metadata
+
+# A commit that loses against maintenance fails with one of these, and is repeated.
+CONFLICT = re.compile(r"CommitFailedException|ValidationException|Conflict_409")
+
+# A client refuses a statement with one of these, and commits nothing.
+REFUSALS: dict[str, list[str]] = {
+    "PyIceberg": [],
+    "DuckDB": [
+        "only supports merge-on-read",
+        # It takes the id after that of the current schema, which an undo or a return to an earlier schema has made a used one.
+        "Attempted to add schema with id",
+    ],
+    "Spark": [],
+}
+
+
+def refuses(client: str, error: str) -> bool:
+    return any(re.search(pattern, error) for pattern in REFUSALS[client])
+
+
+def cannot_delete(client: str, metadata: Metadata) -> bool:
+    """DuckDB files its deletes under the current partition spec, so other clients don't apply them to files of earlier specs."""
+    return client == "DuckDB" and len(metadata.raw["partition-specs"]) > 1

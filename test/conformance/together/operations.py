@@ -1,0 +1,113 @@
+"""The steps of an operator, and accidents of the cluster."""
+
+import copy
+import os
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import stale
+from lake import DONE, Lake
+from model import DELETE_DELAY, Fault, Unfit
+from writes import append_to
+
+DAY = 24 * 3600
+
+
+def set_delete_delay(lake: Lake, seconds: int) -> None:
+    lake.catalog.manage("PATCH", "/maintenance", {"delete_delay_seconds": seconds})
+
+
+def maintain(lake: Lake, name: str, wait: bool, **body: list[str]) -> dict[str, dict]:
+    """Starts a run. Returns the result of each part, or nothing if the run goes on beside the next steps."""
+    path = f"/warehouses/default/namespaces/{lake.catalog.namespace}/tables/{name}/maintain"
+    deadline = time.monotonic() + lake.patience * wait
+    while not (task := lake.catalog.manage("POST", path, body, allowed=409)):  # Another run is under way.
+        if time.monotonic() >= deadline:
+            return {}
+        time.sleep(0.03)
+    while not task["finished_at"] and time.monotonic() < deadline:
+        time.sleep(0.03)
+        task = lake.catalog.manage("GET", f"/tasks/{task['id']}")
+    results = {result["name"]: result for result in task["results"] or []} if task["finished_at"] else {}
+    lake.note(f"maintain {name} {body}: {[(part, r['outcome'], r['message']) for part, r in results.items()]}")
+    if any(result["outcome"] == "failed" for result in results.values()):
+        raise Fault(f"maintenance has failed: {results}")
+    return results
+
+
+def start_maintenance(lake: Lake) -> str:
+    maintain(lake, lake.pick()[0], wait=False)
+    return DONE
+
+
+def compact(lake: Lake) -> str:
+    name = lake.pick()[0]
+    for _ in range(4):
+        append_to(lake, lake.client("DuckDB", "writer"), name)
+    lake.remember()
+    maintain(lake, name, wait=True)
+    metadata = lake.catalog.load(name)
+    return DONE if metadata.snapshots[metadata.current]["summary"].get("floeberg.maintenance") else "not compacted"
+
+
+def delete_unused(lake: Lake) -> str:
+    """Makes the files of a table old enough to be orphans, and has all unused files deleted without a delay."""
+    name, _, metadata = lake.pick()
+    if lake.backed_up or metadata.current is None:
+        raise Unfit
+    stale.give_up(lake, all_writers=True)  # No commit takes days.
+    orphan = Path(metadata.folder, f"orphan{next(lake.numbers)}.parquet")
+    orphan.touch()
+    for file in Path(metadata.folder).rglob("*"):
+        try:
+            # Maintenance takes the store's clock from the metadata files.
+            if not file.name.endswith(".metadata.json") and (changed := file.stat().st_mtime) > time.time() - DAY:
+                os.utime(file, (changed, changed - 4 * DAY))
+        except FileNotFoundError:
+            continue
+    set_delete_delay(lake, 0)
+    if maintain(lake, name, wait=True, ignore=["older-than-table"]) and orphan.exists():
+        maintain(lake, name, wait=True, ignore=["older-than-table"])
+    set_delete_delay(lake, DELETE_DELAY)
+    tables = [*lake.model.tables.values(), *(dropped.table for dropped in lake.model.dropped.values())]
+    lake.model.cut |= {table.uuid: time.monotonic() for table in tables if table.brief}
+    return "orphan kept" if orphan.exists() else DONE
+
+
+def kill_leader(lake: Lake) -> str:
+    """Kills the leader in the middle of another step, and often of a run of maintenance."""
+    maintain(lake, lake.pick()[0], wait=False)
+    delay = lake.draw.uniform(0, 0.08)
+
+    def kill() -> None:
+        time.sleep(delay)
+        lake.catalog.request("POST", "/test/kill-leader")
+
+    with ThreadPoolExecutor(1) as pool:
+        killed = pool.submit(kill)
+        lake.nested_step()
+        killed.result()
+    return DONE
+
+
+def restore(lake: Lake) -> str:
+    """Makes a backup, goes on for some steps, loses all nodes, and restores the backup."""
+    catalog = lake.catalog
+    # A restore does not bring deleted files back, so no purge may be near.
+    listed = {table["uuid"] for table in catalog.manage("GET", "/warehouses/default/dropped?kind=table")["dropped"]}
+    if any(dropped.doomed and uuid in listed for uuid, dropped in lake.model.dropped.items()):
+        raise Unfit
+    set_delete_delay(lake, DAY)
+    backup, saved, lake.backed_up = catalog.must_run("backup", "create"), copy.deepcopy(lake.model), True
+    for _ in range(lake.draw.randint(1, 5)):
+        lake.nested_step()
+    stale.give_up(lake, all_writers=True)
+    catalog.request("POST", "/test/lose-all-nodes")
+    catalog.must_run("backup", "restore", backup["id"], "--cluster-id", backup["cluster_id"], "--yes")
+    lake.note("the backup is restored")
+    lake.model, lake.backed_up = saved, False
+    set_delete_delay(lake, DELETE_DELAY)
+    catalog.must_run("maintenance", "resume")
+    catalog.must_run("history", "set", "--release-purges", *["--yes"] * ("--yes" in catalog.run("history", "set", "--help").stdout))
+    return DONE
