@@ -94,11 +94,23 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	read("busy")
 
 	run("history set --max-mb 1")
+	run("search newcomer --warehouse busy")
+	flooded := time.Now()
+	must.Do(t, in("busy", 0), http.StatusOK, client.CreateTableRequest(in("busy", 0), "n", "newcomer"))
 	for i := range 15 {
 		set(in("busy", 0), "large", randomText(i+1, 100_000))
 	}
 	await.True(t, "the history to be within its limit", func() bool { h := historyOf(t, nodes.At(0)); return h.Bytes <= h.MaxBytes })
 	awaitMetric("floeberg_history_cut_by_size", 1)
+	awaitMetric("floeberg_history_max_age_seconds", 7*24*3600)
+	await.True(t, "the reach of the busy warehouse in the metrics", func() bool {
+		m, err := nodes.Nodes[0].Metrics(t.Context())
+		reach, ok := m["floeberg_history_reach_seconds"]
+		return err == nil && ok && reach <= time.Since(flooded).Seconds() && m["floeberg_history_bytes"] > 1<<19
+	})
+	if found := run("search newcomer --warehouse busy"); !strings.Contains(found, "newcomer") {
+		t.Errorf("the search misses a table whose creation has left the history: %s", found)
+	}
 	if shown := run("history show") + run("cluster status"); strings.Count(shown, "of 7d by the size limit") != 2 || !strings.Contains(shown, "\nbusy ") {
 		t.Errorf("the cut is not shown:\n%s", shown)
 	}
