@@ -26,3 +26,11 @@ def refuses(client: str, error: str) -> bool:
 def cannot_delete(client: str, metadata: Metadata) -> bool:
     """DuckDB files its deletes under the current partition spec, so other clients don't apply them to files of earlier specs."""
     return client == "DuckDB" and len(metadata.raw["partition-specs"]) > 1
+
+
+def spoils_late_commit(client: str, loaded: Metadata, today: Metadata, deletes: bool) -> bool:
+    """Reports whether a client would commit wrong files, because the table has changed since it was loaded."""
+    if client != "PyIceberg":
+        return False
+    # A retry files the partition values of the old spec under the new one. A delete rewrites files without the new columns.
+    return loaded.partition != today.partition or deletes and not {c.id for c in today.columns} <= {c.id for c in loaded.columns}

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from catalog import Metadata
 from lake import DONE, Client, Lake
+from limits import spoils_late_commit
 from model import Row, Table, Unfit
 from pyiceberg.expressions import In
 from python_client import PyIceberg, arrow
@@ -55,9 +56,8 @@ def commit(lake: Lake, client: Client) -> str:
         raise Unfit
     writer, model = lake.stale.pop(client.name), lake.model
     name = model.name_of(writer.table.uuid)
-    columns = lake.catalog.load(name).columns if name else []
-    # A delete that rewrites files drops the values of columns that its writer does not know, with any catalog.
-    if writer.deleted and not {c.id for c in columns} <= {c.id for c in writer.metadata.columns}:
+    today = name and lake.catalog.load(name)
+    if today and spoils_late_commit(client.name, writer.metadata, today, deletes=bool(writer.deleted)):
         writer.abort()
         return "given up"
     try:
@@ -67,7 +67,7 @@ def commit(lake: Lake, client: Client) -> str:
         return "refused"
     if name:  # Otherwise the checks find the rows, if another table has got them.
         known = {c.id: c.name for c in writer.metadata.columns}
-        rows = [{c.name: row.get(known.get(c.id)) for c in columns} for row in writer.added]
+        rows = [{c.name: row.get(known.get(c.id)) for c in today.columns} for row in writer.added]
         model.put(name, model.tables[name].with_rows(rows).without_rows(writer.deleted), writer.key)
     return DONE
 

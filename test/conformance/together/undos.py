@@ -58,8 +58,10 @@ class Undo:
         for _ in range(ATTEMPTS):
             done = lake.catalog.run(*arguments, key=self.key)
             output = json.loads(done.stdout or "{}")
-            steps = [step for step in output.get("steps", []) if step["kind"] == "table"]
-            lake.note(f"as {self.key}: {' '.join(arguments)}: exit code {done.returncode} {done.stderr.strip()} {steps}")
+            steps = [step for step in output.get("steps", []) if step["kind"] == "table" and (step["actions"] or step["problem"])]
+            lake.note(f"as {self.key}: {' '.join(arguments)}: exit code {done.returncode} {done.stderr.strip()}")
+            for step in steps:
+                lake.note("  " + json.dumps({key: step[key] for key in ("then", "today", "actions", "problem", "skipped", "warnings") if step[key]}))
             if "since the preview" not in done.stderr:  # Otherwise maintenance has come between.
                 break
         if done.returncode and output.get("undone") and not self.by:
@@ -67,8 +69,7 @@ class Undo:
         made = [step for step in steps if not step["problem"] and not step["skipped"]] if not done.returncode or output.get("undone") else []
         whole = not done.returncode and len(made) == len(steps)
         if not whole and self.promised():
-            preview = lake.catalog.run(*arguments, "--dry-run", key=self.key)
-            raise Fault(f"the undo is refused, although nothing is in its way: {preview.stdout}")
+            raise Fault("the undo is refused, although nothing is in its way")
         self.follow(made)
         tables = lake.model.tables
         lake.for_spark |= {name for name, table in tables.items() if lake.catalog.load(name).layout() != layouts.get(table.uuid)}
