@@ -33,10 +33,10 @@ type Change struct {
 	From     []string  `json:"from" nullable:"true" doc:"The name before a rename."`
 	Today    []string  `json:"today" nullable:"true" doc:"The object's name now. Null if it is not in the catalog."`
 	// Operation is create, register, commit, replace, rebuild, properties, label, rename, drop, unregister, undrop or undo.
-	Operation   string    `json:"operation" doc:"Such as create, commit, rename, label, drop, undrop or undo."`
-	Maintenance bool      `json:"maintenance" doc:"The commit only rewrites files, expires snapshots or changes statistics."`
-	Rows        *RowRange `json:"rows" doc:"Those of the main branch after a change of them, if the snapshot's summary has them. Null in the preview of an undo."`
-	Summary     string    `json:"summary" doc:"For people."`
+	Operation   string `json:"operation" doc:"Such as create, commit, rename, label, drop, undrop or undo."`
+	Maintenance bool   `json:"maintenance" doc:"The commit only rewrites files, expires snapshots or changes statistics."`
+	Rows        *Rows  `json:"rows" doc:"Those of the main branch after a change of them, if the snapshot's summary has them. Null in the preview of an undo."`
+	Summary     string `json:"summary" doc:"For people."`
 }
 
 // Label returns the operation for people.
@@ -58,23 +58,12 @@ func (c *Change) Holder(name []string) string {
 	return fmt.Sprintf("dropped %.8s", *c.UUID)
 }
 
-// RowRange has the limits of a number of rows. They differ if the table has delete files.
-type RowRange struct {
-	Least int64 `json:"least" schema:"minimum: 0"`
-	Most  int64 `json:"most" schema:"minimum: 0"`
-}
-
-// String returns the number or its limits, or "" for nil.
-func (r *RowRange) String() string {
-	switch {
-	case r == nil:
+// RowsText returns the number of rows, or "" if the change has none.
+func (c *Change) RowsText() string {
+	if c.Rows == nil {
 		return ""
-	case r.Least == r.Most:
-		return fmt.Sprint(r.Most)
-	case r.Least == 0:
-		return fmt.Sprint("at most ", r.Most)
 	}
-	return fmt.Sprint(r.Least, " to ", r.Most)
+	return c.Rows.String()
 }
 
 func changesOf(changes []*catalog.Change) []Change {
@@ -82,7 +71,7 @@ func changesOf(changes []*catalog.Change) []Change {
 	for i, c := range changes {
 		out[i] = Change{
 			Revision: c.Revision, Time: c.Time, By: Author{c.Principal, c.PrincipalName}, Kind: string(c.Kind), UUID: optionalText(c.UUID),
-			Path: c.Path, From: c.From, Today: c.Today, Operation: c.Verb, Maintenance: c.IsMaintenance(), Rows: (*RowRange)(c.Rows),
+			Path: c.Path, From: c.From, Today: c.Today, Operation: c.Verb, Maintenance: c.Maintenance, Rows: rowsOf(c.Rows),
 			Summary: strings.Join(c.Summary, "; "),
 		}
 	}

@@ -44,6 +44,25 @@ func (s *UndoStep) RowsText() (now, after string) {
 	return now, after
 }
 
+// Text returns what the step does, or why it is left out. The argument is the object's name of today.
+func (s *UndoStep) Text(today string) string {
+	switch {
+	case s.Problem != nil:
+		return "impossible: " + *s.Problem
+	case s.Skipped != nil:
+		return "skipped: " + *s.Skipped
+	}
+	words := map[string]string{"drop": "is dropped", "undrop": "comes back", "rename": "gets its name back from " + today, "revert": "goes back"}
+	if s.Kind == "table" {
+		words["revert"] = "gets its rows and settings back"
+	}
+	var texts []string
+	for _, action := range s.Actions {
+		texts = append(texts, words[action])
+	}
+	return strings.Join(texts, ", ")
+}
+
 // Whole reports whether all objects get their names and rows back.
 func (p *UndoPreview) Whole() bool {
 	return !p.HiddenDrops && !slices.ContainsFunc(p.Steps, func(s UndoStep) bool { return s.LeftOut() })

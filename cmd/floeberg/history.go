@@ -72,7 +72,7 @@ func writeTableHistory(w io.Writer, name client.Name, changes []management.Chang
 		header = slices.Insert(header, 3, "TABLE")
 	}
 	return writeTable(w, header, rowsOf(changes, func(c *management.Change) []string {
-		row := []string{timeText(c.Time), fmt.Sprint("r", c.Revision), c.By.String(), client.Name(c.Path).String(), c.Label(), c.Rows.String(), c.Summary}
+		row := []string{timeText(c.Time), fmt.Sprint("r", c.Revision), c.By.String(), client.Name(c.Path).String(), c.Label(), c.RowsText(), c.Summary}
 		if several {
 			row = slices.Insert(row, 3, c.Holder(name))
 		}

@@ -23,7 +23,7 @@ func writePreview(w io.Writer, p *management.UndoPreview) error {
 	}
 	rows := rowsOf(p.Steps, func(s *management.UndoStep) []string {
 		now, after := s.RowsText()
-		return []string{s.Kind + " " + client.Name(s.Path()).String(), now, after, stepText(s)}
+		return []string{s.Kind + " " + client.Name(s.Path()).String(), now, after, s.Text(client.Name(s.Today).String())}
 	})
 	if err := writeSection(w, []string{"OBJECT", "ROWS NOW", "ROWS AFTER", "UNDO"}, rows); err != nil {
 		return err
@@ -31,24 +31,6 @@ func writePreview(w io.Writer, p *management.UndoPreview) error {
 	fmt.Fprintln(w)
 	writeUndoWarnings(w, p.Steps)
 	return nil
-}
-
-func stepText(s *management.UndoStep) string {
-	switch {
-	case s.Problem != nil:
-		return "impossible: " + *s.Problem
-	case s.Skipped != nil:
-		return "skipped: " + *s.Skipped
-	}
-	words := map[string]string{"drop": "is dropped", "undrop": "comes back", "rename": "gets its name back from " + client.Name(s.Today).String(), "revert": "goes back"}
-	if s.Kind == "table" {
-		words["revert"] = "gets its rows and settings back"
-	}
-	var texts []string
-	for _, action := range s.Actions {
-		texts = append(texts, words[action])
-	}
-	return strings.Join(texts, ", ")
 }
 
 // writeUndoWarnings prints each warning once, behind the objects that it concerns.

@@ -38,13 +38,15 @@ type Change struct {
 	// once the change was found visible.
 	UUID  string
 	Today Path
-	// Rows are those of the main branch after a change of them, if the snapshot's summary has them. Only Changes sets it.
-	Rows *iceberg.RowRange
+	// Rows are those of the main branch after a change of them, if the snapshot's summary has them. Only History.Changes sets it.
+	Rows *iceberg.RowCount
 	// The fields below are set by describe. Properties are those of a namespace after the change, and Set and Removed the
 	// names of those that it has changed.
 	iceberg.Delta
 	Properties   map[string]string
 	Set, Removed []string
+	// Maintenance is true for a commit that only rewrites files, expires snapshots or sets statistics, by the word of its writer.
+	Maintenance bool
 
 	event *state.Event
 	// expired are the keys of the snapshots that the change has removed, or whose parent it has removed.
@@ -274,5 +276,6 @@ func (c *Change) describeTable(before, after *state.View) error {
 	default:
 		c.Delta = iceberg.TableDelta(old, t)
 	}
+	c.Maintenance = c.Verb == "commit" && (c.event.Maintenance || c.OnlyMaintains())
 	return nil
 }

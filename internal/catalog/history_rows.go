@@ -11,9 +11,6 @@ import (
 // recentSnapshots is the number of the newest snapshots among which the current one is looked for first.
 const recentSnapshots = 8
 
-// IsMaintenance reports whether a described change only rewrites files, expires snapshots or sets statistics.
-func (c *Change) IsMaintenance() bool { return c.Verb == "commit" && c.OnlyMaintenance() }
-
 // arrives reports whether the change gives a name to a table or view that had another one, or none.
 func (c *Change) arrives() bool {
 	return c.Verb == "rename" || c.Verb == "undrop" || c.Verb == "register"
@@ -41,7 +38,7 @@ func (c *Change) countRows(v *state.View) error {
 	}
 	snapshot, ok := t.CurrentSnapshotID()
 	if !ok {
-		c.Rows = &iceberg.RowRange{}
+		c.Rows = t.CurrentRows()
 		return nil
 	}
 	if c.event.Branch != "" {
@@ -53,8 +50,8 @@ func (c *Change) countRows(v *state.View) error {
 		if t, err = metadata.ReadOutline(after, id, []state.KeyRange{keys}); err != nil {
 			return err
 		}
-		if summary := t.SnapshotSummary(snapshot); summary != nil {
-			c.Rows = iceberg.RowRangeOf(summary)
+		if _, found := t.Snapshot(snapshot); found {
+			c.Rows = t.RowsAt(snapshot)
 			break
 		}
 	}

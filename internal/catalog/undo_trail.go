@@ -67,5 +67,5 @@ func (c *Change) onlyMaintains(v *state.View) (bool, error) {
 		return false, nil
 	}
 	err := c.describe(v)
-	return err == nil && c.OnlyMaintains(), err
+	return err == nil && c.Maintenance, err
 }

@@ -19,8 +19,6 @@ type Delta struct {
 	Summary []string
 	// RowsChanged has the branches that may have other rows than before.
 	RowsChanged []string
-
-	edits bool // an update is no maintenance
 }
 
 // add adds an update. Its members are pairs of a name and JSON.
@@ -30,7 +28,6 @@ func (d *Delta) add(action string, members ...member) {
 		dst = appendRawMember(dst, m.name, m.raw)
 	}
 	d.Updates = append(d.Updates, append(dst, '}'))
-	d.edits = d.edits || !slices.Contains(upkeepActions, action)
 }
 
 func (d *Delta) say(format string, args ...any) {
@@ -247,30 +244,23 @@ func (d *Delta) snapshots(before, after *Table) {
 		if d.setRef(ref); ref.name != MainBranch || !added[ref.SnapshotID] {
 			d.say("%s %s at snapshot %d", ref.Type, ref.name, ref.SnapshotID)
 		}
-		sameRows := had && after.onlyRewrites(refsBefore[i].SnapshotID, ref.SnapshotID)
-		if !sameRows && ref.Type == Branch {
+		if ref.Type == Branch && (!had || !after.onlyRewrites(refsBefore[i].SnapshotID, ref.SnapshotID)) {
 			d.RowsChanged = append(d.RowsChanged, ref.name)
 		}
-		d.edits = d.edits || !sameRows || ref.Type != Branch || refsBefore[i].SnapshotID == ref.SnapshotID
 	}
-	var removesRefs bool
 	for _, ref := range refsBefore {
 		if _, has := findRef(refs, ref.name); !has {
 			d.add("remove-snapshot-ref", valued("ref-name", ref.name))
 			d.say("no %s %s", ref.Type, ref.name)
-			if removesRefs = true; ref.name == MainBranch {
-				d.RowsChanged, d.edits = append(d.RowsChanged, MainBranch), true
+			if ref.name == MainBranch {
+				d.RowsChanged = append(d.RowsChanged, MainBranch)
 			}
 		}
 	}
-	// An expiry removes aged refs together with snapshots.
-	if !d.expired(before, after) && removesRefs {
-		d.edits = true
-	}
+	d.expired(before, after)
 }
 
-// expired adds the removal of snapshots, and reports whether there is one.
-func (d *Delta) expired(before, after *Table) bool {
+func (d *Delta) expired(before, after *Table) {
 	var removed []int64
 	for _, it := range snapshotsOnlyIn(before, after) {
 		removed = append(removed, it.id)
@@ -279,7 +269,6 @@ func (d *Delta) expired(before, after *Table) bool {
 		d.add("remove-snapshots", valued("snapshot-ids", removed))
 		d.say("snapshots expired: %d", len(removed))
 	}
-	return removed != nil
 }
 
 func (d *Delta) addSnapshot(raw []byte) {
@@ -289,7 +278,6 @@ func (d *Delta) addSnapshot(raw []byte) {
 		d.say("files rewritten (%s)", cmp.Or(summary[MaintenanceKey], s.Operation))
 		return
 	}
-	d.edits = true
 	text := cmp.Or(summary["operation"], "snapshot")
 	for _, count := range [][2]string{
 		{"added-records", " +%s rows"}, {"deleted-records", " -%s rows"},
@@ -327,10 +315,8 @@ func AppendDelta(before, after *Table, snapshotID int64, branch string, last boo
 	var d Delta
 	if raw, ok := after.snapshotJSON(snapshotID); ok {
 		d.addSnapshot(raw)
-	} else {
-		d.edits = true
 	}
-	if d.edits {
+	if s, ok := after.Snapshot(snapshotID); !ok || s.ChangesRows() {
 		d.RowsChanged = []string{branch}
 	}
 	ref := Ref{Type: Branch}

@@ -14,10 +14,12 @@ func (t *Table) CurrentRows() *RowCount {
 	if t.currentSnapshotID == noSnapshot {
 		return &RowCount{Exact: true}
 	}
-	return rowsOf(t.SnapshotSummary(t.currentSnapshotID))
+	return t.RowsAt(t.currentSnapshotID)
 }
 
-func rowsOf(summary map[string]string) *RowCount {
+// RowsAt returns the rows of a snapshot, or nil if the table lacks it or its summary has no count.
+func (t *Table) RowsAt(id int64) *RowCount {
+	summary := t.SnapshotSummary(id)
 	rows, err := strconv.ParseInt(summary["total-records"], 10, 64)
 	if err != nil || rows < 0 {
 		return nil
