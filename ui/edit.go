@@ -56,7 +56,7 @@ func (r *request) pageLink(at place) string { return at.link(kinds[r.kind()].pat
 
 // editsDone are the messages after changes, by the parameter "done".
 var editsDone = map[string]string{
-	"new": "The namespace was created.", "rename": "The name was changed.", "undrop": "It is back.", "undo": "The changes were undone.",
+	"new": "The namespace was created.", "rename": "The name was changed.", "undrop": "It is back.",
 	"drop-namespace": "The namespace was dropped.", "drop-view": "The view was dropped.",
 	"drop-table": "The table was dropped. Its files stay.", "purge": "The table was dropped. A task deletes its files, after the warehouse's purge delay if it has one.",
 	"purge-metadata": "The table was dropped. A task deletes its metadata files. Its data files stay, because of its property gc.enabled.",

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/a-h/templ"
 
@@ -21,7 +20,7 @@ import (
 const (
 	droppedPath = catalogPath + "/dropped"
 	eventsPath  = catalogPath + "/changes"
-	undoPath    = tablePath + "/undo"
+	undoPath    = catalogPath + "/undo"
 	// shownChanges is the number of changes and of dropped objects on a page.
 	shownChanges = 25
 )
@@ -76,70 +75,106 @@ func (c *console) dropped(r *request) (templ.Component, error) {
 	return droppedPage(r, &subject{place: at, refusal: refusal}, links, list), err
 }
 
-// historyAt returns a page of the changes of this page's table.
-func (r *request) historyAt(at place) (*management.ChangeList, error) {
-	list := &management.ChangeList{}
-	return list, r.api.Get(r.Context(), tableAPI(at, "/history"), url.Values{"page_size": {strconv.Itoa(shownChanges)}, "page_token": {r.FormValue("page")}}, list)
+// changeRow is a change, and the address of the undo that goes back to before it, or "".
+type changeRow struct {
+	management.Change
+	undo string
 }
 
-func undoLink(at place, c *management.Change) string {
-	return fmt.Sprintf("%s&to=r%d", at.link(undoPath, at.name), c.Revision)
+// changePage is a page of the changes of a name.
+type changePage struct {
+	rows          []changeRow
+	next          string
+	mayUndo       bool
+	severalTables bool
 }
 
-// undo shows the preview of an undo. A POST makes it, if nothing has changed since the preview.
-func (c *console) undo(r *request) (templ.Component, error) {
-	at, err := r.place(2)
-	if err != nil {
+// changesOf returns a page of changes from a route of the API.
+func (r *request) changesOf(at place, route string, query url.Values, mayUndo bool) (*changePage, error) {
+	var list, older management.ChangeList
+	query.Set("page_size", strconv.Itoa(shownChanges))
+	query.Set("page_token", r.FormValue("page"))
+	if err := r.api.Get(r.Context(), route, query, &list); err != nil {
 		return nil, err
 	}
-	s, path := &subject{place: at}, warehouseAPI(at, "/undo")
-	if r.Method == http.MethodPost {
-		req := management.UndoRequest{Path: at.name, To: r.FormValue("to")}
-		req.UnchangedSince, _ = strconv.ParseUint(r.PostFormValue("revision"), 10, 64) // the API refuses 0
-		var result management.UndoResult
-		switch err := r.api.Post(r.Context(), path, req, &result); {
-		case statusOf(err) == http.StatusUnauthorized:
+	if mayUndo && list.NextPageToken != "" { // A swap may begin on the next page.
+		query.Set("page_token", list.NextPageToken)
+		if err := r.api.Get(r.Context(), route, query, &older); err != nil {
 			return nil, err
-		case err != nil:
-			s.refusal = messageOf(err)
-		case result.Left > 0:
-			s.refusal = "The undo takes several steps, and one was made. This is the rest."
-		default:
-			return nil, redirect(r.linkAbove(at) + "&done=undo")
 		}
 	}
-	preview := &management.UndoPreview{}
-	err = r.api.Get(r.Context(), path, url.Values{"path": {strings.Join(at.name, serve.Separator)}, "to": {r.FormValue("to")}}, preview)
-	return undoPage(r, s, preview), err
+	offered := map[uint64]bool{}
+	for _, offer := range management.UndoOffers(slices.Concat(list.Changes, older.Changes), at.name) {
+		offered[offer.Before] = mayUndo
+	}
+	page := &changePage{next: list.NextPageToken, mayUndo: mayUndo}
+	for _, c := range list.Changes[:min(len(list.Changes), 2*shownChanges)] { // The API does not split a large transaction.
+		row := changeRow{Change: c}
+		if offered[c.Revision] {
+			row.undo, offered[c.Revision] = fmt.Sprintf("%s&to=r%d", at.link(kinds[r.kind()].path+"/undo", at.name), c.Revision-1), false
+		}
+		page.rows = append(page.rows, row)
+		page.severalTables = page.severalTables || !slices.Equal(c.Today, at.name)
+	}
+	return page, nil
 }
 
-// canUndo reports whether an undo has steps, and all are possible.
-func canUndo(p *management.UndoPreview) bool {
-	return len(p.Steps) > 0 && !slices.ContainsFunc(p.Steps, func(s management.UndoStep) bool { return s.Problem != nil })
+// historyAt returns a page of the changes of each table that has had the name of this page's table.
+func (r *request) historyAt(at place) (*changePage, error) {
+	return r.changesOf(at, tableAPI(at, "/history"), url.Values{}, r.mayChange(authz.ActionCommitTable, at))
 }
 
-// events shows the last changes below a place. The feed is read forwards, so the page looks further back until it has enough.
+// mayUndoAt reports whether to offer an undo of a name, which may be that of a namespace, or of nothing today.
+func (r *request) mayUndoAt(at place) bool {
+	return len(at.name) > 0 && (r.mayChange(authz.ActionCreateTable, at) || r.mayChange(authz.ActionCommitTable, at))
+}
+
+func pathQuery(at place) url.Values {
+	return url.Values{"path": {strings.Join(at.name, serve.Separator)}}
+}
+
+// events shows the last changes at and below a place.
 func (c *console) events(r *request) (templ.Component, error) {
 	at, err := r.place(0)
 	if err != nil {
 		return nil, err
 	}
-	q := client.EventQuery{Size: 8 * shownChanges}
-	if len(at.name) > 0 {
-		q.Names = []client.Name{at.name}
+	page, err := r.changesOf(at, warehouseAPI(at, "/changes"), pathQuery(at), r.mayUndoAt(at))
+	return eventsPage(r, &subject{place: at}, page), err
+}
+
+// wayBack is a sentence about a missing object, and a link to where it comes back.
+type wayBack struct{ text, label, link string }
+
+// wayBackAfter returns what has become of this page's object, or nil if the error is another one or the user may not see that.
+func (r *request) wayBackAfter(err error) *wayBack {
+	kind := client.MissingKind(err)
+	if kind == "" {
+		return nil
 	}
-	var last []client.Event
-	for age := time.Second; age < 24*time.Hour && len(last) < shownChanges; age *= 8 {
-		q.SinceMs = time.Now().Add(-age).UnixMilli()
-		found, _, err := r.api.Events(r.Context(), q)
-		if statusOf(err) == http.StatusGone || err == nil && len(found) == q.Size && last != nil {
-			break // History is shorter, or the page may end before the changes that were found already.
-		}
-		if err != nil {
-			return nil, err
-		}
-		last = found
+	at, err := r.place(1)
+	if err != nil {
+		return nil
 	}
-	slices.Reverse(last)
-	return eventsPage(r, &subject{place: at}, last[:min(len(last), shownChanges)]), nil
+	var last management.ChangeList
+	query := pathQuery(at)
+	query.Set("page_size", "1")
+	if kind != client.KindNamespace && r.api.Get(r.Context(), warehouseAPI(at, "/changes"), query, &last) == nil {
+		for _, c := range last.Changes {
+			if c.Kind == string(kind) && slices.Equal(c.From, at.name) {
+				return &wayBack{fmt.Sprintf("%s renamed it to %s at %s.", c.By, client.Name(c.Path), timeOf(c.Time)), "Show its changes", at.link(eventsPath, at.name)}
+			}
+		}
+	}
+	// The name itself comes before those below it.
+	var list management.DroppedList
+	query.Set("kind", string(kind))
+	query.Set("page_size", strconv.Itoa(shownChanges))
+	_ = r.api.Get(r.Context(), warehouseAPI(at, "/dropped"), query, &list) // the page shows the first error
+	d := management.NewestDropped(list.Dropped, at.name)
+	if d == nil {
+		return nil
+	}
+	text := fmt.Sprintf("%s dropped it at %s. It can come back until %s.", d.By, timeOf(d.DroppedAt), timeOf(d.Until))
+	return &wayBack{text, "Show what was dropped", at.link(droppedPath, at.name) + "&kind=" + string(kind)}
 }

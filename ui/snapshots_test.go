@@ -174,7 +174,7 @@ func TestTableIsSentBeforeItsHistory(t *testing.T) {
 		if !page.Flushed {
 			t.Error("the page waits for the history")
 		}
-		wantText(t, page, http.StatusOK, "Schema history", "Loading")
+		wantText(t, page, http.StatusOK, "Schemas", "Loading")
 		fmt.Fprint(w, tableAnswer(t, []object{snapshot(1, 0, object{"operation": "overwrite"}), snapshot(2, 1, nil)}, 2, nil))
 	})
 	wantText(t, page, http.StatusOK, ">overwrite</td>", ">current<", "</html>")
@@ -200,7 +200,7 @@ func TestHistoryAnswers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			page := tableWithHistory(t, func(w http.ResponseWriter, _ *httptest.ResponseRecorder) { c.answer(w) })
-			wantText(t, page, http.StatusOK, "Schema history", c.want, "</html>")
+			wantText(t, page, http.StatusOK, "Schemas", c.want, "</html>")
 			if strings.Contains(page.Body.String(), "Change in rows") {
 				t.Error("the page shows snapshots")
 			}

@@ -24,11 +24,9 @@ func (c *console) table(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tabbed(r, at, tableOverview(r, at, t),
-		panel{"columns", "Columns", columnsPanel(r, at, &t.Schemas, t.SchemaID)},
-		panel{"schemas", "Schema history", schemasPanel(r, at, t)},
-		panel{"snapshots", "Snapshots", snapshotsPanel(r, at, t)},
-		panel{"history", "History", historyPanel(r, at)},
+	return tabbed(r, at,
+		[]panel{{"", "Overview", tableOverview(r, at, t)}, {"columns", "Columns", columnsPanel(r, at, &t.Schemas, t.SchemaID)}},
+		[]panel{{"history", "Changes", historyPanel(r, at)}, {"snapshots", "Snapshots", snapshotsPanel(r, at, t)}, {"schemas", "Schemas", schemasPanel(r, at, t)}},
 	)
 }
 
@@ -41,9 +39,9 @@ func (c *console) view(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tabbed(r, at, viewOverview(r, v),
-		panel{"columns", "Columns", columnsPanel(r, at, &v.Schemas, v.SchemaID)},
-		panel{"versions", "Versions", versionsPanel(r, at, v)},
+	return tabbed(r, at,
+		[]panel{{"", "Overview", viewOverview(r, v)}, {"columns", "Columns", columnsPanel(r, at, &v.Schemas, v.SchemaID)}},
+		[]panel{{"versions", "Versions", versionsPanel(r, at, v)}},
 	)
 }
 
@@ -53,28 +51,38 @@ type panel struct {
 	content   templ.Component
 }
 
-// tabbed returns the page of a table or view with the panel that its address selects. It adds the
-// panels that both have.
-func tabbed(r *request, at place, overview templ.Component, own ...panel) (templ.Component, error) {
-	panels := slices.Concat([]panel{{"", "Overview", overview}}, own,
-		[]panel{{"access", "Access", accessPanel(r, at)}, {"changes", "Changes", changesPanel(r, at)}})
+// tabbed returns the page of a table or view with the panel that its address selects. The panels of the past share the
+// tab History. It adds the panels that tables and views both have.
+func tabbed(r *request, at place, present, past []panel) (templ.Component, error) {
 	wanted := r.FormValue("tab")
-	for _, p := range own {
+	for _, p := range slices.Concat(present[1:], past) {
 		if wanted == "" && r.Form.Has(p.key) { // an address of a release without tabs, such as snapshots=25
 			wanted = p.key
 		}
 	}
-	shown := slices.IndexFunc(panels, func(p panel) bool { return p.key == wanted })
-	if shown < 0 {
+	if wanted == "changes" || r.may(authz.ActionReadAudit) {
+		past = append(past, panel{"changes", "Audit records", changesPanel(r, at)})
+	}
+	parts, content := r.tabsOf(at, past, wanted)
+	history := panel{past[0].key, "History", partedPanel(parts, content)}
+	if content != nil {
+		wanted = history.key
+	}
+	links, content := r.tabsOf(at, append(present, history, panel{"access", "Access", accessPanel(r, at)}), wanted)
+	if content == nil {
 		return nil, errNoPage
 	}
-	var links []tab
-	for i, p := range panels {
-		if p.key != "changes" || r.may(authz.ActionReadAudit) {
-			links = append(links, tab{p.name, r.tabLink(at, p.key), i == shown})
+	return tabbedPage(r, at, links, content), nil
+}
+
+// tabsOf returns the links to panels, and the content of the one with a key, or nil.
+func (r *request) tabsOf(at place, panels []panel, key string) (links []tab, content templ.Component) {
+	for _, p := range panels {
+		if links = append(links, tab{p.name, r.tabLink(at, p.key), p.key == key}); p.key == key {
+			content = p.content
 		}
 	}
-	return tabbedPage(r, at, links, panels[shown].content), nil
+	return links, content
 }
 
 // tabLink returns the address of a tab of this page's table or view.

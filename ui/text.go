@@ -113,7 +113,7 @@ func problem(r *request, err error) templ.Component {
 		title = "Not found"
 	}
 	lacksRight := refusal != nil && viewedAs(r.Request) == nil && (refusal.Status == http.StatusForbidden || refusal.Status == http.StatusNotFound)
-	return problemPage(r, title, messageOf(err), id, lacksRight)
+	return problemPage(r, title, messageOf(err), id, lacksRight, r.wayBackAfter(err))
 }
 
 // titleOf returns the name of a place, or of its warehouse.

@@ -59,6 +59,7 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		mux.HandleFunc(droppedPath, c.page(c.dropped))
 		mux.HandleFunc("GET "+eventsPath, c.page(c.events))
 		mux.HandleFunc(undoPath, c.page(c.undo))
+		mux.HandleFunc(tablePath+"/undo", c.page(c.undo))
 		for _, kind := range kinds {
 			mux.HandleFunc(kind.path+"/labels", c.page(c.labels))
 			mux.HandleFunc(kind.path+"/drop", c.page(c.drop))

@@ -68,6 +68,15 @@ func IsNotFound(err error) bool {
 	return errors.As(err, &e) && e.Status == http.StatusNotFound && e.Type != ""
 }
 
+// MissingKind returns the kind of object that a server answered not to have, or "".
+func MissingKind(err error) Kind {
+	var e *Error
+	if !errors.As(err, &e) {
+		return ""
+	}
+	return map[string]Kind{"NoSuchTableException": KindTable, "NoSuchViewException": KindView, "NoSuchNamespaceException": KindNamespace}[e.Type]
+}
+
 // IsForbidden reports whether a server answered that the caller lacks a right.
 func IsForbidden(err error) bool {
 	var e *Error

@@ -37,6 +37,16 @@ type Dropped struct {
 	Purge     string            `json:"purge" schema:"enum: [none, waiting, held]" doc:"Whether its files are deleted then."`
 }
 
+// NewestDropped returns the last dropped object of a list that has a name, or nil.
+func NewestDropped(list []Dropped, name []string) (newest *Dropped) {
+	for i := range list {
+		if d := &list[i]; slices.Equal(d.Path, name) && (newest == nil || d.DroppedAt.After(newest.DroppedAt)) {
+			newest = d
+		}
+	}
+	return newest
+}
+
 // Author is the principal that made a change.
 type Author struct {
 	ID   string `json:"id"`

@@ -29,8 +29,8 @@ func commandOn(cmd *cobra.Command, words string, name client.Name) string {
 
 // withWayBack adds to an error about a missing name where the object is, if the caller may see that.
 func (r *remote) withWayBack(cmd *cobra.Command, args []string, err error) error {
-	var refusal *client.Error
-	if len(args) == 0 || !errors.As(err, &refusal) || !slices.Contains([]string{"NoSuchTableException", "NoSuchViewException", "NoSuchNamespaceException"}, refusal.Type) {
+	kind := client.MissingKind(err)
+	if kind == "" || len(args) == 0 {
 		return err
 	}
 	name, unparsed := client.ParseName(args[0])
@@ -39,7 +39,6 @@ func (r *remote) withWayBack(cmd *cobra.Command, args []string, err error) error
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), hintTimeout)
 	defer cancel()
-	kind := client.Kind(strings.ToLower(strings.TrimSuffix(strings.TrimPrefix(refusal.Type, "NoSuch"), "Exception")))
 	if hint := r.wayBack(ctx, cmd, kind, name); hint != "" {
 		return fmt.Errorf("%w; %s", err, printable(hint))
 	}
@@ -58,11 +57,10 @@ func (r *remote) wayBack(ctx context.Context, cmd *cobra.Command, kind client.Ki
 		}
 	}
 	dropped, _ := r.dropped(ctx, kind, name)
-	dropped = slices.DeleteFunc(dropped, func(d management.Dropped) bool { return !slices.Equal(d.Path, name) })
-	if len(dropped) == 0 {
+	d := management.NewestDropped(dropped, name)
+	if d == nil {
 		return ""
 	}
-	d := slices.MaxFunc(dropped, func(a, b management.Dropped) int { return a.DroppedAt.Compare(b.DroppedAt) })
 	return fmt.Sprintf("%s dropped it at %s, and until %s it comes back with: %s", d.By, timeText(d.DroppedAt), timeText(d.Until), commandOn(cmd, string(kind)+" undrop", name))
 }
 

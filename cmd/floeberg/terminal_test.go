@@ -27,6 +27,7 @@ var rewrite = flag.Bool("rewrite", false, "write what the commands print into te
 // served is a node in this process.
 type served struct {
 	url, root string
+	key       string // default testKey
 }
 
 // serveInProcess starts one, with further settings as names and values.
@@ -73,7 +74,7 @@ func serveInProcess(t *testing.T, settings ...string) *served {
 // post sends what a client would send.
 func (n *served) post(t *testing.T, path, body string) {
 	t.Helper()
-	if code, answer := request(t, testKey, http.MethodPost, n.url+path, body); code != http.StatusOK {
+	if code, answer := request(t, n.ownKey(), http.MethodPost, n.url+path, body); code != http.StatusOK {
 		t.Fatalf("%s: %d %s", path, code, answer)
 	}
 }
@@ -81,7 +82,14 @@ func (n *served) post(t *testing.T, path, body string) {
 // command runs a command against the node.
 func (n *served) command(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	return command(t, append(args, "--addr", n.url, "--key", testKey)...)
+	return command(t, append(args, "--addr", n.url, "--key", n.ownKey())...)
+}
+
+func (n *served) ownKey() string {
+	if n.key == "" {
+		return testKey
+	}
+	return n.key
 }
 
 // run runs a command against the node that must end with an exit code.

@@ -26,7 +26,9 @@ type undoOutput struct {
 
 func undoCommand() *cobra.Command {
 	cmd, connect := remoteCommand("undo NAME [--before REVISION | --to MOMENT]", "Bring a table, a view, or a namespace with all below it back to a moment",
-		`It shows what it removes, and asks. Rows, schemas, partitioning, properties and names
+		`Without a moment, it lists the last changes with the command that undoes each.
+
+It shows what it removes, and asks. Rows, schemas, partitioning, properties and names
 go back, dropped tables return, and newer ones are dropped. Labels, policies and keys stay.
 An undo is a new commit, and can itself be undone. The exit code is 1 if the rows or the name
 of an object are not back, unless --partial is given. It fails if an object changes after the

@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/test/must"
 )
 
-// undropAndUndo begins at the namespace "sales". It brings a table back, and then undoes a commit.
+// undropAndUndo begins at the namespace "sales". It brings a table back, undoes a commit, and then undoes a namespace.
 func (b *browser) undropAndUndo(all *client.Client) {
 	b.t.Helper()
 	commit := func(value string) {
@@ -23,7 +23,7 @@ func (b *browser) undropAndUndo(all *client.Client) {
 	commit("bad")
 	b.follow("History")
 	b.look("history")
-	b.followElement(`[aria-label^="Undo to here: undrop"]`)
+	b.followElement(`[aria-label^="Undo from here: commit"]`)
 	b.read("set mood")
 	b.look("undo")
 	commit("worse")
@@ -33,10 +33,20 @@ func (b *browser) undropAndUndo(all *client.Client) {
 	if mood := must.Load(b.t, all, "sales", "regret").Metadata.Properties["mood"]; mood != "good" {
 		b.t.Errorf("after the undo the property is %q", mood)
 	}
+	b.read("Undone")
+	b.look("undone")
+	b.follow("sales")
 	b.follow("Live changes")
 	must.Do(b.t, all, http.StatusOK, client.CommitRequest(all, "sales", "regret", nil, []client.Object{client.SetProperty("regrets", "none")}))
 	b.read("set regrets")
 	must.Do(b.t, all, http.StatusNoContent, drop)
+	b.read("drop-table")
 	b.look("live changes")
+	b.followElement(`[aria-label^="Undo from here: drop"]`)
+	b.read("comes back")
+	b.follow("Undo")
+	must.Load(b.t, all, "sales", "regret")
+	b.follow("Show the changes")
+	must.Do(b.t, all, http.StatusNoContent, drop)
 	b.follow("sales")
 }

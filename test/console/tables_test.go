@@ -51,6 +51,7 @@ func TestConsoleLongHistory(t *testing.T) {
 	b.read("Tables")
 	b.follow("log")
 	b.read("Format version")
+	b.follow("History")
 	b.follow("Snapshots")
 	b.read(fmt.Sprintf("Many snapshots: %d,000", count/1000))
 	b.read(fmt.Sprintf("%d current", count))

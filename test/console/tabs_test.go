@@ -57,7 +57,8 @@ func (b *browser) useTabs(c *cluster.Cluster) {
 	b.follow("Set label")
 	b.open(orders + "&tab=columns&filter=owner")
 	b.read("shipping.street")
-	b.follow("Schema history")
+	b.follow("History")
+	b.follow("Schemas")
 	b.read("renamed\taddress\tshipping")
 	b.look("schemas")
 	b.follow("Access")
@@ -66,7 +67,8 @@ func (b *browser) useTabs(c *cluster.Cluster) {
 		b.t.Errorf("the reader's rights are shown as %q and %q", read, write)
 	}
 	b.look("access")
-	b.follow("Changes")
+	b.follow("History")
+	b.follow("Audit records")
 	for _, verb := range []string{"CreateTable", "CommitTable", "ChangeLabels"} {
 		b.read(verb)
 	}
@@ -82,7 +84,8 @@ func (b *browser) useTabs(c *cluster.Cluster) {
 	b.signIn(reader.Key)
 	b.open(orders + "&tab=access")
 	b.read("may not write")
-	if tabs := b.textOf(".tabs"); strings.Contains(tabs, "Changes") {
+	b.follow("History")
+	if tabs := b.textOf(".panel .tabs"); strings.Contains(tabs, "Audit") {
 		b.t.Errorf("a reader has the tabs %q", tabs)
 	}
 }

@@ -1,0 +1,74 @@
+package management
+
+import (
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/catalog"
+)
+
+// jobSpan is the longest pause between the steps of a swap or of a recursive drop in a namespace.
+const jobSpan = 10 * time.Minute
+
+// UndoOffer has changes that are undone together, the newest first. Before is the revision of the last one.
+type UndoOffer struct {
+	Changes []Change `json:"changes"`
+	Before  uint64   `json:"before"`
+}
+
+// UndoOffers groups the changes at and below a name, the newest first, so that no undo ends in the middle of a swap. It leaves
+// out maintenance, labels, and the changes of an object before it got such a name.
+func UndoOffers(all []Change, name []string) (offers []UndoOffer) {
+	changes := slices.DeleteFunc(slices.Clone(all), func(c Change) bool {
+		return c.Maintenance || c.Operation == "label" || !isWithin(c.Path, name) && !isWithin(c.From, name)
+	})
+	for first := 0; first < len(changes); {
+		end := first + 1
+		for i := first; i < end; i++ {
+			end = max(end, i+1+earlierSteps(&changes[i], changes[i+1:], name))
+		}
+		offers = append(offers, UndoOffer{changes[first:end], changes[end-1].Revision})
+		first = end
+	}
+	return offers
+}
+
+func isWithin(path, top catalog.Path) bool { return path.Within(top) }
+
+// earlierSteps returns how many of the older changes must be undone together with a change.
+func earlierSteps(c *Change, older []Change, name []string) (n int) {
+	previous := func(matches func(o *Change) bool) (*Change, int) {
+		for i := range older {
+			if o := &older[i]; matches(o) && (slices.Equal(c.Path, name) || c.Time.Sub(o.Time) <= jobSpan) {
+				return o, i + 1
+			}
+		}
+		return &Change{}, 0
+	}
+	switch isNamespace := c.Kind == string(catalog.NamespaceObject); {
+	case slices.Contains([]string{"create", "register", "rename", "undrop"}, c.Operation):
+		// Just before this change, the name had no object.
+		o, i := previous(func(o *Change) bool {
+			return (o.Kind == string(catalog.NamespaceObject)) == isNamespace && (slices.Equal(o.Path, c.Path) || slices.Equal(o.From, c.Path))
+		})
+		if o.Operation == "drop" || slices.Equal(o.From, c.Path) {
+			n = i
+		}
+	case c.Operation == "drop" && isNamespace:
+		for n < len(older) && older[n].Operation == "drop" && isWithin(older[n].Path, c.Path) && c.Time.Sub(older[n].Time) <= jobSpan {
+			n++
+		}
+	case c.Operation == "drop":
+		// A swap ends with the drop of a table whose name another one has got by a rename.
+		o, i := previous(func(o *Change) bool { return o.UUID != nil && c.UUID != nil && *o.UUID == *c.UUID })
+		if isWithin(o.From, name) && slices.ContainsFunc(older[:i], func(next Change) bool {
+			return next.From != nil && slices.Equal(next.Path, o.From) && next.Revision > o.Revision
+		}) {
+			n = i
+		}
+	}
+	for n < len(older) && older[n].Revision == c.Revision {
+		n++
+	}
+	return n
+}

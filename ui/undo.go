@@ -1,0 +1,83 @@
+package ui
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// undo shows the preview of an undo. A POST makes it, if nothing has changed since the preview.
+func (c *console) undo(r *request) (templ.Component, error) {
+	at, err := r.place(1)
+	if err != nil {
+		return nil, err
+	}
+	s := &subject{place: at}
+	preview, err := r.undoPreview(at)
+	if err != nil || r.Method != http.MethodPost {
+		return undoPage(r, s, preview), err
+	}
+	req := management.UndoRequest{Path: at.name, To: fmt.Sprint("r", preview.To), Partial: r.PostFormValue("partial") != ""}
+	req.UnchangedSince, _ = strconv.ParseUint(r.PostFormValue("revision"), 10, 64) // the API refuses 0
+	var result management.UndoResult
+	switch err := r.api.Post(r.Context(), warehouseAPI(at, "/undo"), req, &result); {
+	case statusOf(err) == http.StatusUnauthorized:
+		return nil, err
+	case err != nil:
+		s.refusal = messageOf(err)
+	case result.Left > 0:
+		s.refusal = "The undo takes several steps, and one was made. This is the rest."
+	default:
+		preview.Settle(&result)
+		return undonePage(r, s, preview, result.Revision != 0), nil
+	}
+	preview, err = r.undoPreview(at)
+	return undoPage(r, s, preview), err
+}
+
+func (r *request) undoPreview(at place) (*management.UndoPreview, error) {
+	query, preview := pathQuery(at), &management.UndoPreview{}
+	query.Set("to", r.FormValue("to"))
+	return preview, r.api.Get(r.Context(), warehouseAPI(at, "/undo"), query, preview)
+}
+
+func hasPossibleStep(p *management.UndoPreview) bool {
+	return slices.ContainsFunc(p.Steps, func(s management.UndoStep) bool { return s.Possible() })
+}
+
+// undoRemarks names what an undo leaves out, does not consider, or keeps, as the command line does. It is "" if there is nothing.
+func undoRemarks(p *management.UndoPreview) string {
+	return strings.Join(p.Remarks(func(path []string) string { return client.Name(path).String() }), "; ")
+}
+
+// undoOutcome returns the title of the page after an undo.
+func undoOutcome(p *management.UndoPreview, changed bool) string {
+	switch {
+	case !changed:
+		return "Nothing was changed"
+	case !p.Whole():
+		return "Undone in part"
+	}
+	return "Undone"
+}
+
+// leftOutFirst returns the steps in the order of the page, which may not have room for all.
+func leftOutFirst(steps []management.UndoStep) []management.UndoStep {
+	leftOut := slices.DeleteFunc(slices.Clone(steps), func(s management.UndoStep) bool { return !s.LeftOut() })
+	return append(leftOut, slices.DeleteFunc(slices.Clone(steps), func(s management.UndoStep) bool { return s.LeftOut() })...)
+}
+
+// undoOrigin returns the address of the page whose buttons lead to this undo.
+func (r *request) undoOrigin(at place) string {
+	if r.kind() == client.KindTable {
+		return r.tabLink(at, "history")
+	}
+	return at.link(eventsPath, at.name)
+}
