@@ -17,6 +17,9 @@ func (b *reverter) revertLayout() error {
 	if b.formatVersion == 1 && b.lastPartitionID > b.Earlier.lastPartitionID {
 		b.warn("Spark can add further partition fields only after an upgrade to format 2")
 	}
+	if b.defaultSpecID != b.Earlier.defaultSpecID {
+		b.warn("It changes the partitioning. Stop PyIceberg's writers that have loaded the table: they would record wrong partitions")
+	}
 	if err := b.setDefaultSpec(b.Earlier.defaultSpecID); err != nil {
 		return err
 	}
