@@ -38,3 +38,14 @@ func yesFlag(cmd *cobra.Command) func(question string) error {
 		return errNotConfirmed
 	}
 }
+
+// askAtTerminal is yesFlag for a command that scripts may call without --yes.
+func askAtTerminal(cmd *cobra.Command) func(question string) error {
+	confirm := yesFlag(cmd)
+	return func(question string) error {
+		if !isTerminal(cmd.InOrStdin()) {
+			return nil
+		}
+		return confirm(question)
+	}
+}

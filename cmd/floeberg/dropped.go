@@ -9,11 +9,13 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
 // ownWarehousePath returns a path below the warehouse of the command in the management API.
@@ -27,11 +29,16 @@ func pathParam(name client.Name) string { return strings.Join(name, "\x1f") }
 
 // dropped returns the dropped objects of a kind whose names begin with a name.
 func (r *remote) dropped(ctx context.Context, kind client.Kind, below client.Name) ([]management.Dropped, error) {
-	path, err := r.ownWarehousePath(ctx, "/dropped")
+	warehouse, err := r.ownWarehousePath(ctx, "")
 	if err != nil {
 		return nil, err
 	}
-	return allItems(ctx, r.Client, path, url.Values{"kind": {string(kind)}, "path": {pathParam(below)}},
+	return r.droppedIn(ctx, warehouse, kind, below)
+}
+
+// droppedIn is dropped for the warehouse with a path in the management API.
+func (r *remote) droppedIn(ctx context.Context, warehouse string, kind client.Kind, below client.Name) ([]management.Dropped, error) {
+	return allItems(ctx, r.Client, warehouse+"/dropped", url.Values{"kind": {string(kind)}, "path": {pathParam(below)}},
 		func(page *management.DroppedList) ([]management.Dropped, string) {
 			return page.Dropped, page.NextPageToken
 		})
@@ -74,11 +81,19 @@ func undropCommand(connect connect, kind client.Kind, use string) *cobra.Command
 	as := cmd.Flags().String("as", "", "give it this name")
 	cmd.Flags().StringVar(&req.ID, "id", "", "take the one with this id, from list --dropped, or with this UUID")
 	var recursive bool
+	var below recursion
+	var since string
 	switch kind {
 	case client.KindTable:
 		cmd.Flags().BoolVar(&req.Force, "force", false, "also if its files are missing, or its folder has a newer metadata file")
 	case client.KindNamespace:
 		cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "also the newest dropped namespace, table and view of each free name below it")
+		cmd.Flags().StringVar(&since, "since", "", "with --recursive: only the drops since this time or age, such as 10m, with or without a purge")
+		cmd.Flags().BoolVar(&below.dryRun, "dry-run", false, "with --recursive: only list what would come back")
+		below.confirm = askAtTerminal(cmd)
+		cmd.Long = `Bring the newest dropped namespace of a name back. --recursive first lists what comes back, and
+asks at a terminal. It leaves out a table that waits for its purge, unless that was among the
+last drops: those of one principal, with pauses of at most two seconds.`
 	}
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) (err error) {
 		if req.Path, err = objectArg(kind, args[0]); err != nil {
@@ -89,9 +104,17 @@ func undropCommand(connect connect, kind client.Kind, use string) *cobra.Command
 				return err
 			}
 		}
+		if !recursive && (since != "" || below.dryRun) {
+			return &usageError{errors.New("--since and --dry-run need --recursive")}
+		}
+		if since != "" {
+			if below.since, err = timetext.ParseMoment(since, time.Now()); err != nil {
+				return &usageError{fmt.Errorf("--since: %w", err)}
+			}
+		}
 		u := undropping{remote: r, back: []undropped{}}
 		if recursive {
-			err = u.all(cmd.Context(), req)
+			err = u.all(cmd.Context(), req, below)
 		} else {
 			err = u.one(cmd.Context(), req)
 		}
@@ -128,49 +151,6 @@ func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 		u.back = append(u.back, undropped{req.Kind, req.As})
 	}
 	return err
-}
-
-// all brings a namespace back, unless it exists, and then what was dropped below it, the newest first. It goes on after a
-// refusal.
-func (u *undropping) all(ctx context.Context, top management.Undrop) error {
-	if top.As == nil {
-		top.As = top.Path
-	}
-	if _, err := u.Namespace(ctx, top.As); err != nil {
-		if err := u.one(ctx, top); err != nil {
-			return err
-		}
-	}
-	var below []management.Dropped
-	for _, kind := range []client.Kind{client.KindNamespace, client.KindTable, client.KindView} {
-		list, err := u.dropped(ctx, kind, top.Path)
-		if err != nil {
-			return err
-		}
-		below = append(below, slices.DeleteFunc(list, func(d management.Dropped) bool { return len(d.Path) == len(top.Path) })...)
-	}
-	slices.SortStableFunc(below, func(a, b management.Dropped) int {
-		return cmp.Or(len(a.Path)-len(b.Path), b.DroppedAt.Compare(a.DroppedAt))
-	})
-	tried, refused := map[string]bool{}, 0
-	for _, d := range below {
-		name := fmt.Sprint(d.Kind == string(client.KindNamespace), pathParam(d.Path))
-		if tried[name] {
-			continue
-		}
-		tried[name] = true
-		err := u.one(ctx, management.Undrop{Kind: d.Kind, Path: d.Path, ID: d.ID, As: slices.Concat(top.As, d.Path[len(top.Path):])})
-		if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Status < 500 {
-			fmt.Fprintf(u.err, "%s %s stays dropped: %s\n", d.Kind, client.Name(d.Path), printable(refusal.Message))
-			refused++
-		} else if err != nil {
-			return err
-		}
-	}
-	if refused > 0 {
-		return fmt.Errorf("%d of %d objects in %s stay dropped", refused, len(tried), client.Name(top.Path))
-	}
-	return nil
 }
 
 // undropHint returns a line on how to undo the drop that was just made, or "" if that is impossible for the caller.

@@ -144,7 +144,9 @@ warehouse that has the most history. Later drops can be undone for --max-age, wh
 	}
 	age := durationFlag(cmd.Flags(), "max-age", 0, "keep history for this long, such as 30d")
 	size := cmd.Flags().Uint32("max-mb", 0, "keep at most this many megabytes")
-	release := cmd.Flags().Bool("release-purges", false, "let the purges begin that are on hold since a restore or a recovery")
+	release := cmd.Flags().Bool("release-purges", false, "let the purges begin that are on hold since a restore or a recovery; lists them, and asks at a terminal")
+	dryRun := cmd.Flags().Bool("dry-run", false, "with --release-purges: list the purges, and change nothing")
+	confirm := askAtTerminal(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 		body := management.SetHistory{
 			MaxAgeSeconds: changed(cmd.Flags(), "max-age", new(jsonbody.Integer(*age/time.Second))),
@@ -152,6 +154,17 @@ warehouse that has the most history. Later drops can be undone for --max-age, wh
 		}
 		if body == (management.SetHistory{}) {
 			return &usageError{errors.New("expected --max-age, --max-mb or --release-purges")}
+		}
+		if *dryRun && !*release {
+			return &usageError{errors.New("--dry-run needs --release-purges")}
+		}
+		if *release {
+			if err := r.listHeldPurges(cmd.Context()); err != nil || *dryRun {
+				return err
+			}
+			if err := confirm("Release the purges?"); err != nil {
+				return err
+			}
 		}
 		if err := r.Patch(cmd.Context(), historyPath, body, nil); err != nil {
 			return err

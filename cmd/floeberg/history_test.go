@@ -45,7 +45,7 @@ func TestUndropCommands(t *testing.T) {
 	n.says(t, exitDone, "namespace drop a --yes")
 	n.says(t, exitDone, "table list --dropped", "a.b.t", "then purged")
 	n.says(t, exitFailed, "table undrop a.u", "Namespace does not exist")
-	n.says(t, exitDone, "namespace undrop a --recursive --as c", "namespace c is back", "table c.b.t is back", "table c.u is back")
+	n.says(t, exitDone, "namespace undrop a --recursive --since 1h --as c", "namespace c is back", "table c.b.t is back", "table c.u is back")
 	n.says(t, exitUsage, "table drop c.u --now --yes", "--purge")
 	if _, stderr := n.run(t, exitDone, "table", "drop", "c.u", "--purge", "--now", "--yes"); stderr != "" {
 		t.Errorf("after a purge without the delay: %s", stderr)
