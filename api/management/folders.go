@@ -29,7 +29,7 @@ func (a *api) listFolders(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	folders, err := a.Catalog.Folders(ctx, c.Read, t)
+	folders, err := a.Catalog.Folders(ctx, c.Read, t, c.MayTake)
 	if err != nil {
 		return nil, err
 	}

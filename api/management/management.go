@@ -42,7 +42,7 @@ type Catalog interface {
 	// they differed.
 	RebuildTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (*metadata.Verification, error)
 	// Folders returns the folders of a table's files.
-	Folders(ctx context.Context, read ledger.Read, t *catalog.Table) (folders.Folders, error)
+	Folders(ctx context.Context, read ledger.Read, t *catalog.Table, mayTake catalog.MayTake) (folders.Folders, error)
 	// ReleaseFolder takes an earlier folder from a table.
 	ReleaseFolder(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, folder string) (uint64, error)
 	// TableReports returns the last reports about a table that this node received.

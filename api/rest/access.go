@@ -76,9 +76,9 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 		return out, nil
 	}
 	if f.offer.Way == warehouse.DelegateSigning {
-		return out, a.allowSigning(ctx, out, table, t)
+		return out, a.allowSigning(ctx, c, out, table, t)
 	}
-	all, err := a.Catalog.Folders(ctx, c.Read, t)
+	all, err := a.Catalog.Folders(ctx, c.Read, t, c.MayTake)
 	if err != nil {
 		return nil, err
 	}

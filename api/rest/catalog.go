@@ -33,7 +33,7 @@ type Catalog interface {
 	// LoadTable returns a table.
 	LoadTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
 	// Folders returns the folders of a table's files, beginning with its location.
-	Folders(ctx context.Context, read ledger.Read, t *catalog.Table) (folders.Folders, error)
+	Folders(ctx context.Context, read ledger.Read, t *catalog.Table, mayTake catalog.MayTake) (folders.Folders, error)
 	// FindTable is LoadTable without a request to the object store.
 	FindTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
 	// StagedTable returns a table that was staged with a location and other paths.

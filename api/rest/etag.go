@@ -60,6 +60,9 @@ func tag(c *serve.Call, t *catalog.Table, what string) string {
 	if t.Moment != 0 {
 		addText(string(catalog.AtRevision(t.Moment)))
 	}
+	if t.TodayRevision != 0 {
+		addNumber(t.TodayRevision)
+	}
 	sum := sha256.Sum256(all)
 	return `"` + hex.EncodeToString(sum[:16]) + `"`
 }

@@ -52,6 +52,10 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	defer context.AfterFunc(a.Serving, cancel)()
 	for read := c.Read; ; {
 		page, err := a.History.Feed(ctx, read, c.Warehouse, q)
+		// Also a stale read shows newer states here than the one that has authorized it.
+		if wait > 0 && err == nil {
+			err = c.Recheck(ctx)
+		}
 		if err != nil {
 			return nil, err
 		}

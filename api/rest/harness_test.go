@@ -90,7 +90,7 @@ func (s *site) node(id string, adjust ...func(*nodeOptions)) http.Handler {
 	for _, a := range adjust {
 		a(&opts)
 	}
-	if c, ok := opts.Catalog.(*catalog.Catalog); ok { // a spy has no past
+	if c, ok := opts.Catalog.(*catalog.Catalog); ok && opts.History == nil { // a spy has no past
 		opts.History, opts.Moments = c.History, c.History
 	}
 	opts.Events.RequestDone = noted(opts.Events.RequestDone)

@@ -139,7 +139,7 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 		q.SnapshotID = (*jsonbody.Integer)(&s.Snapshots()[0].ID)
 	}
 	q.Select, q.SchemaIDs = nil, s.SchemaIDs()
-	folders, err := a.Catalog.Folders(ctx, c.Read, t)
+	folders, err := a.Catalog.Folders(ctx, c.Read, t, c.MayTake)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -164,11 +164,11 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 
 // scan returns the scan of a request, with the client's read restrictions.
 func (a *api) scan(ctx context.Context, c *serve.Call, q *wire.PlanScan, reading serve.Reading) (*catalog.Table, *scan.Scan, error) {
-	t, err := a.Catalog.FindTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{Read: c.Read, Decode: true})
+	t, err := a.Catalog.FindTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{Read: c.Read, Decode: true, WithToday: reading.Identity() != ""})
 	if err != nil {
 		return nil, nil, err
 	}
-	limits, err := reading.Bind(t.Metadata, document(t, false))
+	limits, err := reading.Bind(t.Metadata, document(t, false), t.Today)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -40,11 +40,11 @@ const (
 var signingRead = ledger.Read{Consistency: cluster.Bounded, MaxStaleness: time.Second}
 
 // allowSigning adds the settings for remote signing to an answer.
-func (a *api) allowSigning(ctx context.Context, out *wire.Access, table authz.Resource, t *catalog.Table) error {
+func (a *api) allowSigning(ctx context.Context, c *serve.Call, out *wire.Access, table authz.Resource, t *catalog.Table) error {
 	out.Signing = &wire.SigningConfig{}
 	endpoint := tablePath(t, table) + "/sign"
 	if t.Revision == 0 {
-		folders, err := a.Catalog.Folders(ctx, ledger.Read{}, t)
+		folders, err := a.Catalog.Folders(ctx, ledger.Read{}, t, c.MayTake)
 		if err != nil {
 			return err
 		}
@@ -149,7 +149,7 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 	}
 	locations := []string{t.Location}
 	if everywhere || t.Revision == 0 {
-		folders, err := a.Catalog.Folders(ctx, read, t)
+		folders, err := a.Catalog.Folders(ctx, read, t, c.MayTake)
 		if err != nil {
 			return nil, err
 		}

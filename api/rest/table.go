@@ -91,7 +91,7 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		return nil, err
 	}
 	held := "" // the client's ETag, if it is current
-	opts := catalog.LoadOptions{Read: c.Read, RefsOnly: refs}
+	opts := catalog.LoadOptions{Read: c.Read, RefsOnly: refs, WithToday: reading.Identity() != ""}
 	if len(c.Request.Header.Values("If-None-Match")) > 0 {
 		opts.Unless = func(t *catalog.Table) bool {
 			if tag := etag(c, t, refs, reading, files.identity(t)); serve.MatchesETag(c.Request.Header, tag) {
@@ -109,7 +109,7 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		rep.Status, rep.ETag = http.StatusNotModified, held
 		return rep, nil
 	}
-	limits, err := reading.Bind(t.Metadata, document(t, false))
+	limits, err := reading.Bind(t.Metadata, document(t, false), t.Today)
 	if err != nil {
 		return nil, err
 	}

@@ -104,6 +104,17 @@ func (c *Call) SeesPast(ctx context.Context) catalog.Sees {
 	}
 }
 
+// MayTake reports whether the principal may have the folders of a dropped table: it may read all of that table, and has dropped
+// it or may see it.
+func (c *Call) MayTake(rec *state.Dropped) (bool, error) {
+	s := catalog.SightingOf(rec)
+	s.Dropped = rec.Principal != c.Principal.ID
+	r := c.AuthzRequest(authz.ActionLoadTable, authz.Resource{})
+	r.Context.Access = authz.AccessRead
+	ruling, err := authorizeSighting(c.Request.Context(), c.server.opts.Authorizer, r, &s, false)
+	return ruling.Allowed && len(ruling.Restrictions) == 0, err
+}
+
 // authorizeSighting decides a request under each name of an object, and joins the restrictions. An object that is dropped
 // also needs ActionLoadDropped, unless it is the principal's own drop.
 func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Ruling, err error) {

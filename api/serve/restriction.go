@@ -49,8 +49,9 @@ func (r Reading) Identity() string {
 
 // Bind returns the restrictions that a reader of this metadata document must apply, or nil
 // if there are none. It returns an error if they do not fit the table's schema: then nothing
-// of the table may be read. Name is the document's name in Reply.
-func (r Reading) Bind(document [][]byte, name Document) (*restriction.Bound, error) {
+// of the table may be read. Name is the document's name in Reply. For a document of the past, today is the table's
+// current one if that differs, and otherwise nil.
+func (r Reading) Bind(document [][]byte, name Document, today [][]byte) (*restriction.Bound, error) {
 	if len(r.set) == 0 {
 		return nil, nil
 	}
@@ -58,12 +59,23 @@ func (r Reading) Bind(document [][]byte, name Document) (*restriction.Bound, err
 	if err != nil {
 		return nil, err
 	}
-	bound, err := r.set.Bind(lineage)
+	bound, err := r.bind(lineage, today)
 	if errors.Is(err, restriction.ErrUnfit) {
 		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: the policies restrict what you may read of %s, in a way that does not fit its current schema, so nothing of it may be read; "+
 			"explaining LoadTable on it shows the reason to those who manage the policies", r.table)
 	}
 	return bound, err
+}
+
+func (r Reading) bind(lineage *iceberg.Lineage, today [][]byte) (*restriction.Bound, error) {
+	if today == nil {
+		return r.set.Bind(lineage)
+	}
+	later, err := iceberg.ReadLineage(today...)
+	if err != nil {
+		return nil, err
+	}
+	return r.set.BindPast(lineage, later)
 }
 
 // lineage parses the schemas of a document. The result is cached if the document has a
@@ -83,7 +95,7 @@ func (r Reading) lineage(document [][]byte, name Document) (*iceberg.Lineage, er
 // change was made, so instead of an error the reader is told to skip every row if the
 // restrictions no longer fit the schema.
 func (r Reading) RestrictionsAfter(document [][]byte, name Document) ([]byte, error) {
-	bound, err := r.Bind(document, name)
+	bound, err := r.Bind(document, name, nil)
 	if ledger.KindOf(err) == ledger.KindReadRestricted {
 		bound, err = restriction.NoRows(), nil
 	}

@@ -13,8 +13,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Folders returns the folders of a table, which must have its metadata or be from StagedTable.
-func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table) (_ folders.Folders, err error) {
+// Folders returns the folders of a table, which must have its metadata or be from StagedTable. The folders of a staged
+// table, and those of an earlier moment, count as shared if a waiting purge keeps them from the caller.
+func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, mayTake MayTake) (_ folders.Folders, err error) {
 	paths := t.StagedPaths
 	if t.Metadata != nil {
 		if paths, err = c.cache.Paths(t.ID, t.Revision, t.Metadata); err != nil {
@@ -29,7 +30,7 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table) (_ fo
 		return nil, err
 	}
 	defer v.Close()
-	index := c.trial(v.Present(), wh).folders
+	index := c.trial(v.Present(), wh).setMayTake(mayTake).folders
 	if t.Revision == 0 {
 		// The index does not protect the location of a table that is staged, or was dropped since.
 		if err := index.Claim(t.Location, t.ID); err != nil {
@@ -37,11 +38,16 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table) (_ fo
 		}
 	}
 	all, err := index.Of(&state.Table{Id: t.ID, Location: t.Location, Folders: t.RecordedFolders}, paths)
-	if err != nil || t.Moment == 0 {
+	if err != nil || t.Moment == 0 && t.Revision != 0 {
 		return all, err
 	}
 	// The location of then may belong to another table now.
 	all[0].Shared, err = index.IsShared(t.Location, t.ID)
+	for i := range all {
+		if err == nil && !all[i].Shared {
+			all[i].Shared, err = index.IsGuarded(all[i].Location, t.ID)
+		}
+	}
 	return all, err
 }
 

@@ -96,7 +96,7 @@ func (f *foldersTest) wantOwn(name string, want ...string) {
 
 func (f *foldersTest) wantOwnOf(table *Table, want ...string) {
 	f.t.Helper()
-	all, err := f.c.Folders(f.t.Context(), ledger.Read{}, table)
+	all, err := f.c.Folders(f.t.Context(), ledger.Read{}, table, nil)
 	f.must(err)
 	got := all.Own().Locations()
 	for i := range got {
@@ -238,7 +238,7 @@ func TestRepeatedCreateGetsNoAccessToItsSuccessor(t *testing.T) {
 	f.must(f.create("b", "place", ""))
 	again, err := f.c.CreateTable(t.Context(), keyed("k", "a"), "", f.request("a", "place", ""))
 	f.must(err)
-	_, err = f.c.Folders(t.Context(), ledger.Read{}, again)
+	_, err = f.c.Folders(t.Context(), ledger.Read{}, again, nil)
 	wantKind(t, err, ledger.KindAlreadyExists)
 }
 

@@ -32,7 +32,7 @@ type Dropped struct {
 func describeDropped(v *state.View, o *object) (*Dropped, error) {
 	rec := o.dropped
 	d := &Dropped{
-		Sighting: Sighting{Kind: o.kind, Warehouse: rec.Warehouse, Names: []LabelledName{o.name()}, Dropped: true, DroppedBy: rec.Principal},
+		Sighting: SightingOf(rec),
 		ID:       idText(rec.Id), Location: o.namespace.GetLocation(), key: o.key,
 		At: state.Time(rec.DroppedMs), Until: state.Time(rec.UntilMs), Principal: rec.Principal, PrincipalName: rec.PrincipalName,
 	}

@@ -20,6 +20,8 @@ type plan struct {
 	restored map[string]*state.Namespace
 	// principal and principalName are the caller.
 	principal, principalName string
+	// mayTake is that of setMayTake.
+	mayTake MayTake
 
 	core *core
 }
@@ -55,7 +57,7 @@ func (c *core) transact(ctx context.Context, ch ledger.Change, warehouse string,
 			return ledger.Refuse(ledger.KindReadOnly, "Forbidden: warehouse %s is read only: an administrator can change that with warehouse update", p.wh.Name)
 		}
 		p.principal, p.principalName = ch.Principal, ch.PrincipalName
-		return attempt(ctx, p)
+		return attempt(ctx, p.setMayTake(ch.MayTake))
 	})
 }
 

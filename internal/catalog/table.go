@@ -82,7 +82,15 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 	}
 	t := e.generation(wh, v.Index)
 	if t.Moment = opts.Revision; v.IsPast() {
-		if err := c.requireSnapshot(v, wh.Name, id, e); err != nil {
+		today, err := locate(v.Present(), wh.Name, TableObject, e.record.Id, id.Path())
+		if err == nil {
+			err = c.requireSnapshot(v, id, e, today)
+		}
+		if err == nil && opts.WithToday && today.revision != e.revision {
+			t.TodayRevision = today.revision
+			t.Today, err = c.cache.Document(v.Present(), e.record.Id, today.revision, true)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -206,11 +214,8 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 }
 
 // requireSnapshot refuses a past generation of a table whose files may be deleted: history keeps none alive.
-func (c *Catalog) requireSnapshot(then *state.View, warehouse string, id Identifier, e *tableEntry) error {
-	today, err := locate(then.Present(), warehouse, TableObject, e.record.Id, id.Path())
+func (c *Catalog) requireSnapshot(then *state.View, id Identifier, e *tableEntry, today *object) error {
 	switch {
-	case err != nil:
-		return err
 	case today == nil:
 		return ledger.Refuse(ledger.KindGone, "Table %s has been purged, unregistered or replaced since that moment, or was dropped too long ago", id)
 	case today.revision == e.revision:

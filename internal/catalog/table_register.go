@@ -62,6 +62,9 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 	if old != nil && old.record.MetadataLocation == r.req.MetadataLocation {
 		return p.keepTable(old)
 	}
+	if err := p.folders.RequireUnguarded(file); err != nil {
+		return nil, err
+	}
 	if err := r.read(ctx, p); err != nil {
 		return nil, err
 	}

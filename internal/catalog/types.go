@@ -53,6 +53,10 @@ type Table struct {
 	Revision uint64
 	// Moment is the revision of an earlier state from which the generation was read, or 0.
 	Moment uint64
+	// Today is the document that such a table has now, and TodayRevision its revision, if LoadOptions.WithToday is set and the
+	// table has changed since.
+	Today         [][]byte
+	TodayRevision uint64
 	// Warehouse is the name of the warehouse, and WarehouseRevision changes with its settings.
 	Warehouse         string
 	WarehouseRevision uint64
@@ -79,6 +83,8 @@ type LoadOptions struct {
 	// Unless may return true if the caller has the document of this generation already. Then
 	// the document is not made.
 	Unless func(*Table) bool
+	// WithToday asks for Table.Today.
+	WithToday bool
 }
 
 // CreateTable is a request for a new table.

@@ -66,7 +66,9 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 	// A step that fails leaves its object where it is, which may stop others.
 	for failed := true; failed; {
 		if failed, err = f.keepNamesFilled(plan.possible()); err == nil && !failed {
-			err = h.tryUndo(v, wh).planSteps(plan, plan.possible(), func(s *UndoStep, err error) error {
+			trial := h.tryUndo(v, wh)
+			trial.setMayTake(u.Sees.mayTake)
+			err = trial.planSteps(plan, plan.possible(), func(s *UndoStep, err error) error {
 				s.Problem, failed = ledger.MessageOf(err), true
 				return nil
 			})

@@ -78,6 +78,9 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 		if err := p.folders.RequireUnclaimed(file, nil, MayWrite(nil).allows); err != nil {
 			return nil, err
 		}
+		if err := p.folders.RequireUnguarded(file); err != nil {
+			return nil, err
+		}
 		if view == nil {
 			if view, err = p.core.files.ReadView(ctx, p.wh.Name, req.MetadataLocation); err != nil {
 				return nil, err

@@ -59,6 +59,11 @@ func ReadLineage(pieces ...[]byte) (*Lineage, error) {
 	return l, nil
 }
 
+// WithLater returns a lineage that also has the schemas of a later version of the table. The current schema stays.
+func (l *Lineage) WithLater(later *Lineage) *Lineage {
+	return &Lineage{schemas: slices.Concat(l.schemas, later.schemas), current: l.current, bytes: l.bytes + later.bytes}
+}
+
 // Bytes returns the approximate memory size. A decoded schema takes about six times the
 // size of its JSON.
 func (l *Lineage) Bytes() int { return 6 * l.bytes }
@@ -141,6 +146,22 @@ func (l *Lineage) Within(inner, outer int) (always, ever bool) {
 		always, ever = always && inside, ever || inside
 	}
 	return always && ever, ever
+}
+
+// HasMovedField reports whether a field contains another one in some of that one's schemas, but not in all.
+func (l *Lineage) HasMovedField(outer int) bool {
+	seen := map[int]bool{}
+	for _, b := range l.schemas {
+		for id := range b.byID {
+			if !seen[id] {
+				if always, ever := l.Within(id, outer); ever && !always {
+					return true
+				}
+				seen[id] = true
+			}
+		}
+	}
+	return false
 }
 
 // currentField returns the current field with this name. It returns an error if the name

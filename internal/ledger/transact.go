@@ -31,6 +31,8 @@ type Change struct {
 	// Recorded waits until the audit log has the records without which nothing may be
 	// proposed. Optional.
 	Recorded func(context.Context) error `json:"-"`
+	// MayTake reports whether the caller may have the folders of a dropped table that waits for its purge. Optional.
+	MayTake func(*state.Dropped) (bool, error) `json:"-"`
 	// Receipt is set by Delegate.
 	Receipt Receipt `json:"-"`
 

@@ -23,6 +23,8 @@ type Index struct {
 	claimed []neighbour
 	// leaving has the ids of Leaves.
 	leaving map[string]bool
+	// mayTake is the check of OnWaitingPurge.
+	mayTake func(tableID []byte) (bool, error)
 }
 
 // NewIndex returns the index as a plan in a warehouse sees it.
@@ -174,6 +176,9 @@ func (x *Index) claim(canonical string, id, old []byte) error {
 		return err
 	}
 	if err := x.eachNeighbour(canonical, old, func(n neighbour) error { return occupied(canonical, n) }); err != nil {
+		return err
+	}
+	if err := x.takeFolder(canonical, id); err != nil {
 		return err
 	}
 	return x.plan.Put(state.LocationKey(canonical), &state.LocationOwner{Id: id})

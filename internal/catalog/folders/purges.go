@@ -11,7 +11,8 @@ import (
 
 // RequireNoPurges refuses a table if files of a dropped one are being deleted at, below or
 // above one of its folders, or above another location that it names. Otherwise old
-// metadata could bring back a table whose files are being deleted. Purges that wait there are called off.
+// metadata could bring back a table whose files are being deleted. Purges that wait there are called off,
+// if the caller may have their folders.
 func (x *Index) RequireNoPurges(rec *state.Table, named []iceberg.NamedLocation) error {
 	checked := map[string]bool{}
 	checkAbove := func(location string) error {
@@ -21,14 +22,14 @@ func (x *Index) RequireNoPurges(rec *state.Table, named []iceberg.NamedLocation)
 				continue
 			}
 			checked[above] = true
-			if err := x.requireNoPurge(state.PurgesAt(above), location); err != nil {
+			if err := x.requireNoPurge(state.PurgesAt(above), rec.Id, &state.Folder{Location: location}); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
 	for _, f := range append([]*state.Folder{{Location: rec.Location}}, rec.Folders...) {
-		if err := x.requireNoPurge(state.PurgesBelow(f.Location), f.Location); err != nil {
+		if err := x.requireNoPurge(state.PurgesBelow(f.Location), rec.Id, f); err != nil {
 			return err
 		}
 		if err := checkAbove(f.Location); err != nil {
@@ -50,16 +51,21 @@ func (x *Index) RequireNoPurges(rec *state.Table, named []iceberg.NamedLocation)
 	return nil
 }
 
-func (x *Index) requireNoPurge(purges state.KeyRange, location string) error {
+func (x *Index) requireNoPurge(purges state.KeyRange, own []byte, f *state.Folder) error {
 	empty, err := x.plan.View.Empty(purges)
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
 	if !empty {
-		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the files of a dropped table are being deleted there; wait for the task or cancel it", usertext.Excerpt(location))
+		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the files of a dropped table are being deleted there; wait for the task or cancel it", usertext.Excerpt(f.Location))
 	}
 	x.plan.Require(command.RangeEmpty(purges.Start, purges.End))
-	if x.plan.View.CommandVersion >= command.HistoryVersion {
+	switch guarded, _, err := x.waitingIn(purges, own); {
+	case err != nil:
+		return err
+	case guarded && !f.Common: // A common folder takes nothing from those below it.
+		return awaitsPurge(f.Location)
+	case !guarded && x.plan.View.CommandVersion >= command.HistoryVersion:
 		waiting := state.WaitingPurges(purges)
 		x.plan.Write(command.DeleteKeys(waiting.Start, waiting.End))
 	}

@@ -199,6 +199,9 @@ func (s *Set) claim(paths []iceberg.NamedLocation) error {
 			continue
 		}
 		err := s.check(f)
+		if err == nil && !f.Common { // which gives no access to files
+			err = s.index.takeFolder(f.Location, s.record.Id)
+		}
 		if err == nil {
 			err = s.add(f)
 		}

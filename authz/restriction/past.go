@@ -1,0 +1,31 @@
+package restriction
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// BindPast is Bind for an earlier version of a table. A name also stands for the fields that have got it since.
+func (s Set) BindPast(then, today *iceberg.Lineage) (*Bound, error) {
+	if bound, err := s.Bind(then); bound == nil {
+		return nil, err
+	}
+	both := then.WithLater(today)
+	bound, err := s.Bind(both)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range bound.columns {
+		if both.HasMovedField(c.id) {
+			return nil, fmt.Errorf("%w: a field was moved into or out of the one with id %d", ErrUnfit, c.id)
+		}
+	}
+	// Readers refuse the mask of a field that they don't know.
+	bound.columns = slices.DeleteFunc(bound.columns, func(c projection) bool {
+		known, err := then.ColumnByID(c.id)
+		return known == nil && err == nil
+	})
+	return bound, nil
+}

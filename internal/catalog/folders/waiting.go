@@ -1,0 +1,96 @@
+package folders
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// handedOver is the value in SpaceWaitingPurge of a folder that another table or view has got since. That one's readers may
+// have the files, and its own purge guards the folder from then on. So any principal can replace a table at a fixed location.
+var handedOver = []byte{1}
+
+// OnWaitingPurge sets the check whether the caller may have the folders of the table with an id, whose purge waits. Without
+// one, nobody may.
+func (x *Index) OnWaitingPurge(mayTake func(tableID []byte) (bool, error)) { x.mayTake = mayTake }
+
+// IsGuarded reports whether the waiting purge of another table than own keeps the caller from a canonical folder or file.
+func (x *Index) IsGuarded(folder string, own []byte) (bool, error) {
+	guarded, _, err := x.waitingAround(folder, own)
+	return guarded, err
+}
+
+// takeFolder refuses a guarded folder, and hands over the folders of the waiting purges in any other.
+func (x *Index) takeFolder(folder string, own []byte) error {
+	guarded, inside, err := x.waitingAround(folder, own)
+	if err != nil || guarded {
+		return cmp.Or(err, awaitsPurge(folder))
+	}
+	for _, g := range inside {
+		x.plan.Require(g.Precondition())
+		x.plan.Write(command.PutValue(g.Key, handedOver))
+	}
+	return nil
+}
+
+// waitingAround is IsGuarded, and also returns the entries of the waiting purges at and below the folder.
+func (x *Index) waitingAround(folder string, own []byte) (guarded bool, inside []ledger.Guard, err error) {
+	spellings := []string{folder}
+	if same := indexed(folder); same != folder {
+		spellings = append(spellings, same)
+	}
+	for _, folder := range spellings {
+		guarded, entries, err := x.waitingIn(state.PurgesBelow(folder), own)
+		root, _ := x.wh.rootOf(folder)
+		for _, above := range storage.Ancestors(root, folder) {
+			if !guarded && err == nil && above != folder {
+				guarded, _, err = x.waitingIn(state.PurgesAt(above), own)
+			}
+		}
+		if guarded || err != nil {
+			return guarded, nil, err
+		}
+		inside = append(inside, entries...)
+	}
+	return false, inside, nil
+}
+
+// waitingIn is waitingAround for one range of PurgesAt or PurgesBelow.
+func (x *Index) waitingIn(purges state.KeyRange, own []byte) (guarded bool, entries []ledger.Guard, failed error) {
+	err := x.plan.View.Scan(state.WaitingPurges(purges), func(key []byte, value state.Value) bool {
+		key = bytes.Clone(key)
+		id, _ := state.PurgeTaskID(key) // a waiting purge has the table's id there
+		if bytes.Equal(id, own) || bytes.Equal(value.Data, handedOver) {
+			return true
+		}
+		allowed := false
+		if x.mayTake != nil {
+			allowed, failed = x.mayTake(id)
+		}
+		guarded, entries = !allowed, append(entries, ledger.Guard{Key: key, Revision: value.Revision})
+		return !guarded && failed == nil
+	})
+	if err != nil {
+		return false, nil, ledger.Unreadable(err)
+	}
+	return guarded, entries, failed
+}
+
+// RequireUnguarded refuses a canonical file that a waiting purge keeps from the caller.
+func (x *Index) RequireUnguarded(file string) error {
+	if guarded, err := x.IsGuarded(file, nil); err != nil || !guarded {
+		return err
+	}
+	return awaitsPurge(file)
+}
+
+// awaitsPurge does not name the table, which is hidden from the caller.
+func awaitsPurge(location string) error {
+	return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: a dropped table has files at it, below it or around it, and waits for its purge; "+
+		"choose another location, or ask an administrator to end that table (floeberg table drop --purge --now)", usertext.Excerpt(location))
+}
