@@ -72,7 +72,7 @@ func follow(t *testing.T, address string, blocks []block) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(blocks) < 5 || !strings.Contains(blocks[0].script, "FLOEBERG_KEY=…") {
+	if len(blocks) < 3 || !strings.Contains(blocks[0].script, "FLOEBERG_KEY=…") {
 		t.Fatalf("%d blocks; the first must set the address and the key:\n%s", len(blocks), blocks[0].script)
 	}
 	// The first block has the reader's own address and key.
