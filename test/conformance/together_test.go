@@ -54,6 +54,8 @@ func TestTogether(t *testing.T) {
 	// Unlike runJob, this prints the progress of a long run at once.
 	cmd := exec.CommandContext(t.Context(), spark.python, "-u", "together/job.py", string(config))
 	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH=steps:spark:maintenance", "TMPDIR="+t.TempDir())
+	// The tables are tiny, so threads only cost time.
+	cmd.Env = append(cmd.Env, "PYICEBERG_MAX_WORKERS=1", "OMP_NUM_THREADS=1")
 	cmd.Stdout = t.Output()
 	cmd.Stderr = cmd.Stdout
 	if err := process.Start(cmd); err != nil {

@@ -4,6 +4,7 @@ import itertools
 import random
 import time
 from collections.abc import Callable
+from typing import TypeVar
 
 from catalog import Catalog, Column, Metadata
 from model import DELETE_DELAY, Model, Moment, Row, Table, Unfit
@@ -11,6 +12,7 @@ from python_client import PyIceberg
 from session import start
 from sql_clients import DuckDB, Spark
 
+T = TypeVar("T")
 Client = PyIceberg | DuckDB | Spark
 # The number of moments that are read after each step.
 MOMENTS = 4
@@ -51,6 +53,8 @@ class Lake:
         self.for_spark: set[str] = set()
         # A backup that will be restored needs its files, so nothing may be deleted.
         self.backed_up = False
+        # Maintenance may fail while a node dies.
+        self.killing = False
         # The seconds for which a step waits for maintenance. The task of a killed node waits much longer for its lease.
         self.patience = 3
 
@@ -64,7 +68,7 @@ class Lake:
     def note(self, text: str) -> None:
         self.log.append("      " + text)
 
-    def choose(self, choices: list):
+    def choose(self, choices: list[T]) -> T:
         if not choices:
             raise Unfit
         return self.draw.choice(choices)

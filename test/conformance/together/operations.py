@@ -31,7 +31,7 @@ def maintain(lake: Lake, name: str, wait: bool, **body: list[str]) -> dict[str, 
         task = lake.catalog.manage("GET", f"/tasks/{task['id']}")
     results = {result["name"]: result for result in task["results"] or []} if task["finished_at"] else {}
     lake.note(f"maintain {name} {body}: {[(part, r['outcome'], r['message']) for part, r in results.items()]}")
-    if any(result["outcome"] == "failed" for result in results.values()):
+    if not lake.killing and any(result["outcome"] == "failed" for result in results.values()):
         raise Fault(f"maintenance has failed: {results}")
     return results
 
@@ -85,9 +85,10 @@ def kill_leader(lake: Lake) -> str:
         lake.catalog.request("POST", "/test/kill-leader")
 
     with ThreadPoolExecutor(1) as pool:
-        killed = pool.submit(kill)
+        killed, lake.killing = pool.submit(kill), True
         lake.nested_step()
         killed.result()
+    lake.killing = False
     return DONE
 
 

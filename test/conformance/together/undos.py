@@ -17,9 +17,9 @@ class Undo:
     moment: Moment
     # The name of a table, or None for the namespace.
     name: str | None
-    key: str = "admin"
-    by: str | None = None
-    partial: bool = False
+    key: str
+    by: str | None
+    partial: bool
 
     def __post_init__(self) -> None:
         model, self.then = self.lake.model, self.moment.tables
@@ -115,10 +115,10 @@ class Undo:
                 raise Fault(f"the undo has succeeded, but {name} is {got}, want {want}")
 
 
-def draw_undo(lake: Lake, **options) -> Undo:
+def draw_undo(lake: Lake, key: str = "admin", by: str | None = None, partial: bool = False) -> Undo:
     moment = lake.choose(lake.model.moments[:-1])
     name = lake.choose(sorted(moment.tables.keys() | lake.model.tables.keys())) if lake.draw.random() < 0.6 else None
-    return Undo(lake, moment, name, **options)
+    return Undo(lake, moment, name, key, by, partial)
 
 
 def undo(lake: Lake) -> str:

@@ -21,7 +21,12 @@ class Refused(Exception):
 def send(lake: Lake, client: Client, statement: str, name: str, *args: object) -> None:
     """Has a client run a statement, again if maintenance came first."""
     lake.note(f"{client.name} as {client.key}: {statement} {name} {[arg for arg in args if not isinstance(arg, Metadata)]}")
+
+    def load() -> Metadata | None:
+        return lake.catalog.load(name) if name in lake.model.tables else None
+
     for _ in range(ATTEMPTS):
+        before = load()
         try:
             return getattr(client, statement)(lake.path(name), *args)
         except Exception as e:
@@ -29,9 +34,10 @@ def send(lake: Lake, client: Client, statement: str, name: str, *args: object) -
             lake.note(error[:300].replace("\n", " "))
             if refuses(client.name, error):
                 raise Refused from e
-            if not CONFLICT.search(error):
+            # A slow statement can also outlast the files of a snapshot that a compaction has replaced.
+            if not CONFLICT.search(error) and (not before or before.current == load().current):
                 break
-    raise Fault(f"{client.name} can't {statement} {name}: {error}\n{name in lake.catalog.names() and lake.catalog.load(name).raw}")
+    raise Fault(f"{client.name} can't {statement} {name}: {error}\n{before and before.raw}")
 
 
 def change(lake: Lake, client: Client, name: str, result: Table, statement: str, *args: object) -> str:
