@@ -110,5 +110,5 @@ def restore(lake: Lake) -> str:
     lake.model, lake.backed_up = saved, False
     set_delete_delay(lake, DELETE_DELAY)
     catalog.must_run("maintenance", "resume")
-    catalog.must_run("history", "set", "--release-purges", *["--yes"] * ("--yes" in catalog.run("history", "set", "--help").stdout))
+    catalog.must_run("history", "set", "--release-purges")
     return DONE
