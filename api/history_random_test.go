@@ -108,9 +108,9 @@ func content(t *testing.T, answers map[string]string) map[string]string {
 		var loaded struct{ Metadata map[string]json.RawMessage }
 		var view struct {
 			Metadata struct {
-				Schema int `json:"current-schema-id"`
+				Schema  int `json:"current-schema-id"`
 				Schemas []struct {
-					ID int `json:"schema-id"`
+					ID     int `json:"schema-id"`
 					Fields []struct{ Name string }
 				}
 				Current  int `json:"current-version-id"`

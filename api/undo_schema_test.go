@@ -13,7 +13,9 @@ import (
 	"github.com/floeberg/floeberg/test/manifesttest"
 )
 
-func structOf(fields ...string) string { return `{"type":"struct","fields":[` + strings.Join(fields, ",") + `]}` }
+func structOf(fields ...string) string {
+	return `{"type":"struct","fields":[` + strings.Join(fields, ",") + `]}`
+}
 
 func field(id int, typ string, required bool) string {
 	if !strings.HasPrefix(typ, "{") {
