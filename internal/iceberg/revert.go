@@ -21,7 +21,7 @@ type Reverted struct {
 	Changes Changes
 	// Emptied is a new snapshot without files, whose manifest list the caller must write, or nil.
 	Emptied *Snapshot
-	// Returned are the snapshots that had left the table. Removed are later ones that don't fit the earlier schema.
+	// Returned are the snapshots that had left the table. Removed are those that leave it, and whose files must wait.
 	Returned, Removed []Snapshot
 	// Kept names what does not go back, such as "format version 3". Warnings are sentences about consequences.
 	Kept, Warnings []string
@@ -59,7 +59,7 @@ func Revert(env Env, base *Table, to Reversion) (*Reverted, error) {
 	}
 	b.setLocation(to.Earlier.location)
 	b.revertProperties()
-	for _, step := range []func() error{b.revertSchema, b.revertLayout, b.revertRefs} {
+	for _, step := range []func() error{b.revertSchema, b.revertLayout, b.revertRefs, b.removeBehindGap} {
 		if err := step(); err != nil {
 			return nil, err
 		}

@@ -21,6 +21,9 @@ const (
 // in whose folders they lie then delete nothing. The parts report a damaged table, so this only leaves the records as they are.
 func (w *worker) reportBorrowed(ctx context.Context) {
 	t, err := w.load(ctx, OpLoad)
+	if err == nil && t.Borrows {
+		t, err = w.load(ctx, OpLoadUnused)
+	}
 	if err != nil {
 		return
 	}
@@ -28,6 +31,7 @@ func (w *worker) reportBorrowed(ctx context.Context) {
 	if err != nil {
 		return
 	}
+	snapshots = append(snapshots, reach.ExpiredSnapshots(t.Expired)...) // An undo or a restore can bring them back.
 	// Only all snapshots can prove that a file is no longer needed. They are many, so the usual run leaves out those that an earlier one has read,
 	// and those that take no file from elsewhere.
 	if current, _ := t.meta.CurrentSnapshotID(); !t.Borrows {

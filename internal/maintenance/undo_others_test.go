@@ -1,0 +1,68 @@
+package maintenance_test
+
+import (
+	"testing"
+
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+// Java's expiry before Iceberg 1.10 takes an ancestor behind a gap for a snapshot that was rolled back, and deletes the files
+// that it has added.
+func TestUndoLeavesNoAncestorBehindAGap(t *testing.T) {
+	t.Parallel()
+	for name, afterExpiry := range map[string]bool{"to a moment before the expiry": false, "to a moment after it": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(_ *testing.T, l *lake) {
+				first, early := l.overwrite(""), l.moment()
+				l.overwrite("")
+				last, late := l.overwrite(""), l.moment()
+				l.pass(6 * day)
+				if l.expect(worker.Expire, "expired 2 snapshots"); afterExpiry {
+					late = l.moment()
+				}
+				l.check(l.undo(early))
+				l.wantSnapshots(last.id, first.id)
+				returned := l.moment()
+				l.check(l.undo(late))
+				l.wantSnapshots(last.id)
+
+				l.pass(2 * day)
+				l.check(l.undo(returned))
+				l.wantSnapshots(last.id, first.id)
+			})
+		})
+	}
+}
+
+func TestBorrowedFileStaysWhileItsSnapshotCanReturn(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		lent := l.overwrite("")
+		l.overwrite("")
+		l.pass(6 * day)
+		l.expect(worker.Expire, "expired 1 snapshot")
+		l.pass(day)
+		source, copied := l.location, l.create("copy", nil)
+		swap := func(out, in, location string) {
+			l.rename("t", out)
+			l.rename(in, "t")
+			l.location = location
+		}
+		swap("source", "copy", copied)
+		good, then := l.overwrite("", lent.data), l.moment()
+		l.maintain(only(worker.Manifests))
+		wrong := l.expireBehind()
+		l.maintain(only(worker.Expire))
+		swap("copy", "source", source)
+		l.pass(2 * day)
+		l.expect(worker.Expire, "expire skipped", "another table uses files")
+
+		swap("source", "copy", copied)
+		l.check(l.undo(catalog.Undo{Path: catalog.Path{"ns", "t"}, To: then.To}))
+		if l.wantSnapshots(wrong.id, good.id); !l.exists(lent.data) {
+			t.Error("the snapshot has returned without its data file")
+		}
+	})
+}
