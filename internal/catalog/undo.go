@@ -62,6 +62,9 @@ func (p *UndoPlan) checkWhole() error {
 
 // checkAgreed refuses a step that the caller has not seen.
 func (s *UndoStep) checkAgreed(v *state.View, unchangedSince uint64) error {
+	if !s.Differs() { // An earlier transaction of this undo may have made it.
+		return nil
+	}
 	unchanged := s.last <= unchangedSince
 	if o := s.today; o != nil && s.Possible() {
 		guards := []ledger.Guard{{Key: o.key, Revision: o.revision}}
