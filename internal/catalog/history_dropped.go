@@ -169,7 +169,7 @@ func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse 
 
 // requireNoNewerVersion refuses the purge of a dropped table that has gone on elsewhere, with KindUnprocessable.
 func (p *plan) requireNoNewerVersion(ctx context.Context, o *object) error {
-	newer, err := p.core.files.NewerVersion(ctx, p.View, p.wh.Name, o.asTable().record)
+	newer, err := p.core.files.NewerThanDropped(ctx, p.View, o.dropped)
 	if err != nil || newer == "" {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -38,7 +39,7 @@ func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse stri
 	if missing != nil {
 		return ledger.Refuse(ledger.KindUnprocessable, "Files of the table are gone, and probably its data too: %s", strings.Join(missing, ", "))
 	}
-	newer, err := f.NewerVersion(ctx, v, warehouse, rec)
+	newer, err := f.newerVersion(ctx, v, warehouse, rec, nil)
 	if err == nil && newer != "" {
 		err = ledger.Refuse(ledger.KindUnprocessable, "The table has a newer metadata file, so it may have been registered in this or another catalog: %s", newer)
 	}
@@ -48,10 +49,16 @@ func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse stri
 // comparedFiles bounds the metadata files that are read to find a newer version of a table.
 const comparedFiles = 16
 
-// NewerVersion returns a metadata file of a table with a higher number than the current one beside it, or "". Files that this
+// NewerThanDropped returns a metadata file that stops the purge of a dropped table, or "". If the drop has come with a backup,
+// the files of that backup's cluster count too: it may have brought the table back, and may still run.
+func (f *Files) NewerThanDropped(ctx context.Context, v *state.View, dropped *state.Dropped) (string, error) {
+	return f.newerVersion(ctx, v, dropped.Warehouse, dropped.GetTable(), dropped)
+}
+
+// newerVersion returns a metadata file of a table with a higher number than the current one beside it, or "". Files that this
 // catalog has left behind don't count. Other tables may have used the folder too, so it reads those with the next numbers, and
 // the highest.
-func (f *Files) NewerVersion(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (string, error) {
+func (f *Files) newerVersion(ctx context.Context, v *state.View, warehouse string, rec *state.Table, purged *state.Dropped) (string, error) {
 	metadataFile := rec.MetadataLocation
 	version := iceberg.MetadataVersion(metadataFile)
 	if version < 0 {
@@ -64,6 +71,9 @@ func (f *Files) NewerVersion(ctx context.Context, v *state.View, warehouse strin
 	own, err := ownFilesOf(v, rec)
 	if err != nil {
 		return "", err
+	}
+	if purged != nil && state.Time(purged.DroppedMs).Before(own.inherited) {
+		own.inherited = time.Time{}
 	}
 	var listed []storage.Object
 	for file, err := range store.List(ctx, metadataFile[:strings.LastIndexByte(metadataFile, '/')]) {

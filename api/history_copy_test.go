@@ -1,0 +1,22 @@
+package api_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// The original has undropped the table after the backup, and has gone on with it before the copy was restored.
+func TestCopyPurgesNoTableThatItsOriginalHasBroughtBack(t *testing.T) {
+	t.Parallel()
+	l := newSharedLake(t)
+	l.create("n.t", "")
+	l.loseCommit("n.t")
+	l.do(204, "DELETE", tableAt("n.t")+"?purgeRequested=true", nil)
+	l.becomeRestored(time.Now().Add(time.Minute))
+	l.refused(422, "newer metadata file", "POST", ownPath+"/purge", management.PurgeNow{Path: levels("n.t")})
+	if l.pass(time.Hour); l.purges() != 0 || len(l.dropped("admin")) != 0 {
+		t.Errorf("%d purges, and dropped: %+v", l.purges(), l.dropped("admin"))
+	}
+}
