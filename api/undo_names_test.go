@@ -140,3 +140,43 @@ func TestAnEnginesCompactionIsNoAuthor(t *testing.T) {
 		t.Error("a commit that only claims to be maintenance stays")
 	}
 }
+
+func TestUndoOfATableBringsItsNamespacesBack(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": levels("n.in")})
+	l.create("n.in.t", "")
+	l.create("n.in.other", "")
+	moment := l.now()
+	for _, path := range []string{tableAt("n.in.t"), tableAt("n.in.other"), "/v1/default/namespaces/n%1Fin", "/v1/default/namespaces/n"} {
+		l.do(204, "DELETE", path, nil)
+	}
+	l.refused(404, "namespace undrop", "POST", ownPath+"/undrop", undropOf("n.in.t"))
+	l.undo("n.in.t", moment)
+	l.load("n.in.t")
+	l.do(404, "GET", tableAt("n.in.other"), nil)
+}
+
+func TestPreviewOfASwapFollowsTheName(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	l.do(200, "PATCH", ownPath, client.Object{"purge_delay_seconds": 3600})
+	for name, rows := range map[string]string{"n.t": "1000", "n.tmp": "3"} {
+		_, updates := l.create(name, "").Append("main", client.NewSnapshotID())
+		snapshot := updates[0]["snapshot"].(client.Object)
+		snapshot["summary"] = client.Object{"operation": "append", "total-records": rows}
+		if err := l.Store.Put(t.Context(), snapshot["manifest-list"].(string), []byte("list")); err != nil {
+			t.Fatal(err)
+		}
+		l.do(200, "POST", tableAt(name), commitOf(updates...))
+	}
+	moment := l.now()
+	l.do(204, "DELETE", tableAt("n.t")+"?purgeRequested=true", nil)
+	l.rename("n.tmp", "n.t")
+	p := l.preview("admin", "n.t", moment, "")
+	s := &p.Steps[1]
+	now, after := p.RowsByName()(s)
+	if told := fmt.Sprint(s.Warnings); now != "3" || after != "1000" || !strings.Contains(told, "Streaming readers") || !strings.Contains(told, "purge") {
+		t.Errorf("%s rows become %s: %+v", now, after, p)
+	}
+}

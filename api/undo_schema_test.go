@@ -102,9 +102,9 @@ func TestUndoNarrowsNoColumn(t *testing.T) {
 		"int":            {one("int", true), []string{one("long", true)}, one("long", true), "[column c1 as long]"},
 		"float":          {one("float", false), []string{one("double", false)}, one("double", false), "[column c1 as double]"},
 		"decimal":        {one("decimal(5, 2)", false), []string{one("decimal(9, 2)", false), one("decimal(7, 2)", false)}, one("decimal(9, 2)", false), "[column c1 as decimal(9, 2)]"},
-		"optional":       {one("int", true), []string{one("int", false)}, one("int", false), "[column c1 as optional]"},
-		"in a list":      {list("int", true), []string{list("long", false)}, list("long", false), "[column c1.element as long column c1.element as optional]"},
-		"dropped":        {one("int", true), []string{structOf(field(2, "int", true))}, one("int", false), "[column c1 as optional]"},
+		"optional":       {one("int", true), []string{one("int", false)}, one("int", false), "[column c1 without NOT NULL]"},
+		"in a list":      {list("int", true), []string{list("long", false)}, list("long", false), "[column c1.element as long column c1.element without NOT NULL]"},
+		"dropped":        {one("int", true), []string{structOf(field(2, "int", true))}, one("int", false), "[column c1 without NOT NULL]"},
 		"dropped struct": {one(structOf(field(2, "int", true)), false), []string{structOf(field(3, "int", true))}, one(structOf(field(2, "int", true)), false), "[]"},
 		"narrowed":       {one("long", false), []string{one("int", true)}, one("long", false), "[]"},
 		"another type":   {one("string", false), []string{one("date", false)}, one("string", false), "[]"},
@@ -171,7 +171,7 @@ func TestUndoRemovesWhatDoesNotFitAndCanBeUndone(t *testing.T) {
 			good, moment := l.write("n.t"), l.now()
 			l.alter("n.t", tc.change)
 			bad, changed, before := l.write("n.t"), l.now(), l.layout("n.t")
-			if told := fmt.Sprint(l.preview("admin", "n.t", moment, "").Steps[0].Warnings); strings.Contains(told, "removes 1 of its later snapshots") != (tc.snapshots == 1) {
+			if told := fmt.Sprint(l.preview("admin", "n.t", moment, "").Steps[0].Warnings); strings.Contains(told, "removes 1 of the later snapshots") != (tc.snapshots == 1) {
 				t.Error(told)
 			}
 			l.undo("n.t", moment)
@@ -228,8 +228,9 @@ func TestPreviewCountsRowsAndNamesStreams(t *testing.T) {
 	write(client.Object{"operation": "append", "total-records": "10", "flink.job-id": "early"})
 	moment := l.now()
 	write(client.Object{"operation": "delete", "total-records": "10", "total-position-deletes": "7", "total-delete-files": "1", "flink.job-id": "late"})
-	s := l.preview("admin", "n.t", moment, "").Steps[0]
-	if now, after := s.RowsText(); now != "about 3" || after != "10" {
+	p := l.preview("admin", "n.t", moment, "")
+	s := &p.Steps[0]
+	if now, after := p.RowsByName()(s); now != "about 3" || after != "10" {
 		t.Errorf("%s rows become %s", now, after)
 	}
 	if told := fmt.Sprint(s.Warnings); !strings.Contains(told, "Flink job late, can't resume") || !strings.Contains(told, "Streaming readers") {

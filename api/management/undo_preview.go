@@ -69,7 +69,7 @@ func stepOf(s *catalog.UndoStep) UndoStep {
 		Warnings: []string{}, Kept: append([]string{}, s.Kept...), RowsThen: rowsOf(s.RowsThen), RowsToday: rowsOf(s.RowsToday),
 	}
 	if s.Kept != nil {
-		step.Warnings = append(step.Warnings, "It keeps "+strings.Join(s.Kept, ", "))
+		step.Warnings = append(step.Warnings, "The undo keeps "+strings.Join(s.Kept, ", "))
 	}
 	step.Warnings = append(step.Warnings, s.Warnings...)
 	for i, applies := range []bool{s.Drops(), s.Undrops(), s.Renames(), s.Reverts} {

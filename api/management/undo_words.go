@@ -1,6 +1,7 @@
 package management
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -26,22 +27,27 @@ func (r *Rows) String() string {
 	return strconv.FormatInt(r.Count, 10)
 }
 
-// RowsText returns the rows of a table now and after the step. A dash stands for no table.
-func (s *UndoStep) RowsText() (now, after string) {
-	if s.Kind != "table" {
-		return "", ""
+// RowsByName returns a function for the rows behind the name of a step, now and after the undo. They may be those of two
+// tables. A dash stands for none.
+func (p *UndoPreview) RowsByName() func(*UndoStep) (now, after string) {
+	key := func(path []string) string { return fmt.Sprintf("%q", path) }
+	today, then := map[string]string{}, map[string]string{}
+	for _, s := range p.Steps {
+		if s.Kind != "table" {
+			continue
+		}
+		if today[key(s.Today)] = s.RowsToday.String(); s.Possible() {
+			then[key(s.Then)] = s.RowsThen.String()
+		} else {
+			then[key(s.Today)] = s.RowsToday.String()
+		}
 	}
-	now, after = "-", "-"
-	if s.Today != nil {
-		now = s.RowsToday.String()
+	return func(s *UndoStep) (now, after string) {
+		if s.Kind != "table" {
+			return "", ""
+		}
+		return cmp.Or(today[key(s.Path())], "-"), cmp.Or(then[key(s.Path())], "-")
 	}
-	switch {
-	case !s.Possible():
-		after = now
-	case s.Then != nil:
-		after = s.RowsThen.String()
-	}
-	return now, after
 }
 
 // Text returns what the step does, or why it is left out. The argument is the object's name of today.
@@ -52,7 +58,7 @@ func (s *UndoStep) Text(today string) string {
 	case s.Skipped != nil:
 		return "skipped: " + *s.Skipped
 	}
-	words := map[string]string{"drop": "is dropped", "undrop": "comes back", "rename": "gets its name back from " + today, "revert": "goes back"}
+	words := map[string]string{"drop": "today's " + s.Kind + " is dropped", "undrop": "comes back", "rename": "gets its name back from " + today, "revert": "goes back"}
 	if s.Kind == "table" {
 		words["revert"] = "gets its rows and settings back"
 	}
@@ -97,7 +103,7 @@ func (p *UndoPreview) Remarks(name func([]string) string) (remarks []string) {
 		remarks = append(remarks, "not back: "+firstOf(slices.Compact(slices.Sorted(slices.Values(leftOut)))))
 	}
 	if p.HiddenDrops {
-		remarks = append(remarks, "not considered: what others have dropped, which needs the right LoadDropped")
+		remarks = append(remarks, "not considered: objects that others have dropped (you lack the right LoadDropped)")
 	}
 	if kept != nil {
 		remarks = append(remarks, "kept: "+firstOf(kept))

@@ -162,12 +162,15 @@ warehouse that has the most history. Later drops can be undone for --max-age, wh
 			if err := r.listHeldPurges(cmd.Context()); err != nil || *dryRun {
 				return err
 			}
-			if err := confirm("Release the purges?"); err != nil {
+			if err := confirm("Release all purges that are on hold?"); err != nil {
 				return err
 			}
 		}
 		if err := r.Patch(cmd.Context(), historyPath, body, nil); err != nil {
 			return err
+		}
+		if *release {
+			fmt.Fprintln(r.err, "the purges are released")
 		}
 		return getAndPrint(cmd, r, historyPath, writeHistory)
 	})

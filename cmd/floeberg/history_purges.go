@@ -25,7 +25,7 @@ func (r *remote) listHeldPurges(ctx context.Context) error {
 		return nil
 	}
 	fmt.Fprintln(r.err, "A release deletes the files of these tables. First undrop those that are in use again, also in the cluster of the backup.")
-	return writeTable(r.err, []string{"WAREHOUSE", "TABLE", "DROPPED", "BY", "PURGED"}, rows)
+	return writeTable(r.err, []string{"WAREHOUSE", "TABLE", "DROPPED", "BY", "DUE"}, rows)
 }
 
 func (r *remote) heldPurges(ctx context.Context) (rows [][]string, _ error) {

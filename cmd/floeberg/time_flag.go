@@ -115,8 +115,10 @@ func (v *pastValue) Set(text string) error {
 	if _, ok := timetext.ParseRevision(text); ok {
 		return nil
 	}
-	_, err := timetext.ParseMoment(text, time.Now())
-	return err
+	if _, err := timetext.ParseMoment(text, time.Now()); err != nil {
+		return fmt.Errorf("%w; a revision such as r1234 is possible too", err)
+	}
+	return nil
 }
 
 // Type implements pflag.Value.

@@ -74,7 +74,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		var result string
 		switch possible := out.possible(); {
 		case out.refused(&req):
-			result = out.lastLine("nothing was changed, because not all objects can be brought back", "--partial leaves those out")
+			result = out.lastLine("nothing was changed, because not all objects can be brought back", "to undo the rest, add --partial")
 		case possible == 0:
 			result = fmt.Sprintf("nothing to undo in %s since %s", client.Name(req.Path), req.To)
 			if !out.Whole() {
@@ -82,17 +82,20 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 			} else if len(out.Steps) > 0 {
 				result = "nothing was changed: the names and rows are those of " + req.To
 			} else if req.By != "" {
-				result += fmt.Sprintf(" that %q has changed", req.By)
+				result += fmt.Sprintf(": nobody with the name or id %q has changed it; to see who has, run: %s", req.By, commandOn(cmd, "undo", req.Path))
 			}
 			result = out.lastLine(result)
 		case *dryRun:
 			result = out.lastLine("nothing was changed", fmt.Sprintf("to do it, run the command with --to %s --unchanged-since %d", req.To, out.Revision))
 		default:
-			if err := confirm(fmt.Sprintf("Bring %d objects back to %s?", possible, req.To)); err != nil {
+			if err := confirm("Bring " + counted(possible, "object") + " back?"); err != nil {
 				return err
 			}
 			if err = r.undo(cmd.Context(), path, &req, &out); err != nil {
 				return err
+			}
+			if r.format != outputJSON && slices.ContainsFunc(out.Steps, func(s management.UndoStep) bool { return s.Kind == "table" && s.Possible() }) {
+				fmt.Fprintln(r.out, "Running Spark sessions show the result only after REFRESH TABLE.")
 			}
 			if result = "undone"; !out.Whole() {
 				result = "undone in part"

@@ -81,7 +81,7 @@ func writeOffers(w io.Writer, name client.Name, offers []undoOffer) error {
 		return err
 	}
 	var out strings.Builder
-	fmt.Fprintf(&out, "The last changes of %s, the newest first. Each command undoes all changes above it, after a preview.\n", printable(name.String()))
+	fmt.Fprintf(&out, "The last changes of %s, the newest first. Each command shows a preview, and goes back to before the change above it.\n", printable(name.String()))
 	for _, offer := range offers {
 		out.WriteString("\n")
 		for i := range offer.Changes {
@@ -92,6 +92,9 @@ func writeOffers(w io.Writer, name client.Name, offers []undoOffer) error {
 			}
 		}
 		fmt.Fprintf(&out, "  %s\n", printable(offer.Command))
+	}
+	if len(offers) == maxOffers {
+		out.WriteString("\nThere may be older changes: floeberg table history lists those of a table, with their revisions.\n")
 	}
 	_, err := io.WriteString(w, out.String())
 	return err

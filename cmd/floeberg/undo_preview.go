@@ -21,8 +21,9 @@ func writePreview(w io.Writer, p *management.UndoPreview) error {
 	if p.MoreChanges {
 		fmt.Fprintln(w, "and later changes")
 	}
+	rowsBehind := p.RowsByName()
 	rows := rowsOf(p.Steps, func(s *management.UndoStep) []string {
-		now, after := s.RowsText()
+		now, after := rowsBehind(s)
 		return []string{s.Kind + " " + client.Name(s.Path()).String(), now, after, s.Text(client.Name(s.Today).String())}
 	})
 	if err := writeSection(w, []string{"OBJECT", "ROWS NOW", "ROWS AFTER", "UNDO"}, rows); err != nil {

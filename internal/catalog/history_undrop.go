@@ -34,6 +34,9 @@ func (h *History) Undrop(ctx context.Context, ch ledger.Change, warehouse string
 			return p.restoreNamespace(req.As, o.namespace)
 		}
 		back, err := p.undrop(o, req.As.Identifier(), req.MayWrite)
+		if ledger.KindOf(err) == ledger.KindNoSuchNamespace {
+			return ledger.Refuse(ledger.KindNoSuchNamespace, "%s; bring it back with floeberg namespace undrop, or choose another one with --as", ledger.MessageOf(err))
+		}
 		if err != nil || req.Force || o.kind != TableObject {
 			return err
 		}

@@ -59,20 +59,3 @@ func (f *finder) checkReturned(ctx context.Context, s *UndoStep) error {
 	s.Skipped = onlyKept
 	return nil
 }
-
-// countRows adds the rows of a table before and after a step. A damaged table has no count, and can still be dropped.
-func (f *finder) countRows(s *UndoStep) {
-	if s.Kind != TableObject {
-		return
-	}
-	if s.then != nil {
-		if t, err := f.history.cache.Table(f.then, s.then.record.GetId(), s.then.revision); err == nil {
-			s.RowsThen = t.CurrentRows()
-		}
-	}
-	if s.Today != nil && s.today != nil {
-		if t, err := f.history.cache.Table(f.v, s.today.record.GetId(), s.today.revision); err == nil {
-			s.RowsToday = t.CurrentRows()
-		}
-	}
-}

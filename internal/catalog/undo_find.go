@@ -41,13 +41,20 @@ type finder struct {
 	wh      *WarehouseInfo
 	// steps are by the subjects of their objects.
 	steps map[string]*UndoStep
-	// vacated has the names outside of Path that a step would leave empty. The objects that had them go back too.
-	vacated map[string]bool
+	// vacated has the names outside of Path that a step would leave empty, and parents the namespaces that a step needs and
+	// that don't exist. The objects that had these names go back too.
+	vacated, parents map[string]bool
 	// hiddenDrops is true if the caller could see an object, but that it is dropped.
 	hiddenDrops bool
 }
 
-func (f *finder) covers(p Path) bool { return p.Within(f.Path) || p != nil && f.vacated[nameOf(p)] }
+// covers reports whether the object that had a name at the moment goes back.
+func (f *finder) covers(kind ObjectKind, then Path) bool {
+	if kind == NamespaceObject {
+		return then.Within(f.Path) || f.parents[nameOf(then)]
+	}
+	return then.Within(f.Path) || f.vacated[nameOf(then)]
+}
 
 // find adds a step for each visible object that differs from what it was at a revision.
 func (f *finder) find(ctx context.Context, to uint64) error {
@@ -55,10 +62,10 @@ func (f *finder) find(ctx context.Context, to uint64) error {
 	if err != nil {
 		return err
 	}
-	for names := -1; names < len(f.vacated); {
-		names = len(f.vacated)
+	for names := -1; names < len(f.vacated)+len(f.parents); {
+		names = len(f.vacated) + len(f.parents)
 		for subject, t := range trails {
-			if !t.asked || !t.first.Within(f.Path) && !t.path.Within(f.Path) && (t.kind == NamespaceObject || !f.covers(t.first)) {
+			if !t.asked || !f.covers(t.kind, t.first) && !t.path.Within(f.Path) {
 				continue
 			}
 			delete(trails, subject)
@@ -96,10 +103,26 @@ func (f *finder) add(subject string, t *trail) error {
 			return err
 		}
 	}
-	if f.steps[subject] = s; s.Possible() && s.vacates() && !s.Today.Within(f.Path) {
+	if f.steps[subject] = s; !s.Possible() {
+		return nil
+	}
+	return f.coverNamesFor(s)
+}
+
+// coverNamesFor extends the undo to the name that a step vacates, and to the namespace that it lacks.
+func (f *finder) coverNamesFor(s *UndoStep) error {
+	if s.vacates() && !s.Today.Within(f.Path) {
 		f.vacated[nameOf(s.Today)] = true
 	}
-	return nil
+	if len(s.Then) < 2 {
+		return nil
+	}
+	in := s.Then.Identifier().Namespace
+	parent, err := findObject(f.v, f.wh.Name, NamespaceObject, in)
+	if err == nil && parent == nil {
+		f.parents[nameOf(in)] = true
+	}
+	return err
 }
 
 // stepOf returns the step for a changed object, or nil if it is wholly hidden, outside of the undo, or came and went.
@@ -125,7 +148,7 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 	if s.today != nil && s.today.dropped == nil {
 		s.Today = s.today.path
 	}
-	if !f.covers(s.Then) && !s.Today.Within(f.Path) {
+	if !f.covers(t.kind, s.Then) && !s.Today.Within(f.Path) {
 		return nil, nil
 	}
 	if s.today == nil && t.kind != NamespaceObject {

@@ -14,6 +14,17 @@ func nameOf(p Path) string { return string(state.NamespaceKey("", p)) }
 // fills reports whether a table or a view gets a name that it does not have today.
 func (s *UndoStep) fills() bool { return s.Kind != NamespaceObject && (s.Undrops() || s.Renames()) }
 
+// vacatedBy returns the names that tables and views leave in some steps.
+func vacatedBy(steps []*UndoStep) map[string]bool {
+	vacated := map[string]bool{}
+	for _, s := range steps {
+		if s.vacates() {
+			vacated[nameOf(s.Today)] = true
+		}
+	}
+	return vacated
+}
+
 // keepNamesFilled skips each step that would leave such a name empty. It reports whether there was one.
 func (f *finder) keepNamesFilled(possible []*UndoStep) (found bool, err error) {
 	filled := map[string]bool{}
@@ -41,12 +52,7 @@ func (f *finder) keepNamesFilled(possible []*UndoStep) (found bool, err error) {
 
 // withUndrops moves the undrops of later transactions forward, if they take a name that a step of the next one vacates.
 func withUndrops(next, later []*UndoStep) []*UndoStep {
-	vacated := map[string]bool{}
-	for _, s := range next {
-		if s.vacates() {
-			vacated[nameOf(s.Today)] = true
-		}
-	}
+	vacated := vacatedBy(next)
 	for _, s := range later {
 		// Renames stay together.
 		if s.Renames() && vacated[nameOf(s.Then)] {

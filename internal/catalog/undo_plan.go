@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -50,7 +49,7 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 	if plan.To, err = h.resolve(v, wh, u.To); err != nil {
 		return nil, err
 	}
-	f := &finder{Undo: &u, history: h, v: v, then: v.At(plan.To), wh: wh, steps: map[string]*UndoStep{}, vacated: map[string]bool{}}
+	f := &finder{Undo: &u, history: h, v: v, then: v.At(plan.To), wh: wh, steps: map[string]*UndoStep{}, vacated: map[string]bool{}, parents: map[string]bool{}}
 	if err := f.find(ctx, plan.To); err != nil {
 		return nil, err
 	}
@@ -80,8 +79,8 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 	if !preview || len(plan.Steps) == 0 {
 		return plan, nil
 	}
-	for _, s := range plan.Steps {
-		f.countRows(s)
+	if err := f.describe(plan.Steps); err != nil {
+		return nil, err
 	}
 	return plan, plan.listChanges(ctx, v, f.steps, u.Sees)
 }
@@ -120,32 +119,6 @@ func compareSteps(a, b *UndoStep) int {
 
 func (p *UndoPlan) possible() []*UndoStep {
 	return slices.DeleteFunc(slices.Clone(p.Steps), func(s *UndoStep) bool { return !s.Possible() })
-}
-
-func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[string]*UndoStep, sees Sees) error {
-	return eachRevision(ctx, v, p.warehouse, p.To, nil, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
-		changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Verb == "label" || steps[c.subject()] == nil })
-		if p.MoreChanges = len(changes) > 0 && len(p.Changes) >= maxUndoChanges; p.MoreChanges {
-			return false, nil
-		}
-		for _, c := range changes {
-			const hidden = "It also loses changes that are hidden from you"
-			if visible, err := c.visible(v, sees); err != nil {
-				return false, err
-			} else if s := steps[c.subject()]; !visible {
-				if !slices.Contains(s.Warnings, hidden) {
-					s.Warnings = append(s.Warnings, hidden)
-				}
-				continue
-			}
-			if err := c.describe(v); err != nil {
-				return false, err
-			}
-			c.Updates = nil // a preview shows only the summary
-			p.Changes = append(p.Changes, c)
-		}
-		return true, nil
-	})
 }
 
 // NextSteps returns the steps of the next transaction, and how many are left for later ones. Renames may depend on each other,

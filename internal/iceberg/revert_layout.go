@@ -18,7 +18,7 @@ func (b *reverter) revertLayout() error {
 		b.warn("Spark can add further partition fields only after an upgrade to format 2")
 	}
 	if b.defaultSpecID != b.Earlier.defaultSpecID {
-		b.warn("It changes the partitioning. Stop PyIceberg's writers that have loaded the table: they would record wrong partitions")
+		b.warn("The undo changes the partitioning. Stop PyIceberg's writers that have loaded the table: they would record wrong partitions")
 	}
 	if err := b.setDefaultSpec(b.Earlier.defaultSpecID); err != nil {
 		return err
@@ -51,7 +51,7 @@ func (b *reverter) revertSpecs(schema *schemaBody) (removed bool) {
 		}
 		removed, b.changed, b.bindingChanged = true, true, true
 		if len(spec.Fields) > 0 {
-			b.warn("It removes the partitioning by %s, which does not fit the columns", partitionNames(spec))
+			b.warn("The undo removes the partitioning by %s, which does not fit the columns", partitionNames(spec))
 		}
 	}
 	for _, old := range b.Earlier.specs {
@@ -87,7 +87,7 @@ func (b *reverter) revertSortOrders(schema *schemaBody) {
 			orders = append(orders, order)
 		default:
 			b.changed = true
-			b.warn("It removes sort order %d, which does not fit the columns", order.ID)
+			b.warn("The undo removes sort order %d, which does not fit the columns", order.ID)
 		}
 	}
 	b.sortOrders = orders
@@ -115,7 +115,7 @@ func (b *reverter) removeMisfits(schema *schemaBody, all bool) error {
 	if ids == nil {
 		return nil
 	}
-	b.warn("It removes %d of its later snapshots, which don't fit the columns. Taking the undo back returns to the last one", len(ids))
+	b.warn("The undo removes %d of the later snapshots, which don't fit the columns. The undo can still be taken back", len(ids))
 	// Unlike an expiry, this leaves the earlier entries of the log, so that time travel still finds their snapshots.
 	gone := setOf(ids)
 	b.lists[SnapshotLog].edit(func(it item) []byte {

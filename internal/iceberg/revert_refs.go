@@ -107,6 +107,9 @@ func (b *reverter) bringBackPositions() {
 	}
 }
 
+// ReadersWarning is the warning for a name whose rows no longer descend from those of today.
+const ReadersWarning = "Streaming readers that have read past the moment fail. If a restart does not help, start them without their checkpoints, from now"
+
 // warnOfStreams names the streams that fail or lose rows if main leaves later snapshots.
 func (b *reverter) warnOfStreams() {
 	jobs, others, left := map[string]bool{}, false, map[int64]bool{}
@@ -124,15 +127,14 @@ func (b *reverter) warnOfStreams() {
 		}
 	}
 	if others {
-		b.warn("Its streaming writer will not write the removed rows again; to get them, rewind its source")
+		b.warn("The table's streaming writer will not write the removed rows again; to get them, rewind its source")
 	}
 	if len(jobs) > 0 {
-		b.warn("Its streaming writer, Flink job %s, can't resume from a later savepoint or checkpoint. "+
+		b.warn("The table's streaming writer, Flink job %s, can't resume from a later savepoint or checkpoint. "+
 			"Start it without one, and set its source to the first row that the table should get", someOf(slices.Sorted(maps.Keys(jobs))))
 	}
 	if was := b.base.currentSnapshotID; was != noSnapshot && was != b.currentSnapshotID {
-		b.warn("Streaming readers that have read past the moment will fail. Start them without their checkpoints, " +
-			"with Spark's stream-from-timestamp or Flink's start-snapshot-timestamp set to the time of the undo")
+		b.Warnings = append(b.Warnings, ReadersWarning)
 	}
 }
 

@@ -32,7 +32,7 @@ func (b *reverter) revertSchema() error {
 	identifiers := then.identifiers
 	if slices.ContainsFunc(identifiers, func(id int) bool { return restored.body.checkIdentifier(id) != nil }) {
 		identifiers = nil
-		b.warn("It gets no identifier fields, because one is optional now. If no row has a null there, set the table property %s to true, and set them again", propAllowRequired)
+		b.warn("The table gets no identifier fields, because one is optional now. If no row has a null there, set the table property %s to true, and set them again", propAllowRequired)
 	}
 	if restored, err = newSchema(earlier.id, fields, identifiers); err != nil {
 		return err
@@ -92,14 +92,14 @@ func (b *reverter) tellColumns(then, restored *schemaBody) error {
 			b.keep("column %s as %s", f.path, f.Type)
 		}
 		if old.Required != f.Required {
-			b.keep("column %s as optional", f.path)
+			b.keep("column %s without NOT NULL", f.path)
 		}
 		if now := today.fieldByID(f.ID); now != nil && b.retyped[f.ID] && now.Type.String() != f.Type.String() {
 			retyped = append(retyped, fmt.Sprintf("%s from %s to %s", f.path, now.Type, f.Type))
 		}
 	}
 	if retyped != nil {
-		b.warn("It changes column %s. Stop the writers that have loaded the table since the moment: their files could not be read", someOf(retyped))
+		b.warn("The undo changes column %s. Stop the writers that have loaded the table since the moment: their files could not be read", someOf(retyped))
 	}
 	return nil
 }

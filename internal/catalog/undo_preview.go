@@ -1,0 +1,74 @@
+package catalog
+
+import (
+	"context"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// describe adds what only a preview needs to the steps.
+func (f *finder) describe(steps []*UndoStep) error {
+	vacated := vacatedBy(steps)
+	for _, s := range steps {
+		if s.Kind != TableObject {
+			continue
+		}
+		if f.countRows(s); !s.Possible() {
+			continue
+		}
+		if s.fills() && vacated[nameOf(s.Then)] && !slices.Contains(s.Warnings, iceberg.ReadersWarning) {
+			s.Warnings = append(s.Warnings, iceberg.ReadersWarning)
+		}
+		if !s.Undrops() {
+			continue
+		}
+		if waits, err := purgeWaits(f.v, s.today.dropped); err != nil {
+			return err
+		} else if waits {
+			s.Warnings = append(s.Warnings, "The purge of the table is called off")
+		}
+	}
+	return nil
+}
+
+// countRows adds the rows of a table before and after a step. A damaged table has no count, and can still be dropped.
+func (f *finder) countRows(s *UndoStep) {
+	if s.then != nil {
+		if t, err := f.history.cache.Table(f.then, s.then.record.GetId(), s.then.revision); err == nil {
+			s.RowsThen = t.CurrentRows()
+		}
+	}
+	if s.Today != nil && s.today != nil {
+		if t, err := f.history.cache.Table(f.v, s.today.record.GetId(), s.today.revision); err == nil {
+			s.RowsToday = t.CurrentRows()
+		}
+	}
+}
+
+func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[string]*UndoStep, sees Sees) error {
+	return eachRevision(ctx, v, p.warehouse, p.To, nil, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
+		changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Verb == "label" || steps[c.subject()] == nil })
+		if p.MoreChanges = len(changes) > 0 && len(p.Changes) >= maxUndoChanges; p.MoreChanges {
+			return false, nil
+		}
+		for _, c := range changes {
+			const hidden = "It also loses changes that are hidden from you"
+			if visible, err := c.visible(v, sees); err != nil {
+				return false, err
+			} else if s := steps[c.subject()]; !visible {
+				if !slices.Contains(s.Warnings, hidden) {
+					s.Warnings = append(s.Warnings, hidden)
+				}
+				continue
+			}
+			if err := c.describe(v); err != nil {
+				return false, err
+			}
+			c.Updates = nil // a preview shows only the summary
+			p.Changes = append(p.Changes, c)
+		}
+		return true, nil
+	})
+}
