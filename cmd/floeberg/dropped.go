@@ -15,7 +15,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
 // ownWarehousePath returns a path below the warehouse of the command in the management API.
@@ -82,13 +81,13 @@ func undropCommand(connect connect, kind client.Kind, use string) *cobra.Command
 	cmd.Flags().StringVar(&req.ID, "id", "", "take the one with this id, from list --dropped, or with this UUID")
 	var recursive bool
 	var below recursion
-	var since string
+	since := new(time.Time)
 	switch kind {
 	case client.KindTable:
 		cmd.Flags().BoolVar(&req.Force, "force", false, "also if its files are missing, or its folder has a newer metadata file")
 	case client.KindNamespace:
 		cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "also the newest dropped namespace, table and view of each free name below it")
-		cmd.Flags().StringVar(&since, "since", "", "with --recursive: only the drops since this time or age, such as 10m, with or without a purge")
+		since = momentFlag(cmd.Flags(), "since", "with --recursive: only the drops since this time or age, such as 10m, with or without a purge")
 		cmd.Flags().BoolVar(&below.dryRun, "dry-run", false, "with --recursive: only list what would come back")
 		below.confirm = askAtTerminal(cmd)
 		cmd.Long = `Bring the newest dropped namespace of a name back. --recursive first lists what comes back, and
@@ -104,14 +103,10 @@ last drops: those of one principal, with pauses of at most two seconds.`
 				return err
 			}
 		}
-		if !recursive && (since != "" || below.dryRun) {
+		if !recursive && (!since.IsZero() || below.dryRun) {
 			return &usageError{errors.New("--since and --dry-run need --recursive")}
 		}
-		if since != "" {
-			if below.since, err = timetext.ParseMoment(since, time.Now()); err != nil {
-				return &usageError{fmt.Errorf("--since: %w", err)}
-			}
-		}
+		below.since = *since
 		u := undropping{remote: r, back: []undropped{}}
 		if recursive {
 			err = u.all(cmd.Context(), req, below)

@@ -55,7 +55,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
 		switch f := invalid.GetFlag(); f.Value.(type) {
-		case *durationValue, *lifetimeValue, *momentValue, *pastValue: // their errors already quote the value
+		case *durationValue, *lifetimeValue, *momentValue, *pastValue, *revisionValue: // their errors already quote the value
 			return &usageError{fmt.Errorf("--%s: %w", f.Name, invalid.Unwrap())}
 		}
 	}

@@ -123,3 +123,27 @@ func (v *pastValue) Set(text string) error {
 
 // Type implements pflag.Value.
 func (*pastValue) Type() string { return "moment" }
+
+// revisionValue is the revision of one change, or 0.
+type revisionValue uint64
+
+// String implements pflag.Value.
+func (v *revisionValue) String() string {
+	if *v == 0 {
+		return ""
+	}
+	return fmt.Sprint("r", uint64(*v))
+}
+
+// Set implements pflag.Value.
+func (v *revisionValue) Set(text string) error {
+	revision, ok := timetext.ParseRevision(text)
+	if !ok || revision == 0 {
+		return fmt.Errorf("expected a revision such as r1234, not %q; for a time or an age, use --to", text)
+	}
+	*v = revisionValue(revision)
+	return nil
+}
+
+// Type implements pflag.Value.
+func (*revisionValue) Type() string { return "revision" }

@@ -31,6 +31,8 @@ func TestAllFlagsTakeDaysAndDates(t *testing.T) {
 			times++
 		case f.Value.Type() == "moment":
 			forms = []string{"2026-01-31", "2026-01-31T12:00Z", "1d", "r1234"}
+		case f.Value.Type() == "revision":
+			forms = []string{"r1234"}
 		case aboutTime.MatchString(f.Name + " " + f.Usage):
 			t.Errorf("%s --%s takes a time or a duration: use momentFlag or durationFlag", cmd.CommandPath(), f.Name)
 		}

@@ -14,7 +14,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
 // undoOutput is the form of --output json.
@@ -37,7 +36,8 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 	var req management.UndoRequest
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	before := flags.String("before", "", "go back to just before the change with this revision, such as r1234")
+	var before revisionValue
+	flags.Var(&before, "before", "go back to just before the change with this revision, such as r1234")
 	pastFlag(flags, &req.To, "to", "the moment")
 	flags.StringVar(&req.By, "by", "", "only objects that this principal alone has changed, by its name or id")
 	dryRun := flags.Bool("dry-run", false, "only show the preview")
@@ -48,10 +48,12 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		if req.Path, err = nameArg(args[0]); err != nil {
 			return err
 		}
-		if req.To, err = undoMoment(req.To, *before); err != nil {
-			return err
-		}
-		if req.To == "" {
+		switch {
+		case before != 0 && req.To != "":
+			return &usageError{errors.New("--to and --before exclude each other: use one")}
+		case before != 0:
+			req.To = fmt.Sprint("r", uint64(before)-1)
+		case req.To == "":
 			return r.listUndoOffers(cmd, req.Path)
 		}
 		path, err := r.ownWarehousePath(cmd.Context(), "/undo")
@@ -114,21 +116,6 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		}), failure)
 	})
 	return cmd
-}
-
-// undoMoment returns the moment of the flags --to and --before, or "".
-func undoMoment(to, before string) (string, error) {
-	if before == "" {
-		return to, nil
-	}
-	revision, ok := timetext.ParseRevision(before)
-	switch {
-	case to != "":
-		return "", &usageError{errors.New("--to and --before exclude each other: use one")}
-	case !ok || revision == 0:
-		return "", &usageError{fmt.Errorf("--before takes the revision of a change, such as r1234, not %q; for a time or an age, use --to", before)}
-	}
-	return fmt.Sprint("r", revision-1), nil
 }
 
 func (o *undoOutput) possible() (steps int) {
