@@ -14,6 +14,8 @@ REFUSALS: dict[str, list[str]] = {
         "only supports merge-on-read",
         # It takes the id after that of the current schema, which an undo or a return to an earlier schema has made a used one.
         "Attempted to add schema with id",
+        # It converts a partition value to the type that the column has in another schema.
+        r"Could not convert string '\d+' to INT32",
     ],
     "Spark": [],
 }
