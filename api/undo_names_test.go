@@ -180,3 +180,16 @@ func TestPreviewOfASwapFollowsTheName(t *testing.T) {
 		t.Errorf("%s rows become %s: %+v", now, after, p)
 	}
 }
+
+func TestUndoIsNotWholeWithoutATableThatLeftItsCallersSight(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	l.PutPolicies("", adminAndWriters+`forbid (principal in Floeberg::Group::"writer", action, resource) when { resource has top && resource.top == "hr" };`)
+	l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": levels("hr")})
+	l.create("n.t", "")
+	moment := l.now()
+	l.rename("n.t", "hr.t")
+	if w := l.doAs("writer", 409, "POST", ownPath+"/undo", l.undoOf("n", moment)); strings.Contains(w.Body.String(), "hr") {
+		t.Error(w.Body)
+	}
+}

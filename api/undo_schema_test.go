@@ -237,3 +237,16 @@ func TestPreviewCountsRowsAndNamesStreams(t *testing.T) {
 		t.Error(told)
 	}
 }
+
+func TestUndoKeepsTheProtectionOfSharedFiles(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	l.create("n.t", "")
+	moment := l.now()
+	l.alter("n.t", `{"action":"set-properties","updates":{"gc.enabled":"false","a":"b"}}`)
+	kept := l.preview("admin", "n.t", moment, "").Steps[0].Kept
+	l.undo("n.t", moment)
+	if left := l.load("n.t").Metadata.Properties; left["gc.enabled"] != "false" || left["a"] != "" || fmt.Sprint(kept) != "[gc.enabled=false]" {
+		t.Errorf("the table has %v, and the preview keeps %v", left, kept)
+	}
+}

@@ -23,7 +23,7 @@ type UndoPreview struct {
 	Steps       []UndoStep `json:"steps"`
 	Changes     []Change   `json:"changes" doc:"Those of the objects since the moment, the oldest first."`
 	MoreChanges bool       `json:"more_changes" doc:"Later changes are left out."`
-	HiddenDrops bool       `json:"hidden_drops" doc:"Objects that others have dropped are not considered, because the caller lacks LoadDropped."`
+	HiddenDrops bool       `json:"hidden_drops" doc:"Some objects are not considered: others have dropped them and the caller lacks LoadDropped, or they have got a hidden name."`
 }
 
 // UndoStep is what an undo does to one object.

@@ -103,7 +103,7 @@ func (p *UndoPreview) Remarks(name func([]string) string) (remarks []string) {
 		remarks = append(remarks, "not back: "+firstOf(slices.Compact(slices.Sorted(slices.Values(leftOut)))))
 	}
 	if p.HiddenDrops {
-		remarks = append(remarks, "not considered: objects that others have dropped (you lack the right LoadDropped)")
+		remarks = append(remarks, "not considered: objects that others have dropped (this needs the right LoadDropped) or moved out of your sight")
 	}
 	if kept != nil {
 		remarks = append(remarks, "kept: "+firstOf(kept))

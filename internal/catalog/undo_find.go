@@ -44,7 +44,7 @@ type finder struct {
 	// vacated has the names outside of Path that a step would leave empty, and parents the namespaces that a step needs and
 	// that don't exist. The objects that had these names go back too.
 	vacated, parents map[string]bool
-	// hiddenDrops is true if the caller could see an object, but that it is dropped.
+	// hiddenDrops is true if an object that the caller could load has left its name, and its sight.
 	hiddenDrops bool
 }
 
@@ -170,21 +170,20 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 
 // hiddenStep returns what the caller may know of a step whose past it may not see, or nil.
 func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
-	if !s.Today.Within(f.Path) {
-		if s.Dropped && !f.hiddenDrops {
-			s.Dropped = false
-			f.hiddenDrops, err = f.Sees(s.Sighting)
+	if s.Today.Within(f.Path) {
+		today := Sighting{Kind: s.Kind, Warehouse: s.Warehouse, Names: []LabelledName{s.today.name()}}
+		if loads, err := f.Loads(today); err != nil || loads {
+			return &UndoStep{
+				Then: s.Today, Today: s.Today, Sighting: today, Reverts: true,
+				Problem: "Its past is hidden from you, for example by a row filter or a mask; ask an administrator",
+			}, err
 		}
-		return nil, err
 	}
-	today := Sighting{Kind: s.Kind, Warehouse: s.Warehouse, Names: []LabelledName{s.today.name()}}
-	if loads, err := f.Loads(today); err != nil || !loads {
-		return nil, err
+	// The caller can't tell a drop from a move to a hidden name.
+	if (s.Undrops() || s.Renames()) && !f.hiddenDrops {
+		f.hiddenDrops, err = f.Loads(Sighting{Kind: s.Kind, Warehouse: s.Warehouse, Names: s.Names[:1]})
 	}
-	return &UndoStep{
-		Then: s.Today, Today: s.Today, Sighting: today, Reverts: true,
-		Problem: "Its past is hidden from you, for example by a row filter or a mask; ask an administrator",
-	}, nil
+	return nil, err
 }
 
 // compare finds out whether an object that exists then and today differs by more than its name.

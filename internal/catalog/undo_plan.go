@@ -25,7 +25,7 @@ type UndoPlan struct {
 	// Changes are those that the steps remove, or would remove, the oldest first. MoreChanges is true if some are left out.
 	Changes     []*Change
 	MoreChanges bool
-	// HiddenDrops is true if objects stay dropped because the caller may not see dropped ones.
+	// HiddenDrops is true if objects stay away because others have dropped them, or moved them out of the caller's sight.
 	HiddenDrops bool
 	Index       uint64
 

@@ -102,9 +102,11 @@ func OwnUpdates(ctx context.Context, updates ...map[string]any) ([]Update, error
 	return ParseUpdates(ctx, raw)
 }
 
+const propGCEnabled = "gc.enabled"
+
 // OwnsFiles reports whether files that the table no longer needs may be deleted. If not, other tables may share them.
 func (t *Table) OwnsFiles() bool {
-	enabled, given := t.properties["gc.enabled"]
+	enabled, given := t.properties[propGCEnabled]
 	return !given || strings.EqualFold(enabled, "true")
 }
 

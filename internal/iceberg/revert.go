@@ -85,6 +85,10 @@ func (b *reverter) revertProperties() {
 			properties[name] = value
 		}
 	}
+	if !b.base.OwnsFiles() && b.Earlier.OwnsFiles() { // Another table may have taken some of the files since.
+		properties[propGCEnabled] = b.base.properties[propGCEnabled]
+		b.keep("%s=false", propGCEnabled)
+	}
 	if !maps.Equal(properties, b.base.properties) {
 		b.properties, b.changed = properties, true
 	}

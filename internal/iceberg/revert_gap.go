@@ -33,6 +33,6 @@ func (b *reverter) removeBehindGap() error {
 	if ids == nil {
 		return nil
 	}
-	b.warn("It removes %d of its snapshots that are older than the history of main. Their files wait like those of expired ones", len(ids))
+	b.warn("The undo removes %d of the snapshots, which are older than the history of main. Their files wait like those of expired ones", len(ids))
 	return b.removeSnapshots(ids)
 }

@@ -183,3 +183,18 @@ func TestFilesOfSnapshotsThatAnUndoRemovesAreDeletedLater(t *testing.T) {
 		l.wantData(good.files())
 	})
 }
+
+func TestUndoLooksForFilesThatWereAddedFromElsewhere(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		added := l.write(l.root+"/landing/a.parquet", nil)
+		l.overwrite("", added, "s3://another/b.parquet")
+		then := l.moment()
+		l.expireBehind()
+		if problem := l.planUndo(then).Steps[0].Problem; problem != "" {
+			t.Error(problem)
+		}
+		l.check(os.Remove(path(added)))
+		l.contains(fmt.Sprint(l.undo(then)), added)
+	})
+}

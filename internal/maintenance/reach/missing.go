@@ -2,6 +2,7 @@ package reach
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"slices"
 
@@ -22,7 +23,8 @@ type Finder interface {
 // fewFiles is how many files are looked for one by one. For more, a listing of the folders is faster.
 const fewFiles = 1000
 
-// MissingFiles returns, by snapshot id, one missing or damaged file of each snapshot that has some. It looks only into some folders.
+// MissingFiles returns, by snapshot id, one missing or damaged file of each snapshot that has some. It reads only manifests
+// in some folders, and takes a file that the store can't reach for present.
 func MissingFiles(ctx context.Context, store Finder, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error) {
 	s := &search{Finder: store, walker: Walker{Store: store, Folders: folders, Known: Known{}}}
 	missing := map[int64]string{}
@@ -52,7 +54,7 @@ func (s *search) missingIn(ctx context.Context, snapshot iceberg.Snapshot) (miss
 		switch {
 		case f.Missing || f.Damage != nil:
 			missing = f.Location
-		case f.Height == HeightLeaf && !f.Outside:
+		case f.Height == HeightLeaf || f.Outside:
 			leaves = append(leaves, f.Location)
 		}
 		return nil
@@ -68,6 +70,9 @@ func (s *search) missingIn(ctx context.Context, snapshot iceberg.Snapshot) (miss
 		exists := make([]bool, len(some))
 		err := parallel.Each(ctx, parallel.AtOnce(readsAtOnce), some, func(ctx context.Context, i int, location string) (err error) {
 			exists[i], err = s.Exists(ctx, location)
+			if errors.Is(err, storage.ErrOutside) || errors.Is(err, storage.ErrInvalidLocation) {
+				exists[i], err = true, nil
+			}
 			return err
 		})
 		if i := slices.Index(exists, false); i >= 0 || err != nil {
