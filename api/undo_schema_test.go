@@ -250,3 +250,14 @@ func TestUndoKeepsTheProtectionOfSharedFiles(t *testing.T) {
 		t.Errorf("the table has %v, and the preview keeps %v", left, kept)
 	}
 }
+
+// Java's clients could not load such a table.
+func TestNoColumnGetsTheNameOfAnEarlierPartitionField(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	l.do(200, "POST", "/v1/default/namespaces/n/tables", `{"name":"t","schema":`+structOf(field(1, "int", false))+`}`)
+	moment := l.now()
+	l.alter("n.t", `{"action":"add-spec","spec":{"fields":[{"source-id":1,"name":"c2","transform":"bucket[2]"}]}},{"action":"set-default-spec","spec-id":-1}`)
+	l.undo("n.t", moment)
+	l.refused(400, "give the column another one", "POST", tableAt("n.t"), `{"requirements":[],"updates":[`+setSchema(structOf(field(1, "int", false), field(2, "int", false)))+`]}`)
+}

@@ -28,10 +28,38 @@ func (b *builder) checkEvolution() error {
 	if key, ok := b.base.properties[propEncryptionKey]; ok && b.properties[propEncryptionKey] != key {
 		return invalidf("Cannot change or remove %s: files of the table are encrypted with this key", propEncryptionKey)
 	}
-	if b.currentSchemaID == b.base.currentSchemaID || b.replaced {
+	if b.currentSchemaID == b.base.currentSchemaID {
 		return nil
 	}
+	if err := b.checkPartitionNames(); err != nil || b.replaced {
+		return err
+	}
 	return b.checkColumns()
+}
+
+// checkPartitionNames refuses to give a column the name of a field of an earlier partition spec that is of another column. Java's
+// clients could no longer load the table.
+func (b *builder) checkPartitionNames() error {
+	after, err := b.currentSchema().parsed()
+	if err != nil {
+		return err
+	}
+	before, err := b.base.currentSchema().parsed()
+	if err != nil {
+		return err
+	}
+	conflicts := func(schema *schemaBody, f PartitionField) bool {
+		column := schema.fieldByName(f.Name)
+		return column != nil && !slices.Contains(f.SourceIDs, column.ID) && schema.fieldByID(f.SourceIDs[0]) != nil
+	}
+	for _, spec := range b.specs {
+		for _, f := range spec.Fields {
+			if spec.ID != b.defaultSpecID && conflicts(after, f) && !conflicts(before, f) {
+				return invalidf("Cannot create identity partition sourced from different field in schema: %s. The earlier partition spec %d has a field of that name, so give the column another one", f.Name, spec.ID)
+			}
+		}
+	}
+	return nil
 }
 
 // checkColumns compares the columns of the new current schema with those that had their ids before.
