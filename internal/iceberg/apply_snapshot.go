@@ -94,6 +94,8 @@ func (b *builder) setRef(ref namedRef) error {
 		} else {
 			at = b.now()
 		}
+		at = b.afterSnapshotLog(at)
+		b.addedMs = max(b.addedMs, at)
 		raw := appendIntMember([]byte{'{'}, "timestamp-ms", at)
 		raw = appendIntMember(raw, "snapshot-id", ref.SnapshotID)
 		b.lists[SnapshotLog].append(append(raw, '}'), 0)
@@ -107,6 +109,23 @@ func (b *builder) setRef(ref namedRef) error {
 	}
 	b.changed = true
 	return nil
+}
+
+// afterSnapshotLog moves the time of a new entry behind the last one of the snapshot log. DuckDB sorts the log by time, and reads the
+// last snapshot instead of the current one. Its sort is not stable, so equal times are no better.
+func (b *builder) afterSnapshotLog(ms int64) int64 {
+	const maxLeadMs = 100 // DuckDB ignores an entry until its time has come.
+	for last := range b.lists[SnapshotLog].newestFirst() {
+		lastMs, err := storedLong(last.raw, "timestamp-ms")
+		switch {
+		case err != nil || ms > lastMs || outOfOrder(ms, lastMs): // checkSnapshotLogOrder reports the errors
+			return ms
+		case lastMs < b.env.NowMs+maxLeadMs:
+			return lastMs + 1
+		}
+		return lastMs
+	}
+	return ms
 }
 
 func (b *builder) removeRef(name string) {
