@@ -35,6 +35,9 @@ func (b *reverter) revertRefs() error {
 		}
 	}
 	b.bringBackPositions()
+	if s, ok := b.Snapshot(b.Earlier.currentSnapshotID); ok && s.FirstRowID == nil && b.formatVersion > b.Earlier.formatVersion && b.formatVersion > 2 {
+		b.warn("The rows get no row ids until the next commit. Let that not be a MERGE of DuckDB, which would double them")
+	}
 	if b.Earlier.currentSnapshotID == noSnapshot {
 		return b.emptyMain()
 	}

@@ -20,14 +20,23 @@ REFUSALS: dict[str, list[str]] = {
     "Spark": [],
 }
 
+# The clients or the catalog refuse a column that has the name of a partition field.
+NAME_TAKEN = "Cannot create identity partition sourced from different field"
+
 
 def refuses(client: str, error: str) -> bool:
-    return any(re.search(pattern, error) for pattern in REFUSALS[client])
+    return any(re.search(pattern, error) for pattern in (NAME_TAKEN, *REFUSALS[client]))
 
 
 def cannot_delete(client: str, metadata: Metadata) -> bool:
     """DuckDB files its deletes under the current partition spec, so other clients don't apply them to files of earlier specs."""
     return client == "DuckDB" and len(metadata.raw["partition-specs"]) > 1
+
+
+def cannot_merge(client: str, metadata: Metadata) -> bool:
+    """DuckDB matches no row without a row id, so it inserts them again."""
+    current = next(s for s in metadata.raw["snapshots"] if s["snapshot-id"] == metadata.current)
+    return client == "DuckDB" and metadata.raw["format-version"] == 3 and "first-row-id" not in current
 
 
 def spoils_late_commit(client: str, loaded: Metadata, today: Metadata, deletes: bool) -> bool:

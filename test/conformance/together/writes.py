@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from catalog import Column, Metadata
 from lake import DONE, Client, Lake
-from limits import CONFLICT, cannot_delete, refuses
+from limits import CONFLICT, cannot_delete, cannot_merge, refuses
 from model import Fault, Table, Tag, Unfit
 from python_client import PyIceberg
 from sql_clients import DuckDB, Field
@@ -96,6 +96,8 @@ def delete(lake: Lake, client: Client) -> str:
 def merge(lake: Lake, client: Client) -> str:
     name, table, metadata = lake.pick(client)
     rows = lake.rows(metadata.columns, ids_to_delete(lake, client, table, metadata)[:2]) + lake.new_rows(metadata.columns, 1)
+    if cannot_merge(client.name, metadata):
+        raise Unfit
     return change(lake, client, name, table.with_rows(rows), "merge", metadata.columns, rows)
 
 
