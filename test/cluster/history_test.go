@@ -70,7 +70,8 @@ func undoDamage(t testing.TB, count int) time.Duration {
 		case 2:
 			must.Append(t, c, ns, name)
 		case 3:
-			schema := client.Object{"type": "struct", "fields": []client.Object{{"id": 100, "name": "other", "type": "string", "required": false}}}
+			schema := client.Schema()
+			schema["fields"].([]client.Object)[1] = client.Object{"id": 100, "name": "other", "type": "string", "required": false}
 			must.Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, nil, []client.Object{
 				{"action": "add-schema", "schema": schema}, {"action": "set-current-schema", "schema-id": -1}, client.SetProperty("broken", "yes"),
 			}))
