@@ -159,8 +159,12 @@ func workOf(t *testing.T, node *cluster.Node, batch func()) work {
 // time and the node's processor time.
 func costs(t *testing.T, node *cluster.Node, c *client.Client, count, requests int) map[string]work {
 	t.Helper()
-	some := rand.New(rand.NewPCG(1, uint64(count)))
-	table := func() string { return scale.Name(some.IntN(count)) }
+	// No table comes twice, because one in a cache would take less work.
+	order := rand.New(rand.NewPCG(1, uint64(count))).Perm(count)
+	table := func() (name string) {
+		name, order = scale.Name(order[0]), order[1:]
+		return name
+	}
 	page := ""
 	all := map[string]work{}
 	for _, kind := range []struct {
@@ -199,6 +203,9 @@ func costs(t *testing.T, node *cluster.Node, c *client.Client, count, requests i
 			}
 		}
 		size := requests / batches
+		if kind.name == "load" { // Fewer loads would allocate less than the reading of the metrics varies by.
+			size = few / 2 / batches
+		}
 		w := workOf(t, node, func() {
 			for range size {
 				send()
