@@ -76,7 +76,7 @@ func (b *browser) useTabs(c *cluster.Cluster) {
 
 	b.open(c.Nodes[0].URL + "/ui/catalog/view?in=fleet&in=recent")
 	b.read("SELECT 'second'")
-	b.follow("Versions")
+	b.follow("History")
 	b.read("SELECT 'first'")
 	b.look("versions")
 
