@@ -29,14 +29,17 @@ def refuses(client: str, error: str) -> bool:
 
 
 def cannot_delete(client: str, metadata: Metadata) -> bool:
-    """DuckDB files its deletes under the current partition spec, so other clients don't apply them to files of earlier specs."""
-    return client == "DuckDB" and len(metadata.raw["partition-specs"]) > 1
+    """DuckDB files its deletes under the current partition spec, so other clients don't apply them to files of earlier specs.
+
+    It also removes all deletion vectors of a Puffin file to replace one. Only manifests show whether Spark has put two into one file.
+    """
+    delete_files = int(metadata.snapshots[metadata.current]["summary"].get("total-delete-files", 0))
+    return client == "DuckDB" and (len(metadata.raw["partition-specs"]) > 1 or metadata.format == 3 and delete_files > 1)
 
 
 def cannot_merge(client: str, metadata: Metadata) -> bool:
     """DuckDB matches no row without a row id, so it inserts them again."""
-    current = next(s for s in metadata.raw["snapshots"] if s["snapshot-id"] == metadata.current)
-    return client == "DuckDB" and metadata.raw["format-version"] == 3 and "first-row-id" not in current
+    return client == "DuckDB" and metadata.format == 3 and "first-row-id" not in metadata.snapshots[metadata.current]
 
 
 def spoils_late_commit(client: str, loaded: Metadata, today: Metadata, deletes: bool) -> bool:
