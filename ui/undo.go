@@ -48,10 +48,6 @@ func (r *request) undoPreview(at place) (*management.UndoPreview, error) {
 	return preview, r.api.Get(r.Context(), warehouseAPI(at, "/undo"), query, preview)
 }
 
-func hasPossibleStep(p *management.UndoPreview) bool {
-	return slices.ContainsFunc(p.Steps, func(s management.UndoStep) bool { return s.Possible() })
-}
-
 // undoRemarks names what an undo leaves out, does not consider, or keeps, as the command line does. It is "" if there is nothing.
 func undoRemarks(p *management.UndoPreview) string {
 	return strings.Join(p.Remarks(func(path []string) string { return client.Name(path).String() }), "; ")

@@ -20,7 +20,7 @@ type UndoOffer struct {
 // out maintenance, labels, and the changes of an object before it got such a name.
 func UndoOffers(all []Change, name []string) (offers []UndoOffer) {
 	changes := slices.DeleteFunc(slices.Clone(all), func(c Change) bool {
-		return c.Maintenance || c.Operation == "label" || !isWithin(c.Path, name) && !isWithin(c.From, name)
+		return c.Maintenance || c.Operation == "label" || !catalog.Path(c.Path).Within(name) && !catalog.Path(c.From).Within(name)
 	})
 	for first := 0; first < len(changes); {
 		end := first + 1
@@ -32,8 +32,6 @@ func UndoOffers(all []Change, name []string) (offers []UndoOffer) {
 	}
 	return offers
 }
-
-func isWithin(path, top catalog.Path) bool { return path.Within(top) }
 
 // earlierSteps returns how many of the older changes must be undone together with a change.
 func earlierSteps(c *Change, older []Change, name []string) (n int) {
@@ -55,13 +53,13 @@ func earlierSteps(c *Change, older []Change, name []string) (n int) {
 			n = i
 		}
 	case c.Operation == "drop" && isNamespace:
-		for n < len(older) && older[n].Operation == "drop" && isWithin(older[n].Path, c.Path) && c.Time.Sub(older[n].Time) <= jobSpan {
+		for n < len(older) && older[n].Operation == "drop" && catalog.Path(older[n].Path).Within(c.Path) && c.Time.Sub(older[n].Time) <= jobSpan {
 			n++
 		}
 	case c.Operation == "drop":
 		// A swap ends with the drop of a table whose name another one has got by a rename.
 		o, i := previous(func(o *Change) bool { return o.UUID != nil && c.UUID != nil && *o.UUID == *c.UUID })
-		if isWithin(o.From, name) && slices.ContainsFunc(older[:i], func(next Change) bool {
+		if catalog.Path(o.From).Within(name) && slices.ContainsFunc(older[:i], func(next Change) bool {
 			return next.From != nil && slices.Equal(next.Path, o.From) && next.Revision > o.Revision
 		}) {
 			n = i

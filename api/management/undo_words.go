@@ -69,6 +69,16 @@ func (s *UndoStep) Text(today string) string {
 	return strings.Join(texts, ", ")
 }
 
+// PossibleSteps returns the number of steps that are to be made.
+func (p *UndoPreview) PossibleSteps() (n int) {
+	for _, s := range p.Steps {
+		if s.Possible() {
+			n++
+		}
+	}
+	return n
+}
+
 // Whole reports whether all objects get their names and rows back.
 func (p *UndoPreview) Whole() bool {
 	return !p.HiddenDrops && !slices.ContainsFunc(p.Steps, func(s UndoStep) bool { return s.LeftOut() })

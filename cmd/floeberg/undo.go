@@ -74,7 +74,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 			req.UnchangedSince = out.Revision
 		}
 		var result string
-		switch possible := out.possible(); {
+		switch possible := out.PossibleSteps(); {
 		case out.refused(&req):
 			result = out.lastLine("nothing was changed, because not all objects can be brought back", "to undo the rest, add --partial")
 		case possible == 0:
@@ -105,7 +105,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 			result = out.lastLine(result, fmt.Sprintf("to take that back: floeberg undo %s --to r%d", shellWord(client.Name(req.Path).String()), out.Revision))
 		}
 		var failure error
-		if !*dryRun && !out.Whole() && (!req.Partial || out.possible() == 0) {
+		if !*dryRun && !out.Whole() && (!req.Partial || out.PossibleSteps() == 0) {
 			failure = errors.New(result)
 		}
 		return cmp.Or(r.print(out, func(w io.Writer) (err error) {
@@ -116,15 +116,6 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		}), failure)
 	})
 	return cmd
-}
-
-func (o *undoOutput) possible() (steps int) {
-	for _, s := range o.Steps {
-		if s.Possible() {
-			steps++
-		}
-	}
-	return steps
 }
 
 // refused reports whether a request can't be carried out. With --by, the objects that others have changed too stop nothing.
