@@ -18,7 +18,7 @@ const (
 	forgetRows = 1024
 	// patchFromBytes is the size from which an old value may be stored as a patch. Those of an ordinary append are smaller.
 	patchFromBytes = 2048
-	// patchRowBytes is what the reading of one more row costs, in bytes of a value.
+	// patchRowBytes is the cost of reading one more row, in bytes of a value.
 	patchRowBytes = 256
 	// sweepPerCommand limits how many expired keys one command removes, so that many keys that expire together can't
 	// stall the log. It is well above the number of keys that one transaction can add, so sweeping keeps up.

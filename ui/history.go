@@ -143,10 +143,10 @@ func (c *console) events(r *request) (templ.Component, error) {
 	return eventsPage(r, &subject{place: at}, page), err
 }
 
-// wayBack is a sentence about a missing object, and a link to where it comes back.
+// wayBack is a sentence about a missing object, and a link to the page that restores it.
 type wayBack struct{ text, label, link string }
 
-// wayBackAfter returns what has become of this page's object, or nil if the error is another one or the user may not see that.
+// wayBackAfter describes the rename or drop of this page's missing object. It returns nil for other errors and for hidden objects.
 func (r *request) wayBackAfter(err error) *wayBack {
 	kind := client.MissingKind(err)
 	if kind == "" {

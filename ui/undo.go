@@ -48,7 +48,7 @@ func (r *request) undoPreview(at place) (*management.UndoPreview, error) {
 	return preview, r.api.Get(r.Context(), warehouseAPI(at, "/undo"), query, preview)
 }
 
-// undoRemarks names what an undo leaves out, does not consider, or keeps, as the command line does. It is "" if there is nothing.
+// undoRemarks returns the remarks of a preview as one sentence. It is "" if there is nothing.
 func undoRemarks(p *management.UndoPreview) string {
 	return strings.Join(p.Remarks(func(path []string) string { return client.Name(path).String() }), "; ")
 }

@@ -47,7 +47,7 @@ func (c *Change) Label() string {
 	return c.Operation
 }
 
-// Holder tells the objects apart that have had a name.
+// Holder labels the change's object among all objects that have had a name.
 func (c *Change) Holder(name []string) string {
 	switch {
 	case slices.Equal(c.Today, name) || c.UUID == nil:

@@ -117,8 +117,8 @@ var actionsOf = map[catalog.ObjectKind]struct{ create, change, rename, drop auth
 	catalog.ViewObject:      {authz.ActionCreateView, authz.ActionReplaceView, authz.ActionRenameView, authz.ActionDropView},
 }
 
-// rightsToCreate returns the rights to give an object a name. The caller must see what may have the name, because a conflict
-// would reveal it.
+// rightsToCreate returns the rights to give an object a name. They include the right to load any holder of that name, because a
+// conflict would reveal the holder.
 func rightsToCreate(c *serve.Call, kind catalog.ObjectKind, path catalog.Path) []right {
 	parent := onWarehouse(c)
 	if in := path.Identifier().Namespace; len(in) > 0 {

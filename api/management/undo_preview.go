@@ -16,7 +16,7 @@ type UndoRequest struct {
 	Partial        bool     `json:"partial,omitempty" doc:"Leaves out the objects that can't go back."`
 }
 
-// UndoPreview is what an undo would do.
+// UndoPreview lists the steps of an undo and the changes that they remove.
 type UndoPreview struct {
 	To          uint64     `json:"to" doc:"The revision of the moment."`
 	Revision    uint64     `json:"revision" doc:"The revision that the preview shows."`
@@ -26,7 +26,7 @@ type UndoPreview struct {
 	HiddenDrops bool       `json:"hidden_drops" doc:"Some objects are not considered: others have dropped them and the caller lacks LoadDropped, or they have got a hidden name."`
 }
 
-// UndoStep is what an undo does to one object.
+// UndoStep is the part of an undo that concerns one object.
 type UndoStep struct {
 	Kind string `json:"kind" schema:"enum: [namespace, table, view]"`
 	// Then and Today are null if the object is not in the catalog at that time.

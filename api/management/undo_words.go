@@ -50,7 +50,7 @@ func (p *UndoPreview) RowsByName() func(*UndoStep) (now, after string) {
 	}
 }
 
-// Text returns what the step does, or why it is left out. The argument is the object's name of today.
+// Text describes the step's actions, or the reason for leaving it out. The argument is the object's name of today.
 func (s *UndoStep) Text(today string) string {
 	switch {
 	case s.Problem != nil:
@@ -98,7 +98,7 @@ func (p *UndoPreview) Settle(result *UndoResult) {
 	}
 }
 
-// Remarks names what an undo leaves out, does not consider, or keeps. The function name spells the name of an object.
+// Remarks lists the objects that are left out, notes hidden drops, and lists the settings that stay. The function name spells the name of an object.
 func (p *UndoPreview) Remarks(name func([]string) string) (remarks []string) {
 	var leftOut, kept []string
 	for _, s := range p.Steps {

@@ -27,7 +27,7 @@ func commandOn(cmd *cobra.Command, words string, name client.Name) string {
 	return line
 }
 
-// withWayBack adds to an error about a missing name where the object is, if the caller may see that.
+// withWayBack adds the object's rename or drop to an error about a missing name, if the caller may see the object.
 func (r *remote) withWayBack(cmd *cobra.Command, args []string, err error) error {
 	kind := client.MissingKind(err)
 	if kind == "" || len(args) == 0 {
@@ -45,7 +45,7 @@ func (r *remote) withWayBack(cmd *cobra.Command, args []string, err error) error
 	return err
 }
 
-// wayBack returns what has become of a missing object and the command that brings it back, or "".
+// wayBack describes the rename or drop of a missing object, with the command that brings it back. It returns "" if there was none.
 func (r *remote) wayBack(ctx context.Context, cmd *cobra.Command, kind client.Kind, name client.Name) string {
 	var last management.ChangeList
 	if path, err := r.ownWarehousePath(ctx, "/changes"); err == nil && kind != client.KindNamespace {

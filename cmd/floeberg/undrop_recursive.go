@@ -55,7 +55,7 @@ func (r recursion) choose(top client.Name, drops []management.Dropped) (back, st
 	return back, stay
 }
 
-// all brings a namespace back, unless it exists, and then what was dropped below it. It goes on after a refusal.
+// all brings a namespace back, unless it exists, and then the dropped objects below it. It goes on after a refusal.
 func (u *undropping) all(ctx context.Context, top management.Undrop, r recursion) error {
 	if top.As == nil {
 		top.As = top.Path

@@ -15,7 +15,7 @@ type History struct {
 	Bytes uint64
 	// Continued is the revision after the last restore or recovery, or 0.
 	Continued uint64
-	// Warehouse is set if the oldest revision is that of one warehouse, whose history is shorter than the cluster's; see View.In.
+	// Warehouse names the warehouse if its history is shorter than the cluster's. Oldest is then its horizon; see View.In.
 	Warehouse string
 }
 

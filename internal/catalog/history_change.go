@@ -34,7 +34,7 @@ type Change struct {
 	Principal, PrincipalName string
 	Purge                    bool
 
-	// UUID is that of a table or a view, and Today the name of the object now, or nil if it is not in the catalog. Both are set
+	// UUID identifies a table or a view. Today is the object's current name, or nil if it is not in the catalog. Both are set
 	// once the change was found visible.
 	UUID  string
 	Today Path

@@ -20,7 +20,7 @@ type plan struct {
 	restored map[string]*state.Namespace
 	// principal and principalName are the caller.
 	principal, principalName string
-	// mayTake is that of setMayTake.
+	// mayTake decides whether the caller may have the folders of a waiting purge.
 	mayTake MayTake
 
 	core *core

@@ -56,7 +56,7 @@ func (f *finder) covers(kind ObjectKind, then Path) bool {
 	return then.Within(f.Path) || f.vacated[nameOf(then)]
 }
 
-// find adds a step for each visible object that differs from what it was at a revision.
+// find adds a step for each visible object that has changed since a revision.
 func (f *finder) find(ctx context.Context, to uint64) error {
 	trails, err := f.trails(ctx, f.v, f.wh.Name, to)
 	if err != nil {
@@ -168,7 +168,7 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 	return f.hiddenStep(s)
 }
 
-// hiddenStep returns what the caller may know of a step whose past it may not see, or nil.
+// hiddenStep replaces a step with a hidden past by an impossible one. It returns nil if the object is hidden today too.
 func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
 	if s.Today.Within(f.Path) {
 		today := Sighting{Kind: s.Kind, Warehouse: s.Warehouse, Names: []LabelledName{s.today.name()}}
@@ -179,7 +179,7 @@ func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
 			}, err
 		}
 	}
-	// The caller can't tell a drop from a move to a hidden name.
+	// A drop and a move to a hidden name get the same answer.
 	if (s.Undrops() || s.Renames()) && !f.hiddenDrops {
 		f.hiddenDrops, err = f.Loads(Sighting{Kind: s.Kind, Warehouse: s.Warehouse, Names: s.Names[:1]})
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// UndoStep is what an undo does to one object.
+// UndoStep is the part of an undo that concerns one object.
 type UndoStep struct {
 	// Then and Today are its names. Then is nil if it is newer than the moment, and Today if it is not in the catalog.
 	Then, Today Path
@@ -14,7 +14,7 @@ type UndoStep struct {
 	Sighting
 	// Reverts is true if its metadata or its properties change.
 	Reverts bool
-	// Kept names what does not go back, such as "format version 3". Warnings are consequences that users may not expect.
+	// Kept lists the settings that stay, such as "format version 3". Warnings are consequences that users may not expect.
 	Kept, Warnings []string
 	// RowsThen and RowsToday are nil unless the object is a table at that time, with a count. Only a preview has them.
 	RowsThen, RowsToday *iceberg.RowCount
@@ -51,10 +51,10 @@ func (s *UndoStep) Path() Path {
 // Possible reports whether the step is to be made.
 func (s *UndoStep) Possible() bool { return s.Problem == "" && s.Skipped == "" }
 
-// Differs reports whether the object differs from what it was in a way that an undo can change.
+// Differs reports whether the step has an action: a drop, an undrop, a rename or a revert.
 func (s *UndoStep) Differs() bool { return s.Drops() || s.Undrops() || s.Renames() || s.Reverts }
 
-// LeftOut reports whether the object stays different from what it was.
+// LeftOut reports whether the step has an action that is not made.
 func (s *UndoStep) LeftOut() bool { return s.Differs() && !s.Possible() }
 
 // vacates reports whether a table or a view leaves the name that it has today.

@@ -14,7 +14,7 @@ func (c *Change) subject() string {
 	return string(c.event.Id)
 }
 
-// trail has what the timeline says of one object since a moment.
+// trail summarizes the changes of one object since a moment.
 type trail struct {
 	kind        ObjectKind
 	id          []byte

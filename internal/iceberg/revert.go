@@ -23,7 +23,7 @@ type Reverted struct {
 	Emptied *Snapshot
 	// Returned are the snapshots that had left the table. Removed are those that leave it, and whose files must wait.
 	Returned, Removed []Snapshot
-	// Kept names what does not go back, such as "format version 3". Warnings are sentences about consequences.
+	// Kept lists the settings that stay, such as "format version 3". Warnings are sentences about consequences.
 	Kept, Warnings []string
 }
 

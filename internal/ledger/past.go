@@ -32,7 +32,7 @@ func forgotten(h state.History) error {
 		of, state.Time(h.OldestMs).Format(time.RFC3339Nano), h.Oldest)
 }
 
-// InWarehouse returns a view whose History is that of one warehouse. Closing it closes v.
+// InWarehouse returns a view with one warehouse's History. Closing it closes v.
 func InWarehouse(v *state.View, warehouse string) (*state.View, error) {
 	in, err := v.In(warehouse)
 	if err != nil {

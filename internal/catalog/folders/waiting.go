@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// handedOver is the value in SpaceWaitingPurge of a folder that another table or view has got since. That one's readers may
+// handedOver is the value in SpaceWaitingPurge of a folder that another table or view has got since. The new owner's readers may
 // have the files, and its own purge guards the folder from then on. So any principal can replace a table at a fixed location.
 var handedOver = []byte{1}
 

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Mark tells who has written a metadata file of a table. It is the first and the last digits of the UUID in the file's name:
+// Mark identifies the table and the cluster that have written a metadata file. It is the first and the last digits of the UUID in the file's name:
 // hashes of the table's id, which a restore keeps and a register does not, and of the cluster's id.
 type Mark struct{ table, cluster string }
 
@@ -52,7 +52,7 @@ func markIn(location string) Mark {
 // removed, or that a register has overwritten.
 type ownFiles struct {
 	mark Mark
-	// inherited is when this cluster took over the state of another one. That one may still run, and its later files are its own.
+	// inherited is when this cluster took over the state of another one. That cluster may still run, and its later files are its own.
 	inherited   time.Time
 	overwritten []string
 }

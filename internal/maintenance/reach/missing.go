@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Finder is a Store that also tells which files exist.
+// Finder is a Store that can also look for files and list them.
 type Finder interface {
 	Store
 	// Exists reports whether an object exists.
