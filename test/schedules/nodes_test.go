@@ -34,6 +34,8 @@ type node struct {
 	damaged bool
 	// forgetful is set from a loss, or the emptying of its folder, until the node has caught up.
 	forgetful bool
+	// reverted is set while the node may be an old copy, because the images of the machines were taken apart.
+	reverted bool
 	// These are set once the operator has tried to remove or to demote the node.
 	removalAsked, demotionAsked bool
 	// oldCopy is a copy of its folder, or "". oldVoters is the number of voters then.
@@ -63,7 +65,7 @@ func isRemoved(n *node) bool {
 // abstains reports whether a running node has lost data, and was told so by another. It may have caught up before, with a
 // leader that it should not have elected.
 func abstains(n *node) bool {
-	return n.damaged && strings.Contains(n.process.node.Status().NotReady, "old copy")
+	return (n.damaged || n.reverted) && strings.Contains(n.process.node.Status().NotReady, "old copy")
 }
 
 // voters returns the voters in the newest configuration that a running node has.

@@ -87,6 +87,7 @@ type run struct {
 	// restoring keeps clients from writing, because a restore needs an empty cluster.
 	restoring bool
 	backup    *backedUp
+	images    *images
 	// restores counts the restores that have failed, because a new attempt needs a new id.
 	restores int
 }

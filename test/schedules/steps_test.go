@@ -26,6 +26,7 @@ var families = [][]step{
 	{{3, (*run).copyOne}, {3, (*run).loseFile}, {2, (*run).rollBack}, {1, (*run).replaceOne}, {1, (*run).rollBackUnseen}, {1, (*run).rollBackSeen}},
 	{{2, (*run).recoverOne}},
 	{{2, (*run).backUp}, {2, (*run).restore}},
+	{{2, (*run).imageAll}, {2, (*run).revertAll}, {1, (*run).revertApart}},
 }
 
 func drawSteps(random *rand.Rand, count int) (steps []step) {
