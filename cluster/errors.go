@@ -68,4 +68,4 @@ var (
 )
 
 // foreignDataHint follows the name of a node that has the data of another cluster.
-const foreignDataHint = `its data folder may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, move its data aside (all but audit/)`
+const foreignDataHint = `its data folder may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, move its data aside ("floeberg cluster reset")`

@@ -215,7 +215,7 @@ func (m *memberCheck) updateAddress(ctx context.Context) (reason string) {
 
 // rejoinHint explains how a removed node can join again.
 const rejoinHint = "this node was removed from its cluster and serves nothing any more; to come back, stop this node, " +
-	"move its data aside (all but audit/) and start it with --join; " + raftstore.KeepHint
+	`move its data aside ("floeberg cluster reset") and start it with --join; ` + raftstore.KeepHint
 
 // end stops raft after a removal: the node serves nothing and holds no elections. The
 // process stays up, so that operators can read the reason.

@@ -64,7 +64,7 @@ var removeNode = &change{
 	consequences: []string{
 		"This is permanent. The cluster has one copy of its data less, and the removed node answers no more requests.",
 		"Its audit records can no longer be searched. Keep its folder audit/.",
-		"To bring the node back, move its data aside (all but audit/), and start it with --join.",
+		"To bring the node back, move its data aside with floeberg cluster reset, and start it with --join.",
 		"If its machine is lost, don't remove it. Start a new machine with the same node-id instead.",
 	},
 	request: func(id string) (string, any) { return clusterAPI + "/members/" + client.Segment(id) + "/remove", nil },

@@ -11,7 +11,7 @@ import (
 // RepairHint explains how to repair a node with damaged files. The node must be
 // removed first: a voter without its term and vote could vote twice.
 const RepairHint = `take this node out of the cluster ("floeberg cluster remove" with its id, on another node); if that succeeds, ` +
-	`move its data aside (all but audit/) and start it again, and it gets the data of the others; ` + KeepHint
+	`move its data aside ("floeberg cluster reset") and start it again, and it gets the data of the others; ` + KeepHint
 
 // KeepHint follows each advice to move a node's data aside. No node can know that the others have all of it.
 const KeepHint = "keep the old data until you have seen that the cluster has the latest changes"

@@ -30,7 +30,7 @@ answer was lost.`)
 		clusterMemberCommand(connect, "remove", "Remove a node from the cluster permanently, dead or alive", "Remove the node %s from the cluster permanently?"),
 		clusterMemberCommand(connect, "promote", "Give a node a vote", ""),
 		clusterMemberCommand(connect, "demote", "Remove a node's vote; it becomes a read replica", "Remove the vote of the node %s?"),
-		clusterTransferCommand(connect), clusterUpgradeCommand(connect), clusterRecoverCommand(), clusterKeyringCommand(connect),
+		clusterTransferCommand(connect), clusterUpgradeCommand(connect), clusterRecoverCommand(), clusterResetCommand(), clusterKeyringCommand(connect),
 	)
 	return cmd
 }
@@ -128,7 +128,7 @@ func clusterLeaveCommand(connect connect) *cobra.Command {
 		Short: "Remove the called node from its cluster permanently",
 		Long: `Remove the called node from its cluster permanently. A leader hands over leadership first.
 The process keeps running but serves nothing: stop it. To rejoin, move the node's data
-aside, except audit/, and start the node with --join.`,
+aside with "cluster reset", and start the node with --join.`,
 		Args: noArgs,
 	}
 	confirm := yesFlag(cmd)

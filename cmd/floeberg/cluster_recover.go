@@ -43,13 +43,14 @@ func clusterRecoverCommand() *cobra.Command {
 		Short: "Bootstrap the cluster again from one node's data, after a permanent loss of quorum",
 		Long: `Bootstrap the cluster again from one node's data, after a majority was lost permanently.
 This is the last resort: changes that only the lost nodes had are lost. The command works
-on the data folder of a stopped node, and keeps a copy of the old data.
+on the data folder of a stopped node, and keeps a copy of the old data. Root runs it as the
+owner of the folder. --survey only reads, and needs room for a copy of the log in $TMPDIR.
 
   floeberg cluster recover --survey --data-dir /mnt/node2 --data-dir /mnt/node3
   floeberg cluster recover --data-dir /var/lib/floeberg [--peers peers.json]
 
-Recover the node with the most entries, and let the others join it with empty data
-folders. Without --peers, that node is the only member at first. The file of --peers is a
+Recover the node with the most entries, and let the others join it after "cluster
+reset". Without --peers, that node is the only member at first. The file of --peers is a
 JSON list:
 
   [{"id":"node3","address":"10.0.0.3:8182","non_voter":false}]`,
@@ -90,7 +91,7 @@ JSON list:
 
 // recoveryError turns errors about the input into usage errors.
 func recoveryError(err error) error {
-	for _, asked := range []error{recovery.ErrPeers, recovery.ErrRefused, datadir.ErrOtherNode, recovery.ErrOtherCluster, recovery.ErrNoDataFolder} {
+	for _, asked := range []error{recovery.ErrPeers, recovery.ErrRefused, datadir.ErrOtherNode, recovery.ErrOtherCluster, datadir.ErrNoDataFolder} {
 		if errors.Is(err, asked) {
 			return &usageError{err}
 		}
@@ -119,6 +120,9 @@ func surveyFolders(p *printer, dirs []string, logger *slog.Logger) error {
 }
 
 func recoverCluster(ctx context.Context, p *printer, opts recovery.Options, force bool, confirm func(string) error) (err error) {
+	if err := datadir.SwitchToOwner(opts.DataDir); err != nil {
+		return err
+	}
 	r, err := recovery.Open(opts)
 	if err != nil {
 		return recoveryError(err)
@@ -180,7 +184,7 @@ func explain(w io.Writer, r *recovery.Recovery) error {
 		}
 	}
 	if len(empty) > 0 {
-		fmt.Fprintf(w, "Never start %s with old data again. Move that data aside, except audit/. Keep it if --survey shows that it has an entry after %d or a higher last term.\n", strings.Join(empty, ", "), was.LastIndex)
+		fmt.Fprintf(w, "Never start %s with old data again. Move that data aside with floeberg cluster reset. Keep it if it has an entry after %d or a higher last term.\n", strings.Join(empty, ", "), was.LastIndex)
 	}
 	return nil
 }

@@ -35,7 +35,13 @@ func launch(t *testing.T, args ...string) *process {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &process{Cmd: exec.Command(self, args...), ended: make(chan error, 1)}
+	return launchCommand(t, exec.Command(self, args...))
+}
+
+// launchCommand starts a command that runs the program of this test.
+func launchCommand(t *testing.T, cmd *exec.Cmd) *process {
+	t.Helper()
+	p := &process{Cmd: cmd, ended: make(chan error, 1)}
 	p.Env = append(os.Environ(), asProgram+"=yes", "FLOEBERG_BOOTSTRAP_KEY="+testKey)
 	p.Stdout, p.Stderr = &p.stdout, &p.stderr
 	if err := p.Start(); err != nil {
@@ -56,7 +62,7 @@ func launch(t *testing.T, args ...string) *process {
 			<-done
 		}
 		if t.Failed() {
-			t.Logf("%v printed:\n%s%s", args, p.stdout.String(), p.stderr.String())
+			t.Logf("%v printed:\n%s%s", cmd.Args[1:], p.stdout.String(), p.stderr.String())
 		}
 	})
 	return p

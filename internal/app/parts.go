@@ -109,6 +109,10 @@ func (a *App) joinCluster(ctx context.Context) error {
 		return fmt.Errorf("joining the cluster: %w", err)
 	}
 	a.node = node
+	if !a.dir.MayBootstrap() && !node.InCluster() {
+		a.logger.InfoContext(ctx, "the data folder was reset, so this node only joins a running cluster; "+
+			"to bootstrap a new one, stop the node and run floeberg cluster reset --allow-bootstrap")
+	}
 	a.ledger = ledger.New(node, ledger.Options{
 		AnswerLifetime: answerLifetime, MaxChangeBytes: a.config.MaxChangeBytes(), Conflict: a.metrics.CommitConflict, Leads: node.Leads,
 		AskForTurn: func(ctx context.Context, question []byte) ([]byte, error) {
@@ -162,7 +166,7 @@ func (a *App) clusterOptions() cluster.Options {
 		Events: metrics.ClusterEvents(a.metrics),
 		Halt:   a.halt,
 	}
-	if c.BootstrapExpect == 0 {
+	if c.BootstrapExpect == 0 || !a.dir.MayBootstrap() {
 		opts.BootstrapExpect = cluster.NeverBootstrap
 	}
 	if c.ClusterTLS.IsSet() {

@@ -130,7 +130,7 @@ func TestInterruptedRecovery(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := recovery.Open(recovery.Options{DataDir: dir, Logger: nowhere})
-	if !errors.Is(err, recovery.ErrNoDataFolder) || !strings.Contains(err.Error(), kept) {
+	if !errors.Is(err, datadir.ErrNoDataFolder) || !strings.Contains(err.Error(), kept) {
 		t.Errorf("another recovery: %v", err)
 	}
 	// … and after the third, without a state.
@@ -157,7 +157,7 @@ func TestRefusedRecovery(t *testing.T) {
 		err  error
 		says string
 	}{
-		"no folder":        {recovery.Options{DataDir: filepath.Join(dir, "x")}, recovery.ErrNoDataFolder, "there is no raft"},
+		"no folder":        {recovery.Options{DataDir: filepath.Join(dir, "x")}, datadir.ErrNoDataFolder, "there is no raft"},
 		"newer format":     {recovery.Options{DataDir: newer}, datadir.ErrNewerFormat, "format 99"},
 		"another node":     {recovery.Options{DataDir: dir, NodeID: "n2"}, datadir.ErrOtherNode, `"n1"`},
 		"not among peers":  {recovery.Options{DataDir: dir, Peers: []recovery.Peer{{ID: "n2", Address: "10.0.0.2:8182"}}}, recovery.ErrPeers, "n1"},

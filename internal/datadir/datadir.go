@@ -1,4 +1,4 @@
-// Package datadir manages a node's data folder: its lock, its format and its owner.
+// Package datadir manages a node's data folder: its lock, its format, its owner and its reset.
 package datadir
 
 import (
@@ -25,6 +25,14 @@ const (
 	AdminKey = "admin.key"
 	// PendingSuffix ends the name of a file whose content is not in force yet.
 	PendingSuffix = ".pending"
+	// Recovering holds the new log and state while a recovery writes them.
+	Recovering = "recovering"
+	// RecoveryPrefix begins the name of a folder with the log and the state from before a recovery.
+	RecoveryPrefix = "before-recovery-"
+	// TimeInName is the layout of the time that ends such a name.
+	TimeInName = "20060102T150405Z"
+	// LostAndFound is the folder that a new ext4 volume has.
+	LostAndFound = "lost+found"
 
 	// journalFile has the newest entries of the Raft log while a node runs, and after a crash.
 	journalFile = Raft + "/journal"
@@ -43,8 +51,8 @@ var (
 // Dir is a data folder that this process has locked.
 type Dir struct {
 	path string
-	lock *os.File
-	// program is the second line of the format file; "" if the folder has an unknown format.
+	lock *os.File // nil if the folder is only read and has no lock file
+	// program is the second line of the format file; "" if this process does not write that file.
 	program string
 }
 
@@ -54,18 +62,34 @@ func Open(path, version string) (*Dir, error) {
 	if err := create(path); err != nil {
 		return nil, fmt.Errorf("data-dir: creating the folder: %w; create it, or choose another with --data-dir", err)
 	}
+	if err := CheckUser(path); err != nil {
+		return nil, fmt.Errorf("data-dir: %w", err)
+	}
 	if err := restrict(path); err != nil {
 		return nil, fmt.Errorf("data-dir: %w", err)
 	}
+	d, err := lockFolder(path)
+	if err != nil {
+		return nil, err
+	}
+	if err := CheckReset(path); err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
+	if err := d.updateFormat(version); err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
+	return d, nil
+}
+
+func lockFolder(path string) (*Dir, error) {
 	file, err := os.OpenFile(filepath.Join(path, lockFile), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("data-dir: %w", err)
 	}
-	if err := lock(file); err != nil {
-		err = fmt.Errorf("data-dir: %w%s: %s; stop that process, or choose another folder with --data-dir", err, lockHolder(file), path)
-		return nil, errors.Join(err, file.Close())
+	if err := lock(file, exclusive); err != nil {
+		return nil, lockError(err, file, path)
 	}
-	// The process id is only for the message above. The lock is the kernel's and ends
+	// The process id is only for the message of lockError. The lock is the kernel's and ends
 	// with the process.
 	if err := file.Truncate(0); err == nil {
 		_, err = fmt.Fprintf(file, "%d\n", os.Getpid())
@@ -73,8 +97,28 @@ func Open(path, version string) (*Dir, error) {
 			return nil, errors.Join(fmt.Errorf("data-dir: %w", err), file.Close())
 		}
 	}
+	return &Dir{path: path, lock: file}, nil
+}
+
+// lockError explains why a folder can't be locked, and closes its lock file.
+func lockError(err error, file *os.File, path string) error {
+	err = fmt.Errorf("data-dir: %w%s: %s; stop that process, or choose another folder with --data-dir", err, lockHolder(file), path)
+	return errors.Join(err, file.Close())
+}
+
+// OpenToRead is Open for a caller that only reads. It changes nothing in the folder, which may be
+// read-only or another user's. No node starts in the folder until Close.
+func OpenToRead(path, version string) (*Dir, error) {
+	file, err := os.Open(filepath.Join(path, lockFile))
+	if err == nil {
+		if err := lock(file, shared); err != nil {
+			return nil, lockError(err, file, path)
+		}
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("data-dir: %w", err)
+	}
 	d := &Dir{path: path, lock: file}
-	if err := d.checkFormat(version); err != nil {
+	if err := checkFormat(path, version); err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
 	return d, nil
@@ -98,14 +142,11 @@ func restrict(path string) error {
 	if err != nil || info.Mode().Perm() == 0o700 {
 		return err
 	}
-	entries, err := os.ReadDir(path)
+	names, err := namesIn(path)
 	if err != nil {
 		return err
 	}
-	ours := slices.ContainsFunc(entries, func(e os.DirEntry) bool {
-		return slices.Contains([]string{lockFile, formatFile, Raft, State, AdminKey, AdminKey + PendingSuffix}, e.Name())
-	})
-	if len(entries) > 0 && !ours {
+	if isForeign(names, lockFile, formatFile, Raft, State, AdminKey, AdminKey+PendingSuffix) {
 		return fmt.Errorf("%s is open to other users and holds files that are not floeberg's; "+
 			"choose an empty folder, or restrict this one with chmod 700", path)
 	}
@@ -113,6 +154,22 @@ func restrict(path string) error {
 		return fmt.Errorf("removing other users' access to the folder: %w", err)
 	}
 	return nil
+}
+
+// namesIn returns the sorted names in a folder.
+func namesIn(path string) ([]string, error) {
+	entries, err := os.ReadDir(path)
+	names := make([]string, len(entries))
+	for i, entry := range entries {
+		names[i] = entry.Name()
+	}
+	return names, err
+}
+
+// isForeign reports whether a folder has contents, but none of ours. A new volume counts as empty.
+func isForeign(names []string, ours ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return name != LostAndFound }) &&
+		!slices.ContainsFunc(names, func(name string) bool { return slices.Contains(ours, name) })
 }
 
 // lockHolder returns the process that holds the lock, for an error message.
@@ -142,6 +199,9 @@ func (d *Dir) IsNew() (bool, error) {
 
 // Close unlocks the folder.
 func (d *Dir) Close() error {
+	if d.lock == nil {
+		return nil
+	}
 	if _, err := os.Lstat(d.Join(journalFile)); errors.Is(err, fs.ErrNotExist) && d.program != "" {
 		// If this fails, as on a full disk, only the last release refuses the folder.
 		_ = disk.Replace(d.Join(formatFile), d.format(withoutJournal))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -36,22 +37,27 @@ var (
 	ErrNoFormat = errors.New("the data folder does not say which format it has")
 )
 
-// checkFormat refuses a folder of an unknown format before anything in it is read, and
-// updates the format file of a known one. A folder without that file has format 1: the
-// first programs did not write it.
-func (d *Dir) checkFormat(version string) error {
-	path := d.Join(formatFile)
-	raw, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// checkFormat refuses a folder of an unknown format before anything in it is read. A folder
+// without the format file has format 1: the first programs did not write it.
+func checkFormat(dir, version string) error {
+	raw, err := os.ReadFile(filepath.Join(dir, formatFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
 		return fmt.Errorf("data-dir: %w", err)
 	}
-	if err == nil {
-		if err := readFormat(d.path, version, string(raw)); err != nil {
-			return err
-		}
+	return readFormat(dir, version, string(raw))
+}
+
+// updateFormat checks the folder's format, and records that of this program.
+func (d *Dir) updateFormat(version string) error {
+	if err := checkFormat(d.path, version); err != nil {
+		return err
 	}
 	d.program = writtenBy + version
-	if string(raw) == d.format(Format) {
+	path := d.Join(formatFile)
+	if raw, _ := os.ReadFile(path); string(raw) == d.format(Format) {
 		return nil
 	}
 	if err := disk.Replace(path, d.format(Format)); err != nil {

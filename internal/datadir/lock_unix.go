@@ -10,9 +10,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// The kinds of a lock.
+const (
+	exclusive = unix.LOCK_EX
+	shared    = unix.LOCK_SH
+)
+
 // lock locks the file until it is closed or the process ends.
-func lock(file *os.File) error {
-	err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+func lock(file *os.File, kind int) error {
+	err := unix.Flock(int(file.Fd()), kind|unix.LOCK_NB)
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return ErrInUse
 	}

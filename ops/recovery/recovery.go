@@ -20,13 +20,6 @@ import (
 	"github.com/floeberg/floeberg/internal/datadir"
 )
 
-// A recovery writes the new log and state into buildFolder and moves the old ones into a
-// folder whose name begins with backupPrefix.
-const (
-	buildFolder  = "recovering"
-	backupPrefix = "before-recovery-"
-)
-
 // Options are the settings of a recovery.
 type Options struct {
 	// DataDir is the data folder of a stopped node. Required.
@@ -120,7 +113,7 @@ func (r *Recovery) Close() error { return r.folder.closeAll() }
 // the new ones are complete. If Run is interrupted before that, the node starts as before;
 // if it is interrupted later, the node starts recovered or says how to continue.
 func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...any)) (backup string, err error) {
-	build := r.folder.Join(buildFolder)
+	build := r.folder.Join(datadir.Recovering)
 	if err := os.RemoveAll(build); err != nil {
 		return "", fmt.Errorf("data-dir: %w", err)
 	}
@@ -131,7 +124,7 @@ func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...a
 	if err := errors.Join(r.build(ctx, build, printf), r.folder.closeData()); err != nil {
 		return "", errors.Join(err, os.RemoveAll(build))
 	}
-	backup = r.folder.Join(backupPrefix + time.Now().UTC().Format("20060102T150405Z"))
+	backup = r.folder.Join(datadir.RecoveryPrefix + time.Now().UTC().Format(datadir.TimeInName))
 	if err := os.Mkdir(backup, 0o700); err != nil {
 		return "", errors.Join(fmt.Errorf("data-dir: %w", err), os.RemoveAll(build))
 	}
@@ -213,7 +206,7 @@ func interruptedHint(dir string) string {
 		return ""
 	}
 	for _, entry := range slices.Backward(entries) {
-		if strings.HasPrefix(entry.Name(), backupPrefix) {
+		if strings.HasPrefix(entry.Name(), datadir.RecoveryPrefix) {
 			return fmt.Sprintf("; a recovery was interrupted: move %s back to %s and run it again",
 				filepath.Join(dir, entry.Name(), datadir.Raft), filepath.Join(dir, datadir.Raft))
 		}

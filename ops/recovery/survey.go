@@ -51,26 +51,15 @@ func (f *FolderInfo) member(id string) (Peer, bool) {
 	return Peer{}, false
 }
 
-var (
-	// ErrNoDataFolder is returned if a folder is not the data folder of a node.
-	ErrNoDataFolder = errors.New("not the data folder of a node")
-	// ErrOtherCluster is returned if folders belong to different clusters.
-	ErrOtherCluster = errors.New("the folders belong to different clusters")
-)
+// ErrOtherCluster is returned if folders belong to different clusters.
+var ErrOtherCluster = errors.New("the folders belong to different clusters")
 
 // Survey describes the data folders of stopped nodes and returns the one with the most
-// entries. It returns ErrOtherCluster if they belong to different clusters.
+// entries. It returns ErrOtherCluster if they belong to different clusters. It only reads the folders.
 func Survey(dirs []string, version string, logger *slog.Logger) (all []*FolderInfo, best *FolderInfo, err error) {
 	for _, dir := range dirs {
-		o, err := openFolder(dir, version, logger)
+		f, err := surveyFolder(dir, version, logger)
 		if err != nil {
-			return nil, nil, err
-		}
-		if o.stopped != nil {
-			logger.Warn("a recovery refuses this data folder", "data_dir", dir, "error", o.stopped)
-		}
-		f, err := o.info()
-		if err := errors.Join(err, o.closeAll()); err != nil {
 			return nil, nil, err
 		}
 		if best != nil && f.ClusterID != "" && best.ClusterID != "" && f.ClusterID != best.ClusterID {
@@ -84,6 +73,43 @@ func Survey(dirs []string, version string, logger *slog.Logger) (all []*FolderIn
 	return all, best, nil
 }
 
+// surveyFolder describes one folder. The log and the state write when they are opened, so it opens a temporary copy.
+func surveyFolder(dir, version string, logger *slog.Logger) (_ *FolderInfo, err error) {
+	if dir, err = findFolder(dir); err != nil {
+		return nil, err
+	}
+	d, err := datadir.OpenToRead(dir, version)
+	if err != nil {
+		return nil, err
+	}
+	copied, err := os.MkdirTemp("", "floeberg-survey-")
+	f := &folder{Dir: d}
+	defer func() { err = errors.Join(err, f.closeAll(), os.RemoveAll(copied)) }()
+	for _, name := range []string{datadir.Raft, datadir.State} {
+		if err == nil {
+			err = copyTree(d.Join(name), filepath.Join(copied, name))
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("data-dir: copying the log of %s to %s: %w; if that folder is full or read-only, name another in TMPDIR", dir, os.TempDir(), err)
+	}
+	// The log lines of the libraries would report repairs of the copy.
+	lost, err := f.openData(copied, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return nil, &originalError{err, copied, dir}
+	}
+	if f.stopped != nil {
+		logger.Warn("a recovery refuses this data folder", "data_dir", dir, "error", &originalError{f.stopped, copied, dir})
+	} else if lost != nil {
+		logger.Warn(lostWarning, "data_dir", dir, "error", &originalError{lost, copied, dir})
+	}
+	info, err := f.info()
+	if err != nil {
+		return nil, &originalError{err, copied, dir}
+	}
+	return info, nil
+}
+
 // folder is the open data folder of a stopped node.
 type folder struct {
 	*datadir.Dir
@@ -93,45 +119,68 @@ type folder struct {
 	stopped error
 }
 
+const lostWarning = "the data folder has lost data, perhaps acknowledged changes; a recovery uses what is left"
+
+// findFolder returns the absolute path of a data folder that has a log.
+func findFolder(dir string) (string, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return "", fmt.Errorf("data-dir: %w", err)
+	}
+	if err := datadir.CheckReset(dir); err != nil {
+		return "", err
+	}
+	if _, err := os.Stat(filepath.Join(dir, datadir.Raft)); errors.Is(err, fs.ErrNotExist) {
+		hint := interruptedHint(dir)
+		if kept := datadir.LastReset(dir); hint == "" && kept != "" {
+			hint = "; a reset has moved the data to " + kept
+		}
+		return "", fmt.Errorf("data-dir: %w: there is no %s in %s%s", datadir.ErrNoDataFolder, datadir.Raft, dir, hint)
+	}
+	return dir, nil
+}
+
 // openFolder locks a data folder and opens its log and its state. It changes no more than
 // the start of a node does.
 func openFolder(dir, version string, logger *slog.Logger) (_ *folder, err error) {
-	if dir, err = filepath.Abs(dir); err != nil {
-		return nil, fmt.Errorf("data-dir: %w", err)
-	}
 	// datadir.Open would create the folder if the name is misspelled.
-	if _, err := os.Stat(filepath.Join(dir, datadir.Raft)); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("data-dir: %w: there is no %s in %s%s", ErrNoDataFolder, datadir.Raft, dir, interruptedHint(dir))
+	if dir, err = findFolder(dir); err != nil {
+		return nil, err
 	}
 	d, err := datadir.Open(dir, version)
 	if err != nil {
 		return nil, err
 	}
 	f := &folder{Dir: d}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, f.closeAll())
-		}
-	}()
-	f.machine, err = fsm.Open(fsm.Options{Dir: d.Join(datadir.State), Logger: logger, Halt: func(error) {}})
+	lost, err := f.openData(dir, logger)
+	if err != nil {
+		return nil, errors.Join(err, f.closeAll())
+	}
+	if lost != nil {
+		logger.Warn(lostWarning, "data_dir", dir, "error", lost)
+	}
+	return f, nil
+}
+
+// openData opens the log and the state in dir, which is the folder or a copy. lost says which data is missing.
+func (f *folder) openData(dir string, logger *slog.Logger) (lost, err error) {
+	f.machine, err = fsm.Open(fsm.Options{Dir: filepath.Join(dir, datadir.State), Logger: logger, Halt: func(error) {}})
 	if err != nil {
 		return nil, fmt.Errorf("data-dir: %s: the state can't be opened: %w", dir, err)
 	}
-	var lost error
-	if f.raft, lost, err = cluster.SalvageRemains(d.Join(datadir.Raft), f.machine, logger); err != nil {
+	if f.raft, lost, err = cluster.SalvageRemains(filepath.Join(dir, datadir.Raft), f.machine, logger); err != nil {
 		return nil, fmt.Errorf("data-dir: %s: %w", dir, err)
 	}
 	if errors.Is(lost, cluster.ErrStopped) {
 		f.stopped = lost
-	} else if lost != nil {
-		// A start after an interrupted recovery makes an empty log. The real one has more than the state.
-		_, missing := os.Stat(filepath.Join(dir, buildFolder, datadir.Raft))
-		if hint := interruptedHint(dir); missing == nil && hint != "" && len(f.raft.Facts().Servers) == 0 {
-			return nil, fmt.Errorf("data-dir: %w: %s has no entries, so remove it%s", ErrNoDataFolder, d.Join(datadir.Raft), hint)
-		}
-		logger.Warn("the data folder has lost data, perhaps acknowledged changes; a recovery uses what is left", "data_dir", dir, "error", lost)
+		return nil, nil
 	}
-	return f, nil
+	// A start after an interrupted recovery makes an empty log. The real one has more than the state.
+	_, missing := os.Stat(filepath.Join(f.Join(datadir.Recovering), datadir.Raft))
+	if hint := interruptedHint(f.Path()); lost != nil && missing == nil && hint != "" && len(f.raft.Facts().Servers) == 0 {
+		return nil, fmt.Errorf("data-dir: %w: %s has no entries, so remove it%s", datadir.ErrNoDataFolder, f.Join(datadir.Raft), hint)
+	}
+	return lost, nil
 }
 
 // closeAll closes the log and the state and unlocks the folder.

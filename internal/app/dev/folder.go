@@ -10,11 +10,13 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/datadir"
 	"github.com/floeberg/floeberg/internal/secret"
 )
 
@@ -67,6 +69,9 @@ func (f *folder) fill(opts Options) error {
 		return fmt.Errorf("making --dir absolute: %w", err)
 	}
 	f.dir = dir
+	if err := datadir.CheckUser(dir); err != nil {
+		return err
+	}
 	path := filepath.Join(f.dir, addressesFile)
 	raw, err := os.ReadFile(path)
 	switch {
@@ -74,7 +79,8 @@ func (f *folder) fill(opts Options) error {
 		err = f.reopen(raw, opts)
 	case errors.Is(err, fs.ErrNotExist):
 		err = nil
-		if others, _ := os.ReadDir(f.dir); len(others) > 0 {
+		others, _ := os.ReadDir(f.dir)
+		if others = slices.DeleteFunc(others, func(e fs.DirEntry) bool { return e.Name() == datadir.LostAndFound }); len(others) > 0 {
 			err = fmt.Errorf("%s has other files in it, such as %s: choose a new or empty folder with --dir", f.dir, others[0].Name())
 		}
 	default:

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/datadir"
+	"github.com/floeberg/floeberg/ops/recovery"
+)
+
+// resetInfo is the output after a reset.
+type resetInfo struct {
+	DataDir string `json:"data_dir"`
+	// Moved is false if the folder had no data. KeptIn is then that of the reset before, or empty.
+	Moved        bool       `json:"moved"`
+	KeptIn       string     `json:"kept_in"`
+	LastChange   *time.Time `json:"last_change"`
+	MayBootstrap bool       `json:"may_bootstrap"`
+}
+
+func clusterResetCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "reset",
+		Short: "Move a stopped node's data aside, so that the node joins its cluster as a new one",
+		Long: `Move a stopped node's data aside, so that the node joins its cluster as a new one. The
+command deletes nothing: the log and the state go to the folder before-reset-TIME inside the
+data folder. The audit log, the gossip keys and all other files stay. The command is safe
+to repeat, also after an interruption. Root runs it as the owner of the folder.
+
+Never reset a majority of the nodes of a cluster that must go on, except after "cluster
+recover". A reset node only joins a running cluster. To bootstrap a new and empty cluster,
+as for "backup restore", reset each of its nodes with --allow-bootstrap.`,
+		Example: `  floeberg cluster reset --data-dir /var/lib/floeberg`,
+		Args:    noArgs,
+	}
+	hideFlags(cmd, "addr", "key", "timeout", "warehouse")
+	dirs := cmd.Flags().StringArray("data-dir", nil, "data folder of a stopped node")
+	mayBootstrap := cmd.Flags().Bool("allow-bootstrap", false, "let the node bootstrap a new, empty cluster")
+	confirm := yesFlag(cmd)
+	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
+		if len(*dirs) != 1 || (*dirs)[0] == "" {
+			return &usageError{fmt.Errorf("one --data-dir is required (see %s --help)", cmd.CommandPath())}
+		}
+		dir, err := filepath.Abs(usertext.Path((*dirs)[0]))
+		if err != nil {
+			return fmt.Errorf("data-dir: %w", err)
+		}
+		info, err := resetFolder(dir, *mayBootstrap, confirm)
+		if err != nil {
+			return recoveryError(err)
+		}
+		return printReset(p, info)
+	})
+	return cmd
+}
+
+func resetFolder(dir string, mayBootstrap bool, confirm func(string) error) (_ *resetInfo, err error) {
+	if err := datadir.SwitchToOwner(dir); err != nil {
+		return nil, err
+	}
+	r, err := datadir.OpenReset(dir, programVersion())
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+	if err := confirm("Move the data in " + dir + " aside?"); err != nil {
+		return nil, err
+	}
+	kept, err := r.Run(mayBootstrap, time.Now())
+	info := &resetInfo{DataDir: dir, Moved: kept != "", KeptIn: kept, MayBootstrap: mayBootstrap}
+	if !info.Moved {
+		info.KeptIn = datadir.LastReset(dir)
+	}
+	return info, err
+}
+
+// printReset reads the last change of the old data, which may be damaged, and prints the result.
+func printReset(p *printer, info *resetInfo) error {
+	moved, next := "nothing: the folder has no data", "start the node with --join; it joins a running cluster and does not bootstrap one"
+	if info.MayBootstrap {
+		next = "start the node; it bootstraps a new cluster, unless it finds a running one"
+	}
+	var last, then, undo string
+	if info.KeptIn != "" {
+		data := "the node's data"
+		if _, old, err := recovery.Survey([]string{info.KeptIn}, programVersion(), slog.New(slog.DiscardHandler)); err != nil {
+			last = "unknown: floeberg cluster recover --survey --data-dir " + info.KeptIn + " shows why"
+		} else {
+			info.LastChange = old.LastChange
+			last = fmt.Sprintf("%s (entry %d in term %d)", timeOr(old.LastChange, "unknown"), old.LastIndex, old.LastTerm)
+			if old.NodeID != "" {
+				data = "the data of " + old.NodeID
+			}
+		}
+		if info.Moved {
+			moved = data
+		}
+		then = "delete the old data when you have seen that the cluster has its last change"
+		undo = fmt.Sprintf("stop the node, run this command again, and move the contents of %s into %s", info.KeptIn, info.DataDir)
+	}
+	return p.print(info, func(w io.Writer) error {
+		return writeFields(w, []field{{"moved", moved}, {"kept in", info.KeptIn}, {"last change", last}, {"next", next}, {"then", then}, {"to undo", undo}})
+	})
+}

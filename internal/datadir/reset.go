@@ -1,0 +1,150 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
+)
+
+const (
+	// A reset collects the data in resetFolder, and then gives that folder a name that begins with resetPrefix.
+	resetFolder = "resetting"
+	resetPrefix = "before-reset-"
+	// noBootstrapFile keeps the node from bootstrapping a cluster.
+	noBootstrapFile = "no-bootstrap"
+	noBootstrapText = "This folder was reset, so its node only joins a cluster. See floeberg cluster reset --help.\n"
+)
+
+// ErrNoDataFolder is returned if a folder is not the data folder of a node.
+var ErrNoDataFolder = errors.New("not the data folder of a node")
+
+// Reset is the reset of a data folder, which it locks until Close.
+type Reset struct{ dir *Dir }
+
+// OpenReset locks a data folder for a reset. Its contents may be damaged. version is the program's.
+func OpenReset(path, version string) (*Reset, error) {
+	if err := CheckUser(path); err != nil {
+		return nil, fmt.Errorf("data-dir: %w", err)
+	}
+	names, err := namesIn(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("data-dir: %w: %s does not exist", ErrNoDataFolder, path)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("data-dir: %w", err)
+	}
+	// Other programs also have a folder named like the state.
+	if isForeign(names, lockFile, formatFile, nodeIDFile, Raft, resetFolder) {
+		return nil, fmt.Errorf("data-dir: %w: %s has only files that are not floeberg's", ErrNoDataFolder, path)
+	}
+	d, err := lockFolder(path)
+	if err != nil {
+		return nil, err
+	}
+	// A newer format may have data under other names.
+	if err := checkFormat(path, version); errors.Is(err, ErrNewerFormat) {
+		return nil, errors.Join(err, d.Close())
+	}
+	return &Reset{d}, nil
+}
+
+// Close unlocks the folder.
+func (r *Reset) Close() error { return r.dir.Close() }
+
+// Run moves the node's data into a new folder inside the data folder, and returns it, or "" if there was no data. Other
+// files stay, such as the audit log, the gossip keys and a warehouse. Unless mayBootstrap is set, the node only joins a
+// cluster afterwards. After an interruption, Open refuses the folder until another Run has completed.
+func (r *Reset) Run(mayBootstrap bool, now time.Time) (kept string, err error) {
+	marker := r.dir.Join(noBootstrapFile)
+	if err := disk.Write(marker, noBootstrapText); err != nil {
+		return "", fmt.Errorf("data-dir: %w; nothing was moved", err)
+	}
+	if kept, err = r.move(mayBootstrap, now); err == nil && mayBootstrap {
+		err = errors.Join(os.Remove(marker), disk.SyncParent(marker))
+	}
+	if err != nil {
+		return "", fmt.Errorf("data-dir: %w; nothing was deleted: remove the cause, and run the command again", err)
+	}
+	return kept, nil
+}
+
+func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
+	present, err := namesIn(r.dir.path)
+	if err != nil {
+		return "", err
+	}
+	// The log is first: also an older program refuses a state without its log.
+	names := []string{Raft, State, Recovering, nodeIDFile, formatFile, AdminKey + PendingSuffix}
+	if mayBootstrap {
+		names = append(names, AdminKey) // a new cluster would overwrite it
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(present, name) })
+	for _, name := range present {
+		if strings.HasPrefix(name, RecoveryPrefix) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 && !slices.Contains(present, resetFolder) {
+		return "", nil
+	}
+	collected := r.dir.Join(resetFolder)
+	// An older program may have started after an interruption. Its files must not replace the collected ones.
+	if slices.ContainsFunc(names, func(name string) bool { return exists(filepath.Join(collected, name)) }) {
+		if _, err := r.finish(now); err != nil {
+			return "", err
+		}
+	}
+	if err := create(collected); err != nil {
+		return "", err
+	}
+	for _, name := range names {
+		if err := errors.Join(disk.Rename(r.dir.Join(name), filepath.Join(collected, name)), disk.SyncParent(collected)); err != nil {
+			_ = os.Remove(collected) // succeeds only if nothing was moved, and the node then starts as before
+			return "", err
+		}
+	}
+	return r.finish(now)
+}
+
+// finish gives the collected data a name that no earlier reset has.
+func (r *Reset) finish(now time.Time) (kept string, _ error) {
+	for ; ; now = now.Add(time.Second) {
+		if kept := r.dir.Join(resetPrefix + now.UTC().Format(TimeInName)); !exists(kept) {
+			return kept, disk.Rename(r.dir.Join(resetFolder), kept)
+		}
+	}
+}
+
+// LastReset returns the folder with the data that the last reset has moved aside, or "" if there is none.
+func LastReset(path string) string {
+	names, _ := namesIn(path)
+	for _, name := range slices.Backward(names) {
+		if strings.HasPrefix(name, resetPrefix) {
+			return filepath.Join(path, name)
+		}
+	}
+	return ""
+}
+
+// CheckReset returns an error if a reset of the folder was interrupted.
+func CheckReset(path string) error {
+	if exists(filepath.Join(path, resetFolder)) {
+		return fmt.Errorf("data-dir: a reset of the folder was interrupted; complete it with floeberg cluster reset --data-dir %s", path)
+	}
+	return nil
+}
+
+// MayBootstrap reports whether the node may bootstrap a cluster. After a reset, that would be a second one.
+func (d *Dir) MayBootstrap() bool { return !exists(d.Join(noBootstrapFile)) }
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
