@@ -142,6 +142,24 @@ func TestCompactionNeedsTheSchemaOfItsPlan(t *testing.T) {
 	}
 }
 
+// The worker has loaded the table with the column, plans without it, and commits when it is back.
+func TestCompactionWhileAColumnGoesAndReturns(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.appendRows(5)
+		l.once(atStep("planning"), func() error {
+			l.commit("t", dropColumn)
+			l.once(atCommit, func() error { l.commit("t", restoreColumn); return nil })
+			return nil
+		})
+		l.expect(worker.Compact, "the next run tries again")
+		if l.head("main") != l.lastID {
+			t.Error("the compaction was committed")
+		}
+		l.expect(worker.Compact, "compacted")
+	})
+}
+
 // reuseSchemaID gives the id of the current schema to one with all columns.
 func (l *lake) reuseSchemaID() {
 	l.commit("t", restoreColumn)

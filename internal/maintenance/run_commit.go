@@ -12,24 +12,25 @@ import (
 
 // seenTable has the facts about a table that a worker relies on, and that its snapshot does not show.
 type seenTable struct {
-	// basis is the table's RewriteBasis. A compaction keeps the basis of its first load, because its plan comes from that load.
+	// basis is the table's RewriteBasis at the last load.
 	basis string
+	// mixed is true if the loads of a compaction had different bases. Its plan may come from any of them.
+	mixed bool
 	// branchAhead is true if main could be fast-forwarded at the last load.
 	branchAhead bool
 }
 
 // see records the table that a worker has loaded.
 func (r *run) see(t *iceberg.Table) {
-	if compacts := len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Compact; !compacts || r.seen.basis == "" {
-		r.seen.basis = t.RewriteBasis()
-	}
-	r.seen.branchAhead = t.BranchAheadOfMain() != ""
+	basis, compacts := t.RewriteBasis(), len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Compact
+	r.seen.mixed = r.seen.mixed || compacts && r.seen.basis != "" && r.seen.basis != basis
+	r.seen.basis, r.seen.branchAhead = basis, t.BranchAheadOfMain() != ""
 }
 
 // commit makes a snapshot that changes no rows the head of the main branch. conflict is true if it certainly was not applied.
 func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err error) {
 	err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) error {
-		if t.RewriteBasis() != r.seen.basis || !r.seen.branchAhead && t.BranchAheadOfMain() != "" {
+		if r.seen.mixed || t.RewriteBasis() != r.seen.basis || !r.seen.branchAhead && t.BranchAheadOfMain() != "" {
 			return ledger.Refuse(ledger.KindCommitFailed, "The schema or a branch has changed since the worker has read the table")
 		}
 		requirements, updates, err := t.ReplaceCommit(ctx, snapshot)
