@@ -50,6 +50,9 @@ type Options struct {
 	// MaxAnswer limits the bytes of an answer that a call keeps in memory. A larger one fails
 	// with *http.MaxBytesError. Optional.
 	MaxAnswer int64
+	// Description returns this program's OpenAPI description as JSON. If it is set, a management request
+	// fails if an older node would ignore a part of it. Optional.
+	Description func() ([]byte, error)
 }
 
 func (o *Options) http(idle int) *http.Client {
@@ -86,6 +89,8 @@ type Client struct {
 	changes *http.Client
 	// floeberg is true once a node has answered. Other catalogs refuse its extensions.
 	floeberg atomic.Bool
+	// descriptions has the *description of each node that was asked for it.
+	descriptions sync.Map
 
 	mu     sync.Mutex
 	first  int     // the node that answered last
@@ -234,7 +239,7 @@ func (c *Client) call(ctx context.Context, r *request, into any) error {
 	if err := json.Unmarshal(raw, into); err != nil {
 		return fmt.Errorf("%s %s: the answer can't be read: %w", r.method, r.path, err)
 	}
-	return nil
+	return c.checkAnswer(r, raw, into)
 }
 
 // send tries the nodes in turn until one gives a final answer. If none does, it returns
@@ -316,7 +321,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // mayRepeat reports whether a request without an answer may go to another node: always
 // for a read, but for a change only if it was certainly not sent.
 func mayRepeat(r *request, err error) bool {
-	if !r.change() {
+	if _, notSent := errors.AsType[*notSentError](err); notSent || !r.change() {
 		return true
 	}
 	var op *net.OpError
@@ -326,6 +331,9 @@ func mayRepeat(r *request, err error) bool {
 
 // sendOnce sends a request to one node. The error is an *Error if the node answered.
 func (c *Client) sendOnce(ctx context.Context, base string, r *request) ([]byte, error) {
+	if err := c.checkBeforeSending(ctx, base, r); err != nil {
+		return nil, err
+	}
 	path := r.path
 	if len(r.query) > 0 {
 		path += "?" + r.query.Encode()

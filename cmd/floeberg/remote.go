@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api"
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
@@ -106,10 +107,14 @@ func newClient(cmd *cobra.Command) (*client.Client, error) {
 	if err := usertext.Lookalike(strings.TrimSpace(key)); err != nil {
 		return nil, &usageError{fmt.Errorf("%s %w", keySource, err)}
 	}
-	c, err := client.New(client.Options{
+	opts := client.Options{
 		Addresses: strings.Split(cmp.Or(addresses, defaultAddr), ","), Key: strings.TrimSpace(key),
-		Warehouse: cmd.Flag("warehouse").Value.String(), Timeout: timeout,
-	})
+		Warehouse: cmd.Flag("warehouse").Value.String(), Timeout: timeout, Description: api.DescriptionJSON,
+	}
+	if cmd.Name() == "worker" { // It runs through upgrades of the nodes, and its protocol allows for their versions.
+		opts.Description = nil
+	}
+	c, err := client.New(opts)
 	if err != nil {
 		return nil, &usageError{fmt.Errorf("%s: %w", addrSource, err)}
 	}

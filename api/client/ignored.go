@@ -1,0 +1,119 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+const (
+	managementPrefix = "/management/"
+	descriptionPath  = "/openapi.json"
+)
+
+// notSentError is the reason why a request was not sent to a node. The next node may get it.
+type notSentError struct{ error }
+
+// Unwrap returns the cause.
+func (e *notSentError) Unwrap() error { return e.error }
+
+// checksInputs reports whether the client makes sure that the node ignores no input of a request.
+func (c *Client) checksInputs(r *request) bool {
+	return c.opts.Description != nil && strings.HasPrefix(r.path, managementPrefix)
+}
+
+// checkBeforeSending refuses a request with an input that is in this program's description of the API, but not in the node's.
+func (c *Client) checkBeforeSending(ctx context.Context, base string, r *request) error {
+	if !c.checksInputs(r) {
+		return nil
+	}
+	path, rawQuery, _ := strings.Cut(r.path, "?")
+	query, _ := url.ParseQuery(rawQuery + "&" + r.query.Encode())
+	maps.DeleteFunc(query, func(name string, _ []string) bool { return query.Get(name) == "" })
+	sent := append(slices.Sorted(maps.Keys(query)), fieldsSet(r.body)...)
+	if len(sent) == 0 {
+		return nil
+	}
+	theirs, err := c.descriptionOf(ctx, base)
+	if err != nil {
+		return err
+	}
+	// A node refuses an unknown operation by itself.
+	known, ok := theirs.inputs(r.method, path)
+	if sent = slices.DeleteFunc(sent, func(name string) bool { return known[name] }); !ok || len(sent) == 0 {
+		return nil
+	}
+	raw, err := c.opts.Description()
+	var ours description
+	if err := errors.Join(err, json.Unmarshal(raw, &ours)); err != nil {
+		return &notSentError{err}
+	}
+	known, _ = ours.inputs(r.method, path)
+	if sent = slices.DeleteFunc(sent, func(name string) bool { return !known[name] }); len(sent) == 0 {
+		return nil
+	}
+	return &notSentError{fmt.Errorf("%s runs an older version that would ignore %s, so the request was not sent: upgrade the node, or leave that out",
+		base, quoted(sent))}
+}
+
+// descriptionOf returns a node's description of the API. It is empty if the node has none, or if a proxy hides it.
+func (c *Client) descriptionOf(ctx context.Context, base string) (*description, error) {
+	if kept, ok := c.descriptions.Load(base); ok {
+		return kept.(*description), nil
+	}
+	raw, err := c.sendOnce(ctx, base, &request{method: http.MethodGet, path: descriptionPath})
+	switch refusal, answered := errors.AsType[*Error](err); {
+	case answered && refusal.retryTold && refusal.retryable(&request{}):
+		return nil, err
+	case !answered && err != nil:
+		return nil, &notSentError{err}
+	}
+	d := &description{}
+	if json.Unmarshal(raw, d) != nil {
+		d = &description{}
+	}
+	c.descriptions.Store(base, d)
+	return d, nil
+}
+
+// checkAnswer returns an error if the answer to a change lacks a field that the request has set, and that this program's
+// type of the answer has. Behind a load balancer, the description may have come from a newer node than the answer.
+func (c *Client) checkAnswer(r *request, answer []byte, parsed any) error {
+	if !c.checksInputs(r) || len(r.body) == 0 {
+		return nil
+	}
+	whole, err := json.Marshal(parsed)
+	if err != nil {
+		return err
+	}
+	got, expected := fieldsOf(answer), fieldsOf(whole)
+	ignored := slices.DeleteFunc(fieldsSet(r.body), func(name string) bool { return got[name] != nil || expected[name] == nil })
+	if len(ignored) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the node runs an older version and has ignored %s; the rest of the change was made: upgrade all nodes, and repeat the command",
+		quoted(ignored))
+}
+
+func quoted(names []string) string { return `"` + strings.Join(names, `" and "`) + `"` }
+
+// fieldsOf returns the fields of a JSON object, or nil for anything else.
+func fieldsOf(object []byte) (fields map[string]json.RawMessage) {
+	_ = json.Unmarshal(object, &fields)
+	return fields
+}
+
+// fieldsSet returns the sorted names of the fields whose value is not zero. An older node behaves as if a new field were zero.
+func fieldsSet(body []byte) []string {
+	fields := fieldsOf(body)
+	maps.DeleteFunc(fields, func(_ string, value json.RawMessage) bool {
+		return slices.Contains([]string{"null", "false", "0", `""`, "[]", "{}"}, string(value))
+	})
+	return slices.Sorted(maps.Keys(fields))
+}
