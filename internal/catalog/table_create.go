@@ -81,7 +81,7 @@ func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*T
 	if err != nil {
 		return nil, err
 	}
-	if err := p.core.files.EnsureFolder(ctx, p.wh.Name, folder); err != nil {
+	if err := p.makeStagedFolder(ctx, folder); err != nil {
 		return nil, err
 	}
 	doc, id, location := t.Document(), d.record.Id, d.record.Location
@@ -92,6 +92,25 @@ func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*T
 	return &Table{
 		Metadata: [][]byte{doc}, ID: id, Warehouse: p.wh.Name, WarehouseRevision: p.wh.Revision, Location: location, Index: p.View.Index,
 	}, nil
+}
+
+// makeStagedFolder makes the folder for the metadata of a staged table. The state does not know such a table, so a marker
+// keeps the purge of an earlier table from removing the folder while it is empty. The marker must come first.
+func (p *plan) makeStagedFolder(ctx context.Context, folder string) error {
+	canonical, err := storage.Canonical(folder)
+	if err != nil {
+		return err
+	}
+	purged, err := p.folders.PurgesAbove(canonical)
+	if err != nil {
+		return err
+	}
+	for _, above := range purged {
+		if err := p.core.files.EnsureFolder(ctx, p.wh.Name, above+"/"+storage.KeepMarker); err != nil {
+			return err
+		}
+	}
+	return p.core.files.EnsureFolder(ctx, p.wh.Name, folder)
 }
 
 // draftCreate makes the first generation of a table and claims its folders.

@@ -202,6 +202,9 @@ func (s *site) files() []string {
 	s.t.Helper()
 	var found []string
 	err := filepath.WalkDir(s.dir, func(p string, d fs.DirEntry, err error) error {
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // a purge has just removed the folder
+		}
 		if err == nil && !d.IsDir() {
 			found = append(found, "file://"+p)
 		}

@@ -21,6 +21,8 @@ type Store interface {
 	reach.Store
 	// DeleteMany deletes objects. Missing ones are no error.
 	DeleteMany(ctx context.Context, locations []string) error
+	// RemoveEmptyFolders is that of storage.Store.
+	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
 }
 
 // Purge deletes the files that a dropped table reaches, if they are in the table's own folders.
@@ -53,7 +55,8 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 	}
 	t, err := reach.ReadMetadata(ctx, store, work.MetadataLocation)
 	if errors.Is(err, storage.ErrNotFound) {
-		return nil // an earlier attempt deleted it as the last file
+		removeEmptyFolders(ctx, attempt, store) // an earlier attempt deleted it as the last file
+		return nil
 	}
 	if err != nil {
 		return err
@@ -97,6 +100,9 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 	if err == nil && damaged > 0 {
 		return fmt.Errorf("damaged files (%d) and the files that refer to them were kept; restore or delete them, or cancel the task; first error: %w",
 			damaged, firstDamage)
+	}
+	if err == nil {
+		removeEmptyFolders(ctx, attempt, store)
 	}
 	return err
 }

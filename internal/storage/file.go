@@ -137,7 +137,7 @@ func (s *fileStore) put(ctx context.Context, location string, body ...[]byte) er
 		size += int64(len(piece))
 	}
 	_, err := inFolder(ctx, s, location, size, func(root rootFolder, name string, _ *budget) (struct{}, error) {
-		return struct{}{}, s.write(root, name, body)
+		return struct{}{}, despiteRemoval(func() error { return s.write(root, name, body) })
 	})
 	return folderRemoved(err)
 }
@@ -226,12 +226,14 @@ func (s *fileStore) removeMany(ctx context.Context, locations []string) error {
 
 func (s *fileStore) ensureFolder(ctx context.Context, location string) error {
 	_, err := inFolder(ctx, s, location, 0, func(root rootFolder, name string, _ *budget) (struct{}, error) {
-		f, err := s.openFolder(root, name)
-		if err != nil {
-			return struct{}{}, err
-		}
-		defer f.Close()
-		return struct{}{}, s.syncParents(root, name)
+		return struct{}{}, despiteRemoval(func() error {
+			f, err := s.openFolder(root, name)
+			if err != nil {
+				return err
+			}
+			defer f.Close()
+			return s.syncParents(root, name)
+		})
 	})
 	return folderRemoved(err)
 }

@@ -25,12 +25,14 @@ func (s *fileStore) begin(ctx context.Context, location string) (upload, error) 
 	u := &fileUpload{store: s, location: location}
 	u.temporary = strings.TrimSuffix(location, path.Base(location)) + temporaryName()
 	_, err := inFolder(ctx, s, u.temporary, 0, func(root rootFolder, name string, _ *budget) (struct{}, error) {
-		in, err := s.openFolder(root, path.Dir(name))
-		if err != nil {
-			return struct{}{}, err
-		}
-		defer in.Close()
-		return struct{}{}, s.writeSynced(in, path.Base(name), nil)
+		return struct{}{}, despiteRemoval(func() error {
+			in, err := s.openFolder(root, path.Dir(name))
+			if err != nil {
+				return err
+			}
+			defer in.Close()
+			return s.writeSynced(in, path.Base(name), nil)
+		})
 	})
 	return u, folderRemoved(err)
 }

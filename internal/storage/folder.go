@@ -67,6 +67,10 @@ func (f folder) remove(name string) error {
 	return f.change("unlink", name, func(fd int) error { return unix.Unlinkat(fd, name, 0) })
 }
 
+func (f folder) removeFolder(name string) error {
+	return f.change("rmdir", name, func(fd int) error { return unix.Unlinkat(fd, name, unix.AT_REMOVEDIR) })
+}
+
 func (f folder) change(op, name string, call func(fd int) error) error {
 	_, err := uninterrupted(func() (int, error) { return 0, call(int(f.Fd())) })
 	if err != nil {

@@ -67,6 +67,10 @@ type Store interface {
 	// EnsureFolder creates the folder and its parents on stores that have folders. On object stores it does nothing.
 	EnsureFolder(ctx context.Context, location string) error
 
+	// RemoveEmptyFolders removes the empty folders at and below location, the deepest first. It ends if unused returns
+	// false, which it asks before each removal, or if location has a KeepMarker. On object stores it does nothing.
+	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
+
 	// List yields the objects below location in no particular order, and ends after the first error. It yields
 	// leftovers of interrupted writes, but no folders, folder markers or symbolic links. Objects written or deleted
 	// meanwhile may be missing or not. An object store may yield keys that Canonical refuses; the other methods don't

@@ -77,3 +77,29 @@ func (x *Index) requireNoPurge(purges state.KeyRange, own []byte, f *state.Folde
 func (x *Index) RequireNoPurgeEnds() (ended uint64, err error) {
 	return x.plan.RequireUnchanged(state.PurgesEndedKey())
 }
+
+// PurgesAbove returns the folders at or above a canonical one in which a purge runs or waits.
+func (x *Index) PurgesAbove(folder string) (purged []string, _ error) {
+	root, _ := x.wh.rootOf(folder)
+	for _, above := range append(storage.Ancestors(root, folder), folder) {
+		for _, r := range []state.KeyRange{state.PurgesAt(above), state.WaitingPurges(state.PurgesAt(above))} {
+			empty, err := x.plan.View.Empty(r)
+			if err != nil {
+				return nil, ledger.Unreadable(err)
+			}
+			if !empty {
+				purged = append(purged, above)
+			}
+		}
+	}
+	return purged, nil
+}
+
+// HasOwner reports whether a table or a view of any warehouse has a folder at, above or below a canonical one.
+func HasOwner(v *state.View, folder string) (bool, error) {
+	if empty, err := v.Empty(state.LocationsBelow(indexed(folder))); err != nil || !empty {
+		return true, err
+	}
+	above, err := NewIndex(&ledger.Plan{View: v}, nil).OwnersOf(folder)
+	return len(above) > 0, err
+}

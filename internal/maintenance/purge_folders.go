@@ -1,0 +1,28 @@
+package maintenance
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// removeEmptyFolders removes the folders that a purge has emptied, as long as no other table has them.
+// A failure only leaves empty folders, so the task does not wait for its repair.
+func removeEmptyFolders(ctx context.Context, attempt *tasks.Attempt, store Store) {
+	for _, folder := range attempt.Task.GetPurge().AllFolders() {
+		unused := func() bool {
+			v, err := attempt.View()
+			if err != nil {
+				return false
+			}
+			defer v.Close()
+			owned, err := folders.HasOwner(v, folder)
+			return err == nil && !owned
+		}
+		err := attempt.Guard(ctx, func(ctx context.Context) error { return store.RemoveEmptyFolders(ctx, folder, unused) })
+		if err != nil && ctx.Err() == nil {
+			attempt.Logger.Warn("kept empty folders of a dropped table; remove them by hand", "location", folder, "error", err)
+		}
+	}
+}
