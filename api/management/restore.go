@@ -50,6 +50,7 @@ type Restore struct {
 	Unchecked       uint64        `json:"unchecked" doc:"Number of tables and views whose metadata file could not be checked."`
 	UncheckedReason *string       `json:"unchecked_reason"`
 	Error           *string       `json:"error" doc:"The reason for a failure."`
+	LeftToDo        []string      `json:"left_to_do,omitempty" doc:"After 'done': the steps that are still left to the operator, one line each."`
 }
 
 // MissingFile is a table or a view whose metadata file is missing.
@@ -68,7 +69,7 @@ func restoreOf(r *restore.Restore) Restore {
 		Index: r.Index, Term: r.Term, Time: optionalTime(r.Time), StateChecksum: optionalText(r.Checksum),
 		BytesDone: r.BytesRead, BytesTotal: r.BytesTotal, BytesWritten: r.BytesWritten, Entries: r.Entries,
 		Tables: r.Tables, Checked: r.Checked, MissingCount: r.MissingCount, Missing: []MissingFile{},
-		Unchecked: r.Unchecked, UncheckedReason: optionalText(r.UncheckedReason), Error: optionalText(r.Error),
+		Unchecked: r.Unchecked, UncheckedReason: optionalText(r.UncheckedReason), Error: optionalText(r.Error), LeftToDo: r.LeftToDo,
 	}
 	for _, f := range r.Missing {
 		out.Missing = append(out.Missing, MissingFile{

@@ -72,7 +72,7 @@ the warehouse. The restore continues if this command is interrupted.`,
 			r.printChoices(cmd, args, err)
 			return err
 		}
-		return r.print(done, func(w io.Writer) error { return writeRestore(w, done) })
+		return r.print(done, func(w io.Writer) error { return errors.Join(writeRestore(w, done), writeLeftToDo(w, done.LeftToDo)) })
 	})
 	return cmd
 }

@@ -35,6 +35,7 @@ type recoveryInfo struct {
 	LastChange *time.Time      `json:"last_change"`
 	Members    []recovery.Peer `json:"members"`
 	KeptIn     string          `json:"kept_in"`
+	LeftToDo   []string        `json:"left_to_do"`
 }
 
 func clusterRecoverCommand() *cobra.Command {
@@ -146,17 +147,23 @@ func recoverCluster(ctx context.Context, p *printer, opts recovery.Options, forc
 	was := r.Folder
 	info := recoveryInfo{
 		DataDir: was.DataDir, NodeID: was.NodeID, ClusterID: was.ClusterID, LastIndex: was.LastIndex, LastTerm: was.LastTerm,
-		LastChange: was.LastChange, Members: r.Peers, KeptIn: kept,
+		LastChange: was.LastChange, Members: r.Peers, KeptIn: kept, LeftToDo: r.LeftToDo,
 	}
 	return p.print(info, func(w io.Writer) error {
-		return writeFields(w, []field{
+		err := writeFields(w, []field{
 			{"recovered", fmt.Sprintf("entry %d in term %d", was.LastIndex, was.LastTerm)},
 			{"members", peerNames(r.Peers)},
 			{"kept in", kept},
 			{"next", "start " + was.NodeID + " as before"},
 			{"to undo", fmt.Sprintf("stop the node, move the folders raft and state out of %s, and put those from %s in their place; this drops all changes since the recovery", was.DataDir, kept)},
 		})
+		return errors.Join(err, writeLeftToDo(w, r.LeftToDo))
 	})
+}
+
+// writeLeftToDo ends the output of a recovery or a restore.
+func writeLeftToDo(w io.Writer, steps []string) error {
+	return writeSection(w, []string{"LEFT TO DO"}, rowsOf(steps, func(step *string) []string { return []string{*step} }))
 }
 
 // explain describes the recovery and the changes that it loses.

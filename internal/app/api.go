@@ -158,7 +158,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	a.cleanup.background("comparing settings", a.logger, a.settings.Run)
 	operated := &operator.Cluster{
 		Support: support, LogLevel: a.level, Logger: a.logger,
-		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, cat.SharedFolders},
+		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, cat.SharedFolders, a.schedule.Problems},
 	}
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := management.Options{

@@ -58,13 +58,13 @@ func (h *History) Status(ctx context.Context, read ledger.Read) (*HistoryStatus,
 	if err != nil {
 		return nil, err
 	}
-	nothingWaits, err := v.Empty(state.SpaceRange(state.SpaceWaitingPurge))
+	held, err := v.HoldsPurges()
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
 	s := &HistoryStatus{
 		Oldest: v.History.Oldest, Newest: v.Revision, OldestAt: state.Time(v.History.OldestMs), Bytes: v.History.Bytes, MaxBytes: limits.MaxBytes,
-		MaxAge: time.Duration(limits.MaxAgeMs) * time.Millisecond, PurgesOnHold: !nothingWaits && limits.PurgesReleased < v.History.Continued, Index: v.Index,
+		MaxAge: time.Duration(limits.MaxAgeMs) * time.Millisecond, PurgesOnHold: held, Index: v.Index,
 	}
 	if err := s.addReach(v, max(h.ledger.NowMs(), v.TimeMs)); err != nil {
 		return nil, ledger.Unreadable(err)

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
@@ -29,8 +30,6 @@ const (
 	Recovering = "recovering"
 	// RecoveryPrefix begins the name of a folder with the log and the state from before a recovery.
 	RecoveryPrefix = "before-recovery-"
-	// TimeInName is the layout of the time that ends such a name.
-	TimeInName = "20060102T150405Z"
 	// LostAndFound is the folder that a new ext4 volume has.
 	LostAndFound = "lost+found"
 
@@ -186,6 +185,15 @@ func (d *Dir) Path() string { return d.path }
 
 // Join returns the path of a file in the folder.
 func (d *Dir) Join(name string) string { return filepath.Join(d.path, name) }
+
+// NewName returns an unused path in the folder, whose name is a prefix and a time.
+func (d *Dir) NewName(prefix string, now time.Time) string {
+	for ; ; now = now.Add(time.Second) {
+		if path := d.Join(prefix + now.UTC().Format("20060102T150405Z")); !exists(path) {
+			return path
+		}
+	}
+}
 
 // IsNew reports whether no node has stored anything in the folder yet.
 func (d *Dir) IsNew() (bool, error) {

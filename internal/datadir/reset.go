@@ -115,11 +115,8 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 
 // finish gives the collected data a name that no earlier reset has.
 func (r *Reset) finish(now time.Time) (kept string, _ error) {
-	for ; ; now = now.Add(time.Second) {
-		if kept := r.dir.Join(resetPrefix + now.UTC().Format(TimeInName)); !exists(kept) {
-			return kept, disk.Rename(r.dir.Join(resetFolder), kept)
-		}
-	}
+	kept = r.dir.NewName(resetPrefix, now)
+	return kept, disk.Rename(r.dir.Join(resetFolder), kept)
 }
 
 // LastReset returns the folder with the data that the last reset has moved aside, or "" if there is none.

@@ -38,13 +38,30 @@ func readSettings(v *state.View) (*clusterSettings, error) {
 		s.delayMs = *rec.DeleteDelayMs
 	}
 	switch {
-	case rec.Resumed < v.History.Continued:
+	case v.HoldsMaintenance(rec):
 		s.paused = "maintenance is paused since a restore or a recovery, because it would delete the files of later commits and those of the original cluster; " +
 			"if nobody needs them, run floeberg maintenance resume"
 	case rec.Paused:
 		s.paused = "maintenance is paused; run floeberg maintenance resume"
 	}
 	return s, nil
+}
+
+// Problems returns a warning if maintenance is paused although tables need it, by this node's state.
+func (s *Schedule) Problems(context.Context) []string {
+	v, err := s.Ledger.Local()
+	if err != nil {
+		return nil // the status of the cluster reports an unreadable state by itself
+	}
+	defer v.Close()
+	settings, err := readSettings(v)
+	if err != nil || settings.paused == "" {
+		return nil
+	}
+	if used, _ := v.UsesMaintenance(); !used {
+		return nil
+	}
+	return []string{settings.paused}
 }
 
 // requireMaintenance refuses a request if not all members of the cluster know maintenance.

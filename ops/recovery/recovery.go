@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/datadir"
+	"github.com/floeberg/floeberg/ops/todo"
 )
 
 // Options are the settings of a recovery.
@@ -41,6 +42,8 @@ type Recovery struct {
 	Folder *FolderInfo
 	// Peers are the members of the new cluster.
 	Peers []Peer
+	// LeftToDo has the steps that the new cluster needs. Run sets it.
+	LeftToDo []string
 
 	opts   Options
 	folder *folder
@@ -124,7 +127,7 @@ func (r *Recovery) Run(ctx context.Context, printf func(format string, args ...a
 	if err := errors.Join(r.build(ctx, build, printf), r.folder.closeData()); err != nil {
 		return "", errors.Join(err, os.RemoveAll(build))
 	}
-	backup = r.folder.Join(datadir.RecoveryPrefix + time.Now().UTC().Format(datadir.TimeInName))
+	backup = r.folder.NewName(datadir.RecoveryPrefix, time.Now())
 	if err := os.Mkdir(backup, 0o700); err != nil {
 		return "", errors.Join(fmt.Errorf("data-dir: %w", err), os.RemoveAll(build))
 	}
@@ -184,7 +187,16 @@ func (r *Recovery) build(ctx context.Context, dir string, printf func(format str
 	for i, p := range r.Peers {
 		members[i] = cluster.Server{ID: p.ID, Address: p.Address, Voter: !p.NonVoter}
 	}
-	return r.folder.raft.Found(filepath.Join(dir, datadir.Raft), machine, members)
+	if err := r.folder.raft.Found(filepath.Join(dir, datadir.Raft), machine, members); err != nil {
+		return err
+	}
+	v, err := machine.View()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	r.LeftToDo, err = todo.List(v, r.Folder.ClusterID)
+	return err
 }
 
 // copyState copies the state of one machine to another. Both compute its checksum, so damage

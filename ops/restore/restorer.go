@@ -100,7 +100,7 @@ func (r *Restorer) Get(ctx context.Context, id string) (*Restore, error) {
 	case !ok || id != "" && rec.GetId() != id:
 		return nil, fmt.Errorf("%w: %q is not the last one of this cluster", ErrNoRestore, id)
 	}
-	return report(rec, v.Index, r.opts.Ledger.NowMs()), nil
+	return reportWithSteps(v, rec, r.opts.Ledger.NowMs())
 }
 
 // Start starts a restore on this node and returns its status. If the id is known, it only
@@ -172,7 +172,8 @@ func (r *Restorer) prepare(ctx context.Context, q Request) (rec *record, own *st
 	repeat := last.GetId() == q.ID
 	switch {
 	case repeat && (running || !underWay(last)):
-		return nil, nil, report(last, v.Index, now), nil
+		known, err := reportWithSteps(v, last, now)
+		return nil, nil, known, err
 	case running:
 		return nil, nil, nil, fmt.Errorf("%w: %s, on node %s", ErrUnderWay, last.GetId(), last.GetNode())
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/ops/todo"
 )
 
 // Status is the phase of a restore.
@@ -54,8 +55,18 @@ type Restore struct {
 	UncheckedReason string
 	// Error is the reason of a failure.
 	Error string
+	// LeftToDo has the steps that the cluster still needs after Done.
+	LeftToDo []string
 	// LogIndex is the entry of this cluster's log that the status reflects.
 	LogIndex uint64
+}
+
+// reportWithSteps is report for the record of a state, with the steps that this state still needs.
+func reportWithSteps(v *state.View, s *state.Restore, nowMs uint64) (r *Restore, err error) {
+	if r = report(s, v.Index, nowMs); r.Status == Done {
+		r.LeftToDo, err = todo.List(v, r.ClusterID)
+	}
+	return r, err
 }
 
 func report(s *state.Restore, index, nowMs uint64) *Restore {
