@@ -30,7 +30,8 @@ type Options struct {
 	FS vfs.FS
 	// Logger also receives the storage engine's lines; nil discards all.
 	Logger *slog.Logger
-	// CacheBytes limits the cache of file blocks; 0 means DefaultCacheBytes.
+	// CacheBytes limits the cache of file blocks; 0 means DefaultCacheBytes. Pebble takes two tables in memory out of
+	// this size, so it is raised to that of three. Otherwise no block would be cached.
 	CacheBytes int64
 	// MemTableBytes limits one table in memory; 0 means DefaultMemTableBytes.
 	MemTableBytes uint64
@@ -60,6 +61,7 @@ func (o Options) withDefaults() (Options, error) {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	o.CacheBytes = cmp.Or(o.CacheBytes, DefaultCacheBytes)
 	o.MemTableBytes = cmp.Or(o.MemTableBytes, DefaultMemTableBytes)
+	o.CacheBytes = max(o.CacheBytes, 3*int64(o.MemTableBytes))
 	o.NewestCommand = cmp.Or(o.NewestCommand, command.NewestVersion)
 	if o.Restored == nil {
 		o.Restored = func() {}
