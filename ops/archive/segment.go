@@ -115,7 +115,9 @@ func encodeSegment(clusterID string, prevTerm uint64, entries []fsm.Entry) (Head
 		raw = append(raw, e.Data...)
 	}
 	h.RawBytes = uint64(len(raw))
-	zip, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
+	// The default window takes 8 MB for each segment above 64 KB.
+	zip, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
+		zstd.WithWindowSize(512<<10), zstd.WithLowerEncoderMem(true))
 	if err != nil {
 		return h, nil, fmt.Errorf("archive: compress: %w", err)
 	}
