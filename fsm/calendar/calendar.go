@@ -1,0 +1,72 @@
+// Package calendar relates the two times of a cluster. Steady time advances while nodes run, and never leaps or goes back.
+// Replicated time is the date that users see: steady time plus an offset, which changes when the cluster follows a leap of the clocks.
+// All times are milliseconds since the Unix epoch.
+package calendar
+
+import "slices"
+
+// The numbers below are part of the replicated format.
+const (
+	// MaxStepMs is the largest step of the clocks that is no leap. Iceberg's Java client accepts metadata that is twice as far ahead.
+	MaxStepMs = 30_000
+	// DoubtMs is how long the cluster must run after a leap or a start until it trusts the clocks.
+	DoubtMs = 24 * 60 * 60 * 1000
+	// maxGaps bounds the gaps of a calendar.
+	maxGaps = 32
+)
+
+// Calendar is a value that is never changed. In the zero value both times are equal.
+type Calendar struct {
+	// OffsetMs is replicated time minus steady time.
+	OffsetMs int64
+	Gaps     Gaps
+}
+
+// Time returns the replicated time at a steady time. 0 stays 0.
+func (c Calendar) Time(steadyMs uint64) uint64 { return add(steadyMs, c.OffsetMs) }
+
+// Steady returns the steady time at a replicated time. 0 stays 0.
+func (c Calendar) Steady(timeMs uint64) uint64 { return add(timeMs, -c.OffsetMs) }
+
+func add(ms uint64, by int64) uint64 {
+	switch {
+	case ms == 0:
+		return 0
+	case by < 0:
+		return ms - min(uint64(-by), ms-1)
+	}
+	return sum(ms, uint64(by))
+}
+
+// Leap returns the gaps after replicated time has gone from one time to another. No age grows by that. off says that the cluster was not running.
+func (gaps Gaps) Leap(fromMs, toMs uint64, off bool) Gaps {
+	next := slices.Clone(gaps.At(fromMs))
+	if toMs > sum(fromMs, MaxStepMs) {
+		next = append(next, Gap{FromMs: fromMs, ToMs: toMs, Off: off})
+	}
+	if len(next) > maxGaps {
+		next[1].FromMs, next[1].Off = next[0].FromMs, next[0].Off && next[1].Off
+		next = next[1:]
+	}
+	// A step back takes the newest gaps back.
+	for back := fromMs - min(toMs, fromMs); back > 0 && len(next) > 0; {
+		last := &next[len(next)-1]
+		part := min(back, last.ToMs-last.FromMs)
+		last.ToMs, back = last.ToMs-part, back-part
+		if last.ToMs-last.FromMs <= MaxStepMs {
+			next = next[:len(next)-1]
+		}
+	}
+	return next
+}
+
+// TakenBack reports whether clocks that are behind replicated time only take back leaps or starts that are still in doubt.
+func (gaps Gaps) TakenBack(nowMs, clocksMs uint64) bool {
+	var skipped uint64
+	for _, g := range gaps {
+		if nowMs < gaps.TrustedFrom(g) {
+			skipped += g.ToMs - g.FromMs
+		}
+	}
+	return skipped > 0 && clocksMs+skipped+MaxStepMs >= nowMs
+}

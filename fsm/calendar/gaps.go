@@ -1,0 +1,67 @@
+package calendar
+
+import (
+	"math"
+	"slices"
+)
+
+// Gap is replicated time that no node has seen pass. The clocks may have been wrong before it or after it, so it counts toward no
+// delay that protects data.
+type Gap struct {
+	FromMs, ToMs uint64
+	// Off is set if the cluster was not running. Such a gap counts once the cluster trusts the clocks.
+	Off bool
+}
+
+// Gaps are sorted, and don't overlap.
+type Gaps []Gap
+
+// End returns the time at which a delay ends that began at sinceMs.
+func (gaps Gaps) End(sinceMs, delayMs uint64) uint64 {
+	end := gaps.skip(sinceMs, delayMs)
+	for _, g := range gaps {
+		if g.Off && g.ToMs > sinceMs {
+			from := gaps.TrustedFrom(g)
+			end = min(end, max(from, gaps.At(from).skip(sinceMs, delayMs)))
+		}
+	}
+	return end
+}
+
+// Before returns the latest time at which a delay may have begun that is over at nowMs.
+func (gaps Gaps) Before(nowMs, delayMs uint64) uint64 {
+	since := nowMs - min(delayMs, nowMs)
+	for _, g := range slices.Backward(gaps.At(nowMs)) {
+		if since < g.ToMs && g.ToMs <= nowMs {
+			since -= min(g.ToMs-g.FromMs, since)
+		}
+	}
+	return since
+}
+
+// TrustedFrom returns the time at which the cluster has run for DoubtMs after a gap.
+func (gaps Gaps) TrustedFrom(g Gap) uint64 { return gaps.skip(g.ToMs, DoubtMs) }
+
+// At returns the gaps that don't count at a time.
+func (gaps Gaps) At(nowMs uint64) (open Gaps) {
+	for _, g := range gaps {
+		if !g.Off || nowMs < gaps.TrustedFrom(g) {
+			open = append(open, g)
+		}
+	}
+	return open
+}
+
+// skip returns the end of a delay toward which no gap counts.
+func (gaps Gaps) skip(sinceMs, delayMs uint64) uint64 {
+	end := sum(sinceMs, delayMs)
+	for _, g := range gaps {
+		if g.ToMs > sinceMs && end > g.FromMs {
+			end = sum(end, g.ToMs-max(g.FromMs, sinceMs))
+		}
+	}
+	return end
+}
+
+// sum adds without an overflow.
+func sum(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
