@@ -22,7 +22,7 @@ type autopilot struct {
 		term() uint64
 	}
 	configuration *configuration
-	clock         *clock
+	timekeeper    *timekeeper
 	record        func(id string) (*state.Member, bool, error)
 	statuses      func(context.Context, []raft.Server) []memberStatus
 	change        func(context.Context, *MembershipRequest) *MembershipResponse
@@ -62,7 +62,7 @@ func (a *autopilot) run(ctx context.Context) {
 		}
 		_, servers := a.configuration.committed()
 		members := a.statuses(ctx, servers)
-		a.clock.compare(members)
+		a.timekeeper.observe(a.term, members)
 		a.observe(members)
 		a.unreached.observe(ctx, a.term, members)
 		if id := a.toPromote(members); id != "" {

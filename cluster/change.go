@@ -44,6 +44,7 @@ type changer struct {
 	voterCheck    *voterCheck
 	handOver      func(ctx context.Context, id string) error
 	finishUpgrade func(ctx context.Context) error
+	setTime       func(ctx context.Context, servers []raft.Server) error
 	clusterID     func() string
 	nowMs         func() uint64
 	logger        *slog.Logger
@@ -99,6 +100,8 @@ func (c *changer) change(ctx context.Context, req *MembershipRequest) *Membershi
 		err = c.transfer(ctx, b, id)
 	case MembershipRequest_KIND_FINISH_UPGRADE:
 		err = c.finishUpgrade(ctx)
+	case MembershipRequest_KIND_SET_TIME:
+		err = c.setTime(ctx, b.servers)
 	default:
 		err = refuse("this node's program is too old for this change: it does not know it")
 	}

@@ -6,22 +6,31 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/floeberg/floeberg/fsm/calendar"
 )
 
-// clock estimates replicated time: the last time that the leader sent, plus the time since
+// clock estimates steady time: the last time that the leader sent, plus the time since
 // then on the monotonic clock. Leaders keep it close to the clocks of a majority of voters, so
-// a minority of wrong clocks has no effect, even if the leader's is one of them.
+// a minority of wrong clocks has no effect, even if the leader's is one of them. It makes no leaps: see timekeeper.
 type clock struct {
-	machine interface{ TimeMs() (uint64, time.Time) }
-	wall    func() time.Time // this machine's clock, which may be wrong
-	logger  *slog.Logger
+	machine interface {
+		SteadyMs() (uint64, time.Time)
+		Calendar() calendar.Calendar
+	}
+	wall   func() time.Time // this machine's clock, which may be wrong
+	logger *slog.Logger
 
 	mu     sync.Mutex
-	leader reading // replicated time that a leader has sent since the start
-	last   uint64  // highest estimate that was returned
+	leader reading // steady time that a leader has sent since the start
+	// found is set once a leader has sent the time, or this node has found it as the first leader since its start.
+	found bool
+	last  uint64 // highest estimate that was returned
 	// A majority of the voters' clocks has reached lower, and a majority has not passed upper.
 	// They differ if not all voters answer. Only the leader knows upper.
 	lower, upper reading
+	// leaped is the nearer of both if they were a leap away from replicated time.
+	leaped reading
 	// measured is set from a comparison until its result is announced.
 	measured bool
 	// own is between this machine's clock and lower, replicated between replicated time and upper.
@@ -42,25 +51,29 @@ func (r reading) now() uint64 {
 	return r.ms + uint64(max(time.Since(r.at), 0).Milliseconds())
 }
 
-// slowdown is by which part replicated time runs slower while it is ahead. Then leases and
+// slowdown is by which part steady time runs slower while it is ahead. Then leases and
 // deadlines last longer by that part.
 const slowdown = 8
 
-// estimate returns replicated time; 0 if there is none yet. The caller holds c.mu.
+func (c *clock) calendar() calendar.Calendar { return c.machine.Calendar() }
+
+// estimate returns steady time; 0 if there is none yet. The caller holds c.mu.
 func (c *clock) estimate() uint64 {
 	from := c.leader
-	if ms, at := c.machine.TimeMs(); ms > from.ms {
+	if ms, at := c.machine.SteadyMs(); ms > from.ms {
 		from = reading{ms, at}
 	}
-	best := from.now()
-	if upper := c.upper.now(); upper > 0 && best > upper {
+	best, dates := from.now(), c.calendar()
+	if upper := dates.Steady(c.upper.now()); upper > 0 && best > upper {
 		best = max(upper, best-(best-from.ms)/slowdown)
 	}
-	return max(c.last, best, c.lower.now())
+	if lower := dates.Steady(c.lower.now()); lower > best && lower-best <= calendar.MaxStepMs {
+		best = lower
+	}
+	return max(c.last, best)
 }
 
-// now returns replicated time, and this machine's before there is any. It never goes
-// back.
+// now returns steady time, and this machine's before there is any. It never goes back.
 func (c *clock) now() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -70,45 +83,39 @@ func (c *clock) now() uint64 {
 	return c.last
 }
 
-// read returns the time of this machine's clock.
-func (c *clock) read() uint64 { return uint64(max(c.wall().UnixMilli(), 1)) }
-
-// stamp returns the timestamp for a leader's next entry. This machine's clock only counts
-// if there was no leader since the start and the clocks of a majority are unknown.
+// stamp returns the timestamp for a leader's next entry.
 func (c *clock) stamp() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last = c.estimate()
-	if c.leader.ms == 0 && c.lower.ms == 0 {
-		c.last = max(c.last, c.read())
-	}
 	c.leader = reading{c.last, time.Now()}
 	return c.last
 }
 
-// heard takes over the leader's time; 0 means that the leader does not know it.
+// heard takes over a leader's time; 0 means that the leader does not know it.
 func (c *clock) heard(leader uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.found = c.found || leader > 0
 	if leader > c.leader.ms {
 		c.leader = reading{leader, time.Now()}
 	}
 }
 
-// known returns replicated time for deadlines and other nodes; 0 until the node has heard from a
+// known returns steady time for deadlines and other nodes; 0 until the node has heard from a
 // leader. A restarted node knows only the time when it stopped.
 func (c *clock) known() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.leader.ms > 0 {
-		c.last = c.estimate()
-		return c.last
+	if !c.found {
+		return 0
 	}
-	return 0
+	c.last = c.estimate()
+	return c.last
 }
 
-// compare learns the time from the clocks of the voters if a majority answers, and returns warnings.
-func (c *clock) compare(members []memberStatus) []string {
+// compare learns the time from the clocks of the voters. It returns the time that a majority has reached, or 0 if too few have answered.
+func (c *clock) compare(members []memberStatus) uint64 {
 	var clocks []uint64
 	for _, m := range members {
 		if isVoter(m.server) {
@@ -118,15 +125,53 @@ func (c *clock) compare(members []memberStatus) []string {
 	needed := quorum(len(clocks))
 	clocks = slices.DeleteFunc(slices.Sorted(slices.Values(clocks)), func(ms uint64) bool { return ms == 0 })
 	if len(clocks) < needed {
-		return nil
+		return 0
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.lower, c.upper = reading{clocks[len(clocks)-needed], time.Now()}, reading{clocks[needed-1], time.Now()}
-	c.measured = true
-	c.replicated.count(c.logger, max(c.estimate(), c.upper.ms)-c.upper.ms, timeAhead)
+	c.measured, c.leaped = true, reading{}
+	if !c.found {
+		return c.lower.ms
+	}
+	now := c.calendar().Time(c.estimate())
+	ahead := max(now, c.upper.ms) - c.upper.ms
+	if nearest := min(max(now, c.lower.ms), c.upper.ms); isLeap(now, nearest) {
+		c.leaped, ahead = reading{nearest, time.Now()}, 0
+	}
+	c.replicated.count(c.logger, ahead, timeAhead)
+	return c.lower.ms
+}
+
+// isLeap reports whether two times are a leap apart.
+func isLeap(a, b uint64) bool { return max(a, b)-min(a, b) > calendar.MaxStepMs }
+
+// leap returns the time of the clocks of most voters if it is a leap away from replicated time; otherwise 0.
+func (c *clock) leap() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if clocks := c.leaped.now(); clocks > 0 && isLeap(clocks, c.calendar().Time(c.estimate())) {
+		return clocks
+	}
+	return 0
+}
+
+// heardLeap takes over what leap returned on the leader.
+func (c *clock) heardLeap(clocks uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.leaped = reading{clocks, time.Now()}
+}
+
+// stepWarnings returns a warning while replicated time is ahead by less than a leap.
+func (c *clock) stepWarnings() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	return c.replicated.warnings(timeAhead)
 }
+
+// read returns the time of this machine's clock.
+func (c *clock) read() uint64 { return uint64(max(c.wall().UnixMilli(), 1)) }
 
 // announce returns the time that a majority of the voters' clocks has reached, once after each comparison, and
 // otherwise 0. A pause during a comparison makes its result wrong. If it was repeated, the members would warn of their clocks.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/await"
 )
@@ -195,7 +196,9 @@ type fixedTime struct {
 	at time.Time
 }
 
-func (m *fixedTime) TimeMs() (uint64, time.Time) { return m.ms, m.at }
+func (m *fixedTime) SteadyMs() (uint64, time.Time) { return m.ms, m.at }
+
+func (*fixedTime) Calendar() calendar.Calendar { return calendar.Calendar{} }
 
 func TestClock(t *testing.T) {
 	t.Parallel()
@@ -234,6 +237,10 @@ func TestClock(t *testing.T) {
 			t.Errorf("stamp without other clocks: %d, want 9001", got)
 		}
 		c.compare(clocksOf(off, 0, 0))
+		if got := c.stamp(); got != 9_001 || c.leap() != ms() {
+			t.Errorf("stamp beside clocks that are a leap ahead: %d, want 9001", got)
+		}
+		c.heard(ms() - calendar.MaxStepMs)
 		if got := c.stamp(); got != ms() {
 			t.Errorf("stamp %d, want %d", got, ms())
 		}

@@ -22,6 +22,7 @@ type leaderLog struct {
 	enqueueTimeout time.Duration
 	raft           interface {
 		Apply(data []byte, timeout time.Duration) raft.ApplyFuture
+		Barrier(timeout time.Duration) raft.Future
 		LeaderCh() <-chan bool
 	}
 	consensus interface {
@@ -35,7 +36,6 @@ type leaderLog struct {
 	}
 	machine  versioned
 	clock    *clock
-	statuses func(context.Context, []raft.Server) []memberStatus
 	proposed func(took time.Duration) // see Events
 	logger   *slog.Logger
 
@@ -46,17 +46,20 @@ type leaderLog struct {
 // reopenPause is the pause before a leader retries to open its term.
 const reopenPause = 20 * time.Millisecond
 
-// openTerms opens each term that this node leads: it writes an entry of its own, and
+// openTerms opens each term that this node leads: it finds the time, writes an entry of its own, and
 // gives a new cluster its id.
-func (l *leaderLog) openTerms(ctx context.Context, createID func(context.Context)) {
+func (l *leaderLog) openTerms(ctx context.Context, findTime func(context.Context, []raft.Server) error, createID func(context.Context)) {
 	var creating sync.WaitGroup
 	defer creating.Wait()
 	for {
 		for l.consensus.isLeader() && l.consensus.openedTerm() != l.consensus.term() {
-			if servers, err := l.consensus.servers(); err == nil && l.clock.known() == 0 {
-				l.clock.compare(l.statuses(ctx, servers)) // otherwise this machine's clock would count
+			servers, err := l.consensus.servers()
+			if err == nil {
+				err = findTime(ctx, servers)
 			}
-			if l.open() {
+			if err != nil {
+				l.logger.Debug("finding the time failed", "error", err)
+			} else if l.open() {
 				creating.Go(func() {
 					defer background.Recover(l.logger, nil)
 					createID(ctx)
@@ -95,10 +98,17 @@ func (l *leaderLog) open() bool {
 	return true
 }
 
+// awaitApplied waits until this node has applied the entries of earlier leaders.
+func (l *leaderLog) awaitApplied() error { return l.consensus.await(l.raft.Barrier(l.enqueueTimeout)) }
+
 // write puts one command of the cluster's own into the log.
 func (l *leaderLog) write(c *command.Command) error {
 	c.TimeMs = l.clock.stamp()
-	data, err := command.Encode(&command.Entry{Commands: []*command.Command{c}}, commandVersion(l.machine))
+	entry := &command.Entry{Commands: []*command.Command{c}, OffsetMs: l.clock.calendar().OffsetMs}
+	if set := c.GetTransaction().GetSetTime(); set != nil {
+		entry.OffsetMs = set.GetOffsetMs()
+	}
+	data, err := command.Encode(entry, commandVersion(l.machine))
 	if err != nil {
 		return err
 	}
@@ -135,7 +145,7 @@ func (l *leaderLog) apply(batch []*proposal) {
 
 // propose writes one entry and gives each proposal its verdict.
 func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
-	entry := &command.Entry{Commands: make([]*command.Command, len(batch))}
+	entry := &command.Entry{Commands: make([]*command.Command, len(batch)), OffsetMs: l.clock.calendar().OffsetMs}
 	for i, p := range batch {
 		entry.Commands[i] = &command.Command{TimeMs: stamp, Kind: &command.Command_Transaction{Transaction: p.tx}}
 	}

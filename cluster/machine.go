@@ -10,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
@@ -22,8 +23,10 @@ type Machine interface {
 	Applied() (index, term uint64)
 	// WaitApplied waits until the entry is applied.
 	WaitApplied(ctx context.Context, index uint64) error
-	// TimeMs returns the timestamp of the last command and when it was applied here.
-	TimeMs() (replicated uint64, appliedAt time.Time)
+	// SteadyMs returns the timestamp of the last command and when it was applied here.
+	SteadyMs() (steady uint64, appliedAt time.Time)
+	// Calendar returns the relation of replicated time to steady time.
+	Calendar() calendar.Calendar
 	// CommandVersions returns the command version that is in use in the cluster and
 	// the newest one that this machine applies.
 	CommandVersions() (inUse, newest uint32)

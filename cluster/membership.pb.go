@@ -37,6 +37,8 @@ const (
 	MembershipRequest_KIND_TRANSFER MembershipRequest_Kind = 5
 	// Raise the command version. The members must stay as they are meanwhile.
 	MembershipRequest_KIND_FINISH_UPGRADE MembershipRequest_Kind = 6
+	// Set replicated time to the clocks of most voters.
+	MembershipRequest_KIND_SET_TIME MembershipRequest_Kind = 7
 )
 
 // Enum value maps for MembershipRequest_Kind.
@@ -49,6 +51,7 @@ var (
 		4: "KIND_DEMOTE",
 		5: "KIND_TRANSFER",
 		6: "KIND_FINISH_UPGRADE",
+		7: "KIND_SET_TIME",
 	}
 	MembershipRequest_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED":    0,
@@ -58,6 +61,7 @@ var (
 		"KIND_DEMOTE":         4,
 		"KIND_TRANSFER":       5,
 		"KIND_FINISH_UPGRADE": 6,
+		"KIND_SET_TIME":       7,
 	}
 )
 
@@ -696,14 +700,14 @@ var File_cluster_membership_proto protoreflect.FileDescriptor
 
 const file_cluster_membership_proto_rawDesc = "" +
 	"\n" +
-	"\x18cluster/membership.proto\x12\x13floeberg.cluster.v1\x1a\x17cluster/handshake.proto\"\xd6\x02\n" +
+	"\x18cluster/membership.proto\x12\x13floeberg.cluster.v1\x1a\x17cluster/handshake.proto\"\xe9\x02\n" +
 	"\x11MembershipRequest\x12?\n" +
 	"\x04kind\x18\x01 \x01(\x0e2+.floeberg.cluster.v1.MembershipRequest.KindR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12'\n" +
 	"\x0fcluster_address\x18\x03 \x01(\tR\x0eclusterAddress\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x04 \x01(\x04R\ttimeoutMs\x12\x1b\n" +
-	"\tpassed_on\x18\x05 \x01(\bR\bpassedOn\"\x8a\x01\n" +
+	"\tpassed_on\x18\x05 \x01(\bR\bpassedOn\"\x9d\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bKIND_ADD\x10\x01\x12\x0f\n" +
@@ -711,7 +715,8 @@ const file_cluster_membership_proto_rawDesc = "" +
 	"\fKIND_PROMOTE\x10\x03\x12\x0f\n" +
 	"\vKIND_DEMOTE\x10\x04\x12\x11\n" +
 	"\rKIND_TRANSFER\x10\x05\x12\x17\n" +
-	"\x13KIND_FINISH_UPGRADE\x10\x06\"\x8a\x02\n" +
+	"\x13KIND_FINISH_UPGRADE\x10\x06\x12\x11\n" +
+	"\rKIND_SET_TIME\x10\a\"\x8a\x02\n" +
 	"\x12MembershipResponse\x12I\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2/.floeberg.cluster.v1.MembershipResponse.OutcomeR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x90\x01\n" +

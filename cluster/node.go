@@ -49,6 +49,7 @@ type Node struct {
 	life          *lifetime
 	identity      *identity
 	clock         *clock
+	timekeeper    *timekeeper
 	consensus     *consensus
 	configuration *configuration // the last committed one
 	catchUp       *catchUp
@@ -154,10 +155,6 @@ func (n *Node) Committed(from uint64, maxEntries, maxBytes int) ([]fsm.Entry, er
 	}
 	return out, nil
 }
-
-// NowMs returns replicated time in milliseconds since the Unix epoch: documents are
-// stamped with it, and deadlines depend on it. It never goes back on one node.
-func (n *Node) NowMs() uint64 { return n.clock.now() }
 
 // halt reports a fatal error.
 func (n *Node) halt(err error) {

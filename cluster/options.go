@@ -134,6 +134,9 @@ type Options struct {
 	OpenGossip func(address string) (memberlist.Transport, error)
 	// Wall reads this machine's clock, which may be wrong. Default: time.Now.
 	Wall func() time.Time
+	// LeapAfter is how long the clocks of most voters must be a leap ahead until replicated time follows them. Default 10 min: a time server
+	// corrects a machine that has started with a wrong clock much sooner.
+	LeapAfter time.Duration
 }
 
 // NeverBootstrap is the BootstrapExpect of a node that only joins an existing cluster.
@@ -164,6 +167,7 @@ const (
 	defaultReadyDelay    = 2 * time.Second
 	defaultSurvey        = time.Second
 	defaultStabilize     = 10 * time.Second
+	defaultLeapAfter     = 10 * time.Minute
 )
 
 func orDefault[T comparable](v *T, otherwise T) {
@@ -192,6 +196,7 @@ func (o Options) withDefaults() (Options, error) {
 	orDefault(&o.ReadyDelay, defaultReadyDelay)
 	orDefault(&o.SurveyInterval, defaultSurvey)
 	orDefault(&o.StabilizeAfter, defaultStabilize)
+	orDefault(&o.LeapAfter, defaultLeapAfter)
 	orDefault(&o.Logger, slog.Default())
 	orDefault[DiskWatch](&o.Disk, new(disk.Watch))
 	o.Events.setDefaults()

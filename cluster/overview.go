@@ -174,7 +174,8 @@ func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 	if voters > 0 {
 		o.FailureTolerance = tolerance(voters, answering)
 	}
-	o.Warnings = append(n.warnings(o, voters, answering), n.clock.compare(members)...)
+	n.clock.compare(members)
+	o.Warnings = append(n.warnings(o, voters, answering), n.timekeeper.warnings()...)
 	for _, m := range members {
 		for _, text := range m.status.GetWarnings() {
 			o.Warnings = append(o.Warnings, string(m.server.ID)+": "+text)

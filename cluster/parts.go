@@ -86,7 +86,11 @@ func (n *Node) makeProposals() {
 	o := n.opts
 	n.leaderLog = &leaderLog{
 		self: o.ID, enqueueTimeout: o.ElectionTimeout, raft: n.raft, consensus: n.consensus, machine: n.machine, clock: n.clock,
-		statuses: n.survey.statuses, proposed: o.Events.Proposed, logger: n.logger,
+		proposed: o.Events.Proposed, logger: n.logger,
+	}
+	n.timekeeper = &timekeeper{
+		leapAfter: o.LeapAfter, clock: n.clock, machine: n.machine, statuses: n.survey.statuses,
+		awaitApplied: n.leaderLog.awaitApplied, write: n.leaderLog.write, logger: n.logger,
 	}
 	n.proposals = &proposals{
 		self: o.ID, life: n.life, consensus: n.consensus, clock: n.clock, caller: n.caller, readIndex: n.readIndexes.readIndex,
@@ -111,12 +115,13 @@ func (n *Node) makeMembership() {
 	changer := &changer{
 		self: o.ID, enqueueTimeout: o.ElectionTimeout, readyLag: o.ReadyLag,
 		raft: n.raft, consensus: n.consensus, machine: n.machine, configuration: n.configuration, records: records,
-		greeter: n.greeter, survey: n.survey, handOver: n.handover.handOver, clusterID: n.clusterID, nowMs: n.clock.now, logger: n.logger,
+		greeter: n.greeter, survey: n.survey, handOver: n.handover.handOver, clusterID: n.clusterID, nowMs: n.NowMs, logger: n.logger,
 		voterCheck: &voterCheck{
 			self: o.ID, life: n.life, silence: n.consensus.silence, term: n.consensus.term,
 			statuses: n.survey.statuses, lastContact: n.transport.LastContact,
 		},
 		finishUpgrade: func(ctx context.Context) error { return n.upgrades.raise(ctx, finalVersion) },
+		setTime:       n.timekeeper.setNow,
 		changing:      make(chan struct{}, 1),
 	}
 	n.Membership = &Membership{
@@ -125,7 +130,7 @@ func (n *Node) makeMembership() {
 	}
 	n.autopilot = &autopilot{
 		interval: o.SurveyInterval, stabilizeAfter: o.StabilizeAfter, removeDeadAfter: o.RemoveDeadAfter, timeout: o.ProposeTimeout,
-		consensus: n.consensus, configuration: n.configuration, clock: n.clock, record: records.get,
+		consensus: n.consensus, configuration: n.configuration, timekeeper: n.timekeeper, record: records.get,
 		statuses: n.survey.statuses, change: changer.change, clusterID: n.clusterID, logger: n.logger,
 		unreached: &unreached{handOver: n.handover.handOver, pauses: unreachedPauses(), logger: n.logger},
 	}

@@ -27,7 +27,7 @@ type proposals struct {
 	}
 	clock  *clock
 	caller *calls.Caller
-	// readIndex gives a restarted node the replicated time.
+	// readIndex gives a restarted node the time.
 	readIndex func(context.Context) (uint64, error)
 	onForward func(result string, transactions int) // see Events.Forwarded
 	tracer    *trace.Tracer
@@ -39,7 +39,7 @@ type proposals struct {
 
 // Propose has the replicated state machine decide a transaction. It can be called on
 // any node. It gives the transaction an id if it has none, and a deadline in
-// replicated time, taken from the context, if that is 0.
+// steady time, taken from the context, if that is 0.
 //
 // It retries under the same id, through elections and broken connections, until the
 // context ends or this node can't learn of a leader. Without an error, the result is definite. ErrUnavailable and ErrBusy
@@ -181,7 +181,7 @@ func (t *attempts) next(ctx context.Context) (result command.Result, done bool, 
 }
 
 // renewDeadline takes the deadline from the context again if the transaction is
-// certainly in no log. Replicated time jumps forward if the clocks of most nodes do.
+// certainly in no log. Steady time makes small steps with the clocks of most nodes.
 func (t *attempts) renewDeadline(ctx context.Context) bool {
 	if !t.ownDeadline || t.maybeLogged || ctx.Err() != nil {
 		return false

@@ -244,7 +244,7 @@ func (r *Remains) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	now := view.TimeMs
+	now, steady := view.TimeMs, view.Calendar.Steady(view.TimeMs)
 	was, _, err := view.Cluster()
 	view.Close()
 	if err != nil {
@@ -259,10 +259,10 @@ func (r *Remains) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 		return 0, err
 	}
 	version, _ := machine.CommandVersions()
-	data, err := command.Encode(&command.Entry{Commands: []*command.Command{{
-		TimeMs: now,
+	data, err := command.Encode(&command.Entry{OffsetMs: view.Calendar.OffsetMs, Commands: []*command.Command{{
+		TimeMs: steady,
 		Kind: &command.Command_Transaction{Transaction: &command.Transaction{
-			Id: id[:], DeadlineMs: now,
+			Id: id[:], DeadlineMs: steady,
 			Writes: []*command.Write{command.PutValue(state.ClusterKey(), value)},
 		}},
 	}}}, version)

@@ -464,7 +464,7 @@ type ProposeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One for each proposal, in order.
 	Verdicts []*Verdict `protobuf:"bytes,1,rep,name=verdicts,proto3" json:"verdicts,omitempty"`
-	// Replicated time as the leader would stamp it now.
+	// Steady time as the leader would stamp it now.
 	NowMs         uint64 `protobuf:"varint,2,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -706,8 +706,10 @@ type StatusRequest struct {
 	// The latest time that the clocks of a majority of voters have reached, in milliseconds;
 	// 0 if another node than the leader asks, if it is unknown, or from an older program.
 	MajorityMs uint64 `protobuf:"varint,2,opt,name=majority_ms,json=majorityMs,proto3" json:"majority_ms,omitempty"`
-	// Replicated time; 0 if another node than the leader asks, or from an older program.
-	NowMs         uint64 `protobuf:"varint,3,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
+	// Steady time; 0 if another node than the leader asks, or from an older program.
+	NowMs uint64 `protobuf:"varint,3,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
+	// The time of the clocks of most voters if it is a leap away from replicated time; otherwise 0.
+	LeapMs        uint64 `protobuf:"varint,4,opt,name=leap_ms,json=leapMs,proto3" json:"leap_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -763,6 +765,13 @@ func (x *StatusRequest) GetNowMs() uint64 {
 	return 0
 }
 
+func (x *StatusRequest) GetLeapMs() uint64 {
+	if x != nil {
+		return x.LeapMs
+	}
+	return 0
+}
+
 type StatusResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Id           string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -797,7 +806,9 @@ type StatusResponse struct {
 	// It knows a leader, which has not answered its calls for some time.
 	CannotCallLeader bool `protobuf:"varint,19,opt,name=cannot_call_leader,json=cannotCallLeader,proto3" json:"cannot_call_leader,omitempty"`
 	// As in NodeMeta.
-	HeldCommand   uint32 `protobuf:"varint,30,opt,name=held_command,json=heldCommand,proto3" json:"held_command,omitempty"`
+	HeldCommand uint32 `protobuf:"varint,30,opt,name=held_command,json=heldCommand,proto3" json:"held_command,omitempty"`
+	// Steady time; 0 if the node has heard from no leader since its start, or from an older program.
+	NowMs         uint64 `protobuf:"varint,40,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -986,6 +997,13 @@ func (x *StatusResponse) GetHeldCommand() uint32 {
 	return 0
 }
 
+func (x *StatusResponse) GetNowMs() uint64 {
+	if x != nil {
+		return x.NowMs
+	}
+	return 0
+}
+
 var File_cluster_rpc_proto protoreflect.FileDescriptor
 
 const file_cluster_rpc_proto_rawDesc = "" +
@@ -1045,12 +1063,13 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\x11ReadIndexResponse\x12\x1c\n" +
 	"\tconfirmed\x18\x01 \x01(\bR\tconfirmed\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x15\n" +
-	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMsJ\x04\b\x04\x10\x05\"l\n" +
+	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMsJ\x04\b\x04\x10\x05\"\x85\x01\n" +
 	"\rStatusRequest\x12#\n" +
 	"\rleader_commit\x18\x01 \x01(\x04R\fleaderCommit\x12\x1f\n" +
 	"\vmajority_ms\x18\x02 \x01(\x04R\n" +
 	"majorityMs\x12\x15\n" +
-	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\"\xd8\x05\n" +
+	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\x12\x17\n" +
+	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\xef\x05\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -1076,7 +1095,8 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"diskSyncMs\x12!\n" +
 	"\fdisk_problem\x18\x15 \x01(\tR\vdiskProblem\x12,\n" +
 	"\x12cannot_call_leader\x18\x13 \x01(\bR\x10cannotCallLeader\x12!\n" +
-	"\fheld_command\x18\x1e \x01(\rR\vheldCommandB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
+	"\fheld_command\x18\x1e \x01(\rR\vheldCommand\x12\x15\n" +
+	"\x06now_ms\x18( \x01(\x04R\x05nowMsB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
 
 var (
 	file_cluster_rpc_proto_rawDescOnce sync.Once

@@ -163,10 +163,10 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft) (err error)
 func (n *Node) runParts() {
 	createID := func(ctx context.Context) {
 		n.upgrades.begin(ctx)
-		n.identity.create(ctx, n.consensus.leads, n.clock.now, n.proposals.propose)
+		n.identity.create(ctx, n.consensus.leads, n.NowMs, n.proposals.propose)
 	}
 	n.goRun(func(context.Context) { n.readIndexes.answerTermStreams(n.admission.guard(n.port.Terms())) })
-	n.goRun(func(ctx context.Context) { n.leaderLog.openTerms(ctx, createID) })
+	n.goRun(func(ctx context.Context) { n.leaderLog.openTerms(ctx, n.timekeeper.begin, createID) })
 	n.goRun(n.port.WatchCertificates)
 	n.goRun(func(ctx context.Context) { n.identity.watch(ctx, n.gossip.Refresh) })
 	n.goRun(n.joining.run)

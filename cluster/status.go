@@ -119,13 +119,16 @@ func (n *Node) notReady() string {
 func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusResponse, error) {
 	n.catchUp.learn(req.GetLeaderCommit())
 	n.clock.heard(req.GetNowMs())
+	if req.GetNowMs() > 0 {
+		n.clock.heardLeap(req.GetLeapMs())
+	}
 	s := n.Status()
 	resp := &StatusResponse{
 		Id: s.ID, ClusterId: s.ClusterID, State: s.State, LeaderId: s.LeaderID, Term: s.Term,
 		CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex, Version: s.Version,
 		HttpAddress: n.opts.HTTPAdvertise, NotReady: s.NotReady,
 		ClusterAddress: n.port.Address(), GossipAddress: n.gossip.Address(), Nonvoter: n.opts.Nonvoter,
-		ClockMs: n.clock.read(), Warnings: n.clock.agree(req.GetMajorityMs()),
+		ClockMs: n.clock.read(), NowMs: n.clock.known(), Warnings: n.clock.agree(req.GetMajorityMs()),
 		CannotCallLeader: s.LeaderID != "" && s.LeaderID != s.ID && n.probe.failing(),
 	}
 	resp.DiskFreeBytes, resp.DiskSyncMs, resp.DiskProblem = n.diskGuard.freeBytes(), n.diskGuard.syncMs(), n.diskGuard.problem()
@@ -173,6 +176,8 @@ type Figures struct {
 	VerifiedIndex uint64
 	// ClockDifference is how far this machine's clock is ahead of those of most nodes.
 	ClockDifference time.Duration
+	// TimeAhead is how far replicated time is ahead of the clocks of most voters, if that is a leap; otherwise 0. It is negative if the clocks are ahead.
+	TimeAhead time.Duration
 	// DiskHang is how long an access to the disk has taken, if that is a hang; otherwise 0.
 	DiskHang time.Duration
 	// LogStore are the statistics of the Raft log's database.
@@ -188,7 +193,7 @@ func (n *Node) Figures() (Figures, error) {
 		LeaderChanges: n.leaderChanges.Load(),
 		Entries:       n.leaderLog.entries.Load(), Transactions: n.leaderLog.transactions.Load(),
 		WaitingLocal: n.proposals.coalescer.waiting(), WaitingForward: n.proposals.forwarder.waiting(),
-		ClockDifference: n.clock.ahead(), LogStore: n.store.Stats(), DiskHang: n.diskGuard.hangsFor(),
+		ClockDifference: n.clock.ahead(), TimeAhead: n.Time().Ahead(), LogStore: n.store.Stats(), DiskHang: n.diskGuard.hangsFor(),
 		LogLast: n.raft.LastIndex(),
 	}
 	if last := n.raft.LastContact(); f.State != raft.Leader.String() && !last.IsZero() {

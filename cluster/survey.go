@@ -55,6 +55,7 @@ func (s *survey) statusWith(ctx context.Context, id, address string, majorityMs 
 	req := &StatusRequest{}
 	if s.consensus.leads() {
 		req.LeaderCommit, req.NowMs, req.MajorityMs = s.consensus.commitIndex(), s.clock.known(), majorityMs
+		req.LeapMs = s.clock.leap()
 	}
 	resp, err := calls.Ask(ctx, s.caller, id, address, pathStatus, s.ownStatus, req, &StatusResponse{})
 	if err != nil {

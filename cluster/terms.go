@@ -27,7 +27,7 @@ type termAnswer struct {
 	term uint64
 	// index is 0 if the question was only for the term, or if the node can't prove that it leads.
 	index uint64
-	nowMs uint64 // replicated time, if there is an index
+	nowMs uint64 // steady time, if there is an index
 }
 
 // termStream asks other nodes, one question at a time, and keeps the connection to the last one.

@@ -89,6 +89,7 @@ func (n *Node) RightsView() (*state.View, error) {
 	}
 	// Its Rights are unknown, so nothing is cached from it.
 	guarded := state.NewView(&guardedReader{view, n.unsettled.rights, refusal}, view.Index, view.TimeMs, view.Close)
+	guarded.Calendar = view.Calendar
 	guarded.CommandVersion = view.CommandVersion
 	return guarded, nil
 }

@@ -71,7 +71,7 @@ func (b *batch) applyEntry(index, term uint64, entry *command.Entry) ([]command.
 	results := make([]command.Result, 0, len(entry.GetCommands()))
 	for _, c := range entry.GetCommands() {
 		b.heard = true
-		b.pos.timeMs = max(b.pos.timeMs, c.GetTimeMs())
+		b.pos.steadyMs = max(b.pos.steadyMs, c.GetTimeMs())
 		result := command.Result{Outcome: command.Applied, Revision: b.pos.revision, Index: index}
 		switch kind := c.GetKind().(type) {
 		case *command.Command_OpenTerm:

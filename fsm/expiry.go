@@ -30,7 +30,7 @@ func (b *batch) cancelExpiry(expiresMs uint64, key []byte) error {
 // sweep removes up to limit expired keys. It may lag, because readers ignore expired values anyway. It is part of
 // applying an entry, so it lags by the same rows on every node.
 func (b *batch) sweep(limit int) error {
-	if limit == 0 || b.nextExpiry > b.pos.timeMs {
+	if limit == 0 || b.nextExpiry > b.pos.steadyMs {
 		return nil
 	}
 	due, next, err := b.expiredRows(limit)
@@ -64,7 +64,7 @@ func (b *batch) expiredRows(limit int) (rows [][]byte, next uint64, err error) {
 		if err != nil {
 			return nil, 0, err
 		}
-		if expiresMs > b.pos.timeMs || len(rows) == limit {
+		if expiresMs > b.pos.steadyMs || len(rows) == limit {
 			b.pending = rows
 			return rows, expiresMs, nil
 		}

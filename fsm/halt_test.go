@@ -38,7 +38,7 @@ func strange(t *testing.T) map[string][]byte {
 		"version zero":      join([]byte{0}, known[1:]),
 		"not an entry":      {1, 0xFF, 0xFF},
 		"cut short":         known[:len(known)-1],
-		"field of entry":    join(known, field(2)),
+		"field of entry":    join(known, field(17)),
 		"command of a kind": join(known, nested(1, nested(9, nil))),
 		"command of none":   join(known, nested(1, nil)),
 		"field of command":  join(known, nested(1, join(nested(3, nil), field(17)))),

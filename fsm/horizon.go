@@ -44,7 +44,7 @@ func (b *batch) shorten(s *command.Shorten) error {
 func (b *batch) removePassedHorizons() error {
 	var passed [][]byte
 	horizons := state.SpaceRange(state.SpaceHorizon)
-	err := scanLive(b.rows, horizons.Start, horizons.End, b.pos.timeMs, func(key []byte, v storedValue) bool {
+	err := scanLive(b.rows, horizons.Start, horizons.End, b.pos.steadyMs, func(key []byte, v storedValue) bool {
 		if v.revision <= b.pos.past.Oldest {
 			passed = append(passed, bytes.Clone(key))
 		}

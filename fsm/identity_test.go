@@ -114,7 +114,7 @@ func TestReplicatedTime(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if now, _ := m.TimeMs(); now != step.want || v.TimeMs != step.want || v.Index != uint64(i+1) {
+		if now := m.TimeMs(); now != step.want || v.TimeMs != step.want || v.Index != uint64(i+1) {
 			t.Errorf("step %d: time %d, view at %d of index %d", i, now, v.TimeMs, v.Index)
 		}
 		v.Close()

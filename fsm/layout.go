@@ -84,7 +84,7 @@ func parseValue(raw []byte) (storedValue, error) {
 	return v, nil
 }
 
-// live reports whether a value has not expired at a moment of replicated time.
+// live reports whether a value has not expired at a moment of steady time.
 func (v storedValue) live(nowMs uint64) bool {
 	return v.expiresMs == 0 || v.expiresMs > nowMs
 }
@@ -152,8 +152,8 @@ func appendEventKey(dst []byte, seq uint64) []byte {
 type counters struct {
 	// revision is the revision of the last transaction that wrote something.
 	revision uint64
-	// timeMs is replicated time.
-	timeMs uint64
+	// steadyMs is steady time; see package calendar.
+	steadyMs uint64
 	// events is the number of events so far, which is also the number of the last one.
 	events uint64
 }
@@ -168,7 +168,7 @@ var countersKey = []byte{byte(state.SpaceSystem), 0x01}
 func (c counters) append(dst []byte) []byte {
 	dst = append(dst, countersVersion)
 	dst = binary.BigEndian.AppendUint64(dst, c.revision)
-	dst = binary.BigEndian.AppendUint64(dst, c.timeMs)
+	dst = binary.BigEndian.AppendUint64(dst, c.steadyMs)
 	return binary.BigEndian.AppendUint64(dst, c.events)
 }
 
@@ -178,7 +178,7 @@ func parseCounters(raw []byte) (counters, error) {
 	}
 	return counters{
 		revision: binary.BigEndian.Uint64(raw[1:]),
-		timeMs:   binary.BigEndian.Uint64(raw[9:]),
+		steadyMs: binary.BigEndian.Uint64(raw[9:]),
 		events:   binary.BigEndian.Uint64(raw[17:]),
 	}, nil
 }

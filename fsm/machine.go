@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 )
@@ -57,6 +58,8 @@ type moment struct {
 	version uint32
 	// past describes the history, from command.HistoryVersion on.
 	past state.History
+	// calendar relates replicated time to steady time, from command.SetTimeVersion on.
+	calendar calendar.Calendar
 	// rights rises on this node with each change of a record that rights depend on; 0 is unknown.
 	rights uint64
 	at     time.Time
@@ -126,6 +129,13 @@ func readMoment(r pebble.Reader) (moment, error) {
 	if err != nil {
 		return out, err
 	}
+	err = readRow(r, calendarKey, func(raw []byte) (err error) {
+		out.calendar, err = parseCalendar(raw)
+		return err
+	})
+	if err != nil {
+		return out, err
+	}
 	out.version = command.FirstVersion
 	return out, readRow(r, versionKey, func(raw []byte) (err error) {
 		out.version, err = parseVersion(raw)
@@ -154,11 +164,17 @@ func (m *Machine) CommandVersions() (inUse, newest uint32) {
 	return m.pos.Load().version, m.opts.NewestCommand
 }
 
-// TimeMs returns replicated time, and the time on this node's clock at which it last advanced.
-func (m *Machine) TimeMs() (replicated uint64, appliedAt time.Time) {
+// TimeMs returns the replicated time of the last command.
+func (m *Machine) TimeMs() uint64 { return m.pos.Load().replicatedMs() }
+
+// SteadyMs returns the steady time of the last command, and the time on this node's clock at which it was applied.
+func (m *Machine) SteadyMs() (steady uint64, appliedAt time.Time) {
 	p := m.pos.Load()
-	return p.timeMs, p.at
+	return p.steadyMs, p.at
 }
+
+// Calendar returns the relation of replicated time to steady time.
+func (m *Machine) Calendar() calendar.Calendar { return m.pos.Load().calendar }
 
 // NeedsRestore reports whether a start must restore the latest snapshot because the state on disk is older or lost.
 // It must be called at each start: a fixed answer would lose data in one of the two cases.

@@ -253,7 +253,7 @@ func TestLaterSeesEarlier(t *testing.T) {
 	if diff := cmp.Diff(want, answers); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
-	if replicated, _ := m.TimeMs(); replicated != 5 {
+	if replicated := m.TimeMs(); replicated != 5 {
 		t.Errorf("replicated time went back to %d", replicated)
 	}
 }

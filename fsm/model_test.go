@@ -105,12 +105,15 @@ func (m *model) restore(id []byte) bool {
 		return false
 	}
 	m.rows = maps.Clone(other.rows)
+	maps.DeleteFunc(m.rows, func(key string, _ modelRow) bool { return !other.live(key) })
 	skip := uint64(1 << 32)
 	if m.version >= 3 {
 		skip = 1<<40 + xxh3.Hash(id)%(1<<46)
 	}
 	m.revision = max(m.revision, other.revision) + skip
-	m.timeMs = max(m.timeMs, other.timeMs)
+	if m.version < 5 {
+		m.timeMs = max(m.timeMs, other.timeMs)
+	}
 	return true
 }
 

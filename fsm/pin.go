@@ -110,8 +110,8 @@ func (m *Machine) stopSharing() {
 
 // view returns a view of the state, which releases it when it is closed.
 func (h *pinnedState) view() *state.View {
-	v := state.NewView(h, h.pos.index, h.pos.timeMs, h.unpin)
+	v := state.NewView(h, h.pos.index, h.pos.replicatedMs(), h.unpin)
 	v.CommandVersion, v.Rights = h.pos.version, h.pos.rights
-	v.Revision, v.History = h.pos.revision, h.pos.past
+	v.Revision, v.History, v.Calendar = h.pos.revision, h.pos.past, h.pos.calendar
 	return v
 }

@@ -126,7 +126,7 @@ func (m *Machine) buildStore(name string, header Header, in io.Reader) (_ *store
 	if err != nil {
 		return nil, pos, err
 	}
-	if pos.position != start || pos.timeMs != header.TimeMs || pos.revision != header.Revision {
+	if pos.position != start || pos.replicatedMs() != header.TimeMs || pos.revision != header.Revision {
 		return nil, pos, fmt.Errorf("%w: its rows don't match its header", ErrBadSnapshot)
 	}
 	return next, pos, m.checkVersion(pos)

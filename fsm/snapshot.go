@@ -64,11 +64,11 @@ func (h *pinnedState) header() (Header, error) {
 	header := Header{
 		Index:    h.pos.index,
 		Term:     h.pos.term,
-		TimeMs:   h.pos.timeMs,
+		TimeMs:   h.pos.replicatedMs(),
 		Revision: h.pos.revision,
 		Checksum: h.pos.sum.Bytes(),
 	}
-	cluster, ok, err := state.NewView(h, h.pos.index, h.pos.timeMs, nil).Cluster()
+	cluster, ok, err := state.NewView(h, h.pos.index, h.pos.replicatedMs(), nil).Cluster()
 	if err != nil {
 		return header, fmt.Errorf("fsm: write snapshot: %w", err)
 	}

@@ -15,7 +15,7 @@ import (
 // restore switches the batch to the store with which a transaction replaces this one. It returns false if there is no
 // such store because the stream is damaged.
 func (b *batch) restore(t *command.Transaction) (ok bool, err error) {
-	next, pos, err := b.staging.buildReplacement(b.rows, b.pos.timeMs, t.GetRestore())
+	next, pos, err := b.staging.buildReplacement(b.rows, b.pos.steadyMs, t.GetRestore())
 	if errors.Is(err, ErrBadSnapshot) || errors.Is(err, ErrNewerCommands) {
 		// This result is the same on every node: the stream is in the state, and every node supports at least the
 		// version in use.
@@ -43,11 +43,10 @@ func (b *batch) restore(t *command.Transaction) (ok bool, err error) {
 		skip = revisionsToSkip(t.GetId())
 	}
 	b.pos.revision = max(b.pos.revision, pos.revision) + skip
-	b.pos.timeMs = max(b.pos.timeMs, pos.timeMs)
-	b.pos.events = pos.events
+	b.pos.events, b.pos.past = pos.events, pos.past
 	// The expiry index of the new store has not been read yet.
 	b.nextExpiry = 0
-	err = errors.Join(b.continueHistory(pos, t.GetId()), b.keepIdentities(rows))
+	err = errors.Join(b.continueTime(pos), b.continueHistory(pos, t.GetId()), b.keepIdentities(rows))
 	if e := rows.Close(); e != nil {
 		err = errors.Join(err, fmt.Errorf("close batch: %w", e))
 	}

@@ -60,7 +60,7 @@ func TestRestoreByEntry(t *testing.T) {
 	if index, term := m.Applied(); index != 3 || term != 1 {
 		t.Errorf("applied is %d in term %d", index, term)
 	}
-	if ms, _ := m.TimeMs(); ms != 5_001 {
+	if ms := m.TimeMs(); ms != 5_001 {
 		t.Errorf("time went to %d", ms)
 	}
 	v, err := m.View()

@@ -18,7 +18,7 @@ func (m *moment) keepsHistory() bool { return m.version >= command.HistoryVersio
 
 // beginHistory makes the current state the oldest one that can be read. The timeline replaces the last events.
 func (b *batch) beginHistory(id uint64) error {
-	b.pos.past = state.History{Oldest: b.pos.revision, OldestMs: b.pos.timeMs, OldestID: id}
+	b.pos.past = state.History{Oldest: b.pos.revision, OldestMs: b.pos.replicatedMs(), OldestID: id}
 	events := state.SpaceRange(state.SpaceEvent)
 	return b.deleteRange(&command.Range{Start: events.Start, End: events.End})
 }
@@ -98,7 +98,7 @@ func (b *batch) record(t *command.Transaction) error {
 		for _, e := range t.GetEvents() {
 			b.entry.Events = append(b.entry.Events, e.GetPayload())
 		}
-		b.entry.Revision, b.entry.TimeMs, b.entry.ID = b.pos.revision, b.pos.timeMs, entryID(t.GetId())
+		b.entry.Revision, b.entry.TimeMs, b.entry.ID = b.pos.revision, b.pos.replicatedMs(), entryID(t.GetId())
 		if err := b.insertEntry(&b.entry); err != nil {
 			return err
 		}
@@ -196,14 +196,14 @@ func (b *batch) removeEntry(e *state.TimelineEntry, seen func(key, raw []byte) e
 	return b.remove(state.TimelineKey(e.Revision), nil)
 }
 
-// continueHistory takes over the history of a restored state, after the revision was advanced. The revisions in
+// continueHistory continues the history of a restored state, after the revision was advanced. The revisions in
 // between are marked as lost.
 func (b *batch) continueHistory(restored moment, id []byte) (err error) {
-	switch b.pos.past = restored.past; {
+	switch {
 	case !b.pos.keepsHistory():
 		return nil
 	case restored.keepsHistory():
-		err = b.insertEntry(&state.TimelineEntry{Revision: b.pos.revision, TimeMs: b.pos.timeMs, ID: entryID(id), LostFrom: restored.revision + 1})
+		err = b.insertEntry(&state.TimelineEntry{Revision: b.pos.revision, TimeMs: b.pos.replicatedMs(), ID: entryID(id), LostFrom: restored.revision + 1})
 	default:
 		err = b.beginHistory(entryID(id))
 	}
@@ -215,7 +215,7 @@ func (b *batch) continueHistory(restored moment, id []byte) (err error) {
 // are marked as lost.
 func (b *batch) moveHistory(stored pebble.Reader, after, skip uint64, id []byte) error {
 	b.pos.past.Continued = b.pos.revision + skip
-	gap := &state.TimelineEntry{Revision: after + skip, TimeMs: b.pos.timeMs, ID: entryID(id), LostFrom: after + 1}
+	gap := &state.TimelineEntry{Revision: after + skip, TimeMs: b.pos.replicatedMs(), ID: entryID(id), LostFrom: after + 1}
 	err := eachEntry(stored, after, func(e *state.TimelineEntry) (bool, error) {
 		gap.TimeMs = min(gap.TimeMs, e.TimeMs) // times never go back in the timeline
 		err := b.removeEntry(e, func(key, raw []byte) error {

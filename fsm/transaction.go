@@ -18,7 +18,7 @@ func (b *batch) transaction(t *command.Transaction) (command.Result, error) {
 	if err != nil || known {
 		return result, err
 	}
-	if now := b.pos.timeMs; t.GetDeadlineMs() < now {
+	if now := b.pos.steadyMs; t.GetDeadlineMs() < now {
 		outcome := command.Expired
 		if identityEnd(t.GetDeadlineMs()) <= now {
 			outcome = command.Forgotten
@@ -90,12 +90,12 @@ func (b *batch) checkPrecondition(p *command.Precondition) (bool, error) {
 // revision returns the revision of the live value under a key. live is false if there is none.
 func (b *batch) revision(key []byte) (revision uint64, live bool, err error) {
 	v, err := b.recent.read(b.rows, key, b.pos.index)
-	return v.revision, err == nil && v.revision != 0 && v.live(b.pos.timeMs), err
+	return v.revision, err == nil && v.revision != 0 && v.live(b.pos.steadyMs), err
 }
 
 func (b *batch) isRangeEmpty(r *command.Range) (bool, error) {
 	empty := true
-	err := scanLive(b.rows, r.GetStart(), r.GetEnd(), b.pos.timeMs, func([]byte, storedValue) bool {
+	err := scanLive(b.rows, r.GetStart(), r.GetEnd(), b.pos.steadyMs, func([]byte, storedValue) bool {
 		empty = false
 		return false
 	})
@@ -106,6 +106,9 @@ func (b *batch) isRangeEmpty(r *command.Range) (bool, error) {
 func (b *batch) applyWrites(t *command.Transaction) error {
 	if len(t.GetWrites()) > 0 || t.GetRestore() != nil {
 		b.pos.revision++
+	}
+	if err := b.setTime(t.GetSetTime()); err != nil {
+		return err
 	}
 	b.entry = state.TimelineEntry{Replaced: b.entry.Replaced[:0]}
 	for i, w := range t.GetWrites() {

@@ -25,7 +25,7 @@ func (h *pinnedState) Get(key []byte) (value state.Value, ok bool, err error) {
 		return value, false, err
 	}
 	v, err := h.store.recent.read(h.snap, key, h.pos.index)
-	if err != nil || v.revision == 0 || !v.live(h.pos.timeMs) {
+	if err != nil || v.revision == 0 || !v.live(h.pos.steadyMs) {
 		return value, false, err
 	}
 	return state.Value{Data: v.data, Revision: v.revision}, true, nil
@@ -36,7 +36,7 @@ func (h *pinnedState) Scan(rng state.KeyRange, fn func(key []byte, v state.Value
 	if err := readable(rng.Start); err != nil {
 		return err
 	}
-	return scanLive(h.snap, rng.Start, rng.End, h.pos.timeMs, func(key []byte, v storedValue) bool {
+	return scanLive(h.snap, rng.Start, rng.End, h.pos.steadyMs, func(key []byte, v storedValue) bool {
 		return fn(key, state.Value{Data: v.data, Revision: v.revision, Patch: v.patch})
 	})
 }

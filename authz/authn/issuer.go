@@ -12,6 +12,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
@@ -118,7 +119,8 @@ func (i *Issuer) currentKey(ctx context.Context, nowMs uint64) (*signingKey, err
 		return nil, ctx.Err()
 	}
 	defer func() { i.turn <- struct{}{} }()
-	if i.current == nil || nowMs >= i.current.until {
+	// After the time was set back, the old key must end, and with it the tokens that last too long.
+	if i.current == nil || nowMs >= i.current.until || nowMs+calendar.MaxStepMs < i.current.record.CreatedMs {
 		key, err := i.newSigningKey(nowMs)
 		if err != nil {
 			return nil, err

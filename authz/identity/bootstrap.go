@@ -5,6 +5,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -15,7 +16,7 @@ func BootstrapKey(secret string, nowMs uint64) ([]*command.Write, error) {
 	key := &stored{hash: authn.HashKey(secret), APIKey: &state.APIKey{
 		Id: authn.KeyID(secret), Name: "bootstrap", Groups: []string{authz.GroupAdmin}, CreatedMs: nowMs, Bootstrap: true, BreakGlass: true,
 	}}
-	return key.writes()
+	return key.writes(calendar.Calendar{}) // the key has no end
 }
 
 // MissingNames returns the transactions that create missing entries from ids to keys.
@@ -37,7 +38,7 @@ func MissingNames(v *state.View) ([]*command.Transaction, error) {
 		}
 		missing = append(missing, &command.Transaction{
 			Preconditions: []*command.Precondition{command.KeyUnchanged(e.Key, e.Revision), command.KeyAbsent(id)},
-			Writes:        []*command.Write{command.PutExpiring(id, entry, e.Record.KeptUntilMs())},
+			Writes:        []*command.Write{command.PutExpiring(id, entry, v.Calendar.Steady(e.Record.KeptUntilMs()))},
 		})
 	}
 	return missing, nil

@@ -30,7 +30,9 @@ type shiftedClock struct {
 	by time.Duration
 }
 
-func (l *shiftedClock) NowMs() uint64 { return l.Log.NowMs() + uint64(l.by.Milliseconds()) }
+func (l *shiftedClock) SteadyMs() uint64 { return l.Log.SteadyMs() + uint64(l.by.Milliseconds()) }
+
+func (l *shiftedClock) NowMs() uint64 { return l.Calendar().Time(l.SteadyMs()) }
 
 // harness is the keys of a site, whose clock a test can put forward.
 type harness struct {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -189,7 +190,7 @@ func checkRights(by authz.Principal, groups []string, tenant string) error {
 
 // put adds the writes of a key to a plan, and an event.
 func (s *stored) put(p *ledger.Plan, event string) error {
-	writes, err := s.writes()
+	writes, err := s.writes(p.View.Calendar)
 	if err != nil {
 		return err
 	}
@@ -203,7 +204,7 @@ func (s *stored) put(p *ledger.Plan, event string) error {
 
 // writes returns the writes of a key's record, of the entry for its id, and of the key
 // that changes with every API key.
-func (s *stored) writes() ([]*command.Write, error) {
+func (s *stored) writes(dates calendar.Calendar) ([]*command.Write, error) {
 	data, err := state.Encode(s.APIKey)
 	if err != nil {
 		return nil, err
@@ -213,8 +214,8 @@ func (s *stored) writes() ([]*command.Write, error) {
 		return nil, err
 	}
 	return []*command.Write{
-		command.PutExpiring(state.APIKeyKey(s.hash), data, s.KeptUntilMs()),
-		command.PutExpiring(state.KeyIDKey(s.Id), entry, s.KeptUntilMs()),
+		command.PutExpiring(state.APIKeyKey(s.hash), data, dates.Steady(s.KeptUntilMs())),
+		command.PutExpiring(state.KeyIDKey(s.Id), entry, dates.Steady(s.KeptUntilMs())),
 		command.PutValue(state.KeysChangedKey(), nil),
 	}, nil
 }

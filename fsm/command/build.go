@@ -28,7 +28,7 @@ func RangeEmpty(start, end []byte) *Precondition {
 // PutValue returns a write of a value that never expires.
 func PutValue(key, value []byte) *Write { return PutExpiring(key, value, 0) }
 
-// PutExpiring returns a write of a value that expires at a replicated time in
+// PutExpiring returns a write of a value that expires at a steady time in
 // milliseconds since the Unix epoch. If expiresMs is 0, the value never expires.
 func PutExpiring(key, value []byte, expiresMs uint64) *Write {
 	return &Write{Kind: &Write_Put{Put: &Put{Key: key, Value: value, ExpiresMs: expiresMs}}}

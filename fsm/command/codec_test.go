@@ -135,7 +135,7 @@ func TestDecodeRefusesUnknownFieldsEverywhere(t *testing.T) {
 	unknown := protowire.AppendVarint(protowire.AppendTag(nil, 99, protowire.VarintType), 1)
 	key := &command.Range{Start: []byte{0x11}, End: []byte{0x12}}
 	restore := &command.Entry{Commands: []*command.Command{{Kind: &command.Command_Transaction{Transaction: &command.Transaction{
-		Id: make([]byte, command.IDBytes), Restore: &command.Restore{Stream: key}, Shorten: &command.Shorten{},
+		Id: make([]byte, command.IDBytes), Restore: &command.Restore{Stream: key}, Shorten: &command.Shorten{}, SetTime: &command.SetTime{},
 	}}}}}
 	seen := map[protoreflect.FullName]bool{}
 	for _, entry := range []*command.Entry{full(), raise(1), restore} {

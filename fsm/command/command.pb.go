@@ -28,8 +28,11 @@ const (
 // Entry is the data of one log entry. It has several commands, so that transactions that
 // wait at the same time share one disk sync and one round trip.
 type Entry struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Commands      []*Command             `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Commands []*Command             `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"`
+	// Replicated time minus steady time, as the leader knew it. It dates the entry for those
+	// who don't apply it; the state machine ignores it. From command version 5 on.
+	OffsetMs      int64 `protobuf:"zigzag64,2,opt,name=offset_ms,json=offsetMs,proto3" json:"offset_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -71,11 +74,18 @@ func (x *Entry) GetCommands() []*Command {
 	return nil
 }
 
+func (x *Entry) GetOffsetMs() int64 {
+	if x != nil {
+		return x.OffsetMs
+	}
+	return 0
+}
+
 // Command is a command in an entry. Exactly one kind is set.
 type Command struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The leader's time in milliseconds since the Unix epoch. Replicated time is the
-	// largest of these times, so it never goes back.
+	// The leader's steady time in milliseconds since the Unix epoch. The state has the
+	// largest of these times, so its steady time never goes back.
 	TimeMs uint64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// Types that are valid to be assigned to Kind:
 	//
@@ -180,7 +190,7 @@ func (*Command_OpenTerm) isCommand_Kind() {}
 
 func (*Command_RaiseVersion) isCommand_Kind() {}
 
-// OpenTerm is the first command of each leader. It only changes replicated time. Once it
+// OpenTerm is the first command of each leader. It only advances the time. Once it
 // is applied, the leader's commit index is valid for reads.
 type OpenTerm struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -279,7 +289,7 @@ type Transaction struct {
 	// 16 random bytes. If a transaction with a known id arrives again, it gets the first
 	// outcome.
 	Id []byte `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// The last replicated time at which it may be applied. Its outcome is stored until all
+	// The last steady time at which it may be applied. Its outcome is stored until all
 	// later copies are expired.
 	DeadlineMs    uint64          `protobuf:"varint,2,opt,name=deadline_ms,json=deadlineMs,proto3" json:"deadline_ms,omitempty"`
 	Preconditions []*Precondition `protobuf:"bytes,3,rep,name=preconditions,proto3" json:"preconditions,omitempty"`
@@ -292,7 +302,9 @@ type Transaction struct {
 	// amount, so the proposer repeats it. From command version 4 on.
 	ForgetThrough uint64 `protobuf:"varint,7,opt,name=forget_through,json=forgetThrough,proto3" json:"forget_through,omitempty"`
 	// Deletes history of one warehouse. From command version 5 on.
-	Shorten       *Shorten `protobuf:"bytes,8,opt,name=shorten,proto3" json:"shorten,omitempty"`
+	Shorten *Shorten `protobuf:"bytes,8,opt,name=shorten,proto3" json:"shorten,omitempty"`
+	// Lets replicated time leap, before the writes. From command version 5 on.
+	SetTime       *SetTime `protobuf:"bytes,9,opt,name=set_time,json=setTime,proto3" json:"set_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -383,6 +395,68 @@ func (x *Transaction) GetShorten() *Shorten {
 	return nil
 }
 
+func (x *Transaction) GetSetTime() *SetTime {
+	if x != nil {
+		return x.SetTime
+	}
+	return nil
+}
+
+// SetTime sets replicated time. Steady time goes on as it was.
+type SetTime struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Replicated time minus steady time from now on.
+	OffsetMs int64 `protobuf:"zigzag64,1,opt,name=offset_ms,json=offsetMs,proto3" json:"offset_ms,omitempty"`
+	// The cluster was not running during the time that this skips.
+	AfterStart    bool `protobuf:"varint,2,opt,name=after_start,json=afterStart,proto3" json:"after_start,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetTime) Reset() {
+	*x = SetTime{}
+	mi := &file_fsm_command_command_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetTime) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetTime) ProtoMessage() {}
+
+func (x *SetTime) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_command_command_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetTime.ProtoReflect.Descriptor instead.
+func (*SetTime) Descriptor() ([]byte, []int) {
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SetTime) GetOffsetMs() int64 {
+	if x != nil {
+		return x.OffsetMs
+	}
+	return 0
+}
+
+func (x *SetTime) GetAfterStart() bool {
+	if x != nil {
+		return x.AfterStart
+	}
+	return false
+}
+
 // Shorten deletes timeline entries with their old values. The newest of them becomes the
 // oldest revision at which the warehouse can be read.
 type Shorten struct {
@@ -397,7 +471,7 @@ type Shorten struct {
 
 func (x *Shorten) Reset() {
 	*x = Shorten{}
-	mi := &file_fsm_command_command_proto_msgTypes[5]
+	mi := &file_fsm_command_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -409,7 +483,7 @@ func (x *Shorten) String() string {
 func (*Shorten) ProtoMessage() {}
 
 func (x *Shorten) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[5]
+	mi := &file_fsm_command_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -422,7 +496,7 @@ func (x *Shorten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shorten.ProtoReflect.Descriptor instead.
 func (*Shorten) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{5}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Shorten) GetWarehouse() string {
@@ -452,7 +526,7 @@ type Restore struct {
 
 func (x *Restore) Reset() {
 	*x = Restore{}
-	mi := &file_fsm_command_command_proto_msgTypes[6]
+	mi := &file_fsm_command_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -464,7 +538,7 @@ func (x *Restore) String() string {
 func (*Restore) ProtoMessage() {}
 
 func (x *Restore) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[6]
+	mi := &file_fsm_command_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -477,7 +551,7 @@ func (x *Restore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restore.ProtoReflect.Descriptor instead.
 func (*Restore) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{6}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Restore) GetStream() *Range {
@@ -503,7 +577,7 @@ type Precondition struct {
 
 func (x *Precondition) Reset() {
 	*x = Precondition{}
-	mi := &file_fsm_command_command_proto_msgTypes[7]
+	mi := &file_fsm_command_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -515,7 +589,7 @@ func (x *Precondition) String() string {
 func (*Precondition) ProtoMessage() {}
 
 func (x *Precondition) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[7]
+	mi := &file_fsm_command_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -528,7 +602,7 @@ func (x *Precondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Precondition.ProtoReflect.Descriptor instead.
 func (*Precondition) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{7}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Precondition) GetKind() isPrecondition_Kind {
@@ -616,7 +690,7 @@ type KeyAtRevision struct {
 
 func (x *KeyAtRevision) Reset() {
 	*x = KeyAtRevision{}
-	mi := &file_fsm_command_command_proto_msgTypes[8]
+	mi := &file_fsm_command_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +702,7 @@ func (x *KeyAtRevision) String() string {
 func (*KeyAtRevision) ProtoMessage() {}
 
 func (x *KeyAtRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[8]
+	mi := &file_fsm_command_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +715,7 @@ func (x *KeyAtRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyAtRevision.ProtoReflect.Descriptor instead.
 func (*KeyAtRevision) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{8}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *KeyAtRevision) GetKey() []byte {
@@ -669,7 +743,7 @@ type Range struct {
 
 func (x *Range) Reset() {
 	*x = Range{}
-	mi := &file_fsm_command_command_proto_msgTypes[9]
+	mi := &file_fsm_command_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -681,7 +755,7 @@ func (x *Range) String() string {
 func (*Range) ProtoMessage() {}
 
 func (x *Range) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[9]
+	mi := &file_fsm_command_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -694,7 +768,7 @@ func (x *Range) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Range.ProtoReflect.Descriptor instead.
 func (*Range) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{9}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Range) GetStart() []byte {
@@ -726,7 +800,7 @@ type Write struct {
 
 func (x *Write) Reset() {
 	*x = Write{}
-	mi := &file_fsm_command_command_proto_msgTypes[10]
+	mi := &file_fsm_command_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -738,7 +812,7 @@ func (x *Write) String() string {
 func (*Write) ProtoMessage() {}
 
 func (x *Write) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[10]
+	mi := &file_fsm_command_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -751,7 +825,7 @@ func (x *Write) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Write.ProtoReflect.Descriptor instead.
 func (*Write) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{10}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Write) GetKind() isWrite_Kind {
@@ -816,7 +890,7 @@ type Put struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Key   []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	Value []byte                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
-	// The replicated time at which the value expires; 0 if never.
+	// The steady time at which the value expires; 0 if never.
 	ExpiresMs     uint64 `protobuf:"varint,3,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -824,7 +898,7 @@ type Put struct {
 
 func (x *Put) Reset() {
 	*x = Put{}
-	mi := &file_fsm_command_command_proto_msgTypes[11]
+	mi := &file_fsm_command_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -836,7 +910,7 @@ func (x *Put) String() string {
 func (*Put) ProtoMessage() {}
 
 func (x *Put) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[11]
+	mi := &file_fsm_command_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -849,7 +923,7 @@ func (x *Put) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Put.ProtoReflect.Descriptor instead.
 func (*Put) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{11}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Put) GetKey() []byte {
@@ -883,7 +957,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsm_command_command_proto_msgTypes[12]
+	mi := &file_fsm_command_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -895,7 +969,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_command_command_proto_msgTypes[12]
+	mi := &file_fsm_command_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -908,7 +982,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsm_command_command_proto_rawDescGZIP(), []int{12}
+	return file_fsm_command_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Event) GetPayload() []byte {
@@ -922,9 +996,10 @@ var File_fsm_command_command_proto protoreflect.FileDescriptor
 
 const file_fsm_command_command_proto_rawDesc = "" +
 	"\n" +
-	"\x19fsm/command/command.proto\x12\x13floeberg.command.v1\"A\n" +
+	"\x19fsm/command/command.proto\x12\x13floeberg.command.v1\"^\n" +
 	"\x05Entry\x128\n" +
-	"\bcommands\x18\x01 \x03(\v2\x1c.floeberg.command.v1.CommandR\bcommands\"\xf8\x01\n" +
+	"\bcommands\x18\x01 \x03(\v2\x1c.floeberg.command.v1.CommandR\bcommands\x12\x1b\n" +
+	"\toffset_ms\x18\x02 \x01(\x12R\boffsetMs\"\xf8\x01\n" +
 	"\aCommand\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x04R\x06timeMs\x12D\n" +
 	"\vtransaction\x18\x02 \x01(\v2 .floeberg.command.v1.TransactionH\x00R\vtransaction\x12<\n" +
@@ -934,7 +1009,7 @@ const file_fsm_command_command_proto_rawDesc = "" +
 	"\bOpenTerm\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\"(\n" +
 	"\fRaiseVersion\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\"\x86\x03\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\"\xbf\x03\n" +
 	"\vTransaction\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1f\n" +
 	"\vdeadline_ms\x18\x02 \x01(\x04R\n" +
@@ -944,7 +1019,12 @@ const file_fsm_command_command_proto_rawDesc = "" +
 	"\x06events\x18\x05 \x03(\v2\x1a.floeberg.command.v1.EventR\x06events\x126\n" +
 	"\arestore\x18\x06 \x01(\v2\x1c.floeberg.command.v1.RestoreR\arestore\x12%\n" +
 	"\x0eforget_through\x18\a \x01(\x04R\rforgetThrough\x126\n" +
-	"\ashorten\x18\b \x01(\v2\x1c.floeberg.command.v1.ShortenR\ashorten\"E\n" +
+	"\ashorten\x18\b \x01(\v2\x1c.floeberg.command.v1.ShortenR\ashorten\x127\n" +
+	"\bset_time\x18\t \x01(\v2\x1c.floeberg.command.v1.SetTimeR\asetTime\"G\n" +
+	"\aSetTime\x12\x1b\n" +
+	"\toffset_ms\x18\x01 \x01(\x12R\boffsetMs\x12\x1f\n" +
+	"\vafter_start\x18\x02 \x01(\bR\n" +
+	"afterStart\"E\n" +
 	"\aShorten\x12\x1c\n" +
 	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x1c\n" +
 	"\trevisions\x18\x02 \x03(\x04R\trevisions\"=\n" +
@@ -989,42 +1069,44 @@ func file_fsm_command_command_proto_rawDescGZIP() []byte {
 	return file_fsm_command_command_proto_rawDescData
 }
 
-var file_fsm_command_command_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_fsm_command_command_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_fsm_command_command_proto_goTypes = []any{
 	(*Entry)(nil),         // 0: floeberg.command.v1.Entry
 	(*Command)(nil),       // 1: floeberg.command.v1.Command
 	(*OpenTerm)(nil),      // 2: floeberg.command.v1.OpenTerm
 	(*RaiseVersion)(nil),  // 3: floeberg.command.v1.RaiseVersion
 	(*Transaction)(nil),   // 4: floeberg.command.v1.Transaction
-	(*Shorten)(nil),       // 5: floeberg.command.v1.Shorten
-	(*Restore)(nil),       // 6: floeberg.command.v1.Restore
-	(*Precondition)(nil),  // 7: floeberg.command.v1.Precondition
-	(*KeyAtRevision)(nil), // 8: floeberg.command.v1.KeyAtRevision
-	(*Range)(nil),         // 9: floeberg.command.v1.Range
-	(*Write)(nil),         // 10: floeberg.command.v1.Write
-	(*Put)(nil),           // 11: floeberg.command.v1.Put
-	(*Event)(nil),         // 12: floeberg.command.v1.Event
+	(*SetTime)(nil),       // 5: floeberg.command.v1.SetTime
+	(*Shorten)(nil),       // 6: floeberg.command.v1.Shorten
+	(*Restore)(nil),       // 7: floeberg.command.v1.Restore
+	(*Precondition)(nil),  // 8: floeberg.command.v1.Precondition
+	(*KeyAtRevision)(nil), // 9: floeberg.command.v1.KeyAtRevision
+	(*Range)(nil),         // 10: floeberg.command.v1.Range
+	(*Write)(nil),         // 11: floeberg.command.v1.Write
+	(*Put)(nil),           // 12: floeberg.command.v1.Put
+	(*Event)(nil),         // 13: floeberg.command.v1.Event
 }
 var file_fsm_command_command_proto_depIdxs = []int32{
 	1,  // 0: floeberg.command.v1.Entry.commands:type_name -> floeberg.command.v1.Command
 	4,  // 1: floeberg.command.v1.Command.transaction:type_name -> floeberg.command.v1.Transaction
 	2,  // 2: floeberg.command.v1.Command.open_term:type_name -> floeberg.command.v1.OpenTerm
 	3,  // 3: floeberg.command.v1.Command.raise_version:type_name -> floeberg.command.v1.RaiseVersion
-	7,  // 4: floeberg.command.v1.Transaction.preconditions:type_name -> floeberg.command.v1.Precondition
-	10, // 5: floeberg.command.v1.Transaction.writes:type_name -> floeberg.command.v1.Write
-	12, // 6: floeberg.command.v1.Transaction.events:type_name -> floeberg.command.v1.Event
-	6,  // 7: floeberg.command.v1.Transaction.restore:type_name -> floeberg.command.v1.Restore
-	5,  // 8: floeberg.command.v1.Transaction.shorten:type_name -> floeberg.command.v1.Shorten
-	9,  // 9: floeberg.command.v1.Restore.stream:type_name -> floeberg.command.v1.Range
-	8,  // 10: floeberg.command.v1.Precondition.at_revision:type_name -> floeberg.command.v1.KeyAtRevision
-	9,  // 11: floeberg.command.v1.Precondition.range_empty:type_name -> floeberg.command.v1.Range
-	11, // 12: floeberg.command.v1.Write.put:type_name -> floeberg.command.v1.Put
-	9,  // 13: floeberg.command.v1.Write.delete_range:type_name -> floeberg.command.v1.Range
-	14, // [14:14] is the sub-list for method output_type
-	14, // [14:14] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	8,  // 4: floeberg.command.v1.Transaction.preconditions:type_name -> floeberg.command.v1.Precondition
+	11, // 5: floeberg.command.v1.Transaction.writes:type_name -> floeberg.command.v1.Write
+	13, // 6: floeberg.command.v1.Transaction.events:type_name -> floeberg.command.v1.Event
+	7,  // 7: floeberg.command.v1.Transaction.restore:type_name -> floeberg.command.v1.Restore
+	6,  // 8: floeberg.command.v1.Transaction.shorten:type_name -> floeberg.command.v1.Shorten
+	5,  // 9: floeberg.command.v1.Transaction.set_time:type_name -> floeberg.command.v1.SetTime
+	10, // 10: floeberg.command.v1.Restore.stream:type_name -> floeberg.command.v1.Range
+	9,  // 11: floeberg.command.v1.Precondition.at_revision:type_name -> floeberg.command.v1.KeyAtRevision
+	10, // 12: floeberg.command.v1.Precondition.range_empty:type_name -> floeberg.command.v1.Range
+	12, // 13: floeberg.command.v1.Write.put:type_name -> floeberg.command.v1.Put
+	10, // 14: floeberg.command.v1.Write.delete_range:type_name -> floeberg.command.v1.Range
+	15, // [15:15] is the sub-list for method output_type
+	15, // [15:15] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_fsm_command_command_proto_init() }
@@ -1037,13 +1119,13 @@ func file_fsm_command_command_proto_init() {
 		(*Command_OpenTerm)(nil),
 		(*Command_RaiseVersion)(nil),
 	}
-	file_fsm_command_command_proto_msgTypes[7].OneofWrappers = []any{
+	file_fsm_command_command_proto_msgTypes[8].OneofWrappers = []any{
 		(*Precondition_Absent)(nil),
 		(*Precondition_Present)(nil),
 		(*Precondition_AtRevision)(nil),
 		(*Precondition_RangeEmpty)(nil),
 	}
-	file_fsm_command_command_proto_msgTypes[10].OneofWrappers = []any{
+	file_fsm_command_command_proto_msgTypes[11].OneofWrappers = []any{
 		(*Write_Put)(nil),
 		(*Write_Delete)(nil),
 		(*Write_DeleteRange)(nil),
@@ -1054,7 +1136,7 @@ func file_fsm_command_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_command_command_proto_rawDesc), len(file_fsm_command_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

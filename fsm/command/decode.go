@@ -106,6 +106,9 @@ func (t *Transaction) unknownBytes() int {
 	if s := t.GetShorten(); s != nil {
 		unknown += unknownBytes(s)
 	}
+	if s := t.GetSetTime(); s != nil {
+		unknown += unknownBytes(s)
+	}
 	return unknown
 }
 

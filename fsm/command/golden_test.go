@@ -153,6 +153,9 @@ func writeMissing(t *testing.T) {
 		"v5/shorten": {Commands: []*command.Command{{TimeMs: 1_700_000_000_005, Kind: &command.Command_Transaction{Transaction: &command.Transaction{
 			Id: []byte("0123456789abcdef"), DeadlineMs: 1_700_000_030_000, Shorten: &command.Shorten{Warehouse: "sales", Revisions: []uint64{7, 9}},
 		}}}}},
+		"v5/set_time": {OffsetMs: -7_200_000, Commands: []*command.Command{{TimeMs: 1_700_000_000_006, Kind: &command.Command_Transaction{Transaction: &command.Transaction{
+			Id: []byte("0123456789abcdef"), DeadlineMs: 1_700_000_030_000, SetTime: &command.SetTime{OffsetMs: -7_200_000, AfterStart: true},
+		}}}}},
 	}
 	for name, entry := range entries {
 		path := filepath.Join("testdata", name)

@@ -4,17 +4,23 @@ import (
 	"fmt"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/floeberg/floeberg/fsm/calendar"
 )
 
-// TimeMs returns the latest time of the commands in an encoded entry, or 0 if there are
-// no commands. It works for all versions, because the field's position never changes.
+// TimeMs returns the latest replicated time of the commands in an encoded entry, or 0 if there are
+// no commands. It works for all versions, because the fields' positions never change.
 func TimeMs(data []byte) (uint64, error) {
 	if len(data) == 0 {
 		return 0, fmt.Errorf("%w: no bytes", ErrMalformed)
 	}
-	const commands, timeMs = 1, 1
+	const commands, offsetMs, timeMs = 1, 2, 1
 	var latest uint64
-	err := eachField(data[1:], func(n protowire.Number, _ uint64, command []byte) error {
+	var dates calendar.Calendar
+	err := eachField(data[1:], func(n protowire.Number, value uint64, command []byte) error {
+		if n == offsetMs {
+			dates.OffsetMs = protowire.DecodeZigZag(value)
+		}
 		if n != commands {
 			return nil
 		}
@@ -25,7 +31,7 @@ func TimeMs(data []byte) (uint64, error) {
 			return nil
 		})
 	})
-	return latest, err
+	return dates.Time(latest), err
 }
 
 // eachField calls fn for each field of a message with its number and its value: a varint

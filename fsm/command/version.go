@@ -38,6 +38,8 @@ const (
 	PatchesVersion uint32 = 5
 	// ShortenVersion is the version from which on the history of one warehouse can be deleted.
 	ShortenVersion = PatchesVersion
+	// SetTimeVersion is the version from which on replicated time can differ from steady time.
+	SetTimeVersion = PatchesVersion
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
 	NewestVersion = PatchesVersion + versionsAhead

@@ -105,7 +105,12 @@ const (
 	SpaceMaintenanceSweep Space = 0x49
 	// SpaceUnusedFiles has the files that wait for their deletion, by table id.
 	SpaceUnusedFiles Space = 0x4A
+	// SpaceTimeRepair has one key, which is present while records may have times in the future.
+	SpaceTimeRepair Space = 0x50
 )
+
+// TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.
+func TimeRepairKey() []byte { return []byte{byte(SpaceTimeRepair)} }
 
 // DecidesRights reports whether the rights of principals depend on the record under a key.
 func DecidesRights(key []byte) bool {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/fsm/calendar"
 )
 
 // Value is a stored value.
@@ -39,6 +41,8 @@ type View struct {
 	Index uint64
 	// TimeMs is the replicated time at that entry, in milliseconds since the Unix epoch.
 	TimeMs uint64
+	// Calendar relates that time to the steady time of deadlines and of values that expire, and has the gaps that delays don't count.
+	Calendar calendar.Calendar
 	// CommandVersion is the command version in use at that entry. All members of the cluster support it.
 	CommandVersion uint32
 	// Rights is a number of this node: all its states with the same number have the same records for which
@@ -171,15 +175,18 @@ type Entry[P any] struct {
 	Record   P
 }
 
+// Record is a pointer to a record of type R.
+type Record[R any] interface {
+	*R
+	proto.Message
+}
+
 // All returns the records of a range in the order of their keys, as in
 //
 //	for e, err := range state.All[state.Task](v, state.SpaceRange(state.SpaceTask)) {
 //
 // An error is the last element.
-func All[R any, P interface {
-	*R
-	proto.Message
-}](v *View, r KeyRange) iter.Seq2[Entry[P], error] {
+func All[R any, P Record[R]](v *View, r KeyRange) iter.Seq2[Entry[P], error] {
 	return func(yield func(Entry[P], error) bool) {
 		more := true
 		err := v.Scan(r, func(key []byte, value Value) bool {

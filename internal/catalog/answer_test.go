@@ -269,11 +269,11 @@ type wokenLog struct {
 	heard atomic.Bool
 }
 
-func (l *wokenLog) NowMs() uint64 {
+func (l *wokenLog) SteadyMs() uint64 {
 	if l.heard.Load() {
-		return l.sharedLog.NowMs()
+		return l.sharedLog.SteadyMs()
 	}
-	return l.sharedLog.NowMs() - uint64(time.Hour.Milliseconds())
+	return l.sharedLog.SteadyMs() - uint64(time.Hour.Milliseconds())
 }
 
 func (l *wokenLog) View(ctx context.Context, c cluster.Consistency, most time.Duration) (*state.View, error) {

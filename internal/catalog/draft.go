@@ -80,6 +80,7 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 func (p *plan) add(d *draft) error {
 	p.OnAbandoned(func() { p.core.files.Discard(p.wh.Name, d.record.MetadataLocation) })
 	metadata.WriteParts(p.Plan, d.record.Id, d.table, d.changes)
+	p.requestTimeRepair(d.table)
 	if len(d.dropped) > 0 {
 		p.OnApplied(func(ledger.Result) { p.core.files.Discard(p.wh.Name, d.dropped...) })
 	}

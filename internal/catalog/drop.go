@@ -108,6 +108,11 @@ func (p *plan) keepDropped(o *object, forMs uint64, purgeFolders []string) (err 
 	return p.Put(key, rec)
 }
 
+// keptUntil returns when the record of a dropped object ends. That is after its UntilMs if the time has gaps.
+func keptUntil(v *state.View, rec *state.Dropped) uint64 {
+	return v.Calendar.Gaps.End(rec.DroppedMs, rec.UntilMs-min(rec.DroppedMs, rec.UntilMs))
+}
+
 // deleteDropped deletes the record of a dropped object, which comes back or ends.
 func (p *plan) deleteDropped(o *object) {
 	p.Require(command.KeyUnchanged(o.key, o.revision))

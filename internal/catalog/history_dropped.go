@@ -34,7 +34,7 @@ func describeDropped(v *state.View, o *object) (*Dropped, error) {
 	d := &Dropped{
 		Sighting: SightingOf(rec),
 		ID:       idText(rec.Id), Location: o.namespace.GetLocation(), key: o.key,
-		At: state.Time(rec.DroppedMs), Until: state.Time(rec.UntilMs), Principal: rec.Principal, PrincipalName: rec.PrincipalName,
+		At: state.Time(rec.DroppedMs), Until: state.Time(keptUntil(v, rec)), Principal: rec.Principal, PrincipalName: rec.PrincipalName,
 	}
 	if o.record != nil {
 		d.UUID, d.Location = o.record.GetUuid(), o.record.GetLocation()

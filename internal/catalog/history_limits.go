@@ -27,6 +27,11 @@ type trimming struct {
 	nowMs  uint64
 }
 
+// isYoung reports whether a change has at most a given age.
+func (t *trimming) isYoung(changeMs, ageMs uint64) bool {
+	return t.v.Calendar.Gaps.End(changeMs, ageMs) >= t.nowMs
+}
+
 // beyondLimits returns the next transactions that delete history, or nil.
 func (h *History) beyondLimits(ctx context.Context) ([]*command.Transaction, error) {
 	v, err := h.ledger.Local()
@@ -37,7 +42,7 @@ func (h *History) beyondLimits(ctx context.Context) ([]*command.Transaction, err
 	if v.History.Bytes == 0 {
 		return nil, nil
 	}
-	t := &trimming{v: v, nowMs: h.ledger.NowMs()}
+	t := &trimming{v: v, nowMs: h.ledger.NowIn(v)}
 	if t.limits, _, err = HistoryLimits(v); err != nil {
 		return nil, err
 	}
@@ -58,8 +63,8 @@ func (t *trimming) oldest() ([]*command.Transaction, error) {
 	tx, left, read := &command.Transaction{}, t.v.History.Bytes, 0
 	var lastMs uint64
 	err := t.v.Timeline(0, func(e *state.TimelineEntry) bool {
-		protected := protects && e.TimeMs+uint64(protectedAge.Milliseconds()) >= t.nowMs
-		if (left <= t.limits.MaxBytes || protected) && e.TimeMs+t.limits.MaxAgeMs >= t.nowMs {
+		protected := protects && t.isYoung(e.TimeMs, uint64(protectedAge.Milliseconds()))
+		if (left <= t.limits.MaxBytes || protected) && t.isYoung(e.TimeMs, t.limits.MaxAgeMs) {
 			return false
 		}
 		tx.ForgetThrough, lastMs, left, read = e.Revision, e.TimeMs, left-e.Bytes(), read+1
@@ -73,14 +78,14 @@ func (t *trimming) oldest() ([]*command.Transaction, error) {
 
 // markCut lets a transaction record that it deletes a change before its time. The record ends with that time.
 func (t *trimming) markCut(tx *command.Transaction, changeMs uint64) error {
-	if changeMs+t.limits.MaxAgeMs < t.nowMs {
+	if !t.isYoung(changeMs, t.limits.MaxAgeMs) {
 		return nil
 	}
 	horizons, err := t.v.Horizons()
 	for _, h := range horizons {
 		changeMs = max(changeMs, h.OldestMs)
 	}
-	tx.Writes = []*command.Write{command.PutExpiring(state.HistoryCutKey(), nil, changeMs+t.limits.MaxAgeMs)}
+	tx.Writes = []*command.Write{command.PutExpiring(state.HistoryCutKey(), nil, t.v.Calendar.Steady(t.v.Calendar.Gaps.End(changeMs, t.limits.MaxAgeMs)))}
 	return err
 }
 

@@ -74,6 +74,9 @@ func (h *History) endDue(ctx context.Context) (failed error) {
 	failing, purgeIn := map[string]bool{}, map[string]string{}
 	for start := []byte{byte(state.SpaceDroppedDue)}; ; {
 		due, rest, err := h.endable(state.KeyRange{Start: start, End: now}, func(v *state.View, o *object) (bool, error) {
+			if keptUntil(v, o.dropped) > h.ledger.NowIn(v) {
+				return false, nil
+			}
 			if len(o.dropped.PurgeFolders) > 0 {
 				purgeIn[string(o.key)] = o.dropped.Warehouse
 			}
@@ -155,7 +158,7 @@ func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 			if lp.Nothing, err = purgeOnHold(lp.View, o); err != nil {
 				return err
 			}
-			if lp.Nothing = lp.Nothing || o.dropped.UntilMs > h.ledger.NowMs(); lp.Nothing {
+			if lp.Nothing = lp.Nothing || keptUntil(lp.View, o.dropped) > h.ledger.NowIn(lp.View); lp.Nothing {
 				return nil
 			}
 			if purged, err = h.beginPurge(ctx, lp, o); err != nil {

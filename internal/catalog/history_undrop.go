@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -94,6 +95,9 @@ func (p *plan) undrop(o *object, as Identifier, mayWrite MayWrite) (*object, err
 	if o.kind == TableObject {
 		rec := proto.CloneOf(o.asTable().record)
 		back.record, err = rec, p.foldersOf(as, rec, mayWrite).Reclaim()
+		if t, failed := metadata.ReadOutline(p.View, rec.Id, nil); failed == nil {
+			p.requestTimeRepair(t)
+		}
 	} else {
 		err = p.folders.Claim(o.record.GetLocation(), o.record.GetId())
 	}

@@ -71,6 +71,6 @@ func WithoutConflict(id Identifier, err error) error {
 	return ledger.RefuseBecause(ledger.KindUnavailable, err, "Other changes of %s came first too often; nothing was changed, try again", id)
 }
 
-func (p *plan) nowMs() uint64 { return p.core.ledger.NowMs() }
+func (p *plan) nowMs() uint64 { return p.core.ledger.NowIn(p.View) }
 
 func (p *plan) newUUID() string { return p.core.opts.NewUUID() }

@@ -128,8 +128,11 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table, mayWrite MayWrite) (
 
 // env returns the environment of a metadata change: time, UUIDs, file location and form.
 func (p *plan) env(metadataLocation string) iceberg.Env {
+	// While the clocks are a leap away from replicated time, either may be right.
+	now := p.nowMs()
+	clocks := p.core.ledger.ClocksMs(now)
 	return iceberg.Env{
-		NowMs: int64(p.nowMs()), NewUUID: p.newUUID, MetadataLocation: metadataLocation, SmallHead: p.smallHeads(),
+		NowMs: int64(min(now, clocks)), LatestMs: int64(max(now, clocks)), NewUUID: p.newUUID, MetadataLocation: metadataLocation, SmallHead: p.smallHeads(),
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 type Env struct {
 	// NowMs is the current time in milliseconds since the epoch.
 	NowMs int64
+	// LatestMs is the latest time that the present may have, if that is in doubt. Optional.
+	LatestMs int64
 	// NewUUID generates the UUID of a new table or view, unless the request sets one.
 	NewUUID func() string
 	// MetadataLocation is the location of the base document, to be added to the metadata
@@ -68,6 +70,8 @@ type builder struct {
 	Table
 	env  Env
 	base *Table
+	// baseMs is the last update of the base.
+	baseMs int64
 
 	changed        bool // differs from the base
 	bindingChanged bool // current schema, default spec or default sort order changed: check that they match
@@ -90,7 +94,7 @@ type builder struct {
 func newBuilder(env Env, base *Table, ups []Update) (*builder, error) {
 	b := &builder{env: env, base: base, added: map[int64]int64{}}
 	if base != nil {
-		b.Table = *base
+		b.Table, b.baseMs = *base, base.lastUpdatedMs
 		for l := range b.lists {
 			b.lists[l].own = nil
 		}
@@ -145,11 +149,7 @@ func (b *builder) index() map[int64]struct{} {
 // that a slow clock does not block commits, nor before that of a new snapshot: readers that
 // search the metadata log by time would miss the snapshot.
 func (b *builder) now() int64 {
-	now := max(b.env.NowMs, b.addedMs)
-	if b.base != nil {
-		now = max(now, b.base.lastUpdatedMs)
-	}
-	return now
+	return max(b.env.NowMs, b.addedMs, b.baseMs)
 }
 
 func (b *builder) build() (*Table, Changes, error) {
@@ -226,7 +226,7 @@ func (b *builder) logMetadata() error {
 		}
 		return it.raw
 	})
-	raw := appendIntMember([]byte{'{'}, "timestamp-ms", b.base.lastUpdatedMs)
+	raw := appendIntMember([]byte{'{'}, "timestamp-ms", b.baseMs)
 	raw = appendStringMember(raw, "metadata-file", b.env.MetadataLocation)
 	log.append(append(raw, '}'), 0)
 	return nil

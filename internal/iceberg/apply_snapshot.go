@@ -18,11 +18,11 @@ func (b *builder) addSnapshot(s *Snapshot, stored []byte) error {
 	if b.hasSnapshot(s.ID) {
 		return invalidf("Snapshot already exists for id: %d", s.ID)
 	}
-	if s.TimestampMs > b.env.NowMs && s.TimestampMs-b.env.NowMs > oneMinute {
+	if now := max(b.env.NowMs, b.env.LatestMs); s.TimestampMs > now && s.TimestampMs-now > oneMinute {
 		// Readers reject a document with a snapshot log entry after last-updated-ms, so
 		// every commit until then would produce an unreadable document.
 		return invalidf("Cannot add snapshot %d: its timestamp %d is more than one minute after the catalog's time %d",
-			s.ID, s.TimestampMs, b.env.NowMs)
+			s.ID, s.TimestampMs, now)
 	}
 	if b.formatVersion > 1 && s.ManifestList == "" {
 		return invalidf("Cannot parse missing string: manifest-list")
@@ -92,7 +92,7 @@ func (b *builder) setRef(ref namedRef) error {
 		if isNew {
 			b.addedToMain = append(b.addedToMain, ref.SnapshotID)
 		} else {
-			at = b.now()
+			at = max(b.now(), b.env.LatestMs) // The previous snapshot ages from then.
 		}
 		at = b.afterSnapshotLog(at)
 		b.addedMs = max(b.addedMs, at)
@@ -120,7 +120,7 @@ func (b *builder) afterSnapshotLog(ms int64) int64 {
 		switch {
 		case err != nil || ms > lastMs || outOfOrder(ms, lastMs): // checkSnapshotLogOrder reports the errors
 			return ms
-		case lastMs < b.env.NowMs+maxLeadMs:
+		case lastMs < max(b.env.NowMs, b.env.LatestMs)+maxLeadMs:
 			return lastMs + 1
 		}
 		return lastMs

@@ -35,11 +35,15 @@ type Expiry struct {
 // HasWork reports whether an expiry would change the table.
 func (e *Expiry) HasWork() bool { return len(e.Snapshots)+len(e.Refs) > 0 || e.BlocksUpserts }
 
+// DelayEnd returns when a delay ends that began at some time, if not all time counts. nil counts all.
+type DelayEnd func(sinceMs, delayMs uint64) uint64
+
 // expirer is the state of one call of Expiry.
 type expirer struct {
 	Expiry
 	t         *Table
 	nowMs     int64
+	delayEnd  DelayEnd
 	snapshots map[int64]Snapshot
 	// kept has the snapshots that stay. onBranch has all ancestors of the branches that stay.
 	kept, onBranch map[int64]bool
@@ -50,12 +54,12 @@ type expirer struct {
 //   - A snapshot ages from the moment when its branch moved on or main was removed, because queries may have begun until then.
 //   - The last snapshot in which a writer may have its position stays. See keepPositions.
 //   - An append does not age while only compactions follow it, unless the number of snapshots to keep is set.
-func (t *Table) Expiry(nowMs int64) (*Expiry, error) {
+func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 	maxAge, minKept, maxRefAge, err := t.retention()
 	if err != nil {
 		return nil, err
 	}
-	e := &expirer{Expiry: Expiry{NextMs: math.MaxInt64}, t: t, nowMs: nowMs, snapshots: map[int64]Snapshot{}, kept: map[int64]bool{}, onBranch: map[int64]bool{}}
+	e := &expirer{Expiry: Expiry{NextMs: math.MaxInt64}, t: t, nowMs: nowMs, delayEnd: delayEnd, snapshots: map[int64]Snapshot{}, kept: map[int64]bool{}, onBranch: map[int64]bool{}}
 	var all []Snapshot
 	for s, err := range t.AllSnapshots() {
 		if err != nil {
@@ -140,10 +144,14 @@ func (e *expirer) young(timeMs, maxAgeMs int64) bool {
 	if timeMs >= math.MaxInt64-maxAgeMs {
 		return true
 	}
-	if timeMs+maxAgeMs < e.nowMs {
+	end := timeMs + maxAgeMs
+	if e.delayEnd != nil && timeMs > 0 && maxAgeMs > 0 {
+		end = int64(min(e.delayEnd(uint64(timeMs), uint64(maxAgeMs)), math.MaxInt64-1))
+	}
+	if end < e.nowMs {
 		return false
 	}
-	e.NextMs = min(e.NextMs, timeMs+maxAgeMs+1)
+	e.NextMs = min(e.NextMs, end+1)
 	return true
 }
 

@@ -95,7 +95,7 @@ func (b *reverter) bringBackPositions() {
 	if b.Returned == nil {
 		return
 	}
-	expiry, err := b.Earlier.Expiry(math.MaxInt64 - 1)
+	expiry, err := b.Earlier.Expiry(math.MaxInt64-1, nil)
 	if err != nil {
 		return
 	}

@@ -43,7 +43,7 @@ func (l *Ledger) storeAnswer(ch Change, answer *state.Answer) (*command.Precondi
 	if err != nil {
 		return nil, nil, err
 	}
-	expires := l.log.NowMs() + uint64(l.opts.AnswerLifetime.Milliseconds())
+	expires := l.log.SteadyMs() + uint64(l.opts.AnswerLifetime.Milliseconds())
 	return command.KeyAbsent(key), command.PutExpiring(key, data, expires), nil
 }
 

@@ -15,7 +15,7 @@ import (
 type Receipt struct {
 	// ID is "" if the change has no receipt.
 	ID string
-	// DeadlineMs is the last moment of replicated time at which the receipt can be written.
+	// DeadlineMs is the last moment of steady time at which the receipt can be written.
 	DeadlineMs uint64
 }
 
@@ -37,7 +37,7 @@ func (r Receipt) addTo(tx *command.Transaction) {
 // open reports whether the receipt can still be written.
 func (r Receipt) open(v *state.View) bool {
 	_, written, err := v.Get(r.key())
-	return err == nil && !written && v.TimeMs <= r.DeadlineMs
+	return err == nil && !written && v.Calendar.Steady(v.TimeMs) <= r.DeadlineMs
 }
 
 // Delegate has another node or goroutine carry out a change, by Plan.Join. The function send hands the change over and
@@ -55,7 +55,7 @@ func (l *Ledger) Delegate(ctx context.Context, ch Change, send func(Change) *clu
 	if deadline, ok := ctx.Deadline(); ok {
 		left = max(time.Until(deadline), 0)
 	}
-	ch.Receipt = Receipt{ID: rand.Text(), DeadlineMs: l.log.NowMs() + uint64(left.Milliseconds())}
+	ch.Receipt = Receipt{ID: rand.Text(), DeadlineMs: l.log.SteadyMs() + uint64(left.Milliseconds())}
 	switch verdict := send(ch); verdict.GetFate() {
 	case cluster.Verdict_FATE_DECIDED:
 		if command.Outcome(verdict.GetOutcome()) != command.Applied {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/backoff"
@@ -25,8 +26,11 @@ type Log interface {
 	// WaitApplied returns once this node has applied the log up to index. It returns
 	// cluster.ErrUnavailable soon if the node is far behind.
 	WaitApplied(ctx context.Context, index uint64) error
-	// NowMs returns the replicated time in milliseconds since the Unix epoch.
-	NowMs() uint64
+	// SteadyMs returns steady time, and Calendar its relation to replicated time in this node's state.
+	SteadyMs() uint64
+	Calendar() calendar.Calendar
+	// LeapMs returns the time of the nodes' clocks while it is a leap away from replicated time; otherwise 0.
+	LeapMs() uint64
 }
 
 // Options configure a Ledger.
@@ -146,9 +150,6 @@ func (l *Ledger) WaitApplied(ctx context.Context, index uint64) error {
 		backoff.Sleep(ctx, appliedPoll)
 	}
 }
-
-// NowMs returns the replicated time in milliseconds since the Unix epoch.
-func (l *Ledger) NowMs() uint64 { return l.log.NowMs() }
 
 // Propose appends one transaction to the log. The error is nil if it was applied.
 // The kind of a refusal says more:

@@ -55,16 +55,20 @@ func (p *Plan) RequireUnchanged(key []byte) (revision uint64, err error) {
 }
 
 // Put adds the write of a record.
-func (p *Plan) Put(key []byte, record proto.Message) error { return p.PutExpiring(key, record, 0) }
+func (p *Plan) Put(key []byte, record proto.Message) error { return p.put(key, record, 0) }
 
 // PutExpiring adds the write of a record that counts as absent from a moment of replicated
 // time on; 0 never expires.
 func (p *Plan) PutExpiring(key []byte, record proto.Message, expiresMs uint64) error {
+	return p.put(key, record, p.View.Calendar.Steady(expiresMs))
+}
+
+func (p *Plan) put(key []byte, record proto.Message, steadyMs uint64) error {
 	data, err := state.Encode(record)
 	if err != nil {
 		return err
 	}
-	p.Write(command.PutExpiring(key, data, expiresMs))
+	p.Write(command.PutExpiring(key, data, steadyMs))
 	return nil
 }
 

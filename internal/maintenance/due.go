@@ -46,13 +46,13 @@ func (m *maintained) dueTimes(t *iceberg.Table) (map[worker.Part]uint64, error) 
 
 func expiryDue(t *iceberg.Table, unused *unusedFiles, nowMs uint64) uint64 {
 	due := notDue
-	if expiry, err := t.Expiry(int64(nowMs)); err == nil && expiry.HasWork() {
+	if expiry, err := t.Expiry(int64(nowMs), unused.gaps.End); err == nil && expiry.HasWork() {
 		due = nowMs
 	} else if err == nil && expiry.NextMs != math.MaxInt64 {
 		due = uint64(expiry.NextMs)
 	}
 	if len(unused.expired) > 0 {
-		due = min(due, unused.expired[0].ExpiredMs+unused.delayMs+unused.gatherMs())
+		due = min(due, unused.dueMs(unused.expired[0].ExpiredMs)+unused.gatherMs())
 	}
 	return due
 }
@@ -61,7 +61,7 @@ func expiryDue(t *iceberg.Table, unused *unusedFiles, nowMs uint64) uint64 {
 func orphansDue(t *iceberg.Table, unused *unusedFiles, searchedMs uint64) uint64 {
 	switch {
 	case unused.orphans.FoundMs != 0:
-		return unused.orphans.FoundMs + unused.delayMs
+		return unused.dueMs(unused.orphans.FoundMs)
 	case t.LastUpdatedMs()+worker.OrphanAge.Milliseconds() >= int64(searchedMs):
 		return searchedMs + orphansEveryMs
 	}

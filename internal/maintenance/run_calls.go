@@ -100,7 +100,7 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		r.see(t)
 		out = &worker.Table{
 			Metadata: t.Document(), MetadataLocation: m.Record.MetadataLocation, NowMs: int64(m.tx.NowMs()), MetadataVersion: int(m.schedule.MetadataVersion),
-			CreatedMs: int64(m.Record.CreatedMs), RanMs: int64(m.schedule.RanMs), Borrows: len(m.schedule.Lenders) > 0,
+			Gaps: m.tx.View.Calendar.Gaps, CreatedMs: int64(m.Record.CreatedMs), RanMs: int64(m.schedule.RanMs), Borrows: len(m.schedule.Lenders) > 0,
 		}
 		if out.Folders, err = m.soleFolders(); err != nil || !withUnused {
 			return err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -25,7 +26,7 @@ func (m *maintained) expire(ctx context.Context, t *iceberg.Table) (int, error) 
 	if !t.OwnsFiles() {
 		return 0, skip("the property gc.enabled is not true")
 	}
-	expiry, err := t.Expiry(int64(m.tx.NowMs()))
+	expiry, err := t.Expiry(int64(m.tx.NowMs()), m.tx.View.Calendar.Gaps.End)
 	if err != nil {
 		return 0, metadata.Refusal(err)
 	}
@@ -114,11 +115,15 @@ func (m *maintained) recordOrphans(digests []byte, wereDue bool, order *worker.O
 type unusedFiles struct {
 	expired []*state.ExpiredFiles
 	orphans *state.OrphanFiles
+	gaps    calendar.Gaps
 	*clusterSettings
 }
 
+// dueMs returns when the delay ends for files that became unused at a time.
+func (u *unusedFiles) dueMs(sinceMs uint64) uint64 { return u.gaps.End(sinceMs, u.delayMs) }
+
 func readUnused(v *state.View, tableID []byte) (u *unusedFiles, err error) {
-	u = &unusedFiles{}
+	u = &unusedFiles{gaps: v.Calendar.Gaps}
 	if u.expired, err = v.ExpiredFiles(tableID); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
@@ -141,7 +146,7 @@ type horizon struct {
 
 // deletable returns the horizon for a table's unused files. It asks the backup store only if a delay is over.
 func (m Maintain) deletable(ctx context.Context, u *unusedFiles, nowMs uint64) horizon {
-	h := horizon{timeMs: nowMs - min(nowMs, u.delayMs)}
+	h := horizon{timeMs: u.gaps.Before(nowMs, u.delayMs)}
 	over := len(u.expired) > 0 && u.expired[0].ExpiredMs <= h.timeMs || u.orphans.FoundMs != 0 && u.orphans.FoundMs <= h.timeMs
 	if !over || u.fixedDelay || m.OldestBackup == nil {
 		return h
@@ -159,10 +164,10 @@ func (m Maintain) deletable(ctx context.Context, u *unusedFiles, nowMs uint64) h
 func (u *unusedFiles) describe(t *worker.Table, h horizon, scheduled bool) {
 	now := uint64(t.NowMs)
 	wait := func(sinceMs uint64) string {
-		if h.backups != "" && sinceMs+u.delayMs <= now {
+		if h.backups != "" && u.dueMs(sinceMs) <= now {
 			return h.backups
 		}
-		until := "until " + state.Time(sinceMs+u.delayMs).UTC().Format(time.RFC3339)
+		until := "until " + state.Time(u.dueMs(sinceMs)).UTC().Format(time.RFC3339)
 		if !u.fixedDelay {
 			until += ", or longer if a backup needs them"
 		}
@@ -172,7 +177,7 @@ func (u *unusedFiles) describe(t *worker.Table, h horizon, scheduled bool) {
 		t.NewWait = wait(now)
 	}
 	t.Expired, t.Orphans, t.OrphansIgnored = u.expired, u.orphans.Digests, u.orphans.Ignored
-	if gathers := scheduled && len(u.expired) > 0 && u.expired[0].ExpiredMs+u.delayMs+u.gatherMs() > now; !gathers {
+	if gathers := scheduled && len(u.expired) > 0 && u.dueMs(u.expired[0].ExpiredMs)+u.gatherMs() > now; !gathers {
 		for t.Due < len(u.expired) && u.expired[t.Due].ExpiredMs <= h.timeMs {
 			t.Due++
 		}

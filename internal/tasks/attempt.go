@@ -121,7 +121,7 @@ func (a *Attempt) update(ctx context.Context, change func(*state.Task), more ...
 	next := proto.CloneOf(a.record)
 	next.Progress = a.currentProgress()
 	change(next)
-	writes, err := save(dueKey(a.record), next)
+	writes, err := a.queue.save(dueKey(a.record), next)
 	if err != nil {
 		return false, err
 	}

@@ -20,7 +20,7 @@ func dueKey(task *state.Task) []byte {
 }
 
 // save returns the writes of a task's record and of its entry in the index. oldEntry is the dueKey before the change.
-func save(oldEntry []byte, task *state.Task) ([]*command.Write, error) {
+func (q *Queue) save(oldEntry []byte, task *state.Task) ([]*command.Write, error) {
 	data, err := state.Encode(task)
 	if err != nil {
 		return nil, err
@@ -32,7 +32,7 @@ func save(oldEntry []byte, task *state.Task) ([]*command.Write, error) {
 			expires = task.FinishedMs + milliseconds(keepScheduled)
 		}
 	}
-	return append(moveEntry(oldEntry, dueKey(task)), command.PutExpiring(state.TaskKey(task.Id), data, expires)), nil
+	return append(moveEntry(oldEntry, dueKey(task)), command.PutExpiring(state.TaskKey(task.Id), data, q.ledger.Calendar().Steady(expires))), nil
 }
 
 // moveEntry returns the writes that replace an entry of the index. Each key may be nil.

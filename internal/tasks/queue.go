@@ -36,7 +36,7 @@ type Kind struct {
 	Run func(ctx context.Context, attempt *Attempt) error
 	// Release returns writes for the transaction that finishes or cancels a task. They remove the records with which the
 	// task's creator has protected it. If busyUntilMs is not 0, a worker may go on until
-	// then, and the protection must last as long. Optional.
+	// that steady time, and the protection must last as long. Optional.
 	Release func(task *state.Task, busyUntilMs uint64) []*command.Write
 	// Takes reports whether this node takes a task that was created some time ago. If not, it is asked again a second later.
 	// Optional.
@@ -87,7 +87,7 @@ func (q *Queue) Add(p *ledger.Plan, task *state.Task) error {
 			}
 		})
 	}
-	writes, err := save(nil, task)
+	writes, err := q.save(nil, task)
 	if err != nil {
 		return err
 	}
@@ -143,11 +143,11 @@ func (q *Queue) planCancel(p *ledger.Plan, task *state.Task) error {
 	var busyUntil uint64
 	if task.Lease != nil {
 		// The worker may not learn of the cancellation before its lease ends.
-		busyUntil = max(task.Lease.UntilMs, now+1)
+		busyUntil = p.View.Calendar.Steady(max(task.Lease.UntilMs, now+1))
 	}
 	entry := dueKey(task)
 	task.Status, task.Lease, task.RetryMs, task.FinishedMs = state.TaskStatus_TASK_STATUS_CANCELLED, nil, 0, now
-	writes, err := save(entry, task)
+	writes, err := q.save(entry, task)
 	if err != nil {
 		return err
 	}

@@ -214,7 +214,7 @@ func (f *folder) info() (*FolderInfo, error) {
 	info.AppliedIndex, _ = f.machine.Applied()
 	ms := facts.ChangedMs
 	if ms == 0 {
-		ms, _ = f.machine.TimeMs()
+		ms = f.machine.TimeMs()
 	}
 	if ms > 0 {
 		at := time.UnixMilli(int64(ms)).UTC()

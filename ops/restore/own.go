@@ -36,8 +36,8 @@ func preserve(v *state.View, restored map[string]bool) ([]*command.Write, error)
 		if err != nil {
 			return err
 		}
-		writes = append(writes, command.PutExpiring(key, value.Data, rec.KeptUntilMs()),
-			command.PutExpiring(state.KeyIDKey(rec.GetId()), entry, rec.KeptUntilMs()))
+		kept := v.Calendar.Steady(rec.KeptUntilMs())
+		writes = append(writes, command.PutExpiring(key, value.Data, kept), command.PutExpiring(state.KeyIDKey(rec.GetId()), entry, kept))
 		return nil
 	})
 	if err != nil {
@@ -56,6 +56,8 @@ func preserve(v *state.View, restored map[string]bool) ([]*command.Write, error)
 		}
 		writes = append(writes, command.PutValue(state.DataKeyKey(rec.GetId()), data))
 	}
+	// The cluster of the backup may have been ahead of the clocks.
+	writes = append(writes, command.PutValue(state.TimeRepairKey(), nil))
 	// This invalidates concurrent changes that depend on the list of warehouses.
 	writes = append(writes, command.PutValue(state.WarehousesChangedKey(), nil))
 	err = eachRecord(v, state.SpaceWarehouse, func(key []byte, value state.Value) error {

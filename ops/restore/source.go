@@ -128,7 +128,7 @@ func (p *plan) advance(ctx context.Context, machine *fsm.Machine, observe observ
 			break
 		}
 	}
-	ms, _ := machine.TimeMs()
+	ms := machine.TimeMs()
 	if reached || q.ToEnd || !q.ToTime.IsZero() && ms >= uint64(q.ToTime.UnixMilli()) {
 		return nil
 	}

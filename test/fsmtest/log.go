@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 )
@@ -23,8 +25,10 @@ type Log struct {
 	machine *fsm.Machine
 	mu      sync.Mutex
 	index   uint64
-	// Clock returns the replicated time in milliseconds. Default: this machine's time.
+	// Clock returns the steady time in milliseconds. Default: this machine's time.
 	Clock func() uint64
+	// ClocksAhead is how far the nodes' clocks have leaped from replicated time, in milliseconds.
+	ClocksAhead atomic.Int64
 }
 
 // NewLog returns a log with a new state machine. The end of the test closes it.
@@ -50,13 +54,13 @@ func (l *Log) Propose(_ context.Context, tx *command.Transaction) (command.Resul
 	id := uuid.New()
 	tx.Id = id[:]
 	if tx.DeadlineMs == 0 {
-		tx.DeadlineMs = l.NowMs() + 60_000
+		tx.DeadlineMs = l.SteadyMs() + 60_000
 	}
 	return l.apply(&command.Command{Kind: &command.Command_Transaction{Transaction: tx}})
 }
 
 func (l *Log) apply(c *command.Command) (command.Result, error) {
-	c.TimeMs = l.NowMs()
+	c.TimeMs = l.SteadyMs()
 	data, err := command.Encode(&command.Entry{Commands: []*command.Command{c}}, command.FirstVersion)
 	if err != nil {
 		return command.Result{}, err
@@ -98,7 +102,30 @@ func (l *Log) WaitApplied(ctx context.Context, index uint64) error {
 }
 
 // NowMs returns the replicated time.
-func (l *Log) NowMs() uint64 {
+func (l *Log) NowMs() uint64 { return l.Calendar().Time(l.SteadyMs()) }
+
+// Calendar returns the relation of replicated time to steady time.
+func (l *Log) Calendar() calendar.Calendar { return l.machine.Calendar() }
+
+// LeapMs returns the time of the nodes' clocks if they have leaped; otherwise 0.
+func (l *Log) LeapMs() uint64 {
+	if by := l.ClocksAhead.Load(); by != 0 {
+		return l.NowMs() + uint64(by)
+	}
+	return 0
+}
+
+// Leap lets replicated time leap, as a leader does that follows the clocks.
+func (l *Log) Leap(t testing.TB, by time.Duration) {
+	t.Helper()
+	res, err := l.Propose(t.Context(), &command.Transaction{SetTime: &command.SetTime{OffsetMs: l.Calendar().OffsetMs + by.Milliseconds()}})
+	if err != nil || res.Outcome != command.Applied {
+		t.Fatalf("setting the time: %v, %v", res, err)
+	}
+}
+
+// SteadyMs returns the steady time.
+func (l *Log) SteadyMs() uint64 {
 	if l.Clock != nil {
 		return l.Clock()
 	}

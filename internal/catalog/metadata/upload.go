@@ -68,7 +68,7 @@ func (u *Upload) Keep() { u.pending = false }
 func (u *Upload) run(ctx context.Context, parts []iceberg.Part, id []byte) error {
 	u.deleteAbandoned(ctx)
 	u.id, u.pending = id, true
-	expires := u.ledger.NowMs() + uint64(uploadLease.Milliseconds())
+	expires := u.ledger.SteadyMs() + uint64(uploadLease.Milliseconds())
 	err := u.propose(ctx, &command.Transaction{Writes: []*command.Write{
 		command.PutValue(state.UploadKey(u.id), nil),
 		command.PutExpiring(state.UploadLeaseKey(u.id), nil, expires),

@@ -46,7 +46,7 @@ func (w *worker) loadOwner(ctx context.Context) (*table, error) {
 }
 
 func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.JobResult) error {
-	expiry, err := t.meta.Expiry(t.NowMs)
+	expiry, err := t.meta.Expiry(t.NowMs, t.Gaps.End)
 	if err != nil {
 		return doubtf("%v", err)
 	}

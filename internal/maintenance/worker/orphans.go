@@ -60,7 +60,7 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	if err := live.addExpired(ctx, t.Expired); err != nil {
 		return err
 	}
-	cutoff := time.UnixMilli(t.NowMs).Add(min(0, s.ahead) - OrphanAge)
+	cutoff := t.before(OrphanAge).Add(min(0, s.ahead))
 	orphans := slices.DeleteFunc(s.unused, func(o storage.Object) bool { return !o.Modified.Before(cutoff) || live.has(subject(o.Location)) })
 	earlier, err := w.requireAlone(ctx, t, s.metadata, func(o storage.Object) bool { return o.Modified.Before(cutoff) })
 	if err != nil {
@@ -239,6 +239,6 @@ func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, k
 		return err
 	}
 	// Killed writers leave parts of uploads, which no listing shows. Not all stores allow this call.
-	_, _ = w.store.store.AbortUploads(ctx, t.Folders[0], time.UnixMilli(t.NowMs).Add(-OrphanAge))
+	_, _ = w.store.store.AbortUploads(ctx, t.Folders[0], t.before(OrphanAge))
 	return nil
 }

@@ -5,7 +5,9 @@ package worker
 import (
 	"context"
 	"encoding/json"
+	"time"
 
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -103,6 +105,8 @@ type Table struct {
 	Folders []string
 	// NowMs is the replicated time, and CreatedMs the time when the table was created or registered.
 	NowMs, CreatedMs int64
+	// Gaps count toward no age.
+	Gaps calendar.Gaps `json:",omitempty"`
 	// RanMs is the end of the table's last run, or 0.
 	RanMs int64
 	// Borrows is set if an earlier run has found files of the table in another table's folder.
@@ -124,4 +128,9 @@ type Table struct {
 	ExpiredWait, OrphansWait string
 	// NewWait says the same of files that become unused now. It is "" if they don't wait.
 	NewWait string
+}
+
+// before returns the latest time that is at least an age ago.
+func (t *Table) before(age time.Duration) time.Time {
+	return time.UnixMilli(int64(t.Gaps.Before(uint64(t.NowMs), uint64(age.Milliseconds()))))
 }

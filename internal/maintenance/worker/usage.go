@@ -126,7 +126,7 @@ func (w *worker) findHolders(ctx context.Context, y *tally) error {
 // snapshotsByHolder sorts the table's snapshots. None expires if the table's retention settings are invalid.
 func (y *tally) snapshotsByHolder(ctx context.Context) (sorted [byRecords][]reach.Snapshot, err error) {
 	holders := map[int64]holder{}
-	if expiry, err := y.meta.Expiry(y.NowMs); err == nil && y.meta.OwnsFiles() {
+	if expiry, err := y.meta.Expiry(y.NowMs, y.Gaps.End); err == nil && y.meta.OwnsFiles() {
 		if expiry.HeldForReaders > 0 {
 			unheld, err := y.expiryWithoutReaders(ctx)
 			if err != nil {
@@ -167,7 +167,7 @@ func (y *tally) expiryWithoutReaders(ctx context.Context) (*iceberg.Expiry, erro
 	if err != nil {
 		return nil, err
 	}
-	return changed.Expiry(y.NowMs)
+	return changed.Expiry(y.NowMs, y.Gaps.End)
 }
 
 // hold returns a visitor that gives a holder to the files that have none.

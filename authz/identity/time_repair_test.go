@@ -1,0 +1,37 @@
+package identity_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/identity"
+)
+
+// A leap that is taken back neither ends a key nor prolongs one.
+func TestKeysAfterALeap(t *testing.T) {
+	t.Parallel()
+	const year = 365 * 24 * time.Hour
+	v := newHarness(t)
+	create := func(name string, lifetime time.Duration) *identity.Minted {
+		return v.create(identity.NewKey{Name: name, Groups: []string{"reader"}, Lifetime: lifetime})
+	}
+	earlier, rotated := create("earlier", 24*time.Hour), create("rotated", 0)
+	v.site.Log.Leap(t, year)
+	meanwhile := create("meanwhile", time.Hour)
+	if _, err := v.Rotate(t.Context(), change(), admin, rotated.ID, identity.Rotation{Overlap: time.Hour}); err != nil {
+		t.Fatal(err)
+	}
+	v.site.Log.Leap(t, -year)
+	if n, err := v.RepairTimes(t.Context()); err != nil || n != 3 {
+		t.Fatalf("repaired %d keys: %v", n, err)
+	}
+	v.clock.by = 2 * time.Hour
+	if _, err := v.authenticate(earlier.Secret); err != nil {
+		t.Error(err)
+	}
+	for _, key := range []*identity.Minted{rotated, meanwhile} {
+		_, err := v.authenticate(key.Secret)
+		checkError(t, key.Name, err, authn.ErrExpiredKey)
+	}
+}

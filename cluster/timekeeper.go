@@ -1,0 +1,165 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/fsm/calendar"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+)
+
+// timekeeper decides whether replicated time follows a leap of the clocks, while this node leads.
+type timekeeper struct {
+	leapAfter    time.Duration // see Options
+	clock        *clock
+	machine      versioned
+	statuses     func(context.Context, []raft.Server) []memberStatus
+	awaitApplied func() error
+	write        func(*command.Command) error
+	logger       *slog.Logger
+
+	// seen is the first sight of a leap that all later comparisons in term have found. Only observe uses them.
+	seen reading
+	term uint64
+}
+
+// takeBackAfter is how long the clocks must take a leap back until replicated time follows them. Some tables take no commits meanwhile.
+const takeBackAfter = 10 * time.Second
+
+// begin finds the time before the first entry of a leader that has heard from no other since its start. If no member knows the time
+// either, the cluster was off, and only the clocks can tell for how long.
+func (k *timekeeper) begin(ctx context.Context, servers []raft.Server) error {
+	if k.clock.known() > 0 {
+		return nil
+	}
+	members := k.statuses(ctx, servers)
+	for _, m := range members {
+		k.clock.heard(m.status.GetNowMs())
+	}
+	clocks := reading{cmp.Or(k.clock.compare(members), k.clock.read()), time.Now()}
+	if k.clock.known() > 0 {
+		return nil
+	}
+	if err := k.awaitApplied(); err != nil {
+		return err
+	}
+	steady, _ := k.clock.machine.SteadyMs()
+	if now := k.clock.calendar().Time(k.clock.now()); steady > 0 && k.canSet() && clocks.now() > now && isLeap(now, clocks.now()) {
+		if err := k.set(clocks, true); err != nil {
+			return err
+		}
+	}
+	k.clock.heard(k.clock.calendar().Steady(clocks.now()))
+	return nil
+}
+
+// observe compares the clocks, and follows a leap that has lasted.
+func (k *timekeeper) observe(term uint64, members []memberStatus) {
+	compared := k.clock.compare(members) > 0
+	clocks := reading{k.clock.leap(), time.Now()}
+	if !compared || clocks.ms == 0 {
+		k.seen = reading{}
+		return
+	}
+	if term != k.term || isLeap(k.seen.now(), clocks.ms) {
+		k.seen, k.term = clocks, term
+		k.logger.Warn(k.leapWarning(clocks.ms))
+	}
+	if wait := k.patience(clocks.ms); wait > 0 && time.Since(k.seen.at) >= wait {
+		if err := k.set(clocks, false); err != nil {
+			k.logger.Info("the cluster's time was not set", "error", err)
+		}
+	}
+}
+
+// patience returns how long a leap must last until replicated time follows it, or 0 if that needs an operator. Clocks that are wrong
+// must not take time back: the repair of the tables would lose the times of their snapshots.
+func (k *timekeeper) patience(clocksMs uint64) time.Duration {
+	dates := k.clock.calendar()
+	switch now := dates.Time(k.clock.now()); {
+	case !k.canSet():
+		return 0
+	case clocksMs > now:
+		return k.leapAfter
+	case dates.Gaps.TakenBack(now, clocksMs):
+		return min(takeBackAfter, k.leapAfter)
+	}
+	return 0
+}
+
+func (k *timekeeper) canSet() bool { return commandVersion(k.machine) >= command.SetTimeVersion }
+
+func (k *timekeeper) compare(ctx context.Context, servers []raft.Server) error {
+	if k.clock.compare(k.statuses(ctx, servers)) == 0 {
+		return refuse("too few voters have told their clocks; floeberg cluster status names those that don't answer")
+	}
+	return nil
+}
+
+// setNow follows a leap on an operator's word.
+func (k *timekeeper) setNow(ctx context.Context, servers []raft.Server) error {
+	if err := k.compare(ctx, servers); err != nil {
+		return err
+	}
+	switch clocks := (reading{k.clock.leap(), time.Now()}); {
+	case clocks.ms == 0:
+		return nil
+	case k.canSet():
+		return k.set(clocks, false)
+	}
+	return refuse("the time can be set from command version %d on: upgrade all nodes, and finish the upgrade", command.SetTimeVersion)
+}
+
+// set sets replicated time to the clocks. Records that were written before a step back may have times in the future.
+func (k *timekeeper) set(clocks reading, afterStart bool) error {
+	steady := k.clock.now()
+	from, to := k.clock.calendar().Time(steady), clocks.now()
+	tx := &command.Transaction{
+		Id: make([]byte, command.IDBytes), DeadlineMs: steady + 2*calendar.MaxStepMs,
+		SetTime: &command.SetTime{OffsetMs: int64(to - steady), AfterStart: afterStart},
+	}
+	_, _ = rand.Read(tx.Id) // never fails
+	if to < from {
+		tx.Writes = []*command.Write{command.PutValue(state.TimeRepairKey(), nil)}
+	}
+	if err := k.write(&command.Command{Kind: &command.Command_Transaction{Transaction: tx}}); err != nil {
+		return err
+	}
+	level := slog.LevelWarn
+	if afterStart {
+		level = slog.LevelInfo
+	}
+	k.logger.Log(context.Background(), level, "the cluster's time was set to the clocks", "from", state.Time(from), "to", state.Time(to))
+	return nil
+}
+
+// warnings returns a warning while replicated time and the clocks differ.
+func (k *timekeeper) warnings() []string {
+	if clocks := k.clock.leap(); clocks > 0 {
+		return []string{k.leapWarning(clocks)}
+	}
+	return k.clock.stepWarnings()
+}
+
+func (k *timekeeper) leapWarning(clocksMs uint64) string {
+	ahead := Time{NowMs: k.clock.calendar().Time(k.clock.now()), ClocksMs: clocksMs}.Ahead().Round(time.Second)
+	if ahead.Abs() > time.Hour {
+		ahead = ahead.Round(time.Minute)
+	}
+	text := fmt.Sprintf("the cluster's time is %s ahead of the clocks of most voters", timetext.FormatDuration(ahead))
+	if ahead < 0 {
+		text = fmt.Sprintf("the clocks of most voters are %s ahead of the cluster's time", timetext.FormatDuration(-ahead))
+	}
+	if wait := k.patience(clocksMs); wait > 0 {
+		text += ", which follows them if that lasts for " + timetext.FormatDuration(wait)
+	}
+	return text + ": check NTP or chrony on all nodes; if the clocks are right, run floeberg cluster time set"
+}

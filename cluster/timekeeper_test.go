@@ -1,0 +1,128 @@
+package cluster_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/test/clustertest"
+)
+
+const (
+	leapAfter = 20 * time.Second
+	month     = 30 * 24 * time.Hour
+)
+
+// leaping is a cluster whose clocks a test sets.
+type leaping struct {
+	*clustertest.Cluster
+	t   *testing.T
+	off clocks
+}
+
+func inLeaping(t *testing.T, test func(*testing.T, *leaping)) {
+	t.Helper()
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := &leaping{t: t}
+		c.Cluster = clustertest.Start(t, clustertest.Options{Adjust: func(i int, o *cluster.Options) {
+			c.off.adjust(i, o)
+			o.SurveyInterval, o.LeapAfter = time.Second, leapAfter
+		}})
+		c.Await("the newest commands", func() string {
+			if v := c.Node(c.Leader()).Status().CommandVersion; v < command.SetTimeVersion {
+				return fmt.Sprint("version ", v)
+			}
+			return ""
+		})
+		test(t, c)
+	})
+}
+
+// leap sets the clocks of the first nodes.
+func (c *leaping) leap(nodes int, off time.Duration) {
+	for i := range nodes {
+		c.off.set(i, off)
+	}
+}
+
+// wantAfter lets time pass. Then replicated time must be ahead of real time by some amount, and have some gaps.
+func (c *leaping) wantAfter(d, want time.Duration, gaps int) {
+	c.t.Helper()
+	<-time.After(d)
+	for i := range c.Len() {
+		got := ahead(c.t, c.Node(i))
+		if has := c.Node(i).Time().Gaps; (got-want).Abs() > 10*time.Second || len(has) != gaps {
+			c.t.Fatalf("on %s the time is %v ahead with the gaps %v, want %v and %d", clustertest.ID(i), got, has, want, gaps)
+		}
+	}
+}
+
+func (c *leaping) restart(nodes int) {
+	for i := range nodes {
+		c.StopNode(i)
+	}
+	for i := range nodes {
+		c.StartNode(i)
+	}
+	c.WaitReady()
+}
+
+func TestTimeFollowsOnlyALeapThatLasts(t *testing.T) {
+	inLeaping(t, func(t *testing.T, c *leaping) {
+		for range 2 {
+			c.leap(2, month)
+			c.wantAfter(leapAfter*2/3, 0, 0)
+			awaitWarning(t, c.Cluster, "the clocks of most voters are 30d ahead", "if that lasts for 20s")
+			c.leap(2, 0)
+			c.wantAfter(3*time.Second, 0, 0)
+		}
+		c.leap(2, month)
+		c.wantAfter(leapAfter+3*time.Second, month, 1)
+		c.leap(2, 0)
+		c.wantAfter(15*time.Second, 0, 0)
+	})
+}
+
+// The node that has kept running knows the time, whichever node leads next.
+func TestStartWithWrongClocksBesideARunningNode(t *testing.T) {
+	inLeaping(t, func(_ *testing.T, c *leaping) {
+		c.leap(2, 2*time.Hour)
+		c.restart(2)
+		c.wantAfter(0, 0, 0)
+	})
+}
+
+func TestStartOfAllNodesTakesTheClocks(t *testing.T) {
+	inLeaping(t, func(t *testing.T, c *leaping) {
+		c.leap(3, month)
+		c.restart(3)
+		c.wantAfter(0, month, 1)
+		if gap := c.Node(0).Time().Gaps[0]; !gap.Off {
+			t.Errorf("the gap %+v never counts", gap)
+		}
+		c.leap(3, 0)
+		c.wantAfter(15*time.Second, 0, 0)
+	})
+}
+
+func TestTimeGoesBackOnlyOnAnOperatorsWord(t *testing.T) {
+	inLeaping(t, func(t *testing.T, c *leaping) {
+		c.leap(3, -month)
+		c.wantAfter(2*leapAfter, 0, 0)
+		awaitWarning(t, c.Cluster, "the cluster's time is 30d", "floeberg cluster time set")
+		if f, err := c.Node(1).Figures(); err != nil || (f.TimeAhead-month).Abs() > time.Minute {
+			t.Errorf("the metric is %v, %v", f.TimeAhead, err)
+		}
+		for range 2 {
+			if err := c.Node(1).SetTime(within(t, 10*time.Second)); err != nil {
+				t.Fatal(err)
+			}
+			c.wantAfter(0, -month, 0)
+		}
+		c.restart(3)
+		c.wantAfter(0, -month, 0)
+	})
+}

@@ -1,0 +1,45 @@
+package iceberg
+
+// MoveTimesBack returns an update that gives the present time to all snapshots and log entries of a table whose last update is in the future.
+// Iceberg's Java client can't commit to such a table, and DuckDB does not see its newest snapshots.
+func MoveTimesBack() Update { return Update{table: (*builder).moveTimesBack} }
+
+func (b *builder) moveTimesBack() error {
+	if b.baseMs <= b.env.NowMs {
+		return nil
+	}
+	b.baseMs, b.changed = b.env.NowMs, true
+	for _, l := range []List{Snapshots, SnapshotLog, MetadataLog} {
+		// The times stay in their order, and differ from each other.
+		moved, latest := map[uint64]int64{}, b.env.NowMs-1
+		for it := range b.lists[l].newestFirst() {
+			ms, err := storedLong(it.raw, "timestamp-ms")
+			if err != nil {
+				return err
+			}
+			if ms > latest {
+				moved[it.ordinal] = latest
+				latest--
+			}
+		}
+		b.lists[l].edit(func(it item) []byte {
+			if ms, ok := moved[it.ordinal]; ok {
+				return withTimestamp(it.raw, ms)
+			}
+			return it.raw
+		})
+	}
+	return nil
+}
+
+func withTimestamp(object []byte, ms int64) []byte {
+	dst := []byte{'{'}
+	for c := walkObject(object); c.next(); {
+		if string(c.key) == "timestamp-ms" {
+			dst = appendIntMember(dst, "timestamp-ms", ms)
+		} else {
+			dst = appendRawMember(dst, string(c.key), c.val)
+		}
+	}
+	return append(dst, '}')
+}

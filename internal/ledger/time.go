@@ -1,0 +1,75 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/calendar"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// NowMs returns the replicated time in milliseconds since the Unix epoch.
+func (l *Ledger) NowMs() uint64 { return l.log.Calendar().Time(l.log.SteadyMs()) }
+
+// NowIn returns the replicated time by the calendar of a view. A decision that a delay is over needs this time together
+// with the gaps of the same view, because the time may be set at any moment.
+func (l *Ledger) NowIn(v *state.View) uint64 { return v.Calendar.Time(l.log.SteadyMs()) }
+
+// SteadyMs returns the steady time, in which values expire.
+func (l *Ledger) SteadyMs() uint64 { return l.log.SteadyMs() }
+
+// Calendar returns the relation of both times in this node's state.
+func (l *Ledger) Calendar() calendar.Calendar { return l.log.Calendar() }
+
+// ClocksMs returns the time of the nodes' clocks. It is nowMs, the replicated time, unless they are a leap away from it.
+func (l *Ledger) ClocksMs(nowMs uint64) uint64 { return cmp.Or(l.log.LeapMs(), nowMs) }
+
+// futureMargin is how far the clocks of nodes and clients may be ahead of replicated time.
+const futureMargin = time.Minute
+
+// InFuture reports whether only a wrong clock can have given a time.
+func InFuture(ms, nowMs uint64) bool { return ms > nowMs+uint64(futureMargin.Milliseconds()) }
+
+// The pages of RepairTimes end after so many records were read, or so many writes planned.
+const repairReads, repairWrites = 10_000, 500
+
+// RepairTimes calls repair for each record in a range, and applies what it plans, unless the record has changed. It returns the number of repaired records.
+func RepairTimes[R any, P state.Record[R]](ctx context.Context, l *Ledger, keys state.KeyRange, repair func(p *Plan, e state.Entry[P], nowMs uint64) error) (repaired int, err error) {
+	for keys.Start != nil {
+		v, err := l.View(ctx, Read{})
+		if err != nil {
+			return repaired, err
+		}
+		p, rest, read, planned := &Plan{View: v}, []byte(nil), 0, 0
+		for e, failed := range state.All[R, P](v, keys) {
+			before := len(p.Writes)
+			if read++; failed != nil || read > repairReads || before >= repairWrites {
+				rest, err = e.Key, failed
+				break
+			}
+			if err = repair(p, e, l.NowIn(v)); err != nil {
+				break
+			}
+			if len(p.Writes) > before {
+				p.Require(command.KeyUnchanged(e.Key, e.Revision))
+				planned++
+			}
+		}
+		v.Close()
+		if err != nil {
+			return repaired, Unreadable(err)
+		}
+		if planned > 0 {
+			switch revision, err := l.Apply(ctx, &command.Transaction{Preconditions: p.Preconditions, Writes: p.Writes}); {
+			case err != nil:
+				return repaired, err
+			case revision == 0:
+				continue
+			}
+		}
+		keys.Start, repaired = rest, repaired+planned
+	}
+	return repaired, nil
+}
