@@ -605,6 +605,21 @@ operations:
       The answer 409 names the members that are too old or don't answer. The call can be repeated.
     answer: { schema: FinishedUpgrade, description: "The upgrade is finished, now or already." }
     errors: { 409: refused }
+  GET /management/v1/cluster/time:
+    id: showTime
+    tag: cluster
+    summary: Compare the cluster's time with the clocks of its voters
+    answer: { schema: ClusterTime, description: The time and its gaps. }
+    errors: { 409: refused }
+  POST /management/v1/cluster/time:
+    id: setTime
+    tag: cluster
+    summary: Set the cluster's time to the clocks of most voters
+    description: |
+      The time goes forward or back. Tables, keys, tasks and schedules with times in the future get the present time. No delay that
+      protects data ends by this. The call can be repeated.
+    answer: { schema: TimeChange, description: The time matches the clocks. }
+    errors: { 409: refused }
   GET /management/v1/cluster/keyring:
     id: listGossipKeys
     tag: cluster

@@ -20,7 +20,7 @@ func namedTypes() map[string]reflect.Type {
 	types := map[string]reflect.Type{}
 	for _, value := range []any{
 		management.AuditHeads{}, management.AuditVerification{}, management.Author{}, management.BackupOperations{}, management.Caller{},
-		management.Change{}, management.ChangeLabels{}, management.ChangeList{}, management.ClusterStatus{}, management.ClusterVerification{},
+		management.Change{}, management.ChangeLabels{}, management.ChangeList{}, management.ClusterStatus{}, management.ClusterTime{}, management.ClusterVerification{},
 		management.ConsideredPolicy{}, management.CreateKey{}, management.CreateWarehouse{}, management.Dropped{}, management.DroppedList{},
 		management.ExplainPolicies{}, management.FinishedUpgrade{}, management.Folders{}, management.ForgetHistory{}, management.History{},
 		management.Key{}, management.KeyringChange{}, management.KeyringState{}, management.Labels{}, management.LogLevelChange{},
@@ -30,7 +30,7 @@ func namedTypes() map[string]reflect.Type {
 		management.PolicyProblem{}, management.PolicyRef{}, management.PolicyRestriction{}, management.PolicySets{}, management.PolicyTrial{},
 		management.PolicyVerdict{}, management.PolicyVersion{}, management.PurgeNow{}, management.PutPolicies{}, management.Report{},
 		management.Reports{}, management.Restore{}, management.RestoreRequest{}, management.RollbackPolicies{}, management.RotateKey{},
-		management.SearchResult{}, management.SecretRotation{}, management.SecretStatus{}, management.SetHistory{}, management.SetMaintenance{},
+		management.SearchResult{}, management.SecretRotation{}, management.SecretStatus{}, management.SetHistory{}, management.SetMaintenance{}, management.TimeChange{},
 		management.SupportBundle{}, management.Task{}, management.Traffic{}, management.TryPolicies{}, management.UndoPreview{},
 		management.UndoRequest{}, management.UndoResult{}, management.UndoStep{}, management.Undrop{}, management.UpdateWarehouse{},
 		management.ValidatePolicies{}, management.Verification{}, management.Warehouse{}, management.WarehouseCredentials{},

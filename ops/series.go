@@ -59,6 +59,7 @@ var (
 	RaftLogFirstIndex              = newSeries("raft_log_first_index", "First entry in this node's log.")
 	RaftLogLastIndex               = newSeries("raft_log_last_index", "Last entry in this node's log.")
 	ClockDifference                = newSeries("clock_difference_seconds", "How far this machine's clock is ahead of those of most nodes; negative if it is behind.")
+	TimeAhead                      = newSeries("time_ahead_seconds", "How far the cluster's time is ahead of the clocks of most voters; negative if they are ahead, and 0 up to 30 seconds.")
 	StateAge                       = newSeries("state_age_seconds", "Time since this node's state was last known to be current; +Inf if that is unknown.")
 	ForwardQueueLength             = newSeries("forward_queue_length", "Changes that wait to be forwarded to the leader.")
 	BboltOpenTransactions          = newSeries("bbolt_open_transactions", "Open read transactions of the log's database.")

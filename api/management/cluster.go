@@ -43,6 +43,7 @@ type Cluster interface {
 	NodeID() string
 
 	Keyring
+	Timekeeping
 	LogLevels
 	Support
 }
@@ -125,6 +126,8 @@ func (a *api) clusterRoutes() []serve.Route {
 		verify,
 		with(look, pathCluster, false, a.clusterStatus),
 		with(look, pathMembers, false, a.listMembers),
+		with(look, pathCluster+"/time", false, a.showTime),
+		with(change("SetTime", nil), pathCluster+"/time", false, a.setTime),
 		with(change("JoinCluster", thisNode), pathCluster+"/join", true, a.join),
 		with(change("LeaveCluster", thisNode), pathCluster+"/leave", false, a.leave),
 		with(change("TransferLeadership", newLeader), pathCluster+"/transfer", true, a.transfer),

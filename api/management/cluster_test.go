@@ -283,3 +283,11 @@ func TestOperationsWithAKeyThatIsGone(t *testing.T) {
 		t.Errorf("%d operations; the cluster was asked: %v", operations, f.asked)
 	}
 }
+
+func (f *fakeCluster) Time(context.Context) (*management.ClusterTime, error) {
+	return &management.ClusterTime{Gaps: []management.TimeGap{}}, f.note("time")
+}
+
+func (f *fakeCluster) SetTime(context.Context) (*management.TimeChange, error) {
+	return &management.TimeChange{}, f.note("set time")
+}

@@ -140,6 +140,13 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} differs from the others' by {{ $value | humanizeDuration }}."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-clock-is-wrong
+      - alert: FloebergTimeAhead
+        expr: max by (job) (floeberg_time_ahead_seconds) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster's time is {{ $value | humanizeDuration }} ahead of the clocks."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-clock-is-wrong
       - alert: FloebergStatesDiffer
         expr: floeberg_state_divergence > 0
         labels: {severity: critical}

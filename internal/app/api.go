@@ -24,6 +24,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/planner"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/ledger/timerepair"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops"
@@ -156,8 +157,12 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	}
 	a.node.HandleService(operator.SettingsService, a.settings.Answer)
 	a.cleanup.background("comparing settings", a.logger, a.settings.Run)
+	repair := &timerepair.Repair{
+		Ledger: a.ledger, Tables: cat.RepairTableTimes, Others: []timerepair.Part{keys.RepairTimes, a.tasks.RepairTimes, a.schedule.RepairTimes}, Logger: a.logger,
+	}
+	a.cleanup.background("repairing times", a.logger, func(ctx context.Context) { repair.KeepRunning(ctx, a.node.Leads) })
 	operated := &operator.Cluster{
-		Support: support, LogLevel: a.level, Logger: a.logger,
+		Support: support, TimeRepair: repair, LogLevel: a.level, Logger: a.logger,
 		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, cat.SharedFolders, a.schedule.Problems},
 	}
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)

@@ -67,6 +67,7 @@ var causes = map[string]cause{
 	"FloebergDiskHangs":       hangingDisk,
 	"FloebergAuditLogFails":   failingDisk,
 	"FloebergClockWrong":      wrongClock,
+	"FloebergTimeAhead":       wrongClock,
 	"FloebergSnapshotsFail":   failedBackups,
 	"FloebergRequestsFail":    failedRequests,
 	"FloebergCommitsSlow":     slowRequests,

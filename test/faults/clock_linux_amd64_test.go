@@ -92,3 +92,52 @@ func TestClockOfLeader(t *testing.T) {
 		}
 	}
 }
+
+// TestLeapOfAllClocks has the cluster follow clocks that are two hours ahead. When they are corrected, the cluster goes back by
+// itself, and a table that was created meanwhile gets a time that clients accept.
+func TestLeapOfAllClocks(t *testing.T) {
+	parallel(t)
+	c := cluster.Start(t, cluster.Options{})
+	var clocks []*clock.Clock
+	for _, n := range c.Nodes {
+		taken, err := clock.Take(n.PID())
+		must(t, err)
+		clocks = append(clocks, taken)
+	}
+	set := func(offset time.Duration) {
+		for _, taken := range clocks {
+			must(t, taken.Set(offset))
+		}
+	}
+	awaitUpdateAt := func(name string, offset time.Duration) {
+		t.Helper()
+		await.Success(t, "the time of table "+name, func() error {
+			res, err := c.Client().LoadTable(t.Context(), "clocks", name)
+			if err != nil {
+				return err
+			}
+			table, err := res.Table()
+			if err == nil && (time.Until(time.UnixMilli(table.Metadata.LastUpdatedMs))-offset).Abs() > 30*time.Minute {
+				err = fmt.Errorf("it was updated at %d", table.Metadata.LastUpdatedMs)
+			}
+			return err
+		})
+	}
+	create := func(name string, offset time.Duration) {
+		t.Helper()
+		_, err := c.Client().CreateTable(t.Context(), "clocks", name)
+		must(t, err)
+		awaitUpdateAt(name, offset)
+	}
+	_, err := c.Client().CreateNamespace(t.Context(), nil, "clocks")
+	must(t, err)
+
+	set(2 * time.Hour)
+	create("held", 0)
+	await.Success(t, "the operator's word", func() error {
+		return succeeds(t.Context(), c.Client(), client.Request{Method: http.MethodPost, Path: "/management/v1/cluster/time"})
+	})
+	create("followed", 2*time.Hour)
+	set(0)
+	awaitUpdateAt("followed", 0)
+}

@@ -218,6 +218,18 @@ tests:
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/audit.md#problems
   - interval: 1m
     input_series:
+      - {series: 'floeberg_time_ahead_seconds{job="floeberg",instance="n2"}', values: '-7200x10 7200x10'}
+    alert_rule_test:
+      - {alertname: FloebergTimeAhead, eval_time: 10m}
+      - alertname: FloebergTimeAhead
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: floeberg}
+            exp_annotations:
+              summary: "The cluster's time is 2h 0m 0s ahead of the clocks."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-clock-is-wrong
+  - interval: 1m
+    input_series:
       - {series: 'floeberg_clock_difference_seconds{job="floeberg",instance="n2"}', values: '0x10 -2x10'}
     alert_rule_test:
       - {alertname: FloebergClockWrong, eval_time: 10m}

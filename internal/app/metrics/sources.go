@@ -85,6 +85,7 @@ func (n *Node) raftLog() ops.Figures {
 		ops.ForwardQueueLength:             float64(f.WaitingForward),
 		ops.RaftLogLastIndex:               float64(f.LogLast),
 		ops.ClockDifference:                f.ClockDifference.Seconds(),
+		ops.TimeAhead:                      f.TimeAhead.Seconds(),
 		ops.DiskHangSeconds:                f.DiskHang.Seconds(),
 		ops.StateDivergence:                float64(f.Different),
 		ops.StateVerifiedIndex:             float64(f.VerifiedIndex),

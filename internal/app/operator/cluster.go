@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/ledger/timerepair"
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
@@ -20,7 +21,8 @@ import (
 type Cluster struct {
 	*Support
 	// Snapshots returns the state of the snapshot store; nil without a store.
-	Snapshots func(context.Context) backup.Status
+	Snapshots  func(context.Context) backup.Status
+	TimeRepair *timerepair.Repair
 	// LogLevel is the log level of this node, which AnswerLogLevel changes.
 	LogLevel *slog.LevelVar
 	Logger   *slog.Logger

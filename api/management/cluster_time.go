@@ -1,0 +1,45 @@
+package management
+
+import (
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/api/serve"
+)
+
+// Timekeeping shows and sets the cluster's time.
+type Timekeeping interface {
+	// Time compares the cluster's time with the clocks of the voters.
+	Time(ctx context.Context) (*ClusterTime, error)
+	// SetTime sets the cluster's time to these clocks, and repairs times in the future.
+	SetTime(ctx context.Context) (*TimeChange, error)
+}
+
+// ClusterTime is the cluster's time beside the clocks of its voters.
+type ClusterTime struct {
+	Time         time.Time `json:"time" doc:"The cluster's time."`
+	AheadSeconds int64     `json:"ahead_seconds" doc:"How far it is ahead of the clocks of most voters; negative if they are ahead. 0 up to 30 seconds."`
+	Gaps         []TimeGap `json:"gaps" doc:"The times that count toward no delay that protects data, the oldest first."`
+}
+
+// TimeGap is time that no node has seen pass.
+type TimeGap struct {
+	From       time.Time  `json:"from"`
+	To         time.Time  `json:"to"`
+	CountsFrom *time.Time `json:"counts_from,omitempty" doc:"When the gap begins to count, because the cluster was only switched off. Absent for a leap of the clocks."`
+}
+
+// TimeChange is the result of setting the cluster's time.
+type TimeChange struct {
+	MovedSeconds    int64 `json:"moved_seconds" doc:"How far the time was moved; negative if it went back."`
+	RepairedTables  int   `json:"repaired_tables" doc:"The tables whose last update was in the future."`
+	RepairedRecords int   `json:"repaired_records" doc:"The keys, tasks and schedules with times in the future."`
+}
+
+func (a *api) showTime(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+	return jsonReply(a.Cluster.Time(ctx))
+}
+
+func (a *api) setTime(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+	return jsonReply(a.Cluster.SetTime(ctx))
+}

@@ -1,0 +1,103 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+)
+
+const (
+	timePath    = clusterPath + "/time"
+	timeMatches = "The cluster's time matches the clocks."
+)
+
+func clusterTimeCommand(connect connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "time",
+		Short: "Compare the cluster's time with the clocks of its voters",
+		Long: `Compare the cluster's time with the clocks of most voters, and list the gaps that purges,
+history, expiry and backups don't count. The exit code is 1 if they are more than 30 seconds apart.`,
+		Args: noArgs,
+		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
+			var t management.ClusterTime
+			if err := r.Get(cmd.Context(), timePath, nil, &t); err != nil {
+				return err
+			}
+			if err := r.print(t, func(w io.Writer) error { return writeClusterTime(w, &t) }); err != nil || t.AheadSeconds == 0 {
+				return err
+			}
+			return errors.New(timeDifference(&t) + "; if the clocks are right, run floeberg cluster time set")
+		}),
+	}
+	cmd.AddCommand(clusterTimeSetCommand(connect))
+	return cmd
+}
+
+func clusterTimeSetCommand(connect connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "set",
+		Short: "Set the cluster's time to the clocks of most voters",
+		Long: `Set the cluster's time to the clocks of most voters, forward or back. Check these clocks
+first: snapshots that are later than the new time get the new time. Tables, keys, tasks and
+schedules with times in the future are repaired. Nothing is deleted earlier because of this.`,
+		Args: noArgs,
+	}
+	confirm := yesFlag(cmd)
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
+		var t management.ClusterTime
+		if err := r.Get(cmd.Context(), timePath, nil, &t); err != nil {
+			return err
+		}
+		if t.AheadSeconds != 0 {
+			clocks := t.Time.Add(-time.Duration(t.AheadSeconds) * time.Second)
+			if err := confirm(fmt.Sprintf("Set the cluster's time from %s to %s?", timeText(t.Time), timeText(clocks))); err != nil {
+				return err
+			}
+		}
+		return postAndPrint(cmd, r, timePath, nil, writeTimeChange)
+	})
+	return cmd
+}
+
+func writeClusterTime(w io.Writer, t *management.ClusterTime) error {
+	fmt.Fprintln(w, "time", timeText(t.Time))
+	err := writeSection(w, []string{"GAP FROM", "TO", "CAUSE", "COUNTS TOWARD DELAYS"}, rowsOf(t.Gaps, func(g *management.TimeGap) []string {
+		if g.CountsFrom == nil {
+			return []string{timeText(g.From), timeText(g.To), "the clocks leaped", "never"}
+		}
+		return []string{timeText(g.From), timeText(g.To), "the cluster was off or idle", "from " + timeText(*g.CountsFrom)}
+	}))
+	if err == nil && t.AheadSeconds == 0 {
+		_, err = fmt.Fprintln(w, timeMatches)
+	}
+	return err
+}
+
+func writeTimeChange(w io.Writer, c *management.TimeChange) error {
+	switch {
+	case c.MovedSeconds < 0:
+		fmt.Fprintln(w, "the time went back by", secondsText(c.MovedSeconds))
+	case c.MovedSeconds > 0:
+		fmt.Fprintln(w, "the time went forward by", secondsText(c.MovedSeconds))
+	}
+	_, err := fmt.Fprintln(w, timeMatches, "No table has a time in the future.")
+	return err
+}
+
+func timeDifference(t *management.ClusterTime) string {
+	if t.AheadSeconds < 0 {
+		return "the clocks of most voters are " + secondsText(t.AheadSeconds) + " ahead of the cluster's time"
+	}
+	return "the cluster's time is " + secondsText(t.AheadSeconds) + " ahead of the clocks of most voters"
+}
+
+// secondsText returns a number of seconds as a duration without a sign.
+func secondsText(seconds int64) string {
+	return timetext.FormatDuration((time.Duration(seconds) * time.Second).Abs())
+}
