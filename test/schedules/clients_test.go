@@ -22,8 +22,8 @@ const (
 	principal = "client"
 	// requestTimeout is the deadline of the clients' requests.
 	requestTimeout = 4 * time.Second
-	// answerLifetime is longer than all clock jumps of a schedule, so no answer expires.
-	answerLifetime = 365 * 24 * time.Hour
+	// answerLifetime is longer than a schedule, so no answer expires. Leaps of the clocks must not change that.
+	answerLifetime = time.Hour
 )
 
 var namespace = []string{"ns"}

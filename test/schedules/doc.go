@@ -4,6 +4,7 @@
 //
 //	steps_test.go     the list of steps; disks_test.go and losses_test.go have more of them
 //	model_test.go     the invariants of the replicated state
+//	leaps_test.go     leaps of the clocks, and the invariant that nothing is deleted before its time
 //	ready_test.go     the invariant that a ready node serves
 //	clients_test.go   reads and writes, which report to the model
 //	nodes_test.go     starts, stops and false alarms

@@ -49,18 +49,18 @@ func (c *change) String() string {
 // point is a state that a node has shown. The zero value is that of a new node.
 type point struct {
 	lineage       *lineage
-	index, timeMs uint64
+	index, timeMs uint64 // timeMs is steady time
 	tables        [tables]*change
 }
 
-// covers reports whether the point has all changes of an earlier one, and no earlier time.
+// covers reports whether the point has all changes of an earlier one, and in the same cluster no earlier time.
 func (p point) covers(earlier point) bool {
 	for i, c := range p.tables {
 		if !c.includes(earlier.tables[i]) {
 			return false
 		}
 	}
-	return p.timeMs >= earlier.timeMs && (p.lineage != earlier.lineage || p.index >= earlier.index)
+	return p.lineage != earlier.lineage || p.index >= earlier.index && p.timeMs >= earlier.timeMs
 }
 
 func (p point) String() string {
@@ -184,7 +184,7 @@ func (m *model) observe(node string, v *state.View) (p point, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	l := m.lineageOf(node, record.GetId())
-	p = point{lineage: l, index: v.Index, timeMs: v.TimeMs}
+	p = point{lineage: l, index: v.Index, timeMs: v.Calendar.Steady(v.TimeMs)}
 	for i := range p.tables {
 		table, number, ok, err := v.Table(warehouse, namespace, tableName(i))
 		if err != nil {
@@ -202,7 +202,7 @@ func (m *model) observe(node string, v *state.View) (p point, err error) {
 		m.commit(node, l, p.tables[i], number)
 	}
 	if p.index >= l.known.index && p.timeMs < l.known.timeMs || p.index <= l.known.index && p.timeMs > l.known.timeMs {
-		m.contradiction(l, "replicated time goes back: %s shows %v beside %v", node, p, l.known)
+		m.contradiction(l, "steady time goes back: %s shows %v beside %v", node, p, l.known)
 	}
 	if p.index > l.known.index {
 		l.known.index, l.known.timeMs = p.index, p.timeMs

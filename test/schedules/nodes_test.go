@@ -93,7 +93,7 @@ type process struct {
 	quiet, caughtUp atomic.Bool
 
 	// These are from the last check: the state, the last entry whose checksum was compared, and the node's estimate of
-	// replicated time.
+	// steady time.
 	seen          point
 	summed, nowMs uint64
 }
@@ -119,9 +119,9 @@ func (p *process) check() {
 			p.model.checkSum(p.seen.lineage, p.summed+1, checksum{sum, term, p.id})
 		}
 	}
-	now := p.node.NowMs()
+	now := p.node.SteadyMs()
 	if now < max(p.nowMs, p.seen.timeMs) {
-		p.model.journal.violation("replicated time on %s goes back to %d from %d, at %v", p.id, now, p.nowMs, p.seen)
+		p.model.journal.violation("steady time on %s goes back to %d from %d, at %v", p.id, now, p.nowMs, p.seen)
 	}
 	p.nowMs = now
 }
@@ -133,7 +133,7 @@ func (r *run) adjust(i int, o *cluster.Options) {
 	if i < r.founders {
 		o.BootstrapExpect = r.founders
 	}
-	o.StabilizeAfter = time.Second
+	o.StabilizeAfter, o.LeapAfter = time.Second, leapAfter
 	if r.snapshots {
 		o.SnapshotInterval, o.SnapshotThreshold, o.TrailingLogs = time.Second, 8, 4
 	}
@@ -194,6 +194,7 @@ func (r *run) start(n *node) {
 	n.process = p
 	p.check()
 	p.startClients(r.random)
+	p.startTrimming(r.random)
 }
 
 func (r *run) startAll() {

@@ -122,6 +122,9 @@ func (r *run) repair(leader *node) string {
 			}
 		}
 	}
+	if why := r.mendTime(admin); why != "" {
+		return why
+	}
 	return r.verify(admin)
 }
 

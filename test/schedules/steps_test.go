@@ -20,7 +20,7 @@ type step struct {
 var families = [][]step{
 	{{3, (*run).crashSome}, {2, (*run).crashAndStart}, {1, (*run).stopOne}, {1, (*run).restartOne}, {6, (*run).startSome}, {1, (*run).mend}},
 	{{2, (*run).cutOneWay}, {2, (*run).cutAllWays}, {3, (*run).partition}, {4, (*run).heal}},
-	{{3, (*run).jumpClocks}},
+	{{2, (*run).jumpClocks}, {4, (*run).leapClocks}, {2, (*run).correctClocks}, {1, (*run).setTime}},
 	{{2, (*run).hangDisk}, {1, (*run).hangState}, {1, (*run).slowDisks}, {3, (*run).healDisks}},
 	{{2, (*run).removeOne}, {2, (*run).addOne}, {2, (*run).demoteOne}, {1, (*run).promoteOne}, {2, (*run).transfer}, {2, (*run).replaceOne}},
 	{{3, (*run).copyOne}, {3, (*run).loseFile}, {2, (*run).rollBack}, {1, (*run).replaceOne}, {1, (*run).rollBackUnseen}, {1, (*run).rollBackSeen}},
@@ -138,7 +138,7 @@ func (r *run) heal() {
 
 func (r *run) jumpClocks() {
 	nodes := r.some(isUsed)
-	by := oneOf(r.random, 2*time.Second, 2*time.Minute, 5*time.Hour) * oneOf[time.Duration](r.random, -1, 1)
+	by := oneOf(r.random, 2*time.Second, 20*time.Second, 2*time.Minute, 5*time.Hour) * oneOf[time.Duration](r.random, -1, 1)
 	r.journal.step("clock jump", "%s by %s", named(nodes...), by)
 	for _, n := range nodes {
 		n.clock.Add(int64(by))

@@ -1,0 +1,141 @@
+package schedules
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/calendar"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+const (
+	// leapAfter is short, so that some leaps of a schedule last and others don't.
+	leapAfter = 1500 * time.Millisecond
+	// keptFor is how long history and dropped objects are kept. It is longer than any schedule, and shorter than each leap.
+	keptFor = time.Hour
+	year    = 365 * 24 * time.Hour
+)
+
+// leapClocks moves the clocks of most nodes. Some leaps come while all nodes are off.
+func (r *run) leapClocks() {
+	r.dropNamespace()
+	nodes := r.shuffled(isUsed)
+	nodes = nodes[:len(nodes)-r.random.IntN(2)]
+	by := oneOf(r.random, 2*time.Hour, 14*time.Hour, 30*24*time.Hour, year, 3*year) * oneOf[time.Duration](r.random, -1, 1, 1)
+	off := r.random.IntN(3) == 0
+	r.journal.step("clock leap", "%s by %s; all nodes restart: %t", named(nodes...), by, off)
+	running := r.matching(isRunning)
+	if off {
+		r.crash(running...)
+	}
+	for _, n := range nodes {
+		n.clock.Store(int64(by))
+	}
+	for _, n := range running {
+		if off {
+			r.start(n)
+		}
+	}
+	r.pause(oneOf(r.random, 0, time.Second, 3*time.Second))
+}
+
+func (r *run) correctClocks() {
+	r.journal.step("right clocks", "on all nodes")
+	for _, n := range r.nodes {
+		n.clock.Store(0)
+	}
+}
+
+// setTime gives the operator's word, although the clocks may be wrong.
+func (r *run) setTime() {
+	if n := r.pick(isReady); n != nil {
+		r.journal.step("set time", "through %s: %v", named(n), request(n.process.node.SetTime))
+	}
+}
+
+// mendTime returns why the time is not right after the operator's word; "" if it is. All clocks must be right.
+func (r *run) mendTime(leader *cluster.Node) string {
+	if err := request(leader.SetTime); err != nil {
+		return "the time can't be set: " + err.Error()
+	}
+	if ahead := time.Until(state.Time(leader.NowMs())); ahead.Abs() > calendar.MaxStepMs*time.Millisecond {
+		return fmt.Sprintf("the time is %s ahead", ahead)
+	}
+	return ""
+}
+
+// dropNamespace leaves a dropped namespace, which waits like a table for its purge. Each of its requests may fail.
+func (r *run) dropNamespace() {
+	n := r.pick(isReady)
+	if n == nil {
+		return
+	}
+	p, path := n.process, catalog.Namespace{uuid.NewString()}
+	c := p.newCatalog(p.ledger)
+	defer c.Close()
+	if request(func(ctx context.Context) error {
+		_, err := p.ledger.Transact(ctx, ledger.Change{}, func(_ context.Context, plan *ledger.Plan) error {
+			return errors.Join(
+				plan.Put(state.WarehouseKey(warehouse), &state.Warehouse{Name: warehouse, Root: "file:///unused"}),
+				plan.Put(state.HistorySettingsKey(), &state.HistorySettings{MaxAgeMs: uint64(keptFor.Milliseconds())}))
+		})
+		if err == nil {
+			_, err = c.CreateNamespace(ctx, ledger.Change{}, warehouse, path, nil)
+		}
+		if err == nil {
+			_, err = c.DropNamespace(ctx, ledger.Change{}, warehouse, path)
+		}
+		return err
+	}) == nil {
+		totals.add("dropped namespace")
+	}
+}
+
+func (p *process) newCatalog(l *ledger.Ledger) *catalog.Catalog {
+	c, err := catalog.New(catalog.Options{
+		Ledger: l, Tasks: tasks.NewQueue(l, ""), NewUUID: uuid.NewString, CacheBytes: 1 << 20, Logger: p.model.journal.logger,
+		Stores: func(context.Context, string) (metadata.Store, error) {
+			return nil, errors.New("the schedules have no store")
+		},
+	})
+	if err != nil {
+		panic(err)
+	}
+	return c
+}
+
+// trimmer is a node that gives the catalog's trimming no way to the log. Nothing in a schedule is old enough to be deleted.
+type trimmer struct {
+	*cluster.Node
+	journal *journal
+}
+
+func (t trimmer) Propose(_ context.Context, tx *command.Transaction) (command.Result, error) {
+	t.journal.violation("%s deletes something before its time, with the calendar %+v at %d: %v", t.ID(), t.Calendar(), t.NowMs(), tx)
+	return command.Result{}, cluster.ErrUnavailable
+}
+
+// startTrimming trims history and dropped objects on each node, because any may take itself for the leader.
+func (p *process) startTrimming(random *rand.Rand) {
+	c := p.newCatalog(ledger.New(trimmer{p.node, p.model.journal}, ledger.Options{}))
+	p.clients.Go(func() {
+		<-p.ctx.Done()
+		c.Close()
+	})
+	p.startClient(random, func(ctx context.Context, _ *rand.Rand) {
+		if c.History.Trim(ctx) == nil && p.node.Calendar().OffsetMs != 0 {
+			totals.add("trimming after a leap")
+		}
+	})
+}
