@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -141,25 +142,36 @@ func (k *timekeeper) set(clocks reading, afterStart bool) error {
 	return nil
 }
 
-// warnings returns a warning while replicated time and the clocks differ.
+// warnings returns a warning while replicated time and the clocks differ, and for a day after it has followed a leap ahead.
 func (k *timekeeper) warnings() []string {
 	if clocks := k.clock.leap(); clocks > 0 {
 		return []string{k.leapWarning(clocks)}
 	}
-	return k.clock.stepWarnings()
+	warnings, dates := k.clock.stepWarnings(), k.clock.calendar()
+	for _, g := range slices.Backward(dates.Gaps) {
+		if !g.Off && dates.Time(k.clock.now()) < dates.Gaps.TrustedFrom(g) {
+			return append(warnings, fmt.Sprintf("the cluster's time has followed a leap of the clocks by %s, which purges, history, expiry and backups don't count: "+
+				"check that the clocks are right", leapText(state.Time(g.ToMs).Sub(state.Time(g.FromMs)))))
+		}
+	}
+	return warnings
 }
 
 func (k *timekeeper) leapWarning(clocksMs uint64) string {
-	ahead := Time{NowMs: k.clock.calendar().Time(k.clock.now()), ClocksMs: clocksMs}.Ahead().Round(time.Second)
-	if ahead.Abs() > time.Hour {
-		ahead = ahead.Round(time.Minute)
-	}
-	text := fmt.Sprintf("the cluster's time is %s ahead of the clocks of most voters", timetext.FormatDuration(ahead))
+	ahead := Time{NowMs: k.clock.calendar().Time(k.clock.now()), ClocksMs: clocksMs}.Ahead()
+	text := fmt.Sprintf("the cluster's time is %s ahead of the clocks of most voters", leapText(ahead))
 	if ahead < 0 {
-		text = fmt.Sprintf("the clocks of most voters are %s ahead of the cluster's time", timetext.FormatDuration(-ahead))
+		text = fmt.Sprintf("the clocks of most voters are %s ahead of the cluster's time", leapText(-ahead))
 	}
 	if wait := k.patience(clocksMs); wait > 0 {
 		text += ", which follows them if that lasts for " + timetext.FormatDuration(wait)
 	}
 	return text + ": check NTP or chrony on all nodes; if the clocks are right, run floeberg cluster time set"
+}
+
+func leapText(d time.Duration) string {
+	if d > time.Hour {
+		d = d.Round(time.Minute)
+	}
+	return timetext.FormatDuration(d.Round(time.Second))
 }

@@ -81,6 +81,7 @@ func TestTimeFollowsOnlyALeapThatLasts(t *testing.T) {
 		}
 		c.leap(2, month)
 		c.wantAfter(leapAfter+3*time.Second, month, 1)
+		awaitWarning(t, c.Cluster, "has followed a leap of the clocks by 30d")
 		c.leap(2, 0)
 		c.wantAfter(15*time.Second, 0, 0)
 	})
