@@ -25,7 +25,9 @@ type clock struct {
 	leader reading // steady time that a leader has sent since the start
 	// found is set once a leader has sent the time, or this node has found it as the first leader since its start.
 	found bool
-	last  uint64 // highest estimate that was returned
+	last  uint64 // highest estimate that was returned since then
+	// offsetMs is that of the calendar at the last estimate.
+	offsetMs int64
 	// A majority of the voters' clocks has reached lower, and a majority has not passed upper.
 	// They differ if not all voters answer. Only the leader knows upper.
 	lower, upper reading
@@ -59,11 +61,19 @@ func (c *clock) calendar() calendar.Calendar { return c.machine.Calendar() }
 
 // estimate returns steady time; 0 if there is none yet. The caller holds c.mu.
 func (c *clock) estimate() uint64 {
-	from := c.leader
-	if ms, at := c.machine.SteadyMs(); ms > from.ms {
-		from = reading{ms, at}
+	dates := c.calendar()
+	ms, at := c.machine.SteadyMs()
+	applied := reading{ms, at}
+	if dates.OffsetMs != c.offsetMs && max(c.last, c.leader.now()) > applied.now()+calendar.MaxStepMs {
+		// This node has counted time that the leader, which did not reach it, has put into the offset.
+		c.leader, c.last = applied, 0
 	}
-	best, dates := from.now(), c.calendar()
+	c.offsetMs = dates.OffsetMs
+	from := c.leader
+	if applied.ms > from.ms {
+		from = applied
+	}
+	best := from.now()
 	if upper := dates.Steady(c.upper.now()); upper > 0 && best > upper {
 		best = max(upper, best-(best-from.ms)/slowdown)
 	}
@@ -73,14 +83,19 @@ func (c *clock) estimate() uint64 {
 	return max(c.last, best)
 }
 
-// now returns steady time, and this machine's before there is any. It never goes back.
+// now returns steady time, and this machine's before there is any. It does not go back once it is found. Before that, the node
+// counts the time since its own start, which the first leader may have put into the offset.
 func (c *clock) now() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.last = c.estimate(); c.last == 0 {
+	now := c.estimate()
+	if c.found {
+		c.last = now
+	}
+	if now == 0 {
 		return c.read()
 	}
-	return c.last
+	return now
 }
 
 // stamp returns the timestamp for a leader's next entry.

@@ -13,7 +13,7 @@ func newNode(opts *Options, machine Machine) *Node {
 	n.lost = make(chan struct{}, 1)
 	n.life = &lifetime{ctx: running, removed: make(chan struct{}), timeout: opts.ProposeTimeout}
 	n.identity = &identity{machine: machine, logger: n.logger}
-	n.clock = &clock{machine: machine, wall: opts.Wall, logger: n.logger}
+	n.clock = &clock{machine: machine, offsetMs: machine.Calendar().OffsetMs, wall: opts.Wall, logger: n.logger}
 	n.consensus = &consensus{
 		life: n.life, silence: silenceBound * opts.HeartbeatTimeout, leaderChanged: wake.NewSignal(), raftEnded: make(chan struct{}),
 		resigned: wake.NewSignal(),
@@ -44,7 +44,7 @@ func (n *Node) makeParts(streams *raftStreams) {
 	n.peers = &peers{
 		self: Peer{ID: o.ID, Cluster: n.port.Address(), HTTP: o.HTTPAdvertise, Version: o.Version}, servers: n.consensus.servers, gossip: n.gossip,
 	}
-	n.survey = &survey{consensus: n.consensus, clock: n.clock, caller: n.caller, ownStatus: n.answerStatus}
+	n.survey = &survey{consensus: n.consensus, clock: n.clock, machine: n.machine, caller: n.caller, ownStatus: n.answerStatus}
 	n.diskGuard = &diskGuard{
 		self: o.ID, dir: o.Dir, hangAfter: max(minHang, hangHeartbeats*o.HeartbeatTimeout), watch: o.Disk, consensus: n.consensus,
 		setCandidacy: n.transport.SetCandidacy, logFails: n.store.Writes().Failing, status: n.survey.status, logger: n.logger,

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/fsm/command"
 )
 
 // survey asks members for their status. A leader's request has its commit index and its time.
@@ -16,8 +17,9 @@ type survey struct {
 		leads() bool
 		commitIndex() uint64
 	}
-	clock  *clock
-	caller *calls.Caller
+	clock   *clock
+	machine versioned
+	caller  *calls.Caller
 	// ownStatus answers the request for this node.
 	ownStatus func(context.Context, *StatusRequest) (*StatusResponse, error)
 }
@@ -39,6 +41,9 @@ func (s *survey) statuses(ctx context.Context, servers []raft.Server) []memberSt
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
 	majorityMs := s.clock.announce()
+	if commandVersion(s.machine) < command.SetTimeVersion && s.clock.leap() > 0 {
+		majorityMs = 0 // An older program would follow the leap for good.
+	}
 	return fromEach(servers, func(server raft.Server) memberStatus {
 		status, err := s.statusWith(ctx, string(server.ID), string(server.Address), majorityMs)
 		return memberStatus{server, status, err, reading{status.GetClockMs(), time.Now()}}

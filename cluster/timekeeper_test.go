@@ -127,3 +127,50 @@ func TestTimeGoesBackOnlyOnAnOperatorsWord(t *testing.T) {
 		c.wantAfter(0, -month, 0)
 	})
 }
+
+// One node waits long for the others after its start, and then follows. The time that it has counted is part of the gap.
+func TestNodeThatStartsEarlyIsNotAhead(t *testing.T) {
+	inLeaping(t, func(_ *testing.T, c *leaping) {
+		for i := range c.Len() {
+			c.StopNode(i)
+		}
+		c.StartNode(2)
+		<-time.After(time.Minute)
+		c.Node(2).NowMs()
+		c.StartNode(0)
+		c.WaitReady()
+		c.StartNode(1)
+		c.WaitReady()
+		c.wantRight(2)
+	})
+}
+
+// A node that was cut off has counted the time during which the others were off.
+func TestNodeThatMissesAStartIsNotAhead(t *testing.T) {
+	inLeaping(t, func(_ *testing.T, c *leaping) {
+		c.StopNode(0)
+		c.StopNode(1)
+		for i := range 2 {
+			c.Cut(i, 2)
+			c.Cut(2, i)
+		}
+		<-time.After(time.Minute)
+		c.Node(2).NowMs()
+		c.StartNode(0)
+		c.StartNode(1)
+		c.Leader()
+		for i := range c.Len() {
+			c.Heal(i)
+		}
+		c.WaitReady()
+		c.wantRight(2)
+	})
+}
+
+func (c *leaping) wantRight(node int) {
+	c.t.Helper()
+	ahead(c.t, c.Node(node))
+	if got := time.Until(time.UnixMilli(int64(c.Node(node).NowMs()))); got.Abs() > time.Second {
+		c.t.Errorf("the time on %s is %v ahead", clustertest.ID(node), got)
+	}
+}

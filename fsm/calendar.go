@@ -61,6 +61,7 @@ func (b *batch) setTime(s *command.SetTime) error {
 // leapFrom records that replicated time has come from another time in no time.
 func (b *batch) leapFrom(fromMs uint64, off bool) error {
 	c, to := &b.pos.calendar, b.pos.replicatedMs()
+	before := c.Gaps
 	c.Gaps = c.Gaps.Leap(fromMs, to, off)
 	var err error
 	if c.OffsetMs == 0 && len(c.Gaps) == 0 {
@@ -71,11 +72,11 @@ func (b *batch) leapFrom(fromMs uint64, off bool) error {
 	if err != nil || to >= fromMs {
 		return err
 	}
-	return b.moveTimelineBack(to, fromMs-to)
+	return b.moveTimelineBack(to, fromMs-to, before)
 }
 
-// moveTimelineBack moves the history that is after nowMs back, as far as replicated time went back. Its times stay sorted.
-func (b *batch) moveTimelineBack(nowMs, byMs uint64) error {
+// moveTimelineBack moves the history that is after nowMs back, as far as replicated time went back without the later gaps. Its times stay sorted.
+func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 	var later []uint64
 	var floor uint64
 	if b.pos.past.OldestMs <= nowMs {
@@ -96,7 +97,8 @@ func (b *batch) moveTimelineBack(nowMs, byMs uint64) error {
 		if ms <= nowMs {
 			return ms
 		}
-		return max(ms-min(byMs, ms), floor)
+		back := byMs - min(gaps.After(ms), byMs)
+		return min(max(ms-min(back, ms), floor), nowMs)
 	}
 	b.pos.past.OldestMs = move(b.pos.past.OldestMs)
 	for _, revision := range later {

@@ -60,11 +60,14 @@ func (gaps Gaps) Leap(fromMs, toMs uint64, off bool) Gaps {
 	return next
 }
 
-// TakenBack reports whether clocks that are behind replicated time only take back leaps or starts that are still in doubt.
+// startDoubtMs is how long after a start the clocks may take it back. Most starts follow a time that has really passed.
+const startDoubtMs = 60 * 60 * 1000
+
+// TakenBack reports whether clocks that are behind replicated time only take back recent leaps or starts.
 func (gaps Gaps) TakenBack(nowMs, clocksMs uint64) bool {
 	var skipped uint64
 	for _, g := range gaps {
-		if nowMs < gaps.TrustedFrom(g) {
+		if nowMs < gaps.TrustedFrom(g) && (!g.Off || nowMs < gaps.skip(g.ToMs, startDoubtMs)) {
 			skipped += g.ToMs - g.FromMs
 		}
 	}

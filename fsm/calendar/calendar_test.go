@@ -73,10 +73,13 @@ func TestTimeOffCountsAfterADay(t *testing.T) {
 
 func TestOnlyRecentLeapsAreTakenBack(t *testing.T) {
 	t.Parallel()
-	gaps := calendar.Gaps{}.Leap(start, start+2*hour, true).Leap(start+3*hour, start+6*hour, false)
-	const now = start + 7*hour
+	gaps := calendar.Gaps{}.Leap(start, start+2*hour, true).Leap(start+2*hour+1, start+5*hour+1, false)
+	const now = start + 5*hour + 2
+	if later := uint64(now + hour); !gaps.TakenBack(later, later-3*hour) || gaps.TakenBack(later, later-4*hour) {
+		t.Error("after an hour the clocks may take back only the leap")
+	}
 	if !gaps.TakenBack(now, now-5*hour) || gaps.TakenBack(now, now-6*hour) || gaps.TakenBack(now+day, now+day-hour) {
-		t.Error("the clocks may take back five hours, for a day")
+		t.Error("the clocks may take back five hours at first, and nothing after a day")
 	}
 	if left := gaps.Leap(now, now-5*hour, false); len(left) > 0 {
 		t.Errorf("the gaps %v are left", left)

@@ -65,3 +65,11 @@ func (gaps Gaps) skip(sinceMs, delayMs uint64) uint64 {
 
 // sum adds without an overflow.
 func sum(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
+
+// After returns the length of the gaps after a time.
+func (gaps Gaps) After(ms uint64) (skipped uint64) {
+	for _, g := range gaps {
+		skipped += max(g.ToMs, ms) - max(g.FromMs, ms)
+	}
+	return skipped
+}

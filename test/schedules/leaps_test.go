@@ -69,8 +69,10 @@ func (r *run) mendTime(leader *cluster.Node) string {
 	if err := request(leader.SetTime); err != nil {
 		return "the time can't be set: " + err.Error()
 	}
-	if ahead := time.Until(state.Time(leader.NowMs())); ahead.Abs() > calendar.MaxStepMs*time.Millisecond {
-		return fmt.Sprintf("the time is %s ahead", ahead)
+	for _, n := range r.matching(isReady) {
+		if ahead := time.Until(state.Time(n.process.node.NowMs())); ahead.Abs() > calendar.MaxStepMs*time.Millisecond {
+			return fmt.Sprintf("the time on %s is %s ahead", n, ahead)
+		}
 	}
 	return ""
 }

@@ -96,6 +96,7 @@ type process struct {
 	// steady time.
 	seen          point
 	summed, nowMs uint64
+	offsetMs      int64
 }
 
 // end ends the clients.
@@ -119,11 +120,14 @@ func (p *process) check() {
 			p.model.checkSum(p.seen.lineage, p.summed+1, checksum{sum, term, p.id})
 		}
 	}
-	now := p.node.SteadyMs()
-	if now < max(p.nowMs, p.seen.timeMs) {
+	// A node may have counted the time that a leader skips, so it can go back with a new offset, and until it has caught up.
+	offset, now := p.node.Calendar().OffsetMs, p.node.SteadyMs()
+	if now < p.seen.timeMs || now < p.nowMs && offset == p.offsetMs {
 		p.model.journal.violation("steady time on %s goes back to %d from %d, at %v", p.id, now, p.nowMs, p.seen)
 	}
-	p.nowMs = now
+	if p.caughtUp.Load() {
+		p.nowMs, p.offsetMs = now, offset
+	}
 }
 
 func (r *run) adjust(i int, o *cluster.Options) {
