@@ -37,7 +37,7 @@ func (h *pinnedState) Scan(rng state.KeyRange, fn func(key []byte, v state.Value
 		return err
 	}
 	return scanLive(h.snap, rng.Start, rng.End, h.pos.steadyMs, func(key []byte, v storedValue) bool {
-		return fn(key, state.Value{Data: v.data, Revision: v.revision, Patch: v.patch})
+		return fn(key, state.Value{Data: v.data, Revision: v.revision, ExpiresMs: v.expiresMs, Patch: v.patch})
 	})
 }
 

@@ -20,6 +20,11 @@ import (
 // first token, so nodes that issue none write nothing to the state.
 const signFor = 24 * time.Hour
 
+// TokenLifetimeMs returns how long the tokens of a signing key are valid.
+func TokenLifetimeMs(key *state.SigningKey) uint64 {
+	return key.ExpiresMs - min(key.CreatedMs+uint64(signFor.Milliseconds()), key.ExpiresMs)
+}
+
 // IssuerOptions configures an Issuer.
 type IssuerOptions struct {
 	// Node is the id of this node. Required.

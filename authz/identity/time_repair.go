@@ -2,25 +2,44 @@ package identity
 
 import (
 	"context"
+	"errors"
 
+	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// RepairTimes treats keys that were created or rotated in the future as if that happened now, so that they end in time.
+// RepairTimes moves keys and signing keys back that were created or rotated in the future, so that they and the tokens end in time.
 func (k *Keys) RepairTimes(ctx context.Context) (int, error) {
-	return ledger.RepairTimes(ctx, k.ledger, state.SpaceRange(state.SpaceAPIKey), func(p *ledger.Plan, e state.Entry[*state.APIKey], now uint64) error {
-		rec := e.Record
-		setMs := max(rec.CreatedMs, rec.RotatedMs) // when its end was set
-		if !ledger.InFuture(max(setMs, rec.RevokedMs), now) {
-			return nil
-		}
-		if rec.ExpiresMs > setMs && setMs > now {
-			rec.ExpiresMs -= setMs - now
-		}
-		rec.CreatedMs, rec.RotatedMs, rec.RevokedMs = min(rec.CreatedMs, now), min(rec.RotatedMs, now), min(rec.RevokedMs, now)
-		writes, err := (&stored{APIKey: rec, hash: e.Key[1:]}).writes(p.View.Calendar)
-		p.Write(writes...)
-		return err
-	})
+	keys, errKeys := ledger.RepairTimes(ctx, k.ledger, state.SpaceRange(state.SpaceAPIKey), repairKey)
+	signers, errSigners := ledger.RepairTimes(ctx, k.ledger, state.SpaceRange(state.SpaceSigningKey), repairSigningKey)
+	return keys + signers, errors.Join(errKeys, errSigners)
+}
+
+func repairKey(p *ledger.Plan, e state.Entry[*state.APIKey], now uint64) error {
+	rec := e.Record
+	setMs := max(rec.CreatedMs, rec.RotatedMs) // when its end was set
+	if !ledger.InFuture(max(setMs, rec.RevokedMs), now) {
+		return nil
+	}
+	if rec.ExpiresMs > setMs && setMs > now {
+		// The record expires in steady time, which tells how far the time has gone back since.
+		kept := rec.KeptUntilMs()
+		back := max(setMs-now, kept-min(p.View.Calendar.Time(e.ExpiresMs), kept))
+		rec.ExpiresMs -= min(back, rec.ExpiresMs-1)
+	}
+	rec.CreatedMs, rec.RotatedMs, rec.RevokedMs = min(rec.CreatedMs, now), min(rec.RotatedMs, now), min(rec.RevokedMs, now)
+	writes, err := (&stored{APIKey: rec, hash: e.Key[1:]}).writes(p.View.Calendar)
+	p.Write(writes...)
+	return err
+}
+
+// repairSigningKey leaves the key's tokens one more lifetime. Its node signs with a new key by now.
+func repairSigningKey(p *ledger.Plan, e state.Entry[*state.SigningKey], now uint64) error {
+	rec := e.Record
+	if !ledger.InFuture(rec.CreatedMs, now) {
+		return nil
+	}
+	rec.CreatedMs, rec.ExpiresMs = now, now+authn.TokenLifetimeMs(rec)
+	return p.PutExpiring(e.Key, rec, rec.ExpiresMs)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // A leap that is taken back neither ends a key nor prolongs one.
@@ -22,11 +23,24 @@ func TestKeysAfterALeap(t *testing.T) {
 	if _, err := v.Rotate(t.Context(), change(), admin, rotated.ID, identity.Rotation{Overlap: time.Hour}); err != nil {
 		t.Fatal(err)
 	}
-	v.site.Log.Leap(t, -year)
-	if n, err := v.RepairTimes(t.Context()); err != nil || n != 3 {
-		t.Fatalf("repaired %d keys: %v", n, err)
+	now := v.site.Log.NowMs()
+	signer := &state.SigningKey{CreatedMs: now, ExpiresMs: now + uint64((25 * time.Hour).Milliseconds())}
+	if err := identity.PublishSigningKey(t.Context(), v.ledger(), "signer", signer); err != nil {
+		t.Fatal(err)
 	}
 	v.clock.by = 2 * time.Hour
+	v.site.Log.Leap(t, -year)
+	if n, err := v.RepairTimes(t.Context()); err != nil || n != 4 {
+		t.Fatalf("repaired %d keys: %v", n, err)
+	}
+	view, err := v.view(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer view.Close()
+	if got, _, _, err := view.SigningKey("signer"); err != nil || time.Until(state.Time(got.ExpiresMs)) > 3*time.Hour {
+		t.Errorf("the signing key is %v, %v", got, err)
+	}
 	if _, err := v.authenticate(earlier.Secret); err != nil {
 		t.Error(err)
 	}

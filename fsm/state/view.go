@@ -21,6 +21,8 @@ type Value struct {
 	Data []byte
 	// Revision is the revision of the transaction that wrote the value. The first transaction of a cluster has revision 1.
 	Revision uint64
+	// ExpiresMs is the steady time at which the value expires, or 0. Only Scan sets it.
+	ExpiresMs uint64
 	// Patch is true for a row of SpaceOldValue whose Data is from MakePatch.
 	Patch bool
 }
@@ -170,9 +172,9 @@ func (v *View) Answer(principal, key string) (*Answer, bool, error) {
 
 // Entry is a record and its key.
 type Entry[P any] struct {
-	Key      []byte
-	Revision uint64
-	Record   P
+	Key                 []byte
+	Revision, ExpiresMs uint64
+	Record              P
 }
 
 // Record is a pointer to a record of type R.
@@ -190,7 +192,7 @@ func All[R any, P Record[R]](v *View, r KeyRange) iter.Seq2[Entry[P], error] {
 	return func(yield func(Entry[P], error) bool) {
 		more := true
 		err := v.Scan(r, func(key []byte, value Value) bool {
-			e := Entry[P]{Key: bytes.Clone(key), Revision: value.Revision, Record: new(R)}
+			e := Entry[P]{Key: bytes.Clone(key), Revision: value.Revision, ExpiresMs: value.ExpiresMs, Record: new(R)}
 			err := Decode(value, e.Record)
 			if err != nil {
 				err = fmt.Errorf("key %x: %w", key, err)

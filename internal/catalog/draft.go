@@ -145,6 +145,9 @@ func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 // putTable adds the record and the event of a table's new generation.
 func (p *plan) putTable(d *draft) error {
 	rec := d.record
+	if now := p.nowMs(); ledger.InFuture(rec.CreatedMs, now) { // Maintenance compares it with the times of files.
+		rec.CreatedMs = now
+	}
 	event := eventOf(d.event, p.wh, d.id, rec)
 	event.Maintenance = d.byMaintenance
 	p.Event(event)

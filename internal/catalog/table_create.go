@@ -119,7 +119,7 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table, mayWrite MayWrite) (
 	if err != nil {
 		return nil, err
 	}
-	rec := &state.Table{Id: entryID, Uuid: t.UUID(), CreatedMs: p.nowMs(), Origin: state.TableOrigin_TABLE_ORIGIN_CREATED}
+	rec := &state.Table{Id: entryID, Uuid: t.UUID(), CreatedMs: uint64(p.env("").NowMs), Origin: state.TableOrigin_TABLE_ORIGIN_CREATED}
 	if err := p.foldersOf(id, rec, mayWrite).Create(t); err != nil {
 		return nil, err
 	}

@@ -5,13 +5,14 @@ package iceberg
 func MoveTimesBack() Update { return Update{table: (*builder).moveTimesBack} }
 
 func (b *builder) moveTimesBack() error {
-	if b.baseMs <= b.env.NowMs {
+	now := max(b.env.NowMs, b.env.LatestMs)
+	if b.baseMs <= now {
 		return nil
 	}
-	b.baseMs, b.changed = b.env.NowMs, true
+	b.baseMs, b.changed = now, true
 	for _, l := range []List{Snapshots, SnapshotLog, MetadataLog} {
 		// The times stay in their order, and differ from each other.
-		moved, latest := map[uint64]int64{}, b.env.NowMs-1
+		moved, latest := map[uint64]int64{}, now-1
 		for it := range b.lists[l].newestFirst() {
 			ms, err := storedLong(it.raw, "timestamp-ms")
 			if err != nil {
