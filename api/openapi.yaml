@@ -620,6 +620,14 @@ operations:
       protects data ends by this. The call can be repeated.
     answer: { schema: TimeChange, description: The time matches the clocks. }
     errors: { 409: refused }
+  POST /management/v1/cluster/keep:
+    id: keepCluster
+    tag: cluster
+    summary: Keep this cluster although another one was recovered from it
+    description: |
+      A cluster that meets such a successor refuses changes with 503 until this call, and ignores that successor afterwards.
+      Stop the successor first. The call can be repeated.
+    answer: { schema: KeptCluster, description: "The cluster takes changes, now or already." }
   GET /management/v1/cluster/keyring:
     id: listGossipKeys
     tag: cluster

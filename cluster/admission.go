@@ -18,7 +18,7 @@ var (
 
 // oldCopyHint is the reason why an old copy is not ready.
 const oldCopyHint = "this node was started from an old copy of its data folder, and takes no part until a majority of the other voters " +
-	`has a leader: start them, or see "A node is an old copy" in the manual`
+	`has a leader: "floeberg cluster status" names the next step`
 
 // admission decides whether this node takes part in Raft. The port asks it before raft and gossip have started.
 type admission struct {

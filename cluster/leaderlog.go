@@ -34,10 +34,11 @@ type leaderLog struct {
 		servers() ([]raft.Server, error)
 		await(raft.Future) error
 	}
-	machine  versioned
-	clock    *clock
-	proposed func(took time.Duration) // see Events
-	logger   *slog.Logger
+	machine    versioned
+	clock      *clock
+	succession *succession
+	proposed   func(took time.Duration) // see Events
+	logger     *slog.Logger
 
 	// entries and transactions are how many this node has written.
 	entries, transactions atomic.Uint64
@@ -93,6 +94,7 @@ func (l *leaderLog) open() bool {
 	if l.consensus.term() != term {
 		return false
 	}
+	l.succession.successor() // the state is current now, and may name one
 	l.consensus.markOpen(term)
 	l.logger.Info("this node leads", "term", term)
 	return true
@@ -124,6 +126,10 @@ func (l *leaderLog) apply(batch []*proposal) {
 	}
 	stamp := l.clock.stamp()
 	batch = slices.DeleteFunc(batch, func(p *proposal) bool {
+		if l.succession.check(p.tx) != nil {
+			p.done <- fate(Verdict_FATE_NOT_PROPOSED)
+			return true
+		}
 		late := p.tx.GetDeadlineMs() < stamp && !p.again
 		if late {
 			p.done <- fate(Verdict_FATE_LATE)
@@ -179,6 +185,9 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	}
 	for i, p := range batch {
 		r := results[i]
+		if isAboutNodes(p.tx) {
+			l.succession.successor() // another node may have recorded one
+		}
 		if p.requestID != "" {
 			l.logger.Debug("transaction decided", "request_id", p.requestID, "outcome", r.Outcome, "index", r.Index)
 		}

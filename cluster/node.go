@@ -57,6 +57,7 @@ type Node struct {
 	admission     *admission
 	handshakes    *handshakes
 	memory        *memory
+	succession    *succession
 
 	// These do the node's work.
 	greeter     *greeter

@@ -37,8 +37,10 @@ type Overview struct {
 	Leader      string
 	Term        uint64
 	CommitIndex uint64
-	// FailureTolerance is how many more voters may fail before writes stop.
+	// FailureTolerance is how many more voters may fail before writes stop; 0 without a leader.
 	FailureTolerance int
+	// Successor is the cluster because of which this one takes no changes; "" if there is none.
+	Successor string
 	// Warnings are for operators, one line each.
 	Warnings []string
 	Members  []MemberInfo
@@ -66,6 +68,15 @@ func (n *Node) Overview(ctx context.Context) (Overview, error) {
 	if err := n.life.checkRemoved(); err != nil {
 		return Overview{}, err
 	}
+	o, err := n.bestOverview(ctx)
+	if s := n.knownSuccessor(); s != nil {
+		o.Successor, o.Warnings = s.GetId(), append([]string{supersededWarning(s)}, o.Warnings...)
+	}
+	return o, err
+}
+
+// bestOverview returns the leader's overview, or else this node's.
+func (n *Node) bestOverview(ctx context.Context) (Overview, error) {
 	id, address := n.consensus.leader()
 	if o, ok := n.overviewOf(ctx, id, address); ok {
 		return o, nil
@@ -171,11 +182,11 @@ func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 		}
 	}
 	slices.SortFunc(o.Members, func(a, b MemberInfo) int { return cmp.Compare(a.ID, b.ID) })
-	if voters > 0 {
+	if voters > 0 && o.Leader != "" {
 		o.FailureTolerance = tolerance(voters, answering)
 	}
 	n.clock.compare(members)
-	o.Warnings = append(n.warnings(o, voters, answering), n.timekeeper.warnings()...)
+	o.Warnings = append(n.warnings(o, members, voters, answering), n.timekeeper.warnings()...)
 	for _, m := range members {
 		for _, text := range m.status.GetWarnings() {
 			o.Warnings = append(o.Warnings, string(m.server.ID)+": "+text)
@@ -235,7 +246,7 @@ func (n *Node) lastContact(s memberStatus, leader string) *time.Duration {
 	return &ago
 }
 
-func (n *Node) warnings(o Overview, voters, answering int) []string {
+func (n *Node) warnings(o Overview, members []memberStatus, voters, answering int) []string {
 	var out []string
 	warn := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	switch heard := n.LeaderID(); {
@@ -243,6 +254,10 @@ func (n *Node) warnings(o Overview, voters, answering int) []string {
 		warn("%s leads, and does not answer this node: ask another node for the leader's view", heard)
 	case o.Leader == "" && voters > 0:
 		warn("there is no leader: %s, %s from here, and %d are needed", counted(voters, "voter"), answer(answering), quorum(voters))
+		// A cluster with a successor needs no second recovery.
+		if advice := leaderlessAdvice(members); advice != "" && n.knownSuccessor() == nil {
+			warn("%s", advice)
+		}
 	case answering < quorum(voters) && voters > 1:
 		warn("writes may wait or fail: only %d of %d voters are healthy, and %d are needed", answering, voters, quorum(voters))
 	case voters > 1 && o.FailureTolerance == 0:

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"time"
 
 	"github.com/floeberg/floeberg/cluster/internal/wake"
 )
@@ -14,6 +15,7 @@ func newNode(opts *Options, machine Machine) *Node {
 	n.life = &lifetime{ctx: running, removed: make(chan struct{}), timeout: opts.ProposeTimeout}
 	n.identity = &identity{machine: machine, logger: n.logger}
 	n.clock = &clock{machine: machine, offsetMs: machine.Calendar().OffsetMs, wall: opts.Wall, logger: n.logger}
+	n.succession = &succession{machine: machine, logger: n.logger, recordSoon: make(chan struct{}, 1), predecessors: make(map[string]time.Time)}
 	n.consensus = &consensus{
 		life: n.life, silence: silenceBound * opts.HeartbeatTimeout, leaderChanged: wake.NewSignal(), raftEnded: make(chan struct{}),
 		resigned: wake.NewSignal(),
@@ -86,7 +88,7 @@ func (n *Node) makeProposals() {
 	o := n.opts
 	n.leaderLog = &leaderLog{
 		self: o.ID, enqueueTimeout: o.ElectionTimeout, raft: n.raft, consensus: n.consensus, machine: n.machine, clock: n.clock,
-		proposed: o.Events.Proposed, logger: n.logger,
+		succession: n.succession, proposed: o.Events.Proposed, logger: n.logger,
 	}
 	n.timekeeper = &timekeeper{
 		leapAfter: o.LeapAfter, clock: n.clock, machine: n.machine, statuses: n.survey.statuses,
@@ -94,7 +96,7 @@ func (n *Node) makeProposals() {
 	}
 	n.proposals = &proposals{
 		self: o.ID, life: n.life, consensus: n.consensus, clock: n.clock, caller: n.caller, readIndex: n.readIndexes.readIndex,
-		onForward: o.Events.Forwarded, tracer: o.Tracer, logger: n.logger,
+		checkSuccessor: n.succession.check, onForward: o.Events.Forwarded, tracer: o.Tracer, logger: n.logger,
 	}
 	n.proposals.coalescer = newBatcher(o.QueueLength, o.QueueBytes, entriesInFlight, n.leaderLog.apply)
 	n.proposals.forwarder = newBatcher(o.QueueLength, o.QueueBytes, callsInFlight, n.proposals.forward)

@@ -29,9 +29,11 @@ type proposals struct {
 	caller *calls.Caller
 	// readIndex gives a restarted node the time.
 	readIndex func(context.Context) (uint64, error)
-	onForward func(result string, transactions int) // see Events.Forwarded
-	tracer    *trace.Tracer
-	logger    *slog.Logger
+	// checkSuccessor returns the reason why the leader refuses a transaction, if this node knows it.
+	checkSuccessor func(*command.Transaction) error
+	onForward      func(result string, transactions int) // see Events.Forwarded
+	tracer         *trace.Tracer
+	logger         *slog.Logger
 
 	coalescer *batcher // leader: proposals to the log
 	forwarder *batcher // others: proposals to the leader
@@ -83,6 +85,9 @@ func (q *proposals) propose(ctx context.Context, tx *command.Transaction) (comma
 		result, done, err := t.next(ctx)
 		if done {
 			return result, err
+		}
+		if err := q.checkSuccessor(tx); err != nil {
+			return command.Result{}, t.giveUp(err)
 		}
 		if err := q.consensus.checkLog(); err != nil && (!t.maybeLogged || !q.consensus.awaitsSuccessor()) {
 			return command.Result{}, t.giveUp(err)

@@ -337,10 +337,14 @@ func TestRecoverWhileTheMajorityLives(t *testing.T) {
 					c.StartNode(other)
 					awaitReady(c, one)
 				}
+				if !tc.bothRecovered && !tc.recoveredStops {
+					keepOldCluster(t, c, one)
+				}
 				mustPropose(t, c.Node(one), put("majority", "2"))
 				if tc.recoveredStops {
 					c.StartNode(cut)
 					awaitReady(c, cut)
+					keepOldCluster(t, c, one)
 				}
 				for _, side := range []struct {
 					node                 int

@@ -25,6 +25,7 @@ const (
 // serveCalls begins to answer the calls of other nodes.
 func (n *Node) serveCalls() *calls.Server {
 	s := calls.NewServer(n.ClusterID, n.opts.Logger, n.opts.Tracer)
+	s.CalledBy = n.succession.calledBy
 	calls.Handle(s, pathBelonging, n.memberCheck.answerMember)
 	calls.Handle(s, pathHandshake, n.handshakes.answerHandshake)
 	calls.Handle(s, pathHello, n.joining.answerHello)

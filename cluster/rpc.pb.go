@@ -808,7 +808,12 @@ type StatusResponse struct {
 	// As in NodeMeta.
 	HeldCommand uint32 `protobuf:"varint,30,opt,name=held_command,json=heldCommand,proto3" json:"held_command,omitempty"`
 	// Steady time; 0 if the node has heard from no leader since its start, or from an older program.
-	NowMs         uint64 `protobuf:"varint,40,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
+	NowMs uint64 `protobuf:"varint,40,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
+	// The last entry of its log; 0 while it knows a leader, or from an older program.
+	LastIndex uint64 `protobuf:"varint,41,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
+	LastTerm  uint64 `protobuf:"varint,42,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
+	// It has no data or an old copy of it, and so does not vote.
+	Abstains      bool `protobuf:"varint,43,opt,name=abstains,proto3" json:"abstains,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1004,6 +1009,27 @@ func (x *StatusResponse) GetNowMs() uint64 {
 	return 0
 }
 
+func (x *StatusResponse) GetLastIndex() uint64 {
+	if x != nil {
+		return x.LastIndex
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetLastTerm() uint64 {
+	if x != nil {
+		return x.LastTerm
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetAbstains() bool {
+	if x != nil {
+		return x.Abstains
+	}
+	return false
+}
+
 var File_cluster_rpc_proto protoreflect.FileDescriptor
 
 const file_cluster_rpc_proto_rawDesc = "" +
@@ -1069,7 +1095,7 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\vmajority_ms\x18\x02 \x01(\x04R\n" +
 	"majorityMs\x12\x15\n" +
 	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\x12\x17\n" +
-	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\xef\x05\n" +
+	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\xc7\x06\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -1096,7 +1122,11 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\fdisk_problem\x18\x15 \x01(\tR\vdiskProblem\x12,\n" +
 	"\x12cannot_call_leader\x18\x13 \x01(\bR\x10cannotCallLeader\x12!\n" +
 	"\fheld_command\x18\x1e \x01(\rR\vheldCommand\x12\x15\n" +
-	"\x06now_ms\x18( \x01(\x04R\x05nowMsB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
+	"\x06now_ms\x18( \x01(\x04R\x05nowMs\x12\x1d\n" +
+	"\n" +
+	"last_index\x18) \x01(\x04R\tlastIndex\x12\x1b\n" +
+	"\tlast_term\x18* \x01(\x04R\blastTerm\x12\x1a\n" +
+	"\babstains\x18+ \x01(\bR\babstainsB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
 
 var (
 	file_cluster_rpc_proto_rawDescOnce sync.Once

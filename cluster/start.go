@@ -109,6 +109,7 @@ func (n *Node) openPort(found *atomic.Pointer[gossip.Gossip]) (_ *raftStreams, e
 		return nil, err
 	}
 	n.caller = calls.NewCaller(n.opts.ID, n.port, n.clusterID, n.logger)
+	n.caller.MetSuccessor = n.succession.meet
 	n.greeter = &greeter{self: n.opts.ID, advertise: n.port.Address(), clusterID: n.clusterID, caller: n.caller}
 	if err := n.makeHandshakes(); err != nil {
 		return nil, err
@@ -185,6 +186,7 @@ func (n *Node) runParts() {
 	n.goRun(n.memberCheck.run)
 	n.goRun(func(ctx context.Context) { n.handshakes.run(ctx, n.consensus.servers, n.readIndexes.confirming.join) })
 	n.goRun(n.memory.run)
+	n.goRun(n.watchSuccession)
 	n.goRun(n.endAfterLoss)
 }
 

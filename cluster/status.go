@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -136,6 +137,11 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 	if s.State != raft.Leader.String() && !s.LastContact.IsZero() {
 		resp.LastContactMs = uint64(max(time.Since(s.LastContact).Milliseconds(), 0))
 	}
+	resp.Abstains = n.admission.oldCopy.Load() || !n.admission.admitted.Load()
+	if s.LeaderID == "" {
+		resp.LastIndex = n.raft.LastIndex()
+		resp.LastTerm = n.lastTerm()
+	}
 	if text := n.store.Writes().Warning(); text != "" {
 		resp.Warnings = append(resp.Warnings, text)
 	}
@@ -147,14 +153,25 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 	}
 	if foreign := n.ForeignNodes(); len(foreign) > 0 {
 		resp.Warnings = append(resp.Warnings, "another cluster answers here: "+strings.Join(foreign, ", ")+
-			`; if one was recovered from a node of the other, both may accept changes: see "Two clusters after a recovery" in the manual`)
+			`; if one was recovered from a node of the other, stop one of them: see "Two clusters after a recovery" in the manual`)
 	}
 	return resp, nil
 }
 
-// ForeignNodes returns the nodes of other clusters that gossip has seen in the last minute. After a
-// recovery these may be the old majority.
-func (n *Node) ForeignNodes() []string { return n.gossip.ForeignNodes(time.Time{}) }
+// lastTerm returns the term of the last entry, in the log or in a snapshot. It does not wait for the disk.
+func (n *Node) lastTerm() (term uint64) {
+	stats := n.raft.Stats()
+	for _, name := range []string{"last_log_term", "last_snapshot_term"} {
+		t, _ := strconv.ParseUint(stats[name], 10, 64) // raft has formatted it
+		term = max(term, t)
+	}
+	return term
+}
+
+// ForeignNodes returns the nodes of other clusters that gossip has seen in the last minute, and the Predecessors.
+func (n *Node) ForeignNodes() []string {
+	return append(n.gossip.ForeignNodes(time.Time{}), n.Predecessors()...)
+}
 
 // Figures are values for metrics.
 type Figures struct {

@@ -80,3 +80,11 @@ func (b *batch) skipRevisions(stored pebble.Reader, after uint64, id []byte) err
 	b.pos.revision += skip
 	return b.writeBookkeeping()
 }
+
+// continueAfterRevert advances the revision for the transaction with a random id. Values keep their revisions, because
+// clients may have seen them.
+func (b *batch) continueAfterRevert(id []byte) error {
+	was := b.pos
+	b.pos.revision += revisionsToSkip(id)
+	return b.continueHistory(was, id)
+}

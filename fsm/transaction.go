@@ -38,6 +38,11 @@ func (b *batch) transaction(t *command.Transaction) (command.Result, error) {
 			result = command.Result{Outcome: command.Rejected, Failed: command.Malformed, Index: b.pos.index}
 		}
 	}
+	if result.Outcome == command.Applied && t.GetSkipRevisions() {
+		if err := b.continueAfterRevert(t.GetId()); err != nil {
+			return result, err
+		}
+	}
 	if result.Outcome == command.Applied {
 		if err := b.applyWrites(t); err != nil {
 			return result, err

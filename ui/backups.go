@@ -61,6 +61,14 @@ func since(t time.Time) string {
 	return ageOf(&seconds)
 }
 
+// abandonedNote follows the id of a backup from before a revert.
+func abandonedNote(b *management.Backup) string {
+	if b.Abandoned {
+		return " abandoned by a revert"
+	}
+	return ""
+}
+
 // restoreCommand returns the command that restores the cluster of a backup to a target.
 func restoreCommand(b *management.Backup, target string) string {
 	return "floeberg backup restore --cluster-id " + b.ClusterID + " " + target

@@ -36,6 +36,8 @@ type Cluster interface {
 	Demote(ctx context.Context, id string) error
 	// FinishUpgrade makes an upgrade final, and returns the command version in use.
 	FinishUpgrade(ctx context.Context) (uint32, error)
+	// Keep makes a cluster that has met its successor take changes again.
+	Keep(ctx context.Context) error
 	// Verify compares the states of all nodes. If deep is true, they also read their
 	// disks.
 	Verify(ctx context.Context, deep bool) (*ClusterVerification, error)
@@ -54,7 +56,8 @@ type ClusterStatus struct {
 	Leader             *string      `json:"leader" doc:"The leader's id. Null if there is none."`
 	Term               uint64       `json:"term"`
 	CommitIndex        uint64       `json:"commit_index"`
-	FailureTolerance   int          `json:"failure_tolerance" schema:"minimum: 0" doc:"Number of voters that can still fail before writes stop."`
+	FailureTolerance   int          `json:"failure_tolerance" schema:"minimum: 0" doc:"Number of voters that can still fail before writes stop. 0 without a leader."`
+	Successor          string       `json:"successor,omitempty" doc:"The cluster that was recovered from this one, which takes no changes therefore. Missing if there is none."`
 	SnapshotAgeSeconds *float64     `json:"snapshot_age_seconds" doc:"Age of the newest backup. Null if none is known."`
 	Warnings           []string     `json:"warnings" doc:"Problems that an operator should fix, one line each."`
 	Members            []Member     `json:"members"`
@@ -100,6 +103,11 @@ type FinishedUpgrade struct {
 	CommandVersion uint32 `json:"command_version" schema:"minimum: 1" doc:"The command version in use."`
 }
 
+// KeptCluster is the result of keeping a cluster.
+type KeptCluster struct {
+	TakesChanges bool `json:"takes_changes" doc:"Always true."`
+}
+
 // JoinRequest has gossip addresses of a cluster.
 type JoinRequest struct {
 	Addresses []string `json:"addresses" schema:"items: {examples: ['10.0.0.1:8183']}, minItems: 1" doc:"Gossip addresses of nodes of the cluster."`
@@ -132,6 +140,7 @@ func (a *api) clusterRoutes() []serve.Route {
 		with(change("LeaveCluster", thisNode), pathCluster+"/leave", false, a.leave),
 		with(change("TransferLeadership", newLeader), pathCluster+"/transfer", true, a.transfer),
 		with(change("FinishUpgrade", nil), pathCluster+"/upgrade/finish", false, a.finishUpgrade),
+		with(change("KeepCluster", nil), pathCluster+"/keep", false, a.keepCluster),
 		with(change("RemoveMember", member), pathMember+"/remove", false, a.onMember("removed", a.Cluster.Remove)),
 		with(change("PromoteMember", member), pathMember+"/promote", false, a.onMember("promoted", a.Cluster.Promote)),
 		with(change("DemoteMember", member), pathMember+"/demote", false, a.onMember("demoted", a.Cluster.Demote)),
@@ -237,6 +246,10 @@ func (a *api) transfer(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 func (a *api) finishUpgrade(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
 	version, err := a.Cluster.FinishUpgrade(ctx)
 	return jsonReply(&FinishedUpgrade{CommandVersion: version}, err)
+}
+
+func (a *api) keepCluster(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+	return jsonReply(&KeptCluster{TakesChanges: true}, a.Cluster.Keep(ctx))
 }
 
 // onMember returns the handler for a change of the node in the path.

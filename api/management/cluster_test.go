@@ -60,6 +60,7 @@ func (f *fakeCluster) Transfer(_ context.Context, id string) error {
 
 func (f *fakeCluster) FinishUpgrade(context.Context) (uint32, error) { return 3, f.note("finish") }
 
+func (f *fakeCluster) Keep(context.Context) error                 { return f.note("keep") }
 func (f *fakeCluster) Leave(context.Context) error                { return f.note("leave") }
 func (f *fakeCluster) Remove(_ context.Context, id string) error  { return f.note("remove " + id) }
 func (f *fakeCluster) Promote(_ context.Context, id string) error { return f.note("promote " + id) }
@@ -142,12 +143,13 @@ func TestMembershipChanges(t *testing.T) {
 		{"/cluster/members/n%2F4/promote", ``, `{"id":"n/4","result":"promoted"}`},
 		{"/cluster/members/n4/demote", ``, `{"id":"n4","result":"demoted"}`},
 		{"/cluster/upgrade/finish", ``, `{"command_version":3}`},
+		{"/cluster/keep", ``, `{"takes_changes":true}`},
 	} {
 		if code, body := operate(t, f, as(authz.GroupAdmin), http.MethodPost, tc[0], tc[1]); code != http.StatusOK || body != tc[2] {
 			t.Errorf("%s %s: %d %s", tc[0], tc[1], code, body)
 		}
 	}
-	want := []string{"join [a:1 b:2]", "leave", "transfer ", "transfer n2", "remove n4", "promote n/4", "demote n4", "finish"}
+	want := []string{"join [a:1 b:2]", "leave", "transfer ", "transfer n2", "remove n4", "promote n/4", "demote n4", "finish", "keep"}
 	if diff := cmp.Diff(want, f.asked); diff != "" {
 		t.Error(diff)
 	}
@@ -166,7 +168,7 @@ func TestTransferNamesWhoeverLeads(t *testing.T) {
 
 func TestMembershipChangesAreRefused(t *testing.T) {
 	t.Parallel()
-	changes := []string{"/cluster/leave", "/cluster/transfer", "/cluster/members/n4/remove", "/cluster/members/n4/promote", "/cluster/members/n4/demote", "/cluster/upgrade/finish"}
+	changes := []string{"/cluster/leave", "/cluster/transfer", "/cluster/members/n4/remove", "/cluster/members/n4/promote", "/cluster/members/n4/demote", "/cluster/upgrade/finish", "/cluster/keep"}
 	f := &fakeCluster{}
 	for _, body := range []string{"", "[]", "{}", `{"addresses":[]}`, `{"addresses":[null]}`, `{"addresses":"a:1"}`, `{"addresses":["a"]}`, `{"addresses":[":1"]}`} {
 		if code, answer := operate(t, f, as(authz.GroupAdmin), http.MethodPost, "/cluster/join", body); code != http.StatusBadRequest {

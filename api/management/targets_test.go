@@ -95,6 +95,7 @@ var recordedChanges = []struct {
 	{"POST /management/v1/cluster/transfer", "", `{"to":"n3"}`, 200, "TransferLeadership node n3"},
 	{"POST /management/v1/cluster/time", "", "", 200, "SetTime cluster"},
 	{"POST /management/v1/cluster/upgrade/finish", "", "", 200, "FinishUpgrade cluster"},
+	{"POST /management/v1/cluster/keep", "", "", 200, "KeepCluster cluster"},
 	{"POST /management/v1/cluster/members/{node}/remove", "", "", 200, "RemoveMember node n2"},
 	{"POST /management/v1/cluster/members/{node}/promote", "", "", 200, "PromoteMember node n2"},
 	{"POST /management/v1/cluster/members/{node}/demote", "", "", 200, "DemoteMember node n2"},

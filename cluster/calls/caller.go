@@ -34,7 +34,9 @@ const (
 	pingTimeout = time.Second
 
 	headerCluster = "Floeberg-Cluster"
-	contentType   = "application/x-protobuf"
+	// headerSuccessor has the id of a cluster that refuses a call of its predecessor.
+	headerSuccessor = "Floeberg-Successor"
+	contentType     = "application/x-protobuf"
 )
 
 func callProtocols() *http.Protocols {
@@ -52,6 +54,9 @@ var ErrUnknownCall = errors.New("404 Not Found")
 
 // Caller makes calls to other nodes. It keeps one connection to each.
 type Caller struct {
+	// MetSuccessor is called if a node answers that its cluster was recovered from this one. Set it before the first call.
+	MetSuccessor func(clusterID, address string)
+
 	self      string
 	logger    *slog.Logger
 	transport *http.Transport
@@ -131,6 +136,9 @@ func (c *Caller) Call(ctx context.Context, address, path string, in, out proto.M
 	case http.StatusNotFound:
 		return fmt.Errorf("answer from %s: %w", address, ErrUnknownCall)
 	case http.StatusMisdirectedRequest:
+		if id := resp.Header.Get(headerSuccessor); id != "" && c.MetSuccessor != nil {
+			c.MetSuccessor(id, address)
+		}
 		return fmt.Errorf("%w: %s: %w", ErrNotDialled, address, port.ErrOtherCluster)
 	default:
 		return fmt.Errorf("answer from %s: %s: %s", address, resp.Status, bytes.TrimSpace(data))

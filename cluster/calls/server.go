@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -24,6 +25,9 @@ const (
 
 // Server answers the calls of other nodes. It refuses those of nodes that belong to another cluster.
 type Server struct {
+	// CalledBy is told of each call from another cluster, and reports whether this one was recovered from it. Set it before Start.
+	CalledBy func(clusterID, host string) (predecessor bool)
+
 	clusterID func() string
 	logger    *slog.Logger
 	tracer    *trace.Tracer
@@ -74,6 +78,9 @@ func Handle[T any, In interface {
 	s.mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
 		own, theirs := s.clusterID(), r.Header.Get(headerCluster)
 		if own != "" && theirs != "" && own != theirs {
+			if host, _, _ := net.SplitHostPort(r.RemoteAddr); s.CalledBy != nil && s.CalledBy(theirs, cmp.Or(host, r.RemoteAddr)) {
+				w.Header().Set(headerSuccessor, own)
+			}
 			http.Error(w, "this node belongs to cluster "+own, http.StatusMisdirectedRequest)
 			return
 		}

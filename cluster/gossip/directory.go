@@ -135,7 +135,7 @@ func (g *Gossip) sameCluster(node *memberlist.Node) error {
 	if len(own) > 0 && len(theirs.GetClusterHash()) > 0 && string(own) != string(theirs.GetClusterHash()) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		g.foreign[node.Name] = sighting{node.Address(), time.Now()}
+		g.foreign[node.Name] = sighting{node.Address(), theirs.GetClusterAddress(), time.Now()}
 		return fmt.Errorf("%s: %w", node.Name, ErrOtherCluster)
 	}
 	return nil
@@ -143,8 +143,8 @@ func (g *Gossip) sameCluster(node *memberlist.Node) error {
 
 // sighting is where and when a node was last seen.
 type sighting struct {
-	address string
-	at      time.Time
+	address, clusterAddress string
+	at                      time.Time
 }
 
 // ForeignNodes describes the nodes of other clusters that were seen since a time.
@@ -162,6 +162,22 @@ func (g *Gossip) ForeignNodes(since time.Time) []string {
 		}
 	}
 	slices.Sort(out)
+	return out
+}
+
+// ForeignAddresses returns the cluster addresses of the nodes that ForeignNodes describes, by id.
+func (g *Gossip) ForeignAddresses() map[string]string {
+	if g == nil {
+		return nil
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	out := make(map[string]string)
+	for id, s := range g.foreign {
+		if time.Since(s.at) <= foreignMemory {
+			out[id] = s.clusterAddress
+		}
+	}
 	return out
 }
 

@@ -91,12 +91,16 @@ func backupFields(m *management.Backup) []field {
 		}
 		members = append(members, fmt.Sprintf("%s (%s, %s)", member.ID, role, member.Address))
 	}
-	return []field{
+	fields := []field{
 		{"id", m.ID}, {"cluster", m.ClusterID + m.Origin()}, {"time", timeText(m.Time)}, {"index", strconv.FormatUint(m.Index, 10)},
 		{"term", strconv.FormatUint(m.Term, 10)}, {"revision", strconv.FormatUint(m.Revision, 10)}, {"state checksum", m.StateChecksum},
 		{"members", strings.Join(members, ", ")}, {"object", m.Object}, {"size", sizeText(m.Bytes)}, {"sha-256", m.SHA256},
 		{"encrypted", encryptedText(m)}, {"written by", cmp.Or(m.Node, "-") + ", version " + cmp.Or(m.Version, "-")}, {"created", timeText(m.CreatedAt)},
 	}
+	if m.Abandoned {
+		fields = append(fields, field{"problem", abandonedText(m)})
+	}
+	return fields
 }
 
 func sizeText(bytes int64) string {

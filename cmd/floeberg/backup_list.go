@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"strconv"
 
@@ -18,6 +19,14 @@ type listedBackup struct {
 	Problem *string `json:"problem"`
 }
 
+// abandonedText returns "" for a backup of the current line.
+func abandonedText(m *management.Backup) string {
+	if !m.Abandoned {
+		return ""
+	}
+	return fmt.Sprintf("abandoned: of line %d, before a revert; restored only by its id", m.Line)
+}
+
 func backupListCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
@@ -33,7 +42,7 @@ func backupListCommand(connect connect) *cobra.Command {
 		rows := [][]string{}
 		for _, m := range found.Backups {
 			list = append(list, listedBackup{Backup: m, ID: m.ID})
-			rows = append(rows, []string{m.ID, timeText(m.Time), strconv.FormatUint(m.Index, 10), sizeText(m.Bytes), yesNo(m.Encryption != nil), m.Node, m.ClusterID + m.Origin(), "-"})
+			rows = append(rows, []string{m.ID, timeText(m.Time), strconv.FormatUint(m.Index, 10), sizeText(m.Bytes), yesNo(m.Encryption != nil), m.Node, m.ClusterID + m.Origin(), orDash(abandonedText(m))})
 		}
 		for _, d := range found.Damaged {
 			list = append(list, listedBackup{ID: d.ID, Problem: &d.Problem})

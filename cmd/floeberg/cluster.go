@@ -30,7 +30,7 @@ answer was lost.`)
 		clusterMemberCommand(connect, "remove", "Remove a node from the cluster permanently, dead or alive", "Remove the node %s from the cluster permanently?"),
 		clusterMemberCommand(connect, "promote", "Give a node a vote", ""),
 		clusterMemberCommand(connect, "demote", "Remove a node's vote; it becomes a read replica", "Remove the vote of the node %s?"),
-		clusterTransferCommand(connect), clusterUpgradeCommand(connect), clusterTimeCommand(connect),
+		clusterTransferCommand(connect), clusterUpgradeCommand(connect), clusterTimeCommand(connect), clusterKeepCommand(connect),
 		clusterRecoverCommand(), clusterResetCommand(), clusterKeyringCommand(connect),
 	)
 	return cmd
@@ -70,6 +70,9 @@ cluster can't accept changes or a voter is not healthy.`,
 			}
 			if err := r.print(status, func(w io.Writer) error { return writeClusterStatus(w, &status) }); err != nil {
 				return err
+			}
+			if status.Successor != "" {
+				return errors.New("this cluster has a successor, and accepts no changes")
 			}
 			return checkMembers(status.Members)
 		}),

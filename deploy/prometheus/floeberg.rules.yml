@@ -153,6 +153,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found members whose data differs: {{ $value }}."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#verify
+      - alert: FloebergReverted
+        expr: max by (job) (floeberg_cluster_reverted) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} was reverted to an earlier state: its backup store has changes that it lacks."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#lines-of-backups
+      - alert: FloebergTwoClusters
+        expr: max by (job) (floeberg_cluster_superseded + floeberg_cluster_predecessor_hosts) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "In {{ $labels.job }}, nodes from before and after a recovery are running: the old ones refuse changes."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#two-clusters-after-a-recovery
       - alert: FloebergSecretsLocked
         expr: floeberg_secret_data_keys_closed > 0
         for: 5m

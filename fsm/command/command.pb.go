@@ -304,7 +304,10 @@ type Transaction struct {
 	// Deletes history of one warehouse. From command version 5 on.
 	Shorten *Shorten `protobuf:"bytes,8,opt,name=shorten,proto3" json:"shorten,omitempty"`
 	// Lets replicated time leap, before the writes. From command version 5 on.
-	SetTime       *SetTime `protobuf:"bytes,9,opt,name=set_time,json=setTime,proto3" json:"set_time,omitempty"`
+	SetTime *SetTime `protobuf:"bytes,9,opt,name=set_time,json=setTime,proto3" json:"set_time,omitempty"`
+	// Skips revisions before the writes, as a restore does: another history has continued
+	// this state. From command version 5 on.
+	SkipRevisions bool `protobuf:"varint,10,opt,name=skip_revisions,json=skipRevisions,proto3" json:"skip_revisions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -400,6 +403,13 @@ func (x *Transaction) GetSetTime() *SetTime {
 		return x.SetTime
 	}
 	return nil
+}
+
+func (x *Transaction) GetSkipRevisions() bool {
+	if x != nil {
+		return x.SkipRevisions
+	}
+	return false
 }
 
 // SetTime sets replicated time. Steady time goes on as it was.
@@ -1009,7 +1019,7 @@ const file_fsm_command_command_proto_rawDesc = "" +
 	"\bOpenTerm\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\"(\n" +
 	"\fRaiseVersion\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\"\xbf\x03\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\"\xe6\x03\n" +
 	"\vTransaction\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1f\n" +
 	"\vdeadline_ms\x18\x02 \x01(\x04R\n" +
@@ -1020,7 +1030,9 @@ const file_fsm_command_command_proto_rawDesc = "" +
 	"\arestore\x18\x06 \x01(\v2\x1c.floeberg.command.v1.RestoreR\arestore\x12%\n" +
 	"\x0eforget_through\x18\a \x01(\x04R\rforgetThrough\x126\n" +
 	"\ashorten\x18\b \x01(\v2\x1c.floeberg.command.v1.ShortenR\ashorten\x127\n" +
-	"\bset_time\x18\t \x01(\v2\x1c.floeberg.command.v1.SetTimeR\asetTime\"G\n" +
+	"\bset_time\x18\t \x01(\v2\x1c.floeberg.command.v1.SetTimeR\asetTime\x12%\n" +
+	"\x0eskip_revisions\x18\n" +
+	" \x01(\bR\rskipRevisions\"G\n" +
 	"\aSetTime\x12\x1b\n" +
 	"\toffset_ms\x18\x01 \x01(\x12R\boffsetMs\x12\x1f\n" +
 	"\vafter_start\x18\x02 \x01(\bR\n" +

@@ -150,6 +150,9 @@ func writeMissing(t *testing.T) {
 		"v4/forget": {Commands: []*command.Command{{TimeMs: 1_700_000_000_004, Kind: &command.Command_Transaction{Transaction: &command.Transaction{
 			Id: []byte("0123456789abcdef"), DeadlineMs: 1_700_000_030_000, ForgetThrough: 7,
 		}}}}},
+		"v5/skip": {Commands: []*command.Command{{TimeMs: 1_700_000_000_006, Kind: &command.Command_Transaction{Transaction: &command.Transaction{
+			Id: []byte("0123456789abcdef"), DeadlineMs: 1_700_000_030_000, SkipRevisions: true,
+		}}}}},
 		"v5/shorten": {Commands: []*command.Command{{TimeMs: 1_700_000_000_005, Kind: &command.Command_Transaction{Transaction: &command.Transaction{
 			Id: []byte("0123456789abcdef"), DeadlineMs: 1_700_000_030_000, Shorten: &command.Shorten{Warehouse: "sales", Revisions: []uint64{7, 9}},
 		}}}}},

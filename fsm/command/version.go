@@ -40,6 +40,8 @@ const (
 	ShortenVersion = PatchesVersion
 	// SetTimeVersion is the version from which on replicated time can differ from steady time.
 	SetTimeVersion = PatchesVersion
+	// SkipVersion is the version from which on a transaction can skip revisions.
+	SkipVersion = PatchesVersion
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
 	NewestVersion = PatchesVersion + versionsAhead

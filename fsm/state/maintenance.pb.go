@@ -32,7 +32,9 @@ type MaintenanceSettings struct {
 	// How long unused files stay. If it is unset, history and backups decide.
 	DeleteDelayMs *uint64 `protobuf:"varint,3,opt,name=delete_delay_ms,json=deleteDelayMs,proto3,oneof" json:"delete_delay_ms,omitempty"`
 	// The time from a commit to the run that follows it; 0 is the default.
-	IntervalMs    uint64 `protobuf:"varint,4,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
+	IntervalMs uint64 `protobuf:"varint,4,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
+	// The revert that has paused maintenance. Resuming deletes it.
+	Revert        *Revert `protobuf:"bytes,10,opt,name=revert,proto3" json:"revert,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -95,6 +97,93 @@ func (x *MaintenanceSettings) GetIntervalMs() uint64 {
 	return 0
 }
 
+func (x *MaintenanceSettings) GetRevert() *Revert {
+	if x != nil {
+		return x.Revert
+	}
+	return nil
+}
+
+// Revert is a leader's finding that the backup store has a history which the cluster lacks.
+type Revert struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A backup takes the record to other clusters, for which it does not count.
+	ClusterId string `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	FoundMs   uint64 `protobuf:"varint,2,opt,name=found_ms,json=foundMs,proto3" json:"found_ms,omitempty"`
+	// The name of the mark in the store, and the entry that it names.
+	Evidence string `protobuf:"bytes,3,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	Index    uint64 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
+	// The line of backups that has begun.
+	Line          uint64 `protobuf:"varint,5,opt,name=line,proto3" json:"line,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Revert) Reset() {
+	*x = Revert{}
+	mi := &file_fsm_state_maintenance_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Revert) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Revert) ProtoMessage() {}
+
+func (x *Revert) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_maintenance_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Revert.ProtoReflect.Descriptor instead.
+func (*Revert) Descriptor() ([]byte, []int) {
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Revert) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *Revert) GetFoundMs() uint64 {
+	if x != nil {
+		return x.FoundMs
+	}
+	return 0
+}
+
+func (x *Revert) GetEvidence() string {
+	if x != nil {
+		return x.Evidence
+	}
+	return ""
+}
+
+func (x *Revert) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Revert) GetLine() uint64 {
+	if x != nil {
+		return x.Line
+	}
+	return 0
+}
+
 // KnownName is a name that a table has had. Whereabouts has its later ones.
 type KnownName struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -107,7 +196,7 @@ type KnownName struct {
 
 func (x *KnownName) Reset() {
 	*x = KnownName{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[1]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -119,7 +208,7 @@ func (x *KnownName) String() string {
 func (*KnownName) ProtoMessage() {}
 
 func (x *KnownName) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[1]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -132,7 +221,7 @@ func (x *KnownName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KnownName.ProtoReflect.Descriptor instead.
 func (*KnownName) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{1}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *KnownName) GetWarehouse() string {
@@ -179,7 +268,7 @@ type TableMaintenance struct {
 
 func (x *TableMaintenance) Reset() {
 	*x = TableMaintenance{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[2]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -191,7 +280,7 @@ func (x *TableMaintenance) String() string {
 func (*TableMaintenance) ProtoMessage() {}
 
 func (x *TableMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[2]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -204,7 +293,7 @@ func (x *TableMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableMaintenance.ProtoReflect.Descriptor instead.
 func (*TableMaintenance) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{2}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *TableMaintenance) GetName() *KnownName {
@@ -310,7 +399,7 @@ type Borrower struct {
 
 func (x *Borrower) Reset() {
 	*x = Borrower{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[3]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -322,7 +411,7 @@ func (x *Borrower) String() string {
 func (*Borrower) ProtoMessage() {}
 
 func (x *Borrower) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[3]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -335,7 +424,7 @@ func (x *Borrower) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Borrower.ProtoReflect.Descriptor instead.
 func (*Borrower) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{3}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Borrower) GetTableId() []byte {
@@ -370,7 +459,7 @@ type MaintenanceSweep struct {
 
 func (x *MaintenanceSweep) Reset() {
 	*x = MaintenanceSweep{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +471,7 @@ func (x *MaintenanceSweep) String() string {
 func (*MaintenanceSweep) ProtoMessage() {}
 
 func (x *MaintenanceSweep) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +484,7 @@ func (x *MaintenanceSweep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaintenanceSweep.ProtoReflect.Descriptor instead.
 func (*MaintenanceSweep) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{4}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *MaintenanceSweep) GetNext() []byte {
@@ -421,7 +510,7 @@ type MaintenanceInput struct {
 
 func (x *MaintenanceInput) Reset() {
 	*x = MaintenanceInput{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -433,7 +522,7 @@ func (x *MaintenanceInput) String() string {
 func (*MaintenanceInput) ProtoMessage() {}
 
 func (x *MaintenanceInput) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -446,7 +535,7 @@ func (x *MaintenanceInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaintenanceInput.ProtoReflect.Descriptor instead.
 func (*MaintenanceInput) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{5}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *MaintenanceInput) GetTableId() []byte {
@@ -502,7 +591,7 @@ type ExpiredFiles struct {
 
 func (x *ExpiredFiles) Reset() {
 	*x = ExpiredFiles{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -514,7 +603,7 @@ func (x *ExpiredFiles) String() string {
 func (*ExpiredFiles) ProtoMessage() {}
 
 func (x *ExpiredFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -527,7 +616,7 @@ func (x *ExpiredFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredFiles.ProtoReflect.Descriptor instead.
 func (*ExpiredFiles) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{6}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ExpiredFiles) GetExpiredMs() uint64 {
@@ -586,7 +675,7 @@ type OrphanFiles struct {
 
 func (x *OrphanFiles) Reset() {
 	*x = OrphanFiles{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[7]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -598,7 +687,7 @@ func (x *OrphanFiles) String() string {
 func (*OrphanFiles) ProtoMessage() {}
 
 func (x *OrphanFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[7]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -611,7 +700,7 @@ func (x *OrphanFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrphanFiles.ProtoReflect.Descriptor instead.
 func (*OrphanFiles) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{7}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *OrphanFiles) GetFoundMs() uint64 {
@@ -639,14 +728,23 @@ var File_fsm_state_maintenance_proto protoreflect.FileDescriptor
 
 const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\n" +
-	"\x1bfsm/state/maintenance.proto\x12\x11floeberg.state.v1\x1a\x16fsm/state/record.proto\x1a\x15fsm/state/usage.proto\"\xa9\x01\n" +
+	"\x1bfsm/state/maintenance.proto\x12\x11floeberg.state.v1\x1a\x16fsm/state/record.proto\x1a\x15fsm/state/usage.proto\"\xdc\x01\n" +
 	"\x13MaintenanceSettings\x12\x16\n" +
 	"\x06paused\x18\x01 \x01(\bR\x06paused\x12\x18\n" +
 	"\aresumed\x18\x02 \x01(\x04R\aresumed\x12+\n" +
 	"\x0fdelete_delay_ms\x18\x03 \x01(\x04H\x00R\rdeleteDelayMs\x88\x01\x01\x12\x1f\n" +
 	"\vinterval_ms\x18\x04 \x01(\x04R\n" +
-	"intervalMsB\x12\n" +
-	"\x10_delete_delay_ms\"=\n" +
+	"intervalMs\x121\n" +
+	"\x06revert\x18\n" +
+	" \x01(\v2\x19.floeberg.state.v1.RevertR\x06revertB\x12\n" +
+	"\x10_delete_delay_ms\"\x88\x01\n" +
+	"\x06Revert\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x19\n" +
+	"\bfound_ms\x18\x02 \x01(\x04R\afoundMs\x12\x1a\n" +
+	"\bevidence\x18\x03 \x01(\tR\bevidence\x12\x14\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x12\n" +
+	"\x04line\x18\x05 \x01(\x04R\x04line\"=\n" +
 	"\tKnownName\x12\x1c\n" +
 	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x12\n" +
 	"\x04path\x18\x02 \x03(\tR\x04path\"\xef\x03\n" +
@@ -707,30 +805,32 @@ func file_fsm_state_maintenance_proto_rawDescGZIP() []byte {
 	return file_fsm_state_maintenance_proto_rawDescData
 }
 
-var file_fsm_state_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_fsm_state_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_fsm_state_maintenance_proto_goTypes = []any{
 	(*MaintenanceSettings)(nil), // 0: floeberg.state.v1.MaintenanceSettings
-	(*KnownName)(nil),           // 1: floeberg.state.v1.KnownName
-	(*TableMaintenance)(nil),    // 2: floeberg.state.v1.TableMaintenance
-	(*Borrower)(nil),            // 3: floeberg.state.v1.Borrower
-	(*MaintenanceSweep)(nil),    // 4: floeberg.state.v1.MaintenanceSweep
-	(*MaintenanceInput)(nil),    // 5: floeberg.state.v1.MaintenanceInput
-	(*ExpiredFiles)(nil),        // 6: floeberg.state.v1.ExpiredFiles
-	(*OrphanFiles)(nil),         // 7: floeberg.state.v1.OrphanFiles
-	(*JobResult)(nil),           // 8: floeberg.state.v1.JobResult
-	(*TableUsage)(nil),          // 9: floeberg.state.v1.TableUsage
+	(*Revert)(nil),              // 1: floeberg.state.v1.Revert
+	(*KnownName)(nil),           // 2: floeberg.state.v1.KnownName
+	(*TableMaintenance)(nil),    // 3: floeberg.state.v1.TableMaintenance
+	(*Borrower)(nil),            // 4: floeberg.state.v1.Borrower
+	(*MaintenanceSweep)(nil),    // 5: floeberg.state.v1.MaintenanceSweep
+	(*MaintenanceInput)(nil),    // 6: floeberg.state.v1.MaintenanceInput
+	(*ExpiredFiles)(nil),        // 7: floeberg.state.v1.ExpiredFiles
+	(*OrphanFiles)(nil),         // 8: floeberg.state.v1.OrphanFiles
+	(*JobResult)(nil),           // 9: floeberg.state.v1.JobResult
+	(*TableUsage)(nil),          // 10: floeberg.state.v1.TableUsage
 }
 var file_fsm_state_maintenance_proto_depIdxs = []int32{
-	1, // 0: floeberg.state.v1.TableMaintenance.name:type_name -> floeberg.state.v1.KnownName
-	8, // 1: floeberg.state.v1.TableMaintenance.results:type_name -> floeberg.state.v1.JobResult
-	9, // 2: floeberg.state.v1.TableMaintenance.usage:type_name -> floeberg.state.v1.TableUsage
-	3, // 3: floeberg.state.v1.TableMaintenance.borrowers:type_name -> floeberg.state.v1.Borrower
-	1, // 4: floeberg.state.v1.Borrower.name:type_name -> floeberg.state.v1.KnownName
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	1,  // 0: floeberg.state.v1.MaintenanceSettings.revert:type_name -> floeberg.state.v1.Revert
+	2,  // 1: floeberg.state.v1.TableMaintenance.name:type_name -> floeberg.state.v1.KnownName
+	9,  // 2: floeberg.state.v1.TableMaintenance.results:type_name -> floeberg.state.v1.JobResult
+	10, // 3: floeberg.state.v1.TableMaintenance.usage:type_name -> floeberg.state.v1.TableUsage
+	4,  // 4: floeberg.state.v1.TableMaintenance.borrowers:type_name -> floeberg.state.v1.Borrower
+	2,  // 5: floeberg.state.v1.Borrower.name:type_name -> floeberg.state.v1.KnownName
+	6,  // [6:6] is the sub-list for method output_type
+	6,  // [6:6] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_maintenance_proto_init() }
@@ -747,7 +847,7 @@ func file_fsm_state_maintenance_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_maintenance_proto_rawDesc), len(file_fsm_state_maintenance_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

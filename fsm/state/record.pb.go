@@ -137,9 +137,13 @@ type Cluster struct {
 	Id        string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	CreatedMs uint64                 `protobuf:"varint,2,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
 	// The ids of the clusters from which this one was recovered, the latest first.
-	Predecessors  []string `protobuf:"bytes,3,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Predecessors []string `protobuf:"bytes,3,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
+	// The cluster takes no changes while this is set.
+	Successor *Successor `protobuf:"bytes,10,opt,name=successor,proto3" json:"successor,omitempty"`
+	// The ids of the successors that an operator has told this cluster to ignore.
+	DismissedSuccessors []string `protobuf:"bytes,11,rep,name=dismissed_successors,json=dismissedSuccessors,proto3" json:"dismissed_successors,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *Cluster) Reset() {
@@ -193,6 +197,74 @@ func (x *Cluster) GetPredecessors() []string {
 	return nil
 }
 
+func (x *Cluster) GetSuccessor() *Successor {
+	if x != nil {
+		return x.Successor
+	}
+	return nil
+}
+
+func (x *Cluster) GetDismissedSuccessors() []string {
+	if x != nil {
+		return x.DismissedSuccessors
+	}
+	return nil
+}
+
+// Successor is a cluster that was recovered from a node of this one.
+type Successor struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The cluster address of the node that has answered.
+	Address       string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Successor) Reset() {
+	*x = Successor{}
+	mi := &file_fsm_state_record_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Successor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Successor) ProtoMessage() {}
+
+func (x *Successor) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_record_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Successor.ProtoReflect.Descriptor instead.
+func (*Successor) Descriptor() ([]byte, []int) {
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Successor) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Successor) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
 // Member supplements Raft's configuration, which lists the members and the voters.
 type Member struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -206,7 +278,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_fsm_state_record_proto_msgTypes[1]
+	mi := &file_fsm_state_record_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -218,7 +290,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[1]
+	mi := &file_fsm_state_record_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -231,7 +303,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{1}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Member) GetHeld() bool {
@@ -283,7 +355,7 @@ type Warehouse struct {
 
 func (x *Warehouse) Reset() {
 	*x = Warehouse{}
-	mi := &file_fsm_state_record_proto_msgTypes[2]
+	mi := &file_fsm_state_record_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -295,7 +367,7 @@ func (x *Warehouse) String() string {
 func (*Warehouse) ProtoMessage() {}
 
 func (x *Warehouse) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[2]
+	mi := &file_fsm_state_record_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -308,7 +380,7 @@ func (x *Warehouse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Warehouse.ProtoReflect.Descriptor instead.
 func (*Warehouse) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{2}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Warehouse) GetName() string {
@@ -421,7 +493,7 @@ type WarehouseClients struct {
 
 func (x *WarehouseClients) Reset() {
 	*x = WarehouseClients{}
-	mi := &file_fsm_state_record_proto_msgTypes[3]
+	mi := &file_fsm_state_record_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -433,7 +505,7 @@ func (x *WarehouseClients) String() string {
 func (*WarehouseClients) ProtoMessage() {}
 
 func (x *WarehouseClients) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[3]
+	mi := &file_fsm_state_record_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -446,7 +518,7 @@ func (x *WarehouseClients) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarehouseClients.ProtoReflect.Descriptor instead.
 func (*WarehouseClients) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{3}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WarehouseClients) GetDelegation() string {
@@ -510,7 +582,7 @@ type WarehouseStore struct {
 
 func (x *WarehouseStore) Reset() {
 	*x = WarehouseStore{}
-	mi := &file_fsm_state_record_proto_msgTypes[4]
+	mi := &file_fsm_state_record_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +594,7 @@ func (x *WarehouseStore) String() string {
 func (*WarehouseStore) ProtoMessage() {}
 
 func (x *WarehouseStore) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[4]
+	mi := &file_fsm_state_record_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,7 +607,7 @@ func (x *WarehouseStore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarehouseStore.ProtoReflect.Descriptor instead.
 func (*WarehouseStore) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{4}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *WarehouseStore) GetEndpoint() string {
@@ -616,7 +688,7 @@ type Namespace struct {
 
 func (x *Namespace) Reset() {
 	*x = Namespace{}
-	mi := &file_fsm_state_record_proto_msgTypes[5]
+	mi := &file_fsm_state_record_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +700,7 @@ func (x *Namespace) String() string {
 func (*Namespace) ProtoMessage() {}
 
 func (x *Namespace) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[5]
+	mi := &file_fsm_state_record_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +713,7 @@ func (x *Namespace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Namespace.ProtoReflect.Descriptor instead.
 func (*Namespace) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{5}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Namespace) GetPath() []string {
@@ -700,7 +772,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_fsm_state_record_proto_msgTypes[6]
+	mi := &file_fsm_state_record_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +784,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[6]
+	mi := &file_fsm_state_record_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +797,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{6}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Table) GetId() []byte {
@@ -806,7 +878,7 @@ type Folder struct {
 
 func (x *Folder) Reset() {
 	*x = Folder{}
-	mi := &file_fsm_state_record_proto_msgTypes[7]
+	mi := &file_fsm_state_record_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -818,7 +890,7 @@ func (x *Folder) String() string {
 func (*Folder) ProtoMessage() {}
 
 func (x *Folder) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[7]
+	mi := &file_fsm_state_record_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -831,7 +903,7 @@ func (x *Folder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Folder.ProtoReflect.Descriptor instead.
 func (*Folder) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{7}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Folder) GetLocation() string {
@@ -858,7 +930,7 @@ type FolderUpgrade struct {
 
 func (x *FolderUpgrade) Reset() {
 	*x = FolderUpgrade{}
-	mi := &file_fsm_state_record_proto_msgTypes[8]
+	mi := &file_fsm_state_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +942,7 @@ func (x *FolderUpgrade) String() string {
 func (*FolderUpgrade) ProtoMessage() {}
 
 func (x *FolderUpgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[8]
+	mi := &file_fsm_state_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +955,7 @@ func (x *FolderUpgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FolderUpgrade.ProtoReflect.Descriptor instead.
 func (*FolderUpgrade) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{8}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FolderUpgrade) GetFinished() bool {
@@ -909,7 +981,7 @@ type ViewEntry struct {
 
 func (x *ViewEntry) Reset() {
 	*x = ViewEntry{}
-	mi := &file_fsm_state_record_proto_msgTypes[9]
+	mi := &file_fsm_state_record_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -921,7 +993,7 @@ func (x *ViewEntry) String() string {
 func (*ViewEntry) ProtoMessage() {}
 
 func (x *ViewEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[9]
+	mi := &file_fsm_state_record_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -934,7 +1006,7 @@ func (x *ViewEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewEntry.ProtoReflect.Descriptor instead.
 func (*ViewEntry) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{9}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ViewEntry) GetId() []byte {
@@ -994,7 +1066,7 @@ type LocationOwner struct {
 
 func (x *LocationOwner) Reset() {
 	*x = LocationOwner{}
-	mi := &file_fsm_state_record_proto_msgTypes[10]
+	mi := &file_fsm_state_record_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1006,7 +1078,7 @@ func (x *LocationOwner) String() string {
 func (*LocationOwner) ProtoMessage() {}
 
 func (x *LocationOwner) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[10]
+	mi := &file_fsm_state_record_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1019,7 +1091,7 @@ func (x *LocationOwner) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocationOwner.ProtoReflect.Descriptor instead.
 func (*LocationOwner) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{10}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LocationOwner) GetId() []byte {
@@ -1089,7 +1161,7 @@ type APIKey struct {
 
 func (x *APIKey) Reset() {
 	*x = APIKey{}
-	mi := &file_fsm_state_record_proto_msgTypes[11]
+	mi := &file_fsm_state_record_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1101,7 +1173,7 @@ func (x *APIKey) String() string {
 func (*APIKey) ProtoMessage() {}
 
 func (x *APIKey) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[11]
+	mi := &file_fsm_state_record_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1114,7 +1186,7 @@ func (x *APIKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use APIKey.ProtoReflect.Descriptor instead.
 func (*APIKey) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{11}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *APIKey) GetId() string {
@@ -1215,7 +1287,7 @@ type KeyCreator struct {
 
 func (x *KeyCreator) Reset() {
 	*x = KeyCreator{}
-	mi := &file_fsm_state_record_proto_msgTypes[12]
+	mi := &file_fsm_state_record_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1299,7 @@ func (x *KeyCreator) String() string {
 func (*KeyCreator) ProtoMessage() {}
 
 func (x *KeyCreator) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[12]
+	mi := &file_fsm_state_record_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1312,7 @@ func (x *KeyCreator) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyCreator.ProtoReflect.Descriptor instead.
 func (*KeyCreator) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{12}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *KeyCreator) GetPrincipal() string {
@@ -1296,7 +1368,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_fsm_state_record_proto_msgTypes[13]
+	mi := &file_fsm_state_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1308,7 +1380,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[13]
+	mi := &file_fsm_state_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1321,7 +1393,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{13}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Answer) GetFingerprint() []byte {
@@ -1498,7 +1570,7 @@ type Done struct {
 
 func (x *Done) Reset() {
 	*x = Done{}
-	mi := &file_fsm_state_record_proto_msgTypes[14]
+	mi := &file_fsm_state_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1510,7 +1582,7 @@ func (x *Done) String() string {
 func (*Done) ProtoMessage() {}
 
 func (x *Done) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[14]
+	mi := &file_fsm_state_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1523,7 +1595,7 @@ func (x *Done) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Done.ProtoReflect.Descriptor instead.
 func (*Done) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{14}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{15}
 }
 
 // Failure is an error that depended on the state.
@@ -1538,7 +1610,7 @@ type Failure struct {
 
 func (x *Failure) Reset() {
 	*x = Failure{}
-	mi := &file_fsm_state_record_proto_msgTypes[15]
+	mi := &file_fsm_state_record_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1622,7 @@ func (x *Failure) String() string {
 func (*Failure) ProtoMessage() {}
 
 func (x *Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[15]
+	mi := &file_fsm_state_record_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1635,7 @@ func (x *Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Failure.ProtoReflect.Descriptor instead.
 func (*Failure) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{15}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Failure) GetKind() string {
@@ -1592,7 +1664,7 @@ type PropertiesChange struct {
 
 func (x *PropertiesChange) Reset() {
 	*x = PropertiesChange{}
-	mi := &file_fsm_state_record_proto_msgTypes[16]
+	mi := &file_fsm_state_record_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1604,7 +1676,7 @@ func (x *PropertiesChange) String() string {
 func (*PropertiesChange) ProtoMessage() {}
 
 func (x *PropertiesChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[16]
+	mi := &file_fsm_state_record_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1617,7 +1689,7 @@ func (x *PropertiesChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PropertiesChange.ProtoReflect.Descriptor instead.
 func (*PropertiesChange) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{16}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PropertiesChange) GetUpdated() []string {
@@ -1656,7 +1728,7 @@ type TableAnswer struct {
 
 func (x *TableAnswer) Reset() {
 	*x = TableAnswer{}
-	mi := &file_fsm_state_record_proto_msgTypes[17]
+	mi := &file_fsm_state_record_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1668,7 +1740,7 @@ func (x *TableAnswer) String() string {
 func (*TableAnswer) ProtoMessage() {}
 
 func (x *TableAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[17]
+	mi := &file_fsm_state_record_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1681,7 +1753,7 @@ func (x *TableAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableAnswer.ProtoReflect.Descriptor instead.
 func (*TableAnswer) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{17}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TableAnswer) GetId() []byte {
@@ -1724,7 +1796,7 @@ type ViewAnswer struct {
 
 func (x *ViewAnswer) Reset() {
 	*x = ViewAnswer{}
-	mi := &file_fsm_state_record_proto_msgTypes[18]
+	mi := &file_fsm_state_record_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1736,7 +1808,7 @@ func (x *ViewAnswer) String() string {
 func (*ViewAnswer) ProtoMessage() {}
 
 func (x *ViewAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[18]
+	mi := &file_fsm_state_record_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1749,7 +1821,7 @@ func (x *ViewAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewAnswer.ProtoReflect.Descriptor instead.
 func (*ViewAnswer) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{18}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ViewAnswer) GetId() []byte {
@@ -1784,7 +1856,7 @@ type WarehouseAnswer struct {
 
 func (x *WarehouseAnswer) Reset() {
 	*x = WarehouseAnswer{}
-	mi := &file_fsm_state_record_proto_msgTypes[19]
+	mi := &file_fsm_state_record_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +1868,7 @@ func (x *WarehouseAnswer) String() string {
 func (*WarehouseAnswer) ProtoMessage() {}
 
 func (x *WarehouseAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[19]
+	mi := &file_fsm_state_record_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +1881,7 @@ func (x *WarehouseAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarehouseAnswer.ProtoReflect.Descriptor instead.
 func (*WarehouseAnswer) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{19}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WarehouseAnswer) GetWarehouse() *Warehouse {
@@ -1868,7 +1940,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_fsm_state_record_proto_msgTypes[20]
+	mi := &file_fsm_state_record_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1880,7 +1952,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[20]
+	mi := &file_fsm_state_record_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1893,7 +1965,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{20}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Task) GetId() []byte {
@@ -2054,7 +2126,7 @@ type TaskLease struct {
 
 func (x *TaskLease) Reset() {
 	*x = TaskLease{}
-	mi := &file_fsm_state_record_proto_msgTypes[21]
+	mi := &file_fsm_state_record_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2066,7 +2138,7 @@ func (x *TaskLease) String() string {
 func (*TaskLease) ProtoMessage() {}
 
 func (x *TaskLease) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[21]
+	mi := &file_fsm_state_record_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2079,7 +2151,7 @@ func (x *TaskLease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskLease.ProtoReflect.Descriptor instead.
 func (*TaskLease) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{21}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TaskLease) GetNode() string {
@@ -2118,7 +2190,7 @@ type TaskProgress struct {
 
 func (x *TaskProgress) Reset() {
 	*x = TaskProgress{}
-	mi := &file_fsm_state_record_proto_msgTypes[22]
+	mi := &file_fsm_state_record_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2130,7 +2202,7 @@ func (x *TaskProgress) String() string {
 func (*TaskProgress) ProtoMessage() {}
 
 func (x *TaskProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[22]
+	mi := &file_fsm_state_record_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2143,7 +2215,7 @@ func (x *TaskProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskProgress.ProtoReflect.Descriptor instead.
 func (*TaskProgress) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{22}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TaskProgress) GetFilesDeleted() uint64 {
@@ -2194,7 +2266,7 @@ type JobResult struct {
 
 func (x *JobResult) Reset() {
 	*x = JobResult{}
-	mi := &file_fsm_state_record_proto_msgTypes[23]
+	mi := &file_fsm_state_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2278,7 @@ func (x *JobResult) String() string {
 func (*JobResult) ProtoMessage() {}
 
 func (x *JobResult) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[23]
+	mi := &file_fsm_state_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2291,7 @@ func (x *JobResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobResult.ProtoReflect.Descriptor instead.
 func (*JobResult) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{23}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JobResult) GetJob() string {
@@ -2288,7 +2360,7 @@ type Purge struct {
 
 func (x *Purge) Reset() {
 	*x = Purge{}
-	mi := &file_fsm_state_record_proto_msgTypes[24]
+	mi := &file_fsm_state_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2300,7 +2372,7 @@ func (x *Purge) String() string {
 func (*Purge) ProtoMessage() {}
 
 func (x *Purge) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[24]
+	mi := &file_fsm_state_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2313,7 +2385,7 @@ func (x *Purge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Purge.ProtoReflect.Descriptor instead.
 func (*Purge) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{24}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Purge) GetTableId() []byte {
@@ -2383,7 +2455,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_fsm_state_record_proto_msgTypes[25]
+	mi := &file_fsm_state_record_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2395,7 +2467,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_record_proto_msgTypes[25]
+	mi := &file_fsm_state_record_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2408,7 +2480,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_fsm_state_record_proto_rawDescGZIP(), []int{25}
+	return file_fsm_state_record_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Event) GetKind() string {
@@ -2520,12 +2592,18 @@ var File_fsm_state_record_proto protoreflect.FileDescriptor
 
 const file_fsm_state_record_proto_rawDesc = "" +
 	"\n" +
-	"\x16fsm/state/record.proto\x12\x11floeberg.state.v1\"\\\n" +
+	"\x16fsm/state/record.proto\x12\x11floeberg.state.v1\"\xcb\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
 	"created_ms\x18\x02 \x01(\x04R\tcreatedMs\x12\"\n" +
-	"\fpredecessors\x18\x03 \x03(\tR\fpredecessors\";\n" +
+	"\fpredecessors\x18\x03 \x03(\tR\fpredecessors\x12:\n" +
+	"\tsuccessor\x18\n" +
+	" \x01(\v2\x1c.floeberg.state.v1.SuccessorR\tsuccessor\x121\n" +
+	"\x14dismissed_successors\x18\v \x03(\tR\x13dismissedSuccessors\"5\n" +
+	"\tSuccessor\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\";\n" +
 	"\x06Member\x12\x12\n" +
 	"\x04held\x18\x01 \x01(\bR\x04held\x12\x1d\n" +
 	"\n" +
@@ -2768,67 +2846,69 @@ func file_fsm_state_record_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_state_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fsm_state_record_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_fsm_state_record_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_fsm_state_record_proto_goTypes = []any{
 	(TableOrigin)(0),         // 0: floeberg.state.v1.TableOrigin
 	(TaskStatus)(0),          // 1: floeberg.state.v1.TaskStatus
 	(*Cluster)(nil),          // 2: floeberg.state.v1.Cluster
-	(*Member)(nil),           // 3: floeberg.state.v1.Member
-	(*Warehouse)(nil),        // 4: floeberg.state.v1.Warehouse
-	(*WarehouseClients)(nil), // 5: floeberg.state.v1.WarehouseClients
-	(*WarehouseStore)(nil),   // 6: floeberg.state.v1.WarehouseStore
-	(*Namespace)(nil),        // 7: floeberg.state.v1.Namespace
-	(*Table)(nil),            // 8: floeberg.state.v1.Table
-	(*Folder)(nil),           // 9: floeberg.state.v1.Folder
-	(*FolderUpgrade)(nil),    // 10: floeberg.state.v1.FolderUpgrade
-	(*ViewEntry)(nil),        // 11: floeberg.state.v1.ViewEntry
-	(*LocationOwner)(nil),    // 12: floeberg.state.v1.LocationOwner
-	(*APIKey)(nil),           // 13: floeberg.state.v1.APIKey
-	(*KeyCreator)(nil),       // 14: floeberg.state.v1.KeyCreator
-	(*Answer)(nil),           // 15: floeberg.state.v1.Answer
-	(*Done)(nil),             // 16: floeberg.state.v1.Done
-	(*Failure)(nil),          // 17: floeberg.state.v1.Failure
-	(*PropertiesChange)(nil), // 18: floeberg.state.v1.PropertiesChange
-	(*TableAnswer)(nil),      // 19: floeberg.state.v1.TableAnswer
-	(*ViewAnswer)(nil),       // 20: floeberg.state.v1.ViewAnswer
-	(*WarehouseAnswer)(nil),  // 21: floeberg.state.v1.WarehouseAnswer
-	(*Task)(nil),             // 22: floeberg.state.v1.Task
-	(*TaskLease)(nil),        // 23: floeberg.state.v1.TaskLease
-	(*TaskProgress)(nil),     // 24: floeberg.state.v1.TaskProgress
-	(*JobResult)(nil),        // 25: floeberg.state.v1.JobResult
-	(*Purge)(nil),            // 26: floeberg.state.v1.Purge
-	(*Event)(nil),            // 27: floeberg.state.v1.Event
-	nil,                      // 28: floeberg.state.v1.WarehouseClients.DefaultsEntry
-	nil,                      // 29: floeberg.state.v1.WarehouseClients.OverridesEntry
-	nil,                      // 30: floeberg.state.v1.Namespace.PropertiesEntry
+	(*Successor)(nil),        // 3: floeberg.state.v1.Successor
+	(*Member)(nil),           // 4: floeberg.state.v1.Member
+	(*Warehouse)(nil),        // 5: floeberg.state.v1.Warehouse
+	(*WarehouseClients)(nil), // 6: floeberg.state.v1.WarehouseClients
+	(*WarehouseStore)(nil),   // 7: floeberg.state.v1.WarehouseStore
+	(*Namespace)(nil),        // 8: floeberg.state.v1.Namespace
+	(*Table)(nil),            // 9: floeberg.state.v1.Table
+	(*Folder)(nil),           // 10: floeberg.state.v1.Folder
+	(*FolderUpgrade)(nil),    // 11: floeberg.state.v1.FolderUpgrade
+	(*ViewEntry)(nil),        // 12: floeberg.state.v1.ViewEntry
+	(*LocationOwner)(nil),    // 13: floeberg.state.v1.LocationOwner
+	(*APIKey)(nil),           // 14: floeberg.state.v1.APIKey
+	(*KeyCreator)(nil),       // 15: floeberg.state.v1.KeyCreator
+	(*Answer)(nil),           // 16: floeberg.state.v1.Answer
+	(*Done)(nil),             // 17: floeberg.state.v1.Done
+	(*Failure)(nil),          // 18: floeberg.state.v1.Failure
+	(*PropertiesChange)(nil), // 19: floeberg.state.v1.PropertiesChange
+	(*TableAnswer)(nil),      // 20: floeberg.state.v1.TableAnswer
+	(*ViewAnswer)(nil),       // 21: floeberg.state.v1.ViewAnswer
+	(*WarehouseAnswer)(nil),  // 22: floeberg.state.v1.WarehouseAnswer
+	(*Task)(nil),             // 23: floeberg.state.v1.Task
+	(*TaskLease)(nil),        // 24: floeberg.state.v1.TaskLease
+	(*TaskProgress)(nil),     // 25: floeberg.state.v1.TaskProgress
+	(*JobResult)(nil),        // 26: floeberg.state.v1.JobResult
+	(*Purge)(nil),            // 27: floeberg.state.v1.Purge
+	(*Event)(nil),            // 28: floeberg.state.v1.Event
+	nil,                      // 29: floeberg.state.v1.WarehouseClients.DefaultsEntry
+	nil,                      // 30: floeberg.state.v1.WarehouseClients.OverridesEntry
+	nil,                      // 31: floeberg.state.v1.Namespace.PropertiesEntry
 }
 var file_fsm_state_record_proto_depIdxs = []int32{
-	6,  // 0: floeberg.state.v1.Warehouse.store:type_name -> floeberg.state.v1.WarehouseStore
-	5,  // 1: floeberg.state.v1.Warehouse.clients:type_name -> floeberg.state.v1.WarehouseClients
-	28, // 2: floeberg.state.v1.WarehouseClients.defaults:type_name -> floeberg.state.v1.WarehouseClients.DefaultsEntry
-	29, // 3: floeberg.state.v1.WarehouseClients.overrides:type_name -> floeberg.state.v1.WarehouseClients.OverridesEntry
-	30, // 4: floeberg.state.v1.Namespace.properties:type_name -> floeberg.state.v1.Namespace.PropertiesEntry
-	9,  // 5: floeberg.state.v1.Table.folders:type_name -> floeberg.state.v1.Folder
-	0,  // 6: floeberg.state.v1.Table.origin:type_name -> floeberg.state.v1.TableOrigin
-	14, // 7: floeberg.state.v1.APIKey.creator:type_name -> floeberg.state.v1.KeyCreator
-	17, // 8: floeberg.state.v1.Answer.failure:type_name -> floeberg.state.v1.Failure
-	16, // 9: floeberg.state.v1.Answer.done:type_name -> floeberg.state.v1.Done
-	7,  // 10: floeberg.state.v1.Answer.namespace:type_name -> floeberg.state.v1.Namespace
-	18, // 11: floeberg.state.v1.Answer.properties:type_name -> floeberg.state.v1.PropertiesChange
-	19, // 12: floeberg.state.v1.Answer.table:type_name -> floeberg.state.v1.TableAnswer
-	20, // 13: floeberg.state.v1.Answer.view:type_name -> floeberg.state.v1.ViewAnswer
-	21, // 14: floeberg.state.v1.Answer.warehouse:type_name -> floeberg.state.v1.WarehouseAnswer
-	4,  // 15: floeberg.state.v1.WarehouseAnswer.warehouse:type_name -> floeberg.state.v1.Warehouse
-	26, // 16: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
-	1,  // 17: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
-	23, // 18: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
-	24, // 19: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
-	25, // 20: floeberg.state.v1.TaskProgress.results:type_name -> floeberg.state.v1.JobResult
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	3,  // 0: floeberg.state.v1.Cluster.successor:type_name -> floeberg.state.v1.Successor
+	7,  // 1: floeberg.state.v1.Warehouse.store:type_name -> floeberg.state.v1.WarehouseStore
+	6,  // 2: floeberg.state.v1.Warehouse.clients:type_name -> floeberg.state.v1.WarehouseClients
+	29, // 3: floeberg.state.v1.WarehouseClients.defaults:type_name -> floeberg.state.v1.WarehouseClients.DefaultsEntry
+	30, // 4: floeberg.state.v1.WarehouseClients.overrides:type_name -> floeberg.state.v1.WarehouseClients.OverridesEntry
+	31, // 5: floeberg.state.v1.Namespace.properties:type_name -> floeberg.state.v1.Namespace.PropertiesEntry
+	10, // 6: floeberg.state.v1.Table.folders:type_name -> floeberg.state.v1.Folder
+	0,  // 7: floeberg.state.v1.Table.origin:type_name -> floeberg.state.v1.TableOrigin
+	15, // 8: floeberg.state.v1.APIKey.creator:type_name -> floeberg.state.v1.KeyCreator
+	18, // 9: floeberg.state.v1.Answer.failure:type_name -> floeberg.state.v1.Failure
+	17, // 10: floeberg.state.v1.Answer.done:type_name -> floeberg.state.v1.Done
+	8,  // 11: floeberg.state.v1.Answer.namespace:type_name -> floeberg.state.v1.Namespace
+	19, // 12: floeberg.state.v1.Answer.properties:type_name -> floeberg.state.v1.PropertiesChange
+	20, // 13: floeberg.state.v1.Answer.table:type_name -> floeberg.state.v1.TableAnswer
+	21, // 14: floeberg.state.v1.Answer.view:type_name -> floeberg.state.v1.ViewAnswer
+	22, // 15: floeberg.state.v1.Answer.warehouse:type_name -> floeberg.state.v1.WarehouseAnswer
+	5,  // 16: floeberg.state.v1.WarehouseAnswer.warehouse:type_name -> floeberg.state.v1.Warehouse
+	27, // 17: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
+	1,  // 18: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
+	24, // 19: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
+	25, // 20: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
+	26, // 21: floeberg.state.v1.TaskProgress.results:type_name -> floeberg.state.v1.JobResult
+	22, // [22:22] is the sub-list for method output_type
+	22, // [22:22] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_record_proto_init() }
@@ -2836,7 +2916,7 @@ func file_fsm_state_record_proto_init() {
 	if File_fsm_state_record_proto != nil {
 		return
 	}
-	file_fsm_state_record_proto_msgTypes[13].OneofWrappers = []any{
+	file_fsm_state_record_proto_msgTypes[14].OneofWrappers = []any{
 		(*Answer_Failure)(nil),
 		(*Answer_Done)(nil),
 		(*Answer_Namespace)(nil),
@@ -2847,7 +2927,7 @@ func file_fsm_state_record_proto_init() {
 		(*Answer_Warehouse)(nil),
 		(*Answer_TaskId)(nil),
 	}
-	file_fsm_state_record_proto_msgTypes[20].OneofWrappers = []any{
+	file_fsm_state_record_proto_msgTypes[21].OneofWrappers = []any{
 		(*Task_Purge)(nil),
 	}
 	type x struct{}
@@ -2856,7 +2936,7 @@ func file_fsm_state_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_record_proto_rawDesc), len(file_fsm_state_record_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -177,6 +177,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	figures := []func() ops.Figures{a.maintenanceFigures(), a.historyFigures()}
 	if a.backups != nil {
 		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus
+		operated.Warnings = append(operated.Warnings, a.backups.RevertProblems)
 		figures = append(figures, a.backups.Figures)
 	}
 	status := metrics.NewClusterStatus(operated.Status)
@@ -222,6 +223,9 @@ func (a *App) warnings() []string {
 	}
 	if a.settings.Differ.Load() {
 		out = append(out, "settings differ between nodes: floeberg cluster status names them")
+	}
+	if a.node.Successor() != "" {
+		out = append(out, "this cluster takes no changes, because another one was recovered from it")
 	}
 	if len(a.node.ForeignNodes()) > 0 {
 		out = append(out, "nodes of another cluster answer in this one's network")

@@ -30,10 +30,24 @@ func (a *App) startMaintenance(context.Context) error {
 	maintain := a.maintain()
 	a.tasks.Register(purge.Kind(), maintain.Kind(), maintain.MeasureKind())
 	a.schedule = &maintenance.Schedule{Catalog: a.catalog, Ledger: a.ledger, Tasks: a.tasks}
-	a.cleanup.background("scheduling maintenance", a.logger, func(ctx context.Context) {
+	a.cleanup.background("scheduling maintenance", a.logger, a.afterComparison(func(ctx context.Context) {
 		a.schedule.KeepScheduling(ctx, a.node.Leads, a.logger.With("component", "catalog"))
-	})
+	}))
 	return nil
+}
+
+// afterComparison delays a leader's work that starts deletions until the backup store could show a revert.
+func (a *App) afterComparison(work func(context.Context)) func(context.Context) {
+	if a.backups == nil {
+		return work
+	}
+	return func(ctx context.Context) {
+		select {
+		case <-a.backups.Compared():
+			work(ctx)
+		case <-ctx.Done():
+		}
+	}
 }
 
 // maintain returns the kind of task that maintains tables.

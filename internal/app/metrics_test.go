@@ -161,6 +161,7 @@ func TestSnapshotStoreMetrics(t *testing.T) {
 	for _, series := range []string{
 		`floeberg_snapshot_age_seconds`, `floeberg_snapshot_upload_failures_total`, `floeberg_log_archive_gap`, `floeberg_log_archive_pending`,
 		`floeberg_log_archive_failures_total`, `floeberg_state_divergence`, `floeberg_audit_sink_waiting_records{sink="file"}`,
+		`floeberg_cluster_superseded`, `floeberg_cluster_predecessor_hosts`,
 	} {
 		if _, there := all[series]; !there {
 			t.Errorf("%s is missing", series)

@@ -185,6 +185,8 @@ func (l *Ledger) Apply(ctx context.Context, tx *command.Transaction) (revision u
 	res, err := l.Propose(ctx, tx)
 	if err == nil {
 		revision = res.Revision
+	} else if KindOf(err) == KindUnavailable && errors.Is(err, cluster.ErrSuperseded) {
+		return 0, err
 	} else if res.Outcome != command.Rejected || res.Failed == command.Malformed {
 		return 0, RefuseBecause(KindUnavailable, err, "The log did not confirm the change in time; try again")
 	}
@@ -193,6 +195,9 @@ func (l *Ledger) Apply(ctx context.Context, tx *command.Transaction) (revision u
 	}
 	return revision, nil
 }
+
+const supersededText = "This cluster takes no changes, because another cluster was recovered from one of its nodes; nothing was changed. " +
+	"Use that cluster, or keep this one: floeberg cluster status has the steps"
 
 // notApplied turns an error of a proposal into a refusal. Only errors that are known
 // to mean "nothing was proposed" say so, because clients retry then. Every other error
@@ -206,6 +211,8 @@ func notApplied(err error) error {
 		return RefuseBecause(KindUnavailable, err, "This node's disk hangs and nothing was changed; ask another node")
 	case errors.Is(err, cluster.ErrUnavailable) && errors.Is(err, cluster.ErrDisk):
 		return RefuseBecause(KindUnavailable, err, "This node's disk is full or too slow and nothing was changed; ask another node")
+	case errors.Is(err, cluster.ErrUnavailable) && errors.Is(err, cluster.ErrSuperseded):
+		return RefuseBecause(KindUnavailable, err, supersededText)
 	case errors.Is(err, cluster.ErrBusy):
 		return RefuseBecause(KindBusy, err, "Too many changes are waiting; nothing was changed, try again")
 	case errors.Is(err, cluster.ErrUnavailable), errors.Is(err, cluster.ErrInvalidTransaction):

@@ -38,6 +38,9 @@ func readSettings(v *state.View) (*clusterSettings, error) {
 		s.delayMs = *rec.DeleteDelayMs
 	}
 	switch {
+	case rec.Paused && rec.Revert != nil:
+		s.paused = "maintenance is paused since the cluster was reverted, because it would delete the files of the abandoned commits; " +
+			"if nobody needs them, run floeberg maintenance resume"
 	case v.HoldsMaintenance(rec):
 		s.paused = "maintenance is paused since a restore or a recovery, because it would delete the files of later commits and those of the original cluster; " +
 			"if nobody needs them, run floeberg maintenance resume"
@@ -89,7 +92,7 @@ func (s *Schedule) Configure(ctx context.Context, ch ledger.Change, req Settings
 		}
 		if req.Paused != nil {
 			if rec.Paused = *req.Paused; !rec.Paused {
-				rec.Resumed = p.View.History.Continued
+				rec.Resumed, rec.Revert = p.View.History.Continued, nil
 			}
 		}
 		rec.IntervalMs = cmp.Or(uint64(req.Interval.Milliseconds()), rec.IntervalMs)

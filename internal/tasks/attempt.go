@@ -153,6 +153,13 @@ func (a *Attempt) reload() (*state.TaskLease, error) {
 	if !ok || !bytes.Equal(record.GetLease().GetId(), a.lease) {
 		return nil, errLost
 	}
+	own, _, err := v.Cluster()
+	if err != nil {
+		return nil, err
+	}
+	if own.GetSuccessor() != nil {
+		return nil, fmt.Errorf("%w: the cluster has a successor, which may need the files", errLost)
+	}
 	// The revision is a new one if a renewal with an unknown outcome was applied.
 	a.record, a.revision = record, revision
 	return record.Lease, nil

@@ -33,8 +33,9 @@ type Bases interface {
 
 // ArchiverOptions configure an Archiver.
 type ArchiverOptions struct {
-	// Archive returns the destination, or an error while that is unknown. Required.
-	Archive func() (*Archive, error)
+	// Archive returns the destination, or an error while that is unknown. It is called before each write, after the
+	// entries were read, and may return another folder then. Required.
+	Archive func(context.Context) (*Archive, error)
 	// Log is this node's log. Required.
 	Log Entries
 	// Bases are the snapshots beside the archive. Required.
@@ -87,7 +88,8 @@ type Archiver struct {
 	flushing sync.Mutex
 	// next is the next entry to archive, or 0 if it is unknown. prevTerm is the term of the entry before it, or 0.
 	next, prevTerm uint64
-	based          bool // there is a snapshot to which the archived entries can be applied
+	folder         string // of the archive to which next refers
+	based          bool   // there is a snapshot to which the archived entries can be applied
 	gap            *Gap
 	failures       int
 	pruned         time.Time
@@ -217,12 +219,12 @@ func (a *Archiver) Flush(ctx context.Context) error {
 }
 
 func (a *Archiver) flush(ctx context.Context) error {
-	to, err := a.opts.Archive()
-	if err != nil {
-		return err
-	}
 	if a.next == 0 || !a.based {
-		if err := a.findNextEntry(ctx, to); err != nil {
+		to, err := a.opts.Archive(ctx)
+		if err == nil {
+			err = a.findNextEntry(ctx, to)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -240,13 +242,21 @@ func (a *Archiver) flush(ctx context.Context) error {
 		if len(entries) == 0 {
 			return a.closeGap(ctx)
 		}
-		if err := a.write(ctx, to, entries); err != nil {
+		if err := a.write(ctx, entries); err != nil {
 			return err
 		}
 	}
 }
 
-func (a *Archiver) write(ctx context.Context, to *Archive, entries []fsm.Entry) error {
+// write archives entries. If the destination has changed, it only finds the next entry for the new one.
+func (a *Archiver) write(ctx context.Context, entries []fsm.Entry) error {
+	to, err := a.opts.Archive(ctx)
+	if err != nil {
+		return err
+	}
+	if to.folder() != a.folder {
+		return a.findNextEntry(ctx, to)
+	}
 	s, size, err := to.Write(ctx, a.prevTerm, entries)
 	if err != nil {
 		return err
@@ -294,7 +304,7 @@ func (a *Archiver) findNextEntry(ctx context.Context, to *Archive) error {
 		// The first snapshot may be older than the entries committed by now.
 		a.next, a.prevTerm = 1, 0
 	}
-	a.gap = nil
+	a.folder, a.gap = to.folder(), nil
 	if a.based = ok; ok {
 		a.gap = findGap(segments, newest.Index, a.next)
 	} else {
@@ -383,7 +393,7 @@ func (a *Archiver) prune(ctx context.Context) {
 		return
 	}
 	a.pruned = time.Now()
-	to, err := a.opts.Archive()
+	to, err := a.opts.Archive(ctx)
 	var gone int
 	if err == nil {
 		var oldest Position

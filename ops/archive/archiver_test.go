@@ -79,7 +79,7 @@ type running struct {
 
 func (r *running) start(i int) {
 	a, err := archive.StartArchiver(archive.ArchiverOptions{
-		Archive: func() (*archive.Archive, error) { return r.archive, nil },
+		Archive: func(context.Context) (*archive.Archive, error) { return r.archive, nil },
 		Log:     r.c.Node(i), Bases: r.bases, LogCut: cluster.ErrLogCut,
 		Interval: 10 * time.Millisecond, PruneInterval: 20 * time.Millisecond,
 	})
@@ -281,7 +281,7 @@ func TestNewLeaderWithALongInterval(t *testing.T) {
 		to := over(t, fileStore(t, p), "file://"+parent(p), nil)
 		c := clustertest.Start(t, clustertest.Options{Nodes: 1})
 		a, err := archive.StartArchiver(archive.ArchiverOptions{
-			Archive: func() (*archive.Archive, error) { return to, nil },
+			Archive: func(context.Context) (*archive.Archive, error) { return to, nil },
 			Log:     c.Node(0), Bases: &bases{ok: true}, LogCut: cluster.ErrLogCut, Interval: time.Hour,
 		})
 		if err != nil {

@@ -11,4 +11,5 @@
 // never contradict each other: a leader that was deposed during an upload, or one that does not know what its predecessor
 // finished, at most writes some entries twice. The only exception is a cluster that lost its quorum and was recovered by
 // force. It may have lost archived entries and reuses their indexes in a higher term; readers follow the higher term.
+// After a revert of all machines even the terms repeat, so the cluster continues in another folder; see package backup.
 package archive

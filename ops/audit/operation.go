@@ -36,7 +36,7 @@ func Operations() []string {
 		CreateWarehouse UpdateWarehouse DeleteWarehouse
 		CreateKey RotateKey RevokeKey
 		PutPolicies RollbackPolicies
-		JoinCluster LeaveCluster RemoveMember PromoteMember DemoteMember TransferLeadership FinishUpgrade SetTime SetLogLevel
+		JoinCluster LeaveCluster RemoveMember PromoteMember DemoteMember TransferLeadership FinishUpgrade SetTime KeepCluster SetLogLevel
 		InstallGossipKey UseGossipKey RemoveGossipKey RotateSecrets
 		CreateBackup VerifyBackup RestoreBackup
 		CancelTask`)

@@ -79,6 +79,11 @@ func (v *Repository) Create(ctx context.Context, from Source, about About, progr
 	if err := v.Check(ctx, m, progress); err != nil {
 		return nil, v.discard(ctx, m, fmt.Errorf("the uploaded backup failed its check: %w", err))
 	}
+	line, err := v.Mark(ctx)
+	if err != nil {
+		return nil, v.discard(ctx, m, err)
+	}
+	m.Line = line
 	data, err := m.encode()
 	if err != nil {
 		return nil, err

@@ -6,6 +6,12 @@
 //	<root>/<cluster id>/snapshots/<id>.snapshot.age   the same, encrypted
 //	<root>/<cluster id>/snapshots/<id>.json           the manifest
 //
+// A revert of all machines makes the cluster use its indexes again. So snapshots and archived log belong to a line, and each
+// revert begins a new one. Snapshots of earlier lines are abandoned. The newest mark names the current line:
+//
+//	<root>/<cluster id>/marks/<line>-<fingerprint>   the last entry that a leader had when it wrote to the store
+//	<root>/<cluster id>/log/, line-<n>/log/          the archived log of line 0, and of line n
+//
 // The manifest is written last, after the upload has been read back and compared. So a snapshot with a manifest is
 // complete and was checked; an object without one is a leftover. Names are never used twice.
 package backup

@@ -25,6 +25,11 @@ type KeeperOptions struct {
 	// Source is this node's state. Revision returns the revision of its last change. Required.
 	Source   Source
 	Revision func() (uint64, error)
+	// Log and Reverted are those of Options.
+	Log      Log
+	Reverted func(context.Context, Revert) error
+	// KeepsAbandoned returns the present value of Retention.Abandoned. It may be nil.
+	KeepsAbandoned func() bool
 	// About returns the origin for manifests; its Node is this node. Required.
 	About func() About
 	// Leading reports whether this node writes snapshots now. Required.
@@ -92,6 +97,8 @@ type Keeper struct {
 	failed   error
 	retry    time.Time
 	writing  bool
+
+	comparisons comparisons
 }
 
 // StartKeeper starts a node's keeper.
@@ -104,6 +111,8 @@ func StartKeeper(opts KeeperOptions) (*Keeper, error) {
 	opts.PollInterval = cmp.Or(opts.PollInterval, 2*time.Second)
 	opts.RetryAfter = cmp.Or(opts.RetryAfter, 5*time.Second)
 	k := &Keeper{opts: opts, ops: newOperations(opts.About().Node, time.Now, opts.Logger), started: time.Now()}
+	compared := make(chan struct{})
+	k.comparisons = comparisons{ended: compared, end: sync.OnceFunc(func() { close(compared) })}
 	k.ops.group.Go(func() { background.Run(k.ops.ctx, opts.Logger, k.run) })
 	return k, nil
 }
@@ -126,14 +135,15 @@ func (k *Keeper) run(ctx context.Context) {
 
 // poll starts a snapshot if one is due.
 func (k *Keeper) poll(ctx context.Context) {
-	v, err := k.open()
+	v, err := k.Repository()
 	if err != nil {
 		return // The node does not know its cluster yet.
 	}
+	newLine := k.compare(ctx, v)
 	k.mu.Lock()
 	// Until a node has seen a snapshot, it could report no age if the store went away.
 	unknown := k.listFailed != nil || k.newest == nil
-	stale := time.Since(k.listed) >= refreshEvery || unknown && time.Since(k.listed) >= k.opts.RetryAfter
+	stale := newLine || time.Since(k.listed) >= refreshEvery || unknown && time.Since(k.listed) >= k.opts.RetryAfter
 	k.mu.Unlock()
 	if stale {
 		k.refresh(ctx, v)
@@ -166,8 +176,8 @@ func (k *Keeper) poll(ctx context.Context) {
 	}
 }
 
-// open returns the cluster's repository once the node knows its cluster.
-func (k *Keeper) open() (*Repository, error) {
+// Repository returns the cluster's repository once the node knows its cluster.
+func (k *Keeper) Repository() (*Repository, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	id := k.opts.ClusterID()
@@ -179,6 +189,7 @@ func (k *Keeper) open() (*Repository, error) {
 	}
 	v, err := Open(Options{
 		Store: k.opts.Store, Root: k.opts.Root, ClusterID: id, Others: k.opts.About().Predecessors, Keys: k.opts.Keys, Now: k.opts.Now, Logger: k.opts.Logger,
+		Log: k.opts.Log, Reverted: k.opts.Reverted,
 	})
 	if err != nil {
 		return nil, err
@@ -203,11 +214,9 @@ func (k *Keeper) refresh(ctx context.Context, v *Repository) {
 		return
 	}
 	before := k.newest
-	k.newest = nil
-	if len(l.Snapshots) == 0 {
+	if k.newest = l.Newest(); k.newest == nil {
 		return
 	}
-	k.newest = l.Snapshots[0]
 	if before == nil || before.ID != k.newest.ID {
 		// Another node was able to write one, so reset the failures.
 		k.failures, k.failed = 0, nil
@@ -250,7 +259,9 @@ func (k *Keeper) write(ctx context.Context, v *Repository, progress Progress) (*
 	}
 	k.opts.Logger.Info("backup written and checked", "id", m.ID,
 		"index", m.Index, "bytes", m.Bytes, "took", took)
-	gone, err := v.Prune(ctx, k.opts.Retention)
+	keep := k.opts.Retention
+	keep.Abandoned = k.opts.KeepsAbandoned != nil && k.opts.KeepsAbandoned()
+	gone, err := v.Prune(ctx, keep)
 	if err != nil && ctx.Err() == nil {
 		// The next snapshot triggers another attempt.
 		k.opts.Logger.Warn("deleting old backups failed; the next backup triggers a retry", "error", err)

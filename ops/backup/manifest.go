@@ -19,6 +19,9 @@ type Manifest struct {
 	// ID is the snapshot's name in its cluster's folder.
 	ID        string `json:"id"`
 	ClusterID string `json:"cluster_id"`
+	Line      uint64 `json:"line,omitempty" doc:"Each revert of all machines begins a new line of backups. Missing for the first, 0."`
+	// Abandoned is not stored: a listing sets it.
+	Abandoned bool `json:"abandoned,omitempty" doc:"The backup is of an earlier line, and may have changes that the cluster has lost. Only a restore that names it uses it."`
 
 	// Index and Term are those of the last log entry in the snapshot, Revision that of the last change.
 	Index         uint64    `json:"index" doc:"The last log entry in the backup."`
@@ -65,6 +68,9 @@ func (m *Manifest) Summary() string {
 			text += ", nodes"
 		}
 		text += " " + member.Address
+	}
+	if m.Abandoned {
+		text += ", abandoned"
 	}
 	return text + m.Origin()
 }

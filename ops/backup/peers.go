@@ -130,7 +130,7 @@ func (k *Keeper) Create(ctx context.Context, key string) (*Operation, error) {
 }
 
 func (k *Keeper) startCreate(key string) (Operation, error) {
-	v, err := k.open()
+	v, err := k.Repository()
 	if err != nil {
 		return Operation{}, err
 	}
@@ -147,7 +147,7 @@ func (k *Keeper) startCreate(key string) (Operation, error) {
 // Verify starts a test restore of a snapshot into a scratch state on this node, and returns once that is started. The
 // key works as in Create.
 func (k *Keeper) Verify(ctx context.Context, id, key string) (*Operation, error) {
-	v, err := k.open()
+	v, err := k.Repository()
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +228,7 @@ func (k *Keeper) Operations(ctx context.Context) []Operation {
 
 // Find returns a snapshot by its id.
 func (k *Keeper) Find(ctx context.Context, id string) (*Manifest, error) {
-	v, err := k.open()
+	v, err := k.Repository()
 	if err != nil {
 		return nil, err
 	}
@@ -237,7 +237,7 @@ func (k *Keeper) Find(ctx context.Context, id string) (*Manifest, error) {
 
 // List lists the snapshots of this cluster and of those from which it was recovered.
 func (k *Keeper) List(ctx context.Context) (*Listing, error) {
-	v, err := k.open()
+	v, err := k.Repository()
 	if err != nil {
 		return nil, err
 	}

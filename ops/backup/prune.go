@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"fmt"
+	"math"
 	"time"
 )
 
@@ -12,6 +13,8 @@ type Retention struct {
 	Keep int
 	// MaxAge is their maximum age; 0 means no limit.
 	MaxAge time.Duration
+	// Abandoned keeps all snapshots of earlier lines. Otherwise they count as the oldest.
+	Abandoned bool
 }
 
 // leftoverAge is the age, by the store's clock, from which an object without a manifest or an unfinished upload is a
@@ -27,12 +30,15 @@ func (v *Repository) Prune(ctx context.Context, keep Retention) ([]string, error
 	}
 	now := v.opts.Now()
 	var ids, manifests, objects []string
+	keptLines := make(map[uint64]bool)
 	for i, m := range l.Snapshots {
 		over := keep.Keep > 0 && i >= keep.Keep || keep.MaxAge > 0 && now.Sub(m.Time) > keep.MaxAge
-		if i > 0 && over {
-			ids = append(ids, m.ID)
-			manifests, objects = append(manifests, v.manifestAt(m.ID)), append(objects, v.objectAt(m))
+		if i == 0 || !over || m.Abandoned && keep.Abandoned {
+			keptLines[m.Line] = true
+			continue
 		}
+		ids = append(ids, m.ID)
+		manifests, objects = append(manifests, v.manifestAt(m.ID)), append(objects, v.objectAt(m))
 	}
 	for _, object := range l.leftovers {
 		if now.Sub(object.Modified) > leftoverAge {
@@ -48,8 +54,30 @@ func (v *Repository) Prune(ctx context.Context, keep Retention) ([]string, error
 			return nil, err
 		}
 	}
+	if !keep.Abandoned {
+		if err := v.pruneLogs(ctx, l.Line, keptLines); err != nil {
+			return ids, fmt.Errorf("the archived log of an abandoned line could not be removed from the store: %w", err)
+		}
+	}
 	if _, err := v.opts.Store.AbortUploads(ctx, v.folder(), now.Add(-leftoverAge)); err != nil {
 		return ids, fmt.Errorf("unfinished uploads could not be removed from the store: %w", err)
 	}
 	return ids, nil
+}
+
+// pruneLogs deletes the archived logs of the lines before the current one that have no snapshot left.
+func (v *Repository) pruneLogs(ctx context.Context, current uint64, kept map[uint64]bool) error {
+	for line := range current {
+		if kept[line] {
+			continue
+		}
+		log, err := v.Archive(line)
+		if err == nil {
+			_, err = log.Prune(ctx, math.MaxUint64)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -40,6 +40,10 @@ type Options struct {
 	Others []string
 	// Keys encrypt the snapshots unless they are nil.
 	Keys *Keys
+	// Log is compared with the store before each write. If it is nil, all snapshots are of line 0.
+	Log Log
+	// Reverted is called before a new line begins, which an error prevents. Required with Log.
+	Reverted func(context.Context, Revert) error
 	// FullSpeed works without pauses: for machines that have nothing else to do.
 	FullSpeed bool
 	// Now returns the current time. Default: time.Now.
@@ -102,12 +106,37 @@ type Damage struct {
 
 // Listing is the content of a repository.
 type Listing struct {
-	// Snapshots are intact, judged by the objects' sizes. The newest comes first.
+	// Snapshots are intact, judged by the objects' sizes. The newest comes first: by line, and then by the position in the log.
 	Snapshots []*Manifest
+	// Line is the current line of the repository's own cluster.
+	Line uint64
 	// Damaged snapshots have a manifest but can't be used.
 	Damaged []Damage
 
 	leftovers []storage.Object
+}
+
+// OfLine returns the snapshots of one line, the newest first. The listing must be of one cluster.
+func (l *Listing) OfLine(line uint64) []*Manifest {
+	return slices.DeleteFunc(slices.Clone(l.Snapshots), func(m *Manifest) bool { return m.Line != line })
+}
+
+// Newest returns the newest snapshot of the current line; nil if there is none.
+func (l *Listing) Newest() *Manifest {
+	if len(l.Snapshots) == 0 || l.Snapshots[0].Abandoned {
+		return nil
+	}
+	return l.Snapshots[0]
+}
+
+// AbandonedHint is a suffix for the error that a snapshot or a point is missing. It is "" if no snapshot is abandoned.
+func (l *Listing) AbandonedHint() string {
+	i := slices.IndexFunc(l.Snapshots, func(m *Manifest) bool { return m.Abandoned })
+	if i < 0 {
+		return ""
+	}
+	return fmt.Sprintf("; the cluster was reverted, so a backup from before that, such as %s, is used only if you name it: floeberg backup list shows them as abandoned",
+		l.Snapshots[i].ID)
 }
 
 // List lists the snapshots.
@@ -139,6 +168,7 @@ func (v *Repository) List(ctx context.Context) (*Listing, error) {
 		case err != nil:
 			return nil, err
 		}
+		l.Line = max(l.Line, m.Line)
 		size, there := sizes[v.objectAt(m)]
 		used[v.objectAt(m)] = there
 		switch {
@@ -149,6 +179,9 @@ func (v *Repository) List(ctx context.Context) (*Listing, error) {
 		default:
 			l.Snapshots = append(l.Snapshots, m)
 		}
+	}
+	if err := v.findAbandoned(ctx, &l); err != nil {
+		return nil, err
 	}
 	slices.SortFunc(l.Snapshots, newestFirst)
 	slices.SortFunc(l.Damaged, func(a, b Damage) int { return cmp.Compare(b.ID, a.ID) })
@@ -165,7 +198,23 @@ func (v *Repository) List(ctx context.Context) (*Listing, error) {
 	return &l, nil
 }
 
-// ListAll lists the snapshots of all clusters.
+// findAbandoned sets the current line, which may have no snapshot yet, and labels the snapshots of earlier ones.
+func (v *Repository) findAbandoned(ctx context.Context, l *Listing) error {
+	marks, err := v.marks(ctx)
+	for _, m := range marks {
+		l.Line = max(l.Line, m.line)
+	}
+	for i, m := range l.Snapshots {
+		if m.Line < l.Line {
+			abandoned := *m
+			abandoned.Abandoned = true
+			l.Snapshots[i] = &abandoned
+		}
+	}
+	return err
+}
+
+// ListAll lists the snapshots of all clusters. Those of each cluster keep their order.
 func (v *Repository) ListAll(ctx context.Context) (*Listing, error) {
 	all, err := v.List(ctx)
 	for _, other := range v.others {
@@ -173,16 +222,26 @@ func (v *Repository) ListAll(ctx context.Context) (*Listing, error) {
 		if err = errors.Join(err, failed); err != nil {
 			return nil, err
 		}
-		all.Snapshots, all.Damaged = append(all.Snapshots, l.Snapshots...), append(all.Damaged, l.Damaged...)
-	}
-	if err == nil {
-		slices.SortFunc(all.Snapshots, newestFirst)
+		all.Snapshots, all.Damaged = mergeByTime(all.Snapshots, l.Snapshots), append(all.Damaged, l.Damaged...)
 	}
 	return all, err
 }
 
+// mergeByTime merges two listings, and keeps the order of each.
+func mergeByTime(a, b []*Manifest) (merged []*Manifest) {
+	for len(a) > 0 && len(b) > 0 {
+		if b[0].Time.After(a[0].Time) {
+			merged, b = append(merged, b[0]), b[1:]
+		} else {
+			merged, a = append(merged, a[0]), a[1:]
+		}
+	}
+	return slices.Concat(merged, a, b)
+}
+
+// newestFirst orders the snapshots of one cluster. Their time does not count, because it can go back.
 func newestFirst(a, b *Manifest) int {
-	return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(b.Index, a.Index), b.CreatedAt.Compare(a.CreatedAt))
+	return cmp.Or(cmp.Compare(b.Line, a.Line), cmp.Compare(b.Term, a.Term), cmp.Compare(b.Index, a.Index), b.CreatedAt.Compare(a.CreatedAt))
 }
 
 // NewestID can be used as the id of the newest snapshot.
@@ -196,25 +255,40 @@ func (v *Repository) Find(ctx context.Context, id string) (*Manifest, error) {
 		for i := 0; err == nil && len(l.Snapshots) == 0 && i < len(v.others); i++ {
 			l, err = v.others[i].List(ctx)
 		}
-		if err == nil && len(l.Snapshots) == 0 {
-			err = fmt.Errorf("%w: there is none for cluster %s in %s", ErrNoSnapshot, v.opts.ClusterID, v.opts.Root)
+		if err == nil && l.Newest() == nil {
+			err = fmt.Errorf("%w: there is none for cluster %s in %s%s", ErrNoSnapshot, v.opts.ClusterID, v.opts.Root, l.AbandonedHint())
 		}
 		if err != nil {
 			return nil, err
 		}
-		return l.Snapshots[0], nil
+		return l.Newest(), nil
 	}
 	if id == "" || strings.ContainsRune(id, '/') {
 		return nil, fmt.Errorf("%w: %q is not a valid id", ErrNoSnapshot, id)
 	}
-	m, err := v.manifest(ctx, id)
+	m, err := v.labeledManifest(ctx, id)
 	for i := 0; errors.Is(err, storage.ErrNotFound) && i < len(v.others); i++ {
-		m, err = v.others[i].manifest(ctx, id)
+		m, err = v.others[i].labeledManifest(ctx, id)
 	}
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil, fmt.Errorf("%w: there is no %q for cluster %s in %s", ErrNoSnapshot, id, v.opts.ClusterID, v.opts.Root)
 	}
 	return m, err
+}
+
+// labeledManifest returns a manifest that says whether it is abandoned.
+func (v *Repository) labeledManifest(ctx context.Context, id string) (*Manifest, error) {
+	m, err := v.manifest(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	l, err := v.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	labeled := *m
+	labeled.Abandoned = m.Line < l.Line
+	return &labeled, nil
 }
 
 // maxManifest is larger than any manifest, with the most nodes and keys.

@@ -107,13 +107,6 @@ func planFrom(ctx context.Context, place *Place, source string, r Request) (_ *p
 	}); err != nil {
 		return nil, err
 	}
-	opts := archive.Options{Store: place.Store, Folder: backup.ClusterFolder(place.Root, source), ClusterID: source}
-	if place.Keys != nil {
-		opts.Keys = place.Keys
-	}
-	if p.archive, err = archive.Open(opts); err != nil {
-		return nil, err
-	}
 	if err := p.choose(ctx); err != nil {
 		return nil, err
 	}
@@ -124,7 +117,7 @@ func planFrom(ctx context.Context, place *Place, source string, r Request) (_ *p
 	return p, nil
 }
 
-// choose chooses the snapshot.
+// choose chooses the snapshot, and the archive of its line. An abandoned line is used only if the request names one of its snapshots.
 func (p *plan) choose(ctx context.Context) error {
 	l, err := p.backups.List(ctx)
 	if err != nil {
@@ -143,20 +136,27 @@ func (p *plan) choose(ctx context.Context) error {
 		if p.snapshot, err = p.backups.Find(ctx, p.request.Snapshot); err != nil {
 			return err
 		}
-	case len(l.Snapshots) == 0:
-		return errors.Join(fmt.Errorf("%w: cluster %s has no complete one in %s", backup.ErrNoSnapshot, p.backups.ClusterID(), p.place.Root), damaged)
+	case l.Newest() == nil:
+		return errors.Join(fmt.Errorf("%w: cluster %s has no complete one in %s%s", backup.ErrNoSnapshot, p.backups.ClusterID(), p.place.Root, l.AbandonedHint()), damaged)
 	}
 	if !p.request.pointInTime() {
 		if p.snapshot == nil {
-			p.snapshot = l.Snapshots[0]
+			p.snapshot = l.Newest()
 		}
 		return nil
+	}
+	line, hint := l.Line, l.AbandonedHint()
+	if p.snapshot != nil {
+		line, hint = p.snapshot.Line, ""
+	}
+	if p.archive, err = p.backups.Archive(line); err != nil {
+		return err
 	}
 	segments, err := p.archive.List(ctx)
 	if err != nil {
 		return err
 	}
-	c := &coverage{plan: p, snapshots: l.Snapshots, segments: segments}
+	c := &coverage{plan: p, snapshots: l.OfLine(line), segments: segments, hint: hint}
 	if p.snapshot == nil {
 		p.snapshot = c.newestBefore()
 	}
@@ -168,6 +168,7 @@ type coverage struct {
 	plan      *plan
 	snapshots []*backup.Manifest // newest first
 	segments  []archive.Segment
+	hint      string // names the points of other lines
 }
 
 // newestBefore returns the newest snapshot that is not after the requested point, or nil.
@@ -258,7 +259,7 @@ func (c *coverage) refuse(ctx context.Context, why string) error {
 		}
 		ranges = append(ranges, fmt.Sprintf("index %d (%s) to %d (%s)", m.Index, format(m.Time), end, format(at)))
 	}
-	return fmt.Errorf("%w: %s: %s; of cluster %s there is %s", ErrOutOfRange, point, why, c.plan.backups.ClusterID(), strings.Join(ranges, ", and "))
+	return fmt.Errorf("%w: %s: %s; of cluster %s there is %s%s", ErrOutOfRange, point, why, c.plan.backups.ClusterID(), strings.Join(ranges, ", and "), c.hint)
 }
 
 // format formats a time so that it can be used in a request.

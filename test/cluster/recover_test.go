@@ -142,6 +142,7 @@ func TestRecover(t *testing.T) {
 
 // TestRecoverBesideTheMajority recovers a node whose cluster is alive. The command refuses that. If it
 // is forced, the others keep everything that they acknowledge, and both sides report the other.
+// The majority refuses changes until an operator keeps it.
 func TestRecoverBesideTheMajority(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})
@@ -177,6 +178,17 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 	}
 	must.Do(t, others, http.StatusOK, client.Get(others.NamespacePath(before)))
 	must.Do(t, s.At(i), http.StatusNotFound, client.Get(others.NamespacePath(before)))
+	await.True(t, "the majority to know its successor", func() bool {
+		code, stdout, _ := floeberg(t, s.Nodes[leader].URL, "cluster", "status")
+		return code == 1 && strings.Contains(stdout, "floeberg cluster keep")
+	})
+	create := client.Request{Method: http.MethodPost, Path: "/v1/default/namespaces", Body: client.Object{"namespace": []string{"refused"}}}
+	if res := must.Do(t, s.At(leader), http.StatusServiceUnavailable, create); !strings.Contains(string(res.Body), "recovered from one of its nodes") {
+		t.Errorf("the refusal is %s", res.Body)
+	}
+	if code, _, stderr := floeberg(t, s.Nodes[leader].URL, "cluster", "keep", "--yes"); code != 0 {
+		t.Fatalf("keep: %d %s", code, stderr)
+	}
 	must.Namespace(t, others)
 	must.Namespace(t, s.At(i))
 }

@@ -54,6 +54,8 @@ var causes = map[string]cause{
 	"FloebergSnapshotOld":        never,
 	"FloebergCertificateExpires": never,
 	"FloebergStatesDiffer":       never,
+	"FloebergReverted":           never,
+	"FloebergTwoClusters":        never,
 	"FloebergSecretsLocked":      never,
 	"FloebergMaintenanceBacklog": never,
 	"FloebergHistoryShort":       never,

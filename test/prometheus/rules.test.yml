@@ -144,6 +144,35 @@ tests:
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
   - interval: 1m
     input_series:
+      - {series: 'floeberg_cluster_reverted{job="floeberg",instance="n1"}', values: '0x10 1x10 0x10'}
+      - {series: 'floeberg_cluster_reverted{job="floeberg",instance="n2"}', values: '0x10 1x10 0x10'}
+    alert_rule_test:
+      - {alertname: FloebergReverted, eval_time: 10m}
+      - alertname: FloebergReverted
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: floeberg}
+            exp_annotations:
+              summary: "floeberg was reverted to an earlier state: its backup store has changes that it lacks."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#lines-of-backups
+      - {alertname: FloebergReverted, eval_time: 24m}
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_cluster_superseded{job="floeberg",instance="n1"}', values: '0x10 1x4 0x15'}
+      - {series: 'floeberg_cluster_predecessor_hosts{job="floeberg",instance="n1"}', values: '0x20 3x10'}
+    alert_rule_test:
+      - {alertname: FloebergTwoClusters, eval_time: 10m}
+      - alertname: FloebergTwoClusters
+        eval_time: 12m
+        exp_alerts: &two-clusters
+          - exp_labels: {severity: critical, job: floeberg}
+            exp_annotations:
+              summary: "In floeberg, nodes from before and after a recovery are running: the old ones refuse changes."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#two-clusters-after-a-recovery
+      - {alertname: FloebergTwoClusters, eval_time: 18m}
+      - {alertname: FloebergTwoClusters, eval_time: 22m, exp_alerts: *two-clusters}
+  - interval: 1m
+    input_series:
       - {series: 'floeberg_log_archive_gap{job="floeberg",instance="n1"}', values: '0x10 1x20'}
     alert_rule_test:
       - {alertname: FloebergLogNotArchived, eval_time: 10m}

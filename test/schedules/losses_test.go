@@ -137,7 +137,7 @@ func (r *run) mayGoUnnoticed(n *node, loss damage.Loss) bool {
 func (r *run) lose(n *node, loss damage.Loss, mayFork bool) {
 	r.journal.step("loss "+string(loss.Kind), "%s of %s; it may go unnoticed: %t", loss.Path, n, mayFork)
 	r.must(loss.Apply(r.c.Dir(n.index), n.oldCopy))
-	n.damaged, n.forgetful = true, true
+	n.damaged, n.forgetful, r.mayHaveLost = true, true, r.mayHaveLost || mayFork
 	r.model.update(func() {
 		delete(r.model.shown, n.id)
 		r.model.current.mayFork = mayFork

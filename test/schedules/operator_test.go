@@ -255,7 +255,8 @@ func (r *run) recoverFrom(survivor *node, split bool) {
 	})
 }
 
-// endSplit demands that both clusters work and that they warn of each other. Then it gives one of them up.
+// endSplit demands that both clusters work, that they warn of each other, and that the old one refuses changes. Then it
+// gives one of them up.
 func (r *run) endSplit() {
 	recovered := r.model.currentLineage()
 	isIn := func(l *lineage) func(*node) bool {
@@ -276,6 +277,8 @@ func (r *run) endSplit() {
 			return ""
 		case !slices.ContainsFunc(slices.Concat(newer, older), func(n *node) bool { return len(n.process.node.ForeignNodes()) > 0 }):
 			return "no node warns of another cluster"
+		case slices.ContainsFunc(older, takesChanges):
+			return "the old cluster takes changes"
 		case slices.ContainsFunc(older, isLeader):
 			totals.add("old majority beside a recovered cluster")
 			kept = oneOf(r.random, recovered, r.model.shownBy(older[0].id).lineage)
@@ -292,32 +295,67 @@ func (r *run) endSplit() {
 	r.model.update(func() { r.model.current = kept })
 	r.split = false
 	r.startAll()
+	if kept != recovered {
+		r.await("the old cluster to be kept", func() string {
+			n := r.pick(func(n *node) bool { return isReady(n) && n.process.node.Successor() != "" })
+			if n == nil {
+				return "no ready node knows the successor"
+			}
+			if err := request(n.process.node.Keep); err != nil {
+				return err.Error()
+			}
+			return ""
+		})
+	}
+}
+
+// takesChanges reports whether a node leads, and does not refuse a change because of a successor.
+func takesChanges(n *node) bool {
+	return isLeader(n) && !errors.Is(request(func(ctx context.Context) error { return n.process.propose(ctx, 0) }), cluster.ErrSuperseded)
 }
 
 // backedUp is a snapshot in the snapshot store.
 type backedUp struct {
-	place    *restore.Place
 	manifest *backup.Manifest
 	// has is a state that the node had shown before.
 	has point
 }
 
+// backUp adds a snapshot to the store of the schedule. A restore must choose the last one, although the store may have
+// later entries of an abandoned history.
 func (r *run) backUp() {
-	n := r.pick(func(n *node) bool { return isReady(n) && r.isSound(n) })
-	if n == nil || !r.isCalm() {
+	n := r.pick(func(n *node) bool { return isReady(n) && r.isSound(n) && !n.badDisk })
+	if n == nil || !r.isCalm() || request(n.process.node.CatchUp) != nil {
 		return
 	}
 	r.journal.step("backup", "on %s", named(n))
-	root := "file://" + r.t.TempDir()
-	store, err := storage.Open(root, storage.Config{})
-	r.must(err)
-	r.t.Cleanup(func() { r.must(store.Close()) })
+	if r.place == nil {
+		root := "file://" + r.t.TempDir()
+		store, err := storage.Open(root, storage.Config{})
+		r.must(err)
+		r.t.Cleanup(func() { r.must(store.Close()) })
+		r.place = &restore.Place{Store: store, Root: root}
+	}
 	has := r.model.shownBy(n.id)
-	repository, err := backup.Open(backup.Options{Store: store, Root: root, ClusterID: has.lineage.id, FullSpeed: true})
+	repository, err := backup.Open(backup.Options{
+		Store: r.place.Store, Root: r.place.Root, ClusterID: has.lineage.id, FullSpeed: true, Log: n.process.node,
+		Reverted: func(_ context.Context, found backup.Revert) error {
+			if r.journal.step("new line of backups", "%+v", found); !r.mayHaveLost {
+				r.journal.violation("false alarm: no machine was reverted")
+			}
+			return nil
+		},
+	})
 	r.must(err)
 	manifest, err := repository.Create(context.Background(), n.process.machine, backup.About{Node: n.id}, nil)
+	if errors.Is(err, cluster.ErrUnavailable) {
+		return // the leader was lost before the comparison with the store
+	}
 	r.must(err)
-	r.backup = &backedUp{&restore.Place{Store: store, Root: root}, manifest, has}
+	r.backup = &backedUp{manifest, has}
+	if newest, err := repository.Find(context.Background(), backup.NewestID); err != nil || newest.StateChecksum != manifest.StateChecksum {
+		r.fatalf("the newest backup is %+v, and not %+v: %v", newest, manifest, err)
+	}
 }
 
 // restore loses all folders, and restores the backup into a new cluster. A crash may interrupt that.
@@ -371,7 +409,7 @@ func (r *run) continueRestore(n *node, briefly bool) string {
 	p, b := n.process, r.backup
 	restorer, err := restore.New(restore.Options{
 		Ledger: p.ledger, Node: n.id, Scratch: filepath.Join(r.c.Dir(n.index), "scratch"), Logger: r.journal.logger,
-		Open:     func(context.Context, string) (*restore.Place, error) { return b.place, nil },
+		Open:     func(context.Context, string) (*restore.Place, error) { return r.place, nil },
 		Exists:   func(context.Context, string, string) (bool, error) { return true, nil },
 		Restored: func() error { return nil },
 	})

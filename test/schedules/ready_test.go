@@ -34,7 +34,10 @@ func (r *run) mustWrite(n *node) bool {
 		// After a recovery, a voter may be ready in another cluster.
 		return isReady(voter) && !voter.badDisk && voter.process.node.ClusterID() == n.process.node.ClusterID()
 	}
-	return isReady(n) && (!slices.ContainsFunc(r.nodes, hasBadDisk) || r.hasMajority(n, writes))
+	knowsSuccessor := func(other *node) bool {
+		return isRunning(other) && other.process.node.Successor() != "" && other.process.node.ClusterID() == n.process.node.ClusterID()
+	}
+	return isReady(n) && !slices.ContainsFunc(r.nodes, knowsSuccessor) && (!slices.ContainsFunc(r.nodes, hasBadDisk) || r.hasMajority(n, writes))
 }
 
 // checkServes retries a request until it succeeds, or the node no longer promises to serve it.

@@ -16,7 +16,6 @@ type images struct {
 	// kept was acknowledged or shown before the first image, so no revert may lose it.
 	kept     point
 	machines []machineImage
-	backup   *backedUp
 
 	// These are from the last image. refused is by the id of the change.
 	known     point
@@ -36,7 +35,7 @@ func (r *run) imageDir(n *node) string { return r.c.Dir(n.index) + ".image" }
 // takeImages copies all folders. It calls wait between two machines.
 func (r *run) takeImages(wait func()) *images {
 	m := r.model
-	all := &images{lineage: m.currentLineage(), machines: make([]machineImage, len(r.nodes)), backup: r.backup}
+	all := &images{lineage: m.currentLineage(), machines: make([]machineImage, len(r.nodes))}
 	all.kept = locked(m, func() point { return all.lineage.known })
 	for i, n := range r.shuffled(isUsed) {
 		if i > 0 {
@@ -66,7 +65,7 @@ func (r *run) revertTo(all *images, mayFork bool) {
 			r.must(damage.Copy(r.imageDir(n), r.c.Dir(n.index)))
 		}
 	}
-	r.backup = all.backup
+	r.backup, r.mayHaveLost = nil, true
 	m, l := r.model, all.lineage
 	m.update(func() {
 		l.known, l.sums, l.mayFork = all.known, maps.Clone(all.sums), mayFork
@@ -92,14 +91,23 @@ func (r *run) imageAll() {
 }
 
 // revertAll goes back to images of the same moment. For the nodes that is a crash, so all invariants hold from there.
+// The backup store stays as it is.
 func (r *run) revertAll() {
 	if r.images == nil || r.images.lineage != r.model.currentLineage() {
 		r.imageAll()
 		r.pause(between(r.random, 0, 2*time.Second))
 	}
+	backsUp := r.random.IntN(2) == 0
+	if backsUp {
+		r.backUp()
+	}
 	if r.isCalm() {
 		r.journal.step("revert", "all machines to %v", r.images.known)
 		r.revertTo(r.images, false)
+		if backsUp {
+			r.pause(between(r.random, time.Second, 5*time.Second))
+			r.backUp()
+		}
 	}
 }
 

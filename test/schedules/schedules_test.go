@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/ops/restore"
 	"github.com/floeberg/floeberg/test/clustertest"
 	"github.com/floeberg/floeberg/test/long"
 )
@@ -86,8 +87,12 @@ type run struct {
 	split bool
 	// restoring keeps clients from writing, because a restore needs an empty cluster.
 	restoring bool
-	backup    *backedUp
-	images    *images
+	// place is the backup store; nil before the first backup.
+	place *restore.Place
+	// mayHaveLost is set from the first step that may lose acknowledged changes without a new cluster id.
+	mayHaveLost bool
+	backup      *backedUp
+	images      *images
 	// restores counts the restores that have failed, because a new attempt needs a new id.
 	restores int
 }

@@ -2,7 +2,6 @@ package backups
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -39,18 +38,17 @@ func (s *Store) startArchiver() error {
 	return nil
 }
 
-// openArchive opens the archive of this node's cluster, or fails while the node does not know
-// the cluster's id.
-func (s *Store) openArchive() (*archive.Archive, error) {
-	id := s.opts.Node.ClusterID()
-	if id == "" {
-		return nil, fmt.Errorf("%w: this node does not know its cluster yet", backup.ErrNotNow)
+// openArchive compares the store with the log, and opens the archive of the current line.
+func (s *Store) openArchive(ctx context.Context) (*archive.Archive, error) {
+	repository, err := s.Repository()
+	if err != nil {
+		return nil, err
 	}
-	opts := archive.Options{Store: s.store, Folder: backup.ClusterFolder(s.Place.Root, id), ClusterID: id}
-	if s.Place.Keys != nil {
-		opts.Keys = s.Place.Keys
+	line, err := repository.Mark(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return archive.Open(opts)
+	return repository.Archive(line)
 }
 
 // Bases implements archive.Bases.
@@ -59,7 +57,7 @@ func (s *Store) Bases(ctx context.Context) (oldest, newest archive.Position, ok 
 	if err != nil {
 		return oldest, newest, false, err
 	}
-	own := slices.DeleteFunc(list.Snapshots, func(m *backup.Manifest) bool { return m.ClusterID != s.opts.Node.ClusterID() })
+	own := slices.DeleteFunc(list.Snapshots, func(m *backup.Manifest) bool { return m.Abandoned || m.ClusterID != s.opts.Node.ClusterID() })
 	if len(own) == 0 {
 		return oldest, newest, false, nil
 	}

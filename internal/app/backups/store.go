@@ -14,6 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/config"
@@ -48,6 +49,9 @@ type Store struct {
 	store      storage.Store
 	archiver   atomic.Pointer[archive.Archiver] // nil if the log is not archived
 	requesting atomic.Bool                      // a snapshot that the archive needs
+	// recordedRevert is set once this process has recorded a revert.
+	recordedRevert atomic.Bool
+	lastRevert     disk.Figure[*state.Revert]
 }
 
 // service is the name of the service by which the nodes' keepers reach each other.
@@ -81,18 +85,21 @@ func Start(opts Options) (_ *Store, err error) {
 			f, err := opts.Machine.Metrics()
 			return f.Revision, err
 		},
-		About:         s.about,
-		Leading:       opts.Node.Leads,
-		LeaderID:      opts.Node.LeaderID,
-		Peers:         peers{cluster.ServicePeers{Node: opts.Node, Service: service}},
-		Now:           func() time.Time { return time.UnixMilli(int64(opts.Node.NowMs())) },
-		Interval:      c.SnapshotUploadInterval,
-		Retention:     backup.Retention{Keep: c.SnapshotKeep, MaxAge: c.SnapshotMaxAge},
-		Scratch:       opts.Scratch,
-		ExtraWarnings: s.archiveWarnings,
-		Room:          func() (int64, error) { return disk.Free(opts.Scratch) },
-		Logger:        opts.Logger.With("component", "backup"),
-		Observer:      backup.Observer{Uploaded: opts.Metrics.SnapshotUploaded, UploadFailed: opts.Metrics.SnapshotUploadFailed},
+		Log:            opts.Node,
+		Reverted:       s.recordRevert,
+		KeepsAbandoned: s.keepsAbandoned,
+		About:          s.about,
+		Leading:        opts.Node.Leads,
+		LeaderID:       opts.Node.LeaderID,
+		Peers:          peers{cluster.ServicePeers{Node: opts.Node, Service: service}},
+		Now:            func() time.Time { return time.UnixMilli(int64(opts.Node.NowMs())) },
+		Interval:       c.SnapshotUploadInterval,
+		Retention:      backup.Retention{Keep: c.SnapshotKeep, MaxAge: c.SnapshotMaxAge},
+		Scratch:        opts.Scratch,
+		ExtraWarnings:  s.archiveWarnings,
+		Room:           func() (int64, error) { return disk.Free(opts.Scratch) },
+		Logger:         opts.Logger.With("component", "backup"),
+		Observer:       backup.Observer{Uploaded: opts.Metrics.SnapshotUploaded, UploadFailed: opts.Metrics.SnapshotUploadFailed},
 	})
 	if err != nil {
 		return nil, err
@@ -147,6 +154,9 @@ func (p peers) Ask(ctx context.Context, node string, question []byte) ([]byte, e
 // Figures returns the metrics of the snapshots and the archive.
 func (s *Store) Figures() ops.Figures {
 	out := s.archiveFigures()
+	if out[ops.ClusterReverted] = 0; s.knownRevert() != nil {
+		out[ops.ClusterReverted] = 1
+	}
 	if age := s.Status().AgeSeconds; age != nil {
 		out[ops.SnapshotAgeSeconds] = *age
 	}

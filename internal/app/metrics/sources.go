@@ -52,7 +52,7 @@ func (n *Node) Sources(more ...func() ops.Figures) ops.Sources {
 		Cluster:      n.Status.figures,
 		Entities:     n.recentEntities,
 		Certificates: n.certificates,
-		Figures:      append(more, n.raftLog, n.stateMachine, n.stateAge, n.dataKeys, n.planCache, n.freeSpace, n.spans),
+		Figures:      append(more, n.raftLog, n.stateMachine, n.stateAge, n.succession, n.dataKeys, n.planCache, n.freeSpace, n.spans),
 	}
 }
 
@@ -145,6 +145,15 @@ func (n *Node) stateAge() ops.Figures {
 		age = time.Since(at).Seconds()
 	}
 	return ops.Figures{ops.StateAge: age}
+}
+
+// succession returns what the node knows of a second cluster after a recovery.
+func (n *Node) succession() ops.Figures {
+	out := ops.Figures{ops.ClusterSuperseded: 0, ops.ClusterPredecessorHosts: float64(len(n.Cluster.Predecessors()))}
+	if n.Cluster.Successor() != "" {
+		out[ops.ClusterSuperseded] = 1
+	}
+	return out
 }
 
 // dataKeys returns how many of the keys that encrypt secrets this node can use.

@@ -49,7 +49,7 @@ func (c *Cluster) Status(ctx context.Context) (*management.ClusterStatus, error)
 	}
 	status := &management.ClusterStatus{
 		ClusterID: optional(o.ClusterID), Leader: optional(o.Leader), Term: o.Term, CommitIndex: o.CommitIndex,
-		FailureTolerance: o.FailureTolerance, Warnings: append([]string{}, o.Warnings...),
+		FailureTolerance: o.FailureTolerance, Successor: o.Successor, Warnings: append([]string{}, o.Warnings...),
 		Members: make([]management.Member, 0, len(o.Members)), Leaders: []management.Leadership{},
 	}
 	for _, l := range c.Node.Leaders() {
@@ -136,6 +136,11 @@ func (c *Cluster) Demote(ctx context.Context, id string) error {
 func (c *Cluster) FinishUpgrade(ctx context.Context) (uint32, error) {
 	version, err := c.Node.FinishUpgrade(ctx)
 	return version, membershipError(c.NodeID(), err)
+}
+
+// Keep implements management.Cluster.
+func (c *Cluster) Keep(ctx context.Context) error {
+	return membershipError(c.NodeID(), c.Node.Keep(ctx))
 }
 
 // Verify implements management.Cluster.

@@ -1,0 +1,56 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// leaderlessAdvice returns the next step for a cluster without a leader; "" if no member with data answers.
+func leaderlessAdvice(members []memberStatus) string {
+	var silent []string
+	var withData []memberStatus
+	voters, able := 0, 0
+	for _, m := range members {
+		if m.err == nil && max(m.status.GetLastIndex(), m.status.GetAppliedIndex()) > 0 {
+			withData = append(withData, m)
+		}
+		if !isVoter(m.server) {
+			continue
+		}
+		voters++
+		if m.err != nil {
+			silent = append(silent, string(m.server.ID))
+		} else if !m.status.GetAbstains() {
+			able++
+		}
+	}
+	if len(withData) == 0 {
+		return ""
+	}
+	if able >= quorum(voters) {
+		return "enough voters answer for an election: if it does not end, check the network between them, their disks and their logs"
+	}
+	recovery := fmt.Sprintf(`stop all nodes, run "floeberg cluster recover" on %s, which has the most entries, and "floeberg cluster reset" on the others; then start all`,
+		mostEntries(withData))
+	slices.Sort(silent)
+	switch names := strings.Join(silent, ", "); {
+	case able+len(silent) >= quorum(voters):
+		return fmt.Sprintf("start or reconnect %s; if they are lost for good, %s", names, recovery)
+	case len(silent) > 0:
+		return fmt.Sprintf("start or reconnect %s, which may have more entries; if they are lost for good, %s", names, recovery)
+	}
+	return "no leader can be elected, because too few voters have all their data: " + recovery
+}
+
+// mostEntries returns the member whose log is the newest by Raft's rule. Older programs only tell their applied entries.
+func mostEntries(members []memberStatus) string {
+	byLog := !slices.ContainsFunc(members, func(m memberStatus) bool { return m.status.GetLastIndex() == 0 })
+	return string(slices.MaxFunc(members, func(a, b memberStatus) int {
+		if !byLog {
+			return cmp.Compare(a.status.GetAppliedIndex(), b.status.GetAppliedIndex())
+		}
+		return cmp.Or(cmp.Compare(a.status.GetLastTerm(), b.status.GetLastTerm()), cmp.Compare(a.status.GetLastIndex(), b.status.GetLastIndex()))
+	}).server.ID)
+}

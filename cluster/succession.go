@@ -1,0 +1,174 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster/internal/wake"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+const (
+	// successionInterval is how often a node looks for a successor.
+	successionInterval = time.Second
+	// predecessorMemory is how long a call of a predecessor is remembered. Its nodes call again within that time.
+	predecessorMemory = time.Minute
+)
+
+// succession handles two clusters of which one, the successor, was recovered from a node of the other. The successor
+// warns. The predecessor stops taking changes, because both would write to the same tables and delete each other's files.
+type succession struct {
+	machine viewer
+	logger  *slog.Logger
+	// met is the last successor that has answered this process. recordSoon gets a message then.
+	met        atomic.Pointer[state.Successor]
+	recordSoon chan struct{}
+	// seen is set once this process has known a successor. Until then a proposal need not read the state.
+	seen atomic.Bool
+
+	mu           sync.Mutex
+	predecessors map[string]time.Time // the last call of each
+}
+
+// record returns the cluster's record in this node's state; nil if it is missing or unreadable.
+func (s *succession) record() *state.Cluster {
+	view, err := s.machine.View()
+	if err != nil {
+		return nil
+	}
+	defer view.Close()
+	rec, _, _ := view.Cluster() // a node with an unreadable state stops anyway
+	return rec
+}
+
+// calledBy records a call from a host of another cluster, and reports whether that cluster is a predecessor.
+func (s *succession) calledBy(clusterID, host string) bool {
+	if !slices.Contains(s.record().GetPredecessors(), clusterID) {
+		return false
+	}
+	caller := "cluster " + clusterID + " at " + host
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if time.Since(s.predecessors[caller]) > predecessorMemory {
+		s.logger.Warn("a node of the cluster from before the recovery is running; stop it", "cluster", clusterID, "host", host)
+	}
+	s.predecessors[caller] = time.Now()
+	return true
+}
+
+// callers describes the hosts of predecessors that have called lately.
+func (s *succession) callers() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.predecessors, func(_ string, at time.Time) bool { return time.Since(at) > predecessorMemory })
+	return slices.Sorted(maps.Keys(s.predecessors))
+}
+
+// meet records the answer of a node whose cluster names this one as a predecessor.
+func (s *succession) meet(clusterID, address string) {
+	if s.met.Load().GetId() == clusterID || slices.Contains(s.record().GetDismissedSuccessors(), clusterID) {
+		return
+	}
+	met := &state.Successor{Id: clusterID, Address: address}
+	s.met.Store(met)
+	s.seen.Store(true)
+	s.logger.Error(supersededWarning(met))
+	wake.One(s.recordSoon)
+}
+
+// successorIn returns the successor that stops the changes of a cluster; nil if there is none.
+func (s *succession) successorIn(rec *state.Cluster) *state.Successor {
+	if met := s.met.Load(); rec.GetSuccessor() == nil && !slices.Contains(rec.GetDismissedSuccessors(), met.GetId()) {
+		return met
+	}
+	return rec.GetSuccessor()
+}
+
+// successor is successorIn for this node's state.
+func (s *succession) successor() *state.Successor {
+	found := s.successorIn(s.record())
+	if found != nil {
+		s.seen.Store(true)
+	}
+	return found
+}
+
+// check returns ErrSuperseded if a transaction must not be proposed.
+func (s *succession) check(tx *command.Transaction) error {
+	if s.seen.Load() && !isAboutNodes(tx) && s.successor() != nil {
+		return ErrSuperseded
+	}
+	return nil
+}
+
+// isAboutNodes reports whether a transaction writes only records of the cluster and its nodes. Operators need those for the way back.
+func isAboutNodes(tx *command.Transaction) bool {
+	return len(tx.GetWrites()) > 0 && !slices.ContainsFunc(tx.GetWrites(), func(w *command.Write) bool {
+		key := w.GetPut().GetKey()
+		if key == nil {
+			key = w.GetDelete()
+		}
+		return len(key) == 0 || !slices.Contains([]state.Space{state.SpaceCluster, state.SpaceMember, state.SpaceAudit}, state.Space(key[0]))
+	})
+}
+
+func supersededWarning(by *state.Successor) string {
+	return fmt.Sprintf(`this cluster takes no changes, because cluster %s at %s was recovered from one of its nodes: send clients there, `+
+		`stop these nodes and run "floeberg cluster reset" on each; to keep this cluster instead, stop the other one and run "floeberg cluster keep"`,
+		by.GetId(), by.GetAddress())
+}
+
+// watchSuccession calls the nodes of other clusters that gossip sees, because only their answer proves a successor. It
+// writes a successor into the state, so that all nodes know it, also after a restart.
+func (n *Node) watchSuccession(ctx context.Context) {
+	s := n.succession
+	ticker := time.NewTicker(successionInterval)
+	defer ticker.Stop()
+	for {
+		if s.successor() == nil {
+			for id, address := range n.gossip.ForeignAddresses() {
+				_, _ = n.greeter.hello(ctx, id, address) // the refusal of a successor leads to meet
+			}
+		} else if s.record().GetSuccessor() == nil {
+			if err := n.updateRecord(ctx, func(rec *state.Cluster) { rec.Successor = s.successorIn(rec) }); err != nil {
+				n.logger.Debug("successor not recorded yet", "error", err)
+			}
+		}
+		select {
+		case <-ticker.C:
+		case <-s.recordSoon:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// knownSuccessor is for the status and the metrics. Those must not wait for the disk, so an ordinary cluster reads nothing.
+func (n *Node) knownSuccessor() *state.Successor {
+	if !n.succession.seen.Load() {
+		return nil
+	}
+	return n.succession.successor()
+}
+
+// Successor returns the id of the cluster because of which this one takes no changes; "" if there is none.
+func (n *Node) Successor() string { return n.knownSuccessor().GetId() }
+
+// Predecessors describes the hosts that have called in the last minute, and belong to a cluster from which this one was recovered.
+func (n *Node) Predecessors() []string { return n.succession.callers() }
+
+// Keep makes this cluster take changes again, and ignore its successor from now on. Without a successor it does nothing.
+func (n *Node) Keep(ctx context.Context) error {
+	return n.updateRecord(ctx, func(rec *state.Cluster) {
+		if found := n.succession.successorIn(rec); found != nil {
+			rec.Successor, rec.DismissedSuccessors = nil, append(rec.DismissedSuccessors, found.GetId())
+		}
+	})
+}

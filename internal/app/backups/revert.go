@@ -1,0 +1,114 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/ops/backup"
+)
+
+var errTwin = errors.New("a copy of this cluster writes to the same backup store; stop the copy, then run floeberg maintenance resume")
+
+// recordRevert makes the cluster continue as after a restore: deletions pause, and revisions are skipped.
+func (s *Store) recordRevert(ctx context.Context, found backup.Revert) error {
+	node := s.opts.Node
+	for {
+		tx, revert, err := s.planRevert(ctx, found)
+		if err != nil || tx == nil {
+			return err
+		}
+		result, err := node.Propose(ctx, tx)
+		if err != nil {
+			return err
+		}
+		if result.Outcome == command.Applied {
+			s.recordedRevert.Store(true)
+			s.opts.Logger.Warn(revertWarning(revert))
+			return node.WaitApplied(ctx, result.Index)
+		}
+	}
+}
+
+// planRevert returns the transaction that records a revert; nil if it is recorded already.
+func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.Transaction, *state.Revert, error) {
+	v, err := s.opts.Node.View(ctx, cluster.Linearizable, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer v.Close()
+	settings, revision, err := v.MaintenanceSettings()
+	if err != nil {
+		return nil, nil, err
+	}
+	own, _, err := v.Get(state.ClusterKey())
+	switch last := s.revertIn(settings); {
+	case err != nil || last.GetEvidence() == found.Evidence:
+		return nil, nil, err
+	case last != nil && s.recordedRevert.Load():
+		// A second revert would have ended this process. Two clusters would begin new lines without end.
+		return nil, nil, errTwin
+	}
+	settings.Paused = true
+	settings.Revert = &state.Revert{
+		ClusterId: s.opts.Node.ClusterID(), FoundMs: s.opts.Node.NowMs(), Evidence: found.Evidence, Index: found.Index, Line: found.Line,
+	}
+	value, err := state.Encode(settings)
+	key := state.MaintenanceSettingsKey()
+	return &command.Transaction{
+		Preconditions: []*command.Precondition{command.KeyUnchanged(key, revision), command.KeyUnchanged(state.ClusterKey(), own.Revision)},
+		// Plans of deletions depend on the cluster's record, so they fail if it is written again.
+		Writes:        []*command.Write{command.PutValue(key, value), command.PutValue(state.ClusterKey(), append([]byte(nil), own.Data...))},
+		SkipRevisions: v.CommandVersion >= command.SkipVersion,
+	}, settings.Revert, err
+}
+
+// revertIn returns this cluster's revert unless an operator has resumed maintenance since. Older programs resume without
+// deleting the record.
+func (s *Store) revertIn(settings *state.MaintenanceSettings) *state.Revert {
+	if revert := settings.GetRevert(); settings.GetPaused() && revert.GetClusterId() == s.opts.Node.ClusterID() {
+		return revert
+	}
+	return nil
+}
+
+// revert is revertIn for this node's state.
+func (s *Store) revert() (*state.Revert, error) {
+	v, err := s.opts.Machine.View()
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	settings, _, err := v.MaintenanceSettings()
+	return s.revertIn(settings), err
+}
+
+// keepsAbandoned reports whether the backups of earlier lines must stay.
+func (s *Store) keepsAbandoned() bool {
+	revert, err := s.revert()
+	return revert != nil || err != nil
+}
+
+// knownRevert is revert for the status and the metrics, which must not wait for the disk.
+func (s *Store) knownRevert() *state.Revert {
+	revert, _ := s.lastRevert.Get(time.Second, s.revert) // other warnings report a state that can't be read
+	return revert
+}
+
+// RevertProblems returns the warning about a revert for the status of the cluster.
+func (s *Store) RevertProblems(context.Context) []string {
+	if revert := s.knownRevert(); revert != nil {
+		return []string{revertWarning(revert)}
+	}
+	return nil
+}
+
+func revertWarning(r *state.Revert) string {
+	return fmt.Sprintf(`the cluster was reverted to an earlier state: at %s the backup store had entry %d, which the cluster lacks; `+
+		`backups continue in line %d, and deletions are paused; check "floeberg table verify --all" and "floeberg key list", `+
+		`then end this warning with "floeberg maintenance resume"`, state.Time(r.GetFoundMs()).Format(time.RFC3339), r.GetIndex(), r.GetLine())
+}

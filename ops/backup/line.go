@@ -1,0 +1,173 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/ops/archive"
+)
+
+// Log is the history of the node that writes to a repository; *cluster.Node is one.
+type Log interface {
+	// Fingerprint identifies the last applied entry.
+	Fingerprint() fsm.Fingerprint
+	// HasApplied reports whether an entry is part of this node's state.
+	HasApplied(fsm.Fingerprint) bool
+	// CatchUp waits until this node has applied all entries that were committed before the call.
+	CatchUp(ctx context.Context) error
+}
+
+// Revert is the finding that the store has a history which the cluster lacks.
+type Revert struct {
+	// Evidence names the finding. It stays the same until the new line has begun.
+	Evidence string
+	// Index is an entry that the store has and the cluster lacks.
+	Index uint64
+	// Line is the new line.
+	Line uint64
+}
+
+const (
+	marksFolder = "marks"
+	markName    = "%d-%d-%d-%x-%x"
+)
+
+// mark says that a line has come as far as an entry. Its object's name has all of it, so it needs no key.
+type mark struct {
+	line uint64
+	fsm.Fingerprint
+}
+
+func (m mark) name() string {
+	return fmt.Sprintf(markName, m.line, m.Index, m.Term, m.Content, m.Opening)
+}
+
+func compareMarks(a, b mark) int {
+	return cmp.Or(cmp.Compare(a.line, b.line), cmp.Compare(a.Term, b.Term), cmp.Compare(a.Index, b.Index))
+}
+
+func (v *Repository) marksFolder() string {
+	return storage.Join(ClusterFolder(v.opts.Root, v.opts.ClusterID), marksFolder)
+}
+
+// marks returns the marks in the store, the newest last.
+func (v *Repository) marks(ctx context.Context) (marks []mark, _ error) {
+	for object, err := range v.opts.Store.List(ctx, v.marksFolder()) {
+		if err != nil {
+			return nil, err
+		}
+		var m mark
+		name := path.Base(object.Location)
+		if _, err := fmt.Sscanf(name, markName, &m.line, &m.Index, &m.Term, &m.Content, &m.Opening); err == nil && m.name() == name {
+			marks = append(marks, m)
+		}
+	}
+	slices.SortFunc(marks, compareMarks)
+	return marks, nil
+}
+
+// impliedMarks stands in for the marks of a store that an older program wrote: the newest snapshot and the last segment.
+func (v *Repository) impliedMarks(ctx context.Context) (marks []mark, _ error) {
+	l, err := v.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if current := l.OfLine(l.Line); len(current) > 0 {
+		marks = append(marks, mark{l.Line, fsm.Fingerprint{Index: current[0].Index, Term: current[0].Term}})
+	}
+	log, err := v.Archive(l.Line)
+	if err != nil {
+		return nil, err
+	}
+	segments, err := log.List(ctx)
+	for _, s := range segments {
+		marks = append(marks, mark{l.Line, fsm.Fingerprint{Index: s.Last, Term: s.Term}})
+	}
+	slices.SortFunc(marks, compareMarks)
+	return marks[max(0, len(marks)-1):], err
+}
+
+// Mark compares the store with the log, and returns the line of this node's history. It leaves a mark of the last applied
+// entry, so call it after a snapshot or segment was made, and before it becomes visible.
+func (v *Repository) Mark(ctx context.Context) (line uint64, err error) {
+	if v.opts.Log == nil {
+		return 0, nil
+	}
+	stored, err := v.marks(ctx)
+	known := stored
+	if err == nil && len(stored) == 0 {
+		known, err = v.impliedMarks(ctx)
+	}
+	if err == nil {
+		line, err = v.lineAfter(ctx, known)
+	}
+	if err != nil {
+		return 0, err
+	}
+	own := mark{line, v.opts.Log.Fingerprint()}
+	if slices.Contains(stored, own) {
+		return line, nil
+	}
+	if err := v.opts.Store.Put(ctx, storage.Join(v.marksFolder(), own.name()), []byte("\n")); err != nil && !errors.Is(err, storage.ErrExists) {
+		return 0, err
+	}
+	// The newest of the earlier marks stays, so that a concurrent listing finds at least one.
+	var old []string
+	for _, m := range stored[:max(0, len(stored)-1)] {
+		old = append(old, storage.Join(v.marksFolder(), m.name()))
+	}
+	if len(old) > 0 {
+		_ = v.opts.Store.DeleteMany(ctx, old) // The next call retries, and Prune reports a store that refuses.
+	}
+	return line, nil
+}
+
+// lineAfter returns the line of the newest mark if the log has all marks of that line, and otherwise a new line.
+func (v *Repository) lineAfter(ctx context.Context, marks []mark) (uint64, error) {
+	if len(marks) == 0 {
+		return 0, nil
+	}
+	line := marks[len(marks)-1].line
+	lacking := func() (mark, bool) {
+		for _, m := range slices.Backward(marks) {
+			if m.line == line && !v.opts.Log.HasApplied(m.Fingerprint) {
+				return m, true
+			}
+		}
+		return mark{}, false
+	}
+	if _, lacks := lacking(); !lacks {
+		return line, nil
+	}
+	// This node may be a deposed leader. Each mark was committed before the listing, so a current state has them all.
+	if err := v.opts.Log.CatchUp(ctx); err != nil {
+		return 0, fmt.Errorf("compare the backup store with the log: %w", err)
+	}
+	m, lacks := lacking()
+	if !lacks {
+		return line, nil
+	}
+	// The cluster learns of it first: after the first mark of the new line, nobody would find the revert again.
+	if err := v.opts.Reverted(ctx, Revert{Evidence: m.name(), Index: m.Index, Line: line + 1}); err != nil {
+		return 0, fmt.Errorf("the backup store has entry %d, which the cluster lacks: %w", m.Index, err)
+	}
+	return line + 1, nil
+}
+
+// Archive returns the archived log of a line.
+func (v *Repository) Archive(line uint64) (*archive.Archive, error) {
+	opts := archive.Options{Store: v.opts.Store, Folder: ClusterFolder(v.opts.Root, v.opts.ClusterID), ClusterID: v.opts.ClusterID}
+	if line > 0 {
+		opts.Folder = storage.Join(opts.Folder, fmt.Sprint("line-", line))
+	}
+	if v.opts.Keys != nil {
+		opts.Keys = v.opts.Keys
+	}
+	return archive.Open(opts)
+}
