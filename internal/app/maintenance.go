@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/ops"
 	"github.com/floeberg/floeberg/ops/audit"
+	"github.com/floeberg/floeberg/ops/backup"
 )
 
 // startMaintenance registers the kinds of tasks, and starts the schedule.
@@ -103,7 +104,7 @@ func (a *App) oldestBackup(ctx context.Context) (time.Time, error) {
 	if err != nil || len(listing.Snapshots) == 0 {
 		return time.Time{}, err
 	}
-	return listing.Snapshots[len(listing.Snapshots)-1].Time, nil
+	return slices.MinFunc(listing.Snapshots, func(a, b *backup.Manifest) int { return a.Time.Compare(b.Time) }).Time, nil
 }
 
 // maintenanceFigures returns a source of the backlog for metrics.

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -40,6 +41,8 @@ type KeeperOptions struct {
 	Peers Peers
 	// Now returns replicated time. Required.
 	Now func() time.Time
+	// Calendar returns the offset and the gaps of that time. Optional.
+	Calendar func() calendar.Calendar
 	// Interval is how often the leader writes a snapshot. Required.
 	Interval time.Duration
 	// Retention selects the snapshots to keep.
@@ -87,6 +90,8 @@ type Keeper struct {
 	repository *Repository
 	started    time.Time // when the keeper started
 	newest     *Manifest
+	// offsetMs is the highest offset of replicated time since the last backup of this node.
+	offsetMs int64
 	// listed is when the store was last listed, by this machine's clock, and listFailed the error of that attempt.
 	listed     time.Time
 	listFailed error
@@ -111,6 +116,7 @@ func StartKeeper(opts KeeperOptions) (*Keeper, error) {
 	opts.PollInterval = cmp.Or(opts.PollInterval, 2*time.Second)
 	opts.RetryAfter = cmp.Or(opts.RetryAfter, 5*time.Second)
 	k := &Keeper{opts: opts, ops: newOperations(opts.About().Node, time.Now, opts.Logger), started: time.Now()}
+	k.offsetMs = k.calendar().OffsetMs
 	compared := make(chan struct{})
 	k.comparisons = comparisons{ended: compared, end: sync.OnceFunc(func() { close(compared) })}
 	k.ops.group.Go(func() { background.Run(k.ops.ctx, opts.Logger, k.run) })
@@ -230,10 +236,20 @@ func (k *Keeper) due(now time.Time) bool {
 	if k.failures > 0 {
 		return !now.Before(k.retry)
 	}
-	if k.newest == nil {
+	// A restore to a time needs a backup after each step back.
+	offset := k.calendar().OffsetMs
+	if k.offsetMs = max(k.offsetMs, offset); k.newest == nil || offset < k.offsetMs {
 		return true
 	}
-	return k.opts.Now().Sub(k.newest.Time) >= k.opts.Interval && k.changed(k.newest)
+	age := k.opts.Now().Sub(k.newest.Time)
+	return (age >= k.opts.Interval || age < -calendar.MaxStepMs*time.Millisecond) && k.changed(k.newest)
+}
+
+func (k *Keeper) calendar() calendar.Calendar {
+	if k.opts.Calendar == nil {
+		return calendar.Calendar{}
+	}
+	return k.opts.Calendar()
 }
 
 // changed reports whether the state has changed since a snapshot.
@@ -260,6 +276,7 @@ func (k *Keeper) write(ctx context.Context, v *Repository, progress Progress) (*
 	k.opts.Logger.Info("backup written and checked", "id", m.ID,
 		"index", m.Index, "bytes", m.Bytes, "took", took)
 	keep := k.opts.Retention
+	keep.Gaps = k.calendar().Gaps
 	keep.Abandoned = k.opts.KeepsAbandoned != nil && k.opts.KeepsAbandoned()
 	gone, err := v.Prune(ctx, keep)
 	if err != nil && ctx.Err() == nil {
@@ -288,7 +305,7 @@ func (k *Keeper) recordResult(ctx context.Context, m *Manifest, err error) {
 	k.writing = false
 	switch {
 	case err == nil:
-		k.newest, k.failures, k.failed = m, 0, nil
+		k.newest, k.failures, k.failed, k.offsetMs = m, 0, nil, k.calendar().OffsetMs
 		k.listed, k.listFailed = time.Now(), nil
 	case ctx.Err() == nil: // A node that is stopping has not failed.
 		k.failed = err

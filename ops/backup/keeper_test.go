@@ -61,6 +61,7 @@ func (c *crew) start(node string) {
 		LeaderID:  c.LeaderID,
 		Peers:     c,
 		Now:       func() time.Time { return time.Now().Add(time.Duration(c.offset.Load())) },
+		Calendar:  c.log.Calendar,
 		Interval:  time.Hour,
 		Retention: backup.Retention{Keep: 5},
 		Scratch:   c.scratch,

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"time"
+
+	"github.com/floeberg/floeberg/fsm/calendar"
 )
 
 // Retention selects the snapshots to keep. The newest intact one is always kept.
@@ -15,6 +17,8 @@ type Retention struct {
 	MaxAge time.Duration
 	// Abandoned keeps all snapshots of earlier lines. Otherwise they count as the oldest.
 	Abandoned bool
+	// Gaps count toward no age.
+	Gaps calendar.Gaps
 }
 
 // leftoverAge is the age, by the store's clock, from which an object without a manifest or an unfinished upload is a
@@ -29,10 +33,17 @@ func (v *Repository) Prune(ctx context.Context, keep Retention) ([]string, error
 		return nil, err
 	}
 	now := v.opts.Now()
+	before := func(age time.Duration) time.Time {
+		return time.UnixMilli(int64(keep.Gaps.Before(uint64(now.UnixMilli()), uint64(age.Milliseconds()))))
+	}
+	made := now // A backup is not younger than a later one, whatever the clocks showed.
 	var ids, manifests, objects []string
 	keptLines := make(map[uint64]bool)
 	for i, m := range l.Snapshots {
-		over := keep.Keep > 0 && i >= keep.Keep || keep.MaxAge > 0 && now.Sub(m.Time) > keep.MaxAge
+		if m.Time.Before(made) || m.Abandoned {
+			made = m.Time
+		}
+		over := keep.Keep > 0 && i >= keep.Keep || keep.MaxAge > 0 && made.Before(before(keep.MaxAge))
 		if i == 0 || !over || m.Abandoned && keep.Abandoned {
 			keptLines[m.Line] = true
 			continue
@@ -41,7 +52,7 @@ func (v *Repository) Prune(ctx context.Context, keep Retention) ([]string, error
 		manifests, objects = append(manifests, v.manifestAt(m.ID)), append(objects, v.objectAt(m))
 	}
 	for _, object := range l.leftovers {
-		if now.Sub(object.Modified) > leftoverAge {
+		if object.Modified.Before(before(leftoverAge)) {
 			objects = append(objects, object.Location)
 		}
 	}
@@ -59,7 +70,7 @@ func (v *Repository) Prune(ctx context.Context, keep Retention) ([]string, error
 			return ids, fmt.Errorf("the archived log of an abandoned line could not be removed from the store: %w", err)
 		}
 	}
-	if _, err := v.opts.Store.AbortUploads(ctx, v.folder(), now.Add(-leftoverAge)); err != nil {
+	if _, err := v.opts.Store.AbortUploads(ctx, v.folder(), before(leftoverAge)); err != nil {
 		return ids, fmt.Errorf("unfinished uploads could not be removed from the store: %w", err)
 	}
 	return ids, nil

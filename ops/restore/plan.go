@@ -41,7 +41,9 @@ type plan struct {
 	backups  *backup.Repository
 	archive  *archive.Archive
 	snapshot *backup.Manifest
-	request  Request
+	// line has the snapshots of its line, the newest first, if the request is for a point in time.
+	line    []*backup.Manifest
+	request Request
 }
 
 // newPlan finds the snapshot to begin with. It refuses impossible requests now, since the
@@ -156,7 +158,8 @@ func (p *plan) choose(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c := &coverage{plan: p, snapshots: l.OfLine(line), segments: segments, hint: hint}
+	p.line = l.OfLine(line)
+	c := &coverage{plan: p, snapshots: p.line, segments: segments, hint: hint}
 	if p.snapshot == nil {
 		p.snapshot = c.newestBefore()
 	}

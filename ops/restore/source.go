@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/ops/archive"
 	"github.com/floeberg/floeberg/ops/backup"
@@ -114,7 +116,11 @@ func (p *plan) advance(ctx context.Context, machine *fsm.Machine, observe observ
 		if err != nil {
 			return err
 		}
-		reached = n < len(run)
+		if reached = n < len(run); reached && !q.ToTime.IsZero() {
+			if err := p.requireRightTime(run[n]); err != nil {
+				return err
+			}
+		}
 		if err := machine.Replay(run[:n]); err != nil {
 			return err
 		}
@@ -133,6 +139,18 @@ func (p *plan) advance(ctx context.Context, machine *fsm.Machine, observe observ
 		return nil
 	}
 	return fmt.Errorf("%w: the archived log ends at index %d", ErrOutOfRange, index)
+}
+
+// requireRightTime refuses a time if the first entry after it got its time from clocks that were ahead. It may have come before.
+func (p *plan) requireRightTime(next fsm.Entry) error {
+	ms, err := next.TimeMs()
+	for _, m := range slices.Backward(p.line) {
+		if err == nil && m.Index > next.Index && uint64(m.Time.UnixMilli())+calendar.MaxStepMs < ms {
+			return fmt.Errorf("%w: the clocks were ahead around %s, so the entries from %d on have no right times; restore --to-index %d, or up to %d, which is backup %s of %s",
+				ErrOutOfRange, format(p.request.ToTime), next.Index, next.Index-1, m.Index, m.ID, format(m.Time))
+		}
+	}
+	return err
 }
 
 // until returns how many entries are not after the requested point.

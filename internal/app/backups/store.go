@@ -93,6 +93,7 @@ func Start(opts Options) (_ *Store, err error) {
 		LeaderID:       opts.Node.LeaderID,
 		Peers:          peers{cluster.ServicePeers{Node: opts.Node, Service: service}},
 		Now:            func() time.Time { return time.UnixMilli(int64(opts.Node.NowMs())) },
+		Calendar:       opts.Node.Calendar,
 		Interval:       c.SnapshotUploadInterval,
 		Retention:      backup.Retention{Keep: c.SnapshotKeep, MaxAge: c.SnapshotMaxAge},
 		Scratch:        opts.Scratch,
