@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
 	"github.com/floeberg/floeberg/test/haproxy"
+	"github.com/floeberg/floeberg/test/manual"
 	"github.com/floeberg/floeberg/test/must"
 )
 
@@ -21,18 +22,18 @@ func TestEverydayWork(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1, Args: []string{"--http-trusted-proxies", "127.0.0.1"}})
 	c := nodes.Client()
-	_, lines, _ := strings.Cut(manualPage(t, "proxy.md"), "```haproxy\n")
+	_, lines, _ := strings.Cut(manual.Page(t, "proxy.md"), "```haproxy\n")
 	lines, _, _ = strings.Cut(lines, "```")
 	node := strings.TrimPrefix(nodes.Nodes[0].URL, "http://")
 	address := haproxy.Start(t, [3]string{node, node, node}, lines).URL + "/lake"
-	page := manualPage(t, "tables.md")
+	page := manual.Page(t, "tables.md")
 	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, "sales"))
 	must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, "sales", "orders"))
 
 	t.Run("commands", func(t *testing.T) {
-		blocks := blocksOf(t, page)
+		blocks := manual.Blocks(t, "tables.md", "")
 		for i, printed := range follow(t, address, blocks) {
-			if blocks[i].prints != "" { // the page leaves out output with ids and times
+			if blocks[i].Prints != "" { // the page leaves out output with ids and times
 				wantOutput(t, blocks[i], printed)
 			}
 		}

@@ -6,12 +6,12 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/manual"
 	"github.com/floeberg/floeberg/test/must"
 )
 
@@ -31,13 +31,11 @@ func TestFeedPage(t *testing.T) {
 			t.Fatal(stderr)
 		}
 	}
-	var blocks []block
+	blocks := manual.Blocks(t, "feed.md", "")
 	var program string
-	for _, m := range regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```$").FindAllStringSubmatch(manualPage(t, "feed.md"), -1) {
-		if m[1] == "sh" {
-			blocks = append(blocks, block{script: m[2]})
-		} else {
-			program = m[2]
+	for _, b := range blocks {
+		if b.Language != "sh" {
+			program = b.Text
 		}
 	}
 	follow(t, address, blocks)

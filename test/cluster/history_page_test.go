@@ -4,12 +4,12 @@ package cluster_test
 
 import (
 	"net/http"
-	"regexp"
 	"slices"
 	"testing"
 
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/manual"
 	"github.com/floeberg/floeberg/test/must"
 )
 
@@ -17,17 +17,15 @@ import (
 func TestHistoryPage(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1})
-	c, address, page := nodes.Client(), nodes.Nodes[0].URL, manualPage(t, "history.md")
+	c, address, blocks := nodes.Client(), nodes.Nodes[0].URL, manual.Blocks(t, "history.md", "")
 	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, "sales"))
 	must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, "sales", "orders"))
-	var blocks []block
 	programs := map[string]string{}
-	for _, m := range regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```$").FindAllStringSubmatch(page, -1) {
-		if programs[m[1]] = m[2]; m[1] == "sh" {
-			blocks = append(blocks, block{script: m[2]})
-		}
+	for _, b := range blocks {
+		programs[b.Language] = b.Text
 	}
-	if printed := follow(t, address, blocks); !slices.Contains(printed, "TABLE\nsales.orders\n") {
+	// The first block is the transcript of another catalog.
+	if printed := follow(t, address, blocks[1:]); !slices.Contains(printed, "TABLE\nsales.orders\n") {
 		t.Errorf("no block lists the table as it was: %q", printed)
 	}
 

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -17,51 +16,20 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/manual"
 )
-
-// block is a shell script from a page and the output that the page shows.
-type block struct{ script, prints string }
-
-var fenced = regexp.MustCompile("(?ms)^```(sh|text)\n(.*?)^```$")
-
-// manualPage returns the text of a page in docs.
-func manualPage(t *testing.T, name string) string {
-	t.Helper()
-	page, err := os.ReadFile(filepath.Join("../../docs", name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(page)
-}
-
-// blocksOf returns the blocks of a page.
-func blocksOf(t *testing.T, page string) []block {
-	t.Helper()
-	var blocks []block
-	for _, m := range fenced.FindAllStringSubmatch(page, -1) {
-		switch {
-		case m[1] == "sh":
-			blocks = append(blocks, block{script: m[2]})
-		case len(blocks) == 0 || blocks[len(blocks)-1].prints != "":
-			t.Fatalf("no commands before this output:\n%s", m[2])
-		default:
-			blocks[len(blocks)-1].prints = m[2]
-		}
-	}
-	return blocks
-}
 
 // TestTutorial follows docs/policy-tutorial.md.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
-	blocks := blocksOf(t, manualPage(t, "policy-tutorial.md"))
+	blocks := manual.Blocks(t, "policy-tutorial.md", "")
 	for i, printed := range follow(t, start(t, cluster.Options{}).Nodes[0].URL, blocks) {
 		wantOutput(t, blocks[i], printed)
 	}
 }
 
-// follow runs the blocks of a page in one shell, and returns the output of each.
-func follow(t *testing.T, address string, blocks []block) []string {
+// follow runs the shell scripts of a page in one shell, and returns the output of each block.
+func follow(t *testing.T, address string, blocks []manual.Block) []string {
 	t.Helper()
 	for _, tool := range []string{"jq", "curl"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -72,14 +40,17 @@ func follow(t *testing.T, address string, blocks []block) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(blocks) < 3 || !strings.Contains(blocks[0].script, "FLOEBERG_KEY=…") {
-		t.Fatalf("%d blocks; the first must set the address and the key:\n%s", len(blocks), blocks[0].script)
+	if len(blocks) < 3 || !strings.Contains(blocks[0].Text, "FLOEBERG_KEY=…") {
+		t.Fatalf("%d blocks; the first must set the address and the key:\n%s", len(blocks), blocks[0].Text)
 	}
 	// The first block has the reader's own address and key.
 	script := fmt.Sprintf("set -eu\nexport FLOEBERG_ADDR=%s FLOEBERG_KEY=%s\n", address, cluster.Key)
 	const mark = "=== end of a block ==="
 	for _, b := range blocks[1:] {
-		script += b.script + "echo '" + mark + "'\n"
+		if b.Language == "sh" {
+			script += b.Text
+		}
+		script += "echo '" + mark + "'\n"
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
@@ -98,16 +69,16 @@ func follow(t *testing.T, address string, blocks []block) []string {
 	}
 	printed := strings.Split(string(out), mark+"\n")
 	if len(printed) < len(blocks) {
-		t.Fatalf("%v:\n%s\noutput:\n%s", err, blocks[len(printed)].script, printed[len(printed)-1])
+		t.Fatalf("%v:\n%s\noutput:\n%s", err, blocks[len(printed)].Text, printed[len(printed)-1])
 	}
 	return append([]string{""}, printed[:len(blocks)-1]...)
 }
 
 // wantOutput compares the output of a block with the page.
-func wantOutput(t *testing.T, b block, printed string) {
+func wantOutput(t *testing.T, b manual.Block, printed string) {
 	t.Helper()
-	if diff := cmp.Diff(trimmed(b.prints), trimmed(printed)); diff != "" {
-		t.Errorf("the output differs (-page +run):\n%s\n%s", b.script, diff)
+	if diff := cmp.Diff(trimmed(b.Prints), trimmed(printed)); diff != "" {
+		t.Errorf("the output differs (-page +run):\n%s\n%s", b.Text, diff)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/manual"
 	"github.com/floeberg/floeberg/test/network"
 	"github.com/floeberg/floeberg/test/output"
 )
@@ -52,10 +53,10 @@ func TestCompose(t *testing.T) {
 	root := moduleRoot(t)
 	compose := run(t, root, "test/tools/compose.sh")
 	var file struct{ Services map[string]*service }
-	manual := blocks(t, "docs/install.md", "## Containers")
+	examples := manual.Blocks(t, "install.md", "## Containers")
 	folder := filepath.Join(t.TempDir(), "checkout")
 	run(t, root, "git", "clone", "--quiet", ".", folder)
-	config := run(t, folder, "bash", "-euc", `docker() { "`+compose+`" config --format json; }`+"\n"+manual[1].text)
+	config := run(t, folder, "bash", "-euc", `docker() { "`+compose+`" config --format json; }`+"\n"+examples[1].Text)
 	if err := json.Unmarshal([]byte(config), &file); err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +114,7 @@ func TestCompose(t *testing.T) {
 		}
 	}
 	run(t, image, "cp", filepath.Join(folder, "deploy/compose/.env"), ".")
-	file.Services["haproxy"].await(t, "the setting for clients", "bash", "-euc", manual[2].text)
+	file.Services["haproxy"].await(t, "the setting for clients", "bash", "-euc", examples[2].Text)
 	check(c.CreateNamespace(t.Context(), nil, "ns"))
 	check(c.CreateTable(t.Context(), "ns", "before"))
 	if err := file.Services["node1"].cmd.Process.Kill(); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/manual"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
 	"github.com/floeberg/floeberg/test/process"
@@ -30,21 +31,21 @@ func TestFirstRow(t *testing.T) {
 	store := s3server.Start(t)
 	store.CreateBucket(t, "lake")
 	m := newLoneMachine(t, store)
-	for _, b := range blocks(t, "docs/install.md", "## One machine")[1:] { // the first one installs the package
-		if b.language == "toml" {
-			m.paste("cat >/etc/floeberg/floeberg.toml <<EOF\n" + b.text + "EOF")
+	for _, b := range manual.Blocks(t, "install.md", "## One machine")[1:] { // the first one installs the package
+		if b.Language == "toml" {
+			m.paste("cat >/etc/floeberg/floeberg.toml <<EOF\n" + b.Text + "EOF")
 		} else {
-			m.paste(b.text)
+			m.paste(b.Text)
 		}
 	}
 
 	var shown, trust, write string
-	for _, b := range blocks(t, "docs/install.md", "## Write and read a row") {
-		if strings.Contains(b.text, "ca.crt") {
-			trust = b.text
+	for _, b := range manual.Blocks(t, "install.md", "## Write and read a row") {
+		if strings.Contains(b.Text, "ca.crt") {
+			trust = b.Text
 			continue
 		}
-		write = strings.Replace(b.text, "fb_…", regexp.MustCompile(`fb_\S+`).FindString(shown), 1)
+		write = strings.Replace(b.Text, "fb_…", regexp.MustCompile(`fb_\S+`).FindString(shown), 1)
 		shown += m.paste(write)
 	}
 	if !regexp.MustCompile(`(?s)clients get +no credentials .*clients get +signed requests\n.*\[\{'name': 'growler'\}\]\n$`).MatchString(shown) {
@@ -53,7 +54,7 @@ func TestFirstRow(t *testing.T) {
 
 	followImport(t, m, store)
 
-	m.paste(blocks(t, "docs/install.md", "## A cluster of three machines")[0].text)
+	m.paste(manual.Blocks(t, "install.md", "## A cluster of three machines")[0].Text)
 	m.paste(`printf 'FLOEBERG_TLS_CERT=%s\nFLOEBERG_TLS_KEY=%s\n' $PWD/node1/node.crt $PWD/node1/node.key >>/etc/floeberg/environment
 export SSL_CERT_FILE=$PWD/ca/ca.crt FLOEBERG_ADDR=https://10.0.0.1:8181,https://10.0.0.1:8181`)
 	m.start("https")
@@ -80,8 +81,8 @@ func followImport(t *testing.T, m *loneMachine, store *s3server.Server) {
 	}
 	own := strings.NewReplacer("https://polaris.example.com/api/catalog", source.Nodes[0].URL, "id:secret", authn.KeyID(cluster.Key)+":"+cluster.Key)
 	var last string
-	for _, b := range blocks(t, "docs/import.md", "# Moving in from another catalog") {
-		last = own.Replace(b.text)
+	for _, b := range manual.Blocks(t, "import.md", "# Moving in from another catalog") {
+		last = own.Replace(b.Text)
 		m.paste(last)
 	}
 	if shown := m.paste(strings.Replace(last, " --dry-run", "", 1)); !strings.Contains(shown, "1 registered") {

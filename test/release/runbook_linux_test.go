@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -19,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/load"
+	"github.com/floeberg/floeberg/test/manual"
 	"github.com/floeberg/floeberg/test/network"
 	"github.com/floeberg/floeberg/test/s3server"
 )
@@ -32,33 +32,33 @@ func TestRunbook(t *testing.T) {
 	}
 
 	began := time.Now()
-	install, _, _ := strings.Cut(blocks(t, "docs/install.md", "## One machine")[0].text, "\n")
+	install, _, _ := strings.Cut(manual.Blocks(t, "install.md", "## One machine")[0].Text, "\n")
 	o.paste(install)
 	for i := range o.machines {
 		o.pasteOn(i, install)
 	}
 	var start, printed string
-	for _, b := range blocks(t, "docs/install.md", "## A cluster of three machines") {
+	for _, b := range manual.Blocks(t, "install.md", "## A cluster of three machines") {
 		switch {
-		case b.language == "toml":
-			o.write("/root/floeberg.toml", b.text)
-		case b.language == "":
-			o.addStore(b.text)
-		case strings.Contains(b.text, "systemctl"):
-			start = b.text
+		case b.Language == "toml":
+			o.write("/root/floeberg.toml", b.Text)
+		case b.Language == "":
+			o.addStore(b.Text)
+		case strings.Contains(b.Text, "systemctl"):
+			start = b.Text
 			for i := range o.machines {
 				o.pasteOn(i, start)
 			}
-		case strings.Contains(b.text, "cluster status"):
-			o.paste(strings.Replace(b.text, "floeberg cluster status\n", "", 1))
+		case strings.Contains(b.Text, "cluster status"):
+			o.paste(strings.Replace(b.Text, "floeberg cluster status\n", "", 1))
 			o.awaitHealth()
 		default:
-			o.paste(b.text)
+			o.paste(b.Text)
 		}
 	}
-	for _, b := range blocks(t, "docs/install.md", "## Write and read a row") {
-		if strings.HasPrefix(b.text, "floeberg ") { // TestFirstRow runs the client
-			printed = o.paste(b.text)
+	for _, b := range manual.Blocks(t, "install.md", "## Write and read a row") {
+		if strings.HasPrefix(b.Text, "floeberg ") { // TestFirstRow runs the client
+			printed = o.paste(b.Text)
 		}
 	}
 	t.Logf("a cluster after %d steps in %s", o.steps, time.Since(began).Round(time.Second))
@@ -87,7 +87,7 @@ func TestRunbook(t *testing.T) {
 	o.startMachine(2)
 	began, o.steps = time.Now(), 0
 	o.pasteOn(2, install)
-	o.paste(blocks(t, "docs/operations.md", "## Replace a machine")[0].text)
+	o.paste(manual.Blocks(t, "operations.md", "## Replace a machine")[0].Text)
 	o.pasteOn(2, start)
 	o.awaitHealth()
 	t.Logf("a new node after %d steps in %s", o.steps, time.Since(began).Round(time.Second))
@@ -104,28 +104,6 @@ func TestRunbook(t *testing.T) {
 		t.Errorf("%v, %v", err, report.Wrong)
 	}
 	o.paste("floeberg cluster verify --deep")
-}
-
-// block is an example in the manual.
-type block struct{ language, text string }
-
-// blocks returns the examples in a section of a page.
-func blocks(t *testing.T, page, heading string) []block {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(moduleRoot(t), page))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut("\n"+string(text), "\n"+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	var list []block
-	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$").FindAllStringSubmatch(section, -1) {
-		list = append(list, block{m[1], m[2]})
-	}
-	if len(list) == 0 {
-		t.Fatalf("%s has no examples in %q", page, heading)
-	}
-	return list
 }
 
 // operator has a machine of their own and reaches the others over SSH.
