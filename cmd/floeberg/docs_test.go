@@ -135,6 +135,7 @@ func checkLinks(t *testing.T, root string, others ...string) {
 	}
 	code := regexp.MustCompile("(?ms)^```.*?^```$")
 	heading := regexp.MustCompile(`(?m)^#+ (.*)$`)
+	movedHeading := regexp.MustCompile(`<a id="([^"]+)">`)
 	anchors := func(page string) map[string]bool {
 		text, err := os.ReadFile(page)
 		if err != nil {
@@ -143,6 +144,9 @@ func checkLinks(t *testing.T, root string, others ...string) {
 		found := map[string]bool{"": true}
 		for _, m := range heading.FindAllSubmatch(code.ReplaceAll(text, nil), -1) {
 			found[anchor(string(m[1]))] = true
+		}
+		for _, m := range movedHeading.FindAllSubmatch(text, -1) {
+			found[string(m[1])] = true
 		}
 		return found
 	}

@@ -118,14 +118,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} hangs: an access has taken {{ $value | humanizeDuration }}."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-hangs
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-disk-hangs
       - alert: FloebergCertificateExpires
         expr: floeberg_certificate_expiry_seconds < 30 * 86400
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The certificate {{ $labels.use }} of {{ $labels.instance }} has less than 30 days left."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#certificates
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/nodes.md#certificates
       - alert: FloebergAuditLogFails
         expr: floeberg_audit_sink_up == 0
         for: 1m
@@ -152,13 +152,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} found members whose data differs: {{ $value }}."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#verify
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#verify
       - alert: FloebergReverted
         expr: max by (job) (floeberg_cluster_reverted) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} was reverted to an earlier state: its backup store has changes that it lacks."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#lines-of-backups
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#all-machines-were-reverted
       - alert: FloebergTwoClusters
         expr: max by (job) (floeberg_cluster_superseded + floeberg_cluster_predecessor_hosts) > 0
         labels: {severity: critical}
@@ -189,7 +189,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The size limit has cut the history of {{ $labels.job }} to {{ $value | humanizeDuration }}: older changes can't be undone."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#history-is-too-short
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#history-is-too-short
       # 2 % of a month's error budget in an hour. The budget is 0.1 % of all requests.
       - alert: FloebergRequestsFail
         expr: |
@@ -199,7 +199,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#requests-fail
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#requests-fail
       # 5 % of a month's error budget in six hours.
       - alert: FloebergRequestsFail
         expr: |
@@ -209,4 +209,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#requests-fail
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#requests-fail

@@ -31,6 +31,8 @@ type Node struct {
 	Args []string
 	// Env is added to the environment of the next start, and overrides Options.Env.
 	Env []string
+	// User runs the process at the next start, which needs root; nil is the test's own user.
+	User *syscall.Credential
 
 	host                  Host
 	http, cluster, gossip string // listening addresses
@@ -119,6 +121,7 @@ func (n *Node) Start() error {
 	}, n.args, n.Args)...)
 	cmd.Env = slices.Concat(os.Environ(), n.env, n.Env)
 	cmd.Stdout, cmd.Stderr = log, log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: n.User}
 	if err := n.host.Start(cmd); err != nil {
 		return fmt.Errorf("starting node %s: %w", n.ID, err)
 	}

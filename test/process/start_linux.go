@@ -28,7 +28,10 @@ func Start(cmd *exec.Cmd) error { return StartIn(cmd, nil) }
 
 // StartIn is like Start, but in a network namespace; nil is the namespace of the test process.
 func StartIn(cmd *exec.Cmd, space *os.File) error {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
+	if cmd.SysProcAttr == nil {
+		cmd.SysProcAttr = &syscall.SysProcAttr{}
+	}
+	cmd.SysProcAttr.Pdeathsig, cmd.SysProcAttr.Setpgid = syscall.SIGKILL, true
 	done := make(chan error)
 	starts <- func() {
 		if space == nil {

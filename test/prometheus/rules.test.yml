@@ -154,7 +154,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "floeberg was reverted to an earlier state: its backup store has changes that it lacks."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#lines-of-backups
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#all-machines-were-reverted
       - {alertname: FloebergReverted, eval_time: 24m}
   - interval: 1m
     input_series:
@@ -220,7 +220,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, instance: n2}
             exp_annotations:
               summary: "The disk of n2 hangs: an access has taken 1m 30s."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-hangs
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-disk-hangs
   - interval: 1m
     input_series:
       - {series: 'floeberg_certificate_expiry_seconds{job="floeberg",instance="n2",use="http"}', values: '2678400x10 864000x20'}
@@ -232,7 +232,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n2, use: http}
             exp_annotations:
               summary: "The certificate http of n2 has less than 30 days left."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#certificates
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/nodes.md#certificates
   - interval: 1m
     input_series:
       - {series: 'floeberg_audit_sink_up{job="floeberg",instance="n2",sink="file"}', values: '1x10 0x10'}
@@ -280,7 +280,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, instance: n1}
             exp_annotations:
               summary: "n1 found members whose data differs: 1."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#verify
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#verify
   - interval: 1m
     input_series:
       - {series: 'floeberg_secret_data_keys_closed{job="floeberg",instance="n2"}', values: '0x10 2x20'}
@@ -306,11 +306,11 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "4.762% of the requests to floeberg fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#requests-fail
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#requests-fail
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "4.762% of the requests to floeberg fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#requests-fail
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#requests-fail
   # A cluster of one node has no redundancy to lose.
   - interval: 1m
     input_series:
@@ -333,7 +333,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "The size limit has cut the history of floeberg to 20h 0m 0s: older changes can't be undone."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#history-is-too-short
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#history-is-too-short
   # A backlog that falls is being worked off.
   - interval: 1m
     input_series:

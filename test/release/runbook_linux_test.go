@@ -87,7 +87,7 @@ func TestRunbook(t *testing.T) {
 	o.startMachine(2)
 	began, o.steps = time.Now(), 0
 	o.pasteOn(2, install)
-	o.paste(manual.Blocks(t, "operations.md", "## Replace a machine")[0].Text)
+	o.paste(manual.Blocks(t, "nodes.md", "## Replace a machine")[0].Text)
 	o.pasteOn(2, start)
 	o.awaitHealth()
 	t.Logf("a new node after %d steps in %s", o.steps, time.Since(began).Round(time.Second))

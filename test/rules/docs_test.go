@@ -52,6 +52,28 @@ func TestReadmeFigures(t *testing.T) {
 	}
 }
 
+// TestMessagesNameHeadings checks that the manual has each section to which a message of the program refers.
+func TestMessagesNameHeadings(t *testing.T) {
+	t.Parallel()
+	var manual string
+	for _, page := range userTexts(t, []string{"docs/*.md"}) {
+		manual += read(t, page)
+	}
+	reference := regexp.MustCompile(`"([^"\\]+)\\?" in the manual`)
+	named := 0
+	for _, file := range userTexts(t, []string{"cluster/*.go", "cluster/*/*.go", "ops/*/*.go", "internal/*/*.go", "cmd/floeberg/*.go"}) {
+		for _, m := range reference.FindAllStringSubmatch(read(t, file), -1) {
+			named++
+			if !strings.Contains(manual, "\n## "+m[1]+"\n") {
+				t.Errorf("%s refers to %q, which is no heading in docs", file, m[1])
+			}
+		}
+	}
+	if named < 3 {
+		t.Errorf("only %d references were found", named)
+	}
+}
+
 // read returns the text of a file, by its path in the module.
 func read(t *testing.T, path string) string {
 	t.Helper()

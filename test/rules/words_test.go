@@ -30,7 +30,7 @@ func TestOneWordForEachThing(t *testing.T) {
 	}{
 		{retired: "cluster key", instead: `"secret key" for --secret-key, "the node's TLS key" for --cluster-key`, files: everywhere},
 		{retired: "background job", instead: `"task"`, files: everywhere},
-		{retired: "job", instead: `"task"`, files: []string{"docs/commands.md", "docs/operations.md", "ui/tasks.templ", "api/openapi.yaml"}},
+		{retired: "job", instead: `"task"`, files: []string{"docs/commands.md", "docs/operations.md", "docs/troubleshooting.md", "ui/tasks.templ", "api/openapi.yaml"}},
 		{retired: "snapshot store", instead: `"backup store"`, files: everywhere},
 		{retired: "snapshot key", instead: `"backup key"`, files: everywhere},
 		{retired: "local snapshot", instead: `"Raft snapshot"`, files: everywhere},
