@@ -61,6 +61,7 @@ func (m *machines) choose(nodes []*cluster.Node, surveys []string) (winner *clus
 }
 
 func TestRunbookTwoClusters(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	m := prepare(t, 3).boot()
 	m.twice(func() {

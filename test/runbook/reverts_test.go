@@ -77,6 +77,7 @@ func TestRunbookLostChanges(t *testing.T) {
 
 // TestRunbookAllMachinesWereReverted reverts all machines to images of one moment, behind a backup.
 func TestRunbookAllMachinesWereReverted(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	m := prepare(t, 3).withBackups().boot()
 	m.twice(func() {
