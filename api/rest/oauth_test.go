@@ -323,7 +323,7 @@ func TestForgedTokens(t *testing.T) {
 		t.Fatal(ok, err)
 	}
 	// As a member of the state would find, with a secret that somebody knows.
-	d.put(state.SigningKeyKey("known"), encode(t, &state.SigningKey{PublicKey: own.Public().(ed25519.PublicKey), Node: "n9", CreatedMs: d.nowMs()}))
+	d.put(state.SigningKeyKey("known"), encode(t, &state.SigningKey{PublicKey: own.Public().(ed25519.PublicKey), Node: "n9", CreatedMs: d.nowMs(), ExpiresMs: d.nowMs() + 90_000_000}))
 	with := func(key string, value any) map[string]any {
 		out := map[string]any{}
 		for k, v := range said {
