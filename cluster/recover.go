@@ -250,7 +250,10 @@ func (r *Remains) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	value, err := state.Encode(&state.Cluster{Id: uuid.NewString(), CreatedMs: now, Predecessors: append([]string{was.GetId()}, was.GetPredecessors()...)})
+	// A successor of the old cluster still writes to the same tables.
+	value, err := state.Encode(&state.Cluster{
+		Id: uuid.NewString(), CreatedMs: now, Predecessors: append([]string{was.GetId()}, was.GetPredecessors()...), Successor: was.GetSuccessor(),
+	})
 	if err != nil {
 		return 0, err
 	}

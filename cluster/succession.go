@@ -120,8 +120,8 @@ func isAboutNodes(tx *command.Transaction) bool {
 }
 
 func supersededWarning(by *state.Successor) string {
-	return fmt.Sprintf(`this cluster takes no changes, because cluster %s at %s was recovered from one of its nodes: send clients there, `+
-		`stop these nodes and run "floeberg cluster reset" on each; to keep this cluster instead, stop the other one and run "floeberg cluster keep"`,
+	return fmt.Sprintf(`this cluster takes no changes, because cluster %s at %s was recovered from one of its nodes: `+
+		`if that is a copy or has fewer changes, stop it and run "floeberg cluster keep"; otherwise send clients there, stop these nodes and run "floeberg cluster reset" on each`,
 		by.GetId(), by.GetAddress())
 }
 

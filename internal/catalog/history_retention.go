@@ -138,6 +138,11 @@ func purgeOnHold(v *state.View, o *object) (bool, error) {
 	if err != nil {
 		return false, ledger.Unreadable(err)
 	}
+	if v.CommandVersion < command.SkipVersion { // A revert skips no revisions yet, so its record holds the purges.
+		if settings, _, err := v.MaintenanceSettings(); err != nil || settings.GetPaused() && settings.GetRevert() != nil {
+			return true, err
+		}
+	}
 	return wh.ReadOnly || o.revision <= v.History.Continued && limits.PurgesReleased < v.History.Continued, nil
 }
 

@@ -72,7 +72,7 @@ func (v *Repository) marks(ctx context.Context) (marks []mark, _ error) {
 	return marks, nil
 }
 
-// impliedMarks stands in for the marks of a store that an older program wrote: the newest snapshot and the last segment.
+// impliedMarks stands in for the marks that an older program does not write: the newest snapshot and the last segment.
 func (v *Repository) impliedMarks(ctx context.Context) (marks []mark, _ error) {
 	l, err := v.List(ctx)
 	if err != nil {
@@ -100,9 +100,10 @@ func (v *Repository) Mark(ctx context.Context) (line uint64, err error) {
 		return 0, nil
 	}
 	stored, err := v.marks(ctx)
-	known := stored
-	if err == nil && len(stored) == 0 {
+	known, term := stored, v.opts.Log.Fingerprint().Term
+	if err == nil && (len(stored) == 0 || v.comparedTerm.Load() != term) { // The leader of an earlier term may have left no marks.
 		known, err = v.impliedMarks(ctx)
+		known = slices.SortedStableFunc(slices.Values(append(known, stored...)), compareMarks)
 	}
 	if err == nil {
 		line, err = v.lineAfter(ctx, known)
@@ -110,6 +111,7 @@ func (v *Repository) Mark(ctx context.Context) (line uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
+	v.comparedTerm.Store(term)
 	own := mark{line, v.opts.Log.Fingerprint()}
 	if slices.Contains(stored, own) {
 		return line, nil

@@ -76,6 +76,22 @@ func TestRevertInAStoreWithoutMarks(t *testing.T) {
 	}
 }
 
+// An older program has led since the last mark, and has archived entries that the cluster lacks.
+func TestRevertBehindAnOldMark(t *testing.T) {
+	t.Parallel()
+	s := newHarness(t)
+	v := s.repository((&history{content: 1, applied: 100}).writes)
+	wantLine(t, v, 0)
+	log, err := v.Archive(0)
+	if err == nil {
+		_, _, err = log.Write(t.Context(), 0, []fsm.Entry{{Index: 900, Term: 1, Type: 1}})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantLine(t, s.repository((&history{content: 1, applied: 500}).writes), 1)
+}
+
 func TestRevertBeginsALine(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t)

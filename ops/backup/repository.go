@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
@@ -59,6 +60,8 @@ type Repository struct {
 
 	mu   sync.Mutex
 	read map[string]*Manifest // manifests read so far; they never change
+	// comparedTerm is the term of the last comparison with the store.
+	comparedTerm atomic.Uint64
 }
 
 // Open returns the repository of a cluster. It makes no request yet.

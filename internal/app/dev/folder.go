@@ -69,8 +69,11 @@ func (f *folder) fill(opts Options) error {
 		return fmt.Errorf("making --dir absolute: %w", err)
 	}
 	f.dir = dir
-	if err := datadir.CheckUser(dir); err != nil {
-		return err
+	// Other users than root write only where the owner lets them, and each node checks its own folder.
+	if os.Geteuid() == 0 {
+		if err := datadir.CheckUser(dir); err != nil {
+			return err
+		}
 	}
 	path := filepath.Join(f.dir, addressesFile)
 	raw, err := os.ReadFile(path)
