@@ -133,6 +133,13 @@ func TestLeapOfAllClocks(t *testing.T) {
 	must(t, err)
 
 	set(2 * time.Hour)
+	await.Success(t, "the metric to show the leap", func() error {
+		metrics, err := c.Nodes[0].Metrics(t.Context())
+		if got := metrics["floeberg_time_ahead_seconds"]; err == nil && (got < -7230 || got > -7170) {
+			err = fmt.Errorf("it shows %v seconds", got)
+		}
+		return err
+	})
 	create("held", 0)
 	await.Success(t, "the operator's word", func() error {
 		return succeeds(t.Context(), c.Client(), client.Request{Method: http.MethodPost, Path: "/management/v1/cluster/time"})
