@@ -261,6 +261,9 @@ func (r *run) refuses(n *node, err error) {
 	if !n.damaged && !isWitness {
 		r.journal.violation("false alarm: %s has lost nothing", n)
 	}
+	if isWitness && n.reverted { // Its image may have entries that change no table, so the model can't see their loss.
+		r.model.update(func() { r.model.contradiction(r.model.current, "%s has entries that the earlier images lack", n) })
+	}
 }
 
 // checkNodes checks all running nodes, and ends those that have had a fatal error, as the program does.
