@@ -94,6 +94,9 @@ func (r *run) imageAll() {
 // The backup store stays as it is.
 func (r *run) revertAll() {
 	if r.images == nil || r.images.lineage != r.model.currentLineage() {
+		if !r.isCalm() {
+			return
+		}
 		r.imageAll()
 		r.pause(between(r.random, 0, 2*time.Second))
 	}
