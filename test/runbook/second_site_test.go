@@ -108,6 +108,7 @@ func TestRunbookMoveAfterALoss(t *testing.T) {
 		s = m.open(secondSite, "When the old site returns")
 		s.wantUnfinished()
 		s.asRoot(main...)
+		s.asRoot(main...)
 		s.finish()
 		m.awaitRoles(second, main)
 
