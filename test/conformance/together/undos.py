@@ -68,9 +68,9 @@ class Undo:
             raise Fault("the undo has failed, but changed tables")
         made = [step for step in steps if not step["problem"] and not step["skipped"]] if not done.returncode or output.get("undone") else []
         whole = not done.returncode and len(made) == len(steps)
+        self.follow(made)
         if not whole and self.promised():
             raise Fault("the undo is refused, although nothing is in its way")
-        self.follow(made)
         tables = lake.model.tables
         lake.for_spark |= {name for name, table in tables.items() if lake.catalog.load(name).layout() != layouts.get(table.uuid)}
         if emptied := self.emptied(set(tables)):
