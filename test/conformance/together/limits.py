@@ -15,7 +15,7 @@ REFUSALS: dict[str, list[str]] = {
         # It takes the id after that of the current schema, which an undo or a return to an earlier schema has made a used one.
         "Attempted to add schema with id",
         # It converts a partition value to the type that the column has in another schema.
-        r"Could not convert string '\d+' to INT32",
+        r"Could not convert string '\w+' to INT(32|64)",
     ],
     "Spark": [],
 }
