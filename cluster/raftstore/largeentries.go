@@ -52,9 +52,7 @@ func (l *Log) view(index uint64, use func(value []byte) error) error {
 			return use(value)
 		}
 		return l.store.db.View(func(tx *bbolt.Tx) error {
-			value := tx.Bucket(logBucket).Get(binary.BigEndian.AppendUint64(nil, index))
-			defer l.store.countRead(tx, len(value))
-			return use(value)
+			return use(tx.Bucket(logBucket).Get(binary.BigEndian.AppendUint64(nil, index)))
 		})
 	})
 }

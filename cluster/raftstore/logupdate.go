@@ -97,14 +97,7 @@ func (s *Store) update(transaction func() error) error {
 		if err != nil && s.lastTransaction() != before {
 			return s.damage.record(&unfinishedWrite{s.path(), err})
 		}
-		if err != nil {
-			return err
-		}
-		_ = s.db.View(func(tx *bbolt.Tx) error { // a closed file has no pages
-			s.releasePages(tx)
-			return nil
-		})
-		return nil
+		return err
 	})
 }
 

@@ -119,8 +119,6 @@ type Store struct {
 	// spare is how many bytes in free pages new entries need.
 	spare    atomic.Int64
 	trimSoon chan struct{}
-	// mapped estimates the bytes of bolt's file that reads have mapped since releasePages.
-	mapped atomic.Int64
 	// updating is held during each write to bolt.
 	updating sync.Mutex
 	// replacing is set from the deletion of the log's end until the entries that replace it are written.
