@@ -26,7 +26,7 @@ type clock struct {
 	// found is set once a leader has sent the time, or this node has found it as the first leader since its start.
 	found bool
 	last  uint64 // highest estimate that was returned since then
-	// offsetMs is that of the calendar at the last estimate.
+	// offsetMs is the calendar's offset at the last estimate.
 	offsetMs int64
 	// A majority of the voters' clocks has reached lower, and a majority has not passed upper.
 	// They differ if not all voters answer. Only the leader knows upper.

@@ -44,7 +44,7 @@ func leaderlessAdvice(members []memberStatus) string {
 	return "no leader can be elected, because too few voters have all their data: " + recovery
 }
 
-// mostEntries returns the member whose log is the newest by Raft's rule. Older programs only tell their applied entries.
+// mostEntries returns the member whose log is the newest by Raft's rule. Older programs report only their applied index.
 func mostEntries(members []memberStatus) string {
 	byLog := !slices.ContainsFunc(members, func(m memberStatus) bool { return m.status.GetLastIndex() == 0 })
 	return string(slices.MaxFunc(members, func(a, b memberStatus) int {

@@ -36,7 +36,7 @@ type timekeeper struct {
 const takeBackAfter = 10 * time.Second
 
 // begin finds the time before the first entry of a leader that has heard from no other since its start. If no member knows the time
-// either, the cluster was off, and only the clocks can tell for how long.
+// either, the cluster was off, and the clocks give the length of the stop.
 func (k *timekeeper) begin(ctx context.Context, servers []raft.Server) error {
 	if k.clock.known() > 0 {
 		return nil

@@ -23,7 +23,7 @@ func repairKey(p *ledger.Plan, e state.Entry[*state.APIKey], now uint64) error {
 		return nil
 	}
 	if rec.ExpiresMs > setMs && setMs > now {
-		// The record expires in steady time, which tells how far the time has gone back since.
+		// The record expires in steady time, so its expiry gives the size of the step back.
 		kept := rec.KeptUntilMs()
 		back := max(setMs-now, kept-min(p.View.Calendar.Time(e.ExpiresMs), kept))
 		rec.ExpiresMs -= min(back, rec.ExpiresMs-1)

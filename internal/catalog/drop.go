@@ -108,7 +108,7 @@ func (p *plan) keepDropped(o *object, forMs uint64, purgeFolders []string) (err 
 	return p.Put(key, rec)
 }
 
-// keptUntil returns when the record of a dropped object ends. That is after its UntilMs if the time has gaps.
+// keptUntil returns when the record of a dropped object ends. Gaps in the time move this end beyond UntilMs.
 func keptUntil(v *state.View, rec *state.Dropped) uint64 {
 	return v.Calendar.Gaps.End(rec.DroppedMs, rec.UntilMs-min(rec.DroppedMs, rec.UntilMs))
 }

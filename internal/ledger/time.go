@@ -35,7 +35,7 @@ func InFuture(ms, nowMs uint64) bool { return ms > nowMs+uint64(futureMargin.Mil
 // The pages of RepairTimes end after so many records were read, or so many writes planned.
 const repairReads, repairWrites = 10_000, 500
 
-// RepairTimes calls repair for each record in a range, and applies what it plans, unless the record has changed. It returns the number of repaired records.
+// RepairTimes calls repair for each record in a range, and applies the planned writes, unless the record has changed. It returns the number of repaired records.
 func RepairTimes[R any, P state.Record[R]](ctx context.Context, l *Ledger, keys state.KeyRange, repair func(p *Plan, e state.Entry[P], nowMs uint64) error) (repaired int, err error) {
 	for keys.Start != nil {
 		v, err := l.View(ctx, Read{})

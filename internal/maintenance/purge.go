@@ -21,7 +21,7 @@ type Store interface {
 	reach.Store
 	// DeleteMany deletes objects. Missing ones are no error.
 	DeleteMany(ctx context.Context, locations []string) error
-	// RemoveEmptyFolders is that of storage.Store.
+	// RemoveEmptyFolders is described at storage.Store.
 	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
 }
 

@@ -69,7 +69,7 @@ func (f *folder) fill(opts Options) error {
 		return fmt.Errorf("making --dir absolute: %w", err)
 	}
 	f.dir = dir
-	// Other users than root write only where the owner lets them, and each node checks its own folder.
+	// The folder's permissions limit all users except root. Each node checks its own data folder.
 	if os.Geteuid() == 0 {
 		if err := datadir.CheckUser(dir); err != nil {
 			return err

@@ -147,7 +147,7 @@ func (n *Node) stateAge() ops.Figures {
 	return ops.Figures{ops.StateAge: age}
 }
 
-// succession returns what the node knows of a second cluster after a recovery.
+// succession returns the figures about a second cluster after a recovery.
 func (n *Node) succession() ops.Figures {
 	out := ops.Figures{ops.ClusterSuperseded: 0, ops.ClusterPredecessorHosts: float64(len(n.Cluster.Predecessors()))}
 	if n.Cluster.Successor() != "" {

@@ -52,7 +52,7 @@ func markIn(location string) Mark {
 // removed, or that a register has overwritten.
 type ownFiles struct {
 	mark Mark
-	// inherited is when this cluster took over the state of another one. That cluster may still run, and its later files are its own.
+	// inherited is when this cluster took over the state of another one. The other cluster may still run, and later files may belong to it.
 	inherited   time.Time
 	overwritten []string
 }

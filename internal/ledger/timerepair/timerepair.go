@@ -38,7 +38,7 @@ func (r *Repair) Now(ctx context.Context) (Result, error) {
 	return r.pass(ctx)
 }
 
-// clocksAgree reports whether it is clear what the future is.
+// clocksAgree reports whether the nodes' clocks match replicated time.
 func (r *Repair) clocksAgree() bool {
 	now := r.Ledger.NowMs()
 	return r.Ledger.ClocksMs(now) == now
