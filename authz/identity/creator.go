@@ -46,7 +46,7 @@ func (k *Keys) CreatedBy(ctx context.Context, read ledger.Read, by authz.Princip
 			if creator == c.Principal || creator == c.KeyId || creator == c.Name && !authn.IsKeyID(creator) {
 				pending = append(pending, rec.Id)
 			}
-		} else if rec.Creator == nil && !rec.Bootstrap && isValid(rec, k.now(v)) {
+		} else if rec.Creator == nil && !rec.Bootstrap && IsValid(rec, k.now(v)) {
 			untraced++
 		}
 	}

@@ -168,7 +168,7 @@ func find(v *state.View, by authz.Principal, id string) (*stored, error) {
 }
 
 func noSuchKey(id string) error {
-	return ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist: %s; floeberg key list shows the ids", ledger.Brief(id))
+	return ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist: %s; floeberg key list shows the names and ids", ledger.Brief(id))
 }
 
 // checkRights refuses to create, rotate or revoke a key that has more rights than the
@@ -232,7 +232,7 @@ func (s *stored) describe(by authz.Principal, nowMs, index uint64) Key {
 	switch {
 	case s.RevokedMs != 0:
 		k.Status = Revoked
-	case !isValid(s.APIKey, nowMs):
+	case !IsValid(s.APIKey, nowMs):
 		k.Status = Expired
 	case s.RotatedMs != 0:
 		k.Status = Rotated
@@ -240,7 +240,7 @@ func (s *stored) describe(by authz.Principal, nowMs, index uint64) Key {
 	return k
 }
 
-// isValid reports whether a key is valid at a time.
-func isValid(rec *state.APIKey, nowMs uint64) bool {
+// IsValid reports whether a key is valid at a time.
+func IsValid(rec *state.APIKey, nowMs uint64) bool {
 	return rec.RevokedMs == 0 && (rec.ExpiresMs == 0 || nowMs < rec.ExpiresMs)
 }

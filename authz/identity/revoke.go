@@ -26,7 +26,7 @@ func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal,
 		p.Require(command.KeyUnchanged(state.APIKeyKey(key.hash), key.revision))
 		now := k.now(p.View)
 		p.OnApplied(func(res ledger.Result) { after = key.describe(by, now, res.Index) })
-		if p.Nothing = !isValid(key.APIKey, now); p.Nothing {
+		if p.Nothing = !IsValid(key.APIKey, now); p.Nothing {
 			return nil
 		}
 		if !force {
@@ -85,7 +85,7 @@ func lastAdminEnd(v *state.View, nowMs uint64, except string) (last uint64, err 
 		if err != nil {
 			return 0, ledger.Unreadable(err)
 		}
-		if rec := e.Record; rec.Id != except && isValid(rec, nowMs) && slices.Contains(rec.Groups, authz.GroupAdmin) {
+		if rec := e.Record; rec.Id != except && IsValid(rec, nowMs) && slices.Contains(rec.Groups, authz.GroupAdmin) {
 			last = max(last, end(rec))
 		}
 	}

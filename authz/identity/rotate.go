@@ -76,7 +76,7 @@ func checkRotation(by authz.Principal, rec *state.APIKey, nowMs uint64) error {
 		return err
 	}
 	switch {
-	case !isValid(rec, nowMs):
+	case !IsValid(rec, nowMs):
 		return ledger.Refuse(ledger.KindKeyRefused, "Refused: %s has ended at %s; create a new key", rec.Id, state.Time(rec.EndedMs()).Format(time.RFC3339))
 	case rec.RotatedMs != 0:
 		return ledger.Refuse(ledger.KindKeyRefused, "Refused: %s was rotated at %s; rotate the new key", rec.Id, state.Time(rec.RotatedMs).Format(time.RFC3339))

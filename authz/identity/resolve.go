@@ -1,0 +1,102 @@
+package identity
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/spelling"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// maxNamed is the number of keys that the refusal of an ambiguous name lists.
+const maxNamed = 10
+
+// FindKey returns a key of the principal that a text stands for: the id of a key, the id of its principal, or its name.
+// For the last two it returns the principal's current key. The key may have ended: see IsValid.
+//
+// A name stands for the valid keys that have it, or for the ended ones if there are none. FindKey refuses with
+// KindKeyRefused if they belong to several principals, and with KindNoSuchKey if the caller sees no such key.
+// A transaction that depends on the result requires that state.KeysChangedKey is unchanged.
+func FindKey(v *state.View, by authz.Principal, nameOrID string, nowMs uint64) (*state.APIKey, error) {
+	if key, err := find(v, by, nameOrID); err == nil {
+		return key.APIKey, nil
+	} else if ledger.KindOf(err) != ledger.KindNoSuchKey {
+		return nil, err
+	}
+	all, err := visibleKeys(v, by)
+	if err != nil {
+		return nil, err
+	}
+	// The key whose id the principal has is deleted some time after a rotation.
+	keys := matching(all, nowMs, func(rec *state.APIKey) bool { return rec.Principal == nameOrID && nameOrID != "" })
+	if len(keys) == 0 {
+		if keys, err = named(all, nameOrID, nowMs); err != nil {
+			return nil, err
+		}
+	}
+	return keys[0], nil
+}
+
+// named returns the keys that a name stands for, the current one first. They belong to one principal. Anybody who
+// creates a key chooses its name, so a text with the form of an id is never a name.
+func named(all []*state.APIKey, name string, nowMs uint64) ([]*state.APIKey, error) {
+	if authn.IsKeyID(name) {
+		return nil, noSuchKey(name)
+	}
+	keys := matching(all, nowMs, func(rec *state.APIKey) bool { return rec.Name == name })
+	if len(keys) == 0 {
+		if suggestion := spelling.Suggest(ledger.Brief(name), namesOf(all)); suggestion != "" {
+			return nil, ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist: %s%s", ledger.Brief(name), suggestion)
+		}
+		return nil, noSuchKey(name)
+	}
+	if slices.ContainsFunc(keys, func(rec *state.APIKey) bool { return rec.PrincipalID() != keys[0].PrincipalID() }) {
+		return nil, ambiguous(keys)
+	}
+	return keys, nil
+}
+
+// matching returns the valid keys that match, or else the ended ones. Keys that were not rotated come first, then the newest.
+func matching(all []*state.APIKey, nowMs uint64, match func(*state.APIKey) bool) []*state.APIKey {
+	var valid, ended []*state.APIKey
+	for _, rec := range all {
+		switch {
+		case !match(rec):
+		case IsValid(rec, nowMs):
+			valid = append(valid, rec)
+		default:
+			ended = append(ended, rec)
+		}
+	}
+	if len(valid) == 0 {
+		valid = ended
+	}
+	slices.SortFunc(valid, func(a, b *state.APIKey) int {
+		return cmp.Or(cmp.Compare(min(a.RotatedMs, 1), min(b.RotatedMs, 1)), cmp.Compare(b.CreatedMs, a.CreatedMs), cmp.Compare(a.Id, b.Id))
+	})
+	return valid
+}
+
+// ambiguous refuses the name of several keys.
+func ambiguous(keys []*state.APIKey) error {
+	var list []string
+	for _, rec := range keys[:min(len(keys), maxNamed)] {
+		about := "created " + state.Time(rec.CreatedMs).Format("2006-01-02 15:04")
+		if rec.RotatedMs != 0 {
+			about += ", rotated"
+		}
+		if rec.Tenant != "" {
+			about += ", tenant " + rec.Tenant
+		}
+		list = append(list, fmt.Sprintf("%s (%s)", rec.Id, about))
+	}
+	if len(keys) > maxNamed {
+		list = append(list, "…")
+	}
+	return ledger.Refuse(ledger.KindKeyRefused, "Refused: %d API keys have the name %q; use an id: %s", len(keys), keys[0].Name, strings.Join(list, ", "))
+}

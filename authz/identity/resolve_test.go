@@ -1,0 +1,90 @@
+package identity_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+func (v *harness) resolve(by authz.Principal, text string) (*state.APIKey, error) {
+	v.t.Helper()
+	view, err := v.site.Log.State()
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	defer view.Close()
+	return identity.FindKey(view, by, text, v.clock.NowMs())
+}
+
+func (v *harness) wantResolved(by authz.Principal, text, id string) {
+	v.t.Helper()
+	if got, err := v.resolve(by, text); err != nil || got.Id != id {
+		v.t.Errorf("%s stands for %v (%v), want %s", text, got, err, id)
+	}
+}
+
+func (v *harness) rotate(text string, overlap time.Duration) *identity.Minted {
+	v.t.Helper()
+	made, err := v.Rotate(v.t.Context(), change(), admin, text, identity.Rotation{Overlap: overlap})
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	return made
+}
+
+func (v *harness) revoke(text string) *identity.Key {
+	v.t.Helper()
+	key, err := v.Revoke(v.t.Context(), change(), admin, text, false)
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	return key
+}
+
+func readerKey(name string) identity.NewKey {
+	return identity.NewKey{Name: name, Groups: []string{"reader"}}
+}
+
+func TestNameStandsForOnePrincipal(t *testing.T) {
+	t.Parallel()
+	v := newHarness(t)
+	first := v.create(readerKey("nightly"))
+	v.wantResolved(admin, "nightly", first.ID)
+	_, err := v.resolve(admin, "nighty")
+	checkRefusal(t, err, ledger.KindNoSuchKey, "nightly")
+
+	next := v.rotate(first.ID, time.Hour)
+	v.wantResolved(admin, "nightly", next.ID)
+	v.wantResolved(admin, first.ID, first.ID)
+
+	theirs := v.create(identity.NewKey{Name: "nightly", Groups: []string{"reader"}, Tenant: "acme"})
+	_, err = v.resolve(admin, "nightly")
+	checkRefusal(t, err, ledger.KindKeyRefused, theirs.ID)
+	checkRefusal(t, err, ledger.KindKeyRefused, next.ID)
+	v.wantResolved(ofAcme, "nightly", theirs.ID)
+	_, err = v.resolve(ofAcme, first.ID)
+	checkRefusal(t, err, ledger.KindNoSuchKey, first.ID)
+
+	// An ended key counts only if no valid one has its name.
+	v.revoke(theirs.ID)
+	v.wantResolved(admin, "nightly", next.ID)
+	v.wantResolved(ofAcme, "nightly", theirs.ID)
+}
+
+func TestNameNeverPassesForAnID(t *testing.T) {
+	t.Parallel()
+	v := newHarness(t)
+	const unused = "key-0123456789abcdef"
+	first := v.create(readerKey("etl"))
+	v.create(readerKey(first.ID))
+	v.create(readerKey(unused))
+	v.wantResolved(admin, first.ID, first.ID)
+	for _, text := range []string{unused, ""} {
+		_, err := v.resolve(admin, text)
+		checkRefusal(t, err, ledger.KindNoSuchKey, text)
+	}
+}
