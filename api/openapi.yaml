@@ -379,6 +379,7 @@ operations:
     query:
       warehouse: { description: "The warehouse to list the rights on. Without it, the default one." }
       name: { description: "A namespace, table or view to list the rights on, with its levels separated by `%1F`." }
+      warehouses: { description: Also list the warehouses that the caller may connect to., allowEmptyValue: true, schema: { type: boolean } }
     answer: { schema: Caller, description: The caller. }
   GET /management/v1/tasks:
     id: listTasks

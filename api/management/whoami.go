@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -20,6 +21,8 @@ type Caller struct {
 	Tenant         string           `json:"tenant,omitempty" doc:"Missing if the caller has none."`
 	Groups         []string         `json:"groups"`
 	Authentication string           `json:"authentication" schema:"enum: [none, key, token, oidc, certificate]"`
+	Holder         string           `json:"holder" doc:"The caller as the holder of a grant: key:NAME or user:ID."`
+	Warehouses     []string         `json:"warehouses,omitzero" doc:"The warehouses that the caller may connect to, sorted by name. Missing without the parameter warehouses."`
 	Warehouse      string           `json:"warehouse,omitempty" doc:"Missing if it does not exist or the caller may not see it."`
 	OnCluster      []authz.Action   `json:"on_cluster" doc:"The allowed actions on the cluster and its policies."`
 	OnWarehouse    []authz.Action   `json:"on_warehouse" doc:"The allowed actions on the warehouse and its policies."`
@@ -33,7 +36,7 @@ const maxLevels = 32
 func (a *api) callerRoute() serve.Route {
 	return serve.Route{
 		Method: http.MethodGet, Path: pathRoot + "/whoami", Action: authz.ActionGetConfig, Resource: onCluster, ByBody: true, Operates: true,
-		Query: []string{warehouseQuery, "name"}, Handle: a.showCaller,
+		Query: []string{warehouseQuery, "name", "warehouses"}, Handle: a.showCaller,
 	}
 }
 
@@ -47,9 +50,13 @@ func (a *api) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	}
 	p := c.Principal
 	out := Caller{
-		ID: p.ID, Name: p.Name, Tenant: p.Tenant, Groups: append([]string{}, p.Groups...), Authentication: string(p.Proof),
+		ID: p.ID, Name: p.Name, Tenant: p.Tenant, Groups: append([]string{}, p.Groups...), Authentication: string(p.Proof), Holder: asHolder(p),
 		OnCluster:   allowedActions(ctx, c, onCluster(c), authz.Resource{Kind: authz.KindPolicySet}),
 		OnWarehouse: []authz.Action{}, OnLevels: [][]authz.Action{},
+	}
+	var err error
+	if out.Warehouses, err = a.connectable(ctx, c); err != nil {
+		return nil, err
 	}
 	// A warehouse that does not exist gives no rights, so that it looks like a hidden one.
 	wh, err := a.Catalog.Warehouse(ctx, localState, c.Query.Get(warehouseQuery))
@@ -68,6 +75,36 @@ func (a *api) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		out.OnLevels = append(out.OnLevels, a.actionsOnName(ctx, c, wh.Name, name[:i+1]))
 	}
 	return serve.JSON(0, out)
+}
+
+// asHolder returns the words by which a grant names a principal.
+func asHolder(p authz.Principal) string {
+	switch {
+	case p.KeyID == "":
+		return "user:" + p.ID
+	case authn.IsKeyID(p.Name):
+		return "key:" + p.KeyID
+	}
+	return "key:" + p.Name
+}
+
+// connectable returns the warehouses that the caller may connect to, or nil if it has not asked for them: they
+// cost a decision each.
+func (a *api) connectable(ctx context.Context, c *serve.Call) ([]string, error) {
+	if asked, err := boolParam(c, "warehouses"); err != nil || !asked {
+		return nil, err
+	}
+	list, err := a.Warehouses.List(ctx, localState, ledger.Page{})
+	if err != nil {
+		return nil, err
+	}
+	names := []string{}
+	for _, wh := range list.Warehouses {
+		if c.May(ctx, authz.ActionGetConfig, warehouseNamed(wh.Name)) {
+			names = append(names, wh.Name)
+		}
+	}
+	return names, nil
 }
 
 // actionsOnName returns the allowed actions on the namespace with a name, and on the table or view with that name.
