@@ -203,7 +203,7 @@ const replayBatch = 64
 
 // Replay applies all entries to the state machine that it does not have yet. It is unknown
 // which of the last entries a majority had, so all of them count, as in raft's own
-// recovery.
+// recovery. The machine must have the newest snapshot: see Check.
 func (r *Remains) Replay(ctx context.Context, machine *fsm.Machine) error {
 	before, err := machine.Metrics()
 	if err != nil {
@@ -214,6 +214,15 @@ func (r *Remains) Replay(ctx context.Context, machine *fsm.Machine) error {
 	_, last, err := r.store.Log().Bounds()
 	if err != nil {
 		return err
+	}
+	// A snapshot can end with entries that no state machine sees, and the log need not have them. Check may have
+	// set the snapshot of Facts aside.
+	snaps, err := r.store.Snapshots().List()
+	if err != nil {
+		return fmt.Errorf("cluster: snapshots: %w", err)
+	}
+	if len(snaps) > 0 {
+		applied = max(applied, snaps[0].Index)
 	}
 	for next := applied + 1; next <= last; {
 		if err := ctx.Err(); err != nil {
