@@ -42,6 +42,8 @@ const (
 	SetTimeVersion = PatchesVersion
 	// SkipVersion is the version from which on a transaction can skip revisions.
 	SkipVersion = PatchesVersion
+	// GrantsVersion is the version from which on all members obey grants, and delete them with their warehouse.
+	GrantsVersion = PatchesVersion
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
 	NewestVersion = PatchesVersion + versionsAhead

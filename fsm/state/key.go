@@ -107,6 +107,8 @@ const (
 	SpaceUnusedFiles Space = 0x4A
 	// SpaceTimeRepair has one key, which is present while records may have times in the future.
 	SpaceTimeRepair Space = 0x50
+	// SpaceGrant has grants by warehouse, holder and name, and their number in each warehouse.
+	SpaceGrant Space = 0x51
 )
 
 // TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.
@@ -115,7 +117,7 @@ func TimeRepairKey() []byte { return []byte{byte(SpaceTimeRepair)} }
 // DecidesRights reports whether the rights of principals depend on the record under a key.
 func DecidesRights(key []byte) bool {
 	switch Space(key[0]) {
-	case SpaceMember, SpaceAPIKey, SpaceKeyID, SpaceSigningKey, SpacePolicySet, SpacePolicyVersion, SpaceLabels:
+	case SpaceMember, SpaceAPIKey, SpaceKeyID, SpaceSigningKey, SpacePolicySet, SpacePolicyVersion, SpaceLabels, SpaceGrant:
 		return true
 	}
 	return false

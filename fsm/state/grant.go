@@ -1,0 +1,87 @@
+package state
+
+// GrantName is the key of a record of grants. The keys of a holder sort like a tree: a namespace, its tables and
+// views, and then the namespaces in it.
+type GrantName struct {
+	Warehouse, Holder string
+	// Namespace is empty for the whole warehouse.
+	Namespace []string
+	// Entry is the name of a table or view, or "" for the namespace itself.
+	Entry string
+}
+
+// entryMark follows an escape before the name of a table or view. No name begins with these two bytes.
+const entryMark = 0x02
+
+// GrantCountKey returns the key of the number of a warehouse's records of grants.
+func GrantCountKey(warehouse string) []byte {
+	return appendName(append(make([]byte, 0, 128), byte(SpaceGrant)), warehouse)
+}
+
+// GrantsOf returns the range of a warehouse's records of grants, sorted by holder.
+func GrantsOf(warehouse string) KeyRange {
+	return prefixRange(GrantCountKey(warehouse)).withoutStart()
+}
+
+func (r KeyRange) withoutStart() KeyRange { return KeyRange{Start: append(r.Start, 0), End: r.End} }
+
+// Key returns the key of the record.
+func (n GrantName) Key() []byte {
+	key := appendName(GrantCountKey(n.Warehouse), n.Holder)
+	for _, level := range n.Namespace {
+		key = appendName(key, level)
+	}
+	if n.Entry != "" {
+		key = appendName(append(key, escape, entryMark), n.Entry)
+	}
+	return key
+}
+
+// Tree returns the range of the holder's records on the name and on all below it.
+func (n GrantName) Tree() KeyRange { return prefixRange(n.Key()) }
+
+// Below returns the range of the holder's records below the name.
+func (n GrantName) Below() KeyRange { return n.Tree().withoutStart() }
+
+// Entries returns the range of the holder's records on the tables and views directly in a namespace.
+func (n GrantName) Entries() KeyRange { return prefixRange(append(n.Key(), escape, entryMark)) }
+
+// Children returns the range of the holder's records on the namespaces in a namespace, and on all below those.
+func (n GrantName) Children() KeyRange { return KeyRange{Start: n.Entries().End, End: n.Tree().End} }
+
+// ParseGrantKey reverses GrantName.Key.
+func ParseGrantKey(key []byte) (n GrantName, err error) {
+	if len(key) == 0 || Space(key[0]) != SpaceGrant {
+		return n, ErrBadKey
+	}
+	if n.Warehouse, key, err = cutName(key[1:]); err != nil {
+		return n, err
+	}
+	for n.Holder, key, err = cutName(key); err == nil && len(key) > 0; {
+		if n.Entry != "" {
+			return n, ErrBadKey
+		}
+		if len(key) > 1 && key[0] == escape && key[1] == entryMark {
+			n.Entry, key, err = cutName(key[2:])
+			continue
+		}
+		var level string
+		level, key, err = cutName(key)
+		n.Namespace = append(n.Namespace, level)
+	}
+	return n, err
+}
+
+// Grants returns a holder's grants on a name and their revision, which is 0 if there are none.
+func (v *View) Grants(n GrantName) (*Grants, uint64, error) {
+	rec := &Grants{}
+	rev, _, err := load(v, n.Key(), rec)
+	return rec, rev, err
+}
+
+// GrantCount returns the number of a warehouse's records of grants, and its revision.
+func (v *View) GrantCount(warehouse string) (records, revision uint64, err error) {
+	rec := &GrantCount{}
+	revision, _, err = load(v, GrantCountKey(warehouse), rec)
+	return rec.GetRecords(), revision, err
+}
