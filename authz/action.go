@@ -54,6 +54,8 @@ const (
 	ActionShowSecrets     Action = "ShowSecrets"
 	ActionManageSecrets   Action = "ManageSecrets"
 	ActionReadAudit       Action = "ReadAudit"
+	ActionShowGrants      Action = "ShowGrants"
+	ActionManageGrants    Action = "ManageGrants"
 )
 
 // Class groups actions by what they affect, so that a rule can cover all actions of a class,
@@ -88,7 +90,7 @@ func (a Action) Class() Class {
 		return ClassWrite
 	case ActionListKeys, ActionManageKeys, ActionShowCluster, ActionManageCluster, ActionCreateWarehouse, ActionManageWarehouse, ActionRebuildTable, ActionListReports, ActionManageLabels, ActionLoadDropped,
 		ActionMaintainTable, ActionRunWorker, ActionListTasks, ActionCancelTask, ActionListBackups, ActionCreateBackup, ActionVerifyBackup, ActionRestoreBackup,
-		ActionShowPolicies, ActionManagePolicies, ActionShowSecrets, ActionManageSecrets:
+		ActionShowPolicies, ActionManagePolicies, ActionShowGrants, ActionManageGrants, ActionShowSecrets, ActionManageSecrets:
 		return ClassManage
 	case ActionReadAudit:
 		return ClassAudit

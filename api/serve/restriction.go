@@ -2,7 +2,6 @@ package serve
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"net/http"
 	"slices"
@@ -154,17 +153,13 @@ func (c *Call) MayReadAll(ctx context.Context, table authz.Resource) (bool, erro
 // distinguish both from a request without access to files, by context.access.
 func (c *Call) FileAccess(ctx context.Context, table authz.Resource) (authz.Access, error) {
 	if c.viewedAs != "" {
-		return authz.AccessNone, nil // also because the cache below is for the caller's own rights
+		return authz.AccessNone, nil
 	}
 	shown, _, err := c.restrictions(ctx, table)
 	if err != nil {
 		return authz.AccessNone, err
 	}
-	name := c.question(table)
-	if granted, ok := c.server.fileAccess.Get(name, 0); ok {
-		return granted, nil
-	}
-	granted, contextual := authz.AccessNone, false
+	granted := authz.AccessNone
 	for _, asked := range []struct {
 		authz.Action
 		authz.Access
@@ -178,29 +173,13 @@ func (c *Call) FileAccess(ctx context.Context, table authz.Resource) (authz.Acce
 		if err := c.addEvidence(ruling.Evidence); err != nil {
 			return authz.AccessNone, err
 		}
-		contextual = contextual || ruling.Contextual
 		// The client applies the restrictions that it is shown, and no others.
 		if !ruling.Allowed || len(ruling.Restrictions) > 0 && ruling.Restrictions.Digest() != shown.Digest() {
 			break
 		}
 		granted = asked.Access
 	}
-	if !contextual && c.Read.Revision == 0 { // The evidence of the past lacks names and labels.
-		c.server.fileAccess.Keep(name, 0, granted, 0)
-	}
 	return granted, nil
-}
-
-// question returns a key for all that the access to a table's files depends on.
-func (c *Call) question(table authz.Resource) string {
-	r := authz.Request{Principal: c.Principal, Resource: table}
-	key := binary.AppendUvarint(r.AppendKey(make([]byte, 0, 512)), c.Read.Revision)
-	// The evidence has the versions of the policies.
-	for _, e := range c.rights.evidence {
-		key = append(binary.AppendUvarint(key, uint64(len(e.Key))), e.Key...)
-		key = binary.AppendUvarint(key, e.Revision)
-	}
-	return string(key)
 }
 
 func sameResource(a, b authz.Resource) bool {

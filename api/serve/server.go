@@ -29,8 +29,6 @@ type server struct {
 	packer *packer
 	// lineages caches the schemas of tables that were loaded with restrictions.
 	lineages *newest.Cache[*iceberg.Lineage]
-	// fileAccess caches the results of Call.FileAccess.
-	fileAccess *newest.Cache[authz.Access]
 }
 
 // New returns the handler of all HTTP paths of this node.
@@ -46,11 +44,7 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 	if err != nil {
 		return nil, fmt.Errorf("serve: cache of schemas: %w", err)
 	}
-	fileAccess, err := newest.New[authz.Access](opts.PackedBytes / 8)
-	if err != nil {
-		return nil, fmt.Errorf("serve: cache of access to files: %w", err)
-	}
-	s := &server{fileAccess: fileAccess, opts: opts, shares: newShares(&opts), packer: packer, lineages: lineages}
+	s := &server{opts: opts, shares: newShares(&opts), packer: packer, lineages: lineages}
 	s.bodies = middleware.Bodies{MaxBytes: opts.MaxBodyBytes, Copies: iceberg.BodyCopies}
 
 	gin.SetMode(gin.ReleaseMode)

@@ -14,6 +14,7 @@ import (
 	"github.com/cedar-policy/cedar-go/types"
 	"github.com/cedar-policy/cedar-go/x/exp/ast"
 
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
@@ -80,6 +81,8 @@ type policy struct {
 	// restriction limits the rows and columns of a table that this policy permits to load. It is
 	// nil if there is no limit.
 	restriction *restriction.Restriction
+	// grant is the record of the grant that the policy stands for, or nil.
+	grant *authz.Evidence
 }
 
 // Compile checks and compiles the policies of a warehouse, or of the cluster if scope is "". It

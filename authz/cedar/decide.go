@@ -24,10 +24,15 @@ type Ref struct {
 	Line int
 	// Forbid is true for a policy that forbids, and false for one that permits.
 	Forbid bool
+	// Grant is true for a grant. Policy then describes it, and Line is 0.
+	Grant bool
 }
 
 // String returns the reference in the form that messages use.
 func (r Ref) String() string {
+	if r.Grant {
+		return r.Policy
+	}
 	if r.Scope == "" {
 		return "cluster/" + r.Policy
 	}
@@ -56,6 +61,8 @@ type Decision struct {
 	Restrictions []Restricting
 	// Contextual is true if another context of the request could change the decision.
 	Contextual bool
+	// Grants are the records of the grants among Policies.
+	Grants []authz.Evidence
 }
 
 // Sets are the policy sets that decide about a request. If one set forbids it, the other can't
@@ -65,6 +72,8 @@ type Sets struct {
 	// Warehouse is nil if the request concerns no warehouse, or one without policies of its
 	// own.
 	Warehouse *Set
+	// Grants permit in addition to the sets. It may be nil.
+	Grants Grants
 }
 
 // UseLabels reports whether a policy depends on the labels of tables, views or columns.
@@ -90,7 +99,7 @@ func (s Sets) Decide(r authz.Request) Decision {
 	if err != nil {
 		return Decision{}
 	}
-	return q.decide(q.candidates(q.request.Resource))
+	return s.decideWithGrants(q, q.candidates(q.request.Resource), r.Resource)
 }
 
 // newQuestion prepares a question about a resource.
@@ -136,7 +145,7 @@ func hasNames(r authz.Resource) bool {
 	return false
 }
 
-// warehouseDecides reports whether the policies of a warehouse apply. They decide about the contents
+// warehouseDecides reports whether the policies and grants of a warehouse apply. They decide about the contents
 // of the warehouse. Only the cluster's policies decide about the warehouse's own settings, such
 // as the location of its files, and about changes of its policies. Otherwise their author could
 // reach the files of other warehouses, or lock everybody out for good.
@@ -145,7 +154,7 @@ func warehouseDecides(a authz.Action, r authz.Resource) bool {
 	case authz.KindNamespace, authz.KindTable, authz.KindView:
 		return true
 	case authz.KindWarehouse:
-		return a.Class() != authz.ClassManage
+		return a.Class() != authz.ClassManage || a == authz.ActionShowGrants || a == authz.ActionManageGrants
 	}
 	return false
 }
@@ -212,6 +221,9 @@ func (q *question) decide(of policyList) Decision {
 	for _, reason := range why.Reasons {
 		p := of.byKey(reason.PolicyID)
 		d.Policies = append(d.Policies, p.Ref)
+		if p.grant != nil {
+			d.Grants = append(d.Grants, *p.grant)
+		}
 		d.addRestriction(p, q.entities.labels)
 	}
 	for _, failed := range why.Errors {

@@ -51,7 +51,7 @@ func (s Sets) Explain(r authz.Request) Explanation {
 			out.Total += set.Len()
 		}
 	}
-	all := q.candidates(q.request.Resource)
+	all := slices.AppendSeq(q.candidates(q.request.Resource), s.granted(q, r.Resource))
 	out.Decision = q.decide(all)
 	for _, p := range all {
 		one := Considered{Ref: p.Ref, Outcome: OutcomeConditions}

@@ -20,6 +20,8 @@ type Filter struct {
 	denied bool
 	// allowed is true if a policy permits all entries.
 	allowed bool
+	// granted are the names that grants on or below them permit, sorted.
+	granted []string
 	// byName are the policies whose conditions depend on the entry's name.
 	byName []policyNames
 	// heads are, for each set, the names of entries that the heads of policies name.
@@ -71,6 +73,12 @@ func (s Sets) Filter(r authz.Request, kind authz.Kind) *Filter {
 	d := q.decide(alike)
 	f.allowed = d.Allowed
 	f.denied = f.denied || !d.Allowed && len(d.Policies) > 0
+	if !f.allowed && !f.denied {
+		f.allowed = s.grantedAll(q, place)
+	}
+	if !f.allowed && !f.denied {
+		f.granted = s.grantedNames(q, place, kind)
+	}
 	for i, set := range q.sets {
 		if set != nil {
 			f.heads[i] = set.index.children[f.entries]
@@ -84,7 +92,8 @@ func (f *Filter) Allows(name string) bool {
 	if f.denied {
 		return false
 	}
-	allowed := f.allowed
+	_, granted := slices.BinarySearch(f.granted, name)
+	allowed := f.allowed || granted
 	f.asked = f.asked[:0]
 	for _, p := range f.byName {
 		switch {
@@ -140,7 +149,7 @@ func (f *Filter) Ranges() []state.NameRange {
 			out = append(out, p.ranges...)
 		}
 	}
-	for _, names := range f.heads {
+	for _, names := range append(f.heads[:], f.granted) {
 		for _, name := range names {
 			out = append(out, state.OneName(name))
 		}

@@ -9,10 +9,14 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// maxDecisions limits the cached decisions. Each takes about a kB.
-const maxDecisions = 8192
+const (
+	// maxDecisions limits the cached decisions. Each takes about a kB.
+	maxDecisions = 8192
+	// maxDeniedBytes limits the key of a cached denial, so that a principal without rights can't fill the memory with long names.
+	maxDeniedBytes = 1024
+)
 
-// decisions caches permissions that depend on nothing but the principal, the action, the resource and
+// decisions caches decisions that depend on nothing but the principal, the action, the resource and
 // the records that state.DecidesRights names. Their change ends the use of all of them.
 type decisions struct {
 	entries *otter.Cache[string, authz.Ruling]
@@ -39,7 +43,7 @@ func (d decisions) get(v *state.View, r *authz.Request) (out authz.Ruling, key s
 }
 
 func (d decisions) put(key string, out authz.Ruling) {
-	if key != "" && out.Allowed && !out.Contextual {
+	if key != "" && !out.Contextual && (out.Allowed || len(key) <= maxDeniedBytes) {
 		d.entries.Set(key, out)
 	}
 }

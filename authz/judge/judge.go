@@ -96,52 +96,6 @@ func (j *Judge) Authorize(ctx context.Context, r authz.Request, firm bool) (auth
 	return j.decideAndClose(v, r)
 }
 
-// Filter returns a filter for the resources of a kind directly in the request's resource, and
-// the records that it depends on.
-func (j *Judge) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error) {
-	v, err := j.opts.Local(ctx)
-	if err != nil {
-		return nil, nil, unavailable(err)
-	}
-	defer v.Close()
-	j.setDefaults(&r)
-	found, err := j.policySets(v, r.Resource.Warehouse)
-	if err != nil {
-		return nil, nil, err
-	}
-	if found.broken {
-		return denyAll{}, found.evidence, nil
-	}
-	filter := found.sets.Filter(r, kind)
-	if found.sets.UseLabels() {
-		return labelFilter{filter, r.Resource}, found.evidence, nil
-	}
-	return filter, found.evidence, nil
-}
-
-// labelFilter reads the labels of the entries in the state that is listed.
-type labelFilter struct {
-	*cedar.Filter
-	place authz.Resource
-}
-
-// SetState implements ledger.StateFilter.
-func (f labelFilter) SetState(v *state.View) {
-	f.Labels = func(name string) *state.Labels {
-		labels, _, err := v.Labels(f.place.Warehouse, f.place.Namespace, name)
-		if err != nil {
-			return nil // policies that use them fail
-		}
-		return labels
-	}
-}
-
-// denyAll is the filter if the policies can't be used.
-type denyAll struct{}
-
-func (denyAll) Allows(string) bool        { return false }
-func (denyAll) Ranges() []state.NameRange { return nil }
-
 // Recheck returns authn.ErrChanged if evidence has changed in the newest state that this node
 // has shown; see authn.Keys.
 func (j *Judge) Recheck(ctx context.Context, evidence []authz.Evidence) error {
@@ -248,8 +202,11 @@ func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, er
 		}
 		out.Evidence = append(out.Evidence, labels...)
 	}
+	grants := &authz.GrantReader{View: v}
+	f.sets.Grants = grants
 	d := f.sets.Decide(r)
 	out.Allowed, out.Restrictions, out.Contextual = d.Allowed, d.Restricted(), d.Contextual
+	out.Evidence = append(out.Evidence, d.Grants...)
 	for _, p := range d.Policies {
 		out.Policies = append(out.Policies, p.String())
 	}
@@ -257,7 +214,14 @@ func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, er
 		out.Failures = append(out.Failures, failed.String()+": "+failed.Message)
 	}
 	if !out.Allowed {
-		out.Missing = notFoundResource(r, func(r authz.Request) bool { return f.sets.Decide(r).Allowed })
+		out.Missing = notFoundResource(r, func(r authz.Request) bool {
+			d := f.sets.Decide(r)
+			out.Contextual = out.Contextual || d.Contextual
+			return d.Allowed
+		})
+	}
+	if grants.Err != nil {
+		return authz.Ruling{}, unavailable(grants.Err)
 	}
 	j.decisions.put(key, out)
 	j.opts.Evaluated(time.Since(begun))

@@ -48,7 +48,11 @@ func (p *Policies) Explain(ctx context.Context, read ledger.Read, q authz.Reques
 			return nil, err
 		}
 	}
-	out.Explanation = sets.Explain(q)
+	grants := &authz.GrantReader{View: v}
+	sets.Grants = grants
+	if out.Explanation = sets.Explain(q); grants.Err != nil {
+		return nil, ledger.Unreadable(grants.Err)
+	}
 	return out, nil
 }
 

@@ -44,12 +44,14 @@ func (p *Policies) Replay(ctx context.Context, read ledger.Read, scope, text str
 	}
 	defer v.Close()
 	current := currentSets{view: v, sets: map[string]*cedar.Set{}}
+	grants := &authz.GrantReader{View: v}
 	out := &Replay{Requests: len(requests), Index: v.Index}
 	for i, r := range requests {
 		now, err := current.of(r.Resource)
 		if err != nil {
 			return nil, err
 		}
+		now.Grants = grants
 		then := now
 		switch {
 		case scope == "":
@@ -64,6 +66,8 @@ func (p *Policies) Replay(ctx context.Context, read ledger.Read, scope, text str
 		}
 		one := Changed{Number: i, Now: now.Decide(r), Then: then.Decide(r)}
 		switch {
+		case grants.Err != nil:
+			return nil, ledger.Unreadable(grants.Err)
 		case one.Now.Allowed == one.Then.Allowed:
 		case len(out.Changed) == maxChanged:
 			out.More++

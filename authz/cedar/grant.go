@@ -1,0 +1,129 @@
+package cedar
+
+import (
+	_ "embed"
+	"fmt"
+	"iter"
+	"slices"
+	"sync"
+
+	"github.com/cedar-policy/cedar-go/types"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// Grants finds the grants of a principal. It does for them what the index does for policies.
+type Grants interface {
+	// Over returns those on a resource and on all that contains it.
+	Over(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
+	// OnEntries returns those on the tables and views directly in a place.
+	OnEntries(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
+	// InChildren returns at least one for each namespace directly in a place that has one on or in it.
+	InChildren(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
+}
+
+//go:embed grants.cedar
+var grantsText string
+
+// way is the id of the policy that a grant is above its name.
+const way = "way"
+
+// grantPolicies returns the policies of grantsText by id.
+var grantPolicies = sync.OnceValue(func() map[string]*policy {
+	set, err := Load(grantsText, "")
+	if err != nil {
+		panic("invalid policies of grants: " + err.Error()) // they are part of the program, and tested
+	}
+	out := map[string]*policy{}
+	for _, p := range set.policies {
+		out[p.Policy] = p
+	}
+	return out
+})
+
+// includes reports whether the policy of a level, or the way, has the question's action.
+func (q *question) includes(id string) bool {
+	p := grantPolicies()[id]
+	return p != nil && p.actions.has(q.action)
+}
+
+// grantPolicy returns the policy that a grant is: that of its level, or the way.
+func grantPolicy(g authz.Grant, id string) *policy {
+	name := fmt.Sprintf("grant %s on %s to %s", g.Level, g.On, g.Holder)
+	if id == way {
+		name = "the way to " + name
+	}
+	p := *grantPolicies()[id]
+	p.Ref, p.key, p.grant = Ref{Scope: g.On.Warehouse, Policy: name, Grant: true}, types.PolicyID(g.Evidence.Key)+types.PolicyID(g.Level), &g.Evidence
+	return &p
+}
+
+// granted returns the policies of the grants that give the question's action on a resource. Of the ways it returns one.
+func (s Sets) granted(q *question, r authz.Resource) iter.Seq[*policy] {
+	return func(yield func(*policy) bool) {
+		if s.Grants == nil || !warehouseDecides(vocab().actions[q.action], r) {
+			return
+		}
+		for g := range s.Grants.Over(q.entities.principal, r) {
+			if q.includes(string(g.Level)) && !yield(grantPolicy(g, string(g.Level))) {
+				return
+			}
+		}
+		if r.Name != "" || !q.includes(way) {
+			return
+		}
+		for _, below := range []iter.Seq[authz.Grant]{s.Grants.InChildren(q.entities.principal, r), s.Grants.OnEntries(q.entities.principal, r)} {
+			for g := range below {
+				yield(grantPolicy(g, way))
+				return
+			}
+		}
+	}
+}
+
+// decideWithGrants reads grants only if no policy decides. They only permit, so one is enough.
+func (s Sets) decideWithGrants(q *question, of policyList, r authz.Resource) Decision {
+	d := q.decide(of)
+	if d.Allowed || len(d.Policies) > 0 {
+		return d
+	}
+	for p := range s.granted(q, r) {
+		return q.decide(append(of, p))
+	}
+	return d
+}
+
+// grantedAll reports whether a grant on or above the place of a listing permits all of its entries.
+func (s Sets) grantedAll(q *question, place authz.Resource) bool {
+	if s.Grants == nil {
+		return false
+	}
+	for g := range s.Grants.Over(q.entities.principal, place) {
+		if q.includes(string(g.Level)) {
+			return true
+		}
+	}
+	return false
+}
+
+// grantedNames returns the entries of a listing that grants below its place permit.
+func (s Sets) grantedNames(q *question, place authz.Resource, kind authz.Kind) []string {
+	var names []string
+	switch {
+	case s.Grants == nil:
+	case kind == authz.KindNamespace:
+		for g := range s.Grants.InChildren(q.entities.principal, place) {
+			if q.includes(way) || g.On.Name == "" && len(g.On.Namespace) == len(place.Namespace)+1 && q.includes(string(g.Level)) {
+				names = append(names, g.On.Namespace[len(place.Namespace)])
+			}
+		}
+	default:
+		for g := range s.Grants.OnEntries(q.entities.principal, place) {
+			if q.includes(string(g.Level)) {
+				names = append(names, g.On.Name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

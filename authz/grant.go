@@ -1,0 +1,74 @@
+package authz
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// Level is how much a grant allows. Records contain the names, so they never change.
+type Level string
+
+// The levels. cedar/grants.cedar has their actions.
+const (
+	LevelRead  Level = "read"
+	LevelWrite Level = "write"
+	LevelOwn   Level = "own"
+)
+
+// Levels returns the levels from the lowest. Each includes those before it.
+func Levels() []Level { return []Level{LevelRead, LevelWrite, LevelOwn} }
+
+// Rank returns the position of the level in Levels, or -1 if it is unknown.
+func (l Level) Rank() int { return slices.Index(Levels(), l) }
+
+// The prefixes of holders. An API key holds its grants as the user that its principal is.
+const (
+	HolderGroup = "group:"
+	HolderUser  = "user:"
+)
+
+// Holders returns the holders whose grants the principal has.
+func (p *Principal) Holders() []string {
+	out := make([]string, 0, len(p.Groups)+1)
+	for _, group := range p.Groups {
+		out = append(out, HolderGroup+group)
+	}
+	return append(out, HolderUser+p.ID)
+}
+
+// Grant gives a holder a level on a name and on all below it.
+type Grant struct {
+	Level Level
+	// Holder begins with HolderGroup or HolderUser.
+	Holder string
+	// On is a warehouse, a namespace or a table. Tables and views share their names, so KindTable stands for both.
+	On Resource
+	// Evidence is the grant's record.
+	Evidence Evidence
+}
+
+// GrantName returns the key of a holder's grants on the resource.
+func (r Resource) GrantName(holder string) state.GrantName {
+	return state.GrantName{Warehouse: r.Warehouse, Holder: holder, Namespace: r.Namespace, Entry: r.Name}
+}
+
+// GrantedOn reverses Resource.GrantName.
+func GrantedOn(n state.GrantName) Resource {
+	r := Resource{Kind: KindWarehouse, Warehouse: n.Warehouse, Namespace: n.Namespace, Name: n.Entry}
+	switch {
+	case n.Entry != "":
+		r.Kind = KindTable
+	case len(n.Namespace) > 0:
+		r.Kind = KindNamespace
+	}
+	return r
+}
+
+// Covers reports whether a grant on the resource applies to another one of its warehouse.
+func (r Resource) Covers(other Resource) bool {
+	if r.Name != "" {
+		return r.Name == other.Name && slices.Equal(r.Namespace, other.Namespace)
+	}
+	return len(r.Namespace) <= len(other.Namespace) && slices.Equal(r.Namespace, other.Namespace[:len(r.Namespace)])
+}

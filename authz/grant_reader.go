@@ -1,0 +1,105 @@
+package authz
+
+import (
+	"cmp"
+	"iter"
+
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// GrantReader finds the grants of principals in a state. It is not safe for concurrent use.
+type GrantReader struct {
+	View *state.View
+	// Err is the first error of reading the state. After one, the results are incomplete.
+	Err error
+}
+
+// Over returns a principal's grants on a resource and on all that contains it.
+func (g *GrantReader) Over(p *Principal, r Resource) iter.Seq[Grant] {
+	return func(yield func(Grant) bool) {
+		for _, holder := range p.Holders() {
+			for grant := range g.HeldOver(holder, r) {
+				if !yield(grant) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// HeldOver is Over for one holder.
+func (g *GrantReader) HeldOver(holder string, r Resource) iter.Seq[Grant] {
+	return func(yield func(Grant) bool) {
+		for depth := range len(r.Namespace) + 1 {
+			if !g.get(state.GrantName{Warehouse: r.Warehouse, Holder: holder, Namespace: r.Namespace[:depth]}, yield) {
+				return
+			}
+		}
+		if r.Name != "" {
+			g.get(r.GrantName(holder), yield)
+		}
+	}
+}
+
+// OnEntries returns a principal's grants on the tables and views directly in a place.
+func (g *GrantReader) OnEntries(p *Principal, place Resource) iter.Seq[Grant] {
+	return func(yield func(Grant) bool) {
+		more := true
+		for _, holder := range p.Holders() {
+			g.scan(place.GrantName(holder).Entries(), func(n state.GrantName, value state.Value) bool {
+				more = g.decode(n, value, yield)
+				return more
+			})
+			if !more {
+				return
+			}
+		}
+	}
+}
+
+// InChildren returns a principal's grants on or in the namespaces directly in a place. For each namespace and holder
+// it reads only the first record.
+func (g *GrantReader) InChildren(p *Principal, place Resource) iter.Seq[Grant] {
+	return func(yield func(Grant) bool) {
+		more := true
+		for _, holder := range p.Holders() {
+			rest := place.GrantName(holder).Children()
+			for found := true; found && more; {
+				found = false
+				g.scan(rest, func(n state.GrantName, value state.Value) bool {
+					found, more = true, g.decode(n, value, yield)
+					n.Namespace, n.Entry = n.Namespace[:len(place.Namespace)+1], ""
+					rest.Start = n.Tree().End
+					return false
+				})
+			}
+		}
+	}
+}
+
+func (g *GrantReader) get(n state.GrantName, yield func(Grant) bool) (more bool) {
+	value, ok, err := g.View.Get(n.Key())
+	g.Err = cmp.Or(g.Err, err)
+	return !ok || g.decode(n, value, yield)
+}
+
+func (g *GrantReader) scan(keys state.KeyRange, fn func(state.GrantName, state.Value) bool) {
+	err := g.View.Scan(keys, func(key []byte, value state.Value) bool {
+		n, err := state.ParseGrantKey(key)
+		g.Err = cmp.Or(g.Err, err)
+		return err == nil && fn(n, value)
+	})
+	g.Err = cmp.Or(g.Err, err)
+}
+
+// decode yields the grants of a record.
+func (g *GrantReader) decode(n state.GrantName, value state.Value, yield func(Grant) bool) (more bool) {
+	var rec state.Grants
+	g.Err = cmp.Or(g.Err, state.Decode(value, &rec))
+	for _, one := range rec.GetGrants() {
+		if !yield(Grant{Level: Level(one.GetLevel()), Holder: n.Holder, On: GrantedOn(n), Evidence: Seen(g.View, n.Key(), value.Revision)}) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,72 @@
+package judge
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// Filter returns a filter for the resources of a kind directly in the request's resource, and
+// the records that it depends on.
+func (j *Judge) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error) {
+	v, err := j.opts.Local(ctx)
+	if err != nil {
+		return nil, nil, unavailable(err)
+	}
+	defer v.Close()
+	j.setDefaults(&r)
+	found, err := j.policySets(v, r.Resource.Warehouse)
+	if err != nil {
+		return nil, nil, err
+	}
+	if found.broken {
+		return denyAll{}, found.evidence, nil
+	}
+	f := &filter{sets: found.sets, request: r, kind: kind}
+	if err := f.readGrants(v); err != nil {
+		return nil, nil, unavailable(err)
+	}
+	return f, found.evidence, nil
+}
+
+// filter takes grants and labels from the state that is listed, so they need no evidence.
+type filter struct {
+	*cedar.Filter
+	sets    cedar.Sets
+	request authz.Request
+	kind    authz.Kind
+	// rights is the [state.View.Rights] of the state that the grants are from.
+	rights uint64
+}
+
+func (f *filter) readGrants(v *state.View) error {
+	grants := &authz.GrantReader{View: v}
+	f.sets.Grants, f.rights = grants, v.Rights
+	f.Filter = f.sets.Filter(f.request, f.kind)
+	return grants.Err
+}
+
+// SetState implements ledger.StateFilter.
+func (f *filter) SetState(v *state.View) {
+	if v.Rights == 0 || v.Rights != f.rights {
+		_ = f.readGrants(v) // a grant that can't be read permits nothing, and the listing fails in the same state
+	}
+	if !f.sets.UseLabels() {
+		return
+	}
+	f.Labels = func(name string) *state.Labels {
+		labels, _, err := v.Labels(f.request.Resource.Warehouse, f.request.Resource.Namespace, name)
+		if err != nil {
+			return nil // policies that use them fail
+		}
+		return labels
+	}
+}
+
+// denyAll is the filter if the policies can't be used.
+type denyAll struct{}
+
+func (denyAll) Allows(string) bool        { return false }
+func (denyAll) Ranges() []state.NameRange { return nil }
