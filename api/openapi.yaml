@@ -27,6 +27,8 @@ tags:
     description: Background work, such as deleting the files of a dropped table.
   - name: policies
     description: Access policies.
+  - name: grants
+    description: Rights on warehouses, namespaces, tables and views.
   - name: secrets
     description: The keys that encrypt the secrets in the state.
   - name: backups
@@ -312,6 +314,38 @@ operations:
     headers: [expectedUuid]
     answer: { description: The labels were removed. }
     errors: { 404: notFound }
+  GET /management/v1/warehouses/{warehouse}/grants:
+    id: listGrants
+    tag: grants
+    summary: List the grants on, above and below a name
+    description: Sorted by holder and name. Without the right ShowGrants on the name, only the caller's own grants.
+    query:
+      path: { description: The name. Its levels are separated by `%1F`. Default the whole warehouse. }
+      kind: { description: Default each kind that can have the name., schema: { enum: [namespace, table, view] } }
+      holder: { description: "Only those of this holder: group:NAME, key:NAME or user:ID. It needs the right ShowGrants." }
+    answer: { schema: GrantList, description: One page. }
+  POST /management/v1/warehouses/{warehouse}/grants:
+    id: grant
+    tag: grants
+    summary: Give a grant
+    description: The object must exist. The grant applies on all nodes as soon as the request is answered, and stays with the name.
+    body: ChangeGrant
+    answer: { schema: GrantChange, description: The grant. }
+  POST /management/v1/warehouses/{warehouse}/grants/revoke:
+    id: revokeGrant
+    tag: grants
+    summary: Revoke a grant
+    description: No node accepts the grant once the request is answered. The answer is 404 if the holder does not have it.
+    body: ChangeGrant
+    answer: { schema: GrantChange, description: The revoked grant. }
+  GET /management/v1/warehouses/{warehouse}/grants/rename:
+    id: previewRename
+    tag: grants
+    summary: Show who would lose or gain access if a table or view were renamed
+    query:
+      path: { required: true, description: The name of the table or view. Its levels are separated by `%1F`. }
+      to: { required: true, description: Its new name. }
+    answer: { schema: RenamePreview, description: The changes. }
   GET /management/v1/keys:
     id: listKeys
     tag: keys

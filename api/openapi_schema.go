@@ -37,6 +37,8 @@ func namedTypes() map[string]reflect.Type {
 		management.WarehouseStatus{},
 		management.AdoptTable{}, management.Adoption{}, management.Forecast{}, management.MeasureUsage{}, management.TableForecast{},
 		management.Usage{}, management.UsageEntry{},
+		management.ChangeGrant{}, management.Grant{}, management.GrantChange{}, management.GrantHolder{}, management.GrantList{}, management.GrantPlace{},
+		management.RenamePreview{},
 	} {
 		types[reflect.TypeOf(value).Name()] = reflect.TypeOf(value)
 	}

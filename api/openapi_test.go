@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -91,7 +92,7 @@ func operations(t *testing.T) map[string]operation {
 
 func managed(t *testing.T) []serve.Route {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: struct{ management.Catalog }{}, History: &catalog.History{}, Maintenance: &maintenance.Schedule{}, Cluster: struct{ management.Cluster }{}, Keys: &identity.Keys{}, Policies: &policy.Policies{}, Warehouses: &warehouse.Warehouses{}, Tasks: struct{ management.Tasks }{}, Search: &search.Index{}})
+	routes, err := management.Routes(management.Options{Catalog: struct{ management.Catalog }{}, History: &catalog.History{}, Maintenance: &maintenance.Schedule{}, Cluster: struct{ management.Cluster }{}, Keys: &identity.Keys{}, Grants: &grant.Grants{}, Policies: &policy.Policies{}, Warehouses: &warehouse.Warehouses{}, Tasks: struct{ management.Tasks }{}, Search: &search.Index{}})
 	if err != nil {
 		t.Fatal(err)
 	}

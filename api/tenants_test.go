@@ -19,6 +19,7 @@ import (
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -121,7 +122,7 @@ func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 	}
 	log := openLog(t)
 	managed, err := management.Routes(management.Options{
-		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: struct{ management.Cluster }{}, Policies: policies, Keys: keys, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20), Audit: onRecord{&audit.Trail{Peers: recorded{log}}},
+		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: struct{ management.Cluster }{}, Policies: policies, Keys: keys, Grants: &grant.Grants{Ledger: s.Ledger()}, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20), Audit: onRecord{&audit.Trail{Peers: recorded{log}}},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -196,6 +197,9 @@ var bodies = map[string][]string{
 	"POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/adopt":    {`{}`},
 
 	"POST /management/v1/warehouses/{warehouse}/measure": {`{"namespace":["NS"]}`},
+
+	"POST /management/v1/warehouses/{warehouse}/grants":        {`{"level":"own","holder":"key:ME","path":["NS"]}`, `{"level":"read","holder":"group:staff","path":["NS","v"],"kind":"table"}`},
+	"POST /management/v1/warehouses/{warehouse}/grants/revoke": {`{"level":"own","holder":"key:NS","path":["NS","t"]}`},
 }
 
 // perTenant are routes that tell each tenant of its own, and which test tries them.

@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
@@ -73,7 +74,7 @@ func auditNode(t testing.TB, l logs) (*apitest.Site, http.Handler) {
 		t.Fatal(err)
 	}
 	routes, err := management.Routes(management.Options{
-		Catalog: s.Catalog(), History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: keys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
+		Catalog: s.Catalog(), History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: keys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
 	})
 	if err != nil {
 		t.Fatal(err)

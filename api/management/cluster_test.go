@@ -19,6 +19,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/test/apitest"
@@ -89,7 +90,7 @@ func (revoked) Recheck(context.Context, authz.Principal) error { return authn.Er
 
 func operate(t *testing.T, f *fakeCluster, who authn.Authenticator, method, path, body string) (int, string) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
+	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -261,7 +262,7 @@ func TestClusterVerification(t *testing.T) {
 func TestOperationsWithAKeyThatIsGone(t *testing.T) {
 	t.Parallel()
 	f := &fakeCluster{}
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
+	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
 	if err != nil {
 		t.Fatal(err)
 	}

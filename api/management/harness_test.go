@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -42,7 +43,7 @@ func handler(s *apitest.Site, opts serve.Options, c *catalog.Catalog, allowed po
 	if err != nil {
 		s.T.Fatal(err)
 	}
-	routes, err := management.Routes(management.Options{Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Policies: policies(s, allowed), Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20)})
+	routes, err := management.Routes(management.Options{Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Grants: &grant.Grants{Ledger: s.Ledger()}, Policies: policies(s, allowed), Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20)})
 	if err != nil {
 		s.T.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/base/peers"
@@ -61,6 +62,7 @@ type Options struct {
 	Cluster     Cluster
 	Keys        *identity.Keys
 	Policies    *policy.Policies
+	Grants      *grant.Grants
 	Warehouses  *warehouse.Warehouses
 	Tasks       Tasks
 	Search      *search.Index
@@ -85,8 +87,8 @@ type api struct{ Options }
 
 // Routes returns the operations for operators.
 func Routes(opts Options) ([]serve.Route, error) {
-	if opts.Catalog == nil || opts.History == nil || opts.Maintenance == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Warehouses == nil || opts.Tasks == nil || opts.Search == nil {
-		return nil, errors.New("management: Catalog, History, Maintenance, Cluster, Keys, Policies, Warehouses, Tasks and Search are required")
+	if opts.Catalog == nil || opts.History == nil || opts.Maintenance == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Grants == nil || opts.Warehouses == nil || opts.Tasks == nil || opts.Search == nil {
+		return nil, errors.New("management: Catalog, History, Maintenance, Cluster, Keys, Policies, Grants, Warehouses, Tasks and Search are required")
 	}
 	return declare(opts), nil
 }
@@ -98,7 +100,7 @@ func Declared() []serve.Route {
 
 func declare(opts Options) []serve.Route {
 	a := &api{opts}
-	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
+	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.grantRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
 		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), a.usageRoutes(), []serve.Route{
 			a.searchRoute(), a.callerRoute(),
 			{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Handle: a.verifyTable, Store: true},

@@ -69,6 +69,7 @@ type PolicyRef struct {
 	Policy    string  `json:"policy" doc:"The policy's @id, or policy-N for the N-th policy of its set."`
 	Line      int     `json:"line"`
 	Effect    string  `json:"effect" schema:"enum: [permit, forbid]"`
+	Grant     bool    `json:"grant,omitempty" doc:"It is a grant, which the field policy describes. Its line is 0."`
 }
 
 // ConsideredPolicy is a policy that was evaluated.
@@ -224,6 +225,8 @@ func explanationOf(e *policy.Explanation) PolicyExplanation {
 		out.Considered = append(out.Considered, ConsideredPolicy{policyRefOf(p.Ref), string(p.Outcome), optionalText(p.Message)})
 	}
 	switch {
+	case e.Allowed && len(e.Grants) == len(e.Policies):
+		out.Reason = "allowed: a grant permits it and no policy forbids it"
 	case e.Allowed:
 		out.Reason = "allowed: a policy permits it and none forbids it"
 	case len(e.Policies) > 0:
@@ -235,7 +238,7 @@ func explanationOf(e *policy.Explanation) PolicyExplanation {
 }
 
 func policyRefOf(r cedar.Ref) PolicyRef {
-	out := PolicyRef{Warehouse: optionalText(r.Scope), Policy: r.Policy, Line: r.Line, Effect: "permit"}
+	out := PolicyRef{Warehouse: optionalText(r.Scope), Policy: r.Policy, Line: r.Line, Effect: "permit", Grant: r.Grant}
 	if r.Forbid {
 		out.Effect = "forbid"
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/ops/audit"
@@ -27,7 +28,7 @@ func TestTryPolicies(t *testing.T) {
 		t.Fatal(err)
 	}
 	routes, err := management.Routes(management.Options{
-		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Policies: policies(s, policy.Options{}), Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
+		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Grants: &grant.Grants{}, Policies: policies(s, policy.Options{}), Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +102,7 @@ func TestTrialsGoByTheCircumstances(t *testing.T) {
 		t.Fatal(err)
 	}
 	routes, err := management.Routes(management.Options{
-		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Policies: policies(s, policy.Options{}), Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
+		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{}, Keys: keys, Grants: &grant.Grants{}, Policies: policies(s, policy.Options{}), Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Audit: auditedCluster{&audit.Trail{Peers: l}},
 	})
 	if err != nil {
 		t.Fatal(err)

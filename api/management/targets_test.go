@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/cluster"
@@ -61,6 +62,9 @@ var recordedChanges = []struct {
 	{"POST /management/v1/warehouses/{warehouse}/measure", "", "{}", 200, "MeasureUsage warehouse default"},
 	{"DELETE /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders", "?location=s3://b/x", "", 400, "ReleaseFolder table a.t"},
 	{"PATCH /management/v1/labels", "?namespace=a&table=t", `{"labels":{"k":"v"}}`, 204, "ChangeLabels table a.t"},
+	{"POST /management/v1/warehouses/{warehouse}/grants", "", `{"level":"own","holder":"group:g","path":["a"]}`, 200, "Grant (own) namespace a to group g"},
+	{"POST /management/v1/warehouses/{warehouse}/grants", "", `{"level":"read","holder":"key:` + apitest.KeyOf("writer") + `"}`, 404, "Grant (read) warehouse default to key"},
+	{"POST /management/v1/warehouses/{warehouse}/grants/revoke", "", `{"level":"own","holder":"group:g","path":["a"]}`, 200, "RevokeGrant (own) namespace a to group g"},
 	{"DELETE /management/v1/labels", "?namespace=a&table=t", "", 204, "RemoveLabels table a.t"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables/{table}/unregister", "", "", 200, "UnregisterTable table a.t"},
 	{"POST /v1/{prefix}/tables/rename", "", renaming("u", "t"), 204, "RenameTable table a.u to table a.t"},
@@ -131,7 +135,7 @@ func auditedRoutes(t *testing.T) (http.Handler, []serve.Route, *audit.Log) {
 	}
 	managed, err := management.Routes(management.Options{
 		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{Keyring: &fakeKeyring{}, LogLevels: &fakeLogLevels{}}, Backups: &fakeBackups{op: backup.Operation{ID: "op@n1"}},
-		Keys: keys, Policies: policies(s, policy.Options{}), Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: noSearch,
+		Keys: keys, Grants: &grant.Grants{Ledger: s.Ledger()}, Policies: policies(s, policy.Options{}), Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: noSearch,
 	})
 	if err != nil {
 		t.Fatal(err)

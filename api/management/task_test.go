@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
@@ -74,7 +75,7 @@ func (as) Recheck(context.Context, authz.Principal) error { return nil }
 
 func ask(t *testing.T, s *spy, group, method, target string, header ...string) (int, map[string]any) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: s, History: s, Maintenance: &maintenance.Schedule{}, Tasks: s, Cluster: &fakeCluster{}, Keys: noKeys, Policies: noPolicies, Warehouses: noWarehouses, Search: noSearch})
+	routes, err := management.Routes(management.Options{Catalog: s, History: s, Maintenance: &maintenance.Schedule{}, Tasks: s, Cluster: &fakeCluster{}, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Search: noSearch})
 	if err != nil {
 		t.Fatal(err)
 	}

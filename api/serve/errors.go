@@ -93,6 +93,7 @@ var refusals = map[ledger.Kind]errorResponse{
 	ledger.KindNoSuchKey:           {status: http.StatusNotFound, errorType: "NoSuchKeyException"},
 	ledger.KindKeyRefused:          {status: http.StatusConflict, errorType: "KeyRefusedException"},
 	ledger.KindKeyForbidden:        {status: http.StatusForbidden, errorType: "ForbiddenException"},
+	ledger.KindNoSuchGrant:         {status: http.StatusNotFound, errorType: "NoSuchGrantException"},
 	ledger.KindNoSuchPolicyVersion: {status: http.StatusNotFound, errorType: "NoSuchPolicyVersionException"},
 	ledger.KindPoliciesChanged:     {status: http.StatusConflict, errorType: "PoliciesChangedException"},
 	ledger.KindPolicyLockout:       {status: http.StatusConflict, errorType: "PolicyLockoutException"},

@@ -64,6 +64,7 @@ func TestEveryKindHasAnAnswer(t *testing.T) {
 		ledger.KindNoSuchKey:           "404 NoSuchKeyException",
 		ledger.KindKeyRefused:          "409 KeyRefusedException",
 		ledger.KindKeyForbidden:        "403 ForbiddenException",
+		ledger.KindNoSuchGrant:         "404 NoSuchGrantException",
 		ledger.KindNoSuchPolicyVersion: "404 NoSuchPolicyVersionException",
 		ledger.KindPoliciesChanged:     "409 PoliciesChangedException",
 		ledger.KindPolicyLockout:       "409 PolicyLockoutException",

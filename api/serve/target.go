@@ -12,7 +12,7 @@ import (
 // Target is an object of a change, as the audit log names it.
 type Target struct {
 	Object audit.Resource
-	// To is the object after a rename, or the key that replaces a rotated one. Otherwise it is nil.
+	// To is the object after a rename, the key that replaces a rotated one, or the holder of a grant. Otherwise it is nil.
 	To *audit.Resource
 	// Mode is empty for the plain form of the change.
 	Mode audit.Mode

@@ -44,6 +44,14 @@ func (c *Call) viewAs(ctx context.Context) error {
 	return nil
 }
 
+// Holders returns the holders of the caller's own grants. In a view as another principal there are none.
+func (c *Call) Holders() []string {
+	if c.viewedAs != "" {
+		return nil
+	}
+	return c.Principal.Holders()
+}
+
 // jointAuthorizer allows what both the caller and another principal may do.
 type jointAuthorizer struct {
 	Authorizer

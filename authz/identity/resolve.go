@@ -42,6 +42,12 @@ func FindKey(v *state.View, by authz.Principal, nameOrID string, nowMs uint64) (
 	return keys[0], nil
 }
 
+// HasValidKey reports whether a principal has a valid key that the caller sees.
+func HasValidKey(v *state.View, by authz.Principal, principal string, nowMs uint64) (bool, error) {
+	all, err := visibleKeys(v, by)
+	return slices.ContainsFunc(all, func(rec *state.APIKey) bool { return rec.PrincipalID() == principal && IsValid(rec, nowMs) }), err
+}
+
 // named returns the keys that a name stands for, the current one first. They belong to one principal. Anybody who
 // creates a key chooses its name, so a text with the form of an id is never a name.
 func named(all []*state.APIKey, name string, nowMs uint64) ([]*state.APIKey, error) {

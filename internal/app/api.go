@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/authn/oidc"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/cluster"
@@ -168,7 +169,8 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := management.Options{
 		Catalog: cat, History: cat.History, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
-		Tasks: a.tasks, Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
+		Grants: &grant.Grants{Ledger: a.ledger, Issuers: a.config.OIDC.Issuers},
+		Tasks:  a.tasks, Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	requests := traffic.NewHistory(a.metrics.ClientRequests)
 	a.node.HandleService(traffic.Service, requests.Answer)

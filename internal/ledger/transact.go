@@ -255,7 +255,7 @@ func warehouseID(v *state.View, name string) ([]byte, error) {
 func dependsOnState(err error) bool {
 	switch KindOf(err) {
 	case KindRevoked, KindNoSuchWarehouse, KindNoSuchNamespace, KindNoSuchTable, KindNoSuchView, KindNoSuchTask,
-		KindNoSuchPolicyVersion, KindPoliciesChanged, KindPolicyLockout,
+		KindNoSuchPolicyVersion, KindNoSuchGrant, KindPoliciesChanged, KindPolicyLockout,
 		KindWarehouseRefused, KindWarehouseChanged, KindReadOnly,
 		KindNoSuchKey, KindKeyRefused, KindKeyForbidden, KindGone, KindUndoRefused,
 		KindAlreadyExists, KindNotEmpty, KindCommitFailed, KindCommitUnknown,

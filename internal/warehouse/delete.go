@@ -39,6 +39,7 @@ func (w *Warehouses) Delete(ctx context.Context, ch ledger.Change, name string, 
 			return err
 		}
 		deletePolicies(p, name)
+		p.Write(command.DeleteKeys(state.GrantCountKey(name), state.GrantsOf(name).End))
 		p.Write(command.DeleteKey(key), command.DeleteKey(state.WarehouseCreatedKey(name)))
 		p.Event(&state.Event{Kind: "warehouse.delete", Warehouse: name})
 		return nil

@@ -5,7 +5,7 @@ import "strings"
 // Mode distinguishes a change from the plain form of its operation.
 type Mode string
 
-// The modes.
+// The modes. That of a Grant or RevokeGrant is the level.
 const (
 	// Purge is a DropTable that also deletes the table's files.
 	Purge Mode = "purge"
@@ -35,9 +35,17 @@ func Operations() []string {
 		MaintainTable SetMaintenance MeasureUsage
 		CreateWarehouse UpdateWarehouse DeleteWarehouse
 		CreateKey RotateKey RevokeKey
-		PutPolicies RollbackPolicies
+		PutPolicies RollbackPolicies Grant RevokeGrant
 		JoinCluster LeaveCluster RemoveMember PromoteMember DemoteMember TransferLeadership FinishUpgrade SetTime KeepCluster SetLogLevel
 		InstallGossipKey UseGossipKey RemoveGossipKey RotateSecrets
 		CreateBackup VerifyBackup RestoreBackup
 		CancelTask`)
+}
+
+// ToWord returns the word that stands between the object of a record and its field To.
+func (r *Record) ToWord() string {
+	if r.Operation == "RevokeGrant" {
+		return "from"
+	}
+	return "to"
 }

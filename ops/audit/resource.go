@@ -8,7 +8,7 @@ import (
 
 // Resource is the resource of an action or the object of a change, with its names kept separate.
 type Resource struct {
-	Kind      string   `json:"kind" doc:"Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, DataKey, Backup or Task."`
+	Kind      string   `json:"kind" doc:"Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, DataKey, Backup or Task; for the holder of a grant Group, Key or User."`
 	Warehouse string   `json:"warehouse,omitempty"`
 	Namespace []string `json:"namespace,omitempty"`
 	Name      string   `json:"name,omitempty"`
@@ -23,6 +23,8 @@ const (
 	KindDataKey   = "DataKey"
 	KindBackup    = "Backup"
 	KindTask      = "Task"
+	KindGroup     = "Group"
+	KindUser      = "User"
 )
 
 // Path returns the levels of the namespace and the name.

@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -77,7 +78,7 @@ func newNode(t *testing.T) *node {
 
 	routes := append(succeeded(rest.Routes(rest.Options{Catalog: cat, History: cat.History})), succeeded(management.Routes(management.Options{
 		Catalog: cat, History: cat.History, Maintenance: schedule, Tasks: queue, Cluster: struct{ management.Cluster }{}, Warehouses: n.site.Warehouses(), Search: search.New(l, 1<<20),
-		Policies: succeeded(policy.New(l, policy.Options{})), Keys: succeeded(identity.NewKeys(l, authn.MintKey)),
+		Grants: &grant.Grants{Ledger: l}, Policies: succeeded(policy.New(l, policy.Options{})), Keys: succeeded(identity.NewKeys(l, authn.MintKey)),
 	}))...)
 	opts := n.site.Options("n1")
 	opts.Moments = cat.History

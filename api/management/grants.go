@@ -1,0 +1,191 @@
+package management
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+// ChangeGrant is a request to give or to revoke a grant.
+type ChangeGrant struct {
+	Level  string   `json:"level" schema:"enum: [read, write, own]"`
+	Holder string   `json:"holder" schema:"example: 'group:analysts'" doc:"group:NAME, key:NAME or user:ID. A key can also be named by its id."`
+	Path   []string `json:"path,omitempty" doc:"The levels of the name of a namespace, table or view. Default the whole warehouse."`
+	Kind   string   `json:"kind,omitempty" schema:"enum: ['', namespace, table, view]" doc:"Needed if a namespace and a table or view have this name."`
+}
+
+// GrantChange is a grant that was given or revoked.
+type GrantChange struct {
+	Level     string      `json:"level"`
+	Holder    GrantHolder `json:"holder"`
+	On        GrantPlace  `json:"on"`
+	Unchanged bool        `json:"unchanged" doc:"The holder had the grant before."`
+	Warnings  []string    `json:"warnings"`
+}
+
+// GrantHolder is a group, an API key or a user.
+type GrantHolder struct {
+	Kind    string `json:"kind" schema:"enum: [group, key, user]"`
+	ID      string `json:"id" doc:"The name of a group, or the id of a principal."`
+	KeyName string `json:"key_name,omitempty"`
+}
+
+// String returns the holder as people write it.
+func (h GrantHolder) String() string { return grant.Holder(h).String() }
+
+// GrantPlace is the name that a grant is on.
+type GrantPlace struct {
+	Kind      string   `json:"kind" schema:"enum: [warehouse, namespace, table, view]" doc:"A grant on a table or view applies to both kinds."`
+	Warehouse string   `json:"warehouse"`
+	Path      []string `json:"path"`
+}
+
+const pathGrants = pathWarehouse + "/grants"
+
+func (a *api) grantRoutes() []serve.Route {
+	change := serve.Route{Method: http.MethodPost, Action: authz.ActionManageGrants, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Targets: granted}
+	give, revoke := change, change
+	give.Path, give.Operation, give.Handle = pathGrants, "Grant", a.giveGrant
+	revoke.Path, revoke.Operation, revoke.Handle = pathGrants+"/revoke", "RevokeGrant", a.revokeGrant
+	return []serve.Route{
+		{Method: http.MethodGet, Path: pathGrants, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path", "kind", "holder"}, pageQuery...), Handle: a.listGrants},
+		{Method: http.MethodGet, Path: pathGrants + "/rename", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to"}, Handle: a.previewRename},
+		give, revoke,
+	}
+}
+
+// granted names the request's path as a namespace, until the handler has found the object.
+func granted(c *serve.Call) []serve.Target {
+	body, on := lenientBody[ChangeGrant](c), onWarehouse(c)
+	if len(body.Path) > 0 {
+		on = named(c, catalog.NamespaceObject, body.Path)
+	}
+	out := target(c.AuditResource(on))
+	if authz.Level(body.Level).Rank() >= 0 {
+		out[0].Mode = audit.Mode(body.Level)
+	}
+	kind, id, _ := strings.Cut(body.Holder, ":")
+	if kind == grant.KindKey && len(id) >= authn.MinKeyBytes && !authn.IsKeyID(id) {
+		id = "" // a client may send the key itself by mistake
+	}
+	out[0].To = auditHolder(grant.Holder{Kind: kind, ID: ledger.Brief(id)})
+	return out
+}
+
+func auditHolder(h grant.Holder) *audit.Resource {
+	switch h.Kind {
+	case grant.KindGroup:
+		return &audit.Resource{Kind: audit.KindGroup, Name: h.ID}
+	case grant.KindUser:
+		return &audit.Resource{Kind: audit.KindUser, Name: h.ID}
+	case grant.KindKey:
+		return &audit.Resource{Kind: audit.KindKey, Name: h.KeyName, ID: h.ID}
+	}
+	return nil
+}
+
+func (a *api) giveGrant(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return a.changeGrant(ctx, c, false, a.Grants.Give)
+}
+
+func (a *api) revokeGrant(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return a.changeGrant(ctx, c, true, a.Grants.Revoke)
+}
+
+func (a *api) changeGrant(
+	ctx context.Context, c *serve.Call, revokes bool, change func(context.Context, ledger.Change, grant.Change) (*grant.Result, error),
+) (*serve.Reply, error) {
+	var body ChangeGrant
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	q := grant.Change{Level: authz.Level(body.Level), Holder: body.Holder, By: c.Principal}
+	if q.Level.Rank() < 0 {
+		return nil, jsonbody.Fault("level", "must be read, write or own, not %q", ledger.Brief(body.Level))
+	}
+	readings, err := a.readings(ctx, c, ledger.Read{}, body.Path, body.Kind, body.Holder)
+	if err != nil {
+		return nil, err
+	}
+	if q.On, err = chooseReading(ctx, c, readings, revokes); err != nil {
+		return nil, err
+	}
+	c.Target().Object = c.AuditResource(q.On)
+	if err := c.Authorize(ctx, authz.ActionManageGrants, q.On); err != nil {
+		return nil, err
+	}
+	q.ListsKeys = c.May(ctx, authz.ActionListKeys, onCluster(c))
+	res, err := change(ctx, c.Change(), q)
+	if err != nil {
+		return nil, err
+	}
+	c.Target().To = auditHolder(res.Holder)
+	return serve.JSON(res.Index, GrantChange{
+		Level: body.Level, Holder: GrantHolder(res.Holder), On: grantPlace(q.On), Unchanged: res.Unchanged, Warnings: append([]string{}, res.Warnings...),
+	})
+}
+
+// readings returns the meanings of a path that have a kind, or all for "". There is at least one.
+func (a *api) readings(ctx context.Context, c *serve.Call, read ledger.Read, path []string, kind, holder string) ([]grant.Reading, error) {
+	of, err := catalog.NamespaceObject, error(nil)
+	if kind != "" {
+		of, err = objectKind(kind)
+	}
+	if err == nil && (len(path) > 0 || kind != "") {
+		err = catalog.CheckPath(of, path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	all, err := a.Grants.Readings(ctx, read, c.Principal, c.Param("warehouse"), path, holder)
+	return slices.DeleteFunc(all, func(r grant.Reading) bool { return kind != "" && (r.Name == "") != (of == catalog.NamespaceObject) }), err
+}
+
+// chooseReading returns the object that a change means. One that the caller may not see counts as missing.
+func chooseReading(ctx context.Context, c *serve.Call, readings []grant.Reading, revokes bool) (authz.Resource, error) {
+	var held, existing []authz.Resource
+	for _, r := range readings {
+		manages := c.May(ctx, authz.ActionManageGrants, r.Resource)
+		if revokes && r.Held && manages {
+			held = append(held, r.Resource)
+		}
+		if r.Exists && (manages || c.May(ctx, loadAction(r.Kind), r.Resource)) {
+			existing = append(existing, r.Resource)
+		}
+	}
+	for _, found := range [][]authz.Resource{held, existing} {
+		switch len(found) {
+		case 1:
+			return found[0], nil
+		case 2:
+			return found[0], serve.BadRequest("Nothing was changed: the name means both %s and %s; choose one with --kind", found[0], found[1])
+		}
+	}
+	// The kind of a hidden table or view must not show.
+	return authz.GrantedOn(readings[0].GrantName("")), nil
+}
+
+func loadAction(kind authz.Kind) authz.Action {
+	if kind == authz.KindWarehouse {
+		return authz.ActionGetConfig
+	}
+	return serve.LoadAction(catalog.ObjectKind(strings.ToLower(string(kind))))
+}
+
+func grantPlace(r authz.Resource) GrantPlace {
+	out := GrantPlace{Kind: strings.ToLower(string(r.Kind)), Warehouse: r.Warehouse, Path: append([]string{}, r.Namespace...)}
+	if r.Name != "" {
+		out.Path = append(out.Path, r.Name)
+	}
+	return out
+}

@@ -1,0 +1,213 @@
+package grant
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// maxRecords bounds the pairs of holder and name in a warehouse, because listings and its deletion read all of them.
+	maxRecords = 100_000
+	// maxNamed is the number of grants or holders that a message names.
+	maxNamed = 5
+)
+
+// Change is a request to give or to revoke a grant.
+type Change struct {
+	Level authz.Level
+	// Holder is group:NAME, key:NAME or user:ID.
+	Holder string
+	On     authz.Resource
+	By     authz.Principal
+	// ListsKeys is true if the principal may know the groups of keys.
+	ListsKeys bool
+}
+
+// Result is the outcome of a change.
+type Result struct {
+	Holder Holder
+	// Unchanged is true if the holder had the grant before.
+	Unchanged bool
+	Warnings  []string
+	Index     uint64
+}
+
+// record is the grants of a holder on a name, in the state of a plan.
+type record struct {
+	*state.Grants
+	name   state.GrantName
+	holder Holder
+}
+
+// Give gives a grant on an object that exists.
+func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
+	return g.change(ctx, ch, q, func(p *ledger.Plan, r *record, out *Result) error {
+		v := p.View
+		place, err := locate(v, q.On)
+		if err != nil {
+			return err
+		}
+		if !place.Exists {
+			return noSuchPlace(q.On)
+		}
+		p.Require(command.KeyPresent(place.key))
+		if err := g.checkNewHolder(v, q.By, r.holder); err != nil {
+			return err
+		}
+		if r.holder.Kind == KindGroup && q.ListsKeys && len(g.Issuers) == 0 {
+			warning, err := checkGroup(v, q.By, r.holder.ID)
+			if err != nil {
+				return err
+			}
+			if warning != "" {
+				out.Warnings = append(out.Warnings, warning)
+			}
+		}
+		if out.Unchanged = r.find(q.Level) >= 0; out.Unchanged {
+			return nil
+		}
+		r.KeyName = r.holder.KeyName
+		r.Grants.Grants = append(r.Grants.Grants, &state.Grant{
+			Level: string(q.Level), CreatedMs: max(g.Ledger.NowMs(), v.TimeMs), AuthorId: q.By.ID, AuthorName: q.By.Name,
+		})
+		return nil
+	})
+}
+
+// Revoke revokes a grant: after the response, no node accepts it. The object need not exist any more.
+func (g *Grants) Revoke(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
+	return g.change(ctx, ch, q, func(p *ledger.Plan, r *record, out *Result) error {
+		others, err := r.others(ctx, p.View, q)
+		if err != nil {
+			return err
+		}
+		at := r.find(q.Level)
+		switch {
+		case at < 0 && others != "":
+			return ledger.Refuse(ledger.KindNoSuchGrant, "Nothing was revoked: %s has no grant %s on %s; it has %s", r.holder, q.Level, q.On, others)
+		case at < 0:
+			return ledger.Refuse(ledger.KindNoSuchGrant, "Nothing was revoked: %s has no grant %s on %s; floeberg grants shows the holders", r.holder, q.Level, q.On)
+		case others != "":
+			out.Warnings = append(out.Warnings, fmt.Sprintf("%s still has %s", r.holder, others))
+		}
+		r.Grants.Grants = slices.Delete(r.Grants.Grants, at, at+1)
+		return nil
+	})
+}
+
+func noSuchPlace(r authz.Resource) error {
+	path := slices.Clone(r.Namespace)
+	if r.Name != "" {
+		path = append(path, r.Name)
+	}
+	return ledger.Refuse(ledger.KindNoSuchNamespace, "No namespace, table or view has the name %s: create it first", ledger.Brief(strings.Join(path, ".")))
+}
+
+func (r *record) find(level authz.Level) int {
+	return slices.IndexFunc(r.GetGrants(), func(one *state.Grant) bool { return one.GetLevel() == string(level) })
+}
+
+// others names the holder's other grants that give access to the place of a change. It only counts those below it, because
+// policies may hide their names from the caller.
+func (r *record) others(ctx context.Context, v *state.View, q Change) (string, error) {
+	var named []string
+	reader := authz.GrantReader{View: v}
+	for g := range reader.HeldOver(r.name.Holder, q.On) {
+		if g.Level != q.Level || !q.On.Covers(g.On) {
+			named = append(named, fmt.Sprintf("%s on %s", g.Level, g.On))
+		}
+	}
+	below, err := v.Count(ctx, r.name.Below())
+	if err = cmp.Or(err, reader.Err); err != nil {
+		return "", ledger.Unreadable(err)
+	}
+	if below > 0 {
+		named = append(named, fmt.Sprintf("grants below %s (%d)", q.On, below))
+	}
+	return someOf(named), nil
+}
+
+// someOf joins the first texts, and counts the others.
+func someOf(texts []string) string {
+	if len(texts) <= maxNamed {
+		return strings.Join(texts, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(texts[:maxNamed], ", "), len(texts)-maxNamed)
+}
+
+// change writes the record that edit has changed.
+func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit func(*ledger.Plan, *record, *Result) error) (*Result, error) {
+	warehouse, out := q.On.Warehouse, &Result{}
+	res, err := g.Ledger.Transact(ctx, ch.In(warehouse).On(state.GrantCountKey(warehouse)), func(_ context.Context, p *ledger.Plan) error {
+		v := p.View
+		if v.CommandVersion < command.GrantsVersion {
+			return ledger.Refuse(ledger.KindUnavailable, "Grants need this release on all nodes: upgrade the others (floeberg cluster status names them), "+
+				"and with --upgrade manual run floeberg cluster upgrade finish; nothing was changed")
+		}
+		generation, err := p.RequireUnchanged(state.WarehouseKey(warehouse))
+		if err != nil {
+			return err
+		}
+		if generation == 0 {
+			return ledger.NoSuchWarehouse(ledger.Brief(warehouse))
+		}
+		r := &record{}
+		if r.holder, err = g.findHolder(v, q.By, q.Holder); err != nil {
+			return err
+		}
+		r.name = q.On.GrantName(r.holder.stored())
+		var revision uint64
+		if r.Grants, revision, err = v.Grants(r.name); err != nil {
+			return ledger.Unreadable(err)
+		}
+		p.Require(command.KeyUnchanged(r.name.Key(), revision))
+		*out = Result{Holder: r.holder}
+		if err := edit(p, r, out); err != nil {
+			return err
+		}
+		if p.Nothing = out.Unchanged; p.Nothing {
+			return nil
+		}
+		return r.write(p, revision != 0)
+	})
+	if err != nil {
+		return nil, err
+	}
+	if res.Answer != nil { // a repeat
+		kind, id, _ := strings.Cut(q.Holder, ":")
+		*out = Result{Holder: Holder{Kind: kind, ID: id}}
+	}
+	out.Index = res.Index
+	return out, nil
+}
+
+// write adds the record to a plan, or its deletion, and the new number of records.
+func (r *record) write(p *ledger.Plan, existed bool) error {
+	warehouse, remains := r.name.Warehouse, len(r.GetGrants()) > 0
+	if !remains {
+		p.Write(command.DeleteKey(r.name.Key()))
+	} else if err := p.Put(r.name.Key(), r.Grants); err != nil || existed {
+		return err
+	}
+	records, revision, err := p.View.GrantCount(warehouse)
+	switch {
+	case err != nil:
+		return ledger.Unreadable(err)
+	case !remains:
+		records -= min(records, 1)
+	case records >= maxRecords:
+		return ledger.Refuse(ledger.KindInvalid, "Warehouse %s has %d grants, which is the limit: grant to groups and on namespaces, and revoke the others", warehouse, records)
+	default:
+		records++
+	}
+	p.Require(command.KeyUnchanged(state.GrantCountKey(warehouse), revision))
+	return p.Put(state.GrantCountKey(warehouse), &state.GrantCount{Records: records})
+}

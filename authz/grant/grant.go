@@ -1,0 +1,112 @@
+// Package grant gives, revokes and lists grants. Package cedar decides what they permit.
+package grant
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Grants manages the grants of all warehouses. It is safe for concurrent use.
+type Grants struct {
+	Ledger *ledger.Ledger
+	// Issuers are the identity providers whose tokens this node accepts.
+	Issuers []string
+}
+
+// Grant describes a grant.
+type Grant struct {
+	Level  authz.Level
+	Holder Holder
+	On     Place
+	// Created is the time at which the author gave it.
+	Created              time.Time
+	AuthorID, AuthorName string
+}
+
+// Place is a name that can have grants.
+type Place struct {
+	// Resource has the kind of the object with that name. A missing table or view counts as a table.
+	authz.Resource
+	Exists bool
+	// key is that of the object's record.
+	key []byte
+}
+
+// locate looks up the object that has a name.
+func locate(v *state.View, r authz.Resource) (Place, error) {
+	readings := []Place{{Resource: r, key: state.WarehouseKey(r.Warehouse)}}
+	switch {
+	case r.Name != "":
+		table, view := r, r
+		table.Kind, view.Kind = authz.KindTable, authz.KindView
+		readings = []Place{
+			{Resource: table, key: state.TableKey(r.Warehouse, r.Namespace, r.Name)},
+			{Resource: view, key: state.ViewKey(r.Warehouse, r.Namespace, r.Name)},
+		}
+	case len(r.Namespace) > 0:
+		readings[0].key = state.NamespaceKey(r.Warehouse, r.Namespace)
+	}
+	for _, p := range readings {
+		var err error
+		if _, p.Exists, err = v.Get(p.key); err != nil {
+			return p, ledger.Unreadable(err)
+		}
+		if p.Exists {
+			return p, nil
+		}
+	}
+	return readings[0], nil
+}
+
+// Reading is one meaning of a path. A namespace and a table may have the same one.
+type Reading struct {
+	Place
+	// Held is true if the holder has a grant on it.
+	Held bool
+}
+
+// Readings returns the meanings of a path in a warehouse: first the namespace, or the warehouse if the path is empty.
+// A holder that can't be found holds nothing.
+func (g *Grants) Readings(ctx context.Context, read ledger.Read, by authz.Principal, warehouse string, path []string, holder string) ([]Reading, error) {
+	v, err := g.Ledger.View(ctx, read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	names := []state.GrantName{{Warehouse: warehouse, Namespace: path}}
+	if last := len(path) - 1; last > 0 {
+		names = append(names, state.GrantName{Warehouse: warehouse, Namespace: path[:last], Entry: path[last]})
+	}
+	h, unknown := g.findHolder(v, by, holder)
+	out := make([]Reading, len(names))
+	for i, n := range names {
+		if out[i].Place, err = locate(v, authz.GrantedOn(n)); err != nil {
+			return nil, err
+		}
+		if n.Holder = h.stored(); unknown == nil {
+			if _, out[i].Held, err = v.Get(n.Key()); err != nil {
+				return nil, ledger.Unreadable(err)
+			}
+		}
+	}
+	return out, nil
+}
+
+// describe returns the grants of a record, from the lowest level.
+func describe(v *state.View, n state.GrantName, rec *state.Grants) ([]Grant, error) {
+	place, err := locate(v, authz.GrantedOn(n))
+	var out []Grant
+	for _, one := range rec.GetGrants() {
+		out = append(out, Grant{
+			Level: authz.Level(one.GetLevel()), Holder: holderOf(n, rec), On: place,
+			Created: state.Time(one.GetCreatedMs()), AuthorID: one.GetAuthorId(), AuthorName: one.GetAuthorName(),
+		})
+	}
+	slices.SortFunc(out, func(a, b Grant) int { return a.Level.Rank() - b.Level.Rank() })
+	return out, err
+}

@@ -1,0 +1,147 @@
+package grant
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/spelling"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// The kinds of holders.
+const (
+	KindGroup = "group"
+	KindKey   = "key"
+	KindUser  = "user"
+)
+
+// maxUserBytes bounds the id of a user, which may have an issuer and a subject.
+const maxUserBytes = 1024
+
+// Holder is a group, an API key or a user.
+type Holder struct {
+	Kind string
+	// ID is the name of a group, or the id of a principal. Rotation keeps that of a key.
+	ID string
+	// KeyName is the name of a key.
+	KeyName string
+}
+
+// String returns the holder as people write it.
+func (h Holder) String() string { return h.Kind + ":" + cmp.Or(h.KeyName, h.ID) }
+
+// stored returns the holder as the keys of records have it.
+func (h Holder) stored() string {
+	if h.Kind == KindGroup {
+		return authz.HolderGroup + h.ID
+	}
+	return authz.HolderUser + h.ID
+}
+
+func holderOf(n state.GrantName, rec *state.Grants) Holder {
+	kind, id, _ := strings.Cut(n.Holder, ":")
+	if rec.GetKeyName() != "" {
+		kind = KindKey
+	}
+	return Holder{Kind: kind, ID: id, KeyName: rec.GetKeyName()}
+}
+
+func invalidHolder(format string, args ...any) error {
+	return ledger.Refuse(ledger.KindInvalid, "Invalid holder: "+format, args...)
+}
+
+// findHolder returns the holder that a text such as group:analysts means. The id of a key that is gone gives a holder without a name.
+func (g *Grants) findHolder(v *state.View, by authz.Principal, text string) (Holder, error) {
+	kind, name, _ := strings.Cut(text, ":")
+	if kind == KindUser && authn.IsKeyID(name) {
+		kind = KindKey
+	}
+	switch {
+	case !slices.Contains([]string{KindGroup, KindKey, KindUser}, kind) || name == "":
+		return Holder{}, invalidHolder("write group:NAME, key:NAME or user:ID")
+	case strings.TrimSpace(name) != name:
+		return Holder{}, invalidHolder("the name must not begin or end with a space")
+	case kind == KindUser:
+		return g.findUser(name)
+	case kind == KindGroup:
+		if err := authn.CheckName(name); err != nil {
+			return Holder{}, invalidHolder("the name of the group: %v", err)
+		}
+		return Holder{Kind: KindGroup, ID: name}, nil
+	}
+	key, err := identity.FindKey(v, by, name, max(g.Ledger.NowMs(), v.TimeMs))
+	switch {
+	case ledger.KindOf(err) != ledger.KindNoSuchKey:
+		return Holder{Kind: KindKey, ID: key.PrincipalID(), KeyName: key.GetName()}, err
+	case authn.IsKeyID(name):
+		return Holder{Kind: KindKey, ID: name}, nil
+	}
+	return Holder{}, noSuchKey(name)
+}
+
+// noSuchKey suggests no other key, because an owner may have no right to list them.
+func noSuchKey(name string) error {
+	return ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist or has ended: %s; floeberg whoami with that key shows its name", ledger.Brief(name))
+}
+
+// findUser takes the id of a principal, or a subject of the only identity provider.
+func (g *Grants) findUser(id string) (Holder, error) {
+	source, name, _ := strings.Cut(id, ":")
+	switch {
+	case source == "oidc":
+		_, name, _ = strings.Cut(name, "#")
+	case source == "cert", source == "trino":
+	case len(g.Issuers) == 1:
+		id, name = "oidc:"+g.Issuers[0]+"#"+id, id
+	default:
+		return Holder{}, invalidHolder("write user:oidc:ISSUER#SUBJECT, user:cert:NAME or user:trino:NAME; floeberg whoami shows each user's id, and API keys are key:NAME")
+	}
+	if err := authn.CheckName(name); err != nil {
+		return Holder{}, invalidHolder("the name or subject of the user: %v", err)
+	}
+	if len(id) > maxUserBytes {
+		return Holder{}, invalidHolder("the id has %d bytes; the limit is %d", len(id), maxUserBytes)
+	}
+	return Holder{Kind: KindUser, ID: id}, nil
+}
+
+// checkNewHolder refuses a holder that can never use a grant. One that has a grant can always lose it.
+func (g *Grants) checkNewHolder(v *state.View, by authz.Principal, h Holder) error {
+	if rest, ok := strings.CutPrefix(h.ID, "oidc:"); ok && h.Kind == KindUser {
+		if issuer, _, _ := strings.Cut(rest, "#"); !slices.Contains(g.Issuers, issuer) {
+			return invalidHolder("%q is no --oidc-issuer of this node%s", ledger.Brief(issuer), spelling.Suggest(issuer, g.Issuers))
+		}
+	}
+	if h.Kind != KindKey {
+		return nil
+	}
+	valid, err := identity.HasValidKey(v, by, h.ID, max(g.Ledger.NowMs(), v.TimeMs))
+	if err == nil && !valid {
+		err = noSuchKey(cmp.Or(h.KeyName, h.ID))
+	}
+	return err
+}
+
+// checkGroup returns a warning if no API key that a principal may list is in a group, or "".
+func checkGroup(v *state.View, by authz.Principal, name string) (string, error) {
+	known := []string{authz.GroupAdmin, authz.GroupWriter, authz.GroupReader, authz.GroupAuditor}
+	for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {
+		if err != nil {
+			return "", ledger.Unreadable(err)
+		}
+		if by.Knows(e.Record.GetTenant()) {
+			known = append(known, e.Record.GetGroups()...)
+		}
+	}
+	if slices.Contains(known, name) {
+		return "", nil
+	}
+	slices.Sort(known)
+	return fmt.Sprintf("no API key is in the group %s%s", name, spelling.Suggest(name, slices.Compact(known))), nil
+}

@@ -1,0 +1,62 @@
+package grant
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Query selects grants of a warehouse.
+type Query struct {
+	Warehouse string
+	// Holder is group:NAME, key:NAME or user:ID; "" selects all.
+	Holder string
+	By     authz.Principal
+	// Wanted reports whether the grants of a stored holder on a name belong to the listing.
+	Wanted func(holder string, on authz.Resource) bool
+	// Visible is asked after Wanted, with the kind of the object that has the name.
+	Visible func(holder string, on Place) bool
+}
+
+// List is a page of grants, by holder and name. The levels of one holder on one name count as one entry.
+type List struct {
+	Grants []Grant
+	Next   string // "" on the last page
+	Index  uint64
+}
+
+// List returns a page of grants.
+func (g *Grants) List(ctx context.Context, read ledger.Read, q Query, page ledger.Page) (*List, error) {
+	v, err := g.Ledger.View(ctx, read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	keys := state.GrantsOf(q.Warehouse)
+	if q.Holder != "" {
+		h, err := g.findHolder(v, q.By, q.Holder)
+		if err != nil {
+			return nil, err
+		}
+		keys = state.GrantName{Warehouse: q.Warehouse, Holder: h.stored()}.Tree()
+	}
+	out := &List{Index: v.Index}
+	out.Next, err = ledger.ScanPage(v, keys, page, func(key []byte, value state.Value) (func(), error) {
+		n, err := state.ParseGrantKey(key)
+		if err != nil || !q.Wanted(n.Holder, authz.GrantedOn(n)) {
+			return nil, err
+		}
+		rec := &state.Grants{}
+		if err := state.Decode(value, rec); err != nil {
+			return nil, err
+		}
+		grants, err := describe(v, n, rec)
+		if err != nil || len(grants) == 0 || !q.Visible(n.Holder, grants[0].On) {
+			return nil, err
+		}
+		return func() { out.Grants = append(out.Grants, grants...) }, nil
+	})
+	return out, err
+}
