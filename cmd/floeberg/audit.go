@@ -150,7 +150,7 @@ func auditRow(r *management.AuditRecord, defaultWarehouse string) []string {
 	}
 	subject := auditSubject(r.Subject())
 	if r.To != nil {
-		subject += " to " + auditSubject(r.To)
+		subject += " " + r.ToWord() + " " + auditSubject(r.To)
 	}
 	if warehouse := r.OtherWarehouse(defaultWarehouse); warehouse != "" {
 		subject += " in warehouse " + warehouse

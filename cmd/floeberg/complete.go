@@ -41,6 +41,10 @@ func argumentSources(path string) []source {
 		return []source{namespaces}
 	case "table show", "table register", "table label", "table drop", "table verify", "table rebuild", "table reports", "table folders", "table maintain":
 		return []source{tables}
+	case "grant", "revoke":
+		return []source{fixed("read", "write", "own"), tables}
+	case "grants":
+		return []source{tables}
 	case "table rename":
 		return []source{tables, namespaces}
 	case "view show", "view label", "view drop":

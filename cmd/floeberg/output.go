@@ -40,6 +40,13 @@ func (p *printer) print(value any, asText func(io.Writer) error) error {
 	return asText(p.out)
 }
 
+// warn prints the warnings of a node.
+func (p *printer) warn(warnings []string) {
+	for _, warning := range warnings {
+		fmt.Fprintln(p.err, "warning: "+printable(warning))
+	}
+}
+
 // outputFlag adds --output and -o for table, JSON and more formats. The returned function checks its
 // value.
 func outputFlag(flags *pflag.FlagSet, more ...string) func(cmd *cobra.Command) (*printer, error) {

@@ -133,7 +133,11 @@ func writeExplanation(w io.Writer, e *management.PolicyExplanation) error {
 		if p.Message != nil {
 			outcome += ": " + *p.Message
 		}
-		return []string{scopeText(p.Warehouse), p.Policy, strconv.Itoa(p.Line), p.Effect, yesNo(decided[plainRef(p.PolicyRef)]), outcome}
+		line := strconv.Itoa(p.Line)
+		if p.Grant {
+			line = "-"
+		}
+		return []string{scopeText(p.Warehouse), p.Policy, line, p.Effect, yesNo(decided[plainRef(p.PolicyRef)]), outcome}
 	})
 	if err := writeSection(w, []string{"WAREHOUSE", "POLICY", "LINE", "EFFECT", "DECIDES", "OUTCOME"}, rows); err != nil {
 		return err

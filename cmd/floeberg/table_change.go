@@ -55,9 +55,11 @@ func tableRenameCommand(connect connect) *cobra.Command {
 				}
 				ids[i].Namespace, ids[i].Name = names[i].Split()
 			}
+			warnings := r.renameWarnings(cmd.Context(), names[0], names[1])
 			if err := r.Rename(cmd.Context(), client.KindTable, names[0], names[1]); err != nil {
 				return err
 			}
+			r.warn(warnings)
 			return r.print(ids[1], func(w io.Writer) error {
 				_, err := fmt.Fprintf(w, "renamed table %s to %s\n", names[0], names[1])
 				return err

@@ -1,0 +1,170 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
+)
+
+const (
+	holderUsage = "group:NAME, key:NAME or user:ID"
+	kindUsage   = "namespace, table or view; needed only if a namespace and a table have the same name"
+)
+
+func grantCommand() *cobra.Command {
+	cmd, connect := remoteCommand("grant read|write|own [NAME] --to HOLDER", "Give a group, a key or a user rights on a namespace, table or view",
+		`A grant on a namespace covers all below it; without NAME it covers the warehouse.
+
+  read    list and load, and read files
+  write   also create, change, rename and drop
+  own     also grant, label, maintain and undrop
+
+The holder can connect and find the object, and sees none of its neighbours. A grant stays
+with the name when the object is dropped, replaced or renamed. A policy that forbids beats it.
+
+  floeberg grant read sales.eu --to group:analysts`)
+	return changeGrantCommand(cmd, connect, "to", "/grants", "granted")
+}
+
+func revokeCommand() *cobra.Command {
+	cmd, connect := remoteCommand("revoke read|write|own [NAME] --from HOLDER", "Take a grant back, on all nodes at once",
+		`It warns if the holder keeps access by another grant. To revoke an API key, use floeberg key revoke.
+
+  floeberg revoke read sales.eu --from group:analysts`)
+	return changeGrantCommand(cmd, connect, "from", "/grants/revoke", "revoked")
+}
+
+func changeGrantCommand(cmd *cobra.Command, connect connect, holderFlag, route, done string) *cobra.Command {
+	var holders []string
+	var req management.ChangeGrant
+	cmd.Flags().StringArrayVar(&holders, holderFlag, nil, holderUsage+"; can be repeated")
+	cmd.Flags().StringVar(&req.Kind, "kind", "", kindUsage)
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if err := exactArgs(min(max(len(args), 1), 2), "a level, and a name or none for the whole warehouse")(cmd, args); err != nil {
+			return err
+		}
+		if authz.Level(args[0]).Rank() < 0 {
+			return &usageError{fmt.Errorf("the level must be read, write or own, not %q (see %s --help)", args[0], cmd.CommandPath())}
+		}
+		if len(holders) == 0 {
+			return &usageError{fmt.Errorf("--%s is missing: write %s", holderFlag, holderUsage)}
+		}
+		return nil
+	}
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) (err error) {
+		if req.Level = args[0]; len(args) > 1 {
+			if req.Path, err = nameArg(args[1]); err != nil {
+				return err
+			}
+		}
+		path, err := r.ownWarehousePath(cmd.Context(), route)
+		if err != nil {
+			return err
+		}
+		changes, failed := []management.GrantChange{}, error(nil)
+		for _, req.Holder = range holders {
+			var change management.GrantChange
+			if err := r.Post(cmd.Context(), path, req, &change); err != nil {
+				failed = errors.Join(failed, err)
+				continue
+			}
+			changes = append(changes, change)
+			r.warn(change.Warnings)
+		}
+		if len(changes) == 0 {
+			return failed
+		}
+		return errors.Join(failed, r.print(changes, func(w io.Writer) error { return writeGrantChanges(w, changes, done, holderFlag) }))
+	})
+	return cmd
+}
+
+func writeGrantChanges(w io.Writer, changes []management.GrantChange, done, preposition string) error {
+	for _, c := range changes {
+		line := fmt.Sprintf("%s %s on %s %s %s", done, c.Level, grantPlaceText(c.On), preposition, c.Holder)
+		if c.Unchanged {
+			line = fmt.Sprintf("%s already has %s on %s", c.Holder, c.Level, grantPlaceText(c.On))
+		}
+		if _, err := fmt.Fprintln(w, printable(line)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func grantPlaceText(p management.GrantPlace) string {
+	if len(p.Path) == 0 {
+		return "warehouse " + p.Warehouse
+	}
+	return p.Kind + " " + client.Name(p.Path).String()
+}
+
+func grantsCommand() *cobra.Command {
+	cmd, connect := remoteCommand("grants [NAME]", "List the grants that reach a namespace, table or view",
+		`The list has the grants on NAME, above it and below it; without NAME, all of the warehouse.
+If you don't own NAME, it has only your own. Policies can permit and forbid more: see floeberg policy explain.`)
+	cmd.Args = atMostOneArg
+	holder := cmd.Flags().String("to", "", "only those of this holder: "+holderUsage)
+	kind := cmd.Flags().String("kind", "", kindUsage)
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
+		query := url.Values{}
+		if len(args) > 0 {
+			name, err := nameArg(args[0])
+			if err != nil {
+				return err
+			}
+			query.Set("path", pathParam(name))
+		}
+		for param, value := range map[string]string{"holder": *holder, "kind": *kind} {
+			if value != "" {
+				query.Set(param, value)
+			}
+		}
+		path, err := r.ownWarehousePath(cmd.Context(), "/grants")
+		if err != nil {
+			return err
+		}
+		var last management.GrantList
+		err = printPages(cmd, r, path, query, func(page *management.GrantList) ([]management.Grant, string) {
+			last = *page
+			return page.Grants, page.NextPageToken
+		}, []string{"HOLDER", "LEVEL", "ON", "GRANTED BY", "AT", "HOLDER'S ID"}, grantRow)
+		if r.warn(last.Warnings); last.OnlyOwn {
+			fmt.Fprintln(r.err, "these are only your own grants; an owner sees all of them")
+		}
+		return err
+	})
+	return cmd
+}
+
+func grantRow(g *management.Grant) []string {
+	on, id := grantPlaceText(g.On), "-"
+	if g.Missing {
+		on += " (does not exist now)"
+	}
+	if g.Holder.KeyName != "" {
+		id = g.Holder.ID
+	}
+	return []string{g.Holder.String(), g.Level, on, g.By.String(), timeText(g.CreatedAt), id}
+}
+
+// renameWarnings returns what a rename would change about access by grants. Older nodes and other catalogs have no grants.
+func (r *remote) renameWarnings(ctx context.Context, from, to client.Name) []string {
+	var preview management.RenamePreview
+	path, err := r.ownWarehousePath(ctx, "/grants/rename")
+	if err == nil {
+		err = r.Get(ctx, path, url.Values{"path": {pathParam(from)}, "to": {pathParam(to)}}, &preview)
+	}
+	if err != nil {
+		return nil
+	}
+	return preview.Warnings
+}
