@@ -19,12 +19,16 @@ import (
 	"github.com/floeberg/floeberg/test/manual"
 )
 
-// TestTutorial follows docs/policy-tutorial.md.
+// TestTutorial follows the pages about rights.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
-	blocks := manual.Blocks(t, "policy-tutorial.md", "")
-	for i, printed := range follow(t, start(t, cluster.Options{}).Nodes[0].URL, blocks) {
-		wantOutput(t, blocks[i], printed)
+	for _, page := range []string{"teams.md", "policy-tutorial.md"} {
+		t.Run(page, func(t *testing.T) {
+			blocks := manual.Blocks(t, page, "")
+			for i, printed := range follow(t, start(t, cluster.Options{}).Nodes[0].URL, blocks) {
+				wantOutput(t, blocks[i], printed)
+			}
+		})
 	}
 }
 
