@@ -1,0 +1,87 @@
+package conformance_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz/cedar"
+)
+
+// The levels of grantsModel.
+const (
+	mayRead = iota + 1
+	mayWrite
+	mayOwn
+)
+
+var grantLevels = []string{"", "read", "write", "own"}
+
+// heldGrant is a level on a name with dots; "" is the warehouse. The names of namespaces and of tables differ.
+type heldGrant struct {
+	holder, name string
+	level        int
+}
+
+// groupRule is a policy for a group in a namespace: it forbids everything, or permits reading.
+type groupRule struct {
+	group, namespace string
+	forbid           bool
+}
+
+// grantsModel says what principals may do. A principal is the list of its holders.
+type grantsModel struct {
+	grants []heldGrant
+	rules  []groupRule
+	// entries has "tables" or "views" for each name.
+	entries map[string]string
+}
+
+func isWithin(name, place string) bool {
+	return place == "" || name == place || strings.HasPrefix(name, place+".")
+}
+
+func splitName(name string) (parent, last string) {
+	at := strings.LastIndexByte(name, '.')
+	return name[:max(at, 0)], name[at+1:]
+}
+
+func (m *grantsModel) hasRule(holders []string, name string, forbid bool) bool {
+	return slices.ContainsFunc(m.rules, func(r groupRule) bool {
+		return r.forbid == forbid && slices.Contains(holders, r.group) && isWithin(name, r.namespace)
+	})
+}
+
+func (m *grantsModel) level(holders []string, name string) (level int) {
+	if m.hasRule(holders, name, true) {
+		return 0
+	}
+	if m.hasRule(holders, name, false) {
+		level = mayRead
+	}
+	for _, g := range m.grants {
+		if slices.Contains(holders, g.holder) && isWithin(name, g.name) {
+			level = max(level, g.level)
+		}
+	}
+	return level
+}
+
+// finds reports whether a principal may list the warehouse or a namespace.
+func (m *grantsModel) finds(holders []string, place string) bool {
+	onTheWay := slices.ContainsFunc(m.grants, func(g heldGrant) bool { return slices.Contains(holders, g.holder) && isWithin(g.name, place) })
+	return m.level(holders, place) >= mayRead || onTheWay && !m.hasRule(holders, place, true)
+}
+
+// policies returns the text of the cluster's policies.
+func (m *grantsModel) policies() string {
+	text := cedar.DefaultText
+	for _, r := range m.rules {
+		form := `permit (principal in Floeberg::Group::%q, action in Floeberg::Action::"Read", resource in Floeberg::Namespace::%q);`
+		if r.forbid {
+			form = `forbid (principal in Floeberg::Group::%q, action, resource in Floeberg::Namespace::%q);`
+		}
+		text += fmt.Sprintf(form, strings.TrimPrefix(r.group, "group:"), "default/"+strings.ReplaceAll(r.namespace, ".", "/"))
+	}
+	return text
+}
