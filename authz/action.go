@@ -53,6 +53,9 @@ const (
 	ActionManagePolicies  Action = "ManagePolicies"
 	ActionShowSecrets     Action = "ShowSecrets"
 	ActionManageSecrets   Action = "ManageSecrets"
+	ActionDecideForUsers  Action = "DecideForUsers"
+	ActionImpersonateUser Action = "ImpersonateUser"
+	ActionActAsEngine     Action = "ActAsEngine"
 	ActionReadAudit       Action = "ReadAudit"
 	ActionShowGrants      Action = "ShowGrants"
 	ActionManageGrants    Action = "ManageGrants"
@@ -89,6 +92,7 @@ func (a Action) Class() Class {
 		ActionRenameView:
 		return ClassWrite
 	case ActionListKeys, ActionManageKeys, ActionShowCluster, ActionManageCluster, ActionCreateWarehouse, ActionManageWarehouse, ActionRebuildTable, ActionListReports, ActionManageLabels, ActionLoadDropped,
+		ActionDecideForUsers, ActionImpersonateUser, ActionActAsEngine,
 		ActionMaintainTable, ActionRunWorker, ActionListTasks, ActionCancelTask, ActionListBackups, ActionCreateBackup, ActionVerifyBackup, ActionRestoreBackup,
 		ActionShowPolicies, ActionManagePolicies, ActionShowGrants, ActionManageGrants, ActionShowSecrets, ActionManageSecrets:
 		return ClassManage

@@ -6,4 +6,9 @@ const (
 	GroupWriter  = "writer"
 	GroupReader  = "reader"
 	GroupAuditor = "auditor"
+	// GroupTrustedEngine is for engines that are believed when they name their users.
+	GroupTrustedEngine = "trusted-engine"
 )
+
+// BuiltInGroups are the groups that every cluster has.
+var BuiltInGroups = []string{GroupAdmin, GroupWriter, GroupReader, GroupAuditor, GroupTrustedEngine}

@@ -45,7 +45,12 @@ const (
 	ProofOIDC Proof = "oidc"
 	// ProofCertificate is a client certificate.
 	ProofCertificate Proof = "certificate"
+	// ProofTrino is the word of a Trino that has authenticated its user.
+	ProofTrino Proof = "trino"
 )
+
+// TrinoPrefix starts the ids of the users of Trino, unless they are principals of an identity provider.
+const TrinoPrefix = "trino:"
 
 // PrincipalType distinguishes persons from programs. Policies contain the names, so they never
 // change.

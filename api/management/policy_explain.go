@@ -1,9 +1,11 @@
 package management
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/netip"
+	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
@@ -43,7 +45,7 @@ type PolicyResource struct {
 type PolicyContext struct {
 	Time           *time.Time `json:"time" required:"false" doc:"Default now."`
 	SourceIP       string     `json:"source_ip" required:"false"`
-	Authentication string     `json:"authentication" required:"false" schema:"enum: ['', key, token, oidc, certificate, none]" doc:"How the principal authenticates. Default 'key'."`
+	Authentication string     `json:"authentication" required:"false" schema:"enum: ['', key, token, oidc, certificate, trino, none]" doc:"How the principal authenticates. Default 'trino' for an id that begins with 'trino:', otherwise 'key'."`
 	Access         string     `json:"access" required:"false" schema:"enum: ['', none, read, write]"`
 }
 
@@ -96,6 +98,9 @@ func (q *ExplainPolicies) request(scope string) (authz.Request, error) {
 		return r, jsonbody.Fault("principal.id", "must name who asks")
 	}
 	r.Principal = authz.Principal{ID: q.Principal.ID, Name: q.Principal.Name, Tenant: q.Principal.Tenant, Groups: groups, Proof: authz.ProofKey}
+	if name, ok := strings.CutPrefix(q.Principal.ID, authz.TrinoPrefix); ok {
+		r.Principal.Name, r.Principal.Proof = cmp.Or(q.Principal.Name, name), authz.ProofTrino
+	}
 	if r.Action = authz.Action(q.Action); r.Action.Class() == authz.ClassNone {
 		return r, jsonbody.Fault("action", "must be an action such as LoadTable, not %q", q.Action)
 	}
@@ -111,17 +116,17 @@ func (q *ExplainPolicies) request(scope string) (authz.Request, error) {
 	}
 	switch proof := authz.Proof(q.Context.Authentication); proof {
 	case "":
-	case authz.ProofKey, authz.ProofToken, authz.ProofOIDC, authz.ProofCertificate, authz.ProofNone:
+	case authz.ProofKey, authz.ProofToken, authz.ProofOIDC, authz.ProofCertificate, authz.ProofTrino, authz.ProofNone:
 		r.Principal.Proof = proof
 	default:
-		return r, jsonbody.Fault("context.authentication", "must be key, token, oidc, certificate or none, not %q", q.Context.Authentication)
+		return r, jsonbody.Fault("context.authentication", "must be key, token, oidc, certificate, trino or none, not %q", q.Context.Authentication)
 	}
 	switch of := authz.PrincipalType(q.Principal.Type); of {
 	case authz.TypeUser, authz.TypeService:
 		r.Principal.Type = of
 	case "":
 		r.Principal.Type = authz.TypeService
-		if r.Principal.Proof == authz.ProofOIDC || r.Principal.Proof == authz.ProofNone {
+		if r.Principal.Proof == authz.ProofOIDC || r.Principal.Proof == authz.ProofTrino || r.Principal.Proof == authz.ProofNone {
 			r.Principal.Type = authz.TypeUser
 		}
 	default:
@@ -190,7 +195,7 @@ func (a *api) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
-	if body.Principal.Groups == nil {
+	if body.Principal.Groups == nil && !strings.HasPrefix(body.Principal.ID, authz.TrinoPrefix) { // Trino's users have no keys.
 		if body.Principal.Name != "" || body.Principal.Tenant != "" {
 			return nil, jsonbody.Fault("principal.groups", "is missing: name and tenant are given")
 		}

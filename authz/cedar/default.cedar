@@ -24,3 +24,10 @@ permit (
 	action in [Floeberg::Action::"Audit", Floeberg::Action::"ListKeys"],
 	resource
 );
+
+@id("trusted-engine")
+permit (
+	principal in Floeberg::Group::"trusted-engine",
+	action in [Floeberg::Action::"DecideForUsers", Floeberg::Action::"ImpersonateUser"],
+	resource
+);

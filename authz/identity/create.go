@@ -119,7 +119,7 @@ func checkNew(q NewKey) (groups, warnings []string, err error) {
 			return nil, nil, err
 		}
 		groups = append(groups, group)
-		if slices.Contains(builtIn, group) {
+		if slices.Contains(authz.BuiltInGroups, group) {
 			continue
 		}
 		if similar := similarGroup(group); similar != "" && !q.Force {

@@ -27,9 +27,6 @@ const (
 // be given the new one.
 const DefaultOverlap = 24 * time.Hour
 
-// builtIn are the groups that every cluster has.
-var builtIn = []string{authz.GroupAdmin, authz.GroupWriter, authz.GroupReader, authz.GroupAuditor}
-
 func invalid(format string, args ...any) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid key: "+format, args...)
 }
@@ -74,7 +71,7 @@ func checkLifetime(d time.Duration) error {
 // similarGroup returns the built-in group that differs from a name by one typing error, or
 // "".
 func similarGroup(group string) string {
-	for _, name := range builtIn {
+	for _, name := range authz.BuiltInGroups {
 		if oneError(strings.ToLower(group), name) {
 			return name
 		}

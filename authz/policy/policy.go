@@ -29,6 +29,8 @@ type Options struct {
 	// ReadRestrictions allows policies with row filters and column masks. Without it they are
 	// refused, since this node would not send the restrictions to clients.
 	ReadRestrictions bool
+	// Trino is true if there are principals with authz.TrinoPrefix.
+	Trino bool
 	// Issuers are the identity providers whose tokens this node accepts. Certificates is true if
 	// client certificates identify principals. Warnings can't look up such principals and their groups.
 	Issuers      []string

@@ -40,7 +40,7 @@ func (x *keyIndex) add(e entity, words ...string) {
 func (l *lookup) readKeys() *keyIndex {
 	x := &keyIndex{listed: l.May(authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster}), exists: map[entity]bool{}, byWord: map[string][]entity{}}
 	x.exists[entity{cedar.TypeUser, authn.AnonymousID}] = true
-	for _, group := range []string{authz.GroupAdmin, authz.GroupWriter, authz.GroupReader, authz.GroupAuditor} {
+	for _, group := range authz.BuiltInGroups {
 		x.add(entity{cedar.TypeGroup, group})
 	}
 	if x.listed {
@@ -78,7 +78,7 @@ func (l *lookup) principal(entityType, id string) finding {
 	f := finding{problem: "has no valid API key that you may see as a member", meant: l.alike(written)}
 	switch {
 	case len(f.meant) > 0:
-	case len(l.opts.Issuers) > 0 || l.opts.Certificates && entityType == cedar.TypeGroup:
+	case len(l.opts.Issuers) > 0 || (l.opts.Certificates || l.opts.Trino) && entityType == cedar.TypeGroup:
 		return finding{} // the catalog does not know the members that have no API key
 	default:
 		f.unchecked = !l.keys.listed
@@ -94,6 +94,10 @@ func (l *lookup) user(written entity) finding {
 		return finding{}
 	case source == "cert":
 		return finding{problem: "matches nobody: this node has no --tls-client-name"}
+	case source+":" == authz.TrinoPrefix && l.opts.Trino:
+		return finding{}
+	case source+":" == authz.TrinoPrefix:
+		return finding{problem: "matches nobody: this node has no --trino-access-control, or it has --trino-issuer"}
 	case source == "oidc":
 		issuer, subject, _ := strings.Cut(rest, "#")
 		if subject != "" && slices.Contains(l.opts.Issuers, issuer) {

@@ -155,6 +155,15 @@ func (b *Bound) Masked() []int {
 	return out
 }
 
+// MaskOf returns the action for a field of Masked, and "" for other fields.
+func (b *Bound) MaskOf(id int) Action {
+	i, masked := slices.BinarySearchFunc(b.columns, id, func(c projection, id int) int { return c.id - id })
+	if !masked {
+		return ""
+	}
+	return b.columns[i].action
+}
+
 // JSON returns the restrictions in the form of the Iceberg REST protocol (ReadRestrictions).
 func (b *Bound) JSON() []byte {
 	if b == nil {

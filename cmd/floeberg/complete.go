@@ -71,7 +71,7 @@ func flagSources() map[string]source {
 		"warehouse": warehouses, "namespace": names(client.KindNamespace), "node": nodes, "principal": principals,
 		"created-by": principals, "action": actions, "except-action": actions, "resource": resources,
 		"event": fixed(audit.EventNames()...), "column": fixed(),
-		"decision": fixed("allow", "deny"), "group": fixed("admin", "writer", "reader", "auditor"),
+		"decision": fixed("allow", "deny"), "group": fixed("admin", "writer", "reader", "auditor", "trusted-engine"),
 		"delegation": fixed("vended-credentials", "remote-signing", "none"),
 	}
 }

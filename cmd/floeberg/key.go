@@ -22,7 +22,7 @@ const keysPath = "/management/v1/keys"
 func keyCommand() *cobra.Command {
 	cmd, connect := remoteCommand("key", "Create, list, rotate and revoke API keys", `A key is shown only once, when it is created: the cluster stores its hash. Commands refer
 to a key by its id, which is not secret. Its groups determine its rights: a new cluster
-has policies for the groups admin, writer, reader and auditor.`)
+has policies for the groups admin, writer, reader, auditor and trusted-engine.`)
 	cmd.AddCommand(keyCreateCommand(connect), keyListCommand(connect), keyRevokeCommand(connect), keyRotateCommand(connect))
 	return cmd
 }

@@ -36,7 +36,7 @@ and the tenant of the API key with its id.
 	groups := flags.StringSlice("group", nil, "groups of the principal, comma-separated")
 	tenant := flags.String("tenant", "", "tenant of the principal")
 	kind := flags.String("type", "", "type of the principal: user or service (default according to --authentication)")
-	proof := flags.String("authentication", "", "method of authentication: key, token, oidc, certificate or none (default key)")
+	proof := flags.String("authentication", "", "method of authentication: key, token, oidc, certificate, trino or none (default trino for trino:NAME, otherwise key)")
 	action := flags.String("action", "", "requested action")
 	resource := flags.String("resource", "", "resource of the request")
 	source := flags.String("source-ip", "", "address of the client (default unknown)")

@@ -37,11 +37,11 @@ func TestPolicyCommands(t *testing.T) {
 	policies := file("policies.cedar", closed)
 	n.post(t, "/v1/default/namespaces", `{"namespace":["closed"]}`)
 	slip := file("slip.cedar", strings.Replace(closed, "default/closed", "default/Closed", 1))
-	if stdout, _ := n.run(t, exitDone, "policy", "validate", slip); stdout != slip+`:29:40: warning: policy "closed": Floeberg::Namespace::"default/Closed" matches no namespace that you may see; `+
-		`did you mean Floeberg::Namespace::"default/closed"?`+"\n5 policies, all valid, but with warnings\n" {
+	if stdout, _ := n.run(t, exitDone, "policy", "validate", slip); stdout != slip+`:36:40: warning: policy "closed": Floeberg::Namespace::"default/Closed" matches no namespace that you may see; `+
+		`did you mean Floeberg::Namespace::"default/closed"?`+"\n6 policies, all valid, but with warnings\n" {
 		t.Errorf("got %q", stdout)
 	}
-	if stdout, _ := n.run(t, exitDone, "policy", "validate", policies); stdout != "5 policies, all valid\n" {
+	if stdout, _ := n.run(t, exitDone, "policy", "validate", policies); stdout != "6 policies, all valid\n" {
 		t.Errorf("got %q", stdout)
 	}
 	if stdout, stderr := n.run(t, exitDone, "policy", "put", policies, "--expect", "0", "--comment", "first", "--yes"); !strings.HasPrefix(stdout, "version 1, created by key-") || strings.Contains(stderr, "warning") {

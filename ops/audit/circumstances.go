@@ -14,6 +14,9 @@ type Circumstances struct {
 	Access string `json:"access"`
 	// Authentication is the method by which the principal was authenticated.
 	Authentication string `json:"authentication"`
+	// Engine is the principal that asked for its user, and EngineOperation its word for the request. Both may be "".
+	Engine          string `json:"engine,omitempty"`
+	EngineOperation string `json:"engine_operation,omitempty"`
 	// ReferencedBy are the views through which the caller claims to read.
 	ReferencedBy []Resource `json:"referenced_by,omitempty"`
 	// ViewedAs is the principal for whom the caller had the request answered, or "".

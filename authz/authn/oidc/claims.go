@@ -17,12 +17,6 @@ const maxGroups = 512
 
 var errClaimType = errors.New("wrong type")
 
-// reserved are the built-in groups. A provider's group with such a name was created for another
-// purpose, so it gives no rights here.
-var reserved = map[string]bool{
-	authz.GroupAdmin: true, authz.GroupWriter: true, authz.GroupReader: true, authz.GroupAuditor: true,
-}
-
 // Mapping defines how the claims of a token become a principal.
 type Mapping struct {
 	// Tenant is the claim with the tenant; "" is none. If it is set, tokens without it are
@@ -170,31 +164,7 @@ func (m Mapping) groups(id string, all claims, omit func(group string, reason er
 	if err != nil {
 		return nil, err
 	}
-	var out []string
-	seen := make(map[string]bool, len(listed))
-	add := func(groups ...string) {
-		for _, group := range groups {
-			if !seen[group] {
-				seen[group] = true
-				out = append(out, group)
-			}
-		}
-	}
-	for _, group := range listed {
-		if err := authn.CheckName(group); err != nil {
-			omit(group, err)
-			continue
-		}
-		if !reserved[group] {
-			add(group)
-		}
-		// A group that looks like a principal's id must not get that principal's groups.
-		if !strings.HasPrefix(group, IDPrefix) {
-			add(m.Names[group]...)
-		}
-	}
-	add(m.Names[id]...)
-	return out, nil
+	return authn.MapGroups(id, listed, m.Names, omit), nil
 }
 
 // groupClaim reads the groups of a token: a list or a single text.

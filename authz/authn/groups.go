@@ -1,0 +1,40 @@
+package authn
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// MapGroups returns the groups of a principal that another system has listed, and the groups that names maps them or the
+// principal's id to. A listed group with the name of a built-in one was created for another purpose, so it is left out. It
+// calls omit for each group whose name is unusable.
+func MapGroups(id string, listed []string, names map[string][]string, omit func(group string, reason error)) []string {
+	var out []string
+	seen := make(map[string]bool, len(listed))
+	add := func(groups ...string) {
+		for _, group := range groups {
+			if !seen[group] {
+				seen[group] = true
+				out = append(out, group)
+			}
+		}
+	}
+	source, _, _ := strings.Cut(id, ":")
+	for _, group := range listed {
+		if err := CheckName(group); err != nil {
+			omit(group, err)
+			continue
+		}
+		if !slices.Contains(authz.BuiltInGroups, group) {
+			add(group)
+		}
+		// A group that looks like a principal's id must not get that principal's groups.
+		if !strings.HasPrefix(group, source+":") {
+			add(names[group]...)
+		}
+	}
+	add(names[id]...)
+	return out
+}
