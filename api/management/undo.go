@@ -40,7 +40,7 @@ func (a *api) planUndo(ctx context.Context, c *serve.Call, req *UndoRequest, pre
 		return nil, serve.BadRequest("Invalid undo: to must be a moment, such as 10m, 2026-01-31T12:00Z or r1234")
 	}
 	return a.History.PlanUndo(ctx, c.Param("warehouse"), catalog.Undo{
-		Path: req.Path, To: catalog.Moment(req.To), By: req.By, Sees: c.SeesPast(ctx), MayWrite: c.MayWrite(ctx),
+		Path: req.Path, To: catalog.Moment(req.To), By: req.By, Sees: c.SeesPast(ctx), MayWrite: c.MayWrite(ctx), MayOwnViews: c.MayOwnViews(),
 		Loads: func(s catalog.Sighting) (bool, error) {
 			return c.Allowed(ctx, serve.LoadAction(s.Kind), serve.Resource(s.Kind, s.Warehouse, s.Names[0]))
 		},

@@ -98,6 +98,7 @@ var refusals = map[ledger.Kind]errorResponse{
 	ledger.KindPoliciesChanged:     {status: http.StatusConflict, errorType: "PoliciesChangedException"},
 	ledger.KindPolicyLockout:       {status: http.StatusConflict, errorType: "PolicyLockoutException"},
 	ledger.KindReadRestricted:      {status: http.StatusForbidden, errorType: "ForbiddenException"},
+	ledger.KindViewOwner:           {status: http.StatusForbidden, errorType: "ForbiddenException"},
 	ledger.KindReadOnly:            {status: http.StatusForbidden, errorType: "ForbiddenException"},
 	ledger.KindWarehouseRefused:    {status: http.StatusConflict, errorType: "WarehouseRefusedException"},
 	ledger.KindWarehouseChanged:    {status: http.StatusConflict, errorType: "WarehouseChangedException"},

@@ -68,6 +68,7 @@ func TestEveryKindHasAnAnswer(t *testing.T) {
 		ledger.KindNoSuchPolicyVersion: "404 NoSuchPolicyVersionException",
 		ledger.KindPoliciesChanged:     "409 PoliciesChangedException",
 		ledger.KindPolicyLockout:       "409 PolicyLockoutException",
+		ledger.KindViewOwner:           "403 ForbiddenException",
 		ledger.KindReadRestricted:      "403 ForbiddenException",
 		ledger.KindReadOnly:            "403 ForbiddenException",
 		ledger.KindWarehouseRefused:    "409 WarehouseRefusedException",

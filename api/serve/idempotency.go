@@ -50,7 +50,7 @@ func (c *Call) Change() ledger.Change {
 	c.server.opts.Audit.Flush()
 	change := ledger.Change{
 		Principal: c.Principal.ID, PrincipalName: c.Principal.Name, Key: c.idempotencyKey,
-		ExpectedUUID: c.Request.Header.Get(ExpectedUUIDHeader), Recorded: c.awaitRecords, MayTake: c.MayTake,
+		ExpectedUUID: c.Request.Header.Get(ExpectedUUIDHeader), Recorded: c.awaitRecords, MayTake: c.MayTake, MayOwnViews: c.MayOwnViews(),
 	}
 	if c.idempotencyKey != "" {
 		change.Fingerprint = c.fingerprint()

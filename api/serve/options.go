@@ -57,6 +57,8 @@ type Options struct {
 	// ReadRestrictions enables read restrictions: clients that apply them can load a
 	// table that policies restrict. Without it such a table can't be loaded.
 	ReadRestrictions bool
+	// GuardViewOwners lets only principals with authz.ActionDecideForUsers write views that Trino runs as their owner.
+	GuardViewOwners bool
 
 	// Consistency applies to reads that do not choose one. Default linearizable.
 	Consistency cluster.Consistency

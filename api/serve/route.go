@@ -46,6 +46,8 @@ type Route struct {
 	Sensitive bool
 	// Body is true if the request has a body.
 	Body bool
+	// BodyCost estimates the memory for a body that is only decoded. Default: that for a commit.
+	BodyCost func(body []byte) int64
 	// ByBody is true if only the body names the resource. Handle must call
 	// Call.Authorize for each right.
 	ByBody bool

@@ -47,7 +47,8 @@ func (c *Call) owner() budget.Owner {
 // administers reports whether a route may use the slots and memory for administration, once the call is authorized.
 func (r *Route) administers() bool {
 	class := r.Action.Class()
-	return !r.ByBody && (class == authz.ClassManage || class == authz.ClassAudit)
+	// Trino's questions come with its queries, and must leave room for operators.
+	return !r.ByBody && r.Action != authz.ActionDecideForUsers && (class == authz.ClassManage || class == authz.ClassAudit)
 }
 
 // takeSlot gives an authenticated call a slot of its principal, unless that has its share.
@@ -100,13 +101,17 @@ func (s *server) readBody(c *Call) (err error) {
 	if !c.Route.Body {
 		return nil
 	}
-	if c.Body, err = s.bodies.Read(c.Request, &c.account); err != nil {
+	bodies, estimate := s.bodies, iceberg.BodyCost
+	if c.Route.BodyCost != nil {
+		bodies.Copies, estimate = 1, c.Route.BodyCost
+	}
+	if c.Body, err = bodies.Read(c.Request, &c.account); err != nil {
 		return err
 	}
 	if c.Body, err = usertext.Decode(c.Body); err != nil {
 		return BadRequest("Invalid body: %v", err)
 	}
-	cost := iceberg.BodyCost(c.Body)
+	cost := estimate(c.Body)
 	if err := c.account.Check(cost); err != nil {
 		return err
 	}

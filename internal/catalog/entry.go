@@ -250,6 +250,9 @@ func (p *plan) rename(o *object, to Identifier) error {
 
 // settle writes a table or a view with its labels under a free name.
 func (p *plan) settle(o *object, name Identifier) error {
+	if err := p.checkStoredOwner(o); err != nil {
+		return err
+	}
 	if len(o.labels.GetObject())+len(o.labels.GetFields()) > 0 {
 		if err := p.Put(state.LabelsKey(p.wh.Name, name.Namespace, name.Name), o.labels); err != nil {
 			return err

@@ -22,6 +22,8 @@ type plan struct {
 	principal, principalName string
 	// mayTake decides whether the caller may have the folders of a waiting purge.
 	mayTake MayTake
+	// mayOwnViews guards views that run as their owner.
+	mayOwnViews MayOwnViews
 
 	core *core
 }
@@ -56,7 +58,7 @@ func (c *core) transact(ctx context.Context, ch ledger.Change, warehouse string,
 		if p.wh.ReadOnly {
 			return ledger.Refuse(ledger.KindReadOnly, "Forbidden: warehouse %s is read only: an administrator can change that with warehouse update", p.wh.Name)
 		}
-		p.principal, p.principalName = ch.Principal, ch.PrincipalName
+		p.principal, p.principalName, p.mayOwnViews = ch.Principal, ch.PrincipalName, ch.MayOwnViews
 		return attempt(ctx, p.setMayTake(ch.MayTake))
 	})
 }

@@ -107,7 +107,7 @@ type revertedView struct {
 
 // planSteps plans steps without writing files. It calls problem for each step that is impossible, and goes on if that returns nil.
 func (u *undoing) planSteps(undo *UndoPlan, steps []*UndoStep, problem func(*UndoStep, error) error) error {
-	u.vacated = map[string]bool{}
+	u.vacated, u.mayOwnViews = map[string]bool{}, undo.mayOwnViews
 	for _, s := range steps {
 		if s.Drops() || s.Renames() {
 			u.vacated[string(s.today.key)] = true
@@ -181,7 +181,10 @@ func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	}
 	if s.Kind == ViewObject {
 		v := revertedView{id: id, record: proto.CloneOf(o.asView().record)}
-		if v.base, v.view, err = u.revertedView(s); err == nil && v.view.Location() != v.base.Location() {
+		if v.base, v.view, err = u.revertedView(s); err == nil {
+			err = u.checkOwner(v.view)
+		}
+		if err == nil && v.view.Location() != v.base.Location() {
 			v.record.Location, err = u.folders.Move(o.record.GetId(), o.record.GetLocation(), v.view.Location())
 		}
 		u.views = append(u.views, v)

@@ -26,6 +26,8 @@ type Undo struct {
 	Denied func(*UndoStep) (string, error)
 	// MayWrite decides with which tables one may share a folder.
 	MayWrite MayWrite
+	// MayOwnViews guards views that run as their owner.
+	MayOwnViews MayOwnViews
 	// MissingFiles returns, by snapshot id, a file in some folders that each incomplete snapshot lacks.
 	MissingFiles func(ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error)
 }
@@ -232,7 +234,7 @@ func (f *finder) requireObject() error {
 func isProblem(err error) bool {
 	switch ledger.KindOf(err) {
 	case ledger.KindInvalid, ledger.KindUnprocessable, ledger.KindForbiddenLocation, ledger.KindAlreadyExists, ledger.KindNoSuchNamespace,
-		ledger.KindNotEmpty, ledger.KindUnsupported:
+		ledger.KindNotEmpty, ledger.KindUnsupported, ledger.KindViewOwner:
 		return true
 	}
 	return false

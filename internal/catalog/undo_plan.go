@@ -31,8 +31,9 @@ type UndoPlan struct {
 
 	warehouse string
 	// selective is true if the caller has asked only for the changes of one principal.
-	selective bool
-	mayWrite  MayWrite
+	selective   bool
+	mayWrite    MayWrite
+	mayOwnViews MayOwnViews
 }
 
 // PlanUndo returns what an undo would do. It lists the changes only for a preview.
@@ -45,7 +46,7 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 		return nil, err
 	}
 	defer v.Close()
-	plan := &UndoPlan{Revision: v.Revision, Index: v.Index, warehouse: wh.Name, selective: u.By != "", mayWrite: u.MayWrite}
+	plan := &UndoPlan{Revision: v.Revision, Index: v.Index, warehouse: wh.Name, selective: u.By != "", mayWrite: u.MayWrite, mayOwnViews: u.MayOwnViews}
 	if plan.To, err = h.resolve(v, wh, u.To); err != nil {
 		return nil, err
 	}

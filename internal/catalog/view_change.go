@@ -49,6 +49,9 @@ func (c *Catalog) CreateView(ctx context.Context, ch ledger.Change, warehouse st
 
 // newViewRecord makes the record of a new view and claims its location.
 func (p *plan) newViewRecord(view *iceberg.View) (*state.ViewEntry, error) {
+	if err := p.checkOwner(view); err != nil {
+		return nil, err
+	}
 	canonical, err := p.wh.Confine(view.Location())
 	if err != nil {
 		return nil, err
@@ -134,6 +137,9 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 			// The view already is as requested: a repeated request, or the same one of
 			// another client.
 			return p.keepView(e), nil
+		}
+		if err := p.checkReplacedOwner(base, view, req.Updates); err != nil {
+			return nil, err
 		}
 		if cost := iceberg.BodyCost(view.Document()); cost > baseCost {
 			if err := metadata.CheckMemory(ctx, "The view's metadata would be too large; keep fewer versions (version.history.num-entries)", cost); err != nil {

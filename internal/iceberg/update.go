@@ -15,11 +15,12 @@ type Update struct {
 	locations []NamedLocation
 
 	// These are read before the first update is applied.
-	formatVersion int       // of upgrade-format-version, otherwise 0
-	snapshot      *Snapshot // of add-snapshot
-	json          []byte    // of its snapshot as stored
-	ref           *namedRef // of set-snapshot-ref
-	uuid          string    // of assign-uuid
+	formatVersion int               // of upgrade-format-version, otherwise 0
+	snapshot      *Snapshot         // of add-snapshot
+	json          []byte            // of its snapshot as stored
+	ref           *namedRef         // of set-snapshot-ref
+	uuid          string            // of assign-uuid
+	properties    map[string]string // of set-properties
 
 	// removed has the snapshots that a remove action names. Engines name each one in an update of
 	// its own, and statistics in between, so ParseUpdates joins them, and one pass removes all.
@@ -43,6 +44,14 @@ func Locations(ups []Update) []NamedLocation {
 		all = append(all, u.locations...)
 	}
 	return all
+}
+
+// SetsProperty reports whether an update sets a property, even to the value that it has.
+func SetsProperty(ups []Update, name string) bool {
+	return slices.ContainsFunc(ups, func(u Update) bool {
+		_, sets := u.properties[name]
+		return sets
+	})
 }
 
 // pathProperties are the table properties that contain a location for new files.
@@ -303,9 +312,10 @@ func memberOrLegacy(r *reader, name, legacy string) string {
 func readSetProperties(r *reader) Update {
 	set := r.stringMap(memberOrLegacy(r, "updates", "updated"))
 	return Update{
-		locations: PropertyLocations(set),
-		table:     func(b *builder) error { b.setProperties(set); return nil },
-		view:      func(b *viewBuilder) error { b.setProperties(set); return nil },
+		locations:  PropertyLocations(set),
+		properties: set,
+		table:      func(b *builder) error { b.setProperties(set); return nil },
+		view:       func(b *viewBuilder) error { b.setProperties(set); return nil },
 	}
 }
 

@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -25,8 +26,9 @@ type viewVersion struct {
 	timestampMs int64
 	schemaID    int
 	sql         []sqlRepresentation
-	unknownType string // type of an unknown representation
-	equalityKey string // equal for versions with equal queries and settings
+	unknownType string   // type of an unknown representation
+	defaults    []string // the catalog and the namespace of names in the queries
+	equalityKey string   // equal for versions with equal queries and settings
 	raw         []byte
 }
 
@@ -124,6 +126,7 @@ func parseViewVersion(raw []byte) (viewVersion, error) {
 	if r.err != nil {
 		return v, r.err
 	}
+	v.defaults = append([]string{*cmp.Or(catalog, new(""))}, namespace...)
 	v.equalityKey = viewVersionKey(v, summary, catalog, namespace)
 	v.raw = appendWithoutNulls(nil, raw)
 	return v, nil
@@ -198,6 +201,12 @@ func (v *View) Document() []byte {
 		dst = appendRawMember(dst, m.name, m.raw)
 	}
 	return append(dst, '}')
+}
+
+// HasQueryOf reports whether the current versions of two views have the same queries, and the same defaults for their names.
+func (v *View) HasQueryOf(other *View) bool {
+	a, b := v.version(v.currentVersionID), other.version(other.currentVersionID)
+	return slices.Equal(a.sql, b.sql) && slices.Equal(a.defaults, b.defaults)
 }
 
 // UUID returns the view's UUID.

@@ -33,6 +33,8 @@ type Change struct {
 	Recorded func(context.Context) error `json:"-"`
 	// MayTake reports whether the caller may have the folders of a dropped table that waits for its purge. Optional.
 	MayTake func(*state.Dropped) (bool, error) `json:"-"`
+	// MayOwnViews reports whether the caller may write views that run as another user. If it is nil, the caller may.
+	MayOwnViews func() (bool, error) `json:"-"`
 	// Receipt is set by Delegate.
 	Receipt Receipt `json:"-"`
 

@@ -1,0 +1,91 @@
+package serve
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+// Delegate decides for a user of the engine that makes a call. It keeps no evidence, so the handler must first
+// establish a current state. The user's address is unknown.
+type Delegate struct {
+	call *Call
+	user authz.Principal
+}
+
+// For returns the delegate for a user. The route must require authz.ActionDecideForUsers.
+func (c *Call) For(user authz.Principal) Delegate {
+	if c.Route.Action != authz.ActionDecideForUsers {
+		panic("serve: " + c.Route.Path + " decides for a user without the right to")
+	}
+	return Delegate{c, user}
+}
+
+// Decide decides a request of the user by this node's state.
+func (d Delegate) Decide(ctx context.Context, action authz.Action, resource authz.Resource, access authz.Access) (authz.Ruling, error) {
+	r := authz.Request{Principal: d.user, Action: action, Resource: resource, Context: authz.Context{Access: access}}
+	return d.call.server.opts.Authorizer.Authorize(ctx, r, false)
+}
+
+// Filter is Call.Filter for the user.
+func (d Delegate) Filter(ctx context.Context, action authz.Action, in authz.Resource, kind authz.Kind) (authz.Filter, error) {
+	r := authz.Request{Principal: d.user, Action: action, Resource: in, Context: authz.Context{Access: authz.AccessNone}}
+	filter, _, err := d.call.server.opts.Authorizer.Filter(ctx, r, kind)
+	return filter, err
+}
+
+// Lineage returns the schemas of a table's document, from the cache of restricted tables if possible.
+func (d Delegate) Lineage(document [][]byte, name Document) (*iceberg.Lineage, error) {
+	return Reading{lineages: d.call.server.lineages}.lineage(document, name)
+}
+
+// Decision is the answer to a question of an engine.
+type Decision struct {
+	// Operation is the engine's word for the question.
+	Operation string
+	Allowed   bool
+	// Reason is a fixed word if something other than the ruling denies.
+	Reason string
+	// Action is "" if no policy was asked.
+	Action   authz.Action
+	Resource authz.Resource
+	Access   authz.Access
+	Ruling   authz.Ruling
+}
+
+// Record writes a decision to the audit log, with the user as its principal.
+func (d Delegate) Record(of Decision) {
+	c := d.call
+	r := recordOf(c.Request.Context(), &d.user)
+	r.Event, r.Decision, r.Reason, r.Action = audit.Decision, audit.Allow, of.Reason, string(of.Action)
+	r.Source = "" // The address is the engine's, and no policy has seen it.
+	if of.Resource.Kind != "" {
+		r.Resource = new(c.AuditResource(of.Resource))
+	}
+	r.Policies, r.PolicyVersion, r.Restrictions = of.Ruling.Policies, versions(of.Ruling.Versions), of.Ruling.Restrictions.Policies()
+	r.Context = audit.Circumstances{
+		Time: of.Ruling.Time.UTC(), Authentication: string(d.user.Proof), Access: string(of.Access), Engine: c.Principal.ID, EngineOperation: of.Operation,
+	}.Raw()
+	if !of.Allowed {
+		r.Decision = audit.Deny
+		if denied := c.server.opts.Events.Denied; denied != nil && of.Action != "" {
+			denied(r.Action)
+		}
+	}
+	c.server.opts.Audit.Add(r)
+}
+
+// MayOwnViews returns the check whether the caller may write views that run as another user, or nil if all callers may.
+func (c *Call) MayOwnViews() func() (bool, error) {
+	if !c.server.opts.GuardViewOwners {
+		return nil
+	}
+	// The evidence of the call has the cluster's policies and the caller's groups.
+	r := c.AuthzRequest(authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster})
+	return func() (bool, error) {
+		ruling, err := c.server.opts.Authorizer.Authorize(c.Request.Context(), r, false)
+		return ruling.Allowed, err
+	}
+}
