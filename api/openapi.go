@@ -20,6 +20,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/api/trino"
 )
 
 //go:embed openapi.yaml
@@ -66,9 +67,12 @@ type answer struct {
 	Index bool
 }
 
+// declared returns the routes to describe. Their handlers must not be called.
+func declared() []serve.Route { return append(management.Declared(), trino.Routes(trino.Options{})...) }
+
 // DescriptionJSON returns the OpenAPI description as JSON.
 var DescriptionJSON = sync.OnceValues(func() ([]byte, error) {
-	doc, err := generate(source, management.Declared())
+	doc, err := generate(source, declared())
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +81,7 @@ var DescriptionJSON = sync.OnceValues(func() ([]byte, error) {
 
 // DescriptionYAML returns the OpenAPI description as YAML.
 func DescriptionYAML() ([]byte, error) {
-	doc, err := generate(source, management.Declared())
+	doc, err := generate(source, declared())
 	if err != nil {
 		return nil, err
 	}

@@ -29,6 +29,8 @@ tags:
     description: Access policies.
   - name: grants
     description: Rights on warehouses, namespaces, tables and views.
+  - name: trino
+    description: The questions of Trino's plugin for Open Policy Agent about the rights of its users.
   - name: secrets
     description: The keys that encrypt the secrets in the state.
   - name: backups
@@ -498,6 +500,42 @@ operations:
     body: RollbackPolicies
     answer: { schema: PolicyChange, description: The new active version. }
     errors: { 404: notFound, 409: policiesRefused }
+  POST /trino/v1/allow:
+    id: trinoAllow
+    tag: trino
+    summary: Decide whether a user of Trino may do something
+    description: The answers for Trino are always linearizable. A node without `--trino-access-control` answers 404.
+    query: &trinoMapping
+      catalogs: { description: "Trino's catalogs as CATALOG=WAREHOUSE, comma-separated.", required: true, example: lake=default }
+      other-catalogs: { description: "With `allow`, all users may do everything in Trino's other catalogs." }
+      applies: { description: "Restricted tables are denied without `rows,masks`, which promises that Trino asks for both." }
+    body: TrinoQuestion
+    answer: { schema: TrinoAnswer, description: The answer. }
+    errors: { 404: notFound }
+  POST /trino/v1/batch:
+    id: trinoBatch
+    tag: trino
+    summary: Select the entries of a listing that a user of Trino may see
+    query: *trinoMapping
+    body: TrinoQuestion
+    answer: { schema: TrinoAnswer, description: The answer. }
+    errors: { 404: notFound }
+  POST /trino/v1/rows:
+    id: trinoRows
+    tag: trino
+    summary: Return the row filters of a table for a user of Trino
+    query: *trinoMapping
+    body: TrinoQuestion
+    answer: { schema: TrinoAnswer, description: The answer. }
+    errors: { 404: notFound }
+  POST /trino/v1/masks:
+    id: trinoMasks
+    tag: trino
+    summary: Return the column masks of a table for a user of Trino
+    query: *trinoMapping
+    body: TrinoQuestion
+    answer: { schema: TrinoAnswer, description: The answer. }
+    errors: { 404: notFound }
   POST /management/v1/policies/explain:
     id: explainPolicies
     tag: policies
@@ -1111,6 +1149,17 @@ components:
       content: *error
   # A schema that also has a Go type is merged into the derived one.
   schemas:
+    TrinoQuestion:
+      type: object
+      required: [input]
+      properties:
+        input: { type: object, description: "The user and the operation, as Trino's plugin sends them." }
+    TrinoAnswer:
+      type: object
+      required: [result]
+      additionalProperties: false
+      properties:
+        result: { description: "True or false, indexes, filters or masks, by the address." }
     Error:
       type: object
       required: [error]

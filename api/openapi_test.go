@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/api/trino"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
@@ -109,7 +110,7 @@ func node(t *testing.T) *gin.Engine {
 	open := api.Open()
 	h, err := serve.New(serve.Options{
 		Authenticator: authn.Off{}, Authorizer: apitest.ReadyMade(t), NodeID: "n1", Metrics: http.NotFoundHandler(), Open: append(open, rest.Open(rest.OpenOptions{})...),
-	}, append(protocol, managed(t)...))
+	}, slices.Concat(protocol, managed(t), trino.Routes(trino.Options{})))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +206,7 @@ func TestOperatorsRoutesAreDescribedWhole(t *testing.T) {
 		}
 	}
 	for name, op := range ops {
-		if !strings.Contains(name, "/management/") && !strings.Contains(name, "/debug/") && (op.Security == nil || len(*op.Security) != 0) {
+		if !strings.Contains(name, "/management/") && !strings.Contains(name, "/debug/") && !strings.Contains(name, "/trino/") && (op.Security == nil || len(*op.Security) != 0) {
 			t.Errorf("%s is open to everybody, and not described so", name)
 		}
 	}

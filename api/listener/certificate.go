@@ -11,6 +11,8 @@ import (
 type TLS struct {
 	// Files are the certificate and, if clients must have certificates, their authorities.
 	Files tlsfiles.Files
+	// Optional also accepts clients without a certificate.
+	Optional bool
 	// MinVersion is the oldest version of TLS that is accepted.
 	MinVersion uint16
 }
@@ -45,5 +47,8 @@ func (t *TLS) parse(files tlsfiles.Files) (*tls.Config, error) {
 		return nil, fmt.Errorf("tls-client-ca: %w", err)
 	}
 	config.ClientAuth = tls.RequireAndVerifyClientCert
+	if t.Optional {
+		config.ClientAuth = tls.VerifyClientCertIfGiven
+	}
 	return config, nil
 }

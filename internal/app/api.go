@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -103,7 +104,8 @@ func (a *App) serveAPI(context.Context) error {
 		SlowRequest:      a.config.SlowRequest,
 		Tracer:           a.tracer,
 		ReadRestrictions: a.config.ReadRestrictions,
-	}, append(routes, managed...))
+		GuardViewOwners:  a.config.Trino.AccessControl,
+	}, slices.Concat(routes, managed, a.trinoRoutes()))
 	if err != nil {
 		return err
 	}
@@ -128,7 +130,8 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 		return nil, err
 	}
 	policies, err := policy.New(a.ledger, policy.Options{
-		ReadRestrictions: a.config.ReadRestrictions, Issuers: a.config.OIDC.Issuers, Certificates: a.config.ClientName != "",
+		ReadRestrictions: a.config.ReadRestrictions || a.config.Trino.AccessControl, Issuers: a.config.OIDC.Issuers, Certificates: a.config.ClientName != "",
+		Trino: a.config.Trino.AccessControl && a.config.Trino.Issuer == "",
 	})
 	if err != nil {
 		return nil, err

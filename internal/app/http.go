@@ -31,7 +31,7 @@ func (a *App) listen(ctx context.Context) error {
 		Failed:    a.halt,
 	}
 	if c := a.config.TLS; c.IsSet() {
-		opts.TLS = &listener.TLS{Files: c, MinVersion: tls.VersionTLS12}
+		opts.TLS = &listener.TLS{Files: c, Optional: a.config.ClientOptional, MinVersion: tls.VersionTLS12}
 		if a.config.Limits.TLSMinVersion == config.TLS13 {
 			opts.TLS.MinVersion = tls.VersionTLS13
 		}

@@ -92,6 +92,11 @@ var tested = map[string]string{
 	"oidc-type-claim":     "internal/app TestPrincipalTypeFromToken",
 	"oidc-type-map":       "internal/app TestPrincipalTypeFromToken",
 
+	"tls-client-optional":  "internal/app TestOnlyTrinoNeedsACertificate",
+	"trino-access-control": "internal/app TestOnlyTrinoNeedsACertificate",
+	"trino-issuer":         "internal/app TestTrinoUsersOfAnIdentityProvider",
+	"trino-groups-map":     "internal/app TestTrinoUsersOfAnIdentityProvider",
+
 	"tls-cert":          "internal/app TestTLS",
 	"tls-key":           "internal/app TestTLS",
 	"tls-client-ca":     "internal/app TestTLSClientAuthority",

@@ -18,6 +18,10 @@ const (
 func clientSettings() []Setting {
 	return []Setting{
 		{
+			Name: "tls-client-optional", Default: "off", Usage: "also accept clients without a certificate of --tls-client-ca; they need a key or a token", Switch: true, Shared: true,
+			parse: parseBool(func(c *Config) *bool { return &c.ClientOptional }),
+		},
+		{
 			Name: "tls-client-name", Note: "certificates don't authenticate", Usage: "part of a client certificate that identifies the principal: cn, dns, email or uri", Shared: true,
 			parse: func(c *Config, value string) error {
 				return oneOf(&c.ClientName, value, ClientCommonName, ClientDNS, ClientEmail, ClientURI)

@@ -105,6 +105,10 @@ type Config struct {
 	ClientName ClientName
 	// ClientGroups maps those names to groups.
 	ClientGroups map[string][]string
+	// ClientOptional also accepts clients without a certificate.
+	ClientOptional bool
+	// Trino is the settings for a Trino that asks about its users.
+	Trino Trino
 	// ClusterTLS is the certificate of the cluster listener.
 	ClusterTLS tlsfiles.Files
 	// GossipKey encrypts gossip: 16, 24 or 32 bytes. It is ignored if the data folder

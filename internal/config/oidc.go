@@ -67,7 +67,7 @@ func oidcSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.OIDC.GroupsClaim }, oneWord),
 		},
 		{
-			Name: "oidc-groups-map", Usage: "maps the provider's groups or principals to groups of the catalog, such as lake-admins=admin,oidc:https://id.example#42=reader. Put a name with commas in double quotes. A token gets the groups admin, writer, reader and auditor only through this map", List: true, Quoted: true, Shared: true,
+			Name: "oidc-groups-map", Usage: "maps the provider's groups or principals to groups of the catalog, such as lake-admins=admin,oidc:https://id.example#42=reader. Put a name with commas in double quotes. A token gets the groups admin, writer, reader, auditor and trusted-engine only through this map", List: true, Quoted: true, Shared: true,
 			parse: parseGroups(func(c *Config) *map[string][]string { return &c.OIDC.GroupsMap }, "lake-admins=admin,analysts=reader"),
 		},
 		{

@@ -72,7 +72,7 @@ func (s Setting) Key() string {
 // sections are the sections of the file. "warehouse" can't be one, because it is
 // also the name of a setting.
 var sections = map[string]bool{
-	"http": true, "cluster": true, "gossip": true, "s3": true, "gcs": true, "azure": true, "oidc": true, "tls": true, "log": true, "audit": true, "tracing": true,
+	"http": true, "cluster": true, "gossip": true, "s3": true, "gcs": true, "azure": true, "oidc": true, "tls": true, "log": true, "audit": true, "tracing": true, "trino": true,
 }
 
 // Group is the settings of one topic.
@@ -94,6 +94,7 @@ func Groups() []Group {
 		{"Reads, tokens and logging", operationSettings()},
 		{"Identity providers", oidcSettings()},
 		{"Client certificates", clientSettings()},
+		{"Trino", trinoSettings()},
 		{"Limits, proxies and browsers", limitSettings()},
 		{"Audit log", auditSettings()},
 		{"Tracing", tracingSettings()},

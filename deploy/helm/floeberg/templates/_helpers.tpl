@@ -19,8 +19,8 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- fail (printf "settings.%s is a secret: put it into the Secret %s as FLOEBERG_%s" . $.Values.environmentSecret (. | upper | replace "-" "_")) }}
 {{- end }}
 {{- end }}
-{{- if index .Values.settings "tls-client-ca" }}
-{{- fail "settings.tls-client-ca is not possible: the probes of Kubernetes have no client certificate" }}
+{{- if and (index .Values.settings "tls-client-ca") (not (has (toString (index .Values.settings "tls-client-optional")) (list "true" "on"))) }}
+{{- fail "settings.tls-client-ca is not possible without tls-client-optional: the probes of Kubernetes have no client certificate" }}
 {{- end }}
 {{- end }}
 

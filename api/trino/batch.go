@@ -1,0 +1,112 @@
+package trino
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/api/trino/sqltext"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// manyNames is the number of a schema's tables in a batch from which reading all its names is faster than looking each up.
+const manyNames = 32
+
+// batch returns the indexes of the entries of a listing that the user may see. Like other listings, it is not audited.
+func (q *question) batch() (any, error) {
+	operation, batch := q.action.Operation, q.action.Batch
+	if !strings.HasPrefix(operation, "Filter") {
+		return nil, serve.BadRequest("This address is for opa.policy.batched-uri, and Trino asked for %q", operation)
+	}
+	if operation == "FilterColumns" {
+		return q.columns()
+	}
+	out := []int{}
+	for _, group := range q.groups() {
+		shows, err := q.listing(batch[group[0]].subject(), len(group))
+		if err != nil {
+			return nil, err
+		}
+		for _, i := range group {
+			if ok, err := shows(&batch[i]); err != nil {
+				return nil, err
+			} else if ok {
+				out = append(out, i)
+			}
+		}
+	}
+	slices.Sort(out)
+	return out, nil
+}
+
+// columns answers FilterColumns, whose indexes are those of the columns of one table. Masked columns are listed too.
+func (q *question) columns() ([]int, error) {
+	if len(q.action.Batch) != 1 {
+		return nil, serve.BadRequest("FilterColumns must have one table")
+	}
+	out, table := []int{}, &q.action.Batch[0]
+	ok, err := allowed(q.check(q.action.Operation, table))
+	for i := 0; ok && i < len(table.subject().Columns); i++ {
+		out = append(out, i)
+	}
+	return out, err
+}
+
+// groups returns the indexes of the batch by schema.
+func (q *question) groups() map[[2]string][]int {
+	out := map[[2]string][]int{}
+	for i := range q.action.Batch {
+		n := q.action.Batch[i].subject()
+		key := [2]string{n.Catalog, n.Schema}
+		out[key] = append(out[key], i)
+	}
+	return out
+}
+
+// listing returns the check for a number of entries in the schema of n.
+func (q *question) listing(n name, entries int) (func(*resource) (bool, error), error) {
+	single := func(r *resource) (bool, error) {
+		if err := q.ctx.Err(); err != nil {
+			return false, err
+		}
+		return allowed(q.check(q.action.Operation, r))
+	}
+	if q.action.Operation != "FilterTables" || entries < manyNames || q.mapping.Warehouses[n.Catalog] == "" || n.Schema == informationSchema {
+		return single, nil
+	}
+	var visible map[string]bool
+	in, err := q.namespace(n)
+	if err == nil {
+		visible, err = q.visibleIn(in.Resource, entries)
+	}
+	_, err = allowed(err)
+	return func(r *resource) (bool, error) {
+		if table := r.subject().Table; !isMetadataTable(table) {
+			return visible[strings.Map(sqltext.FoldRune, table)], nil
+		}
+		return single(r)
+	}, err
+}
+
+// visibleIn reports for each table and view of a namespace, by its name without case, whether the user may see it.
+func (q *question) visibleIn(in authz.Resource, size int) (map[string]bool, error) {
+	filters := map[authz.Kind]authz.Filter{}
+	for kind, load := range loadActions {
+		filter, err := q.user.Filter(q.ctx, load, in, kind)
+		if err != nil {
+			return nil, err
+		}
+		if f, ok := filter.(ledger.StateFilter); ok {
+			f.SetState(q.state)
+		}
+		filters[kind] = filter
+	}
+	out := make(map[string]bool, size)
+	return out, q.eachRelation(in, func(kind authz.Kind, name string) error {
+		folded := strings.Map(sqltext.FoldRune, name)
+		_, ambiguous := out[folded]
+		out[folded] = !ambiguous && filters[kind].Allows(name)
+		return q.ctx.Err()
+	})
+}

@@ -1,0 +1,78 @@
+package trino
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// The parameters of the addresses. Trino shows them to its users when a request fails.
+const (
+	paramCatalogs = "catalogs"
+	paramOthers   = "other-catalogs"
+	paramApplies  = "applies"
+	// appliesBoth is the promise that Trino also calls the addresses for rows and masks.
+	appliesBoth = "rows,masks"
+)
+
+// systemCatalog is the catalog that each Trino has.
+const systemCatalog = "system"
+
+// Mapping describes the catalogs of a Trino.
+type Mapping struct {
+	// Warehouses has the warehouse of each catalog that floeberg serves.
+	Warehouses map[string]string
+	// AllowOthers gives all users all rights in the other catalogs. Otherwise they have none there.
+	AllowOthers bool
+
+	appliesRestrictions bool
+}
+
+var catalogName = regexp.MustCompile(`^[a-z][a-z0-9_-]*$`)
+
+// ParseMapping parses catalogs in the form CATALOG=WAREHOUSE, and the word for the other catalogs: allow, deny or "".
+func ParseMapping(catalogs []string, others string) (Mapping, error) {
+	m := Mapping{Warehouses: map[string]string{}, AllowOthers: others == "allow"}
+	if !m.AllowOthers && cmp.Or(others, "deny") != "deny" {
+		return m, fmt.Errorf("%s: expected allow or deny, not %q", paramOthers, others)
+	}
+	for _, pair := range catalogs {
+		catalog, warehouse, _ := strings.Cut(pair, "=")
+		if !catalogName.MatchString(catalog) || catalog == systemCatalog || warehouse == "" {
+			return m, fmt.Errorf("expected CATALOG=WAREHOUSE with a catalog in lower case other than system, such as lake=default, not %q", pair)
+		}
+		if m.Warehouses[catalog] != "" {
+			return m, fmt.Errorf("the catalog %s is given twice", catalog)
+		}
+		m.Warehouses[catalog] = warehouse
+	}
+	return m, nil
+}
+
+func parseMapping(query url.Values) (Mapping, error) {
+	m, err := ParseMapping(strings.Split(query.Get(paramCatalogs), ","), query.Get(paramOthers))
+	if err != nil {
+		return m, fmt.Errorf("the address is invalid, take it from floeberg trino config: %w", err)
+	}
+	m.appliesRestrictions = query.Get(paramApplies) == appliesBoth
+	return m, nil
+}
+
+func (m Mapping) catalogs() []string { return slices.Sorted(maps.Keys(m.Warehouses)) }
+
+// query returns the parameters of the addresses.
+func (m Mapping) query() string {
+	var pairs []string
+	for _, catalog := range m.catalogs() {
+		pairs = append(pairs, catalog+"="+url.QueryEscape(m.Warehouses[catalog]))
+	}
+	out := paramCatalogs + "=" + strings.Join(pairs, ",") + "&" + paramApplies + "=" + appliesBoth
+	if m.AllowOthers {
+		out += "&" + paramOthers + "=allow"
+	}
+	return out
+}

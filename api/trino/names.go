@@ -1,0 +1,205 @@
+package trino
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/floeberg/floeberg/api/trino/sqltext"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// object is the namespace, table or view that a name of Trino means. A missing table or view counts as a table.
+type object struct {
+	authz.Resource
+	exists bool
+}
+
+func (o object) isView() bool { return o.Kind == authz.KindView }
+
+// as returns the name of a table or a view as that of another kind.
+func (o object) as(kind authz.Kind) authz.Resource {
+	o.Kind = kind
+	return o.Resource
+}
+
+// parent returns the namespace or the warehouse that a resource is in.
+func parent(r authz.Resource) authz.Resource {
+	if r.Kind == authz.KindNamespace {
+		r.Namespace = r.Namespace[:len(r.Namespace)-1]
+	}
+	if r.Kind, r.Name = authz.KindNamespace, ""; len(r.Namespace) == 0 {
+		r.Kind, r.Namespace = authz.KindWarehouse, nil
+	}
+	return r
+}
+
+func (q *question) warehouse(n name) authz.Resource {
+	return authz.Resource{Kind: authz.KindWarehouse, Warehouse: q.mapping.Warehouses[n.Catalog]}
+}
+
+// literally returns the resource that has exactly a name. It is empty outside of the warehouses.
+func (q *question) literally(n name) authz.Resource {
+	r := q.warehouse(n)
+	if r.Warehouse == "" {
+		return authz.Resource{}
+	}
+	if n.Schema != "" {
+		r.Kind, r.Namespace = authz.KindNamespace, strings.Split(n.Schema, ".")
+		if r.Name = n.Table; r.Name != "" {
+			r.Kind = authz.KindTable
+		}
+	}
+	return r
+}
+
+// namespace finds the namespace of a schema. Trino sends names in lower case, and may be set to match them without case.
+func (q *question) namespace(n name) (object, error) {
+	o := object{q.warehouse(n), true}
+	o.Kind = authz.KindNamespace
+	for level := range strings.SplitSeq(n.Schema, ".") {
+		if level == "" || level != strings.TrimSpace(level) {
+			return o, deniedName // Trino would drop the level or the space, and reach another namespace.
+		}
+		found, err := q.spellings(state.ChildNamespaces(o.Warehouse, o.Namespace), level)
+		switch {
+		case err != nil:
+			return o, err
+		case len(found) > 1:
+			return o, deniedAmbiguous
+		case len(found) == 1:
+			level = found[0]
+		default:
+			o.exists = false
+		}
+		o.Namespace = append(o.Namespace, level)
+	}
+	return o, nil
+}
+
+// relation finds a table or a view. It returns a denial if the namespace does not exist.
+func (q *question) relation(n name) (object, error) {
+	in, err := q.namespace(n)
+	switch {
+	case err != nil:
+		return in, err
+	case !in.exists:
+		return in, deniedMissing
+	case n.Table == "":
+		return in, deniedName
+	}
+	return q.relationIn(in.Resource, n.Table)
+}
+
+func (q *question) relationIn(in authz.Resource, table string) (object, error) {
+	o := object{Resource: in}
+	o.Kind, o.Name = authz.KindTable, table
+	for kind, keys := range relationKeys(in) {
+		found, err := q.spellings(keys, table)
+		switch {
+		case err != nil:
+			return o, err
+		case len(found) > 1, len(found) == 1 && o.exists:
+			return o, deniedAmbiguous
+		case len(found) == 1:
+			o.Kind, o.Name, o.exists = kind, found[0], true
+		}
+	}
+	return o, nil
+}
+
+// existing is relation for a table or a view that must exist. Trino has loaded it before it asks, so a missing one has just
+// been renamed or dropped, and the rights on its name say nothing about it.
+func (q *question) existing(n name) (object, error) {
+	o, err := q.relation(n)
+	if err == nil && !o.exists {
+		err = deniedMissing
+	}
+	return o, err
+}
+
+func relationKeys(in authz.Resource) map[authz.Kind]state.KeyRange {
+	return map[authz.Kind]state.KeyRange{
+		authz.KindTable: state.TablesOf(in.Warehouse, in.Namespace), authz.KindView: state.ViewsOf(in.Warehouse, in.Namespace),
+	}
+}
+
+// eachRelation calls fn for each table and view of a namespace, until it returns an error.
+func (q *question) eachRelation(in authz.Resource, fn func(kind authz.Kind, name string) error) (failed error) {
+	for kind, keys := range relationKeys(in) {
+		err := q.state.Scan(keys, func(key []byte, _ state.Value) bool {
+			var found string
+			if found, failed = state.NameIn(keys, key); failed == nil {
+				failed = fn(kind, found)
+			}
+			return failed == nil
+		})
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if failed != nil {
+			break
+		}
+	}
+	return failed
+}
+
+// spellings returns the names in a range that differ from a name at most in case. It extends the prefixes that exist by one
+// character at a time, so its work does not depend on the size of the range.
+func (q *question) spellings(keys state.KeyRange, of string) (found []string, err error) {
+	prefixes := []string{""}
+	for _, r := range of {
+		var longer []string
+		for _, prefix := range prefixes {
+			for _, spelling := range cases(r) {
+				empty, err := q.state.Empty(state.KeysIn(keys, state.NamesWith(prefix+string(spelling))))
+				if err != nil {
+					return nil, ledger.Unreadable(err)
+				}
+				if !empty {
+					longer = append(longer, prefix+string(spelling))
+				}
+			}
+		}
+		if prefixes = longer; len(prefixes) == 0 {
+			return nil, nil
+		}
+	}
+	for _, whole := range prefixes {
+		_, ok, err := q.state.Get(state.KeyIn(keys, whole))
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		if ok {
+			found = append(found, whole)
+		}
+	}
+	return found, nil
+}
+
+// cases returns the characters that Java takes for equal to r if it ignores case.
+func cases(r rune) []rune {
+	first := sqltext.FoldRune(r)
+	out := []rune{first}
+	for other := unicode.SimpleFold(first); other != first; other = unicode.SimpleFold(other) {
+		out = append(out, other)
+	}
+	if first == 'i' {
+		out = append(out, 'İ', 'ı')
+	}
+	if !slices.Contains(out, r) {
+		out = append(out, r)
+	}
+	return out
+}
+
+// checkNew refuses a name for a new schema, table or view. Trino puts it into a location unescaped, and $ and @ select
+// other things than tables.
+func checkNew(level string) error {
+	if strings.ContainsAny(level, `/\$@`) {
+		return deniedName
+	}
+	return nil
+}

@@ -1,0 +1,152 @@
+package trino
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// rule returns nil if the user may do an operation to something in a warehouse, and otherwise a denial or a failure.
+type rule func(q *question, n name) error
+
+// rules has the operations on things in catalogs. All others are denied, unless they are in engineRights.
+var rules = map[string]rule{
+	"AccessCatalog":             onWarehouse(authz.ActionGetConfig),
+	"FilterCatalogs":            onWarehouse(authz.ActionGetConfig),
+	"ShowSchemas":               onWarehouse(authz.ActionListNamespaces),
+	"ShowFunctions":             onWarehouse(authz.ActionGetConfig),
+	"FilterFunctions":           onWarehouse(authz.ActionGetConfig),
+	"SetCatalogSessionProperty": (*question).setSessionProperty,
+
+	"FilterSchemas":    onNamespace(authz.ActionLoadNamespace),
+	"ShowCreateSchema": onNamespace(authz.ActionLoadNamespace),
+	"ShowTables":       onNamespace(authz.ActionListTables),
+	"CreateSchema":     (*question).createSchema,
+	"DropSchema":       (*question).dropSchema,
+
+	"FilterTables":                    (*question).describe,
+	"FilterColumns":                   (*question).describe,
+	"ShowColumns":                     (*question).describe,
+	"ShowCreateTable":                 (*question).describe,
+	"SelectFromColumns":               (*question).read,
+	"CreateViewWithSelectFromColumns": (*question).readForView,
+
+	"CreateTable":           (*question).createTable,
+	"DropTable":             onRelation(authz.KindTable, authz.ActionDropTable),
+	"RenameTable":           (*question).renameTable,
+	"SetTableProperties":    (*question).setProperties,
+	"ExecuteTableProcedure": (*question).tableProcedure,
+	"InsertIntoTable":       (*question).change,
+	"DeleteFromTable":       (*question).change,
+	"TruncateTable":         (*question).change,
+	"UpdateTableColumns":    (*question).change,
+	"AddColumn":             (*question).change,
+	"AlterColumn":           (*question).change,
+	"DropColumn":            (*question).change,
+	"RenameColumn":          (*question).change,
+	"SetTableComment":       (*question).change,
+	"SetColumnComment":      (*question).change,
+	"SetViewComment":        (*question).change,
+
+	"CreateView": (*question).createView,
+	"DropView":   onRelation(authz.KindView, authz.ActionDropView),
+	"RenameView": (*question).renameView,
+
+	// These name no table, although they can read or change any.
+	"ExecuteProcedure":              (*question).actAsEngine,
+	"ExecuteFunction":               (*question).executeFunction,
+	"CreateViewWithExecuteFunction": (*question).executeFunction,
+}
+
+// unsupported has the operations that Trino can't do in a REST catalog, so they are denied in the warehouses.
+var unsupported = []string{
+	"RenameSchema", "SetSchemaAuthorization", "SetTableAuthorization", "SetViewAuthorization", "CreateFunction", "DropFunction", "ShowCreateFunction",
+	"CreateMaterializedView", "RefreshMaterializedView", "SetMaterializedViewProperties", "DropMaterializedView", "RenameMaterializedView",
+}
+
+// engineRights has the operations on Trino itself, with the right on the cluster that they need; "" is none.
+var engineRights = map[string]authz.Action{
+	"ExecuteQuery":             "",
+	"SetSystemSessionProperty": "",
+	"ImpersonateUser":          authz.ActionImpersonateUser,
+	"ReadSystemInformation":    authz.ActionShowCluster,
+	"WriteSystemInformation":   authz.ActionManageCluster,
+	"ViewQueryOwnedBy":         authz.ActionActAsEngine,
+	"FilterViewQueryOwnedBy":   authz.ActionActAsEngine,
+	"KillQueryOwnedBy":         authz.ActionActAsEngine,
+	// A new catalog could reach the tables under a name that the addresses don't have.
+	"CreateCatalog": authz.ActionActAsEngine,
+	"DropCatalog":   authz.ActionActAsEngine,
+}
+
+// check returns nil if the user may do an operation, and otherwise a denial or a failure.
+func (q *question) check(operation string, r *resource) error {
+	if right, ok := engineRights[operation]; ok {
+		own := strings.HasSuffix(operation, "QueryOwnedBy") && r != nil && r.User != nil && r.User.User == q.identity.User
+		if right == "" || own {
+			return nil
+		}
+		return q.need(right, onCluster)
+	}
+	n, decide := r.subject(), rules[operation]
+	switch served := q.mapping.Warehouses[n.Catalog] != ""; {
+	case n.Catalog == "", decide == nil && (served || !slices.Contains(unsupported, operation)):
+		return deniedUnknown
+	case n.Catalog == systemCatalog:
+		return q.checkSystem(operation, r)
+	case !served && q.mapping.AllowOthers:
+		return nil
+	case !served:
+		return deniedCatalog
+	case n.Schema == informationSchema:
+		return q.checkInformationSchema(operation, n)
+	}
+	return decide(q, n)
+}
+
+func onWarehouse(action authz.Action) rule {
+	return func(q *question, n name) error { return q.need(action, q.warehouse(n)) }
+}
+
+func onNamespace(action authz.Action) rule {
+	return func(q *question, n name) error {
+		o, err := q.namespace(n)
+		if err != nil {
+			return err
+		}
+		return q.need(action, o.Resource)
+	}
+}
+
+func onRelation(kind authz.Kind, action authz.Action) rule {
+	return func(q *question, n name) error {
+		o, err := q.existing(n)
+		if err != nil {
+			return err
+		}
+		if o.Kind != kind {
+			return deniedMissing
+		}
+		return q.need(action, o.Resource)
+	}
+}
+
+// actAsEngine is the rule of operations that use the rights of Trino's own key, without a check for each table.
+func (q *question) actAsEngine(name) error { return q.need(authz.ActionActAsEngine, onCluster) }
+
+// executeFunction allows only the connector's function that reads nothing. Trino does not ask about its built-in ones.
+func (q *question) executeFunction(n name) error {
+	if n.Schema == "system" && q.action.Resource.functionName() == "bucket" {
+		return nil
+	}
+	return q.actAsEngine(n)
+}
+
+// setSessionProperty keeps users from turning on statistics, which have the bounds of filtered rows.
+func (q *question) setSessionProperty(n name) error {
+	if s := q.action.Resource.Setting; s == nil || s.Property == "statistics_enabled" {
+		return q.actAsEngine(n)
+	}
+	return nil
+}

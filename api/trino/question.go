@@ -1,0 +1,103 @@
+package trino
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// question is one request of Trino.
+type question struct {
+	ctx      context.Context
+	opts     *Options
+	mapping  Mapping
+	action   action
+	identity identity
+	user     serve.Delegate
+	// state is current. Names and labels are read from it.
+	state *state.View
+	// decision is for the audit log: the first right that was needed, or the one that is missing.
+	decision serve.Decision
+}
+
+// denial is a negative answer. Its text is the reason in the audit log.
+type denial string
+
+func (d denial) Error() string { return "denied: " + string(d) }
+
+// The denials.
+const (
+	deniedByPolicy   denial = ""
+	deniedUnknown    denial = "unknown_operation"
+	deniedCatalog    denial = "other_catalog"
+	deniedName       denial = "unusable_name"
+	deniedAmbiguous  denial = "names_differ_only_in_case"
+	deniedMissing    denial = "does_not_exist"
+	deniedRestricted denial = "restricted_table"
+	deniedNotApplied denial = "address_lacks_applies"
+	deniedUnfit      denial = "restrictions_do_not_fit"
+	deniedInvoker    denial = "invoker_view_in_definer_view"
+)
+
+// allowed separates a denial from a failure.
+func allowed(err error) (bool, error) {
+	if errors.As(err, new(denial)) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+var onCluster = authz.Resource{Kind: authz.KindCluster}
+
+// need returns a denial unless the user has a right.
+func (q *question) need(action authz.Action, on authz.Resource) error {
+	_, err := q.decide(action, on, authz.AccessNone)
+	return err
+}
+
+func (q *question) decide(action authz.Action, on authz.Resource, access authz.Access) (authz.Ruling, error) {
+	// The labels must be those of the table that has the name in this state.
+	if _, err := on.ReadLabels(q.state); err != nil {
+		return authz.Ruling{}, ledger.Unreadable(err)
+	}
+	ruling, err := q.user.Decide(q.ctx, action, on, access)
+	if err != nil {
+		return ruling, err
+	}
+	if q.decision.Action == "" || !ruling.Allowed {
+		q.decision = serve.Decision{Action: action, Resource: on, Access: access, Ruling: ruling}
+	}
+	if !ruling.Allowed {
+		return ruling, deniedByPolicy
+	}
+	return ruling, nil
+}
+
+// allow answers whether the user may do one thing, and records that.
+func (q *question) allow() (any, error) {
+	operation := q.action.Operation
+	if strings.HasPrefix(operation, "Filter") {
+		return nil, serve.BadRequest("Trino asks about each entry of a listing: set opa.policy.batched-uri, as floeberg trino config prints it")
+	}
+	verdict := q.check(operation, q.action.Resource)
+	ok, err := allowed(verdict)
+	if err != nil {
+		return nil, err
+	}
+	// Trino asks AccessCatalog before each other question.
+	if !ok || q.decision.Action != "" && operation != "AccessCatalog" {
+		var reason denial
+		errors.As(verdict, &reason)
+		if q.decision.Action == "" {
+			q.decision.Resource = q.literally(q.action.Resource.subject())
+		}
+		q.decision.Operation, q.decision.Allowed, q.decision.Reason = operation, ok, string(reason)
+		q.user.Record(q.decision)
+	}
+	return ok, nil
+}

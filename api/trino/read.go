@@ -1,0 +1,98 @@
+package trino
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+var loadActions = map[authz.Kind]authz.Action{authz.KindTable: authz.ActionLoadTable, authz.KindView: authz.ActionLoadView}
+
+// isMetadataTable reports whether a name has the form of orders$partitions.
+func isMetadataTable(table string) bool { return strings.Contains(table, "$") }
+
+// describe is the rule for showing the name and the columns of a table or a view.
+func (q *question) describe(n name) error {
+	if isMetadataTable(n.Table) {
+		return q.read(n)
+	}
+	o, err := q.existing(n)
+	if err != nil {
+		return err
+	}
+	return q.need(loadActions[o.Kind], o.Resource)
+}
+
+// read is the rule for reading rows. Restrictions must be possible to apply.
+func (q *question) read(n name) error {
+	_, err := q.restrictions(n)
+	return err
+}
+
+// readForView is the rule for the tables of a view that runs as its owner, who is the user of this question.
+func (q *question) readForView(n name) error {
+	if err := q.read(n); err != nil {
+		return err
+	}
+	o, err := q.relation(n)
+	if err != nil || !o.isView() {
+		return err
+	}
+	// An inner view without an owner would run as this user, and its writers could make it read anything.
+	rec, _, _, err := q.state.View(o.Warehouse, o.Namespace, o.Name)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	view, err := iceberg.ParseView(rec.GetMetadata())
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if _, owned := view.Property(catalog.ViewOwnerProperty); !owned {
+		return deniedInvoker
+	}
+	return nil
+}
+
+// readMetadataTable is the rule for tables such as orders$files. They have the partitions and the bounds of all rows, and the
+// filters of their table do not fit them.
+func (q *question) readMetadataTable(n name) error {
+	if o, err := q.relation(n); err != nil {
+		return err
+	} else if o.exists {
+		return deniedName // Trino may read either.
+	}
+	n.Table, _, _ = strings.Cut(n.Table, "$")
+	o, err := q.existing(n)
+	if err != nil {
+		return err
+	}
+	if o.isView() {
+		return deniedMissing
+	}
+	return q.readWhole(o.Resource)
+}
+
+// readRows returns the restrictions with which the user may read the rows of a table. Trino reads the files for the user, so
+// the user needs that access too.
+func (q *question) readRows(table authz.Resource) (restriction.Set, error) {
+	load, err := q.decide(authz.ActionLoadTable, table, authz.AccessNone)
+	if err != nil {
+		return nil, err
+	}
+	files, err := q.decide(authz.ActionLoadTable, table, authz.AccessRead)
+	return slices.Concat(load.Restrictions, files.Restrictions), err
+}
+
+// readWhole returns a denial unless the user may read all rows and columns of a table.
+func (q *question) readWhole(table authz.Resource) error {
+	set, err := q.readRows(table)
+	if err == nil && len(set) > 0 {
+		q.decision.Ruling.Restrictions, err = set, deniedRestricted
+	}
+	return err
+}

@@ -1,0 +1,124 @@
+package trino
+
+import (
+	"bytes"
+	"errors"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/api/trino/sqltext"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// restrictions returns the restrictions with which the user may read a table or a view of a warehouse, nil if there are none,
+// or a denial.
+func (q *question) restrictions(n name) (*sqltext.Restrictions, error) {
+	if isMetadataTable(n.Table) {
+		return nil, q.readMetadataTable(n)
+	}
+	o, err := q.existing(n)
+	if err != nil {
+		return nil, err
+	}
+	if o.isView() {
+		return nil, q.need(authz.ActionLoadView, o.Resource)
+	}
+	set, err := q.readRows(o.Resource)
+	if err != nil || len(set) == 0 {
+		return nil, err
+	}
+	if !q.mapping.appliesRestrictions {
+		return nil, deniedNotApplied
+	}
+	lineage, err := q.lineage(o.Resource)
+	if err != nil {
+		return nil, err
+	}
+	translated, err := sqltext.Translate(set, lineage)
+	if errors.Is(err, restriction.ErrUnfit) || errors.Is(err, sqltext.ErrUntranslatable) {
+		return nil, deniedUnfit
+	}
+	return translated, err
+}
+
+// lineage returns the schemas of the table that has a name in the question's state.
+func (q *question) lineage(table authz.Resource) (*iceberg.Lineage, error) {
+	rec, _, _, err := q.state.Table(table.Warehouse, table.Namespace, table.Name)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	id := catalog.Identifier{Namespace: table.Namespace, Name: table.Name}
+	t, err := q.opts.Catalog.FindTable(q.ctx, table.Warehouse, id, catalog.LoadOptions{Read: ledger.Read{Consistency: cluster.Local}})
+	if ledger.KindOf(err) == ledger.KindNoSuchTable || err == nil && !bytes.Equal(t.ID, rec.GetId()) {
+		return nil, authn.ErrChanged // The call starts over.
+	}
+	if err != nil {
+		return nil, err
+	}
+	return q.user.Lineage(t.Metadata, serve.Document{Name: "trino/" + string(t.ID), Revision: t.Revision})
+}
+
+// restrictionsAnywhere is restrictions for a table of any catalog.
+func (q *question) restrictionsAnywhere(r *resource) (*sqltext.Restrictions, error) {
+	n := r.subject()
+	if q.mapping.Warehouses[n.Catalog] == "" || n.Schema == informationSchema {
+		return nil, q.check("SelectFromColumns", r)
+	}
+	return q.restrictions(n)
+}
+
+// rows returns the row filters of a table.
+func (q *question) rows() (any, error) {
+	if q.action.Operation != "GetRowFilters" {
+		return nil, serve.BadRequest("This address is for opa.policy.row-filters-uri, and Trino asked for %q", q.action.Operation)
+	}
+	found, err := q.restrictionsAnywhere(q.action.Resource)
+	if ok, err := allowed(err); !ok {
+		// Trino asks for the right to read later. A right that is granted in between must not lack its filter.
+		return []expression{{"false"}}, err
+	}
+	out := []expression{}
+	if found != nil {
+		for _, filter := range found.Filters {
+			out = append(out, expression{filter})
+		}
+	}
+	return out, nil
+}
+
+// masks returns the masks for the columns of a table.
+func (q *question) masks() (any, error) {
+	if q.action.Operation != "GetColumnMask" || q.action.Resource != nil {
+		return nil, serve.BadRequest("This address is for opa.policy.batch-column-masking-uri: remove opa.policy.column-masking-uri")
+	}
+	out, batch := []mask{}, q.action.Batch
+	if len(batch) == 0 {
+		return out, nil
+	}
+	table, columns := batch[0].subject(), make([]sqltext.Column, len(batch))
+	for i, r := range batch {
+		if c := r.Column; c == nil || c.Catalog != table.Catalog || c.Schema != table.Schema || c.Table != table.Table {
+			return nil, serve.BadRequest("A batch of masks must have the columns of one table")
+		}
+		columns[i] = sqltext.Column{Name: r.Column.Column, Type: r.Column.Type}
+	}
+	found, err := q.restrictionsAnywhere(&batch[0])
+	if ok, err := allowed(err); !ok || found == nil {
+		return out, err
+	}
+	values, err := found.Masks(columns)
+	if err != nil {
+		return nil, serve.BadRequest("Table %s.%s was replaced while Trino planned the query, run it again: %v", table.Schema, table.Table, err)
+	}
+	for i, sql := range values {
+		if sql != "" {
+			out = append(out, mask{i, expression{sql}})
+		}
+	}
+	return out, nil
+}

@@ -1,0 +1,85 @@
+// Package trino answers Trino's plugin for Open Policy Agent, so that each user of a shared Trino has their own rights.
+// DESIGN.md has the reasons for its rules.
+package trino
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// The addresses that Trino calls.
+const (
+	pathAllow = "/trino/v1/allow"
+	pathBatch = "/trino/v1/batch"
+	pathRows  = "/trino/v1/rows"
+	pathMasks = "/trino/v1/masks"
+)
+
+// Options configure the routes.
+type Options struct {
+	// Enabled is false if all requests are refused. If it is true, serve.Options.GuardViewOwners must be true too.
+	Enabled bool
+	Users   Users
+	Ledger  interface {
+		View(ctx context.Context, read ledger.Read) (*state.View, error)
+	}
+	Catalog interface {
+		FindTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
+	}
+}
+
+// Routes returns the addresses for Trino.
+func Routes(opts Options) []serve.Route {
+	route := func(path string, answer func(*question) (any, error)) serve.Route {
+		return serve.Route{
+			Method: http.MethodPost, Path: path, Query: []string{paramCatalogs, paramOthers, paramApplies}, Body: true, BodyCost: bodyCost,
+			Action: authz.ActionDecideForUsers, Resource: func(*serve.Call) authz.Resource { return onCluster },
+			Handle: func(ctx context.Context, c *serve.Call) (*serve.Reply, error) { return opts.handle(ctx, c, answer) },
+		}
+	}
+	return []serve.Route{
+		route(pathAllow, (*question).allow), route(pathBatch, (*question).batch), route(pathRows, (*question).rows), route(pathMasks, (*question).masks),
+	}
+}
+
+// bodyCost estimates the memory for a request: its text, its strings, and a struct for each object.
+func bodyCost(body []byte) int64 {
+	return int64(2*len(body) + 150*bytes.Count(body, []byte("{")) + 16*bytes.Count(body, []byte(",")))
+}
+
+func (o *Options) handle(ctx context.Context, c *serve.Call, answer func(*question) (any, error)) (*serve.Reply, error) {
+	if !o.Enabled {
+		return nil, ledger.Refuse(ledger.KindNotFound, "This node does not answer Trino: start all nodes with --trino-access-control")
+	}
+	mapping, errMapping := parseMapping(c.Query)
+	in, errBody := parseRequest(c.Body)
+	if err := errors.Join(errMapping, errBody); err != nil {
+		return nil, serve.BadRequest("%v", err)
+	}
+	user, err := o.Users.principal(in.Context.Identity)
+	if err != nil {
+		return nil, err
+	}
+	user.Tenant = c.Principal.Tenant
+	// Each decision reads a state that is at least as new as this one, whatever the node's default for reads is.
+	c.Read = ledger.Read{Consistency: cluster.Linearizable}
+	v, err := o.Ledger.View(ctx, c.Read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	result, err := answer(&question{ctx: ctx, opts: o, mapping: mapping, action: in.Action, identity: in.Context.Identity, user: c.For(user), state: v})
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(v.Index, response{result})
+}

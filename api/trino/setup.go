@@ -1,0 +1,64 @@
+package trino
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// Step is one part of connecting a Trino.
+type Step struct {
+	// File is the path below Trino's folder, or "" if the text is not one of Trino's files.
+	File string `json:"file,omitempty"`
+	// Title says where the text belongs.
+	Title string `json:"title"`
+	Text  string `json:"text"`
+}
+
+// Setup returns the commands and files that connect a Trino to the nodes at an address with https.
+func Setup(address string, m Mapping) []Step {
+	address = strings.TrimRight(address, "/")
+	uri := func(path string) string { return address + path + "?" + m.query() }
+	steps := []Step{
+		{Title: "Commands that make Trino's certificate. Don't use the cluster's authority", Text: `floeberg cert ca --out trino-ca --name trino-ca
+floeberg cert node --ca trino-ca --id trino --host trino --out trino-cert
+(umask 077; cat trino-cert/node.crt trino-cert/node.key > floeberg-client.pem)
+`},
+		{Title: "Environment of all nodes, which must serve HTTPS. Copy trino-ca/ca.crt to that path, and restart them", Text: `FLOEBERG_TRINO_ACCESS_CONTROL=on
+FLOEBERG_TLS_CLIENT_CA=/etc/floeberg/trino-ca.crt
+FLOEBERG_TLS_CLIENT_OPTIONAL=on
+FLOEBERG_TLS_CLIENT_NAME=cn
+FLOEBERG_TLS_CLIENT_GROUPS=trino=` + authz.GroupTrustedEngine + "\n"},
+		{Title: "Command that makes Trino's key. Set it as FLOEBERG_KEY in Trino's environment", Text: "floeberg key create trino --group writer," + authz.GroupTrustedEngine + "\n"},
+		file("etc/access-control.properties", fmt.Sprintf(`access-control.name=opa
+opa.policy.uri=%s
+opa.policy.batched-uri=%s
+opa.policy.row-filters-uri=%s
+opa.policy.batch-column-masking-uri=%s
+# Copy floeberg-client.pem here, and the authority of the nodes' HTTPS certificate.
+opa.http-client.key-store-path=etc/floeberg-client.pem
+opa.http-client.trust-store-path=etc/floeberg-ca.crt
+`, uri(pathAllow), uri(pathBatch), uri(pathRows), uri(pathMasks))),
+		file("etc/group-provider.properties", `# etc/groups.txt has lines such as analysts:ann,bob. The provider for LDAP works too.
+group-provider.name=file
+file.group-file=etc/groups.txt
+`),
+	}
+	for _, catalog := range m.catalogs() {
+		steps = append(steps, file("etc/catalog/"+catalog+".properties", fmt.Sprintf(`connector.name=iceberg
+iceberg.catalog.type=rest
+iceberg.rest-catalog.uri=%s
+iceberg.rest-catalog.warehouse=%s
+iceberg.rest-catalog.security=OAUTH2
+iceberg.rest-catalog.oauth2.token=${ENV:FLOEBERG_KEY}
+iceberg.rest-catalog.nested-namespace-enabled=true
+# SHOW STATS would show the bounds of filtered rows. Without row filters, remove this line: joins get better plans.
+iceberg.table-statistics-enabled=false
+# Add the settings of your object store, as for any Trino.
+`, address, m.Warehouses[catalog])))
+	}
+	return steps
+}
+
+func file(path, text string) Step { return Step{File: path, Title: "Trino's " + path, Text: text} }

@@ -1,0 +1,110 @@
+package sqltext
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// ErrOtherTable is returned when no schema of the table has the columns that Trino asks about.
+var ErrOtherTable = errors.New("no schema of the table has these columns")
+
+// Column is a top-level column as Trino names it and its type.
+type Column struct{ Name, Type string }
+
+// isHidden reports whether a name may be that of a column that Trino adds, such as $path.
+func isHidden(name string) bool { return strings.HasPrefix(name, "$") }
+
+// Masks returns the SQL that replaces each column, or "" if the column stays. The columns may be those of any schema,
+// because a query can read an old snapshot.
+func (r *Restrictions) Masks(columns []Column) ([]string, error) {
+	out := make([]string, len(columns))
+	if len(r.bound.Masked()) == 0 {
+		return out, nil
+	}
+	schemas := r.schemasWith(slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return isHidden(c.Name) }))
+	if len(schemas) == 0 {
+		return nil, ErrOtherTable
+	}
+	for i, c := range columns {
+		if isHidden(c.Name) {
+			out[i] = null // $path and $partition show the values of partitions.
+			continue
+		}
+		for _, s := range schemas {
+			for _, f := range s[Fold(c.Name)] {
+				switch mask := r.mask(f, identifier(f.Name)); {
+				case out[i] == "":
+					out[i] = mask
+				case mask != "" && mask != out[i]:
+					out[i] = null
+				}
+			}
+		}
+	}
+	return out, nil
+}
+
+// schema has the top-level columns of a schema by their folded names.
+type schema map[string][]iceberg.Field
+
+// schemasWith returns the schemas that fit the columns best: by their names, then their order, then their types.
+func (r *Restrictions) schemasWith(columns []Column) (best []schema) {
+	most := 0
+	for _, fields := range r.schemas {
+		s := schema{}
+		for _, f := range fields {
+			s[Fold(f.Name)] = append(s[Fold(f.Name)], f)
+		}
+		fit := 0
+		switch {
+		case slices.ContainsFunc(columns, func(c Column) bool { return s[Fold(c.Name)] == nil }):
+			continue
+		case !slices.EqualFunc(fields, columns, func(f iceberg.Field, c Column) bool { return Fold(f.Name) == Fold(c.Name) }):
+		case !slices.EqualFunc(fields, columns, func(f iceberg.Field, c Column) bool { return plainType(typeName(f.Type)) == plainType(c.Type) }):
+			fit = 1
+		default:
+			fit = 2
+		}
+		if fit > most {
+			best, most = nil, fit
+		}
+		if fit == most {
+			best = append(best, s)
+		}
+	}
+	return best
+}
+
+// plainType removes the parts of a type's name that differ between versions of Trino.
+func plainType(name string) string { return Fold(typeNoise.Replace(name)) }
+
+var typeNoise = strings.NewReplacer(`"`, "", " ", "")
+
+var typeNames = map[iceberg.Kind]string{
+	iceberg.KindInt: "integer", iceberg.KindLong: "bigint", iceberg.KindFloat: "real", iceberg.KindString: "varchar",
+	iceberg.KindFixed: "varbinary", iceberg.KindBinary: "varbinary", iceberg.KindTime: "time(6)",
+	iceberg.KindTimestamp: "timestamp(6)", iceberg.KindTimestamptz: "timestamp(6) with time zone",
+	iceberg.KindTimestampNs: "timestamp(9)", iceberg.KindTimestamptzNs: "timestamp(9) with time zone",
+	iceberg.KindStruct: "row", iceberg.KindList: "array", iceberg.KindMap: "map",
+}
+
+// typeName returns the name that Trino shows for a type. It is not SQL: the names of fields have no quotes.
+func typeName(t *iceberg.Type) string {
+	name, ok := typeNames[t.Kind]
+	if !ok {
+		return t.String()
+	}
+	if len(t.Fields) == 0 {
+		return name
+	}
+	parts := make([]string, len(t.Fields))
+	for i, f := range t.Fields {
+		if parts[i] = typeName(f.Type); t.Kind == iceberg.KindStruct {
+			parts[i] = f.Name + " " + parts[i]
+		}
+	}
+	return name + "(" + strings.Join(parts, ", ") + ")"
+}

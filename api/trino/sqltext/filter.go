@@ -1,0 +1,125 @@
+package sqltext
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// Restrictions are the restrictions of one table.
+type Restrictions struct {
+	// Filters are the conditions that each row must satisfy.
+	Filters []string
+
+	bound   *restriction.Bound
+	schemas [][]iceberg.Field
+}
+
+// Translate returns restriction.ErrUnfit or ErrUntranslatable if nothing of the table may be read.
+func Translate(set restriction.Set, l *iceberg.Lineage) (*Restrictions, error) {
+	bound, err := set.Bind(l)
+	if err != nil {
+		return nil, err
+	}
+	out := &Restrictions{bound: bound, schemas: l.Schemas()}
+	for _, r := range set {
+		if r.Filter == nil {
+			continue
+		}
+		resolved, err := r.Filter.Resolve(l)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrUntranslatable, err)
+		}
+		filter, err := out.condition(resolved)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(out.Filters, filter) {
+			out.Filters = append(out.Filters, filter)
+		}
+	}
+	return out, nil
+}
+
+// forms has the SQL of each predicate. The arguments are its operands, or the column and the values. A comparison with
+// null is never true, also below NOT: no engine keeps fewer rows.
+var forms = map[string]string{
+	"true": "true", "false": "false", "and": "(%s AND %s)", "or": "(%s OR %s)", "not": "(NOT %s)",
+	"is-null": "(%s IS NULL)", "not-null": "(%s IS NOT NULL)", "is-nan": "is_nan(%s)", "not-nan": "(NOT is_nan(%s))",
+	"eq": "(%s = %s)", "not-eq": "(%s <> %s)", "lt": "(%s < %s)", "lt-eq": "(%s <= %s)", "gt": "(%s > %s)", "gt-eq": "(%s >= %s)",
+	"starts-with": "starts_with(%s, %s)", "not-starts-with": "(NOT starts_with(%s, %s))",
+	"in": "(%s IN (%s))", "not-in": "(%s NOT IN (%s))",
+}
+
+// emptySets has the forms of the predicates with a set of no values, which SQL can't write.
+var emptySets = map[string]string{"in": "IF(%s IS NOT NULL, false)", "not-in": forms["not-null"]}
+
+func (r *Restrictions) condition(c iceberg.Condition) (string, error) {
+	form, ok := forms[c.Op]
+	if !ok {
+		return "", fmt.Errorf("%w: the predicate %s", ErrUntranslatable, c.Op)
+	}
+	var arguments []any
+	for _, operand := range c.Operands {
+		sql, err := r.condition(operand)
+		if err != nil {
+			return "", err
+		}
+		arguments = append(arguments, sql)
+	}
+	if len(c.Path) == 0 {
+		return fmt.Sprintf(form, arguments...), nil
+	}
+	column, err := r.reference(c.Path)
+	if err != nil {
+		return "", err
+	}
+	if len(c.Values) == 0 {
+		if empty, isSet := emptySets[c.Op]; isSet {
+			form = empty
+		}
+		return fmt.Sprintf(form, column), nil
+	}
+	values := make([]string, len(c.Values))
+	for i, value := range c.Values {
+		if values[i], err = literal(c.Path[len(c.Path)-1].Type, value); err != nil {
+			return "", err
+		}
+	}
+	return fmt.Sprintf(form, column, strings.Join(values, ", ")), nil
+}
+
+// reference returns the SQL of a field. Trino looks the names up in the schema of the snapshot that it reads, so they must
+// mean this field or none in each schema.
+func (r *Restrictions) reference(path []iceberg.Field) (string, error) {
+	for _, fields := range r.schemas {
+		if meansOther(fields, path) {
+			return "", fmt.Errorf("%w: another field has had the name of %s", ErrUntranslatable, path[len(path)-1].Name)
+		}
+	}
+	sql := identifier(path[0].Name)
+	if len(path) > 1 {
+		sql = "IF(true, " + sql + ")" // Trino reads a.b as a column of the table if that is named a.
+	}
+	for _, f := range path[1:] {
+		sql += "." + identifier(f.Name)
+	}
+	return sql, nil
+}
+
+// meansOther reports whether the names of a path lead to another field than its last.
+func meansOther(fields, path []iceberg.Field) bool {
+	name := Fold(path[0].Name)
+	return slices.ContainsFunc(fields, func(f iceberg.Field) bool {
+		switch {
+		case Fold(f.Name) != name:
+			return false
+		case len(path) == 1:
+			return f.ID != path[0].ID
+		}
+		return meansOther(f.Type.Fields, path[1:])
+	})
+}

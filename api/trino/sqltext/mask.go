@@ -1,0 +1,96 @@
+package sqltext
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// null hides a value of any type. Trino converts each mask to the type of its column, if no value can get lost.
+const null = "NULL"
+
+// mask returns the SQL that replaces the value of a field, or "" if nothing in it is masked.
+func (r *Restrictions) mask(f iceberg.Field, value string) string {
+	if action := r.bound.MaskOf(f.ID); action != "" {
+		return apply(action, f.Type, value)
+	}
+	if f.Type.Kind != iceberg.KindStruct {
+		return ""
+	}
+	parts, masked := make([]string, len(f.Type.Fields)), false
+	for i, inner := range f.Type.Fields {
+		part := fmt.Sprintf("%s[%d]", value, i+1)
+		mask := r.mask(inner, part)
+		parts[i], masked = cmp.Or(mask, part), masked || mask != ""
+	}
+	if !masked {
+		return ""
+	}
+	return "IF(" + value + " IS NOT NULL, ROW(" + strings.Join(parts, ", ") + "))"
+}
+
+// apply returns the SQL of an action. Binding has checked that it fits the type.
+func apply(action restriction.Action, t *iceberg.Type, value string) string {
+	switch action {
+	case restriction.MaskToFixedValue:
+		return fixedValue(t)
+	case restriction.SHA256QueryLocal:
+		return fixedValue(t) // It needs a secret salt, and Trino shows the SQL of masks to its users.
+	case restriction.MaskAlphanum:
+		return alphanum(value)
+	case restriction.ShowFirst4:
+		return "concat(substr(" + value + ", 1, 4), " + alphanum("substr("+value+", 5)") + ")"
+	case restriction.ShowLast4:
+		hidden := "greatest(length(" + value + ") - 4, 0)"
+		return "concat(" + alphanum("substr("+value+", 1, "+hidden+")") + ", substr(" + value + ", " + hidden + " + 1))"
+	case restriction.TruncateToYear:
+		return "date_trunc('year', " + value + ")"
+	case restriction.TruncateToMonth:
+		return "date_trunc('month', " + value + ")"
+	case restriction.SHA256Global:
+		if form, ok := hashes[t.Kind]; ok {
+			return fmt.Sprintf(form, value)
+		}
+	}
+	return null
+}
+
+func alphanum(value string) string {
+	return "regexp_replace(regexp_replace(" + value + ", '[^0-9(),.@-]', 'x'), '[0-9]', 'n')"
+}
+
+// hashes has SHA-256 for each type. Integers go in and come out in little-endian order.
+var hashes = map[iceberg.Kind]string{
+	iceberg.KindString: "lower(to_hex(sha256(to_utf8(%s))))",
+	iceberg.KindBinary: "sha256(%s)",
+	iceberg.KindInt:    "from_big_endian_32(reverse(substr(sha256(reverse(to_big_endian_32(%s))), 1, 4)))",
+	iceberg.KindLong:   "from_big_endian_64(reverse(substr(sha256(reverse(to_big_endian_64(%s))), 1, 8)))",
+}
+
+var fixedValues = map[iceberg.Kind]string{
+	iceberg.KindBoolean: "false", iceberg.KindInt: "0", iceberg.KindLong: "0", iceberg.KindFloat: "REAL '0'", iceberg.KindDouble: "DOUBLE '0'",
+	iceberg.KindDate: "DATE '1970-01-01'", iceberg.KindTime: "TIME '00:00:00'",
+	iceberg.KindTimestamp: "TIMESTAMP '1970-01-01 00:00:00'", iceberg.KindTimestamptz: "TIMESTAMP '1970-01-01 00:00:00 UTC'",
+	iceberg.KindTimestampNs: "TIMESTAMP '1970-01-01 00:00:00'", iceberg.KindTimestamptzNs: "TIMESTAMP '1970-01-01 00:00:00 UTC'",
+	iceberg.KindString: "'XXXXXXXX'", iceberg.KindUUID: "UUID '00000000-0000-0000-0000-000000000000'", iceberg.KindBinary: "X''",
+	iceberg.KindList: "ARRAY[]", iceberg.KindMap: "MAP()",
+}
+
+func fixedValue(t *iceberg.Type) string {
+	switch t.Kind {
+	case iceberg.KindDecimal:
+		return "CAST(0 AS " + t.String() + ")"
+	case iceberg.KindFixed:
+		return "rpad(X'', " + strings.Trim(t.String(), "fixed[]") + ", X'00')"
+	case iceberg.KindStruct:
+		parts := make([]string, len(t.Fields))
+		for i, f := range t.Fields {
+			parts[i] = fixedValue(f.Type)
+		}
+		return "ROW(" + strings.Join(parts, ", ") + ")"
+	}
+	return cmp.Or(fixedValues[t.Kind], null)
+}

@@ -1,0 +1,52 @@
+package trino
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// informationSchema is a schema that Trino adds to each catalog. Trino asks about the entries of its tables one by one.
+const informationSchema = "information_schema"
+
+// reads has the operations that change nothing.
+var reads = []string{
+	"AccessCatalog", "FilterCatalogs", "ShowSchemas", "FilterSchemas", "ShowTables", "FilterTables", "ShowColumns", "FilterColumns", "ShowCreateTable",
+	"SelectFromColumns", "CreateViewWithSelectFromColumns", "ShowFunctions", "FilterFunctions",
+}
+
+// openTables has the tables of Trino itself that all users may read, by schema. Trino filters their rows for the user, or
+// they say nothing about data.
+var openTables = map[string][]string{
+	informationSchema: {"applicable_roles", "columns", "enabled_roles", "roles", "schemata", "table_privileges", "tables", "views"},
+	"jdbc": {
+		"attributes", "catalogs", "columns", "procedure_columns", "procedures", "pseudo_columns", "schemas", "super_tables", "super_types",
+		"table_types", "tables", "types", "udts",
+	},
+	"metadata": {
+		"analyze_properties", "catalogs", "column_properties", "materialized_view_properties", "materialized_views", "schema_properties",
+		"table_comments", "table_properties",
+	},
+	"runtime": {"nodes", "queries"},
+}
+
+func isOpen(operation string, n name) bool {
+	return slices.Contains(reads, operation) && (n.Table == "" || slices.Contains(openTables[n.Schema], n.Table))
+}
+
+func (q *question) checkSystem(operation string, r *resource) error {
+	n := r.subject()
+	// Trino then asks KillQueryOwnedBy.
+	kills := operation == "ExecuteProcedure" && n.Schema == "runtime" && r.functionName() == "kill_query"
+	if kills || isOpen(operation, n) {
+		return nil
+	}
+	return q.actAsEngine(n)
+}
+
+func (q *question) checkInformationSchema(operation string, n name) error {
+	if !isOpen(operation, n) {
+		return deniedUnknown
+	}
+	return q.need(authz.ActionGetConfig, q.warehouse(n))
+}

@@ -1,0 +1,29 @@
+package trino
+
+import (
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+)
+
+// Users defines how the users of Trino become principals.
+type Users struct {
+	// Prefix and a user's name are the principal's id. Default authz.TrinoPrefix.
+	Prefix string
+	// Groups maps Trino's groups, or ids of single principals, to groups of this cluster. This is the only way into the
+	// built-in groups.
+	Groups map[string][]string
+}
+
+func (u Users) principal(of identity) (authz.Principal, error) {
+	if err := authn.CheckName(of.User); err != nil {
+		return authz.Principal{}, jsonbody.Fault("input.context.identity.user", "is no usable name: %v", err)
+	}
+	prefix := u.Prefix
+	if prefix == "" {
+		prefix = authz.TrinoPrefix
+	}
+	p := authz.Principal{ID: prefix + of.User, Name: of.User, Proof: authz.ProofTrino, Type: authz.TypeUser}
+	p.Groups = authn.MapGroups(p.ID, of.Groups, u.Groups, func(string, error) {})
+	return p, nil
+}

@@ -1,0 +1,172 @@
+package app_test
+
+import (
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+const trinoAllow = "/trino/v1/allow?catalogs=lake=default"
+
+// trinoQuestion returns Trino's question whether a user may see the catalog.
+func trinoQuestion(user, group string) string {
+	return fmt.Sprintf(`{"input":{"context":{"identity":{"user":%q,"groups":[%q]}},"action":{"operation":"AccessCatalog","resource":{"catalog":{"name":"lake"}}}}}`, user, group)
+}
+
+// withKey returns the node with a new key.
+func (n *node) withKey(t *testing.T, name, groups string) *node {
+	t.Helper()
+	var made struct{ Key string }
+	if err := json.Unmarshal([]byte(n.must(t, 200, "POST", "/management/v1/keys", `{"name":"`+name+`","groups":[`+groups+`]}`)), &made); err != nil {
+		t.Fatal(err)
+	}
+	return &node{App: n.App, key: made.Key, client: n.client}
+}
+
+func TestOnlyTrinoNeedsACertificate(t *testing.T) {
+	t.Parallel()
+	ca, foreign, files := newAuthority(t), newAuthority(t), t.TempDir()
+	at := func(name string) string { return filepath.Join(files, name) }
+	ca.issue(t, at("cert"), at("key"), "server")
+	write(t, at("ca"), ca.pem)
+	n := start(t, t.TempDir(), flags{
+		"bootstrap-key": adminKey, "tls-cert": at("cert"), "tls-key": at("key"), "tls-client-ca": at("ca"), "tls-client-optional": "on",
+		"tls-client-name": "cn", "tls-client-groups": "trino=trusted-engine", "trino-access-control": "on",
+	})
+	as := func(signer *authority, name string) *node {
+		signer.issue(t, at("client-cert"), at("client-key"), name)
+		pair, err := tls.LoadX509KeyPair(at("client-cert"), at("client-key"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		show := func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
+		return &node{App: n.App, client: withTLS(&tls.Config{RootCAs: ca.pool(), GetClientCertificate: show, MinVersion: tls.VersionTLS12})}
+	}
+	n.client = withTLS(&tls.Config{RootCAs: ca.pool(), MinVersion: tls.VersionTLS12})
+	n.awaitReady(t)
+	n.must(t, 200, "GET", namespaces, "")
+	question := trinoQuestion("ann", "analysts")
+	(&node{App: n.App, client: n.client}).must(t, 401, "POST", trinoAllow, question)
+	as(ca, "trino").must(t, 200, "POST", trinoAllow, question)
+	as(ca, "trino").must(t, 404, "GET", namespaces, "")
+	as(ca, "spark").must(t, 403, "POST", trinoAllow, question)
+	as(foreign, "trino").must(t, 0, "POST", trinoAllow, question)
+}
+
+func TestTrinoUsersOfAnIdentityProvider(t *testing.T) {
+	t.Parallel()
+	const issuer = "https://id.invalid" // No token is sent, so the node never calls it.
+	n := startReady(t, t.TempDir(), flags{
+		"bootstrap-key": adminKey, "oidc-issuer": issuer, "oidc-audience": "floeberg", "oidc-groups-map": "staff=reader",
+		"trino-access-control": "on", "trino-issuer": issuer, "trino-groups-map": "ldap-staff=reader",
+	})
+	n.must(t, 200, "PUT", "/management/v1/policies?warehouse=default", fmt.Sprintf(`{"text":%q}`, `permit (principal == Floeberg::User::"oidc:`+issuer+`#ann", action, resource);`))
+	for asker, want := range map[[2]string]bool{{"ann", "x"}: true, {"bob", "x"}: false, {"bob", "staff"}: true, {"bob", "ldap-staff"}: true, {"bob", "reader"}: false} {
+		if got := n.must(t, 200, "POST", trinoAllow, trinoQuestion(asker[0], asker[1])); got != fmt.Sprintf(`{"result":%v}`, want) {
+			t.Errorf("%v: %s", asker, got)
+		}
+	}
+}
+
+func TestExplainForAUserOfTrino(t *testing.T) {
+	t.Parallel()
+	n := startReady(t, t.TempDir(), flags{"bootstrap-key": adminKey, "trino-access-control": "on"})
+	policy := `permit (principal == Floeberg::User::"trino:ann", action, resource) when { context.authentication == "trino" && principal.type == "user" && principal.name == "ann" };`
+	if got := n.must(t, 200, "PUT", "/management/v1/policies?warehouse=default", fmt.Sprintf(`{"text":%q}`, policy)); strings.Contains(got, "matches nobody") {
+		t.Error(got)
+	}
+	for _, groups := range []string{"null", `["analyst"]`} {
+		got := n.must(t, 200, "POST", "/management/v1/policies/explain", `{"principal":{"id":"trino:ann","groups":`+groups+`},"action":"GetConfig","resource":{"type":"Warehouse","warehouse":"default"}}`)
+		if !strings.Contains(got, `"allowed":true`) {
+			t.Error(got)
+		}
+	}
+}
+
+const (
+	viewsOfA   = namespaces + "/a/views"
+	ownedByAnn = `{"trino.run-as-owner":"ann"}`
+)
+
+func viewVersion(sql string) string {
+	return `{"version-id":1,"timestamp-ms":1,"schema-id":0,"summary":{},"default-namespace":["a"],"representations":[{"type":"sql","dialect":"trino","sql":"` + sql + `"}]}`
+}
+
+func newView(name, properties string) string {
+	return `{"name":"` + name + `","properties":` + properties + `,"view-version":` + viewVersion("SELECT 1") +
+		`,"schema":{"type":"struct","fields":[{"id":1,"name":"c","type":"int","required":false}]}}`
+}
+
+func newQuery(sql, more string) string {
+	return `{"updates":[{"action":"add-view-version","view-version":` + viewVersion(sql) + `},{"action":"set-current-view-version","view-version-id":-1}` + more + `]}`
+}
+
+func TestViewsWithOwnersWithoutTrinoAccessControl(t *testing.T) {
+	t.Parallel()
+	n := startReady(t, t.TempDir(), flags{"bootstrap-key": adminKey})
+	writer := n.withKey(t, "trino", `"writer"`)
+	writer.must(t, 200, "POST", namespaces, `{"namespace":["a"]}`)
+	writer.must(t, 200, "POST", viewsOfA, newView("v", ownedByAnn))
+	writer.must(t, 200, "POST", viewsOfA+"/v", newQuery("SELECT 2", ""))
+	if got := n.must(t, 404, "POST", trinoAllow, trinoQuestion("ann", "x")); !strings.Contains(got, "--trino-access-control") {
+		t.Error(got)
+	}
+}
+
+func TestOnlyTrustedEnginesWriteViewsWithOwners(t *testing.T) {
+	t.Parallel()
+	n := startReady(t, t.TempDir(), flags{"bootstrap-key": adminKey, "trino-access-control": "on"})
+	engine, writer := n.withKey(t, "trino", `"writer","trusted-engine"`), n.withKey(t, "spark", `"writer"`)
+	refused := func(status int, path, body string) {
+		t.Helper()
+		if got := writer.must(t, status, "POST", path, body); !strings.Contains(got, "DecideForUsers") {
+			t.Error(got)
+		}
+	}
+	const (
+		setOwner  = `{"action":"set-properties","updates":` + ownedByAnn + `}`
+		warehouse = "/management/v1/warehouses/default"
+		rename    = `{"source":{"namespace":["a"],"name":"v"},"destination":{"namespace":["a"],"name":"w"}}`
+	)
+	revision := func() (r uint64) {
+		var history struct {
+			Newest uint64 `json:"newest_revision"`
+		}
+		if err := json.Unmarshal([]byte(n.must(t, 200, "GET", "/management/v1/history", "")), &history); err != nil {
+			t.Fatal(err)
+		}
+		return history.Newest
+	}
+	writer.must(t, 200, "POST", namespaces, `{"namespace":["a"]}`)
+	refused(403, viewsOfA, newView("v", ownedByAnn))
+	writer.must(t, 200, "POST", viewsOfA, newView("plain", "{}"))
+	refused(403, viewsOfA+"/plain", `{"updates":[`+setOwner+`]}`)
+
+	engine.must(t, 200, "POST", viewsOfA, newView("v", ownedByAnn))
+	refused(403, viewsOfA+"/v", newQuery("SELECT 2", ""))
+	refused(403, "/v1/default/views/rename", rename)
+	// Trino sends no owner for SECURITY INVOKER, and the old one would stay.
+	engine.must(t, 403, "POST", viewsOfA+"/v", newQuery("SELECT 2", ""))
+	engine.must(t, 200, "POST", viewsOfA+"/v", newQuery("SELECT 2", ","+setOwner))
+	var view struct {
+		File string `json:"metadata-location"`
+	}
+	if err := json.Unmarshal([]byte(engine.must(t, 200, "POST", viewsOfA+"/v", newQuery("SELECT 2", `,{"action":"set-properties","updates":{"comment":"x"}}`))), &view); err != nil {
+		t.Fatal(err)
+	}
+
+	owned := revision()
+	writer.must(t, 200, "POST", viewsOfA+"/v", newQuery("SELECT 3", `,{"action":"remove-properties","removals":["trino.run-as-owner"]}`))
+	undo := fmt.Sprintf(`{"path":["a","v"],"to":"r%d","unchanged_since":%d}`, owned, revision())
+	refused(409, warehouse+"/undo", undo)
+	engine.must(t, 200, "POST", warehouse+"/undo", undo)
+
+	writer.must(t, 204, "DELETE", viewsOfA+"/v", "")
+	refused(403, namespaces+"/a/register-view", `{"name":"v","metadata-location":"`+view.File+`"}`)
+	refused(403, warehouse+"/undrop", `{"kind":"view","path":["a","v"]}`)
+	n.must(t, 204, "POST", warehouse+"/undrop", `{"kind":"view","path":["a","v"]}`)
+	engine.must(t, 204, "POST", "/v1/default/views/rename", rename)
+}

@@ -1,0 +1,28 @@
+package config
+
+// Trino is the settings for a Trino that asks about its users.
+type Trino struct {
+	// AccessControl answers Trino, and guards the owners of views.
+	AccessControl bool
+	// Issuer is the identity provider whose subjects are the names of Trino's users, or "".
+	Issuer string
+	// GroupsMap maps Trino's groups and users to groups of the catalog.
+	GroupsMap map[string][]string
+}
+
+func trinoSettings() []Setting {
+	return []Setting{
+		{
+			Name: "trino-access-control", Default: "off", Usage: "answer Trino's questions about the rights of its users; only principals with DecideForUsers can then write views that run as their owner", Switch: true, Shared: true,
+			parse: parseBool(func(c *Config) *bool { return &c.Trino.AccessControl }),
+		},
+		{
+			Name: "trino-issuer", Note: "principals are trino:NAME", Usage: "an --oidc-issuer whose subjects are the names of Trino's users, so that both are the same principals; --oidc-groups-map then applies to them too", Shared: true,
+			parse: parseText(func(c *Config) *string { return &c.Trino.Issuer }, oneWord),
+		},
+		{
+			Name: "trino-groups-map", Usage: "maps Trino's groups or principals to groups of the catalog, such as lake-admins=admin,trino:superset=trusted-engine. Trino's users get built-in groups only through a map", List: true, Quoted: true, Shared: true,
+			parse: parseGroups(func(c *Config) *map[string][]string { return &c.Trino.GroupsMap }, "lake-admins=admin,analysts=reader"),
+		},
+	}
+}
