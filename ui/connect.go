@@ -5,6 +5,7 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/floeberg/floeberg/api/trino"
 	"github.com/floeberg/floeberg/docs"
 )
 
@@ -40,5 +41,8 @@ func (c *console) connect(r *request) (templ.Component, error) {
 		}
 		engines[i].code = fill.Replace(code)
 	}
-	return connectPage(r, engines), nil
+	secure := *addressOf(r.Context())
+	secure.Scheme = "https" // Trino's certificate needs it.
+	shared := trino.Setup(secure.String(), trino.Mapping{Warehouses: map[string]string{"floeberg": warehouse}})
+	return connectPage(r, engines, shared), nil
 }

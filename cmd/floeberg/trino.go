@@ -1,0 +1,60 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/trino"
+)
+
+func trinoCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "trino", Short: "Give each user of a shared Trino their own rights", Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(trinoConfigCommand())
+	return cmd
+}
+
+func trinoConfigCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "config",
+		Short: "Print the commands and files that make Trino ask floeberg about its users",
+		Long: `Print the commands and files that make Trino ask floeberg about its users. Grants, policies,
+row filters and column masks then hold for each user. The command calls no node.
+
+  floeberg trino config --addr https://catalog.example.com:8181 --catalog lake=default`,
+		Args: noArgs,
+	}
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	flags.String("addr", "", "address with https at which Trino reaches the nodes (default $"+addrEnv+")")
+	catalogs := flags.StringSlice("catalog", []string{"floeberg=default"}, "Trino's catalogs with their warehouses, as CATALOG=WAREHOUSE, comma-separated")
+	others := flags.String("other-catalogs", "deny", "rights of all users in Trino's other catalogs: allow or deny")
+	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
+		source, address := flagOrEnv(cmd, "addr", addrEnv)
+		address = strings.TrimSpace(cmp.Or(address, defaultAddr))
+		if u, err := url.Parse(address); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(address, ",?#") {
+			return &usageError{fmt.Errorf("%s: Trino's certificate needs one address with https, such as --addr https://catalog.example.com:8181", source)}
+		}
+		mapping, err := trino.ParseMapping(*catalogs, *others)
+		if err != nil {
+			return &usageError{err}
+		}
+		steps := trino.Setup(address, mapping)
+		return p.print(steps, func(w io.Writer) error {
+			parts := make([]string, len(steps))
+			for i, s := range steps {
+				parts[i] = fmt.Sprintf("# %d. %s\n%s", i+1, s.Title, s.Text)
+			}
+			_, err := io.WriteString(w, strings.Join(parts, "\n"))
+			return err
+		})
+	})
+	return cmd
+}

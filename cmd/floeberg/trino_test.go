@@ -1,0 +1,29 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestTrinoConfig(t *testing.T) {
+	code, stdout, stderr := command(t, "trino", "config", "--addr", "https://lake.test/", "--catalog", "lake=default,hr=people", "--other-catalogs", "allow")
+	for _, want := range []string{
+		"\nopa.policy.uri=https://lake.test/trino/v1/allow?catalogs=hr=people,lake=default&applies=rows,masks&other-catalogs=allow\n",
+		"etc/catalog/hr.properties\n", "\niceberg.rest-catalog.warehouse=people\n", "\nfloeberg key create trino --group writer,trusted-engine\n",
+	} {
+		if code != exitDone || !strings.Contains(stdout, want) {
+			t.Errorf("exit code %d, %q, and no %q in:\n%s", code, stderr, want, stdout)
+		}
+	}
+	for arguments, want := range map[string]string{
+		"--addr http://lake.test":                          "https",
+		"--addr https://ann:secret@lake.test":              "https",
+		"--addr https://lake.test --catalog lake":          "CATALOG=WAREHOUSE",
+		"--addr https://lake.test --catalog a=x,a=y":       "twice",
+		"--addr https://lake.test --other-catalogs always": "allow or deny",
+	} {
+		if code, _, stderr := command(t, strings.Fields("trino config "+arguments)...); code != exitUsage || !strings.Contains(stderr, want) {
+			t.Errorf("%s: exit code %d, %q", arguments, code, stderr)
+		}
+	}
+}
