@@ -166,6 +166,7 @@ engines-tools: test-tools
 
 .PHONY: long-tools
 long-tools: engines-tools
+	@test/tools/trino.sh
 	@test/tools/maven.sh test/conformance/kafka/pom.xml
 	@test/tools/maven.sh test/conformance/kafka/iceberg.xml
 

@@ -9,7 +9,7 @@ import (
 )
 
 // tool runs a script of test/tools, which installs a program, and returns the path that it prints.
-func tool(t *testing.T, script string, args ...string) string {
+func tool(t testing.TB, script string, args ...string) string {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts processes")

@@ -54,16 +54,29 @@ func (tools trinoTools) start(t *testing.T, catalogs map[string]string) string {
 	}
 	service := process.Serve(t, "Trino", func(port int) *exec.Cmd {
 		config := filepath.Join(folder, "config.properties")
-		// On a busy machine, the failure detector would take Trino itself for lost.
-		text := fmt.Sprintf("coordinator=true\nnode-scheduler.include-coordinator=true\nfailure-detector.enabled=false\nnode.environment=test\n"+
-			"node.bind-ip=127.0.0.1\nnode.internal-address=127.0.0.1\nhttp-server.http.port=%d\ndiscovery.uri=http://127.0.0.1:%[1]d\n", port)
-		if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(config, []byte(trinoConfig(port)), 0o600); err != nil {
 			t.Error(err)
 		}
 		cmd := exec.Command(tools.java, javaFlags("-Xmx1g", "-Dconfig="+config, "--class-path", tools.jars+"/*", "Trino.java")...)
 		cmd.Dir = folder
 		return cmd
-	}, func(port int) (string, int) { return fmt.Sprintf("http://127.0.0.1:%d/v1/info", port), http.StatusOK })
+	}, trinoHealth)
+	return awaitTrino(t, service)
+}
+
+// trinoConfig returns the settings of a single Trino. On a busy machine, the failure detector would take Trino itself for lost.
+func trinoConfig(port int) string {
+	return fmt.Sprintf("coordinator=true\nnode-scheduler.include-coordinator=true\nfailure-detector.enabled=false\nnode.environment=test\n"+
+		"node.bind-ip=127.0.0.1\nnode.internal-address=127.0.0.1\nhttp-server.http.port=%d\ndiscovery.uri=http://127.0.0.1:%[1]d\n", port)
+}
+
+func trinoHealth(port int) (string, int) {
+	return fmt.Sprintf("http://127.0.0.1:%d/v1/info", port), http.StatusOK
+}
+
+// awaitTrino returns the URL of a Trino once it has loaded its catalogs.
+func awaitTrino(t testing.TB, service *process.Service) string {
+	t.Helper()
 	url := "http://" + service.Address()
 	server := client.New(client.Options{URLs: []string{url}})
 	await.Success(t, "Trino to load its catalogs", func() error {

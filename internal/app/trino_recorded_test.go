@@ -1,0 +1,36 @@
+package app_test
+
+import (
+	"encoding/json"
+	"os"
+	"strings"
+	"testing"
+)
+
+// TestRecordedTrino replays the questions of a real Trino between the changes that it saw. Trino has shown that the recorded
+// answers give the right rows. To renew them:
+//
+//	FLOEBERG_TEST_LONG=1 go test ./test/conformance -run TestSharedTrino -record-trino
+func TestRecordedTrino(t *testing.T) {
+	t.Parallel()
+	recorded, err := os.ReadFile("testdata/trino.jsonl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	warehouse := "file://" + t.TempDir()
+	n := startReady(t, t.TempDir(), flags{"bootstrap-key": adminKey, "warehouse": warehouse, "trino-access-control": "on", "trino-groups-map": "ops=admin", "log-level": "info"})
+	for line := range strings.Lines(strings.ReplaceAll(string(recorded), "s3://lake/warehouse", warehouse)) {
+		var exchange struct {
+			Request      string
+			Body, Answer json.RawMessage
+		}
+		if err := json.Unmarshal([]byte(line), &exchange); err != nil {
+			t.Fatal(err)
+		}
+		method, path, _ := strings.Cut(exchange.Request, " ")
+		code, answer := n.try(t, method, path, string(exchange.Body))
+		if code < 200 || code >= 300 || exchange.Answer != nil && strings.ReplaceAll(answer, `\u0026`, "&") != string(exchange.Answer) {
+			t.Fatalf("%s got %d %s", line, code, answer)
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package conformance_test
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// trinoRecording is the file that TestRecordedTrino of internal/app replays.
+const trinoRecording = "../../internal/app/testdata/trino.jsonl"
+
+// trinoRecorder is a proxy that keeps each different question of Trino with its answer, and the changes that the answers depend on.
+type trinoRecorder struct {
+	mu    sync.Mutex
+	lines [][]byte
+	seen  map[string]bool
+}
+
+// start returns the address of a proxy for a node. It shows Trino's certificate.
+func (r *trinoRecorder) start(s *trinoSite, node string, trusted *tls.Config) string {
+	r.seen = map[string]bool{}
+	target, errURL := url.Parse(node)
+	pair, errPair := tls.LoadX509KeyPair(s.at("https/node.crt"), s.at("https/node.key"))
+	s.check(errURL, errPair)
+	asTrino := trusted.Clone()
+	asTrino.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		pair, err := tls.LoadX509KeyPair(s.at("floeberg-client.pem"), s.at("floeberg-client.pem"))
+		return &pair, err
+	}
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.Transport = &http.Transport{TLSClientConfig: asTrino}
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		body, _ := io.ReadAll(req.Body) // The node refuses a body that is cut.
+		req.Body = io.NopCloser(bytes.NewReader(body))
+		req.Header.Del("Accept-Encoding")
+		answer := httptest.NewRecorder()
+		proxy.ServeHTTP(answer, req)
+		if req.Method != http.MethodGet && req.Method != http.MethodHead && answer.Code < http.StatusMultipleChoices {
+			r.add(req, body, answer.Body.Bytes())
+		}
+		for name, values := range answer.Header() {
+			w.Header()[name] = values
+		}
+		w.WriteHeader(answer.Code)
+		_, _ = answer.Body.WriteTo(w) // Trino reports a broken connection.
+	}))
+	server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12}
+	server.StartTLS()
+	s.t.Cleanup(server.Close)
+	return server.URL
+}
+
+func (r *trinoRecorder) add(req *http.Request, body, answer []byte) {
+	line := struct {
+		Request string          `json:"request"`
+		Body    json.RawMessage `json:"body,omitempty"`
+		Answer  json.RawMessage `json:"answer,omitempty"`
+	}{Request: req.Method + " " + strings.TrimSuffix(req.URL.RequestURI(), "?purgeRequested=true"), Body: body}
+	isQuestion := strings.HasPrefix(req.URL.Path, "/trino/")
+	switch {
+	case isQuestion:
+		line.Answer = answer
+	case strings.HasSuffix(req.URL.Path, "/metrics"), strings.HasSuffix(req.URL.Path, "/keys"), bytes.Contains(body, []byte(`"stage-create":true`)):
+		return
+	case bytes.Contains(body, []byte(`"requirements"`)):
+		if line.Body = withoutData(body); line.Body == nil {
+			return
+		}
+	}
+	text, _ := json.Marshal(line) // The node has accepted the JSON.
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !isQuestion || !r.seen[string(text)] {
+		r.seen[string(text)] = true
+		r.lines = append(r.lines, bytes.ReplaceAll(text, []byte(`\u0026`), []byte("&")))
+	}
+}
+
+// withoutData returns a commit without the parts that refer to files or to earlier commits, or nil if no update is left.
+func withoutData(body []byte) []byte {
+	var commit struct {
+		Requirements []map[string]any `json:"requirements"`
+		Updates      []map[string]any `json:"updates"`
+	}
+	_ = json.Unmarshal(body, &commit) // The node has accepted it.
+	commit.Requirements = slices.DeleteFunc(commit.Requirements, func(r map[string]any) bool { return r["type"] != "assert-create" })
+	commit.Updates = slices.DeleteFunc(commit.Updates, func(u map[string]any) bool {
+		action, _ := u["action"].(string)
+		return strings.Contains(action, "snapshot") || strings.Contains(action, "statistics")
+	})
+	if len(commit.Updates) == 0 {
+		return nil
+	}
+	body, _ = json.Marshal(commit)
+	return body
+}
+
+func (r *trinoRecorder) save() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return os.WriteFile(trinoRecording, append(bytes.Join(r.lines, []byte("\n")), '\n'), 0o644)
+}

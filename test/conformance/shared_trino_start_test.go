@@ -1,0 +1,242 @@
+package conformance_test
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/trino"
+	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/process"
+)
+
+// trinoGroups is the file of Trino's group provider. A map makes ops admins; the group admin must give nothing.
+const trinoGroups = "analysts:ann,bob\netl:bob\nops:root\nadmin:cy\n"
+
+// trinoSite is a cluster that was set up by the steps of floeberg trino config.
+type trinoSite struct {
+	t testing.TB
+	// folder has the certificates and Trino's files.
+	folder string
+	env    []string
+	// admin calls another node than Trino does, if there are several.
+	admin *client.Client
+	// key is Trino's.
+	key string
+}
+
+// newTrinoSite starts the nodes. Store has the lines for Trino's catalog. If recorder is not nil, all requests pass through it.
+func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *trinoRecorder) *trinoSite {
+	t.Helper()
+	s := &trinoSite{t: t, folder: t.TempDir()}
+	program, err := cluster.Binary()
+	s.check(err, os.Symlink(program, s.at("floeberg")))
+	s.env = append(os.Environ(), "PATH="+s.folder+":"+os.Getenv("PATH"), "SSL_CERT_FILE="+s.at("https-ca/ca.crt"), "FLOEBERG_KEY="+cluster.Key)
+	s.shell("floeberg cert ca --out https-ca; floeberg cert node --ca https-ca --id https --host 127.0.0.1 --out https")
+	authority, err := os.ReadFile(s.at("https-ca/ca.crt"))
+	s.check(err)
+	trusted := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
+	trusted.RootCAs.AppendCertsFromPEM(authority)
+
+	opts.Args = []string{"--tls-cert", s.at("https/node.crt"), "--tls-key", s.at("https/node.key"), "--trino-groups-map", "ops=admin"}
+	c, err := cluster.Prepare(opts)
+	s.check(err)
+	t.Cleanup(func() { s.check(c.Close()) })
+	var urls []string
+	for _, n := range c.Nodes {
+		urls = append(urls, strings.Replace(n.URL, "http", "https", 1))
+	}
+	forTrino, forAdmin := urls[0], urls[len(urls)-1]
+	if recorder != nil {
+		forTrino = recorder.start(s, forTrino, trusted)
+		forAdmin = forTrino
+	}
+	s.env = append(s.env, "FLOEBERG_ADDR="+forTrino)
+	var steps []trino.Step
+	s.check(json.Unmarshal(s.shell("floeberg trino config --catalog lake=default --output json"), &steps))
+
+	s.shell(steps[0].Text)
+	for _, n := range c.Nodes {
+		n.Env = strings.Fields(strings.Replace(steps[1].Text, "/etc/floeberg/trino-ca.crt", s.at("trino-ca/ca.crt"), 1))
+		s.check(n.Start())
+	}
+	s.admin = client.New(client.Options{URLs: urls, Token: cluster.Key, HTTP: &http.Client{Transport: &http.Transport{TLSClientConfig: trusted, MaxIdleConnsPerHost: 64}}})
+	for i := range urls {
+		await.Success(t, "a node to be ready", func() error {
+			res, err := s.admin.DoAt(t.Context(), i, client.Get("/ready"))
+			if err == nil && res.Status != http.StatusOK {
+				err = errors.New(res.String())
+			}
+			return err
+		})
+	}
+	s.admin = s.admin.With(func(o *client.Options) { o.URLs = []string{forAdmin} })
+	s.key = string(regexp.MustCompile(`fb_\S{16,}`).Find(s.shell(steps[2].Text)))
+	for _, step := range steps[3:] {
+		if strings.HasPrefix(step.File, "etc/catalog/") {
+			step.Text += store
+		}
+		s.write(step.File, step.Text)
+	}
+	s.write("etc/groups.txt", trinoGroups)
+	s.shell("cp floeberg-client.pem etc; cp https-ca/ca.crt etc/floeberg-ca.crt")
+	return s
+}
+
+func (s *trinoSite) check(errs ...error) {
+	s.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *trinoSite) at(name string) string { return filepath.Join(s.folder, name) }
+
+func (s *trinoSite) write(name, text string) {
+	s.t.Helper()
+	s.check(os.MkdirAll(filepath.Dir(s.at(name)), 0o700), os.WriteFile(s.at(name), []byte(text), 0o600))
+}
+
+func (s *trinoSite) shell(script string) []byte {
+	s.t.Helper()
+	var stderr bytes.Buffer
+	cmd := exec.Command("bash", "-euc", script)
+	cmd.Dir, cmd.Env, cmd.Stderr = s.folder, s.env, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		s.t.Fatalf("%s: %v\n%s", script, err, &stderr)
+	}
+	return out
+}
+
+// send makes a change as the admin.
+func (s *trinoSite) send(method, path string, body any) error {
+	res, err := s.admin.Do(s.t.Context(), client.Request{Method: method, Path: path, Body: body})
+	if err == nil && res.Status >= http.StatusMultipleChoices {
+		err = fmt.Errorf("%s %s %v: %s", method, path, body, res)
+	}
+	return err
+}
+
+// grant gives a level on a dotted name, or revokes it if the suffix is "/revoke".
+func (s *trinoSite) grant(suffix, level, name, holder string) error {
+	return s.send(http.MethodPost, "/management/v1/warehouses/default/grants"+suffix, client.Object{"level": level, "holder": holder, "path": strings.Split(name, ".")})
+}
+
+func (s *trinoSite) putPolicies(text string) {
+	s.t.Helper()
+	s.check(s.send(http.MethodPut, "/management/v1/policies?warehouse=default", client.Object{"text": text}))
+}
+
+// startTrino runs Trino's distribution with the files in the folder.
+func (s *trinoSite) startTrino(flags ...string) trinoClient {
+	s.t.Helper()
+	java, home := tool(s.t, "java25.sh"), tool(s.t, "trino.sh")
+	// The connector trusts only the authorities of Java itself.
+	s.shell("[ -e trusted ] || " + filepath.Join(filepath.Dir(java), "keytool") + " -importcert -noprompt -file https-ca/ca.crt -keystore trusted -storepass changeit")
+	service := process.Serve(s.t, "Trino", func(port int) *exec.Cmd {
+		s.write("config.properties", trinoConfig(port)+"plugin.dir="+filepath.Join(home, "plugin")+"\n")
+		cmd := exec.Command(java, append(flags, "-Xmx2g", "-Dconfig=config.properties", "-Djdk.attach.allowAttachSelf=true",
+			"-Djavax.net.ssl.trustStore=trusted", "-Djavax.net.ssl.trustStorePassword=changeit", "--class-path", home+"/lib/*", "io.trino.server.TrinoServer")...)
+		cmd.Dir, cmd.Env = s.folder, append(os.Environ(), "FLOEBERG_KEY="+s.key)
+		return cmd
+	}, trinoHealth)
+	return trinoClient{s.t, awaitTrino(s.t, service)}
+}
+
+// trinoClient runs statements in the catalog "lake".
+type trinoClient struct {
+	t   testing.TB
+	url string
+}
+
+// query returns the rows of a statement as JSON, or Trino's error.
+func (c trinoClient) query(user, sql string, header ...string) (rows []string, err error) {
+	server := client.New(client.Options{URLs: []string{c.url}, HTTP: http.DefaultClient})
+	r := client.Request{Method: http.MethodPost, Path: "/v1/statement", Body: sql, Header: http.Header{
+		"X-Trino-User": {user}, "X-Trino-Catalog": {"lake"}, "X-Trino-Client-Capabilities": {"PARAMETRIC_DATETIME,SESSION_AUTHORIZATION"},
+	}}
+	for i := 0; i < len(header); i += 2 {
+		r.Header.Set(header[i], header[i+1])
+	}
+	for r.Path != "" {
+		res, err := server.Do(c.t.Context(), r)
+		if err != nil {
+			return nil, err
+		}
+		var page struct {
+			NextURI string
+			Data    []json.RawMessage
+			Error   *struct{ Message string }
+		}
+		if res.Status != http.StatusOK || json.Unmarshal(res.Body, &page) != nil {
+			return nil, errors.New(res.String())
+		}
+		if page.Error != nil {
+			return nil, errors.New(page.Error.Message)
+		}
+		for _, row := range page.Data {
+			rows = append(rows, string(row))
+		}
+		r.Method, r.Path, r.Body = http.MethodGet, strings.TrimPrefix(page.NextURI, c.url), nil
+	}
+	return rows, nil
+}
+
+// The results that are no rows.
+const (
+	trinoDenies  = "denied"
+	trinoAccepts = "accepted"
+)
+
+// want checks the result of a statement: its rows with a space between them, one of the constants, or "error: " and a part of the message.
+func (c trinoClient) want(user, sql, want string, header ...string) {
+	c.t.Helper()
+	rows, err := c.query(user, sql, header...)
+	got := strings.Join(rows, " ")
+	part, fails := strings.CutPrefix(want, "error: ")
+	switch {
+	case err == nil && want == trinoAccepts, err != nil && fails && strings.Contains(err.Error(), part):
+		return
+	case err != nil && want == trinoDenies && strings.Contains(err.Error(), "Access Denied"):
+		return
+	case err != nil:
+		got = "error: " + err.Error()
+	}
+	if got != want {
+		c.t.Errorf("%s: %s\n got %s\nwant %s", user, sql, got, want)
+	}
+}
+
+// first returns the only value of a query of the admin.
+func (c trinoClient) first(sql string) string {
+	c.t.Helper()
+	rows, err := c.query("root", sql)
+	if err != nil || len(rows) != 1 {
+		c.t.Fatalf("%s: %q, %v", sql, rows, err)
+	}
+	return strings.Trim(rows[0], "[]")
+}
+
+// restricting returns a policy that lets a principal, such as Group::"etl", load a dotted table with annotations.
+func restricting(principal, table, filter, masks string) (text string) {
+	for _, annotation := range [][2]string{{"row_filter", filter}, {"column_mask", masks}} {
+		if annotation[1] != "" {
+			text += fmt.Sprintf("@%s(%q)\n", annotation[0], annotation[1])
+		}
+	}
+	return text + fmt.Sprintf("permit (principal in Floeberg::%s, action == Floeberg::Action::\"LoadTable\", resource == Floeberg::Table::\"default/%s\");\n",
+		principal, strings.ReplaceAll(table, ".", "/"))
+}
