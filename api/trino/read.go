@@ -34,7 +34,7 @@ func (q *question) read(n name) error {
 	return err
 }
 
-// readForView is the rule for the tables of a view that runs as its owner, who is the user of this question.
+// readForView is the rule for the tables of a view that runs as its owner. The owner is the user of this question.
 func (q *question) readForView(n name) error {
 	if err := q.read(n); err != nil {
 		return err

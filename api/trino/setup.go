@@ -11,7 +11,7 @@ import (
 type Step struct {
 	// File is the path below Trino's folder, or "" if the text is not one of Trino's files.
 	File string `json:"file,omitempty"`
-	// Title says where the text belongs.
+	// Title names the place of the text.
 	Title string `json:"title"`
 	Text  string `json:"text"`
 }
