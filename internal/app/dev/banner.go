@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // snippet is a complete program.
@@ -55,7 +56,7 @@ func (c *cluster) banner() error {
 	c.writeCommands(&b, settings)
 	if c.folder.temporary {
 		fmt.Fprintf(&b, "\nCtrl-C stops the nodes and deletes the tables and backups in %s.\n", c.folder.dir)
-		fmt.Fprintf(&b, "To keep them, run %s dev --dir FOLDER instead.\n\n", shellWord(c.opts.Program))
+		fmt.Fprintf(&b, "To keep them, run %s dev --dir FOLDER instead.\n\n", usertext.ShellWord(c.opts.Program))
 	} else {
 		b.WriteString("\nCtrl-C stops the nodes.\n\n")
 	}
@@ -65,23 +66,13 @@ func (c *cluster) banner() error {
 
 // writeCommands prints commands to try.
 func (c *cluster) writeCommands(b *strings.Builder, settings map[string]string) {
-	program := shellWord(c.opts.Program)
+	program := usertext.ShellWord(c.opts.Program)
 	b.WriteString("\nMore to try in the other terminal:\n\n")
 	fmt.Fprintf(b, "  %s cluster status\n", program)
 	if _, chosen := c.opts.Settings["warehouse-locations"]; !chosen {
-		fmt.Fprintf(b, "  %s warehouse create second --root %s\n", program, shellWord(filepath.Join(c.folder.dir, "second")))
+		fmt.Fprintf(b, "  %s warehouse create second --root %s\n", program, usertext.ShellWord(filepath.Join(c.folder.dir, "second")))
 	}
 	if settings["snapshot-store"] != "" {
 		fmt.Fprintf(b, "  %[1]s backup create\n  %[1]s backup verify\n", program)
 	}
-}
-
-var plainWord = regexp.MustCompile(`^[\w./:@+-]+$`)
-
-// shellWord quotes a text if a shell would change it.
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
