@@ -348,6 +348,19 @@ operations:
       path: { required: true, description: The name of the table or view. Its levels are separated by `%1F`. }
       to: { required: true, description: Its new name. }
     answer: { schema: RenamePreview, description: The changes. }
+  GET /management/v1/warehouses/{warehouse}/access:
+    id: listAccess
+    tag: grants
+    summary: List the groups, users and keys with rights on a name
+    description: |
+      Sorted by kind and name. It counts the grants, keys and policies that the caller may see, and decides as for a request from
+      the caller's address. A group or user counts alone, because the cluster knows only the groups of keys. The level on a
+      warehouse or namespace is that on a new table in it.
+    query:
+      path: { description: The name. Its levels are separated by `%1F`. Default the whole warehouse. }
+      kind: { description: Default namespace., schema: { enum: [namespace, table, view] } }
+      name: { description: Only the holders whose name contains this text. }
+    answer: { schema: AccessList, description: One page. }
   GET /management/v1/keys:
     id: listKeys
     tag: keys

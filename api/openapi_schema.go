@@ -38,7 +38,7 @@ func namedTypes() map[string]reflect.Type {
 		management.AdoptTable{}, management.Adoption{}, management.Forecast{}, management.MeasureUsage{}, management.TableForecast{},
 		management.Usage{}, management.UsageEntry{},
 		management.ChangeGrant{}, management.Grant{}, management.GrantChange{}, management.GrantHolder{}, management.GrantList{}, management.GrantPlace{},
-		management.RenamePreview{},
+		management.RenamePreview{}, management.HolderAccess{}, management.AccessList{},
 	} {
 		types[reflect.TypeOf(value).Name()] = reflect.TypeOf(value)
 	}

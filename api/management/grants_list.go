@@ -39,6 +39,17 @@ func seesGranted(ctx context.Context, c *serve.Call, p grant.Place) bool {
 	return p.Exists && (c.May(ctx, loadAction(p.Kind), p.Resource) || c.May(ctx, authz.ActionShowGrants, p.Resource))
 }
 
+// shownGrant hides the kind of an object that the caller may not see.
+func shownGrant(ctx context.Context, c *serve.Call, g grant.Grant) Grant {
+	one := Grant{
+		Level: string(g.Level), Holder: GrantHolder(g.Holder), On: grantPlace(g.On.Resource), CreatedAt: g.Created, By: Author{g.AuthorID, g.AuthorName},
+	}
+	if one.Missing = !seesGranted(ctx, c, g.On); one.Missing {
+		one.On = grantPlace(authz.GrantedOn(g.On.GrantName("")))
+	}
+	return one
+}
+
 func (a *api) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	p, err := page(c)
 	if err != nil {
@@ -80,13 +91,7 @@ func (a *api) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		return nil, err
 	}
 	for _, g := range list.Grants {
-		one := Grant{
-			Level: string(g.Level), Holder: GrantHolder(g.Holder), On: grantPlace(g.On.Resource), CreatedAt: g.Created, By: Author{g.AuthorID, g.AuthorName},
-		}
-		if one.Missing = !seesGranted(ctx, c, g.On); one.Missing {
-			one.On = grantPlace(authz.GrantedOn(g.On.GrantName("")))
-		}
-		out.Grants = append(out.Grants, one)
+		out.Grants = append(out.Grants, shownGrant(ctx, c, g))
 	}
 	out.NextPageToken = list.Next
 	return serve.JSON(list.Index, out)

@@ -102,7 +102,7 @@ func declare(opts Options) []serve.Route {
 	a := &api{opts}
 	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.grantRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
 		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), a.usageRoutes(), []serve.Route{
-			a.searchRoute(), a.callerRoute(),
+			a.searchRoute(), a.callerRoute(), a.accessRoute(),
 			{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Handle: a.verifyTable, Store: true},
 			{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},
 			{Method: http.MethodGet, Path: pathTable + "/folders", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.listFolders},

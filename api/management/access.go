@@ -1,0 +1,99 @@
+package management
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/internal/catalog"
+)
+
+// AccessList is a page of the holders with rights on a name.
+type AccessList struct {
+	Holders       []HolderAccess `json:"holders"`
+	AllGrants     bool           `json:"all_grants" doc:"The caller has the right ShowGrants. Otherwise only its own grants and those of its groups count."`
+	WithKeys      bool           `json:"with_keys" doc:"The caller has the right ListKeys. Otherwise the groups of keys don't count."`
+	WithPolicies  bool           `json:"with_policies" doc:"The caller has the right ShowPolicies on the warehouse. Otherwise policies don't count."`
+	NextPageToken string         `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
+}
+
+// HolderAccess has the level of a holder, and its origins.
+type HolderAccess struct {
+	Holder     GrantHolder    `json:"holder"`
+	Level      string         `json:"level" schema:"enum: ['', read, write, own]" doc:"The highest level of which an action is allowed. Empty if no grant of the holder has an effect."`
+	Denied     []authz.Action `json:"denied" doc:"The tested actions of that level and those below it that are not allowed."`
+	Restricted bool           `json:"restricted" doc:"Policies hide rows or columns."`
+	Ended      bool           `json:"ended" doc:"The holder is an API key that is no longer valid."`
+	Grants     []Grant        `json:"grants" doc:"The holder's own grants on the name and above it."`
+	Groups     []string       `json:"groups" doc:"The groups of a key that have rights or grants here."`
+	Policies   []PolicyRef    `json:"policies" doc:"The policies that permit, and those that forbid a part of the level or of a grant."`
+}
+
+func (a *api) accessRoute() serve.Route {
+	return serve.Route{
+		Method: http.MethodGet, Path: pathWarehouse + "/access", Action: authz.ActionGetConfig, Resource: onWarehouse,
+		Query: append([]string{"path", "kind", "name"}, pageQuery...), Handle: a.listAccess,
+	}
+}
+
+// accessResource returns the resource of the query. It need not exist, because grants and policies go by names.
+func accessResource(c *serve.Call) (authz.Resource, error) {
+	path := serve.SplitNamespace(c.Query.Get("path"))
+	kind, err := objectKind(cmp.Or(c.Query.Get("kind"), string(catalog.NamespaceObject)))
+	if err != nil || len(path) == 0 && kind == catalog.NamespaceObject {
+		return onWarehouse(c), err
+	}
+	if err := catalog.CheckPath(kind, path); err != nil {
+		return authz.Resource{}, err
+	}
+	return named(c, kind, path), nil
+}
+
+func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	p, err := page(c)
+	if err != nil {
+		return nil, err
+	}
+	on, err := accessResource(c)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := a.Catalog.Warehouse(ctx, localState, on.Warehouse); err != nil {
+		return nil, err
+	}
+	out := AccessList{
+		Holders: []HolderAccess{}, AllGrants: c.Sees(ctx, authz.ActionShowGrants, on), WithKeys: c.Sees(ctx, authz.ActionListKeys, onCluster(c)),
+		WithPolicies: c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet, Warehouse: on.Warehouse}),
+	}
+	if !out.AllGrants {
+		if err := c.Authorize(ctx, loadAction(on.Kind), on); err != nil {
+			return nil, err
+		}
+	}
+	own := c.Holders()
+	list, err := a.Policies.Access(ctx, c.Read, policy.AccessQuery{
+		Request: c.AuthzRequest(authz.ActionShowGrants, on), Name: c.Query.Get("name"),
+		SeesGrantsOf: func(holder string) bool { return out.AllGrants || slices.Contains(own, holder) },
+		SeesKeys:     out.WithKeys, SeesPolicies: out.WithPolicies,
+		SeesClusterPolicies: c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet}),
+	}, p)
+	if err != nil {
+		return nil, err
+	}
+	for _, one := range list.Accesses {
+		shown := HolderAccess{
+			Holder: GrantHolder(one.Holder), Level: string(one.Level), Denied: append([]authz.Action{}, one.Denied...), Restricted: one.Restricted, Ended: one.Ended,
+			Grants: []Grant{}, Groups: append([]string{}, one.Groups...), Policies: policyRefsOf(one.Policies),
+		}
+		for _, g := range one.Grants {
+			shown.Grants = append(shown.Grants, shownGrant(ctx, c, g))
+		}
+		out.Holders = append(out.Holders, shown)
+	}
+	out.NextPageToken = list.Next
+	return serve.JSON(list.Index, out)
+}

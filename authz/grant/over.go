@@ -1,0 +1,34 @@
+package grant
+
+import (
+	"errors"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Over returns the grants on a resource and on all that contains it, from the top. The keys are the holders as
+// authz.Principal.Holders writes them.
+func Over(v *state.View, r authz.Resource, wanted func(holder string) bool) (map[string][]Grant, error) {
+	out := map[string][]Grant{}
+	var failed error
+	err := v.Scan(state.GrantsOf(r.Warehouse), func(key []byte, value state.Value) bool {
+		var n state.GrantName
+		if n, failed = state.ParseGrantKey(key); failed != nil || !authz.GrantedOn(n).Covers(r) || !wanted(n.Holder) {
+			return failed == nil
+		}
+		rec := &state.Grants{}
+		if failed = state.Decode(value, rec); failed != nil {
+			return false
+		}
+		var grants []Grant
+		grants, failed = describe(v, n, rec)
+		out[n.Holder] = append(out[n.Holder], grants...)
+		return failed == nil
+	})
+	if err = errors.Join(err, failed); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return out, nil
+}

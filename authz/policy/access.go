@@ -1,0 +1,148 @@
+package policy
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// maxAccesses is the default and the largest size of a page.
+const maxAccesses = 1000
+
+// AccessQuery asks for the holders with rights on a resource. The answer depends only on the records that the caller may see.
+type AccessQuery struct {
+	// Request has the caller, the resource, and the context for all decisions.
+	authz.Request
+	// Name selects the holders that contain it, in any case.
+	Name string
+	// SeesGrantsOf reports whether the grants of a holder count.
+	SeesGrantsOf func(holder string) bool
+	// SeesKeys adds API keys with their groups. SeesPolicies lets policies decide too.
+	SeesKeys, SeesPolicies bool
+	// SeesClusterPolicies adds the groups and users that the cluster's policies name.
+	SeesClusterPolicies bool
+}
+
+// AccessList is a page of holders: groups, users and keys, each by name.
+type AccessList struct {
+	Accesses []Access
+	Next     string // "" on the last page
+	Index    uint64
+}
+
+// candidate is a holder that may have rights.
+type candidate struct {
+	grant.Holder
+	// stored is the holder as grants name it. Position orders the list.
+	stored, position string
+	// key is nil unless the caller sees a valid key of the holder.
+	key *state.APIKey
+}
+
+// Access returns a page of the holders that have rights on a resource, or a grant that a policy beats.
+func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, page ledger.Page) (*AccessList, error) {
+	after, err := base64.RawURLEncoding.DecodeString(page.Token)
+	if err != nil {
+		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid page token: it does not belong to this listing; start again without a token")
+	}
+	v, err := p.ledger.View(ctx, read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	now := max(p.ledger.NowMs(), v.TimeMs)
+	q.Context.Time = state.Time(now)
+	s, err := p.newSurvey(v, q)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.candidates(v, now)
+	if err != nil {
+		return nil, err
+	}
+	out, last, name := &AccessList{Index: v.Index}, "", strings.ToLower(q.Name)
+	for _, c := range all {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if c.position <= string(after) || !strings.Contains(strings.ToLower(c.String()), name) {
+			continue
+		}
+		one, listed := s.accessOf(c)
+		if !listed {
+			continue
+		}
+		if len(out.Accesses) == min(cmp.Or(page.Size, maxAccesses), maxAccesses) {
+			out.Next = base64.RawURLEncoding.EncodeToString([]byte(last))
+			break
+		}
+		out.Accesses, last = append(out.Accesses, one), c.position
+	}
+	return out, nil
+}
+
+// candidates returns the holders that grants, policies and keys name, in the order of the list.
+func (s *survey) candidates(v *state.View, nowMs uint64) ([]*candidate, error) {
+	found := map[string]*candidate{}
+	add := func(stored string) *candidate {
+		if found[stored] == nil {
+			kind, id, _ := strings.Cut(stored, ":")
+			if kind == grant.KindUser && authn.IsKeyID(id) {
+				kind = grant.KindKey
+			}
+			found[stored] = &candidate{Holder: grant.Holder{Kind: kind, ID: id}, stored: stored}
+		}
+		return found[stored]
+	}
+	for stored, grants := range s.grants {
+		if len(grants) > 0 {
+			add(stored).Holder = grants[0].Holder
+		}
+	}
+	for _, stored := range s.namedByPolicies() {
+		add(stored)
+	}
+	if s.SeesKeys {
+		for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {
+			if err != nil {
+				return nil, ledger.Unreadable(err)
+			}
+			if key := e.Record; s.Principal.Knows(key.GetTenant()) && identity.IsValid(key, nowMs) {
+				c := add(authz.HolderUser + key.PrincipalID())
+				c.Holder, c.key = grant.Holder{Kind: grant.KindKey, ID: key.PrincipalID(), KeyName: key.GetName()}, key
+				for _, group := range key.GetGroups() {
+					add(authz.HolderGroup + group)
+				}
+			}
+		}
+	}
+	order := map[string]string{grant.KindGroup: "1", grant.KindUser: "2", grant.KindKey: "3"}
+	for _, c := range found {
+		c.position = order[c.Kind] + strings.ToLower(cmp.Or(c.KeyName, c.ID)) + "\x00" + c.ID
+	}
+	return slices.SortedFunc(maps.Values(found), func(a, b *candidate) int { return strings.Compare(a.position, b.position) }), nil
+}
+
+// namedByPolicies returns the built-in groups, and the holders in the policies that the caller may read.
+func (s *survey) namedByPolicies() (holders []string) {
+	if !s.SeesPolicies {
+		return nil
+	}
+	for _, group := range authz.BuiltInGroups {
+		holders = append(holders, authz.HolderGroup+group)
+	}
+	if s.SeesClusterPolicies {
+		holders = append(holders, s.sets.Cluster.Holders()...)
+	}
+	return append(holders, s.sets.Warehouse.Holders()...)
+}

@@ -1,0 +1,186 @@
+package policy
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Access has the rights of a holder on a resource, and their origins.
+type Access struct {
+	Holder grant.Holder
+	// Level is the highest one of which an action is allowed. It is "" if none is.
+	Level authz.Level
+	// Denied are the tested actions of that level and those below it that are not allowed.
+	Denied []authz.Action
+	// Restricted is true if policies hide rows or columns.
+	Restricted bool
+	// Ended is true if the holder is a key that is no longer valid.
+	Ended bool
+	// Grants are the holder's own.
+	Grants []grant.Grant
+	// Groups are the groups of a key that have rights or grants here.
+	Groups []string
+	// Policies are those that permit, and those that forbid a part of the level or of a grant.
+	Policies []cedar.Ref
+}
+
+// test is a request that stands for a part of a level.
+type test struct {
+	level  authz.Level
+	action authz.Action
+	on     authz.Resource
+}
+
+// testsOn returns the tests of a resource, from the lowest level. The level of a warehouse or a namespace is that of a new
+// table in it: the right to load a namespace may be only the way to something else.
+func testsOn(r authz.Resource) []test {
+	const anyName = "*"
+	load, write := authz.ActionLoadTable, []authz.Action{authz.ActionCommitTable, authz.ActionRenameTable, authz.ActionDropTable}
+	if r.Kind == authz.KindView {
+		load, write = authz.ActionLoadView, []authz.Action{authz.ActionReplaceView, authz.ActionRenameView, authz.ActionDropView}
+	}
+	entry := r
+	if r.Name == "" {
+		entry.Kind, entry.Name, entry.Labels = authz.KindTable, anyName, &state.Labels{}
+	}
+	if len(r.Namespace) == 0 {
+		entry.Namespace = []string{anyName}
+	}
+	tests := []test{{authz.LevelRead, load, entry}}
+	if r.Name == "" {
+		tests = append(tests, test{authz.LevelWrite, authz.ActionCreateTable, authz.Resource{Kind: authz.KindNamespace, Warehouse: r.Warehouse, Namespace: entry.Namespace}})
+	}
+	for _, action := range write {
+		tests = append(tests, test{authz.LevelWrite, action, entry})
+	}
+	return append(tests, test{authz.LevelOwn, authz.ActionManageLabels, entry}, test{authz.LevelOwn, authz.ActionManageGrants, r})
+}
+
+// survey decides about the rights of many holders on one resource.
+type survey struct {
+	AccessQuery
+	sets   cedar.Sets
+	grants grantsOver
+	tests  []test
+	// people is true if the members of a group may sign in at an identity provider.
+	people bool
+	// listedGroups caches whether a group has rights or grants.
+	listedGroups map[string]bool
+}
+
+func (p *Policies) newSurvey(v *state.View, q AccessQuery) (s *survey, err error) {
+	if _, err := q.Resource.ReadLabels(v); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	s = &survey{AccessQuery: q, tests: testsOn(q.Resource), people: len(p.opts.Issuers) > 0, listedGroups: map[string]bool{}}
+	if s.grants, err = grant.Over(v, q.Resource, q.SeesGrantsOf); err != nil {
+		return nil, err
+	}
+	if s.sets.Grants = s.grants; !q.SeesPolicies {
+		return s, nil
+	}
+	if s.sets.Cluster, _, err = inForce(v, ""); err != nil {
+		return nil, err
+	}
+	s.sets.Warehouse, _, err = inForce(v, q.Resource.Warehouse)
+	return s, err
+}
+
+// accessOf returns the rights of a holder, and reports whether it belongs in the list.
+func (s *survey) accessOf(c *candidate) (Access, bool) {
+	// A caller with a tenant does not see all keys.
+	if c.Kind == grant.KindKey && c.key == nil && s.SeesKeys && s.Principal.Tenant == "" {
+		return Access{Holder: c.Holder, Ended: true, Grants: s.grants[c.stored]}, len(s.grants[c.stored]) > 0
+	}
+	a, listed := s.decide(s.principalOf(c))
+	if !listed {
+		return a, false
+	}
+	a.Holder, a.Grants = c.Holder, s.grants[c.stored]
+	for _, group := range c.key.GetGroups() {
+		if _, known := s.listedGroups[group]; !known {
+			_, s.listedGroups[group] = s.decide(s.principalOf(&candidate{Holder: grant.Holder{Kind: grant.KindGroup, ID: group}}))
+		}
+		if s.listedGroups[group] {
+			a.Groups = append(a.Groups, group)
+		}
+	}
+	return a, true
+}
+
+// principalOf returns the principal that stands for a holder. Only the groups of keys are known.
+func (s *survey) principalOf(c *candidate) authz.Principal {
+	p := authz.Principal{ID: c.ID, Name: c.KeyName, Tenant: c.key.GetTenant(), Groups: c.key.GetGroups(), Proof: authz.ProofKey, Type: authz.TypeService}
+	if c.Kind == grant.KindGroup {
+		p.ID, p.Groups = "", []string{c.ID}
+	}
+	switch {
+	case strings.HasPrefix(p.ID, "cert:"):
+		p.Proof = authz.ProofCertificate
+	case strings.HasPrefix(p.ID, authz.TrinoPrefix):
+		p.Proof, p.Type = authz.ProofTrino, authz.TypeUser
+	case c.Kind == grant.KindUser, c.Kind == grant.KindGroup && s.people:
+		p.Proof, p.Type = authz.ProofOIDC, authz.TypeUser
+	}
+	return p
+}
+
+// decide makes all tests for a principal, and reports whether it has a right or a grant.
+func (s *survey) decide(p authz.Principal) (a Access, listed bool) {
+	decisions := make([]cedar.Decision, len(s.tests))
+	for i, t := range s.tests {
+		if decisions[i] = s.sets.Decide(authz.Request{Principal: p, Action: t.action, Resource: t.on, Context: s.Context}); decisions[i].Allowed {
+			a.Level = t.level
+		}
+	}
+	highest := a.Level.Rank()
+	for g := range s.grants.Over(&p, s.Resource) {
+		highest = max(highest, g.Level.Rank())
+	}
+	for i, t := range s.tests {
+		d := &decisions[i]
+		if !d.Allowed && t.level.Rank() <= a.Level.Rank() {
+			a.Denied = append(a.Denied, t.action)
+		}
+		for _, ref := range d.Policies {
+			if !ref.Grant && t.level.Rank() <= highest && !slices.Contains(a.Policies, ref) {
+				a.Policies = append(a.Policies, ref)
+			}
+		}
+		a.Restricted = a.Restricted || len(d.Restrictions) > 0
+	}
+	return a, highest >= 0
+}
+
+// grantsOver has the grants on and above the resource of a survey, by holder. They also cover all of its tests.
+type grantsOver map[string][]grant.Grant
+
+// Over implements cedar.Grants.
+func (all grantsOver) Over(p *authz.Principal, _ authz.Resource) iter.Seq[authz.Grant] {
+	return func(yield func(authz.Grant) bool) {
+		for _, holder := range p.Holders() {
+			for _, g := range all[holder] {
+				if !yield(authz.Grant{Level: g.Level, Holder: holder, On: g.On.Resource}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// OnEntries implements cedar.Grants. The way to a grant is no level.
+func (grantsOver) OnEntries(*authz.Principal, authz.Resource) iter.Seq[authz.Grant] {
+	return slices.Values([]authz.Grant{})
+}
+
+// InChildren implements cedar.Grants. The way to a grant is no level.
+func (grantsOver) InChildren(*authz.Principal, authz.Resource) iter.Seq[authz.Grant] {
+	return slices.Values([]authz.Grant{})
+}
