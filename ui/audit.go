@@ -150,13 +150,19 @@ func (r *request) mayOpenSubject(of *audit.Resource) bool {
 }
 
 // mayShowPolicy reports whether the user may read a policy, such as cluster/admin or warehouse/lake/readers.
+// A grant has no text to read.
 func (r *request) mayShowPolicy(id string) bool {
 	rest, ok := strings.CutPrefix(id, "warehouse/")
 	if !ok {
-		return r.may(authz.ActionShowPolicies)
+		return (strings.HasPrefix(id, "cluster/") || id == "break-glass") && r.may(authz.ActionShowPolicies)
 	}
 	warehouse, _, _ := strings.Cut(rest, "/")
 	return r.mayOnPolicies(authz.ActionShowPolicies, warehouse)
+}
+
+// changesGrant reports whether a record belongs to a grant or a revocation. Its field To is then the holder.
+func changesGrant(a *management.AuditRecord) bool {
+	return a.Operation == "Grant" || a.Operation == "RevokeGrant"
 }
 
 // removes reports whether a record belongs to a change that takes its object out of the catalog, and was not denied.

@@ -118,7 +118,7 @@ func (r *request) findWarehouse() error {
 }
 
 // shownList returns the listing that the address selects, or else the first one with entries. It
-// returns nil for the properties.
+// returns nil for the other tabs.
 func (r *request) shownList(lists []*listing) *listing {
 	wanted := r.FormValue("tab")
 	for _, l := range lists {
@@ -126,7 +126,7 @@ func (r *request) shownList(lists []*listing) *listing {
 			return l
 		}
 	}
-	if wanted == propertiesTab || len(lists) == 0 {
+	if wanted == propertiesTab || wanted == accessTab || len(lists) == 0 {
 		return nil
 	}
 	return lists[max(0, slices.IndexFunc(lists, func(l *listing) bool { return len(l.entries) > 0 }))]
@@ -143,7 +143,11 @@ func (r *request) namespaceTabs(at place, lists []*listing, shown *listing) (all
 		}
 		all = append(all, tab{kinds[l.kind].plural + " (" + count + ")", link + string(l.kind), l == shown})
 	}
-	return append(all, tab{"Properties", link + propertiesTab, shown == nil})
+	access := shown == nil && r.FormValue("tab") == accessTab
+	if len(at.name) > 0 {
+		all = append(all, tab{"Properties", link + propertiesTab, shown == nil && !access})
+	}
+	return append(all, tab{"Access", link + accessTab, access})
 }
 
 // child returns the place with a name in this one.

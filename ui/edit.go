@@ -1,9 +1,11 @@
 package ui
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -24,6 +26,9 @@ func (r *request) edits(at place) (allowed []edit) {
 	all := []edit{{"rename", "Rename", kind.rename}, {"labels", "Edit labels", kind.label}, {"drop", "Drop", kind.drop}}
 	if r.kind() == client.KindNamespace {
 		all[0], all[1].button = edit{"new", "New namespace", authz.ActionCreateNamespace}, "Edit properties"
+	}
+	if r.kind() == client.KindTable {
+		all = slices.Insert(all, 2, edit{"maintain", "Maintain", authz.ActionMaintainTable})
 	}
 	if len(at.name) == 0 {
 		all = all[:1]
@@ -61,6 +66,7 @@ var editsDone = map[string]string{
 	"drop-table": "The table was dropped. Its files stay.", "purge": "The table was dropped. A task deletes its files, after the warehouse's purge delay if it has one.",
 	"purge-metadata": "The table was dropped. A task deletes its metadata files. Its data files stay, because of its property gc.enabled.",
 	"set":            "The change was saved.", "remove": "The entry was removed.",
+	"grant": "The grant applies on all nodes.", "granted-before": "Nothing was changed: the holder already has this grant.", "revoke": "The grant was revoked.",
 	"hidden-table":     "The change was saved. You can no longer open the table.",
 	"hidden-view":      "The change was saved. You can no longer open the view.",
 	"hidden-namespace": "The change was saved. You can no longer open the namespace.",
@@ -77,6 +83,8 @@ type subject struct {
 	table    *client.Table // nil for other places
 	// refusal is why the API has refused the form, or "".
 	refusal string
+	// warnings are consequences that the user has not confirmed yet.
+	warnings []string
 }
 
 // subject loads the place of a form. A namespace's name must have a number of levels at least.
@@ -107,6 +115,9 @@ func (r *request) subject(levels int) (s *subject, err error) {
 // the page, and so also refuses a table that is replaced after the check in editForm.
 const uuidField = "uuid"
 
+// errUnconfirmed shows a form again with the warnings of its subject.
+var errUnconfirmed = errors.New("the warnings are not confirmed")
+
 // editForm handles a form about a subject. For a POST it calls send, which returns the next page. If
 // the API refuses, the form is shown again with the reason.
 func (r *request) editForm(levels int, form func(*request, *subject) templ.Component, send func(*subject) (next string, err error)) (templ.Component, error) {
@@ -123,8 +134,9 @@ func (r *request) editForm(levels int, form func(*request, *subject) templ.Compo
 		return nil, redirect(next)
 	case statusOf(err) == http.StatusUnauthorized:
 		return nil, err
+	case !errors.Is(err, errUnconfirmed):
+		s.refusal = messageOf(err)
 	}
-	s.refusal = messageOf(err)
 	return form(r, s), nil
 }
 
@@ -145,8 +157,20 @@ func (c *console) rename(r *request) (templ.Component, error) {
 			return "", fmt.Errorf("Invalid namespace: %w", err) //nolint:staticcheck // shown as a sentence
 		}
 		to := place{s.warehouse, namespace}.child(strings.TrimSpace(r.PostFormValue("name")))
+		if s.warnings, err = r.renameWarnings(s.place, to); err != nil {
+			return "", err
+		}
+		if len(s.warnings) > 0 && r.PostFormValue("confirmed") != r.renameDigest(s) {
+			return "", errUnconfirmed
+		}
+		s.warnings = nil
 		return r.pageLink(to) + "&done=rename", r.api.Rename(r.Context(), r.kind(), s.name, to.name)
 	})
+}
+
+// renameDigest stands for the new name and its warnings, so that a confirmation applies to no others.
+func (r *request) renameDigest(s *subject) string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.PostFormValue("namespace"), r.PostFormValue("name"), s.warnings)))
 }
 
 func (c *console) drop(r *request) (templ.Component, error) {

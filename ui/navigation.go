@@ -64,29 +64,25 @@ func (c *console) home(r *request) (templ.Component, error) {
 // treeWidth limits the warehouses in the tree, and the namespaces of each level. treeSize limits all levels together.
 const treeWidth, treeSize = 25, 75
 
-// otherWarehouses returns the first warehouses that the user may list.
-func (r *request) otherWarehouses() []string {
+// usableWarehouses returns the warehouses that the user may connect to. It returns none after an error.
+func (r *request) usableWarehouses() []string {
 	if r.warehouses == nil {
-		r.warehouses = []string{}
-		list := &management.WarehouseList{}
-		if r.may(authz.ActionListWarehouses) && r.getLocal(warehousesAPI, url.Values{"page_size": {strconv.Itoa(treeWidth)}}, list) == nil {
-			for _, w := range list.Warehouses {
-				r.warehouses = append(r.warehouses, w.Name)
-			}
-		}
+		var me management.Caller
+		_ = r.getLocal(whoamiAPI, url.Values{"warehouses": {"true"}}, &me) // the page itself reports the errors that matter
+		r.warehouses = append([]string{}, me.Warehouses...)
 	}
 	return r.warehouses
 }
 
 // openWarehouse returns the warehouse of the page, the default one, or the first that the user may
-// list. It returns "" if the user may use none of these.
+// connect to. It returns "" if there is none.
 func (r *request) openWarehouse() string {
 	for _, at := range []place{{warehouse: r.here().warehouse}, {}} {
 		if r.mayAt(authz.ActionGetConfig, at) {
 			return r.rightsAt(at).caller.Warehouse
 		}
 	}
-	if others := r.otherWarehouses(); len(others) > 0 && r.mayAt(authz.ActionGetConfig, place{warehouse: others[0]}) {
+	if others := r.usableWarehouses(); len(others) > 0 {
 		return others[0]
 	}
 	return ""
@@ -111,7 +107,8 @@ func (r *request) tree() (roots []branch) {
 	if at.warehouse == r.rightsAt(r.here()).caller.Warehouse && strings.HasPrefix(r.URL.Path, catalogPath) {
 		at.name = r.here().name
 	}
-	return branches(r.otherWarehouses(), r.openBranch(at, 0, treeSize), func(name string) branch {
+	names := r.usableWarehouses()
+	return branches(names[:min(len(names), treeWidth)], r.openBranch(at, 0, treeSize), func(name string) branch {
 		return branch{icon: "warehouse", name: name, link: place{warehouse: name}.link(catalogPath, nil)}
 	})
 }

@@ -153,6 +153,9 @@ func policyNames(refs []management.PolicyRef) string {
 	names := make([]string, len(refs))
 	for i, p := range refs {
 		names[i] = p.Policy
+		if way, grant, ok := strings.Cut(p.Policy, "grant "); ok && p.Grant {
+			names[i] = way + "the grant “" + grant + "”"
+		}
 	}
 	return strings.Join(names, ", ")
 }

@@ -68,7 +68,7 @@ func tabbed(r *request, at place, present, past []panel) (templ.Component, error
 	if content != nil {
 		wanted = history.key
 	}
-	links, content := r.tabsOf(at, append(present, history, panel{"access", "Access", accessPanel(r, at)}), wanted)
+	links, content := r.tabsOf(at, append(present, history, panel{accessTab, "Access", accessPanel(r, at)}), wanted)
 	if content == nil {
 		return nil, errNoPage
 	}

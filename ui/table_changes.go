@@ -40,10 +40,13 @@ func repeatsDenial(a *management.AuditRecord, records []management.AuditRecord) 
 	})
 }
 
-// renaming returns the names of a rename, or "" for another change.
-func renaming(a *management.AuditRecord) string {
-	if a.Object == nil || a.To == nil {
+// changeDetails returns the names of a rename, the holder of a grant, or "" for another change.
+func changeDetails(a *management.AuditRecord) string {
+	switch {
+	case a.Object == nil || a.To == nil:
 		return ""
+	case changesGrant(a):
+		return a.ToWord() + " " + describeSubject(a.To)
 	}
 	return "from " + client.Name(a.Object.Path()).String() + " to " + client.Name(a.To.Path()).String()
 }

@@ -21,7 +21,7 @@ var tags = regexp.MustCompile(`<[^>]*>`)
 func wantWords(t *testing.T, w *httptest.ResponseRecorder, texts ...string) {
 	t.Helper()
 	_, main, _ := strings.Cut(w.Body.String(), "<main")
-	main = strings.NewReplacer("</td>", " | ", "</th>", " | ", "</dt>", ": ", "</dd>", " ", "</h2>", " ").Replace(main)
+	main = strings.NewReplacer("</td>", " | ", "</th>", " | ", "</dt>", ": ", "</dd>", " ", "</h2>", " ", `<small class="below">`, " ", "</div>", " ", `<a class="button`, ` <a class="button`).Replace(main)
 	words := strings.Join(strings.Fields(html.UnescapeString(tags.ReplaceAllString(main, ""))), " ")
 	for _, text := range texts {
 		if w.Code != http.StatusOK || !strings.Contains(words, text) {
@@ -126,9 +126,6 @@ func TestLongListsAreComplete(t *testing.T) {
 func TestAccessAndChanges(t *testing.T) {
 	t.Parallel()
 	a := tableWithSchemas("", "")
-	a.answers["GET /management/v1/keys"] = `{"keys":[{"name":"etl","principal":"k1","groups":["writer"],"status":"active"},{"name":"gone","status":"revoked"},
-		{"name":"old","principal":"k2","status":"rotated"}]}`
-	a.answers["POST /management/v1/policies/explain"] = `{"allowed":false,"policies":[{"policy":"freeze","effect":"forbid","line":3}]}`
 	const b = `{"kind":"Table","warehouse":"default","namespace":["a"],"name":"b"}`
 	a.answers["GET /management/v1/audit"] = `{"missing":[{"node":"n2","reason":"down"}],"records":[
 		{"event":"outcome","status":403,"operation":"DropTable","principal":"k2","request_id":"r1","error":"Twice","object":` + b + `},
@@ -138,7 +135,6 @@ func TestAccessAndChanges(t *testing.T) {
 		{"event":"outcome","status":409,"action":"CommitTable","principal":"k1","resource":` + b + `},
 		{"event":"outcome","status":200,"operation":"CreateTable","object":{"kind":"Table","namespace":["a","b"],"name":"inner"}},
 		{"event":"outcome","status":204,"operation":"RenameTable","object":{"kind":"Table","namespace":["a"],"name":"old"},"to":` + b + `}]}`
-	wantWords(t, get(t, a, tablePage+"&tab=access"), "Key | Read | Write | Label | Rename | Drop | etl writer | no", "freeze", "old rotated | no")
 	changes := get(t, a, tablePage+"&tab=changes")
 	wantWords(t, changes, "Records of node n2 are missing", "eve | denied |", "CommitTable |", "k1 | conflict |", "RenameTable from a.old to a.b |")
 	wantWords(t, changes, "k2 | done |", "k3 | refused |") // clients choose the ids of their requests
@@ -147,16 +143,11 @@ func TestAccessAndChanges(t *testing.T) {
 		t.Error("a change in a namespace of the same name is shown")
 	}
 
-	a.answers[whoami], a.asked = caller(authz.ActionGetConfig, authz.ActionLoadTable), nil
+	a.answers[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable)
 	reader := get(t, a, tablePage+"&tab=access")
-	wantWords(t, reader, "may read", "may not write", "may not drop", "To see the rights of others")
+	wantWords(t, reader, "may read", "may not write", "may not drop")
 	if strings.Contains(reader.Body.String(), "tab=changes") {
 		t.Error("a reader is offered the changes")
-	}
-	for _, r := range a.asked {
-		if strings.HasPrefix(r.URL.Path, "/management/v1/keys") {
-			t.Error("a reader's page asks for the keys")
-		}
 	}
 }
 

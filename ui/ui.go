@@ -63,6 +63,8 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		for _, kind := range kinds {
 			mux.HandleFunc(kind.path+"/labels", c.page(c.labels))
 			mux.HandleFunc(kind.path+"/drop", c.page(c.drop))
+			mux.HandleFunc(kind.path+"/grant", c.page(c.grant))
+			mux.HandleFunc(kind.path+"/revoke", c.page(c.revoke))
 			if kind.rename != "" {
 				mux.HandleFunc(kind.path+"/rename", c.page(c.rename))
 			}

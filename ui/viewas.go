@@ -7,6 +7,7 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
 )
@@ -30,7 +31,7 @@ func viewedAs(r *http.Request) url.Values {
 // principals lists the keys as which the user can see the catalog.
 func (c *console) principals(r *request) (templ.Component, error) {
 	if table := r.here(); len(table.name) > 0 { // older links ask who may read a table
-		return nil, redirect(table.link(tablePath, table.name) + "&tab=access")
+		return nil, redirect(accessLink(table, client.KindTable))
 	}
 	list := &management.KeyList{}
 	if r.may(authz.ActionListKeys) {

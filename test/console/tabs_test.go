@@ -62,9 +62,8 @@ func (b *browser) useTabs(c *cluster.Cluster) {
 	b.read("renamed\taddress\tshipping")
 	b.look("schemas")
 	b.follow("Access")
-	const cells = `//tr[contains(th, "analyst")]/td`
-	if read, write := b.textOf(cells+"[1]"), b.textOf(cells+"[2]"); !strings.HasPrefix(read, "yes") || write != "no" {
-		b.t.Errorf("the reader's rights are shown as %q and %q", read, write)
+	if level := b.textOf(`//tr[contains(th, "analyst")]/td[2]`); level != "read" {
+		b.t.Errorf("the reader's level is shown as %q", level)
 	}
 	b.look("access")
 	b.follow("History")

@@ -1,0 +1,123 @@
+package ui
+
+import (
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
+)
+
+const (
+	accessTab = "access"
+	// shownHolders is the largest number of rows on a page, and shownOrigins that of the policies or groups in a row.
+	shownHolders, shownOrigins = 32, 4
+)
+
+// use is something that can be done to a table or view, with the right that it needs.
+type use struct {
+	name   string
+	action authz.Action
+}
+
+func usesOf(kind client.Kind) []use {
+	k, write := kinds[kind], authz.ActionCommitTable
+	if kind == client.KindView {
+		write = authz.ActionReplaceView
+	}
+	return []use{{"read", k.load}, {"write", write}, {"label", k.label}, {"rename", k.rename}, {"drop", k.drop}, {"grant", authz.ActionManageGrants}}
+}
+
+// accessLink returns the address of the tab Access of a place.
+func accessLink(at place, kind client.Kind) string {
+	return at.link(kinds[kind].path, at.name) + "&tab=" + accessTab
+}
+
+// accessQuery returns the query for a page of the holders or grants of this page's place.
+func (r *request) accessQuery(at place, rows int) url.Values {
+	query := pathQuery(at)
+	query.Set("page_token", r.FormValue("page"))
+	query.Set("page_size", strconv.Itoa(rows))
+	if len(at.name) > 0 {
+		query.Set("kind", string(r.kind()))
+	}
+	return query
+}
+
+// holdersAt returns as many holders of a place as fit on a page.
+func (r *request) holdersAt(at place) (*management.AccessList, error) {
+	for rows := shownHolders; ; rows /= 2 {
+		list, query, size := &management.AccessList{}, r.accessQuery(at, rows), 0
+		query.Set("name", r.FormValue("name"))
+		err := r.api.Get(r.Context(), warehouseAPI(at, "/access"), query, list)
+		for _, h := range list.Holders {
+			size += 250 + htmlSize(h.Holder.ID, h.Holder.KeyName) + 180*(min(len(h.Groups), shownOrigins)+min(len(h.Policies), shownOrigins)) + grantsSize(h.Grants)
+		}
+		if err != nil || size <= roomForRows || rows == 1 {
+			return list, err
+		}
+	}
+}
+
+// grantsAt returns as many grants on, above and below a place as fit on a page.
+func (r *request) grantsAt(at place) (*management.GrantList, error) {
+	for rows := shownHolders; ; rows /= 2 {
+		list := &management.GrantList{}
+		err := r.api.Get(r.Context(), warehouseAPI(at, "/grants"), r.accessQuery(at, rows), list)
+		if err != nil || 250*len(list.Grants)+grantsSize(list.Grants) <= roomForRows || rows == 1 {
+			return list, err
+		}
+	}
+}
+
+// grantsSize estimates the bytes of grants with their links and buttons.
+func grantsSize(grants []management.Grant) (size int) {
+	for _, g := range grants {
+		size += 250 + 3*len(url.QueryEscape(g.Holder.ID+g.Holder.KeyName+client.Name(g.On.Path).String()))
+	}
+	return size
+}
+
+// showsGrants reports whether the page of a warehouse or namespace lists its grants in place of its holders.
+func (r *request) showsGrants() bool {
+	return r.kind() == client.KindNamespace && r.FormValue("list") == "grants"
+}
+
+func (r *request) accessLists(at place) []tab {
+	link := accessLink(at, client.KindNamespace)
+	return []tab{{"Who has access", link, !r.showsGrants()}, {"All grants in it", link + "&list=grants", r.showsGrants()}}
+}
+
+// placeOf returns the place of a grant, and the kind of its page.
+func placeOf(on management.GrantPlace) (place, client.Kind) {
+	if len(on.Path) == 0 {
+		return place{warehouse: on.Warehouse}, client.KindNamespace
+	}
+	return place{on.Warehouse, on.Path}, client.Kind(on.Kind)
+}
+
+// placeText returns the kind and the name of a place.
+func placeText(at place, kind client.Kind) string {
+	if len(at.name) == 0 {
+		return "warehouse " + at.warehouse
+	}
+	return string(kind) + " " + at.name.String()
+}
+
+// mayOpenKind is mayOpen for a place of any kind.
+func (r *request) mayOpenKind(at place, kind client.Kind) bool {
+	if kind == client.KindNamespace {
+		return r.mayOpen(at)
+	}
+	return r.mayAt(kinds[kind].load, at)
+}
+
+var levelTones = map[string]string{string(authz.LevelRead): "info", string(authz.LevelWrite): "good", string(authz.LevelOwn): "warn"}
+
+// forbidsFirst orders policies for a row that may not have room for all.
+func forbidsFirst(refs []management.PolicyRef) []management.PolicyRef {
+	return slices.SortedStableFunc(slices.Values(refs), func(a, b management.PolicyRef) int { return strings.Compare(a.Effect, b.Effect) })
+}

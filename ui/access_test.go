@@ -1,0 +1,106 @@
+package ui_test
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/long"
+)
+
+const (
+	ordersPage   = "/ui/catalog/table?in=sales&in=eu&in=orders&warehouse=default"
+	ordersAccess = ordersPage + "&tab=access"
+	salesAccess  = "/ui/catalog?in=sales&warehouse=default&tab=access"
+)
+
+func TestAccessShowsLevelsAndOrigins(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	for _, name := range []string{"idle", "Zoe", "gone"} {
+		n.GiveKey(name, "nobody")
+	}
+	n.GiveKey("intern", "analysts")
+	n.grant("read", "group:analysts", "sales")
+	n.grant("own", "key:olga", "sales")
+	n.grant("write", "key:Zoe", "sales", "eu", "orders")
+	n.grant("read", "key:gone")
+	n.grant("read", "user:cert:carl", "sales", "eu", "neighbour")
+	n.RevokeKey("gone")
+	n.PutPolicies("", cedar.DefaultText+`@id("no-interns") forbid (principal == Floeberg::User::"id-intern", action, resource is Floeberg::Table);
+		@id("keep") forbid (principal == Floeberg::User::"id-Zoe", action == Floeberg::Action::"DropTable", resource);
+		@id("guest") @column_mask("{\"id\":\"replace-with-null\"}") permit (principal == Floeberg::User::"cert:gus", action == Floeberg::Action::"LoadTable", resource);`)
+
+	w := n.open("admin", ordersAccess)
+	wantWords(t, w, "Name | Kind | Level | Origin | admin | group | own | policy admin | analysts | group | read | grant read on namespace sales | "+
+		"reader | group | read | policy reader | writer | group | write | policy writer | cert:gus | user | read only some rows or columns | policy guest | admin id-admin | key | own |",
+		"ann id-ann | key | read | member of analysts | gone id-gone | key | the key has ended | grant read on warehouse default | "+
+			"intern id-intern | key | none | member of analysts forbidden by policy no-interns | olga id-olga | key | own | grant own on namespace sales |",
+		"Zoe id-Zoe | key | write without DropTable | grant write on this table Revoke forbidden by policy keep |")
+	wantNoText(t, w, "idle", "auditor", "carl", "Revoke read", "only a part")
+	if got := n.linkTo(w, "namespace sales"); got != salesAccess {
+		t.Errorf("a grant from above leads to %s", got)
+	}
+	// The way to a table is no level on the namespaces above it.
+	wantNoText(t, n.open("admin", salesAccess), "Zoe", "carl")
+	wantWords(t, n.open("admin", salesAccess+"&list=grants"), "cert:carl | user | read | table sales.eu.neighbour Revoke |")
+
+	owner := n.open("olga", ordersAccess)
+	wantWords(t, owner, "Origin | analysts | group | read |", "Zoe id-Zoe | key | write | grant write on this table Revoke |", "you need the right ShowPolicies")
+	wantNoText(t, owner, "id-ann", "intern", "forbidden by", "gus")
+	reader := n.open("ann", ordersAccess)
+	wantWords(t, reader, "may read", "may not grant", "Origin | analysts | group | read | grant read on namespace sales | Only your own grants")
+	wantNoText(t, reader, "olga", "Zoe", "/grant?", "Revoke")
+	for _, query := range []string{"path=payroll", "path=payroll%1Fsalaries&kind=table", "path=nothing"} {
+		apitest.Ask{Method: http.MethodGet, Path: "/management/v1/warehouses/default/access?" + query, As: "ann"}.Want(t, n.h, http.StatusNotFound)
+	}
+	for _, query := range []string{"kind=table", "kind=x", "page_token=*"} {
+		apitest.Ask{Method: http.MethodGet, Path: "/management/v1/warehouses/default/access?" + query}.Want(t, n.h, http.StatusBadRequest)
+	}
+}
+
+func TestAccessShowsNoKeysOfOtherTenants(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.Log.Put(t, state.APIKeyKey(authn.HashKey(apitest.KeyOf("boss"))), &state.APIKey{Id: "id-boss", Name: "boss", Groups: []string{"admin"}, Tenant: "acme"})
+	w := n.open("boss", ordersAccess)
+	wantWords(t, w, "boss id-boss | key | own |")
+	wantNoText(t, w, "id-admin", "id-reader")
+}
+
+func TestAccessListsManyHoldersInParts(t *testing.T) {
+	t.Parallel()
+	n, count := newNode(t), long.Size(60, 2000)
+	var want, got []string
+	for i := range count {
+		want = append(want, fmt.Sprintf("team%04d", i))
+		n.GiveKey(fmt.Sprintf("idle%04d", i), "nobody")
+		n.grant("read", "group:"+want[i], "sales")
+	}
+	for next := salesAccess; next != ""; {
+		w := n.open("admin", next)
+		wantWords(t, w, "The list shows only a part")
+		wantNoText(t, w, "idle")
+		for _, name := range regexp.MustCompile(`<bdi>(team\d+)</bdi> *</th>`).FindAllStringSubmatch(w.Body.String(), -1) {
+			got = append(got, name[1])
+		}
+		if next = ""; strings.Contains(w.Body.String(), ">More<") {
+			next = n.linkTo(w, "More")
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the pages have %v", got)
+	}
+	begun := time.Now()
+	found := n.open("admin", salesAccess+"&name=KEY:")
+	t.Logf("a page that tests %d keys takes %v", count, time.Since(begun))
+	wantWords(t, found, "Origin | admin id-admin | key | own |")
+}

@@ -1,0 +1,113 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+)
+
+// grantRequest returns the request to the API for a form about this page's place. Grants follow names, so it has no UUID.
+func (r *request) grantRequest(at place) management.ChangeGrant {
+	req := management.ChangeGrant{Level: cmp.Or(r.FormValue("level"), string(authz.LevelRead)), Holder: strings.TrimSpace(r.FormValue("holder")), Path: at.name}
+	if len(at.name) > 0 {
+		req.Kind = string(r.kind())
+	}
+	return req
+}
+
+// grant takes the form of the tab Access. It shows the form again if the API refuses.
+func (c *console) grant(r *request) (templ.Component, error) {
+	at, err := r.place(0)
+	if err != nil {
+		return nil, err
+	}
+	back := accessLink(at, r.kind())
+	if r.Method != http.MethodPost {
+		return nil, redirect(back)
+	}
+	var made management.GrantChange
+	switch err := r.api.Post(r.Context(), warehouseAPI(at, "/grants"), r.grantRequest(at), &made); {
+	case statusOf(err) == http.StatusUnauthorized:
+		return nil, err
+	case err != nil:
+		return grantPage(r, &subject{place: at, refusal: messageOf(err)}), nil
+	case made.Unchanged:
+		return afterChange(r, "granted-before", back, made.Warnings)
+	}
+	return afterChange(r, "grant", back, made.Warnings)
+}
+
+// afterChange leads back to a page, or first shows the API's warnings about a change.
+func afterChange(r *request, done, back string, warnings []string) (templ.Component, error) {
+	if len(warnings) == 0 {
+		return nil, redirect(back + "&done=" + done)
+	}
+	return warningsPage(r, editsDone[done], warnings, back), nil
+}
+
+// revokeLink returns the address of the question whether to revoke a grant that the page of a place lists.
+func revokeLink(at place, g *management.Grant) string {
+	on, kind := placeOf(g.On)
+	// Several keys can have one name, so the link has the id.
+	query := url.Values{"level": {g.Level}, "holder": {g.Holder.Kind + ":" + g.Holder.ID}}
+	if g.Holder.KeyName != "" {
+		query.Set("name", g.Holder.KeyName)
+	}
+	if len(on.name) > len(at.name) {
+		query.Set("from", strconv.Itoa(len(at.name)))
+	}
+	return on.link(kinds[kind].path+"/revoke", on.name) + "&" + query.Encode()
+}
+
+// revoke asks whether to revoke a grant, and revokes it. Its object may be gone.
+func (c *console) revoke(r *request) (templ.Component, error) {
+	on, err := r.place(0)
+	if err != nil {
+		return nil, err
+	}
+	req := r.grantRequest(on)
+	if req.Holder == "" {
+		return nil, errNoPage
+	}
+	from, kind, back := on, r.kind(), accessLink(on, r.kind())
+	if levels, err := strconv.Atoi(r.FormValue("from")); err == nil && levels >= 0 && levels < len(on.name) {
+		from, kind = place{on.warehouse, on.name[:levels]}, client.KindNamespace
+		back = accessLink(from, kind) + "&list=grants"
+	}
+	holder := req.Holder
+	if name := r.FormValue("name"); name != "" {
+		holder += " (" + name + ")"
+	}
+	question := fmt.Sprintf("Revoke %s on %s from %s?", req.Level, placeText(on, r.kind()), holder)
+	if r.Method != http.MethodPost {
+		return revokePage(r, question, back, ""), nil
+	}
+	var made management.GrantChange
+	switch err := r.api.Post(r.Context(), warehouseAPI(on, "/grants/revoke"), req, &made); {
+	case statusOf(err) == http.StatusUnauthorized:
+		return nil, err
+	case err != nil:
+		return revokePage(r, question, back, messageOf(err)), nil
+	case !r.mayOpenKind(from, kind):
+		return warningsPage(r, editsDone["revoke"], append(made.Warnings, "you can no longer open the "+placeText(from, kind)), homePath), nil
+	}
+	return afterChange(r, "revoke", back, made.Warnings)
+}
+
+// renameWarnings returns what a rename would change about access by grants.
+func (r *request) renameWarnings(from, to place) ([]string, error) {
+	query, preview := pathQuery(from), &management.RenamePreview{}
+	query.Set("to", strings.Join(to.name, serve.Separator))
+	err := r.api.Get(r.Context(), warehouseAPI(from, "/grants/rename"), query, preview)
+	return preview.Warnings, err
+}
