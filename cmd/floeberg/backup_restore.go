@@ -82,7 +82,7 @@ the warehouse. The restore continues if this command is interrupted.`,
 func (r *remote) printChoices(cmd *cobra.Command, args []string, err error) {
 	line := strings.Join(append([]string{cmd.CommandPath()}, args...), " ")
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if f.Name != "key" { // a secret
+		if f.Name != "key" && f.Name != "cluster-id" { // the key is a secret
 			line += fmt.Sprintf(" --%s=%q", f.Name, f.Value)
 		}
 	})

@@ -61,7 +61,11 @@ func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (
 	case len(found) == 0 || r.ClusterID != "" && !slices.Contains(found, r.ClusterID):
 		return nil, fmt.Errorf("%w: %s has none of cluster %s, only of %q", backup.ErrNoSnapshot, place.Root, cmp.Or(r.ClusterID, own.GetId()), found)
 	case r.ClusterID != "":
-		return planFrom(ctx, place, r.ClusterID, r)
+		p, err := planFrom(ctx, place, r.ClusterID, r)
+		if err != nil {
+			return nil, err
+		}
+		return p, p.checkNoSuccessor(ctx, found)
 	}
 	// The latest cluster comes first, and unrelated ones last.
 	history := append([]string{own.GetId()}, own.GetPredecessors()...)
@@ -87,7 +91,7 @@ func newPlan(ctx context.Context, place *Place, own *state.Cluster, r Request) (
 		if failed == nil {
 			about = p.snapshot.Summary()
 		}
-		choices = append(choices, fmt.Sprintf("--cluster-id=%s (%s)", id, about))
+		choices = append(choices, choice(id, about))
 		if clear && r.ToIndex == 0 && r.ToTime.IsZero() {
 			break // the newest state is that of the latest cluster
 		}
