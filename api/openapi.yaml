@@ -381,6 +381,16 @@ operations:
     description: Only this answer has the secret. A retry with the same Idempotency-Key gets a 409 that names the new key.
     body: CreateKey
     answer: { schema: NewKey, description: The key. }
+  PATCH /management/v1/keys/{key}:
+    id: updateKey
+    tag: keys
+    summary: Change the groups of an API key
+    description: |
+      The change applies on all nodes as soon as the request is answered, also to the key's tokens and to the other valid keys of
+      its principal. Without `force` the request fails if it shortens the time for which an admin has a key.
+    body: UpdateKey
+    answer: { schema: UpdatedKey, description: The changed key. }
+    errors: { 409: keyRefused }
   POST /management/v1/keys/{key}/revoke:
     id: revokeKey
     tag: keys
@@ -983,7 +993,7 @@ components:
       name: key
       in: path
       required: true
-      description: An API key's id; never its secret.
+      description: An API key's id or name; never its secret. A name that stands for several keys is refused with their ids.
       example: key-0123456789abcdef
       schema: { type: string, minLength: 1 }
     backup:
@@ -1127,8 +1137,8 @@ components:
       content: *error
     keyRefused:
       description: |
-        Nothing was changed, because nobody could manage keys any more, or the key has ended or was rotated before. The message
-        has the reason.
+        Nothing was changed, because nobody could manage keys any more, the key has ended or was rotated before, or several keys
+        have the name. The message has the reason.
       content: *error
     secretsRefused:
       description: Nothing was changed. No secret key is set, some nodes lack it, or some secrets can't be decrypted. The message has the reason and the next step.

@@ -419,6 +419,7 @@ func TestTenantsManageTheirOwn(t *testing.T) {
 		for _, a := range []apitest.Ask{
 			{Method: "POST", Path: "/management/v1/keys/id-NS/revoke"}, {Method: "POST", Path: "/management/v1/keys/id-NS/revoke?force=true"},
 			{Method: "POST", Path: "/management/v1/keys/id-NS/rotate", Body: `{}`}, {Method: "POST", Path: "/management/v1/keys/id-NS-manager/revoke"},
+			{Method: "POST", Path: "/management/v1/keys/NS/revoke"}, {Method: "PATCH", Path: "/management/v1/keys/NS-manager", Body: `{"groups":["managers"]}`},
 			// Whose key it is and what that may do.
 			{Method: "POST", Path: "/management/v1/policies/explain?warehouse=" + warehouseOf[me], Body: `{"principal":{"id":"id-NS"},"action":"LoadTable",
 				"resource":{"type":"Table","warehouse":"` + warehouseOf[me] + `","namespace":["x"],"name":"t"}}`},

@@ -56,7 +56,7 @@ type KeyList struct {
 // CreateKey is a request for a new key.
 type CreateKey struct {
 	Name             string   `json:"name" schema:"maxLength: 128, minLength: 1"`
-	Groups           []string `json:"groups" schema:"items: {maxLength: 128, minLength: 1}, maxItems: 32, minItems: 1"`
+	Groups           []string `json:"groups,omitempty" schema:"items: {maxLength: 128, minLength: 1}, maxItems: 32" doc:"Without a group, the key has no rights until it gets a grant."`
 	Tenant           *string  `json:"tenant,omitempty"`
 	ExpiresInSeconds *int64   `json:"expires_in_seconds,omitempty" schema:"maximum: 3153600000, minimum: 1" doc:"Lifetime of the key. Null is unlimited."`
 	Force            bool     `json:"force,omitempty" doc:"Accept names of groups that look misspelled."`
@@ -71,16 +71,18 @@ type RotateKey struct {
 
 func (a *api) keyRoutes() []serve.Route {
 	change := serve.Route{Method: http.MethodPost, Action: authz.ActionManageKeys, Resource: onCluster, Change: true}
-	create, revoke, rotate := change, change, change
+	create, update, revoke, rotate := change, change, change, change
 	create.Path, create.Body, create.Handle = pathKeys, true, a.createKey
+	update.Method, update.Path, update.Body, update.Handle = http.MethodPatch, pathKey, true, a.updateKey
 	revoke.Path, revoke.Query, revoke.Handle = pathKey+"/revoke", []string{"force"}, a.revokeKey
 	rotate.Path, rotate.Body, rotate.Handle = pathKey+"/rotate", true, a.rotateKey
 	create.Operation, create.Targets = "CreateKey", createdKey
+	update.Operation, update.Targets = "UpdateKey", keyInPath
 	revoke.Operation, revoke.Targets = "RevokeKey", keyInPath
 	rotate.Operation, rotate.Targets = "RotateKey", keyInPath
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathKeys, Action: authz.ActionListKeys, Resource: onCluster, Query: append([]string{"created_by"}, pageQuery...), Handle: a.listAPIKeys},
-		create, revoke, rotate,
+		create, update, revoke, rotate,
 	}
 }
 

@@ -103,7 +103,6 @@ func TestRefusedKeys(t *testing.T) {
 	for body, says := range map[string]string{
 		``:                               "empty",
 		`{"groups":["reader"]}`:          "name",
-		`{"name":"k"}`:                   "groups",
 		`{"name":"k","groups":"reader"}`: "array",
 		`{"name":"k","groups":["reader","Writer"]}`:                  "writer",
 		`{"name":"k","groups":["reader"],"expires_in_seconds":0}`:    "expires_in_seconds",

@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // ExplainPolicies is a request to explain a decision by the active policies.
@@ -25,7 +26,7 @@ type ExplainPolicies struct {
 
 // PolicyPrincipal is the principal of the request to explain.
 type PolicyPrincipal struct {
-	ID     string    `json:"id" schema:"minLength: 1"`
+	ID     string    `json:"id" schema:"minLength: 1" doc:"The id of a principal, or the name or id of an API key."`
 	Name   string    `json:"name,omitempty"`
 	Tenant string    `json:"tenant,omitempty"`
 	Groups []*string `json:"groups" required:"false" nullable:"true" doc:"Null takes the groups, the name and the tenant of the principal's API key."`
@@ -195,20 +196,9 @@ func (a *api) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
-	if body.Principal.Groups == nil && !strings.HasPrefix(body.Principal.ID, authz.TrinoPrefix) { // Trino's users have no keys.
-		if body.Principal.Name != "" || body.Principal.Tenant != "" {
-			return nil, jsonbody.Fault("principal.groups", "is missing: name and tenant are given")
-		}
-		// The answer reveals the owner and the groups of a key, so it requires the right to
-		// list keys.
-		if err := c.Authorize(ctx, authz.ActionListKeys, onCluster(c)); err != nil {
-			return nil, err
-		}
-		asked := q.Principal
-		if q.Principal, err = a.Policies.Holder(ctx, c.Read, c.Principal, body.Principal.ID); err != nil {
-			return nil, err
-		}
-		q.Principal.Proof, q.Principal.Type = asked.Proof, asked.Type
+	described := body.Principal.Groups != nil || strings.HasPrefix(body.Principal.ID, authz.TrinoPrefix) // Trino's users have no keys.
+	if q.Principal, err = a.explained(ctx, c, q.Principal, described); err != nil {
+		return nil, err
 	}
 	e, err := a.Policies.Explain(ctx, c.Read, q)
 	if err != nil {
@@ -219,6 +209,35 @@ func (a *api) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply,
 		return nil, err
 	}
 	return serve.JSON(e.Index, shown)
+}
+
+// explained completes the principal of an explanation by its API key. A principal that is described with its groups
+// needs no key, and takes only the id and the name from one. A key's groups and ids need the right to list keys.
+func (a *api) explained(ctx context.Context, c *serve.Call, asked authz.Principal, described bool) (authz.Principal, error) {
+	switch {
+	case described && (asked.Type == authz.TypeUser || !c.Sees(ctx, authz.ActionListKeys, onCluster(c))):
+		return asked, nil
+	case described:
+	case asked.Name != "" || asked.Tenant != "":
+		return asked, jsonbody.Fault("principal.groups", "is missing: name and tenant are given")
+	default:
+		if err := c.Authorize(ctx, authz.ActionListKeys, onCluster(c)); err != nil {
+			return asked, err
+		}
+	}
+	found, err := a.Keys.Principal(ctx, c.Read, c.Principal, asked.ID)
+	switch missing := ledger.KindOf(err) == ledger.KindNoSuchKey; {
+	case missing && described:
+		return asked, nil
+	case missing:
+		return asked, serve.BadRequest("No API key belongs to %q: check the name or id with floeberg key list, or name its groups in the request", ledger.Brief(asked.ID))
+	case err != nil:
+		return asked, err
+	case !described:
+		asked.Groups, asked.Tenant = found.Groups, found.Tenant
+	}
+	asked.ID, asked.Name = found.ID, cmp.Or(asked.Name, found.Name)
+	return asked, nil
 }
 
 func explanationOf(e *policy.Explanation) PolicyExplanation {

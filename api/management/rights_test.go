@@ -38,6 +38,7 @@ func TestRights(t *testing.T) {
 		{apitest.Ask{Method: "POST", Path: grants + "/revoke", Body: `{"level":"read","holder":"group:g"}`}, admin},
 		{apitest.Ask{Method: "GET", Path: keys}, auditor},
 		{apitest.Ask{Method: "POST", Path: keys, Body: `{"name":"k","groups":["reader"]}`}, admin},
+		{apitest.Ask{Method: "PATCH", Path: keys + "/outsider", Body: `{"groups":["others"]}`}, admin},
 		{apitest.Ask{Method: "POST", Path: keys + "/id-outsider/rotate", Body: `{"overlap_seconds":60}`}, admin},
 		{apitest.Ask{Method: "POST", Path: keys + "/id-outsider/revoke"}, admin},
 	} {

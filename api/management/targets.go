@@ -44,13 +44,15 @@ func createdKey(c *serve.Call) []serve.Target {
 	return target(audit.Resource{Kind: audit.KindKey, Name: c.NameInBody()})
 }
 
-// keyInPath records only text that has the form of an id: a client may send the key itself by mistake.
+// keyInPath records an id, or a name that is too short to be a secret: a client may send the key itself by mistake.
 func keyInPath(c *serve.Call) []serve.Target {
-	id := c.Param("key")
-	if len(id) >= authn.MinKeyBytes && !authn.IsKeyID(id) {
-		id = ""
+	key := audit.Resource{Kind: audit.KindKey}
+	if text := c.Param("key"); authn.IsKeyID(text) {
+		key.ID = text
+	} else if len(text) < authn.MinKeyBytes {
+		key.Name = text
 	}
-	return target(audit.Resource{Kind: audit.KindKey, ID: id})
+	return target(key)
 }
 
 // gossipKey records the id of a key, never the key. Other text may be a mistyped key.

@@ -82,7 +82,7 @@ func asHolder(p authz.Principal) string {
 	switch {
 	case p.KeyID == "":
 		return "user:" + p.ID
-	case authn.IsKeyID(p.Name):
+	case authn.IsID(p.Name):
 		return "key:" + p.KeyID
 	}
 	return "key:" + p.Name

@@ -23,6 +23,8 @@ type Ledger interface {
 	AwaitAcknowledged(ctx context.Context)
 	// View returns the state as current as asked for.
 	View(ctx context.Context, read ledger.Read) (*state.View, error)
+	// NowMs returns the replicated time.
+	NowMs() uint64
 }
 
 // acceptsOldState reports whether the call is a bounded or stale read.

@@ -1,11 +1,14 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"slices"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -40,8 +43,38 @@ func (c *Call) viewAs(ctx context.Context) error {
 	if err := c.Authorize(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet}); err != nil {
 		return err
 	}
-	c.authorizer = jointAuthorizer{c.authorizer, other}
+	if other, err = c.withKey(ctx, other, len(described) == 1); err != nil {
+		return err
+	}
+	c.authorizer, c.viewedAs = jointAuthorizer{c.authorizer, other}, other.ID
 	return nil
+}
+
+// withKey replaces the name or id of an API key by the id of its principal, if the caller may list keys. If the
+// header has only the id, the key also gives the groups and the tenant.
+func (c *Call) withKey(ctx context.Context, other authz.Principal, onlyID bool) (authz.Principal, error) {
+	l := c.server.opts.Ledger
+	if l == nil || other.Type == authz.TypeUser || !c.Sees(ctx, authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster}) {
+		return other, nil
+	}
+	read := c.Read
+	if c.Route.Operates { // It must work without a leader.
+		read = ledger.Read{Consistency: cluster.Stale}
+	}
+	v, err := l.View(ctx, read)
+	if err != nil {
+		return other, err
+	}
+	defer v.Close()
+	found, err := identity.FindPrincipal(v, c.Principal, other.ID, max(l.NowMs(), v.TimeMs))
+	switch {
+	case ledger.KindOf(err) == ledger.KindNoSuchKey:
+		return other, nil
+	case err != nil || onlyID:
+		return found, err
+	}
+	other.ID, other.Name = found.ID, cmp.Or(other.Name, found.Name)
+	return other, nil
 }
 
 // Holders returns the holders of the caller's own grants. In a view as another principal there are none.

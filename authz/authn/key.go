@@ -70,3 +70,10 @@ func IsKeyID(text string) bool {
 	raw, err := hex.DecodeString(digits)
 	return ok && err == nil && len(raw) == keyIDBytes
 }
+
+// IsID reports whether text has the form of the id of a key or of another principal. Such a text never stands for
+// a name, because the creator of a key chooses its name freely.
+func IsID(text string) bool {
+	source, _, found := strings.Cut(text, ":")
+	return IsKeyID(text) || text == AnonymousID || found && (source == "oidc" || source == "cert" || source == "trino")
+}

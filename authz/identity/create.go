@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/authz"
@@ -37,8 +38,14 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 		return nil, err
 	}
 	secret := k.mint()
+	if len(groups) == 0 {
+		warnings = append(warnings, "the key has no rights yet; give it some with: floeberg grant read NAMESPACE --to key:"+plainName(q.Name, secret))
+	}
 	made := &Minted{Secret: secret, Warnings: warnings}
 	_, err = k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
+		if err := checkGroupless(p.View, groups); err != nil {
+			return err
+		}
 		now := k.now(p.View)
 		rec := &state.APIKey{
 			Id: authn.KeyID(secret), Name: q.Name, Groups: groups, Tenant: q.Tenant, CreatedMs: now, ExpiresMs: endOf(now, q.Lifetime), Creator: creatorRecord(by),
@@ -108,10 +115,15 @@ func checkNew(q NewKey) (groups, warnings []string, err error) {
 	if err := checkLifetime(q.Lifetime); err != nil {
 		return nil, nil, err
 	}
-	if len(q.Groups) == 0 || len(q.Groups) > maxGroups {
-		return nil, nil, invalid("groups must name 1 to %d groups, not %d", maxGroups, len(q.Groups))
+	if len(q.Groups) > maxGroups {
+		return nil, nil, tooManyGroups(q.Groups)
 	}
-	for _, group := range q.Groups {
+	return checkGroups(q.Groups, nil, q.Force)
+}
+
+// checkGroups returns the groups of a key without duplicates. It accepts those that the key already has.
+func checkGroups(given, old []string, force bool) (groups, warnings []string, err error) {
+	for _, group := range given {
 		if slices.Contains(groups, group) {
 			continue
 		}
@@ -119,13 +131,28 @@ func checkNew(q NewKey) (groups, warnings []string, err error) {
 			return nil, nil, err
 		}
 		groups = append(groups, group)
-		if slices.Contains(authz.BuiltInGroups, group) {
+		if slices.Contains(authz.BuiltInGroups, group) || slices.Contains(old, group) {
 			continue
 		}
-		if similar := similarGroup(group); similar != "" && !q.Force {
+		if similar := similarGroup(group); similar != "" && !force {
 			return nil, nil, invalid("group %q is not built in; did you mean %q? If not, repeat the request with force", group, similar)
 		}
-		warnings = append(warnings, fmt.Sprintf("group %s is not built in: it has only the rights that policies give it", group))
+		warnings = append(warnings, fmt.Sprintf("group %s is not built in: it has only the rights that grants and policies give it", group))
+	}
+	if len(groups) > maxGroups {
+		return nil, nil, tooManyGroups(groups)
 	}
 	return groups, warnings, nil
+}
+
+func tooManyGroups(groups []string) error {
+	return invalid("a key can have at most %d groups, not %d", maxGroups, len(groups))
+}
+
+// plainName returns the name of a key for a command line, or its id if a shell would need quotes.
+func plainName(name, secret string) string {
+	if checkWord("name", name) != nil || strings.Contains(name, " ") || authn.IsID(name) {
+		return authn.KeyID(secret)
+	}
+	return name
 }

@@ -1,4 +1,4 @@
-// Package identity creates, lists, rotates and revokes API keys. They are part of the
+// Package identity creates, lists, updates, rotates and revokes API keys. They are part of the
 // replicated state, so a change is effective on every node from one log index on.
 package identity
 
@@ -169,23 +169,6 @@ func find(v *state.View, by authz.Principal, id string) (*stored, error) {
 
 func noSuchKey(id string) error {
 	return ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist: %s; floeberg key list shows the names and ids", ledger.Brief(id))
-}
-
-// checkRights refuses to create, rotate or revoke a key that has more rights than the
-// caller.
-func checkRights(by authz.Principal, groups []string, tenant string) error {
-	if !by.Knows(tenant) {
-		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: members of tenant %s manage only that tenant's keys", by.Tenant)
-	}
-	if slices.Contains(by.Groups, authz.GroupAdmin) {
-		return nil
-	}
-	for _, group := range groups {
-		if !slices.Contains(by.Groups, group) {
-			return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only members of group %s and admins manage keys of that group", group)
-		}
-	}
-	return nil
 }
 
 // put adds the writes of a key to a plan, and an event.

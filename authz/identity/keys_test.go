@@ -277,7 +277,6 @@ func TestWhatAKeyCanHave(t *testing.T) {
 		"a name that is bent":  {Name: "a\u202Eb", Groups: reader},
 		"an invisible name":    {Name: "a\u200Bb", Groups: reader},
 		"a name with a border": {Name: " a", Groups: reader},
-		"no group":             {Name: "k"},
 		"an empty group":       {Name: "k", Groups: []string{""}},
 		"a long group":         {Name: "k", Groups: []string{long}},
 		"too many groups":      {Name: "k", Groups: many},

@@ -2,6 +2,7 @@ package identity
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,10 +49,67 @@ func HasValidKey(v *state.View, by authz.Principal, principal string, nowMs uint
 	return slices.ContainsFunc(all, func(rec *state.APIKey) bool { return rec.PrincipalID() == principal && IsValid(rec, nowMs) }), err
 }
 
-// named returns the keys that a name stands for, the current one first. They belong to one principal. Anybody who
-// creates a key chooses its name, so a text with the form of an id is never a name.
+// FindPrincipal returns the principal of the key that FindKey finds.
+func FindPrincipal(v *state.View, by authz.Principal, nameOrID string, nowMs uint64) (authz.Principal, error) {
+	rec, err := FindKey(v, by, nameOrID, nowMs)
+	if err != nil {
+		return authz.Principal{}, err
+	}
+	return authz.Principal{ID: rec.PrincipalID(), Name: rec.Name, Tenant: rec.Tenant, Groups: rec.Groups, Proof: authz.ProofKey, Type: authz.TypeService}, nil
+}
+
+// Principal is FindPrincipal in the state of a read.
+func (k *Keys) Principal(ctx context.Context, read ledger.Read, by authz.Principal, nameOrID string) (authz.Principal, error) {
+	v, err := k.ledger.View(ctx, read)
+	if err != nil {
+		return authz.Principal{}, err
+	}
+	defer v.Close()
+	return FindPrincipal(v, by, nameOrID, k.now(v))
+}
+
+// findToChange returns the key with an id, or the keys that a name stands for. The id of a principal is not enough:
+// it is the id of a deleted key, and a late request about that key must not change its successor.
+func findToChange(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint64) ([]*stored, error) {
+	if key, err := find(p.View, by, nameOrID); err == nil {
+		return []*stored{key}, nil
+	} else if ledger.KindOf(err) != ledger.KindNoSuchKey {
+		return nil, err
+	}
+	all, err := visibleKeys(p.View, by)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := named(all, nameOrID, nowMs)
+	if err != nil {
+		return nil, err
+	}
+	// The name may stand for another key in a newer state.
+	if _, err := p.RequireUnchanged(state.KeysChangedKey()); err != nil {
+		return nil, err
+	}
+	return findEach(p.View, by, keys)
+}
+
+func findEach(v *state.View, by authz.Principal, records []*state.APIKey) (keys []*stored, _ error) {
+	for _, rec := range records {
+		key, err := find(v, by, rec.Id)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, key)
+	}
+	return keys, nil
+}
+
+// answerWith returns the answer that leads a repeat to the same key.
+func answerWith(key *stored) *state.Answer {
+	return &state.Answer{Outcome: &state.Answer_KeyId{KeyId: key.Id}}
+}
+
+// named returns the keys that a name stands for, the current one first. They belong to one principal.
 func named(all []*state.APIKey, name string, nowMs uint64) ([]*state.APIKey, error) {
-	if authn.IsKeyID(name) {
+	if authn.IsID(name) {
 		return nil, noSuchKey(name)
 	}
 	keys := matching(all, nowMs, func(rec *state.APIKey) bool { return rec.Name == name })

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -82,9 +83,61 @@ func TestNameNeverPassesForAnID(t *testing.T) {
 	first := v.create(readerKey("etl"))
 	v.create(readerKey(first.ID))
 	v.create(readerKey(unused))
+	v.create(readerKey("oidc:https://id.example#ann"))
 	v.wantResolved(admin, first.ID, first.ID)
-	for _, text := range []string{unused, ""} {
+	for _, text := range []string{unused, "oidc:https://id.example#ann", ""} {
 		_, err := v.resolve(admin, text)
 		checkRefusal(t, err, ledger.KindNoSuchKey, text)
 	}
+}
+
+func TestChangesByName(t *testing.T) {
+	t.Parallel()
+	v := newHarness(t)
+	first := v.create(readerKey("etl"))
+	second := v.rotate("etl", time.Hour)
+	if third := v.rotate("etl", 0); third.Replaced.ID != second.ID {
+		t.Errorf("%s was rotated, want the current key %s", third.Replaced.ID, second.ID)
+	}
+	_, err := v.Revoke(t.Context(), change(), admin, "etl", false)
+	checkRefusal(t, err, ledger.KindKeyRefused, first.ID)
+	v.revoke(first.ID)
+	for range 2 {
+		if got := v.revoke("etl"); got.Status != identity.Revoked || got.ID == first.ID || got.ID == second.ID {
+			t.Errorf("got %+v", got)
+		}
+	}
+}
+
+func TestRepeatChangesNoOtherKeyOfTheName(t *testing.T) {
+	t.Parallel()
+	v := newHarness(t)
+	first := v.create(readerKey("etl"))
+	update, revoke := idempotentChange(newKey()), idempotentChange(newKey())
+	var later *identity.Minted
+	for range 2 {
+		if got, err := v.Update(t.Context(), update, admin, "etl", only("writer")); err != nil || got.ID != first.ID {
+			t.Errorf("update: %+v, %v", got, err)
+		}
+		if got, err := v.Revoke(t.Context(), revoke, admin, "etl", false); err != nil || got.ID != first.ID {
+			t.Errorf("revoke: %+v, %v", got, err)
+		}
+		if later == nil {
+			later = v.create(readerKey("etl"))
+		}
+	}
+	v.wantGroups(later.Secret, "reader")
+}
+
+// The first key of a principal is deleted some time after its rotation.
+func TestIDOfADeletedKey(t *testing.T) {
+	t.Parallel()
+	v := newHarness(t)
+	const deleted = "key-0123456789abcdef"
+	hash := authn.HashKey("the second key")
+	v.site.Log.Put(t, state.APIKeyKey(hash), &state.APIKey{Id: "id-second", Principal: deleted, Name: "etl", Groups: []string{"reader"}})
+	v.site.Log.Put(t, state.KeyIDKey("id-second"), &state.KeyEntry{Hash: hash})
+	v.wantResolved(admin, deleted, "id-second")
+	_, err := v.Revoke(t.Context(), change(), admin, deleted, false)
+	checkRefusal(t, err, ledger.KindNoSuchKey, deleted)
 }

@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -12,25 +13,26 @@ import (
 )
 
 // Revoke revokes a key: after the response, no node accepts it. A key that has ended stays
-// as it is. Unless forced, Revoke refuses if the last admin key would end earlier.
-func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal, id string, force bool) (*Key, error) {
+// as it is. Unless forced, Revoke refuses if the last admin key would end earlier. It also refuses
+// the name of several valid keys: the caller may mean either key of a rotation.
+func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, force bool) (*Key, error) {
 	var after Key
 	res, err := k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
-		key, err := find(p.View, by, id)
+		now := k.now(p.View)
+		key, err := keyToRevoke(p, by, nameOrID, now)
 		if err != nil {
 			return err
 		}
-		if err := checkRights(by, key.Groups, key.Tenant); err != nil {
-			return err
-		}
 		p.Require(command.KeyUnchanged(state.APIKeyKey(key.hash), key.revision))
-		now := k.now(p.View)
+		if key.Id != nameOrID {
+			p.Answer = answerWith(key)
+		}
 		p.OnApplied(func(res ledger.Result) { after = key.describe(by, now, res.Index) })
 		if p.Nothing = !IsValid(key.APIKey, now); p.Nothing {
 			return nil
 		}
 		if !force {
-			if err := keepAdmin(p, now, key.APIKey, nil); err != nil {
+			if err := keepAdmin(p, now, nil, key); err != nil {
 				return err
 			}
 		}
@@ -41,18 +43,38 @@ func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal,
 		return nil, err
 	}
 	if res.Answer != nil { // a repeat
-		return k.Get(ctx, ledger.Read{}, by, id)
+		return k.Get(ctx, ledger.Read{}, by, cmp.Or(res.Answer.GetKeyId(), nameOrID))
 	}
 	return &after, nil
 }
 
-// keepAdmin refuses to end a key, or to replace it with another one, if the last admin key
+func keyToRevoke(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint64) (*stored, error) {
+	keys, err := findToChange(p, by, nameOrID, nowMs)
+	if err != nil {
+		return nil, err
+	}
+	key := keys[0]
+	if len(keys) > 1 && IsValid(key.APIKey, nowMs) {
+		records := make([]*state.APIKey, len(keys))
+		for i, one := range keys {
+			records[i] = one.APIKey
+		}
+		return nil, ambiguous(records)
+	}
+	if key.Creator != nil && key.Creator.Principal == by.ID { // It has seen the secret, and may have lost it.
+		return key, checkRights(by, key.Groups, key.Tenant)
+	}
+	return key, checkTakeover(p, by, key.APIKey)
+}
+
+// keepAdmin refuses to take keys from the admins, or to replace them with another one, if the last admin key
 // would end earlier. The plan applies only if no key changes before.
-func keepAdmin(p *ledger.Plan, nowMs uint64, ending, replacement *state.APIKey) error {
+func keepAdmin(p *ledger.Plan, nowMs uint64, replacement *state.APIKey, keys ...*stored) error {
+	ending := slices.MaxFunc(keys, func(a, b *stored) int { return cmp.Compare(end(a.APIKey), end(b.APIKey)) }).APIKey
 	if !slices.Contains(ending.Groups, authz.GroupAdmin) {
 		return nil
 	}
-	rest, err := lastAdminEnd(p.View, nowMs, ending.Id)
+	rest, err := lastAdminEnd(p.View, nowMs, keys...)
 	if err != nil {
 		return err
 	}
@@ -78,14 +100,16 @@ func end(rec *state.APIKey) uint64 {
 	return math.MaxUint64
 }
 
-// lastAdminEnd returns when the last valid admin key ends, without regard to one of them.
+// lastAdminEnd returns when the last valid admin key ends, without regard to some of them.
 // It returns 0 if there is none.
-func lastAdminEnd(v *state.View, nowMs uint64, except string) (last uint64, err error) {
+func lastAdminEnd(v *state.View, nowMs uint64, except ...*stored) (last uint64, err error) {
 	for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {
 		if err != nil {
 			return 0, ledger.Unreadable(err)
 		}
-		if rec := e.Record; rec.Id != except && IsValid(rec, nowMs) && slices.Contains(rec.Groups, authz.GroupAdmin) {
+		rec := e.Record
+		excepted := slices.ContainsFunc(except, func(key *stored) bool { return key.Id == rec.Id })
+		if !excepted && IsValid(rec, nowMs) && slices.Contains(rec.Groups, authz.GroupAdmin) {
 			last = max(last, end(rec))
 		}
 	}
@@ -94,6 +118,6 @@ func lastAdminEnd(v *state.View, nowMs uint64, except string) (last uint64, err 
 
 // HasAdmin reports whether any admin key is valid at a time.
 func HasAdmin(v *state.View, nowMs uint64) (bool, error) {
-	last, err := lastAdminEnd(v, max(nowMs, v.TimeMs), "")
+	last, err := lastAdminEnd(v, max(nowMs, v.TimeMs))
 	return last != 0, err
 }

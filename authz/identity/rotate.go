@@ -23,7 +23,7 @@ type Rotation struct {
 
 // Rotate creates a new key for a key's principal, with the same rights, and ends the old
 // one after the overlap. Repeats are refused as by Create.
-func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal, id string, q Rotation) (*Minted, error) {
+func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, q Rotation) (*Minted, error) {
 	if q.Overlap < 0 || q.Overlap > maxOverlap {
 		return nil, invalid("the overlap must be 0 to %d days", int(maxOverlap/(24*time.Hour)))
 	}
@@ -35,19 +35,20 @@ func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal,
 	secret := k.mint()
 	made := &Minted{Secret: secret}
 	_, err := k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
-		old, err := find(p.View, by, id)
+		now := k.now(p.View)
+		keys, err := findToChange(p, by, nameOrID, now)
 		if err != nil {
 			return err
 		}
-		now := k.now(p.View)
-		if err := checkRotation(by, old.APIKey, now); err != nil {
+		old := keys[0]
+		if err := checkRotation(p, by, old.APIKey, now); err != nil {
 			return err
 		}
 		next := successor(old.APIKey, secret, now, q.Lifetime)
 		next.Creator = creatorRecord(by)
 		p.Require(command.KeyUnchanged(state.APIKeyKey(old.hash), old.revision))
 		if !q.Force {
-			if err := keepAdmin(p, now, old.APIKey, next); err != nil {
+			if err := keepAdmin(p, now, next, old); err != nil {
 				return err
 			}
 		}
@@ -71,8 +72,8 @@ func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal,
 	return made, nil
 }
 
-func checkRotation(by authz.Principal, rec *state.APIKey, nowMs uint64) error {
-	if err := checkRights(by, rec.Groups, rec.Tenant); err != nil {
+func checkRotation(p *ledger.Plan, by authz.Principal, rec *state.APIKey, nowMs uint64) error {
+	if err := checkTakeover(p, by, rec); err != nil {
 		return err
 	}
 	switch {

@@ -73,25 +73,3 @@ func inForce(v *state.View, scope string) (*cedar.Set, *uint64, error) {
 	}
 	return set, &number, nil
 }
-
-// Holder returns the principal with an id, as described by one of its API keys. A principal
-// with a tenant finds only that tenant's principals.
-func (p *Policies) Holder(ctx context.Context, read ledger.Read, by authz.Principal, id string) (authz.Principal, error) {
-	v, err := p.ledger.View(ctx, read)
-	if err != nil {
-		return authz.Principal{}, err
-	}
-	defer v.Close()
-	for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {
-		if err != nil {
-			return authz.Principal{}, ledger.Unreadable(err)
-		}
-		if key := e.Record; by.Knows(key.GetTenant()) && (key.PrincipalID() == id || key.GetId() == id) {
-			return authz.Principal{
-				ID: key.PrincipalID(), Name: key.GetName(), Tenant: key.GetTenant(), Groups: key.GetGroups(),
-				Proof: authz.ProofKey, Type: authz.TypeService,
-			}, nil
-		}
-	}
-	return authz.Principal{}, ledger.Refuse(ledger.KindInvalid, "No API key belongs to %q: name its groups in the request", ledger.Brief(id))
-}

@@ -53,7 +53,7 @@ func argumentSources(path string) []source {
 		return []source{warehouses}
 	case "cluster remove", "cluster promote", "cluster demote", "cluster transfer":
 		return []source{nodes}
-	case "key rotate", "key revoke":
+	case "key update", "key rotate", "key revoke":
 		return []source{keyIDs}
 	case "backup show", "backup verify", "backup restore":
 		return []source{backupIDs}
@@ -69,7 +69,7 @@ func argumentSources(path string) []source {
 func flagSources() map[string]source {
 	return map[string]source{
 		"warehouse": warehouses, "namespace": names(client.KindNamespace), "node": nodes, "principal": principals,
-		"created-by": principals, "action": actions, "except-action": actions, "resource": resources,
+		"created-by": principals, "by": principals, "action": actions, "except-action": actions, "resource": resources,
 		"event": fixed(audit.EventNames()...), "column": fixed(),
 		"decision": fixed("allow", "deny"), "group": fixed("admin", "writer", "reader", "auditor", "trusted-engine"),
 		"delegation": fixed("vended-credentials", "remote-signing", "none"),

@@ -116,12 +116,12 @@ func nodes(cmd *cobra.Command, _ string) []choice {
 	})
 }
 
-// keyIDs completes the keys that can still be rotated or revoked.
+// keyIDs completes the ids and names of the keys that can still be changed.
 func keyIDs(cmd *cobra.Command, _ string) []choice {
 	return listed(cmd, keysPath, func(page *management.KeyList) (choices []choice, _ string) {
 		for _, k := range page.Keys {
 			if k.RevokedAt == nil {
-				choices = append(choices, choice{word: k.ID, description: k.Name})
+				choices = append(choices, choice{word: k.ID, description: k.Name}, choice{word: k.Name})
 			}
 		}
 		return choices, page.NextPageToken

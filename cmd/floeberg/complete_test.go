@@ -82,6 +82,7 @@ func TestCompletionOfNames(t *testing.T) {
 		{"cluster demote ", "n1", true},
 		{"log-level --node ", "n1", true},
 		{"key revoke " + key.ID[:12], key.ID, true},
+		{"key update et", "etl", true},
 		{"key revoke " + revoked.ID[:12], "", true},
 		{"audit list --principal " + revoked.ID[:12], revoked.ID, true},
 		{"audit list --resource sales.l", "sales.latest", true},

@@ -17,40 +17,41 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-const keysPath = "/management/v1/keys"
+const (
+	keysPath = "/management/v1/keys"
+	keyArg   = "a key's name or id"
+)
 
 func keyCommand() *cobra.Command {
-	cmd, connect := remoteCommand("key", "Create, list, rotate and revoke API keys", `A key is shown only once, when it is created: the cluster stores its hash. Commands refer
-to a key by its id, which is not secret. Its groups determine its rights: a new cluster
-has policies for the groups admin, writer, reader, auditor and trusted-engine.`)
-	cmd.AddCommand(keyCreateCommand(connect), keyListCommand(connect), keyRevokeCommand(connect), keyRotateCommand(connect))
+	cmd, connect := remoteCommand("key", "Create, list, update, rotate and revoke API keys", `A key is shown only once, when it is created: the cluster stores its hash. Commands refer
+to a key by its name or its id, which are not secret. Its groups and its grants determine its
+rights: a new cluster has policies for the groups admin, writer, reader, auditor and
+trusted-engine.`)
+	cmd.AddCommand(keyCreateCommand(connect), keyListCommand(connect), keyUpdateCommand(connect), keyRevokeCommand(connect), keyRotateCommand(connect))
 	return cmd
 }
 
 func keyCreateCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "create NAME --group G[,G…]",
+		Use:   "create NAME [--group G[,G…]]",
 		Short: "Create a key and show it once",
 		Args:  oneArg("a name for the key"),
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	groups := flags.StringSlice("group", nil, "groups that determine its rights, comma-separated")
+	flags.StringSlice("group", nil, "groups whose rights it has, comma-separated (default none: it needs a grant)")
 	tenant := flags.String("tenant", "", "tenant that the key belongs to (default none)")
 	expires := expiresFlag(flags, "lifetime such as 90d, or the date or time at which the key ends (default never)")
 	force := flags.Bool("force", false, "accept groups whose names look misspelled")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
-		if len(*groups) == 0 {
-			return &usageError{fmt.Errorf("--group: a key without a group has no rights (see %s --help)", cmd.CommandPath())}
+		groups, err := groupsFlag(cmd, "group")
+		if err != nil {
+			return err
 		}
-		body := management.CreateKey{Name: args[0], Force: *force}
-		for _, group := range *groups {
-			body.Groups = append(body.Groups, strings.TrimSpace(group))
-		}
+		body := management.CreateKey{Name: args[0], Groups: groups, Force: *force}
 		if cmd.Flags().Changed("tenant") {
 			body.Tenant = tenant
 		}
-		var err error
 		if body.ExpiresInSeconds, err = secondsFlag(cmd, "expires", *expires, time.Second); err != nil {
 			return err
 		}
@@ -61,12 +62,12 @@ func keyCreateCommand(connect connect) *cobra.Command {
 
 func keyRotateCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "rotate ID",
+		Use:   "rotate KEY",
 		Short: "Replace a key by a new one; the old key stays valid for a while",
 		Long: `Replace a key by a new one, and show the new key once. It has the same name, groups,
-tenant and principal, so policies continue to apply. The old key stays valid for the time
-of --overlap, so that clients can switch. Revoke a leaked key instead.`,
-		Args: oneArg("a key's id"),
+tenant and principal, so grants and policies continue to apply. The old key stays valid for
+the time of --overlap, so that clients can switch. Revoke a leaked key instead.`,
+		Args: oneArg(keyArg),
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
@@ -113,7 +114,7 @@ func showNewKey(cmd *cobra.Command, r *remote, path string, body any) error {
 	}
 	return r.print(k, func(w io.Writer) error {
 		fields := []field{
-			{"id", k.ID}, {"name", k.Name}, {"principal", k.Principal}, {"groups", strings.Join(k.Groups, ", ")},
+			{"id", k.ID}, {"name", k.Name}, {"principal", k.Principal}, {"groups", orDash(strings.Join(k.Groups, ", "))},
 			{"tenant", orDash(text(k.Tenant))}, {"expires", timeOr(k.ExpiresAt, "never")}, {"key", k.Key},
 		}
 		if k.Replaces != nil {
@@ -147,7 +148,7 @@ func oldKeyText(k *management.Key) string {
 func refuseSecret(args ...string) error {
 	const keyLength = 46 // a name may begin like a key
 	if slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "fb_") && len(arg) >= keyLength }) {
-		return &usageError{errors.New("expected a key's id, such as key-0123456789abcdef, not the key itself")}
+		return &usageError{errors.New("expected a key's name, or its id such as key-0123456789abcdef, not the key itself")}
 	}
 	return nil
 }
@@ -195,7 +196,7 @@ func writeKeys(w io.Writer, list []management.Key) error {
 			creator = *k.CreatedByName + " (" + creator + ")"
 		}
 		return []string{
-			k.ID, k.Name, strings.Join(k.Groups, ","), orDash(text(k.Tenant)), k.Status,
+			k.ID, k.Name, orDash(strings.Join(k.Groups, ",")), orDash(text(k.Tenant)), k.Status,
 			timeText(k.CreatedAt), timeOr(k.ExpiresAt, "never"), timeOr(k.LastUsedAt, "-"), k.Principal, creator,
 		}
 	}))
@@ -203,9 +204,9 @@ func writeKeys(w io.Writer, list []management.Key) error {
 
 func keyRevokeCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "revoke ID",
+		Use:   "revoke KEY",
 		Short: "Revoke a key permanently, on all nodes",
-		Args:  oneArg("a key's id"),
+		Args:  oneArg(keyArg),
 	}
 	force := cmd.Flags().Bool("force", false, "revoke even if no admin has a key afterwards")
 	confirm := yesFlag(cmd)

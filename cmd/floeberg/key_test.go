@@ -71,7 +71,7 @@ func TestKeyCommands(t *testing.T) {
 		t.Errorf("%q %q", stdout, stderr)
 	}
 	for says, args := range map[string][]string{
-		"--group":    {"key", "create", "x"},
+		"--group":    {"key", "create", "x", "--group", ""},
 		"--expires":  {"key", "create", "x", "--group", "reader", "--expires", "10ms"},
 		"--overlap":  {"key", "rotate", next.ID, "--overlap", "-1h"},
 		"--yes":      {"key", "revoke", next.ID},

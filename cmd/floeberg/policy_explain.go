@@ -16,7 +16,7 @@ import (
 
 func policyExplainCommand(open openPolicies) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "explain --principal ID --action ACTION --resource KIND[:NAME]",
+		Use:   "explain --principal NAME|ID --action ACTION --resource KIND[:NAME]",
 		Short: "Show whether the policies allow a request, and which of them decide",
 		Long: `Show whether the policies allow a request, and which of them decide. The principal and the
 resource need not exist.
@@ -24,15 +24,15 @@ resource need not exist.
 A resource is cluster, policies, warehouse, namespace:NAME, table:NAME or view:NAME; select
 its warehouse with --warehouse. Actions are those of the schema, such as LoadTable,
 CommitTable or ManagePolicies. Without --group and --tenant, the principal has the groups
-and the tenant of the API key with its id.
+and the tenant of the API key with this name or id.
 
-  floeberg policy explain --principal key-0123456789abcdef --action LoadTable \
+  floeberg policy explain --principal etl --action LoadTable \
     --warehouse default --resource table:sales.eu.orders`,
 		Args: noArgs,
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	principal := flags.String("principal", "", "id of the principal")
+	principal := flags.String("principal", "", "id of the principal, or the name or id of its key")
 	groups := flags.StringSlice("group", nil, "groups of the principal, comma-separated")
 	tenant := flags.String("tenant", "", "tenant of the principal")
 	kind := flags.String("type", "", "type of the principal: user or service (default according to --authentication)")
@@ -45,6 +45,9 @@ and the tenant of the API key with its id.
 	cmd.RunE = connected(open, func(cmd *cobra.Command, p *policySet, _ []string) error {
 		err := requireFlags(cmd, "principal", "action", "resource")
 		if err != nil {
+			return err
+		}
+		if err := refuseSecret(*principal); err != nil {
 			return err
 		}
 		q := management.ExplainPolicies{

@@ -1359,6 +1359,7 @@ type Answer struct {
 	//	*Answer_PolicyVersion
 	//	*Answer_Warehouse
 	//	*Answer_TaskId
+	//	*Answer_KeyId
 	Outcome isAnswer_Outcome `protobuf_oneof:"outcome"`
 	// The id of the request's warehouse; empty if that has none.
 	WarehouseId   []byte `protobuf:"bytes,17,opt,name=warehouse_id,json=warehouseId,proto3" json:"warehouse_id,omitempty"`
@@ -1491,6 +1492,15 @@ func (x *Answer) GetTaskId() []byte {
 	return nil
 }
 
+func (x *Answer) GetKeyId() string {
+	if x != nil {
+		if x, ok := x.Outcome.(*Answer_KeyId); ok {
+			return x.KeyId
+		}
+	}
+	return ""
+}
+
 func (x *Answer) GetWarehouseId() []byte {
 	if x != nil {
 		return x.WarehouseId
@@ -1543,6 +1553,11 @@ type Answer_TaskId struct {
 	TaskId []byte `protobuf:"bytes,19,opt,name=task_id,json=taskId,proto3,oneof"`
 }
 
+type Answer_KeyId struct {
+	// The API key that the request has changed. Its name may stand for another key later.
+	KeyId string `protobuf:"bytes,20,opt,name=key_id,json=keyId,proto3,oneof"`
+}
+
 func (*Answer_Failure) isAnswer_Outcome() {}
 
 func (*Answer_Done) isAnswer_Outcome() {}
@@ -1560,6 +1575,8 @@ func (*Answer_PolicyVersion) isAnswer_Outcome() {}
 func (*Answer_Warehouse) isAnswer_Outcome() {}
 
 func (*Answer_TaskId) isAnswer_Outcome() {}
+
+func (*Answer_KeyId) isAnswer_Outcome() {}
 
 // Done is the answer of a change without content.
 type Done struct {
@@ -2716,7 +2733,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tenant\x18\x03 \x01(\tR\x06tenant\x12\x15\n" +
-	"\x06key_id\x18\x04 \x01(\tR\x05keyId\"\xb9\x04\n" +
+	"\x06key_id\x18\x04 \x01(\tR\x05keyId\"\xd2\x04\n" +
 	"\x06Answer\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\fR\vfingerprint\x126\n" +
 	"\afailure\x18\x02 \x01(\v2\x1a.floeberg.state.v1.FailureH\x00R\afailure\x12-\n" +
@@ -2729,7 +2746,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x04view\x18\a \x01(\v2\x1d.floeberg.state.v1.ViewAnswerH\x00R\x04view\x12'\n" +
 	"\x0epolicy_version\x18\x10 \x01(\x04H\x00R\rpolicyVersion\x12B\n" +
 	"\twarehouse\x18\x12 \x01(\v2\".floeberg.state.v1.WarehouseAnswerH\x00R\twarehouse\x12\x19\n" +
-	"\atask_id\x18\x13 \x01(\fH\x00R\x06taskId\x12!\n" +
+	"\atask_id\x18\x13 \x01(\fH\x00R\x06taskId\x12\x17\n" +
+	"\x06key_id\x18\x14 \x01(\tH\x00R\x05keyId\x12!\n" +
 	"\fwarehouse_id\x18\x11 \x01(\fR\vwarehouseIdB\t\n" +
 	"\aoutcome\"\x06\n" +
 	"\x04Done\"7\n" +
@@ -2926,6 +2944,7 @@ func file_fsm_state_record_proto_init() {
 		(*Answer_PolicyVersion)(nil),
 		(*Answer_Warehouse)(nil),
 		(*Answer_TaskId)(nil),
+		(*Answer_KeyId)(nil),
 	}
 	file_fsm_state_record_proto_msgTypes[21].OneofWrappers = []any{
 		(*Task_Purge)(nil),

@@ -72,6 +72,7 @@ func appendResource(out []byte, name string, r *Resource) []byte {
 	out = appendList(out, "namespace", r.Namespace)
 	out = appendField(out, "name", r.Name)
 	out = appendField(out, "id", r.ID)
+	out = appendList(out, "groups", r.Groups)
 	return append(out, '}')
 }
 

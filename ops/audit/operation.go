@@ -34,7 +34,7 @@ func Operations() []string {
 		Undrop Undo SetHistory ForgetHistory
 		MaintainTable SetMaintenance MeasureUsage
 		CreateWarehouse UpdateWarehouse DeleteWarehouse
-		CreateKey RotateKey RevokeKey
+		CreateKey UpdateKey RotateKey RevokeKey
 		PutPolicies RollbackPolicies Grant RevokeGrant
 		JoinCluster LeaveCluster RemoveMember PromoteMember DemoteMember TransferLeadership FinishUpgrade SetTime KeepCluster SetLogLevel
 		InstallGossipKey UseGossipKey RemoveGossipKey RotateSecrets

@@ -13,6 +13,7 @@ type Resource struct {
 	Namespace []string `json:"namespace,omitempty"`
 	Name      string   `json:"name,omitempty"`
 	ID        string   `json:"id,omitempty" doc:"The id of a key. For a backup, the id of the operation or restore."`
+	Groups    []string `json:"groups,omitempty" doc:"The groups of a key in an UpdateKey: the object has the old ones, and the field to has the new ones."`
 }
 
 // The kinds of objects that policies don't know.
@@ -44,6 +45,9 @@ func (r *Resource) Describe(path string) string {
 		name = "in " + path
 	case name != "" && r.ID != "":
 		name += " (" + r.ID + ")"
+	}
+	if len(r.Groups) > 0 {
+		name += " in " + strings.Join(r.Groups, ", ")
 	}
 	return strings.TrimSpace(kind + " " + cmp.Or(name, r.ID))
 }

@@ -1,0 +1,69 @@
+package identity
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// checkRights refuses to give or take away groups that the caller is not in.
+func checkRights(by authz.Principal, groups []string, tenant string) error {
+	if !by.Knows(tenant) {
+		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: members of tenant %s manage only that tenant's keys", by.Tenant)
+	}
+	if slices.Contains(by.Groups, authz.GroupAdmin) {
+		return nil
+	}
+	for _, group := range groups {
+		if !slices.Contains(by.Groups, group) {
+			return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only members of group %s and admins manage keys of that group", group)
+		}
+	}
+	return nil
+}
+
+// checkTakeover refuses to change a key that may have more rights than the caller. Its groups show that, unless
+// the key has rights of its own.
+func checkTakeover(p *ledger.Plan, by authz.Principal, rec *state.APIKey) error {
+	if err := checkRights(by, rec.Groups, rec.Tenant); err != nil {
+		return err
+	}
+	switch {
+	case slices.Contains(by.Groups, authz.GroupAdmin), by.ID == rec.PrincipalID():
+		return nil
+	case rec.BreakGlass:
+		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only admins manage the first admin key, because it can always change policies")
+	case len(rec.Groups) == 0:
+		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only admins manage a key without a group, because its rights are its own")
+	}
+	return checkNoGrants(p, rec)
+}
+
+// checkNoGrants refuses a key whose principal has a grant in any warehouse. The plan applies only if that stays so.
+func checkNoGrants(p *ledger.Plan, rec *state.APIKey) error {
+	for e, err := range state.All[state.Warehouse](p.View, state.SpaceRange(state.SpaceWarehouse)) {
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		grants := state.GrantName{Warehouse: e.Record.GetName(), Holder: authz.HolderUser + rec.PrincipalID()}.Tree()
+		if none, err := p.View.Empty(grants); err != nil {
+			return ledger.Unreadable(err)
+		} else if !none {
+			return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only admins manage a key that has grants of its own")
+		}
+		p.Require(command.RangeEmpty(grants.Start, grants.End))
+	}
+	return nil
+}
+
+// checkGroupless refuses a key without a group while older nodes may run. They lack checkTakeover.
+func checkGroupless(v *state.View, groups []string) error {
+	if len(groups) > 0 || v.CommandVersion >= command.GrantsVersion {
+		return nil
+	}
+	return ledger.Refuse(ledger.KindKeyRefused, "Refused: a key without a group needs this release on all nodes: upgrade the others "+
+		"(floeberg cluster status names them), and with --upgrade manual run floeberg cluster upgrade finish; or give the key a group")
+}

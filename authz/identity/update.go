@@ -1,0 +1,154 @@
+package identity
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Update is a request to change the groups of a key.
+type Update struct {
+	// Groups replaces the groups, unless it is nil. It excludes Add and Remove.
+	Groups      []string
+	Add, Remove []string
+	// Force accepts groups whose names look like a typing error, and that the last admin key ends earlier than before.
+	Force bool
+}
+
+// Updated is a key after an update.
+type Updated struct {
+	Key
+	// Before is nil in the answer to a repeat.
+	Before *Key
+	// Warnings are for the caller.
+	Warnings []string
+}
+
+// Update changes the groups of all valid keys of a key's principal: there are several in the overlap of a rotation.
+// A token has the groups of its key, so after the response no node gives the rights of the old groups.
+func (k *Keys) Update(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, q Update) (*Updated, error) {
+	if err := q.check(); err != nil {
+		return nil, err
+	}
+	var out Updated
+	res, err := k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
+		now := k.now(p.View)
+		keys, err := keysToUpdate(p, by, nameOrID, now)
+		if err != nil {
+			return err
+		}
+		key := keys[0]
+		groups, warnings, err := q.apply(p.View, key.Groups)
+		if err != nil {
+			return err
+		}
+		if err := checkRights(by, groups, key.Tenant); err != nil {
+			return err
+		}
+		if !q.Force && !slices.Contains(groups, authz.GroupAdmin) {
+			if err := keepAdmin(p, now, nil, keys...); err != nil {
+				return err
+			}
+		}
+		before := key.describe(by, now, p.View.Index)
+		p.Answer = answerWith(key)
+		p.OnApplied(func(res ledger.Result) { out = Updated{key.describe(by, now, res.Index), &before, warnings} })
+		return putGroups(p, keys, groups)
+	})
+	if err != nil {
+		return nil, err
+	}
+	if res.Answer != nil { // a repeat
+		key, err := k.Get(ctx, ledger.Read{}, by, res.Answer.GetKeyId())
+		if err != nil {
+			return nil, err
+		}
+		return &Updated{Key: *key}, nil
+	}
+	return &out, nil
+}
+
+// keysToUpdate returns the key that a text stands for, and then the other valid keys of its principal.
+func keysToUpdate(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint64) ([]*stored, error) {
+	keys, err := findToChange(p, by, nameOrID, nowMs)
+	if err != nil {
+		return nil, err
+	}
+	key := keys[0]
+	if err := checkTakeover(p, by, key.APIKey); err != nil {
+		return nil, err
+	}
+	if !IsValid(key.APIKey, nowMs) {
+		return nil, ledger.Refuse(ledger.KindKeyRefused, "Refused: %s has ended at %s; update a valid key", key.Id, state.Time(key.EndedMs()).Format(time.RFC3339))
+	}
+	// A concurrent rotation would give the old groups to a new key.
+	if _, err := p.RequireUnchanged(state.KeysChangedKey()); err != nil {
+		return nil, err
+	}
+	all, err := visibleKeys(p.View, by)
+	if err != nil {
+		return nil, err
+	}
+	others, err := findEach(p.View, by, slices.DeleteFunc(all, func(rec *state.APIKey) bool {
+		return rec.Id == key.Id || rec.PrincipalID() != key.PrincipalID() || !IsValid(rec, nowMs)
+	}))
+	return append(keys[:1], others...), err
+}
+
+func putGroups(p *ledger.Plan, keys []*stored, groups []string) error {
+	p.Nothing = true
+	for _, key := range keys {
+		if slices.Equal(key.Groups, groups) {
+			continue
+		}
+		key.Groups, p.Nothing = groups, false
+		if err := key.put(p, "key.update"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (q Update) check() error {
+	switch edits := len(q.Add)+len(q.Remove) > 0; {
+	case q.Groups == nil && !edits:
+		return invalid("name the new groups, or groups to add or to remove")
+	case q.Groups != nil && edits:
+		return invalid("either replace the groups, or add and remove some")
+	case len(q.Groups) > maxGroups || len(q.Add) > maxGroups || len(q.Remove) > maxGroups:
+		return invalid("a list of groups must have at most %d names", maxGroups)
+	}
+	for _, group := range q.Remove {
+		if err := checkWord("group", group); err != nil {
+			return err
+		}
+		if slices.Contains(q.Add, group) {
+			return invalid("group %s is both added and removed", group)
+		}
+	}
+	return nil
+}
+
+// apply returns the groups of a key after the update.
+func (q Update) apply(v *state.View, old []string) (groups, warnings []string, err error) {
+	if groups = q.Groups; groups == nil {
+		groups = slices.DeleteFunc(slices.Concat(old, q.Add), func(group string) bool { return slices.Contains(q.Remove, group) })
+	}
+	if groups, warnings, err = checkGroups(groups, old, q.Force); err != nil {
+		return nil, nil, err
+	}
+	for _, group := range q.Remove {
+		if !slices.Contains(old, group) {
+			warnings = append(warnings, fmt.Sprintf("the key was not in group %s", group))
+		}
+	}
+	if len(groups) == 0 {
+		warnings = append(warnings, "the key is in no group: it has only the rights that grants and policies give to the key itself")
+	}
+	return groups, warnings, checkGroupless(v, groups)
+}

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// tokenFor returns a token that the node issues for a key.
+func (n *served) tokenFor(t *testing.T, key string) string {
+	t.Helper()
+	res, err := http.PostForm(n.url+"/v1/oauth/tokens", url.Values{"grant_type": {"client_credentials"}, "client_secret": {key}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	var body struct {
+		Token string `json:"access_token"`
+	}
+	if err := json.NewDecoder(res.Body).Decode(&body); err != nil || body.Token == "" {
+		t.Fatalf("no token: status %d, %v", res.StatusCode, err)
+	}
+	return body.Token
+}
+
+func TestKeyUpdateAppliesToTokens(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	stdout, stderr := n.run(t, exitDone, "key", "create", "etl", "-o", "json")
+	var key management.NewKey
+	if err := json.Unmarshal([]byte(stdout), &key); err != nil || !strings.Contains(stderr, "no rights yet") || !strings.Contains(stderr, "floeberg grant") {
+		t.Fatalf("%q %q: %v", stdout, stderr, err)
+	}
+	token := n.tokenFor(t, key.Key)
+	for _, step := range []struct {
+		flags, groups string
+		status        int
+	}{
+		{"--group sales --group reader", "sales reader", http.StatusOK},
+		{"--remove-group reader --add-group auditor", "sales auditor", http.StatusNotFound},
+		{"--group writer", "writer", http.StatusOK},
+	} {
+		var got management.UpdatedKey
+		n.asJSON(t, &got, append([]string{"key", "update", "etl"}, strings.Fields(step.flags)...)...)
+		if got.ID != key.ID || !slices.Equal(got.Groups, strings.Fields(step.groups)) {
+			t.Errorf("%s: %+v", step.flags, got)
+		}
+		for _, secret := range []string{key.Key, token} {
+			if code, body := request(t, secret, http.MethodGet, n.url+"/v1/default/namespaces", ""); code != step.status {
+				t.Errorf("after %s: %d %s", step.flags, code, body)
+			}
+		}
+	}
+	for _, flags := range [][]string{nil, {"--group", ""}, {"--group", "a", "--add-group", "b"}} {
+		n.run(t, exitUsage, append([]string{"key", "update", "etl"}, flags...)...)
+	}
+	if _, stderr := n.run(t, exitFailed, "key", "update", "bootstrap", "--group", "reader"); !strings.Contains(stderr, "last key") {
+		t.Errorf("the last admin: %q", stderr)
+	}
+}
+
+func TestKeyNameWorksLikeItsID(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	const name = "nightly job/eu"
+	var key, twin management.NewKey
+	n.asJSON(t, &key, "key", "create", name, "--group", "reader")
+	own := `permit (principal == Floeberg::User::"` + key.ID + `", action == Floeberg::Action::"CommitTable", resource);`
+	n.run(t, exitDone, "policy", "put", writtenPolicies(t, own), "--warehouse", "default", "--yes")
+	n.run(t, exitDone, "key", "rotate", name, "--overlap", "0s")
+
+	explain := []string{"policy", "explain", "--principal", name, "--warehouse", "default", "--resource", "table:a.b", "--action"}
+	for rest, allowed := range map[string]bool{"LoadTable": true, "CommitTable": true, "CommitTable --group x": true, "LoadTable --group x": false} {
+		var got management.PolicyExplanation
+		if n.asJSON(t, &got, slices.Concat(explain, strings.Fields(rest))...); got.Allowed != allowed {
+			t.Errorf("%s: %s", rest, got.Reason)
+		}
+	}
+	viewAs := func(described url.Values, want int) {
+		t.Helper()
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, n.url+"/v1/default/namespaces", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.Header = http.Header{"Authorization": {"Bearer " + testKey}, "Floeberg-View-As": {described.Encode()}}
+		res, err := http.DefaultClient.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer res.Body.Close()
+		if body, _ := io.ReadAll(res.Body); res.StatusCode != want {
+			t.Errorf("as %v: %d %s", described, res.StatusCode, body)
+		}
+	}
+	viewAs(url.Values{"id": {name}}, http.StatusOK)
+	viewAs(url.Values{"id": {name}, "group": {"x"}}, http.StatusNotFound)
+
+	n.asJSON(t, &twin, "key", "create", name, "--group", "reader")
+	viewAs(url.Values{"id": {name}}, http.StatusConflict)
+	for _, args := range [][]string{
+		{"key", "revoke", name, "--yes"}, {"key", "rotate", name}, {"key", "update", name, "--group", "writer"}, append(explain, "LoadTable"),
+	} {
+		if _, stderr := n.run(t, exitFailed, args...); !strings.Contains(stderr, twin.ID) {
+			t.Errorf("%v: %q", args, stderr)
+		}
+	}
+	n.run(t, exitDone, "key", "revoke", twin.ID, "--yes")
+	var revoked management.Key
+	if n.asJSON(t, &revoked, "key", "revoke", name, "--yes"); revoked.Principal != key.ID || revoked.Status != "revoked" {
+		t.Errorf("got %+v", revoked)
+	}
+}
