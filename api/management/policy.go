@@ -79,9 +79,9 @@ type PolicyChange struct {
 	PolicyWarnings
 }
 
-// PolicyWarnings are about the ids of a valid text that match nothing.
+// PolicyWarnings are about the likely mistakes of a valid text.
 type PolicyWarnings struct {
-	Warnings  []PolicyProblem `json:"warnings" doc:"The ids of a valid text that match nothing that the caller may see, with what was probably meant. At most 100."`
+	Warnings  []PolicyProblem `json:"warnings" doc:"Likely mistakes of a valid text: ids that match nothing that the caller may see, permits whose holders can't connect or find the resource, and forbids that leave out the tables of a namespace. At most 100."`
 	Unchecked int             `json:"unchecked" doc:"Number of ids that the caller may not look up, or that are too many."`
 }
 

@@ -1,7 +1,9 @@
 package policy
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
@@ -26,8 +28,8 @@ type Viewer struct {
 	May func(authz.Action, authz.Resource) bool
 }
 
-// Warnings are about the ids of a valid text that match nothing. Such a text is accepted, because
-// policies are often written before the things that they name exist.
+// Warnings are about the ids of a valid text that match nothing, and policies that reach less than it seems.
+// Such a text is accepted, because policies are often written before the things that they name exist.
 type Warnings struct {
 	// List has at most maxProblems entries, in the order of the policies.
 	List []Problem
@@ -97,5 +99,11 @@ func (p *Policies) warnings(ctx context.Context, v *state.View, by Viewer, set *
 			out.List = append(out.List, problemOf(m.Problem(message)))
 		}
 	}
-	return out, nil
+	more, err := l.reachWarnings(ctx, set, text, maxProblems-len(out.List))
+	if l.err != nil {
+		return out, ledger.Unreadable(l.err)
+	}
+	out.List = append(out.List, more...)
+	slices.SortStableFunc(out.List, func(a, b Problem) int { return cmp.Compare(a.Line, b.Line) })
+	return out, err
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
@@ -26,6 +27,8 @@ type keyIndex struct {
 	// byWord has the entities by the words that people know them by, such as a key's name.
 	byWord map[string][]entity
 	words  []string // sorted
+	// members has keys of each entity that differ in their groups.
+	members map[entity][]*cedar.Probe
 }
 
 func (x *keyIndex) add(e entity, words ...string) {
@@ -37,8 +40,26 @@ func (x *keyIndex) add(e entity, words ...string) {
 	}
 }
 
+// addMember records that a key is a user, or in a group or tenant.
+func (x *keyIndex) addMember(key *cedar.Probe, e entity, words ...string) {
+	x.add(e, words...)
+	alike := func(other *cedar.Probe) bool { return slices.Equal(other.Groups, key.Groups) }
+	if known := x.members[e]; len(known) < maxMembers && !slices.ContainsFunc(known, alike) {
+		x.members[e] = append(known, key)
+	}
+}
+
+// keyIndex reads the keys at its first call.
+func (l *lookup) keyIndex() *keyIndex {
+	if l.keys == nil {
+		l.keys = l.readKeys()
+	}
+	return l.keys
+}
+
 func (l *lookup) readKeys() *keyIndex {
 	x := &keyIndex{listed: l.May(authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster}), exists: map[entity]bool{}, byWord: map[string][]entity{}}
+	x.members = map[entity][]*cedar.Probe{}
 	x.exists[entity{cedar.TypeUser, authn.AnonymousID}] = true
 	for _, group := range authz.BuiltInGroups {
 		x.add(entity{cedar.TypeGroup, group})
@@ -50,12 +71,13 @@ func (l *lookup) readKeys() *keyIndex {
 			if end := key.EndedMs(); err != nil || key.GetRevokedMs() != 0 || end != 0 && end <= l.view.TimeMs || !l.Principal.Knows(key.GetTenant()) {
 				continue
 			}
-			x.add(entity{cedar.TypeUser, key.PrincipalID()}, key.GetName(), key.GetId())
+			probe := &cedar.Probe{Principal: identity.PrincipalOf(key)}
+			x.addMember(probe, entity{cedar.TypeUser, key.PrincipalID()}, key.GetName(), key.GetId())
 			for _, group := range key.GetGroups() {
-				x.add(entity{cedar.TypeGroup, group})
+				x.addMember(probe, entity{cedar.TypeGroup, group})
 			}
 			if key.GetTenant() != "" {
-				x.add(entity{cedar.TypeTenant, key.GetTenant()})
+				x.addMember(probe, entity{cedar.TypeTenant, key.GetTenant()})
 			}
 		}
 	}
@@ -65,12 +87,9 @@ func (l *lookup) readKeys() *keyIndex {
 
 // principal looks up a user, a group or a tenant.
 func (l *lookup) principal(entityType, id string) finding {
-	if l.keys == nil {
-		l.keys = l.readKeys()
-	}
 	written := entity{entityType, id}
 	switch {
-	case l.keys.exists[written]:
+	case l.keyIndex().exists[written]:
 		return finding{}
 	case entityType == cedar.TypeUser:
 		return l.user(written)

@@ -176,7 +176,7 @@ func policyPutCommand(open openPolicies) *cobra.Command {
 		Use:   "put FILE",
 		Short: "Replace the policies; - reads standard input",
 		Long: `Replace the policies; - reads standard input. The new ones apply on all nodes at once.
-Invalid policies are refused. Ids that match nothing get a warning. Policies that would take
+Invalid policies are refused. Likely mistakes get a warning. Policies that would take
 away your right to change them require --force.
 
 The command first tests the policies on recent requests, as "policy try" does. It asks for
@@ -262,7 +262,9 @@ func policyValidateCommand(open openPolicies) *cobra.Command {
 		Short: "Check policies without changing anything; - reads standard input",
 		Long: `Check policies without changing anything; - reads standard input. An id that matches no
 namespace, table, view, warehouse, user, group or tenant gets a warning, with the id that was
-probably meant. Warnings don't make the policies invalid.`,
+probably meant. So does a permit whose holders can't connect or find its resource by listing,
+and a forbid with "resource ==" on a namespace or warehouse. Warnings don't make the policies
+invalid.`,
 		Args: oneArg("a file of policies"),
 		RunE: connected(open, func(cmd *cobra.Command, p *policySet, args []string) error {
 			policies, err := readPolicies(cmd, args[0])

@@ -1,0 +1,102 @@
+package cedar
+
+import (
+	"slices"
+
+	"github.com/cedar-policy/cedar-go/types"
+	"github.com/cedar-policy/cedar-go/x/exp/ast"
+	"github.com/cedar-policy/cedar-go/x/exp/eval"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// Probe is a principal for which warnings ask what policies can permit. The context of its requests is unknown.
+type Probe struct {
+	authz.Principal
+	// Partial is true if only its id, groups and tenant are known, and none of its attributes.
+	Partial bool
+}
+
+// MayPermit reports whether a policy that permits, or a grant, can apply to a request. It ignores policies that forbid.
+// It takes the number of evaluated policies from the budget, and returns true if that is used up.
+func (s Sets) MayPermit(by *Probe, action authz.Action, on authz.Resource, budget *int) bool {
+	r := authz.Request{Principal: by.Principal, Action: action, Resource: on}
+	q, err := s.newQuestion(&r, on)
+	if err != nil || *budget <= 0 {
+		return true
+	}
+	g := guess{partial: by.Partial, unknown: []types.String{"context"}, env: eval.Env{
+		Entities: &q.entities, Principal: q.request.Principal, Action: q.request.Action, Resource: q.request.Resource,
+	}}
+	candidates := q.candidates(q.request.Resource)
+	*budget -= 1 + len(candidates)/candidatesPerEvaluation
+	for _, p := range candidates {
+		if p.Forbid {
+			continue
+		}
+		if *budget--; *budget <= 0 || g.mayApply(p) {
+			return true
+		}
+	}
+	return Sets{Grants: s.Grants}.Decide(r).Allowed
+}
+
+// candidatesPerEvaluation is the number of policies that the index finds in the time of evaluating one.
+const candidatesPerEvaluation = 100
+
+// guess evaluates expressions of which a part is unknown.
+type guess struct {
+	env eval.Env
+	// unknown are the variables without a value.
+	unknown []types.String
+	partial bool
+}
+
+func (g guess) mayApply(p *policy) bool {
+	return g.mayBe(eval.PolicyToNode(p.syntaxTree()).AsIsNode(), true)
+}
+
+// mayBe reports whether an expression can have a value.
+func (g guess) mayBe(n ast.IsNode, want bool) bool {
+	switch n := n.(type) {
+	case ast.NodeTypeNot:
+		return g.mayBe(n.Arg, !want)
+	case ast.NodeTypeAnd:
+		return g.sidesMayBe(n.BinaryNode, want, want)
+	case ast.NodeTypeOr:
+		return g.sidesMayBe(n.BinaryNode, want, !want)
+	}
+	if !g.knows(n) {
+		return true
+	}
+	v, err := eval.Eval(n, g.env)
+	return err != nil || v == types.Boolean(want)
+}
+
+func (g guess) sidesMayBe(n ast.BinaryNode, want, both bool) bool {
+	if both {
+		return g.mayBe(n.Left, want) && g.mayBe(n.Right, want)
+	}
+	return g.mayBe(n.Left, want) || g.mayBe(n.Right, want)
+}
+
+func (g guess) knows(n ast.IsNode) bool {
+	known := true
+	ast.Inspect(ast.NewNode(n), func(n ast.IsNode) bool {
+		switch n := n.(type) {
+		case ast.NodeTypeVariable:
+			known = known && !slices.Contains(g.unknown, n.Name)
+		case ast.NodeTypeAccess:
+			known = known && !(g.partial && isPrincipal(n.Arg))
+		case ast.NodeTypeHas:
+			known = known && !(g.partial && isPrincipal(n.Arg))
+		}
+		return known
+	})
+	return known
+}
+
+func isPrincipal(n ast.IsNode) bool {
+	v, ok := n.(ast.NodeTypeVariable)
+	return ok && v.Name == "principal"
+}

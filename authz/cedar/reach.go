@@ -1,0 +1,184 @@
+package cedar
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/cedar-policy/cedar-go/types"
+	"github.com/cedar-policy/cedar-go/x/exp/ast"
+	"github.com/cedar-policy/cedar-go/x/exp/eval"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// Permit is a policy that permits reading or changing the contents of a warehouse.
+type Permit struct {
+	// Holders are the user, group or tenant of its head. If that has none, they are those of its conditions and one
+	// without a type, which stands for everybody else.
+	Holders []Mention
+	// On is the resource of its head. Its kind is "" if the head names nothing in a warehouse.
+	On authz.Resource
+	// Loads is true if it permits loading namespaces, tables or views.
+	Loads bool
+
+	policy *policy
+}
+
+// MayApplyTo reports whether the policy can apply to any request of a principal.
+func (p Permit) MayApplyTo(by *Probe) bool {
+	user := types.NewEntityUID(typeUser, types.String(by.ID))
+	return guess{
+		partial: by.Partial, unknown: []types.String{"action", "resource", "context"},
+		env: eval.Env{Entities: &entities{principal: &by.Principal, user: user}, Principal: user},
+	}.mayApply(p.policy)
+}
+
+// Permits returns the policies of a compiled text that permit reading or changing the contents of a warehouse.
+func (s *Set) Permits(text string) iter.Seq[Permit] {
+	onContents := actionsWhere(func(a authz.Action) bool {
+		return (a.Class() == authz.ClassRead || a.Class() == authz.ClassWrite) && appliesTo(a, typeNamespace, typeTable, typeView)
+	})
+	loads := actionsNamed(authz.ActionLoadNamespace, authz.ActionLoadTable, authz.ActionLoadView)
+	return func(yield func(Permit) bool) {
+		for p, own := range s.texts(text) {
+			tree := p.syntaxTree()
+			if p.Forbid || !p.actions.intersects(onContents) || !reachesWarehouses(tree.Resource) {
+				continue
+			}
+			permit := Permit{Holders: holdersOf(p, own), Loads: p.actions.intersects(loads), policy: p}
+			if uid, ok := headEntity(tree.Resource); ok {
+				permit.On = resourceOf(uid)
+			}
+			if !yield(permit) {
+				return
+			}
+		}
+	}
+}
+
+func holdersOf(p *policy, text string) (holders []Mention) {
+	add := func(uid types.EntityUID) {
+		holders = append(holders, Mention{Type: string(uid.Type), ID: string(uid.ID), policy: p, text: text})
+	}
+	if uid, ok := headEntity(p.syntaxTree().Principal); ok {
+		add(uid)
+		return holders
+	}
+	for _, uid := range entitiesIn(p.syntaxTree()) {
+		if uid.Type == typeUser || uid.Type == typeGroup || uid.Type == typeTenant {
+			add(uid)
+		}
+	}
+	add(types.EntityUID{})
+	return holders
+}
+
+// reachesWarehouses reports whether the resource of a head can be a warehouse or something in one.
+func reachesWarehouses(scope ast.IsScopeNode) bool {
+	outside := func(t types.EntityType) bool { return t == typeCluster || t == typePolicySet }
+	switch s := scope.(type) {
+	case ast.ScopeTypeEq:
+		return !outside(s.Entity.Type)
+	case ast.ScopeTypeIn:
+		return s.Entity.Type != typePolicySet
+	case ast.ScopeTypeIs:
+		return !outside(s.Type)
+	case ast.ScopeTypeIsIn:
+		return !outside(s.Type)
+	}
+	return true
+}
+
+// ShallowForbids returns the namespaces and warehouses that policies of a compiled text forbid with "resource ==",
+// although their actions show that the contents are meant: they apply to tables or views, or hide them from listings.
+// It leaves out a place whose tables another policy forbids to the same principals.
+func (s *Set) ShallowForbids(text string) iter.Seq[Mention] {
+	meant := actionsWhere(func(a authz.Action) bool {
+		return appliesTo(a, typeTable, typeView) && !appliesTo(a, typeWarehouse, typeNamespace)
+	})
+	meant.addAll(actionsNamed(authz.ActionGetConfig, authz.ActionLoadNamespace, authz.ActionListTables, authz.ActionListViews))
+	loadTable, deep := actionsNamed(authz.ActionLoadTable), map[[2]types.EntityUID]bool{}
+	for _, p := range s.policies {
+		who, _ := headEntity(p.syntaxTree().Principal)
+		place, _ := headEntity(p.syntaxTree().Resource)
+		if p.Forbid && p.actions.intersects(loadTable) && len(equalResources(p.syntaxTree())) == 0 && place != (types.EntityUID{}) {
+			deep[[2]types.EntityUID{who, place}] = true
+		}
+	}
+	return func(yield func(Mention) bool) {
+		for p, own := range s.texts(text) {
+			if !p.Forbid || !p.actions.intersects(meant) {
+				continue
+			}
+			who, _ := headEntity(p.syntaxTree().Principal)
+			for _, uid := range equalResources(p.syntaxTree()) {
+				if uid.Type != typeNamespace && uid.Type != typeWarehouse || deep[[2]types.EntityUID{who, uid}] {
+					continue
+				}
+				if !yield(Mention{Type: string(uid.Type), ID: string(uid.ID), Resource: resourceOf(uid), policy: p, text: own}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// equalResources returns the entities that the resource must equal, by a policy's head or as an alternative of a
+// condition "when".
+func equalResources(tree *ast.Policy) (out []types.EntityUID) {
+	if s, ok := tree.Resource.(ast.ScopeTypeEq); ok {
+		return []types.EntityUID{s.Entity}
+	}
+	var visit func(ast.IsNode)
+	visit = func(n ast.IsNode) {
+		switch n := n.(type) {
+		case ast.NodeTypeAnd:
+			visit(n.Left)
+			visit(n.Right)
+		case ast.NodeTypeOr:
+			visit(n.Left)
+			visit(n.Right)
+		case ast.NodeTypeEquals:
+			for _, pair := range [][2]ast.IsNode{{n.Left, n.Right}, {n.Right, n.Left}} {
+				value, _ := pair[1].(ast.NodeValue)
+				if uid, ok := value.Value.(types.EntityUID); ok && isResource(pair[0]) {
+					out = append(out, uid)
+				}
+			}
+		}
+	}
+	for _, c := range tree.Conditions {
+		if c.Condition == ast.ConditionWhen {
+			visit(c.Body)
+		}
+	}
+	// A policy that names an entity twice deals with its contents in another way, as in "resource.namespace ==".
+	named := entitiesIn(tree)
+	return slices.DeleteFunc(out, func(uid types.EntityUID) bool { return slices.Contains(named[slices.Index(named, uid)+1:], uid) })
+}
+
+func appliesTo(a authz.Action, kinds ...types.EntityType) bool {
+	return slices.ContainsFunc(vocab().schema.Actions[actionUID(a)].AppliesTo.Resources, func(t types.EntityType) bool { return slices.Contains(kinds, t) })
+}
+
+func actionsWhere(match func(authz.Action) bool) (out actionSet) {
+	for n, a := range vocab().actions {
+		if match(a) {
+			out.add(n)
+		}
+	}
+	return out
+}
+
+func actionsNamed(names ...authz.Action) actionSet {
+	return actionsWhere(func(a authz.Action) bool { return slices.Contains(names, a) })
+}
+
+func (s *actionSet) intersects(others actionSet) bool {
+	for i := range s {
+		if s[i]&others[i] != 0 {
+			return true
+		}
+	}
+	return false
+}

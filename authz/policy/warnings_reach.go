@@ -1,0 +1,222 @@
+package policy
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
+)
+
+// Limits of the search for holders that can't reach their resource. Beyond them it gives no warning.
+const (
+	// maxEvaluations is the number of policies that are evaluated.
+	maxEvaluations = 150_000
+	// maxOtherSets is the number of other policy sets that are compiled.
+	maxOtherSets = 16
+	// maxMembers is the number of keys with different groups that stand for a group or tenant.
+	maxMembers = 8
+)
+
+// reach tests whether the holders of a text's permits can connect to the warehouse and find the resource.
+type reach struct {
+	*lookup
+	set    *cedar.Set
+	others map[string]*cedar.Set // by scope
+	grants *authz.GrantReader
+	budget int
+	// visible has the warehouses that the viewer sees; nil until a permit needs it.
+	visible []string
+	// permitted has the results for a probe, an action and the id of a resource.
+	permitted map[stepOf]bool
+	// keyless has the probes for holders without a known key.
+	keyless map[entity]*cedar.Probe
+}
+
+// step is a right on the way to a resource.
+type step struct {
+	action authz.Action
+	on     authz.Resource
+}
+
+type stepOf struct {
+	probe  *cedar.Probe
+	action authz.Action
+	id     string
+}
+
+// reachWarnings returns at most limit warnings about policies that reach less than their author probably thinks.
+func (l *lookup) reachWarnings(ctx context.Context, set *cedar.Set, text string, limit int) (out []Problem, _ error) {
+	for m := range set.ShallowForbids(text) {
+		if len(out) == limit {
+			return out, nil
+		}
+		out = append(out, problemOf(m.Problem(fmt.Sprintf(`"resource ==" forbids only %s itself: the tables in it can still be read and changed, `+
+			`even if listings hide them; write "resource in", with their actions, to include them`, m))))
+	}
+	r := &reach{
+		lookup: l, set: set, others: map[string]*cedar.Set{}, grants: &authz.GrantReader{View: l.view}, budget: maxEvaluations,
+		permitted: map[stepOf]bool{}, keyless: map[entity]*cedar.Probe{},
+	}
+	said := map[string]bool{}
+	for permit := range set.Permits(text) {
+		for _, holder := range permit.Holders {
+			if ctx.Err() != nil || len(out) == limit || r.budget <= 0 {
+				return out, ctx.Err()
+			}
+			if message := r.check(permit, holder); message != "" && !said[message] {
+				said[message] = true
+				out = append(out, problemOf(holder.Problem(message)))
+			}
+			l.err = cmp.Or(l.err, r.grants.Err)
+		}
+	}
+	return out, nil
+}
+
+// check returns the warning about one holder of a permit, or "".
+func (r *reach) check(permit cedar.Permit, holder cedar.Mention) string {
+	warehouses := r.warehousesOf(permit)
+	if len(warehouses) == 0 {
+		return ""
+	}
+	for _, probe := range r.probes(entity{holder.Type, holder.ID}) {
+		if r.budget--; !permit.MayApplyTo(probe) {
+			continue
+		}
+		connects := func(name string) bool { return r.may(probe, step{authz.ActionGetConfig, warehouseNamed(name)}) }
+		if !slices.ContainsFunc(warehouses, connects) {
+			to := "any warehouse"
+			if len(warehouses) == 1 {
+				to = "warehouse " + warehouses[0]
+			}
+			return fmt.Sprintf("%s can't connect to %s: permit GetConfig on it, or give the right with floeberg grant, which includes that", holderText(holder, probe), to)
+		}
+		if !permit.Loads {
+			continue
+		}
+		for _, s := range wayTo(permit.On) {
+			if !r.may(probe, s) {
+				return fmt.Sprintf("%s can't find its way by listing: permit %s on %s, or give the right with floeberg grant, which includes the way",
+					holderText(holder, probe), s.action, cedar.ResourceEntity(s.on))
+			}
+		}
+	}
+	return ""
+}
+
+func holderText(holder cedar.Mention, probe *cedar.Probe) string {
+	switch {
+	case holder.Type == "":
+		return "a principal without other rights"
+	case !probe.Partial && holder.Type == cedar.TypeUser:
+		return fmt.Sprintf("key %q", probe.Name)
+	case !probe.Partial:
+		return fmt.Sprintf("key %q in %s", probe.Name, holder)
+	case holder.Type == cedar.TypeUser:
+		return holder.String() + " without the rights of a group"
+	}
+	return "a member of " + holder.String() + " without other rights"
+}
+
+func warehouseNamed(name string) authz.Resource {
+	return authz.Resource{Kind: authz.KindWarehouse, Warehouse: name}
+}
+
+// warehousesOf returns the warehouses that a permit is about and the viewer sees.
+func (r *reach) warehousesOf(permit cedar.Permit) []string {
+	hidden := func(name string) bool { return !r.sees(warehouseNamed(name)) }
+	if name := cmp.Or(permit.On.Warehouse, r.scope); name != "" {
+		return slices.DeleteFunc([]string{name}, hidden)
+	}
+	if r.visible == nil {
+		r.visible = slices.DeleteFunc(append([]string{}, r.scan(entries(authz.Resource{}, authz.KindWarehouse), "")...), hidden)
+	}
+	return r.visible
+}
+
+// probes returns the principals that stand for a holder: its keys, which may have rights from other groups, or else
+// a principal that is nothing but the holder.
+func (r *reach) probes(holder entity) []*cedar.Probe {
+	if keys := r.keyIndex().members[holder]; len(keys) > 0 {
+		return keys
+	}
+	if holder.typ == cedar.TypeUser && !strings.Contains(holder.id, ":") {
+		return nil // the key is missing or hidden, and so are its groups
+	}
+	if r.keyless[holder] == nil {
+		probe := &cedar.Probe{Partial: true}
+		switch holder.typ {
+		case cedar.TypeUser:
+			probe.ID = holder.id
+		case cedar.TypeGroup:
+			probe.Groups = []string{holder.id}
+		case cedar.TypeTenant:
+			probe.Tenant = holder.id
+		}
+		r.keyless[holder] = probe
+	}
+	return []*cedar.Probe{r.keyless[holder]}
+}
+
+// wayTo returns the rights that a client needs to find a resource in listings, from the top.
+func wayTo(target authz.Resource) (steps []step) {
+	place := warehouseNamed(target.Warehouse)
+	for _, name := range target.Namespace {
+		next := join(place, authz.KindNamespace, name)
+		steps = append(steps, step{authz.ActionListNamespaces, place}, step{authz.ActionLoadNamespace, next})
+		place = next
+	}
+	switch target.Kind {
+	case authz.KindTable:
+		steps = append(steps, step{authz.ActionListTables, place})
+	case authz.KindView:
+		steps = append(steps, step{authz.ActionListViews, place})
+	}
+	return steps
+}
+
+// may reports whether the text, the other set in force or a grant can permit a step.
+func (r *reach) may(probe *cedar.Probe, s step) bool {
+	key := stepOf{probe, s.action, cedar.ID(s.on)}
+	result, known := r.permitted[key]
+	if known {
+		return result
+	}
+	own, other, otherScope := cedar.Sets{Cluster: r.set}, cedar.Sets{Grants: r.grants}, s.on.Warehouse
+	if r.scope != "" {
+		own, otherScope = cedar.Sets{Warehouse: r.set}, ""
+	}
+	// The other set is compiled only if the text is not enough.
+	if result = own.MayPermit(probe, s.action, s.on, &r.budget); !result {
+		set, ok := r.otherSet(otherScope)
+		if otherScope == "" {
+			other.Cluster = set
+		} else {
+			other.Warehouse = set
+		}
+		result = !ok || other.MayPermit(probe, s.action, s.on, &r.budget)
+	}
+	r.permitted[key] = result
+	return result
+}
+
+// otherSet returns the set in force of a scope, or nil if the warehouse has none. It returns false beyond the limit.
+func (r *reach) otherSet(scope string) (*cedar.Set, bool) {
+	if set, ok := r.others[scope]; ok {
+		return set, true
+	}
+	if _, _, has, err := r.view.PolicySet(scope); err != nil || !has && scope != "" {
+		r.err = cmp.Or(r.err, err)
+		return nil, true
+	}
+	if len(r.others) == maxOtherSets {
+		return nil, false
+	}
+	set, _, err := inForce(r.view, scope)
+	r.others[scope], r.err = set, cmp.Or(r.err, err)
+	return set, true
+}

@@ -1,0 +1,144 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/test/manual"
+)
+
+// exampleKeys has the flags of the keys that the examples of the manual are about.
+var exampleKeys = map[string]string{
+	"reader": "--group reader", "writer": "--group writer", "auditor": "--group auditor", "privacy": "--group reader,privacy",
+	"sales": "--group sales", "sales-etl": "--group sales-etl", "owner": "", "prod-admin": "--group prod-admin",
+	"acme": "--tenant acme", "analyst": "--group analyst",
+}
+
+// exampleRights has, for each example by its first id, what keys can do: "KEY VERB PATH RESULT". The result of a
+// listing is its names, that of another request its status.
+var exampleRights = map[string][]string{
+	"admin": {"reader list prod hr,sales", "reader write prod/sales 403", "writer write prod/sales 200", "auditor connect prod 404", "sales connect prod 404"},
+	"sales-connect": {
+		"sales connect prod 200", "sales list prod sales", "sales list prod/sales orders", "sales load prod/sales 200", "sales write prod/sales 403", "sales load prod/hr 404",
+		"sales-etl connect prod 200", "sales-etl list prod sales", "sales-etl write prod/sales 200", "sales-etl label prod/sales 403", "sales-etl write prod/hr 404",
+		"owner connect prod 200", "owner list prod sales", "owner write prod/sales 200", "owner label prod/sales 204", "owner load prod/hr 404",
+		"sales connect shared 404", "acme connect prod 404",
+	},
+	"prod-admin": {
+		"prod-admin connect prod 200", "prod-admin list prod hr,sales", "prod-admin write prod/hr 200", "prod-admin label prod/hr 204", "prod-admin connect shared 404",
+		"auditor get cluster 200", "auditor get policies 200", "auditor load prod/sales 404",
+	},
+	"tenants-connect": {
+		"acme connect shared 200", "acme list shared acme", "acme list shared/acme orders", "acme write shared/acme 200", "acme load shared/rival 404",
+		"acme connect prod 404", "sales connect shared 404",
+	},
+	"office":            {"writer load prod/sales 200", "writer write prod/sales 403"},
+	"no-writes-by-hand": {"writer write prod/sales 200", "writer person prod/sales false", "writer person shared/acme true"},
+	"no-pii":            {"reader load prod/sales 200", "reader load shared/rival 404", "privacy load shared/rival 200"},
+	"analyst":           {"analyst connect prod 200", "analyst list prod sales", "analyst load prod/sales 403", "analyst load prod/hr 404"},
+}
+
+// exampleSite is a node with the keys of the examples, and a table "orders" in each namespace.
+type exampleSite struct {
+	*served
+	keys map[string]management.NewKey
+}
+
+func newExampleSite(t *testing.T) *exampleSite {
+	t.Helper()
+	root := t.TempDir()
+	s := &exampleSite{serveInProcess(t, "warehouse-locations", "file://"+root, "read-restrictions", "true"), map[string]management.NewKey{}}
+	for warehouse, namespaces := range map[string][]string{"prod": {"sales", "hr"}, "shared": {"acme", "rival"}} {
+		s.run(t, exitDone, "warehouse", "create", warehouse, "--root", "file://"+filepath.Join(root, warehouse))
+		for _, namespace := range namespaces {
+			s.run(t, exitDone, "namespace", "create", namespace, "--warehouse", warehouse)
+			const table = `{"name":"orders","schema":{"type":"struct","fields":[{"id":1,"name":"id","type":"long","required":false}]}}`
+			if code, body := request(t, testKey, http.MethodPost, s.url+"/v1/"+warehouse+"/namespaces/"+namespace+"/tables", table); code != http.StatusOK {
+				t.Fatalf("%d %s", code, body)
+			}
+		}
+	}
+	s.run(t, exitDone, "table", "label", "rival.orders", "pii=yes", "--warehouse", "shared")
+	for name, flags := range exampleKeys {
+		var key management.NewKey
+		s.asJSON(t, &key, append([]string{"key", "create", name}, strings.Fields(flags)...)...)
+		s.keys[name] = key
+	}
+	return s
+}
+
+var listedName = regexp.MustCompile(`(?:[\[,]\[|"name":)"(\w+)"`)
+
+// try returns the result of a line of exampleRights.
+func (s *exampleSite) try(t *testing.T, key, verb, path string) string {
+	t.Helper()
+	warehouse, namespace, _ := strings.Cut(path, "/")
+	method, body, at := http.MethodGet, "", "/v1/"+warehouse+"/namespaces"
+	if namespace != "" {
+		at += "/" + namespace + "/tables"
+	}
+	switch verb {
+	case "connect":
+		at = "/v1/config?warehouse=" + warehouse
+	case "get":
+		at = "/management/v1/" + path
+	case "load":
+		at += "/orders"
+	case "write":
+		method, at, body = http.MethodPost, at+"/orders", `{"requirements":[],"updates":[{"action":"set-properties","updates":{"by":"`+key+`"}}]}`
+	case "label":
+		method, at, body = http.MethodPatch, "/management/v1/labels?table=orders&warehouse="+warehouse+"&namespace="+namespace, `{"labels":{"tier":"gold"}}`
+	case "person": // Keys are programs, so only an explanation can ask about a person with the same groups.
+		var e management.PolicyExplanation
+		s.asJSON(t, &e, "policy", "explain", "--principal", key, "--type", "user", "--action", "CommitTable", "--warehouse", warehouse, "--resource", "table:"+namespace+".orders")
+		return fmt.Sprint(e.Allowed)
+	}
+	code, answer := request(t, s.keys[key].Key, method, s.url+at, body)
+	if verb != "list" || code != http.StatusOK {
+		return fmt.Sprint(code)
+	}
+	var names []string
+	for _, m := range listedName.FindAllStringSubmatch(answer, -1) {
+		names = append(names, m[1])
+	}
+	return strings.Join(names, ",")
+}
+
+// Each example is added to the default policies, as the page advises.
+func TestPolicyExamplesOfTheManual(t *testing.T) {
+	t.Parallel()
+	s, tried := newExampleSite(t), 0
+	for _, block := range manual.Blocks(t, "policies.md", "") {
+		if block.Language != "cedar" {
+			continue
+		}
+		id, _, _ := strings.Cut(strings.TrimPrefix(block.Text, `@id("`), `"`)
+		if exampleRights[id] == nil {
+			t.Fatalf("exampleRights lacks the example %q", id)
+		}
+		text := strings.ReplaceAll(block.Text, "key-0123456789abcdef", s.keys["owner"].ID)
+		if id != "admin" {
+			text = cedar.DefaultText + text
+		}
+		var put management.PolicyChange
+		if s.asJSON(t, &put, "policy", "put", writtenPolicies(t, text), "--yes"); len(put.Warnings) > 0 {
+			t.Errorf("example %s: %+v", id, put.Warnings)
+		}
+		for _, line := range exampleRights[id] {
+			words := strings.Fields(line)
+			if got := s.try(t, words[0], words[1], words[2]); got != words[3] {
+				t.Errorf("example %s: %s: got %s", id, line, got)
+			}
+		}
+		tried++
+	}
+	if tried != len(exampleRights) {
+		t.Errorf("the page has %d examples, want %d", tried, len(exampleRights))
+	}
+}
