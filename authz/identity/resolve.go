@@ -10,7 +10,6 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/base/spelling"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -119,9 +118,6 @@ func named(all []*state.APIKey, name string, nowMs uint64) ([]*state.APIKey, err
 	}
 	keys := matching(all, nowMs, func(rec *state.APIKey) bool { return rec.Name == name })
 	if len(keys) == 0 {
-		if suggestion := spelling.Suggest(ledger.Brief(name), namesOf(all)); suggestion != "" {
-			return nil, ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist: %s%s", ledger.Brief(name), suggestion)
-		}
 		return nil, noSuchKey(name)
 	}
 	if slices.ContainsFunc(keys, func(rec *state.APIKey) bool { return rec.PrincipalID() != keys[0].PrincipalID() }) {

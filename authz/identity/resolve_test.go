@@ -56,7 +56,7 @@ func TestNameStandsForOnePrincipal(t *testing.T) {
 	first := v.create(readerKey("nightly"))
 	v.wantResolved(admin, "nightly", first.ID)
 	_, err := v.resolve(admin, "nighty")
-	checkRefusal(t, err, ledger.KindNoSuchKey, "nightly")
+	checkRefusal(t, err, ledger.KindNoSuchKey, "key list")
 
 	next := v.rotate(first.ID, time.Hour)
 	v.wantResolved(admin, "nightly", next.ID)
