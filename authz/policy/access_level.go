@@ -38,8 +38,8 @@ type test struct {
 	on     authz.Resource
 }
 
-// testsOn returns the tests of a resource, from the lowest level. The level of a warehouse or a namespace is that of a new
-// table in it: the right to load a namespace may be only the way to something else.
+// testsOn returns the tests of a resource, from the lowest level. For a warehouse or a namespace it tests a new table in it.
+// The right to load a namespace is no level, because each grant below gives it.
 func testsOn(r authz.Resource) []test {
 	const anyName = "*"
 	load, write := authz.ActionLoadTable, []authz.Action{authz.ActionCommitTable, authz.ActionRenameTable, authz.ActionDropTable}
@@ -122,6 +122,8 @@ func (s *survey) principalOf(c *candidate) authz.Principal {
 		p.ID, p.Groups = "", []string{c.ID}
 	}
 	switch {
+	case strings.HasPrefix(p.ID, "cert:email:"):
+		p.Proof, p.Type = authz.ProofCertificate, authz.TypeUser
 	case strings.HasPrefix(p.ID, "cert:"):
 		p.Proof = authz.ProofCertificate
 	case strings.HasPrefix(p.ID, authz.TrinoPrefix):
