@@ -88,7 +88,7 @@ func (r *request) showsGrants() bool {
 
 func (r *request) accessLists(at place) []tab {
 	link := accessLink(at, client.KindNamespace)
-	return []tab{{"Who has access", link, !r.showsGrants()}, {"All grants in it", link + "&list=grants", r.showsGrants()}}
+	return []tab{{"Levels", link, !r.showsGrants()}, {"All grants in it", link + "&list=grants", r.showsGrants()}}
 }
 
 // placeOf returns the place of a grant, and the kind of its page.

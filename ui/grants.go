@@ -104,7 +104,7 @@ func (c *console) revoke(r *request) (templ.Component, error) {
 	return afterChange(r, "revoke", back, made.Warnings)
 }
 
-// renameWarnings returns what a rename would change about access by grants.
+// renameWarnings returns the changes of access by grants that a rename would cause.
 func (r *request) renameWarnings(from, to place) ([]string, error) {
 	query, preview := pathQuery(from), &management.RenamePreview{}
 	query.Set("to", strings.Join(to.name, serve.Separator))
