@@ -37,12 +37,12 @@ func (c *console) keys(r *request) (templ.Component, error) {
 	return keysPage(r, list), err
 }
 
-// mayChangeKey reports whether the user may rotate and revoke a key. Only admins may do that to keys
-// with groups that they are not in.
+// mayChangeKey reports whether the user may update, rotate and revoke a key. Only admins may do that to keys
+// without a group, or with groups that they are not in.
 func (r *request) mayChangeKey(k *management.Key) bool {
-	own := r.rightsAt(r.here()).caller.Groups
-	foreign := slices.ContainsFunc(k.Groups, func(group string) bool { return !slices.Contains(own, group) })
-	return r.may(authz.ActionManageKeys) && (!foreign || slices.Contains(own, authz.GroupAdmin))
+	me := r.rightsAt(r.here()).caller
+	foreign := len(without(k.Groups, me.Groups)) > 0 || len(k.Groups) == 0 && k.Principal != me.ID
+	return r.may(authz.ActionManageKeys) && (!foreign || slices.Contains(me.Groups, authz.GroupAdmin))
 }
 
 // works reports whether the nodes accept a key. A rotated one works until its overlap ends.

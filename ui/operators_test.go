@@ -84,7 +84,7 @@ func TestKeyPages(t *testing.T) {
 		t.Errorf("the page with the key has Cache-Control %q", got)
 	}
 	post(t, a, "/ui/keys/new", url.Values{"name": {"etl"}, "days": {"0.5"}})
-	wantSent(t, a, "POST", `{"name":"etl","groups":null,"expires_in_seconds":0}`)
+	wantSent(t, a, "POST", `{"name":"etl","expires_in_seconds":0}`)
 	a.answers["POST /management/v1/keys"] = "cut off"
 	wantText(t, post(t, a, "/ui/keys/new", form), http.StatusOK, "A key may have been created that nobody has")
 	a.refusals = map[string]string{"POST /management/v1/keys": "KeyRefusedException"}
@@ -113,7 +113,7 @@ func TestPagesOfferOnlyWhatIsAllowed(t *testing.T) {
 	t.Parallel()
 	a := newPolicyAPI()
 	maps.Copy(a.answers, map[string]string{
-		"GET /management/v1/keys": `{"keys":[{"id":"key-1","name":"etl","status":"active"}]}`,
+		"GET /management/v1/keys": `{"keys":[{"id":"key-1","name":"etl","principal":"id-ann","status":"active"}]}`,
 		"GET /management/v1/audit": `{"records":[{"event":"decision","decision":"deny","action":"DropTable","policies":["cluster/all","warehouse/default/p"],
 			"resource":{"kind":"Table","warehouse":"default","namespace":["a"],"name":"t"}}]}`,
 		"GET /management/v1/backups":            `{"backups":[{"id":"s1"}]}`,
@@ -127,7 +127,7 @@ func TestPagesOfferOnlyWhatIsAllowed(t *testing.T) {
 		right  authz.Action
 		offers []string
 	}{
-		{"/ui/keys", authz.ActionListKeys, []string{"/ui/keys/new", "/ui/keys/rotate", "/ui/keys/revoke", "/ui/audit?principal"}},
+		{"/ui/keys", authz.ActionListKeys, []string{"/ui/keys/new", "/ui/keys/groups", "/ui/keys/rotate", "/ui/keys/revoke", "/ui/audit?principal"}},
 		{"/ui/audit", authz.ActionReadAudit, []string{"/ui/catalog/table", "/ui/policies/set"}},
 		{"/ui/backups", authz.ActionListBackups, []string{"Back up now", `name="verify"`}},
 		{"/ui/tasks", authz.ActionListTasks, []string{"/ui/tasks/cancel"}},

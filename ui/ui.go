@@ -91,6 +91,7 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		mux.HandleFunc("POST "+viewAsPath, c.page(c.viewAs))
 		mux.HandleFunc("GET "+keysPath, c.page(c.keys))
 		mux.HandleFunc(newKeyPath, c.page(c.newKey))
+		mux.HandleFunc(keyGroupsPath, c.page(c.keyGroups))
 		for _, change := range changes {
 			mux.HandleFunc("GET "+change.path(), c.page(change.confirm))
 			mux.HandleFunc("POST "+change.path(), c.page(change.make))

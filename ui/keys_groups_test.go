@@ -1,0 +1,27 @@
+package ui_test
+
+import (
+	"net/http"
+	"net/url"
+	"testing"
+)
+
+func TestKeyWithoutGroups(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	wantWords(t, n.submit("admin", "/ui/keys/new", url.Values{"name": {"etl"}}), "Copy the new key now", "Groups: –")
+}
+
+func TestGroupsOfKeyChange(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.GiveKey("ann", "analysts", "crew")
+	page := n.linkTo(n.open("admin", "/ui/keys"), "Groups: id-ann")
+	wantText(t, n.open("admin", page), http.StatusOK, `value="analysts, crew"`)
+	wantWords(t, n.submit("admin", page, url.Values{"groups": {"raeder"}}), `did you mean "reader"`, "The groups are right")
+	n.GiveKey("ann", "analysts", "crew", "meanwhile")
+	done := n.submit("admin", page, url.Values{"groups": {"reader, crew"}})
+	wantWords(t, done, "The key has its new groups")
+	wantWords(t, n.open("admin", n.linkTo(done, "Continue")), "id-ann | crew, meanwhile, reader |")
+	wantText(t, n.open("ann", ordersPage), http.StatusOK)
+}
