@@ -10,6 +10,8 @@ import (
 // Ruling is the decision about a request, with its reasons.
 type Ruling struct {
 	Allowed bool
+	// Granted is true if only a grant allows the request.
+	Granted bool
 	// Missing is the resource to report as "not found" when access is denied; nil if the
 	// principal may know that the resource exists.
 	Missing *Resource

@@ -54,6 +54,9 @@ func (c *Call) Authorize(ctx context.Context, action authz.Action, resource auth
 	if err := c.addEvidence(ruling.Evidence); err != nil {
 		return err
 	}
+	if ruling.Granted && action.Class() == authz.ClassWrite {
+		c.rights.grantedIn = new(resource.Warehouse)
+	}
 	if action == authz.ActionLoadTable {
 		c.rights.loads = append(c.rights.loads, load{resource, ruling.Restrictions, ruling.Versions})
 	}

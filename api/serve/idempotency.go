@@ -51,14 +51,21 @@ func (c *Call) Change() ledger.Change {
 	change := ledger.Change{
 		Principal: c.Principal.ID, PrincipalName: c.Principal.Name, Key: c.idempotencyKey,
 		ExpectedUUID: c.Request.Header.Get(ExpectedUUIDHeader), Recorded: c.awaitRecords, MayTake: c.MayTake, MayOwnViews: c.MayOwnViews(),
+		MayCreateIn: c.MayCreateIn(c.Request.Context()), LateGuards: c.guards,
 	}
 	if c.idempotencyKey != "" {
 		change.Fingerprint = c.fingerprint()
 	}
-	for _, e := range slices.Concat(c.Principal.Evidence, c.rights.evidence) {
-		change.Guards = append(change.Guards, ledger.Guard{Key: e.Key, Revision: e.Revision})
-	}
+	change.Guards = c.guards()
 	return change
+}
+
+// guards returns the records that the authentication and the checks of rights have depended on so far.
+func (c *Call) guards() (all []ledger.Guard) {
+	for _, e := range slices.Concat(c.Principal.Evidence, c.rights.evidence) {
+		all = append(all, ledger.Guard{Key: e.Key, Revision: e.Revision})
+	}
+	return all
 }
 
 // fingerprint is the hash that a key is bound to: of the method, the decoded path (two

@@ -112,7 +112,10 @@ func (c *Call) MayTake(rec *state.Dropped) (bool, error) {
 	r := c.AuthzRequest(authz.ActionLoadTable, authz.Resource{})
 	r.Context.Access = authz.AccessRead
 	ruling, err := authorizeSighting(c.Request.Context(), c.server.opts.Authorizer, r, &s, false)
-	return ruling.Allowed && len(ruling.Restrictions) == 0, err
+	if err != nil {
+		return false, err
+	}
+	return ruling.Allowed && len(ruling.Restrictions) == 0, c.addEvidence(ruling.Evidence)
 }
 
 // authorizeSighting decides a request under each name of an object, and joins the restrictions. An object that is dropped

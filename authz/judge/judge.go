@@ -206,7 +206,7 @@ func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, er
 	f.sets.Grants = grants
 	d := f.sets.Decide(r)
 	out.Allowed, out.Restrictions, out.Contextual = d.Allowed, d.Restricted(), d.Contextual
-	out.Evidence = append(out.Evidence, d.Grants...)
+	out.Evidence, out.Granted = append(out.Evidence, d.Grants...), d.Allowed && len(d.Grants) > 0
 	for _, p := range d.Policies {
 		out.Policies = append(out.Policies, p.String())
 	}

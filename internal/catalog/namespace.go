@@ -181,7 +181,9 @@ func (p *plan) createNamespace(path Namespace, properties map[string]string) (*s
 	delete(rec.Properties, locationProperty)
 	var err error
 	if requested := properties[locationProperty]; requested != "" {
-		rec.Location, err = p.wh.Confine(requested)
+		if rec.Location, err = p.wh.Confine(requested); err == nil {
+			err = p.folders.RequireInArea(rec.Location)
+		}
 	} else {
 		rec.Location, err = p.defaultNamespaceLocation(path)
 	}
@@ -276,7 +278,7 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 	if err != nil {
 		return nil, err
 	}
-	done, before := &state.PropertiesChange{}, maps.Clone(rec.Properties)
+	done, before, location := &state.PropertiesChange{}, maps.Clone(rec.Properties), rec.Location
 	if rec.Properties == nil {
 		rec.Properties = make(map[string]string)
 	}
@@ -304,6 +306,11 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 	}
 	if err := checkProperties(rec.Properties); err != nil {
 		return nil, err
+	}
+	if rec.Location != location {
+		if err := p.folders.RequireInArea(rec.Location); err != nil {
+			return nil, err
+		}
 	}
 	key := state.NamespaceKey(p.wh.Name, path)
 	p.Require(command.KeyUnchanged(key, rev))

@@ -22,6 +22,8 @@ type plan struct {
 	principal, principalName string
 	// mayTake decides whether the caller may have the folders of a waiting purge.
 	mayTake MayTake
+	// mayCreateIn limits the caller's new folders. It may be nil.
+	mayCreateIn folders.MayCreateIn
 	// mayOwnViews guards views that run as their owner.
 	mayOwnViews MayOwnViews
 
@@ -59,8 +61,14 @@ func (c *core) transact(ctx context.Context, ch ledger.Change, warehouse string,
 			return ledger.Refuse(ledger.KindReadOnly, "Forbidden: warehouse %s is read only: an administrator can change that with warehouse update", p.wh.Name)
 		}
 		p.principal, p.principalName, p.mayOwnViews = ch.Principal, ch.PrincipalName, ch.MayOwnViews
-		return attempt(ctx, p.setMayTake(ch.MayTake))
+		return attempt(ctx, p.setMayTake(ch.MayTake).limitTo(ch.MayCreateIn))
 	})
+}
+
+func (p *plan) limitTo(mayCreateIn folders.MayCreateIn) *plan {
+	p.mayCreateIn = mayCreateIn
+	p.folders.LimitTo(mayCreateIn)
+	return p
 }
 
 // WithoutConflict changes the refusal of a request that has no requirements of its own,

@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -51,16 +52,24 @@ func (c *Catalog) FindTable(ctx context.Context, warehouse string, id Identifier
 
 // StagedTable returns a table that was staged with these paths: its location, then those of its
 // properties. It is only good for Folders, which refuses a location that the commit would refuse.
-func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse string, paths []string) (*Table, error) {
-	wh, err := c.Warehouse(ctx, read, warehouse)
+func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse string, paths []string, mayCreateIn folders.MayCreateIn) (*Table, error) {
+	v, wh, err := c.view(ctx, read, warehouse)
 	if err != nil {
 		return nil, err
 	}
+	defer v.Close()
 	if len(paths) == 0 || len(paths) > iceberg.MaxPaths {
 		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid staged table: it has %d folders, 1 to %d are possible", len(paths), iceberg.MaxPaths)
 	}
 	t := &Table{Warehouse: wh.Name}
+	index := c.trial(v, wh).limitTo(mayCreateIn).folders
 	for _, path := range paths {
+		// Folders leaves out a path that is not in the warehouse.
+		if folder, outside := wh.ConfineFile(path); outside == nil {
+			if err := index.RequireInArea(folder); err != nil {
+				return nil, err
+			}
+		}
 		t.StagedPaths = append(t.StagedPaths, iceberg.NamedLocation{Location: path})
 	}
 	t.Location, err = wh.Confine(paths[0])

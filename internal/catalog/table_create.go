@@ -73,7 +73,7 @@ func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested
 // would refuse. It makes the folder for metadata if the store has folders, and stores nothing but
 // the answer of a request with an Idempotency-Key.
 func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*Table, error) {
-	d, err := p.core.trial(p.View, p.wh).setMayTake(p.mayTake).draftCreate(req.Identifier, t, req.MayWrite)
+	d, err := p.core.trial(p.View, p.wh).setMayTake(p.mayTake).limitTo(p.mayCreateIn).draftCreate(req.Identifier, t, req.MayWrite)
 	if err != nil {
 		return nil, err
 	}

@@ -24,6 +24,8 @@ type Change struct {
 	// Guards are the records that the caller's authorization depends on: the change
 	// applies only if each still has its revision.
 	Guards []Guard
+	// LateGuards returns all guards after an attempt, whose checks of rights may add some. Optional.
+	LateGuards func() []Guard `json:"-"`
 	// ExpectedUUID is the UUID that a table or view must have to be dropped, renamed or labelled. Optional.
 	ExpectedUUID string
 	// Fingerprint is the hash of method, path and body that the key is bound to.
@@ -33,6 +35,8 @@ type Change struct {
 	Recorded func(context.Context) error `json:"-"`
 	// MayTake reports whether the caller may have the folders of a dropped table that waits for its purge. Optional.
 	MayTake func(*state.Dropped) (bool, error) `json:"-"`
+	// MayCreateIn limits the caller's new folders to the locations of the namespaces that it allows. Optional.
+	MayCreateIn func(namespace []string) bool `json:"-"`
 	// MayOwnViews reports whether the caller may write views that run as another user. If it is nil, the caller may.
 	MayOwnViews func() (bool, error) `json:"-"`
 	// Receipt is set by Delegate.
@@ -188,6 +192,7 @@ const (
 func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, proven bool, attempt func(context.Context, *Plan) error) (Result, next, error) {
 	defer v.Close()
 	// First the guards: nothing may be written for a caller without the right to it.
+	ch.updateGuards()
 	err := checkGuards(v, ch)
 	if err == nil && ch.Key != "" {
 		if ch.warehouseID, err = warehouseID(v, ch.warehouse); err != nil {
@@ -207,6 +212,7 @@ func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, proven bool,
 		if err = attempt(ctx, p); err != nil {
 			p.abandon()
 		}
+		ch.updateGuards()
 	}
 	switch {
 	case err == nil && p.Nothing && ch.Key == "":
@@ -225,6 +231,12 @@ func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, proven bool,
 		return Result{}, finished, err
 	}
 	return l.storeRefusal(ctx, ch, err)
+}
+
+func (ch *Change) updateGuards() {
+	if ch.LateGuards != nil {
+		ch.Guards = ch.LateGuards()
+	}
 }
 
 func checkGuards(v *state.View, ch Change) error {

@@ -25,6 +25,8 @@ type Index struct {
 	leaving map[string]bool
 	// mayTake is the check of OnWaitingPurge.
 	mayTake func(tableID []byte) (bool, error)
+	// mayCreateIn is the check of LimitTo.
+	mayCreateIn MayCreateIn
 }
 
 // NewIndex returns the index as a plan in a warehouse sees it.
@@ -172,6 +174,9 @@ func (x *Index) Claim(canonical string, id []byte) error { return x.claim(canoni
 
 // claim is Claim for an entry that replaces the entry old.
 func (x *Index) claim(canonical string, id, old []byte) error {
+	if err := x.RequireInArea(canonical); err != nil {
+		return err
+	}
 	if _, err := x.claimInPlan(canonical, id, true); err != nil {
 		return err
 	}

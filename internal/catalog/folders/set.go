@@ -198,7 +198,10 @@ func (s *Set) claim(paths []iceberg.NamedLocation) error {
 		if f == nil {
 			continue
 		}
-		err := s.check(f)
+		err := s.index.RequireInArea(f.Location)
+		if err == nil {
+			err = s.check(f)
+		}
 		if err == nil && !f.Common { // which gives no access to files
 			err = s.index.takeFolder(f.Location, s.record.Id)
 		}
