@@ -198,11 +198,11 @@ func (a *api) loadCredentials(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if _, err := c.Reading(ctx, table); err != nil {
 		return nil, err
 	}
-	f, err := a.chooseAccess(ctx, c, table, []warehouse.Delegation{warehouse.DelegateCredentials})
+	t, err := a.Catalog.LoadTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{Read: c.Read})
 	if err != nil {
 		return nil, err
 	}
-	t, err := a.Catalog.LoadTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{Read: c.Read})
+	f, err := a.chooseAccess(ctx, c, table, []warehouse.Delegation{warehouse.DelegateCredentials})
 	if err != nil {
 		return nil, err
 	}

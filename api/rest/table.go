@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"sync"
 
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
@@ -86,15 +87,16 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
-	files, err := a.chooseAccess(ctx, c, onTable(c), accessDelegation(c.Request.Header))
-	if err != nil {
-		return nil, err
-	}
+	// The access is chosen when the node is as current as the read. Before, it may lack a new grant.
+	chooseFiles := sync.OnceValues(func() (fileAccess, error) {
+		return a.chooseAccess(ctx, c, onTable(c), accessDelegation(c.Request.Header))
+	})
 	held := "" // the client's ETag, if it is current
 	opts := catalog.LoadOptions{Read: c.Read, RefsOnly: refs, WithToday: reading.Identity() != ""}
 	if len(c.Request.Header.Values("If-None-Match")) > 0 {
 		opts.Unless = func(t *catalog.Table) bool {
-			if tag := etag(c, t, refs, reading, files.identity(t)); serve.MatchesETag(c.Request.Header, tag) {
+			files, err := chooseFiles()
+			if tag := etag(c, t, refs, reading, files.identity(t)); err == nil && serve.MatchesETag(c.Request.Header, tag) {
 				held = tag
 			}
 			return held != ""
@@ -110,6 +112,10 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		return rep, nil
 	}
 	limits, err := reading.Bind(t.Metadata, document(t, false), t.Today)
+	if err != nil {
+		return nil, err
+	}
+	files, err := chooseFiles()
 	if err != nil {
 		return nil, err
 	}
