@@ -77,6 +77,8 @@ const (
 	ClassManage
 	// ClassAudit reads the audit log.
 	ClassAudit
+	// ClassGrant lists and changes grants. It is no part of ClassManage, because its holder can give itself all other rights.
+	ClassGrant
 )
 
 // Class returns the action's class, or ClassNone if the action is unknown.
@@ -94,10 +96,12 @@ func (a Action) Class() Class {
 	case ActionListKeys, ActionManageKeys, ActionShowCluster, ActionManageCluster, ActionCreateWarehouse, ActionManageWarehouse, ActionRebuildTable, ActionListReports, ActionManageLabels, ActionLoadDropped,
 		ActionDecideForUsers, ActionImpersonateUser, ActionActAsEngine,
 		ActionMaintainTable, ActionRunWorker, ActionListTasks, ActionCancelTask, ActionListBackups, ActionCreateBackup, ActionVerifyBackup, ActionRestoreBackup,
-		ActionShowPolicies, ActionManagePolicies, ActionShowGrants, ActionManageGrants, ActionShowSecrets, ActionManageSecrets:
+		ActionShowPolicies, ActionManagePolicies, ActionShowSecrets, ActionManageSecrets:
 		return ClassManage
 	case ActionReadAudit:
 		return ClassAudit
+	case ActionShowGrants, ActionManageGrants:
+		return ClassGrant
 	}
 	return ClassNone
 }

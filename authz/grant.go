@@ -44,9 +44,14 @@ type Grant struct {
 	Holder string
 	// On is a warehouse, a namespace or a table. Tables and views share their names, so KindTable stands for both.
 	On Resource
+	// Tenant limits a grant to a group to the members in that tenant; "" is no limit.
+	Tenant string
 	// Evidence is the grant's record.
 	Evidence Evidence
 }
+
+// Reaches reports whether a principal has the grant, if it is the holder or a member of it.
+func (g Grant) Reaches(p *Principal) bool { return g.Tenant == "" || g.Tenant == p.Tenant }
 
 // GrantName returns the key of a holder's grants on the resource.
 func (r Resource) GrantName(holder string) state.GrantName {

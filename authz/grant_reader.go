@@ -19,7 +19,7 @@ func (g *GrantReader) Over(p *Principal, r Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		for _, holder := range p.Holders() {
 			for grant := range g.HeldOver(holder, r) {
-				if !yield(grant) {
+				if grant.Reaches(p) && !yield(grant) {
 					return
 				}
 			}
@@ -47,7 +47,7 @@ func (g *GrantReader) OnEntries(p *Principal, place Resource) iter.Seq[Grant] {
 		more := true
 		for _, holder := range p.Holders() {
 			g.scan(place.GrantName(holder).Entries(), func(n state.GrantName, value state.Value) bool {
-				more = g.decode(n, value, yield)
+				more = g.decode(n, value, func(grant Grant) bool { return !grant.Reaches(p) || yield(grant) })
 				return more
 			})
 			if !more {
@@ -58,7 +58,7 @@ func (g *GrantReader) OnEntries(p *Principal, place Resource) iter.Seq[Grant] {
 }
 
 // InChildren returns a principal's grants on or in the namespaces directly in a place. For each namespace and holder
-// it reads only the first record.
+// it stops at the first record that applies.
 func (g *GrantReader) InChildren(p *Principal, place Resource) iter.Seq[Grant] {
 	return func(yield func(Grant) bool) {
 		more := true
@@ -67,10 +67,13 @@ func (g *GrantReader) InChildren(p *Principal, place Resource) iter.Seq[Grant] {
 			for found := true; found && more; {
 				found = false
 				g.scan(rest, func(n state.GrantName, value state.Value) bool {
-					found, more = true, g.decode(n, value, yield)
+					more = g.decode(n, value, func(grant Grant) bool {
+						found = found || grant.Reaches(p)
+						return !grant.Reaches(p) || yield(grant)
+					})
 					n.Namespace, n.Entry = n.Namespace[:len(place.Namespace)+1], ""
 					rest.Start = n.Tree().End
-					return false
+					return !found
 				})
 			}
 		}
@@ -97,7 +100,7 @@ func (g *GrantReader) decode(n state.GrantName, value state.Value, yield func(Gr
 	var rec state.Grants
 	g.Err = cmp.Or(g.Err, state.Decode(value, &rec))
 	for _, one := range rec.GetGrants() {
-		if !yield(Grant{Level: Level(one.GetLevel()), Holder: n.Holder, On: GrantedOn(n), Evidence: Seen(g.View, n.Key(), value.Revision)}) {
+		if !yield(Grant{Level: Level(one.GetLevel()), Holder: n.Holder, Tenant: one.GetTenant(), On: GrantedOn(n), Evidence: Seen(g.View, n.Key(), value.Revision)}) {
 			return false
 		}
 	}

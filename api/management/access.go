@@ -77,8 +77,10 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	own := c.Holders()
 	list, err := a.Policies.Access(ctx, c.Read, policy.AccessQuery{
 		Request: c.AuthzRequest(authz.ActionShowGrants, on), Name: c.Query.Get("name"),
-		SeesGrantsOf: func(holder string) bool { return out.AllGrants || slices.Contains(own, holder) },
-		SeesKeys:     out.WithKeys, SeesPolicies: out.WithPolicies,
+		SeesGrantsOf: func(holder, tenant string) bool {
+			return out.AllGrants || slices.Contains(own, holder) && (tenant == "" || tenant == c.Principal.Tenant)
+		},
+		SeesKeys: out.WithKeys, SeesPolicies: out.WithPolicies,
 		SeesClusterPolicies: c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet}),
 	}, p)
 	if err != nil {

@@ -243,7 +243,7 @@ func TestMistakesInAuditFilters(t *testing.T) {
 	_, h := auditNode(t, logs{"n1": openLog(t, "n1")})
 	for status, cases := range map[int]map[string]string{
 		400: {
-			"action=droptable": `did you mean \"DropTable\"?`, "action=CreateKeys": `did you mean \"CreateKey\"?`, "action=xyz": "must be one of CancelTask, ",
+			"action=droptable": `did you mean \"DropTable\"?`, "action=CreateKeys": `did you mean \"CreateKey\"?`, "action=xyz": "must be one of ActAsEngine, ",
 			"except_action=ReadAudits": `did you mean \"ReadAudit\"?`, "event=outcomes": `did you mean \"outcome\"?`, "decision=denied": `did you mean \"deny\"?`,
 			"node=N1": `did you mean \"n1\"?`, "since=2026-02-01T00:00:00Z&until=2026-01-01T00:00:00Z": "earlier than until",
 			"decision=allow&event=outcome": "have no decision", "changes=true&decision=allow": "by its outcome", "changes=true&event=begin": "not changes",

@@ -180,8 +180,8 @@ func (a *api) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if req.Dropped == nil {
 		return a.undropNothing(ctx, c, req, on)
 	}
-	needed := rightsToCreate(c, kind, req.As)
-	if kind != catalog.NamespaceObject && !slices.Equal(req.As, req.Path) {
+	needed, moves := rightsToReturn(ctx, c, kind, req.As), !slices.Equal(req.As, req.Path)
+	if kind != catalog.NamespaceObject && moves {
 		needed = append(needed, right{actionsOf[kind].rename, on})
 	}
 	for _, r := range needed {
@@ -189,7 +189,14 @@ func (a *api) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 			return nil, err
 		}
 	}
-	return serve.NoContent(a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
+	if moves {
+		if err := c.AuthorizeMove(ctx, on, named(c, kind, req.As)); err != nil {
+			return nil, err
+		}
+	}
+	change := c.Change()
+	change.MayCreateIn = nil // the object gets only the folders that it had
+	return serve.NoContent(a.History.Undrop(ctx, change, c.Param("warehouse"), req))
 }
 
 // undropNothing answers the repeat of an undrop, and refuses any other request. The refusal does not reveal a hidden object.

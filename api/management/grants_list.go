@@ -16,6 +16,7 @@ type Grant struct {
 	Level     string      `json:"level" schema:"enum: [read, write, own]"`
 	Holder    GrantHolder `json:"holder"`
 	On        GrantPlace  `json:"on"`
+	Tenant    string      `json:"tenant,omitempty" doc:"Only the members of the group in this tenant have the grant, because a member of the tenant gave it."`
 	Missing   bool        `json:"missing" doc:"Nothing that the caller may see has this name now. The grant applies to the next object of that name."`
 	CreatedAt time.Time   `json:"created_at"`
 	By        Author      `json:"by"`
@@ -42,7 +43,7 @@ func seesGranted(ctx context.Context, c *serve.Call, p grant.Place) bool {
 // shownGrant hides the kind of an object that the caller may not see.
 func shownGrant(ctx context.Context, c *serve.Call, g grant.Grant) Grant {
 	one := Grant{
-		Level: string(g.Level), Holder: GrantHolder(g.Holder), On: grantPlace(g.On.Resource), CreatedAt: g.Created, By: Author{g.AuthorID, g.AuthorName},
+		Level: string(g.Level), Holder: GrantHolder(g.Holder), On: grantPlace(g.On.Resource), Tenant: g.Tenant, CreatedAt: g.Created, By: Author{g.AuthorID, g.AuthorName},
 	}
 	if one.Missing = !seesGranted(ctx, c, g.On); one.Missing {
 		one.On = grantPlace(authz.GrantedOn(g.On.GrantName("")))
@@ -75,7 +76,7 @@ func (a *api) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	own, holder := c.Holders(), c.Query.Get("holder")
 	if out.OnlyOwn = len(shown) == 0; out.OnlyOwn && holder != "" {
 		// The search for a holder would reveal the names of keys.
-		return nil, c.Authorize(ctx, authz.ActionShowGrants, authz.GrantedOn(asked[0].GrantName("")))
+		return nil, &authz.Denial{Action: authz.ActionShowGrants, Resource: authz.GrantedOn(asked[0].GrantName(""))}
 	}
 	list, err := a.Grants.List(ctx, c.Read, grant.Query{
 		Warehouse: c.Param("warehouse"), Holder: holder, By: c.Principal,
@@ -91,7 +92,10 @@ func (a *api) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		return nil, err
 	}
 	for _, g := range list.Grants {
-		out.Grants = append(out.Grants, shownGrant(ctx, c, g))
+		// One that is for another tenant's group of the same name is not the caller's own.
+		if g.Tenant == "" || g.Tenant == c.Principal.Tenant || c.May(ctx, authz.ActionShowGrants, g.On.Resource) || slices.ContainsFunc(shown, g.On.Covers) {
+			out.Grants = append(out.Grants, shownGrant(ctx, c, g))
+		}
 	}
 	out.NextPageToken = list.Next
 	return serve.JSON(list.Index, out)

@@ -270,7 +270,7 @@ func TestHoldersOfGrants(t *testing.T) {
 	m := newTeams(t)
 	for holder, want := range map[string]string{
 		"analysts": "write group:NAME", "group:": "write group:NAME", "team:a": "write group:NAME", "group: a": "space", "group:a\u200b": "invisible",
-		"user:ann": "whoami", "user:oidc:https://idp#ann": "no --oidc-issuer", "user:oidc:https://idp": "subject", "user:trino:": "missing",
+		"user:ann": "whoami", "user:oidc:https://idp#ann": "no --oidc-issuer", "user:oidc:https://idp": "subject", "user:trino:": "missing", "user:cert:spark": "cert:cn:spark",
 	} {
 		m.has(m.want(400, "", "POST", grants, management.ChangeGrant{Level: "read", Holder: holder}), want)
 	}

@@ -48,7 +48,7 @@ func (a *api) planUndo(ctx context.Context, c *serve.Call, req *UndoRequest, pre
 			return reach.MissingFiles(ctx, store, folders, snapshots)
 		},
 		Denied: func(s *catalog.UndoStep) (string, error) {
-			for _, r := range rightsFor(c, s) {
+			for _, r := range rightsFor(ctx, c, s) {
 				if allowed, err := c.Allowed(ctx, r.action, r.on); err != nil || !allowed {
 					return fmt.Sprintf("You lack the right %s on %s", r.action, r.on), err
 				}
@@ -133,15 +133,25 @@ func rightsToCreate(c *serve.Call, kind catalog.ObjectKind, path catalog.Path) [
 	return rights
 }
 
+// rightsToReturn is rightsToCreate for an object that comes back. The owner of a name needs no right on its parent for that.
+func rightsToReturn(ctx context.Context, c *serve.Call, kind catalog.ObjectKind, path catalog.Path) []right {
+	rights := rightsToCreate(c, kind, path)
+	owns := right{authz.ActionManageGrants, named(c, kind, path)}
+	if c.OnlyLacks(ctx, rights[0].action, rights[0].on) && c.May(ctx, owns.action, owns.on) {
+		rights[0] = owns
+	}
+	return rights
+}
+
 // rightsFor returns the rights that a step needs: those of the same changes by other requests.
-func rightsFor(c *serve.Call, s *catalog.UndoStep) (rights []right) {
+func rightsFor(ctx context.Context, c *serve.Call, s *catalog.UndoStep) (rights []right) {
 	actions := actionsOf[s.Kind]
 	today := serve.Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1])
 	switch {
 	case s.Drops():
 		rights = []right{{actions.drop, today}}
 	case s.Undrops() || s.Renames():
-		rights = rightsToCreate(c, s.Kind, s.Then)
+		rights = rightsToReturn(ctx, c, s.Kind, s.Then)
 	}
 	if !s.Drops() && s.Kind != catalog.NamespaceObject && !slices.Equal(s.Then, s.Names[len(s.Names)-1].Path) {
 		rights = append(rights, right{actions.rename, today})

@@ -109,6 +109,9 @@ func (a *api) renameTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err := authorizeCreate(ctx, c, to); err != nil {
 		return nil, err
 	}
+	if err := c.AuthorizeMove(ctx, tableResource(c, from), tableResource(c, to)); err != nil {
+		return nil, err
+	}
 	if err := serve.NewName("table name", to.Name); err != nil {
 		return nil, err
 	}

@@ -130,6 +130,9 @@ func (a *api) renameView(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	if err := authorizeName(ctx, c, to); err != nil {
 		return nil, err
 	}
+	if err := c.AuthorizeMove(ctx, viewResource(c, from), viewResource(c, to)); err != nil {
+		return nil, err
+	}
 	if err := serve.NewName("view name", to.Name); err != nil {
 		return nil, err
 	}

@@ -154,7 +154,7 @@ func warehouseDecides(a authz.Action, r authz.Resource) bool {
 	case authz.KindNamespace, authz.KindTable, authz.KindView:
 		return true
 	case authz.KindWarehouse:
-		return a.Class() != authz.ClassManage || a == authz.ActionShowGrants || a == authz.ActionManageGrants
+		return a.Class() != authz.ClassManage
 	}
 	return false
 }

@@ -40,7 +40,7 @@ func about(user string, action authz.Action, r authz.Resource, groups ...string)
 func TestDefaultPoliciesAreTheGroupsThatExistFromTheStart(t *testing.T) {
 	t.Parallel()
 	may := map[string][]authz.Class{
-		"admin":   {authz.ClassRead, authz.ClassWrite, authz.ClassManage, authz.ClassAudit},
+		"admin":   {authz.ClassRead, authz.ClassWrite, authz.ClassManage, authz.ClassAudit, authz.ClassGrant},
 		"writer":  {authz.ClassRead, authz.ClassWrite},
 		"reader":  {authz.ClassRead},
 		"auditor": {authz.ClassAudit}, "Admin": nil, "": nil,

@@ -9,7 +9,7 @@ permit (principal, action in [Floeberg::Action::"Read", Floeberg::Action::"Write
 permit (
 	principal,
 	action in [
-		Floeberg::Action::"Read", Floeberg::Action::"Write", Floeberg::Action::"ShowGrants", Floeberg::Action::"ManageGrants",
+		Floeberg::Action::"Read", Floeberg::Action::"Write", Floeberg::Action::"Grant",
 		Floeberg::Action::"ManageLabels", Floeberg::Action::"MaintainTable", Floeberg::Action::"ListReports", Floeberg::Action::"LoadDropped"
 	],
 	resource

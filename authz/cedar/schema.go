@@ -27,6 +27,7 @@ const (
 	groupWrite  types.String = "Write"
 	groupManage types.String = "Manage"
 	groupAudit  types.String = "Audit"
+	groupGrant  types.String = "Grant"
 )
 
 // vocabulary is the parsed schema.

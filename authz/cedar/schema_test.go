@@ -45,7 +45,7 @@ func TestTheSchemaHasEveryActionInTheGroupOfItsClass(t *testing.T) {
 	if known := Actions(); !slices.Equal(known, programActions(t)) {
 		t.Errorf("floeberg.cedarschema has the actions %v, the program has %v", known, programActions(t))
 	}
-	groups := map[authz.Class]types.String{authz.ClassRead: groupRead, authz.ClassWrite: groupWrite, authz.ClassManage: groupManage, authz.ClassAudit: groupAudit}
+	groups := map[authz.Class]types.String{authz.ClassRead: groupRead, authz.ClassWrite: groupWrite, authz.ClassManage: groupManage, authz.ClassAudit: groupAudit, authz.ClassGrant: groupGrant}
 	for _, a := range Actions() {
 		in := types.NewEntityUID(typeAction, groups[a.Class()])
 		parents := vocab().schema.Actions[actionUID(a)].Entity.Parents

@@ -55,7 +55,7 @@ func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result,
 		if err != nil {
 			return err
 		}
-		if !place.Exists {
+		if !place.Exists || place.Kind != q.On.Kind {
 			return noSuchPlace(q.On)
 		}
 		p.Require(command.KeyPresent(place.key))
@@ -71,12 +71,20 @@ func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result,
 				out.Warnings = append(out.Warnings, warning)
 			}
 		}
-		if out.Unchanged = r.find(q.Level) >= 0; out.Unchanged {
+		// Tenants may have groups of the same name.
+		var tenant string
+		if r.holder.Kind == KindGroup {
+			tenant = q.By.Tenant
+		}
+		out.Unchanged = slices.ContainsFunc(r.GetGrants(), func(one *state.Grant) bool {
+			return one.GetLevel() == string(q.Level) && (one.GetTenant() == "" || one.GetTenant() == tenant)
+		})
+		if out.Unchanged {
 			return nil
 		}
 		r.KeyName = r.holder.KeyName
 		r.Grants.Grants = append(r.Grants.Grants, &state.Grant{
-			Level: string(q.Level), CreatedMs: max(g.Ledger.NowMs(), v.TimeMs), AuthorId: q.By.ID, AuthorName: q.By.Name,
+			Level: string(q.Level), CreatedMs: max(g.Ledger.NowMs(), v.TimeMs), AuthorId: q.By.ID, AuthorName: q.By.Name, Tenant: tenant,
 		})
 		return nil
 	})
@@ -89,16 +97,23 @@ func (g *Grants) Revoke(ctx context.Context, ch ledger.Change, q Change) (*Resul
 		if err != nil {
 			return err
 		}
-		at := r.find(q.Level)
-		switch {
-		case at < 0 && others != "":
+		place, err := locate(p.View, q.On)
+		if err != nil {
+			return err
+		}
+		if place.Exists && place.Kind != q.On.Kind { // the caller's right was checked for another kind
+			return noSuchPlace(q.On)
+		}
+		before := len(r.GetGrants())
+		r.Grants.Grants = slices.DeleteFunc(r.Grants.Grants, func(one *state.Grant) bool { return one.GetLevel() == string(q.Level) })
+		switch missing := len(r.GetGrants()) == before; {
+		case missing && others != "":
 			return ledger.Refuse(ledger.KindNoSuchGrant, "Nothing was revoked: %s has no grant %s on %s; it has %s", r.holder, q.Level, q.On, others)
-		case at < 0:
+		case missing:
 			return ledger.Refuse(ledger.KindNoSuchGrant, "Nothing was revoked: %s has no grant %s on %s; floeberg grants shows the holders", r.holder, q.Level, q.On)
 		case others != "":
 			out.Warnings = append(out.Warnings, fmt.Sprintf("%s still has %s", r.holder, others))
 		}
-		r.Grants.Grants = slices.Delete(r.Grants.Grants, at, at+1)
 		return nil
 	})
 }
@@ -109,10 +124,6 @@ func noSuchPlace(r authz.Resource) error {
 		path = append(path, r.Name)
 	}
 	return ledger.Refuse(ledger.KindNoSuchNamespace, "No namespace, table or view has the name %s: create it first", ledger.Brief(strings.Join(path, ".")))
-}
-
-func (r *record) find(level authz.Level) int {
-	return slices.IndexFunc(r.GetGrants(), func(one *state.Grant) bool { return one.GetLevel() == string(level) })
 }
 
 // others names the holder's other grants that give access to the place of a change. It only counts those below it, because

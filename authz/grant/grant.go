@@ -23,6 +23,8 @@ type Grant struct {
 	Level  authz.Level
 	Holder Holder
 	On     Place
+	// Tenant limits a grant to a group to the members in that tenant; "" is no limit.
+	Tenant string
 	// Created is the time at which the author gave it.
 	Created              time.Time
 	AuthorID, AuthorName string
@@ -103,7 +105,7 @@ func describe(v *state.View, n state.GrantName, rec *state.Grants) ([]Grant, err
 	var out []Grant
 	for _, one := range rec.GetGrants() {
 		out = append(out, Grant{
-			Level: authz.Level(one.GetLevel()), Holder: holderOf(n, rec), On: place,
+			Level: authz.Level(one.GetLevel()), Holder: holderOf(n, rec), On: place, Tenant: one.GetTenant(),
 			Created: state.Time(one.GetCreatedMs()), AuthorID: one.GetAuthorId(), AuthorName: one.GetAuthorName(),
 		})
 	}

@@ -96,11 +96,15 @@ func (g *Grants) findUser(id string) (Holder, error) {
 	switch {
 	case source == "oidc":
 		_, name, _ = strings.Cut(name, "#")
-	case source == "cert", source == "trino":
+	case source == "cert":
+		if _, name, _ = strings.Cut(name, ":"); name == "" {
+			return Holder{}, invalidHolder("write user:cert:FIELD:NAME, such as user:cert:cn:spark; floeberg whoami shows each user's id")
+		}
+	case source == "trino":
 	case len(g.Issuers) == 1:
 		id, name = "oidc:"+g.Issuers[0]+"#"+id, id
 	default:
-		return Holder{}, invalidHolder("write user:oidc:ISSUER#SUBJECT, user:cert:NAME or user:trino:NAME; floeberg whoami shows each user's id, and API keys are key:NAME")
+		return Holder{}, invalidHolder("write user:oidc:ISSUER#SUBJECT, user:cert:FIELD:NAME or user:trino:NAME; floeberg whoami shows each user's id, and API keys are key:NAME")
 	}
 	if err := authn.CheckName(name); err != nil {
 		return Holder{}, invalidHolder("the name or subject of the user: %v", err)

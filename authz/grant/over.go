@@ -10,12 +10,12 @@ import (
 
 // Over returns the grants on a resource and on all that contains it, from the top. The keys are the holders as
 // authz.Principal.Holders writes them.
-func Over(v *state.View, r authz.Resource, wanted func(holder string) bool) (map[string][]Grant, error) {
+func Over(v *state.View, r authz.Resource, wanted func(holder, tenant string) bool) (map[string][]Grant, error) {
 	out := map[string][]Grant{}
 	var failed error
 	err := v.Scan(state.GrantsOf(r.Warehouse), func(key []byte, value state.Value) bool {
 		var n state.GrantName
-		if n, failed = state.ParseGrantKey(key); failed != nil || !authz.GrantedOn(n).Covers(r) || !wanted(n.Holder) {
+		if n, failed = state.ParseGrantKey(key); failed != nil || !authz.GrantedOn(n).Covers(r) {
 			return failed == nil
 		}
 		rec := &state.Grants{}
@@ -24,7 +24,11 @@ func Over(v *state.View, r authz.Resource, wanted func(holder string) bool) (map
 		}
 		var grants []Grant
 		grants, failed = describe(v, n, rec)
-		out[n.Holder] = append(out[n.Holder], grants...)
+		for _, g := range grants {
+			if wanted(n.Holder, g.Tenant) {
+				out[n.Holder] = append(out[n.Holder], g)
+			}
+		}
 		return failed == nil
 	})
 	if err = errors.Join(err, failed); err != nil {

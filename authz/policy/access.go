@@ -25,8 +25,8 @@ type AccessQuery struct {
 	authz.Request
 	// Name selects the holders that contain it, in any case.
 	Name string
-	// SeesGrantsOf reports whether the grants of a holder count.
-	SeesGrantsOf func(holder string) bool
+	// SeesGrantsOf reports whether the grants of a holder count that are limited to a tenant, or to none.
+	SeesGrantsOf func(holder, tenant string) bool
 	// SeesKeys adds API keys with their groups. SeesPolicies lets policies decide too.
 	SeesKeys, SeesPolicies bool
 	// SeesClusterPolicies adds the groups and users that the cluster's policies name.

@@ -169,7 +169,9 @@ func (all grantsOver) Over(p *authz.Principal, _ authz.Resource) iter.Seq[authz.
 	return func(yield func(authz.Grant) bool) {
 		for _, holder := range p.Holders() {
 			for _, g := range all[holder] {
-				if !yield(authz.Grant{Level: g.Level, Holder: holder, On: g.On.Resource}) {
+				// A principal without an id stands for the members of a group in all tenants.
+				one := authz.Grant{Level: g.Level, Holder: holder, On: g.On.Resource, Tenant: g.Tenant}
+				if (p.ID == "" || one.Reaches(p)) && !yield(one) {
 					return
 				}
 			}

@@ -153,7 +153,11 @@ func grantRow(g *management.Grant) []string {
 	if g.Holder.KeyName != "" {
 		id = g.Holder.ID
 	}
-	return []string{g.Holder.String(), g.Level, on, g.By.String(), timeText(g.CreatedAt), id}
+	holder := g.Holder.String()
+	if g.Tenant != "" {
+		holder += " of tenant " + g.Tenant
+	}
+	return []string{holder, g.Level, on, g.By.String(), timeText(g.CreatedAt), id}
 }
 
 // renameWarnings returns what a rename would change about access by grants. Older nodes and other catalogs have no grants.

@@ -84,8 +84,10 @@ type Grant struct {
 	Level     string `protobuf:"bytes,1,opt,name=level,proto3" json:"level,omitempty"`
 	CreatedMs uint64 `protobuf:"varint,2,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
 	// The id of the principal that gave it, and its name at that time.
-	AuthorId      string `protobuf:"bytes,3,opt,name=author_id,json=authorId,proto3" json:"author_id,omitempty"`
-	AuthorName    string `protobuf:"bytes,4,opt,name=author_name,json=authorName,proto3" json:"author_name,omitempty"`
+	AuthorId   string `protobuf:"bytes,3,opt,name=author_id,json=authorId,proto3" json:"author_id,omitempty"`
+	AuthorName string `protobuf:"bytes,4,opt,name=author_name,json=authorName,proto3" json:"author_name,omitempty"`
+	// The author's tenant, if the holder is a group. The grant applies only to the members in that tenant.
+	Tenant        string `protobuf:"bytes,5,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -148,6 +150,13 @@ func (x *Grant) GetAuthorName() string {
 	return ""
 }
 
+func (x *Grant) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
 // GrantCount is the number of a warehouse's records of type Grants.
 type GrantCount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -200,14 +209,15 @@ const file_fsm_state_grant_proto_rawDesc = "" +
 	"\x15fsm/state/grant.proto\x12\x11floeberg.state.v1\"U\n" +
 	"\x06Grants\x120\n" +
 	"\x06grants\x18\x01 \x03(\v2\x18.floeberg.state.v1.GrantR\x06grants\x12\x19\n" +
-	"\bkey_name\x18\x02 \x01(\tR\akeyName\"z\n" +
+	"\bkey_name\x18\x02 \x01(\tR\akeyName\"\x92\x01\n" +
 	"\x05Grant\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\tR\x05level\x12\x1d\n" +
 	"\n" +
 	"created_ms\x18\x02 \x01(\x04R\tcreatedMs\x12\x1b\n" +
 	"\tauthor_id\x18\x03 \x01(\tR\bauthorId\x12\x1f\n" +
 	"\vauthor_name\x18\x04 \x01(\tR\n" +
-	"authorName\"&\n" +
+	"authorName\x12\x16\n" +
+	"\x06tenant\x18\x05 \x01(\tR\x06tenant\"&\n" +
 	"\n" +
 	"GrantCount\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecordsB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
