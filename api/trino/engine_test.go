@@ -96,7 +96,7 @@ func TestAuditRecordsNameTheUser(t *testing.T) {
 		{"AccessCatalog", "lake"}, {"SelectFromColumns", "lake/sales/orders"}, {"SelectFromColumns", "lake/hr/pay"},
 		{"SelectFromColumns", "lake/sales/orders$files"}, {"SelectFromColumns", "lake/sales/gone"}, {"InsertIntoTable", "lake/sales/items"},
 	} {
-		result[bool](l, "allow", "ida", object{"operation": asked[0], "resource": on(asked[1])})
+		l.allows("ida", object{"operation": asked[0], "resource": on(asked[1])})
 	}
 	l.visible("ida", "FilterTables", "lake/hr/pay", "lake/sales/items")
 	var got []string

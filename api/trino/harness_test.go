@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -52,6 +53,7 @@ type lake struct {
 func newLake(t testing.TB, adjust ...func(*serve.Options)) *lake {
 	t.Helper()
 	l := &lake{Site: apitest.NewSite(t), t: t, query: mapping, audit: &records{}}
+	l.Log.RaiseVersion(t)
 	l.GiveKey("trino", authz.GroupWriter, authz.GroupTrustedEngine)
 	catalog := l.Catalog()
 	routes, err := rest.Routes(rest.Options{Catalog: catalog})
@@ -168,6 +170,16 @@ func result[T any](l *lake, address, user string, action object) T {
 	return apitest.Decode[struct{ Result T }](l.t, l.request(address, user, action).Want(l.t, l.handler, 200)).Result
 }
 
+// allows reports whether a query goes on. It fails if a name means no table, or two.
+func (l *lake) allows(user string, action object) bool {
+	l.t.Helper()
+	w := l.request("allow", user, action).Of(l.handler)
+	if w.Code != 200 && !regexp.MustCompile("run it again|only in case").Match(w.Body.Bytes()) {
+		l.t.Fatalf("%v: %d %s", action, w.Code, w.Body)
+	}
+	return apitest.Decode[struct{ Result bool }](l.t, w).Result
+}
+
 // only checks that exactly some users may do an operation. A second resource is the target of a rename.
 func (l *lake) only(users, operation string, resources ...object) {
 	l.t.Helper()
@@ -177,7 +189,7 @@ func (l *lake) only(users, operation string, resources ...object) {
 	}
 	var got []string
 	for _, user := range []string{"ann", "eve", "ida", "mal", "root"} {
-		if result[bool](l, "allow", user, action) {
+		if l.allows(user, action) {
 			got = append(got, user)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/floeberg/floeberg/api/trino/sqltext"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -59,9 +60,13 @@ func (q *question) literally(n name) authz.Resource {
 func (q *question) namespace(n name) (object, error) {
 	o := object{q.warehouse(n), true}
 	o.Kind = authz.KindNamespace
-	for level := range strings.SplitSeq(n.Schema, ".") {
-		if level == "" || level != strings.TrimSpace(level) {
-			return o, deniedName // Trino would drop the level or the space, and reach another namespace.
+	levels := strings.Split(n.Schema, ".")
+	if catalog.CheckPath(catalog.NamespaceObject, levels) != nil {
+		return o, deniedName
+	}
+	for _, level := range levels {
+		if level != strings.TrimSpace(level) {
+			return o, deniedName // Trino would drop the space, and reach another namespace.
 		}
 		found, err := q.spellings(state.ChildNamespaces(o.Warehouse, o.Namespace), level)
 		switch {

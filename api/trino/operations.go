@@ -33,7 +33,7 @@ var rules = map[string]rule{
 	"CreateViewWithSelectFromColumns": (*question).readForView,
 
 	"CreateTable":           (*question).createTable,
-	"DropTable":             onRelation(authz.KindTable, authz.ActionDropTable),
+	"DropTable":             (*question).dropTable,
 	"RenameTable":           (*question).renameTable,
 	"SetTableProperties":    (*question).setProperties,
 	"ExecuteTableProcedure": (*question).tableProcedure,

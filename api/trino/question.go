@@ -99,5 +99,20 @@ func (q *question) allow() (any, error) {
 		q.decision.Operation, q.decision.Allowed, q.decision.Reason = operation, ok, string(reason)
 		q.user.Record(q.decision)
 	}
+	if operation == "SelectFromColumns" || operation == "CreateViewWithSelectFromColumns" {
+		return ok, unsettled(verdict, q.action.Resource.subject())
+	}
 	return ok, nil
+}
+
+// unsettled turns the denial of a name that means no table, or two, into a failure of the query. After a denial Trino would go on
+// without the masks, and read the table that it has loaded if the name is back by then.
+func unsettled(verdict error, n name) error {
+	switch {
+	case errors.Is(verdict, deniedMissing):
+		return serve.BadRequest("Table %s.%s was renamed or dropped while Trino planned the query, run it again", n.Schema, n.Table)
+	case errors.Is(verdict, deniedAmbiguous):
+		return serve.BadRequest("Several names differ from %s.%s only in case, rename one of them", n.Schema, n.Table)
+	}
+	return nil
 }

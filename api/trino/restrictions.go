@@ -2,6 +2,7 @@ package trino
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 
 	"github.com/floeberg/floeberg/api/serve"
@@ -108,8 +109,8 @@ func (q *question) masks() (any, error) {
 		columns[i] = sqltext.Column{Name: r.Column.Column, Type: r.Column.Type}
 	}
 	found, err := q.restrictionsAnywhere(&batch[0])
-	if ok, err := allowed(err); !ok || found == nil {
-		return out, err
+	if ok, failed := allowed(err); !ok || found == nil {
+		return out, cmp.Or(failed, unsettled(err, table))
 	}
 	values, err := found.Masks(columns)
 	if err != nil {

@@ -25,7 +25,7 @@ func Setup(address string, m Mapping) []Step {
 floeberg cert node --ca trino-ca --id trino --host trino --out trino-cert
 (umask 077; cat trino-cert/node.crt trino-cert/node.key > floeberg-client.pem)
 `},
-		{Title: "Environment of all nodes, which must serve HTTPS. Copy trino-ca/ca.crt to that path, and restart them", Text: `FLOEBERG_TRINO_ACCESS_CONTROL=on
+		{Title: "Environment of all nodes, which must serve HTTPS. Copy trino-ca/ca.crt to that path, and restart them. If they demand client certificates already, add it to that file instead, and leave out OPTIONAL", Text: `FLOEBERG_TRINO_ACCESS_CONTROL=on
 FLOEBERG_TLS_CLIENT_CA=/etc/floeberg/trino-ca.crt
 FLOEBERG_TLS_CLIENT_OPTIONAL=on
 FLOEBERG_TLS_CLIENT_NAME=cn
@@ -55,6 +55,8 @@ iceberg.rest-catalog.oauth2.token=${ENV:FLOEBERG_KEY}
 iceberg.rest-catalog.nested-namespace-enabled=true
 # SHOW STATS would show the bounds of filtered rows. Without row filters, remove this line: joins get better plans.
 iceberg.table-statistics-enabled=false
+# With a key for the whole store instead, a writer could read any file by naming it in a table of its own.
+iceberg.rest-catalog.vended-credentials-enabled=true
 # Add the settings of your object store, as for any Trino.
 `, address, m.Warehouses[catalog])))
 	}

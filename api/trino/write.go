@@ -122,7 +122,27 @@ func (q *question) rename(n name, kind authz.Kind, rename, create authz.Action) 
 	if err != nil {
 		return err
 	}
-	return q.claim(create, o)
+	from, err := q.existing(n)
+	if err != nil {
+		return err
+	}
+	return inOrder(func() error { return q.claim(create, o) }, func() error { return q.keepOwners(from.Resource, o.as(kind), rename, create) })
+}
+
+// keepOwners is serve.Call.AuthorizeMove for the user: grants must not make a writer the owner of what it renames.
+func (q *question) keepOwners(from, to authz.Resource, rename, create authz.Action) error {
+	granted := false
+	for action, on := range map[authz.Action]authz.Resource{authz.ActionManageGrants: to, rename: from, create: parent(to)} {
+		ruling, err := q.user.Decide(q.ctx, action, on, authz.AccessNone)
+		if err != nil || action == authz.ActionManageGrants && !ruling.Allowed {
+			return err
+		}
+		granted = granted || ruling.Granted
+	}
+	if !granted {
+		return nil
+	}
+	return q.need(authz.ActionManageGrants, from)
 }
 
 func (q *question) setProperties(n name) error {
@@ -168,6 +188,10 @@ func (q *question) tableProcedure(n name) error {
 
 func (q *question) createSchema(n name) error {
 	o, err := q.namespace(n)
+	if err == nil {
+		// Also if the schema exists: it may be gone when Trino creates it.
+		err = q.checkProperties(n)
+	}
 	if err != nil {
 		return err
 	}
@@ -183,7 +207,7 @@ func (q *question) createSchema(n name) error {
 	}
 	return inOrder(
 		q.needs(authz.ActionCreateNamespace, parent(o.Resource)), q.needs(authz.ActionLoadNamespace, o.Resource),
-		func() error { return checkNew(o.Namespace[len(o.Namespace)-1]) }, func() error { return q.checkProperties(n) },
+		func() error { return checkNew(o.Namespace[len(o.Namespace)-1]) },
 	)
 }
 
@@ -199,6 +223,27 @@ func (q *question) dropSchema(n name) error {
 		return err
 	}
 	return q.eachRelation(o.Resource, func(kind authz.Kind, name string) error {
-		return q.need(dropActions[kind], authz.Resource{Kind: kind, Warehouse: o.Warehouse, Namespace: o.Namespace, Name: name})
+		return inOrder(q.ctx.Err, func() error {
+			return q.drop(authz.Resource{Kind: kind, Warehouse: o.Warehouse, Namespace: o.Namespace, Name: name})
+		})
 	})
+}
+
+func (q *question) dropTable(n name) error {
+	o, err := q.existing(n)
+	switch {
+	case err != nil:
+		return err
+	case o.isView():
+		return deniedMissing
+	}
+	return q.drop(o.Resource)
+}
+
+// drop returns a denial unless the user may drop a table or a view. Trino purges a table, also the rows that a filter hides.
+func (q *question) drop(r authz.Resource) error {
+	if err := q.need(dropActions[r.Kind], r); err != nil || r.Kind == authz.KindView {
+		return err
+	}
+	return q.readWhole(r)
 }

@@ -76,8 +76,9 @@ func TestSchemas(t *testing.T) {
 	l.only("root", "CreateSchema", on("lake/new"))
 	l.only("eve ida root", "CreateSchema", on("lake/sales.new"))
 	l.only("eve ida root", "CreateSchema", on("lake/sales")) // IF NOT EXISTS
-	l.only("eve ida root", "DropSchema", on("lake/sales"))
+	l.only("eve root", "DropTable", on("lake/sales/orders")) // ida sees only some of its rows
+	l.only("eve root", "DropSchema", on("lake/sales"))
 	// With CASCADE, Trino drops the tables without asking about them.
 	l.PutPolicies("default", policies+`forbid (principal == Floeberg::User::"trino:eve", action, resource == Floeberg::Table::"default/sales/items");`)
-	l.only("ida root", "DropSchema", on("lake/sales"))
+	l.only("root", "DropSchema", on("lake/sales"))
 }

@@ -34,6 +34,16 @@ func (v *View) At(revision uint64) *View {
 	return &then
 }
 
+// ReplacedAfter returns the revisions at which the old values of a key were written that were replaced or deleted after a revision.
+func (v *View) ReplacedAfter(key []byte, revision uint64) (written []uint64, err error) {
+	later := KeyRange{Start: AppendOldValueKey(nil, key, revision+1), End: AppendOldValueKey(nil, key, math.MaxUint64)}
+	err = v.Scan(later, func(_ []byte, old Value) bool {
+		written = append(written, old.Revision)
+		return true
+	})
+	return written, err
+}
+
 // Present returns the view of which v is an earlier state, or v itself.
 func (v *View) Present() *View {
 	if v.present != nil {
