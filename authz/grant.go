@@ -42,6 +42,8 @@ type Grant struct {
 	Level Level
 	// Holder begins with HolderGroup or HolderUser.
 	Holder string
+	// KeyName is the name of the holder if that is an API key.
+	KeyName string
 	// On is a warehouse, a namespace or a table. Tables and views share their names, so KindTable stands for both.
 	On Resource
 	// Tenant limits a grant to a group to the members in that tenant; "" is no limit.

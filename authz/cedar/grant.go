@@ -49,7 +49,11 @@ func (q *question) includes(id string) bool {
 
 // grantPolicy returns the policy that a grant is: that of its level, or the way.
 func grantPolicy(g authz.Grant, id string) *policy {
-	name := fmt.Sprintf("grant %s on %s to %s", g.Level, g.On, g.Holder)
+	holder := g.Holder
+	if g.KeyName != "" {
+		holder = "key:" + g.KeyName
+	}
+	name := fmt.Sprintf("grant %s on %s to %s", g.Level, g.On, holder)
 	if id == way {
 		name = "the way to " + name
 	}

@@ -25,7 +25,7 @@ func TestGrantsAtATerminal(t *testing.T) {
 		{exitFailed, "grant read hr --to key:nobody --to key:etl", "granted read on namespace hr to key:etl"},
 		{exitDone, "grants sales.orders", "warehouse default"},
 		{exitDone, "grants --to key:etl", "table sales.orders"},
-		{exitDone, "policy explain --warehouse default --principal x --group analyst --action CommitTable --resource table:sales.orders", "grant own on warehouse default"},
+		{exitDone, "policy explain --warehouse default --principal etl --action CommitTable --resource table:sales.orders", "grant write on table sales.orders to key:etl"},
 		{exitDone, "table rename sales.orders hr.orders", "warning: grants stay with the old name, so this access ends: key:etl (write)"},
 		{exitDone, "grants sales", "table sales.orders (does not exist now)"},
 		{exitDone, "revoke write sales.orders --from key:etl", "revoked write on table sales.orders from key:etl"},
