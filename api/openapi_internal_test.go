@@ -95,7 +95,7 @@ func TestKeywordsOfSchemas(t *testing.T) {
 			}
 		}
 	}
-	doc, err := generate(source, management.Declared())
+	doc, err := generate(source, declared())
 	if err != nil {
 		t.Fatal(err)
 	}
