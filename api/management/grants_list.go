@@ -30,7 +30,7 @@ type GrantList struct {
 	NextPageToken string   `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
-// RenamePreview says what a rename would change about access by grants.
+// RenamePreview describes the effect of a rename on access by grants.
 type RenamePreview struct {
 	Warnings []string `json:"warnings" doc:"Empty if nothing changes, or if the caller may not make this rename."`
 }

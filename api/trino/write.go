@@ -129,7 +129,7 @@ func (q *question) rename(n name, kind authz.Kind, rename, create authz.Action) 
 	return inOrder(func() error { return q.claim(create, o) }, func() error { return q.keepOwners(from.Resource, o.as(kind), rename, create) })
 }
 
-// keepOwners is serve.Call.AuthorizeMove for the user: grants must not make a writer the owner of what it renames.
+// keepOwners is serve.Call.AuthorizeMove for the user: grants must not make a writer the owner of a renamed object.
 func (q *question) keepOwners(from, to authz.Resource, rename, create authz.Action) error {
 	granted := false
 	for action, on := range map[authz.Action]authz.Resource{authz.ActionManageGrants: to, rename: from, create: parent(to)} {

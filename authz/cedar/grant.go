@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Grants finds the grants of a principal. It does for them what the index does for policies.
+// Grants finds the grants of a principal. It is the counterpart of the index of policies.
 type Grants interface {
 	// Over returns those on a resource and on all that contains it.
 	Over(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]

@@ -1,4 +1,4 @@
-// Package grant gives, revokes and lists grants. Package cedar decides what they permit.
+// Package grant gives, revokes and lists grants. Package cedar evaluates them.
 package grant
 
 import (
@@ -35,7 +35,7 @@ type Place struct {
 	// Resource has the kind of the object with that name. A missing table or view counts as a table.
 	authz.Resource
 	Exists bool
-	// key is that of the object's record.
+	// key is the key of the object's record.
 	key []byte
 }
 

@@ -160,7 +160,7 @@ func grantRow(g *management.Grant) []string {
 	return []string{holder, g.Level, on, g.By.String(), timeText(g.CreatedAt), id}
 }
 
-// renameWarnings returns what a rename would change about access by grants. Older nodes and other catalogs have no grants.
+// renameWarnings describes the effect of a rename on access by grants. Older nodes and other catalogs have no grants.
 func (r *remote) renameWarnings(ctx context.Context, from, to client.Name) []string {
 	var preview management.RenamePreview
 	path, err := r.ownWarehousePath(ctx, "/grants/rename")

@@ -5,7 +5,7 @@ import "strings"
 // Mode distinguishes a change from the plain form of its operation.
 type Mode string
 
-// The modes. That of a Grant or RevokeGrant is the level.
+// The modes. A Grant or RevokeGrant has its level as the mode.
 const (
 	// Purge is a DropTable that also deletes the table's files.
 	Purge Mode = "purge"
