@@ -40,6 +40,9 @@ func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if above := req.Namespace[:len(req.Namespace)-1]; len(above) > 0 {
 		parent = namespaceResource(c, above)
 	}
+	if c.OnlyLacks(ctx, authz.ActionCreateNamespace, parent) && a.existsForWriter(ctx, c, req.Namespace) {
+		return nil, catalog.NamespaceTaken(req.Namespace)
+	}
 	if err := c.Authorize(ctx, authz.ActionCreateNamespace, parent); err != nil {
 		return nil, err
 	}
@@ -51,6 +54,15 @@ func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply,
 		return nil, err
 	}
 	return namespaceReply(info), nil
+}
+
+// existsForWriter reports whether a namespace exists, and a grant lets the caller write in it. Jobs create their namespace
+// "if it does not exist" before they write, and accept only a conflict.
+func (a *api) existsForWriter(ctx context.Context, c *serve.Call, path catalog.Namespace) bool {
+	// The load comes first, because it makes the node current.
+	_, err := a.Catalog.LoadNamespace(ctx, c.Read, c.Warehouse, path)
+	on := namespaceResource(c, path)
+	return err == nil && c.HasGrant(ctx, authz.ActionCreateTable, on) && c.Sees(ctx, authz.ActionLoadNamespace, on)
 }
 
 func (a *api) loadNamespace(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

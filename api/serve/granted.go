@@ -2,6 +2,8 @@ package serve
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"github.com/floeberg/floeberg/authz"
 )
@@ -29,7 +31,17 @@ func (c *Call) AuthorizeMove(ctx context.Context, from, to authz.Resource) error
 	if err != nil || !owns.Allowed || !owns.Granted && c.rights.grantedIn == nil {
 		return err
 	}
-	return c.AuthorizeNew(ctx, authz.ActionManageGrants, from)
+	err = c.AuthorizeNew(ctx, authz.ActionManageGrants, from)
+	if errors.Is(err, authz.ErrDenied) {
+		return fmt.Errorf("%w: its new name would make you its owner; ask an owner to do this, or for the grant own on its namespace", err)
+	}
+	return err
+}
+
+// HasGrant reports whether an action is allowed, and only by a grant.
+func (c *Call) HasGrant(ctx context.Context, action authz.Action, resource authz.Resource) bool {
+	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
+	return err == nil && ruling.Granted
 }
 
 // OnlyLacks reports whether an action is denied although no policy forbids it.

@@ -81,6 +81,11 @@ func NoSuchNamespace(path Namespace) error {
 	return ledger.Refuse(ledger.KindNoSuchNamespace, "Namespace does not exist: %s", path)
 }
 
+// NamespaceTaken is the refusal to create a namespace that exists.
+func NamespaceTaken(path Namespace) error {
+	return ledger.Refuse(ledger.KindAlreadyExists, "Namespace already exists: %s", path)
+}
+
 func findNamespace(v *state.View, warehouse string, path Namespace) (*state.Namespace, uint64, error) {
 	rec, rev, ok, err := v.Namespace(warehouse, path)
 	if err != nil {
@@ -167,7 +172,7 @@ func (p *plan) requireFreeNamespace(path Namespace) error {
 	if _, ok, err := p.View.Get(key); err != nil {
 		return ledger.Unreadable(err)
 	} else if ok {
-		return ledger.Refuse(ledger.KindAlreadyExists, "Namespace already exists: %s", path)
+		return NamespaceTaken(path)
 	}
 	p.Require(command.KeyAbsent(key))
 	return nil
