@@ -36,6 +36,8 @@ type node struct {
 	forgetful bool
 	// reverted is set while the node may be an old copy, because the images of the machines were taken apart.
 	reverted bool
+	// hasOnlyCopy is set while the node has applied entries that all other nodes have forgotten or missed.
+	hasOnlyCopy bool
 	// These are set once the operator has tried to remove or to demote the node.
 	removalAsked, demotionAsked bool
 	// oldCopy is a copy of its folder, or "". oldVoters is the number of voters then.
@@ -261,8 +263,8 @@ func (r *run) refuses(n *node, err error) {
 	if !n.damaged && !isWitness {
 		r.journal.violation("false alarm: %s has lost nothing", n)
 	}
-	if isWitness && n.reverted { // Its image may have entries that change no table, so the model can't see their loss.
-		r.model.update(func() { r.model.contradiction(r.model.current, "%s has entries that the earlier images lack", n) })
+	if isWitness && (n.reverted || n.hasOnlyCopy) { // Its entries may change no table, so the model can't see their loss.
+		r.model.update(func() { r.model.contradiction(r.model.current, "%s has entries that the others lack", n) })
 	}
 }
 

@@ -85,6 +85,9 @@ func (r *run) demandWhole() {
 	if len(witnesses) > 0 && !r.model.isForked() {
 		r.fatalf("false alarm: %s has lost nothing, and the cluster has lost nothing either", witnesses[0])
 	}
+	for _, n := range r.nodes {
+		n.hasOnlyCopy = false
+	}
 	r.model.update(func() { r.model.current.mayFork = r.model.current.forked })
 }
 
