@@ -62,7 +62,7 @@ func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result,
 		if err := g.checkNewHolder(v, q.By, r.holder); err != nil {
 			return err
 		}
-		if r.holder.Kind == KindGroup && q.ListsKeys && len(g.Issuers) == 0 {
+		if r.holder.Kind == KindGroup && q.ListsKeys && !g.OtherMembers {
 			warning, err := checkGroup(v, q.By, r.holder.ID)
 			if err != nil {
 				return err

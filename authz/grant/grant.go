@@ -16,6 +16,8 @@ type Grants struct {
 	Ledger *ledger.Ledger
 	// Issuers are the identity providers whose tokens this node accepts.
 	Issuers []string
+	// OtherMembers is true if groups may have members without an API key.
+	OtherMembers bool
 }
 
 // Grant describes a grant.

@@ -172,8 +172,10 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := management.Options{
 		Catalog: cat, History: cat.History, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
-		Grants: &grant.Grants{Ledger: a.ledger, Issuers: a.config.OIDC.Issuers},
-		Tasks:  a.tasks, Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
+		Grants: &grant.Grants{
+			Ledger: a.ledger, Issuers: a.config.OIDC.Issuers, OtherMembers: len(a.config.OIDC.Issuers) > 0 || a.config.ClientName != "" || a.config.Trino.AccessControl,
+		},
+		Tasks: a.tasks, Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	requests := traffic.NewHistory(a.metrics.ClientRequests)
 	a.node.HandleService(traffic.Service, requests.Answer)
