@@ -35,16 +35,15 @@ func TestWriterLearnsThatItsNamespaceExists(t *testing.T) {
 	create(403, "ann", "hr")
 }
 
-func TestRefusedRenameToAnOwnedNameSaysWhy(t *testing.T) {
+// The tool dbt builds a table under another name, and swaps the two.
+func TestOwnerOfATableReplacesItByRenames(t *testing.T) {
 	t.Parallel()
 	m := newTeams(t)
 	m.grant(200, "", "write key:ann sales")
 	m.grant(200, "", "own key:ann sales.t")
-	m.want(204, "ann", "DELETE", tableAt("sales.t"), nil)
-	rename := client.Object{
-		"source": client.Object{"namespace": []string{"sales"}, "name": "u"}, "destination": client.Object{"namespace": []string{"sales"}, "name": "t"},
+	for _, names := range [][2]string{{"t", "backup"}, {"u", "t"}} {
+		m.want(204, "ann", "POST", "/v1/default/tables/rename", client.Object{
+			"source": client.Object{"namespace": []string{"sales"}, "name": names[0]}, "destination": client.Object{"namespace": []string{"sales"}, "name": names[1]},
+		})
 	}
-	m.has(m.want(403, "ann", "POST", "/v1/default/tables/rename", rename), "would make you its owner")
-	m.grant(200, "", "own key:ann sales")
-	m.want(204, "ann", "POST", "/v1/default/tables/rename", rename)
 }

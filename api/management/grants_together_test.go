@@ -72,7 +72,7 @@ func TestRenameMakesNoOwner(t *testing.T) {
 			"source": client.Object{"namespace": []string{from}, "name": name}, "destination": client.Object{"namespace": []string{to}, "name": newName},
 		})
 	}
-	m.has(rename(403, "ann", "sales", "t", "hr", "mine"), "ManageGrants on table sales.t")
+	m.has(rename(403, "ann", "sales", "t", "hr", "mine"), "ManageGrants on table sales.t", "would make you its owner")
 	rename(403, "writer", "sales", "t", "hr", "mine")
 	rename(204, "ann", "sales", "t", "sales", "x")
 	rename(204, "ann", "hr", "t", "sales", "given")

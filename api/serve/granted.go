@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/floeberg/floeberg/authz"
 )
@@ -25,8 +26,11 @@ func (c *Call) MayCreateIn(ctx context.Context) func(namespace []string) bool {
 }
 
 // AuthorizeMove checks that grants don't make a writer the owner of a table or view that it renames. The caller has checked
-// the other rights.
+// the other rights. A rename within a namespace is exempt, because dbt replaces a table in this way.
 func (c *Call) AuthorizeMove(ctx context.Context, from, to authz.Resource) error {
+	if slices.Equal(from.Namespace, to.Namespace) {
+		return nil
+	}
 	owns, err := c.authorizer.Authorize(ctx, c.AuthzRequest(authz.ActionManageGrants, to), false)
 	if err != nil || !owns.Allowed || !owns.Granted && c.rights.grantedIn == nil {
 		return err

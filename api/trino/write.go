@@ -131,6 +131,9 @@ func (q *question) rename(n name, kind authz.Kind, rename, create authz.Action) 
 
 // keepOwners is serve.Call.AuthorizeMove for the user: grants must not make a writer the owner of a renamed object.
 func (q *question) keepOwners(from, to authz.Resource, rename, create authz.Action) error {
+	if slices.Equal(from.Namespace, to.Namespace) {
+		return nil
+	}
 	granted := false
 	for action, on := range map[authz.Action]authz.Resource{authz.ActionManageGrants: to, rename: from, create: parent(to)} {
 		ruling, err := q.user.Decide(q.ctx, action, on, authz.AccessNone)

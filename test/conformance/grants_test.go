@@ -206,7 +206,9 @@ func (r *grantsRun) rename(p grantee, from, to string) {
 	}
 	parent, _ := splitName(to)
 	kind, allowed := r.model.entries[from], r.may(p, mayWrite, from) && r.may(p, mayWrite, parent)
-	allowed = allowed && (r.may(p, mayOwn, from) || !r.may(p, mayOwn, to))
+	if earlier, _ := splitName(from); earlier != parent && r.may(p, mayOwn, to) {
+		allowed = allowed && r.may(p, mayOwn, from)
+	}
 	if r.change(p, allowed, "rename", "POST", "/v1/default/"+kind+"/rename", client.Object{"source": identifier(from), "destination": identifier(to)}) {
 		delete(r.model.entries, from)
 		r.model.entries[to] = kind
