@@ -33,7 +33,7 @@ func TestAccessShowsLevelsAndOrigins(t *testing.T) {
 	n.grant("own", "key:olga", "sales")
 	n.grant("write", "key:Zoe", "sales", "eu", "orders")
 	n.grant("read", "key:gone")
-	n.grant("read", "user:cert:carl", "sales", "eu", "neighbour")
+	n.grant("read", "user:cert:cn:carl", "sales", "eu", "neighbour")
 	n.RevokeKey("gone")
 	n.PutPolicies("", cedar.DefaultText+`@id("no-interns") forbid (principal == Floeberg::User::"id-intern", action, resource is Floeberg::Table);
 		@id("keep") forbid (principal == Floeberg::User::"id-Zoe", action == Floeberg::Action::"DropTable", resource);
@@ -51,7 +51,7 @@ func TestAccessShowsLevelsAndOrigins(t *testing.T) {
 	}
 	// The way to a table is no level on the namespaces above it.
 	wantNoText(t, n.open("admin", salesAccess), "Zoe", "carl")
-	wantWords(t, n.open("admin", salesAccess+"&list=grants"), "cert:carl | user | read | table sales.eu.neighbour Revoke |")
+	wantWords(t, n.open("admin", salesAccess+"&list=grants"), "cert:cn:carl | user | read | table sales.eu.neighbour Revoke |")
 
 	owner := n.open("olga", ordersAccess)
 	wantWords(t, owner, "Origin | analysts | group | read |", "Zoe id-Zoe | key | write | grant write on this table Revoke |", "you need the right ShowPolicies")
