@@ -33,7 +33,7 @@ func TestConsoleGrants(t *testing.T) {
 	b.follow("fleet")
 	b.follow("ships")
 	b.follow("Access")
-	b.fill("#holder", "user:cert:pilot")
+	b.fill("#holder", "user:cert:cn:pilot")
 	b.follow("Grant")
 	b.read("grant read on this table")
 	b.look("owner-access")
