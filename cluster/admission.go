@@ -35,6 +35,7 @@ type admission struct {
 	// readmitted is set once a leader has made this process a nonvoter. Forgotten entries and votes no longer matter then.
 	readmitted atomic.Bool
 	changing   sync.Mutex // of these two
+	floor      floor
 }
 
 // markOldCopy takes this node out of Raft until readmit. It reports whether that is a change. A node that was
@@ -45,13 +46,17 @@ func (a *admission) markOldCopy() bool {
 	return a.admitted.Load() && !a.readmitted.Load() && !a.oldCopy.Swap(true)
 }
 
-// readmit lets this node take part after a leader has made it a nonvoter.
-func (a *admission) readmit() {
+// readmit lets this node take part after a leader has made it a nonvoter, with the leader's commit index.
+func (a *admission) readmit(commitIndex uint64, clusterID string) error {
+	if err := a.floor.set(commitIndex, clusterID); err != nil {
+		return err
+	}
 	a.changing.Lock()
 	defer a.changing.Unlock()
 	a.readmitted.Store(true)
 	a.oldCopy.Store(false)
 	a.admitted.Store(true)
+	return nil
 }
 
 // takesPart returns an error if this node must send no message of Raft now.

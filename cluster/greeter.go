@@ -52,7 +52,7 @@ const addTimeout = 10 * time.Second
 
 // requestAdd asks the node at an address to have the leader add this node, or take over
 // its new address.
-func (g *greeter) requestAdd(ctx context.Context, address string) error {
+func (g *greeter) requestAdd(ctx context.Context, address string) (commitIndex uint64, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, addTimeout)
 	defer cancel()
 	req := &MembershipRequest{
@@ -60,13 +60,13 @@ func (g *greeter) requestAdd(ctx context.Context, address string) error {
 	}
 	resp := &MembershipResponse{}
 	if err := g.caller.Call(ctx, address, pathMembership, req, resp); err != nil {
-		return err
+		return 0, err
 	}
 	switch resp.GetOutcome() {
 	case MembershipResponse_OUTCOME_DONE:
-		return nil
+		return resp.GetCommitIndex(), nil
 	case MembershipResponse_OUTCOME_REFUSED:
-		return &Refusal{resp.GetReason()}
+		return 0, &Refusal{resp.GetReason()}
 	}
-	return errors.New(resp.GetReason())
+	return 0, errors.New(resp.GetReason())
 }

@@ -103,6 +103,9 @@ func (h *handshakes) answerHandshake(_ context.Context, peer *Introduction) (*In
 		return nil, fmt.Errorf("%w: %q", errOtherNode, peer.GetTo())
 	}
 	own := h.introduce(peer.GetId())
+	if err := h.admission.floor.check(max(own.GetOwn().GetIndex(), h.raft.Load().LastIndex()), peer); err != nil {
+		return nil, err
+	}
 	if index := peer.GetLacks(); index > 0 && index <= lastOf(own.GetSpans()) {
 		h.stop(fmt.Errorf("%w: this node has applied entry %d, which the leader %s lacks", ErrLostChanges, index, peer.GetId()))
 	}

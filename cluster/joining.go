@@ -43,9 +43,11 @@ func (j *joining) join(ctx context.Context, seen []clusterNode) (waiting string)
 	}
 	reasons := make([]string, 0, len(seen))
 	for _, s := range seen {
-		err := j.greeter.requestAdd(ctx, s.member.GetClusterAddress())
+		index, err := j.greeter.requestAdd(ctx, s.member.GetClusterAddress())
 		if err == nil {
-			j.admission.readmit() // as a nonvoter, so it does not matter what it may have forgotten
+			err = j.admission.readmit(index, ids[0]) // as a nonvoter, so it does not matter what it may have forgotten
+		}
+		if err == nil {
 			return fmt.Sprintf("cluster %s has added this node, which waits for the log", ids[0])
 		}
 		reasons = append(reasons, err.Error())

@@ -40,7 +40,7 @@ type memberCheck struct {
 	caller         *calls.Caller
 	clusterID      func() string
 	otherAddresses func() []string
-	requestAdd     func(ctx context.Context, address string) error
+	requestAdd     func(ctx context.Context, address string) (commitIndex uint64, _ error)
 	change         func(context.Context, *MembershipRequest) *MembershipResponse
 	// confirm has a quorum confirm that this node leads, and returns a read index.
 	confirm func(context.Context) (uint64, error)
@@ -129,24 +129,27 @@ func (m *memberCheck) askLeader(ctx context.Context) *BelongingResponse {
 
 // giveUpVote asks the leader to make this node, an old copy, a nonvoter. The autopilot promotes it when it has caught up.
 func (m *memberCheck) giveUpVote(ctx context.Context) {
-	if err := m.askLeaderToAdd(ctx); err != nil {
+	index, err := m.askLeaderToAdd(ctx)
+	if err == nil {
+		err = m.admission.readmit(index, m.clusterID())
+	}
+	if err != nil {
 		m.logger.Debug("old copy not admitted yet", "error", err)
 		return
 	}
-	m.admission.readmit()
 	m.logger.Info("old copy admitted as a nonvoter; it gets its vote back when it has caught up")
 }
 
 // askLeaderToAdd sends a request to be added to other nodes, until the leader grants or refuses it.
-func (m *memberCheck) askLeaderToAdd(ctx context.Context) error {
-	err := errors.New("no other node is known")
+func (m *memberCheck) askLeaderToAdd(ctx context.Context) (commitIndex uint64, err error) {
+	err = errors.New("no other node is known")
 	for _, address := range m.otherAddresses() {
 		var refusal *Refusal
-		if err = m.requestAdd(ctx, address); err == nil || errors.As(err, &refusal) {
+		if commitIndex, err = m.requestAdd(ctx, address); err == nil || errors.As(err, &refusal) {
 			break
 		}
 	}
-	return err
+	return commitIndex, err
 }
 
 func (m *memberCheck) askMember(ctx context.Context, address string) (*BelongingResponse, error) {
@@ -206,7 +209,7 @@ func (m *memberCheck) updateAddress(ctx context.Context) (reason string) {
 		resp := m.change(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_ADD, Id: m.self, ClusterAddress: m.advertise})
 		return resp.GetReason()
 	}
-	if err := m.askLeaderToAdd(ctx); err != nil {
+	if _, err := m.askLeaderToAdd(ctx); err != nil {
 		return err.Error()
 	}
 	m.logger.Info("the cluster has this node's new address", "address", m.advertise, "was", string(own.Address))

@@ -28,6 +28,8 @@ type Membership struct {
 	caller *calls.Caller
 	// change makes a change while this node leads.
 	change func(context.Context, *MembershipRequest) *MembershipResponse
+	// commitIndex is the floor of a node that was let in.
+	commitIndex func() uint64
 
 	// Join needs these. notJoined returns why this node is in no cluster yet.
 	gossip        *gossip.Gossip // nil without gossip
@@ -151,7 +153,9 @@ func (m *Membership) answerMembership(ctx context.Context, req *MembershipReques
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	if m.consensus.isLeader() || req.GetPassedOn() || req.GetKind() != MembershipRequest_KIND_ADD {
-		return m.change(ctx, req), nil
+		resp := m.change(ctx, req)
+		resp.CommitIndex = m.commitIndex()
+		return resp, nil
 	}
 	req.PassedOn = true
 	_, resp, err := m.requestOnce(ctx, req)

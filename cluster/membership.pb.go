@@ -240,7 +240,9 @@ type MembershipResponse struct {
 	state   protoimpl.MessageState     `protogen:"open.v1"`
 	Outcome MembershipResponse_Outcome `protobuf:"varint,1,opt,name=outcome,proto3,enum=floeberg.cluster.v1.MembershipResponse_Outcome" json:"outcome,omitempty"`
 	// Why, for people.
-	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The leader's commit index after it has let a node in. Older programs send none.
+	CommitIndex   uint64 `protobuf:"varint,3,opt,name=commit_index,json=commitIndex,proto3" json:"commit_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -287,6 +289,13 @@ func (x *MembershipResponse) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *MembershipResponse) GetCommitIndex() uint64 {
+	if x != nil {
+		return x.CommitIndex
+	}
+	return 0
 }
 
 // BelongingRequest asks whether a node is a member.
@@ -716,10 +725,11 @@ const file_cluster_membership_proto_rawDesc = "" +
 	"\vKIND_DEMOTE\x10\x04\x12\x11\n" +
 	"\rKIND_TRANSFER\x10\x05\x12\x17\n" +
 	"\x13KIND_FINISH_UPGRADE\x10\x06\x12\x11\n" +
-	"\rKIND_SET_TIME\x10\a\"\x8a\x02\n" +
+	"\rKIND_SET_TIME\x10\a\"\xad\x02\n" +
 	"\x12MembershipResponse\x12I\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2/.floeberg.cluster.v1.MembershipResponse.OutcomeR\aoutcome\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x90\x01\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12!\n" +
+	"\fcommit_index\x18\x03 \x01(\x04R\vcommitIndex\"\x90\x01\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fOUTCOME_DONE\x10\x01\x12\x16\n" +

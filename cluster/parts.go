@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/floeberg/floeberg/cluster/internal/wake"
@@ -37,7 +38,8 @@ func (n *Node) makeHandshakes() error {
 		notes: n.store, lineage: terms, witness: members, admission: n.admission, failing: n.store.Writes().Failing,
 		saveSoon: saveSoon, logger: n.logger,
 	}
-	return n.memory.load()
+	n.admission.floor.notes = n.store
+	return errors.Join(n.memory.load(), n.admission.floor.load())
 }
 
 // makeParts makes the parts that need raft and gossip. Each part gets only the parts and options that it uses.
@@ -127,7 +129,7 @@ func (n *Node) makeMembership() {
 		changing:      make(chan struct{}, 1),
 	}
 	n.Membership = &Membership{
-		belonging: n.belonging, self: o.ID, life: n.life, consensus: n.consensus, caller: n.caller, change: changer.change,
+		commitIndex: n.raft.CommitIndex, belonging: n.belonging, self: o.ID, life: n.life, consensus: n.consensus, caller: n.caller, change: changer.change,
 		gossip: n.gossip, configuration: n.configuration, notJoined: n.joining.why,
 	}
 	n.autopilot = &autopilot{
