@@ -114,7 +114,15 @@ func (k *timekeeper) setNow(ctx context.Context, servers []raft.Server) error {
 	case clocks.ms == 0:
 		return nil
 	case k.canSet():
-		return k.set(clocks, false)
+		// The write waits for as long as a disk hangs. The transaction's deadline keeps a late one from applying.
+		done := make(chan error, 1)
+		go func() { done <- k.set(clocks, false) }()
+		select {
+		case err := <-done:
+			return err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
 	}
 	return refuse("the time can be set from command version %d on: upgrade all nodes, and finish the upgrade", command.SetTimeVersion)
 }
