@@ -1,4 +1,4 @@
-// Package haproxy runs HAProxy in front of nodes, with the configuration from deploy/haproxy.
+// Package haproxy runs HAProxy in front of nodes, with the configuration from deploy/haproxy and the command of docs/proxy.md.
 package haproxy
 
 import (
@@ -16,6 +16,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/manual"
 	"github.com/floeberg/floeberg/test/output"
 	"github.com/floeberg/floeberg/test/port"
 	"github.com/floeberg/floeberg/test/process"
@@ -44,12 +45,14 @@ func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(t.TempDir(), "haproxy.cfg")
-	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "haproxy.cfg"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	p := &Proxy{URL: "http://" + listen}
-	cmd := exec.Command(program, "-db", "-f", file)
+	cmd := exec.Command("sh", "-c", "exec "+manual.Blocks(t, "proxy.md", "# Load balancers and proxies")[0].Text)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
 	cmd.Stdout, cmd.Stderr = &p.printed, &p.printed
 	if err := process.Start(cmd); err != nil {
 		t.Fatalf("starting HAProxy: %v", err)
