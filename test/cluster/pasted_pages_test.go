@@ -41,7 +41,8 @@ func (p pastedPage) paste(t *testing.T, address string) {
 	blocks := []manual.Block{{Text: "FLOEBERG_KEY=…"}, {Language: "sh", Text: p.setup + "\n"}}
 	for _, b := range manual.Blocks(t, p.name, "") {
 		if !slices.ContainsFunc(p.except, func(text string) bool { return strings.Contains(b.Text, text) }) {
-			b.Text = strings.NewReplacer(p.words...).Replace(b.Text)
+			own := strings.NewReplacer(p.words...)
+			b.Text, b.Prints = own.Replace(b.Text), own.Replace(b.Prints)
 			blocks = append(blocks, b)
 		}
 	}
@@ -89,8 +90,7 @@ func settingsFile(t *testing.T, page string, words ...string) string {
 func TestPastedPages(t *testing.T) {
 	t.Parallel()
 	const gossipKey = "ERAPDg0MCwoJCAcGBQQDAg=="
-	warehouse := "file://" + t.TempDir()
-	address := startWithOrders(t, cluster.Options{Warehouse: warehouse, Args: []string{"--gossip-key", gossipKey}}).URL
+	address := startWithOrders(t, cluster.Options{Args: []string{"--gossip-key", gossipKey}}).URL
 	for _, p := range []pastedPage{
 		{name: "grants.md"},
 		{name: "keys.md"},
@@ -98,7 +98,6 @@ func TestPastedPages(t *testing.T) {
 		{name: "trino.md"},
 		{name: "audit.md"},
 		{name: "planning.md"},
-		{name: "folders.md", words: []string{"s3://lake/wh", warehouse}},
 		{name: "maintenance.md"},
 		{
 			name:  "workers.md",
@@ -115,6 +114,25 @@ func TestPastedPages(t *testing.T) {
 	} {
 		t.Run(p.name, func(t *testing.T) { p.paste(t, address) })
 	}
+}
+
+// TestFoldersPage follows docs/folders.md with a table that has moved, and that shares its data path.
+func TestFoldersPage(t *testing.T) {
+	t.Parallel()
+	warehouse := "file://" + t.TempDir()
+	nodes := start(t, cluster.Options{Nodes: 1, Warehouse: warehouse})
+	c := nodes.Client()
+	post := func(path, body string) {
+		must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPost, Path: c.NamespacePath("sales") + path, Body: body})
+	}
+	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, "sales"))
+	for _, name := range []string{"orders", "returns"} {
+		post("/tables", fmt.Sprintf(`{"name": %q, "location": %q, "properties": {"write.data.path": %q},
+			"schema": {"type": "struct", "fields": [{"id": 1, "name": "id", "type": "long", "required": true}]}}`,
+			name, warehouse+"/sales/"+name, warehouse+"/data"))
+	}
+	post("/tables/orders", fmt.Sprintf(`{"requirements": [], "updates": [{"action": "set-location", "location": %q}]}`, warehouse+"/sales/orders-v2"))
+	pastedPage{name: "folders.md", words: []string{"s3://lake/wh", warehouse}}.paste(t, nodes.Nodes[0].URL)
 }
 
 // TestBenchmarksPage runs short forms of the page's commands. The node also takes the place of the other catalog.
