@@ -19,6 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/await"
 	"github.com/floeberg/floeberg/test/client"
 	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/manual"
 	"github.com/floeberg/floeberg/test/network"
 )
 
@@ -92,6 +93,7 @@ func runPods(t *testing.T, ipv6 bool, user, group int, values ...string) {
 	if res, err := p.client(0).CreateNamespace(t.Context(), nil, "kept"); err != nil || res.Status != http.StatusOK {
 		t.Fatalf("creating a namespace: %v, %v", res, err)
 	}
+	p.pasteConnect()
 	p.stop(1)
 	p.start(0, 3, 2)
 	p.stop(0, 1, 2)
@@ -102,6 +104,25 @@ func runPods(t *testing.T, ipv6 bool, user, group int, values ...string) {
 			t.Errorf("reading the namespace from %s: %v, %v", p.list[i].name, res, err)
 		}
 	}
+}
+
+// pasteConnect pastes the manual's lines after "kubectl port-forward", which needs a kubelet. They run in the network
+// of pod 0, because a kubelet forwards connections to localhost there.
+func (p *pods) pasteConnect() {
+	p.t.Helper()
+	_, script, _ := strings.Cut(manual.Blocks(p.t, "kubernetes.md", "## Connect")[0].Text, "&\n")
+	first := p.list[0]
+	await.Success(p.t, "a healthy status with all pods", func() error {
+		cmd := exec.Command("nsenter", "--net="+first.host.Namespace(), "/bin/sh", "-ec", strings.Replace(script, "fb_…", cluster.Key, 1))
+		cmd.Dir, cmd.Env = filepath.Dir(p.files), []string{"PATH=" + first.root + "/usr/bin"}
+		status, err := cmd.CombinedOutput()
+		for _, pod := range p.list {
+			if !strings.Contains(string(status), pod.name) {
+				err = errors.Join(err, fmt.Errorf("%s is missing", pod.name))
+			}
+		}
+		return says(status, err)
+	})
 }
 
 // newPods creates the pods of the nodes, and starts none.
@@ -178,7 +199,7 @@ func (p *pods) createSecrets() {
 	}
 	dir := p.t.TempDir()
 	run(p.t, dir, program, "cert", "ca", "--out", "ca")
-	names := p.host()
+	names := p.host() + ",localhost"
 	if p.objects["Deployment"] != nil { // workers connect to single pods
 		for i := range p.set.Replicas {
 			names += fmt.Sprintf(",%s.%s.%s.svc", podName(i), p.set.ServiceName, chartNamespace)

@@ -145,6 +145,25 @@ func TestPackagesPageWithAnArchive(t *testing.T) {
 	s.serve()
 }
 
+// TestPackagesWithDNF pastes the install page's line for Fedora, and runs a node. TestRunbook pastes the line for Debian.
+func TestPackagesWithDNF(t *testing.T) {
+	built(t, *dist, ".rpm")
+	s, root := newSystem(t), moduleRoot(t)
+	if _, err := exec.LookPath("dnf"); err != nil {
+		run(t, root, "test/tools/apt.sh", "dnf")
+	}
+	// The system is Debian, so an empty package must tell rpm which programs it has.
+	s.write("/base.yaml", "{name: base, version: 1.0.0, arch: all, provides: [/bin/sh, /usr/sbin/useradd]}")
+	run(t, s.root, run(t, root, "test/tools/nfpm.sh"), "package", "--config", "base.yaml", "--target", "base.rpm")
+	run(t, s.root, "rpm", "--root", s.root, "--install", "base.rpm")
+
+	const inSystem = `dnf() { command dnf --installroot "$0" --releasever 1 --disablerepo '*' --assumeyes "$@"; }`
+	_, install, _ := strings.Cut(manual.Blocks(t, "install.md", "# Install")[0].Text, "\n")
+	run(t, *dist, "sh", "-ec", inSystem+"\n"+install, s.root)
+	s.checkRights()
+	s.serve()
+}
+
 // checkPurge purges a deb whose node has data and a key, and installs it again.
 func (s *system) checkPurge(deb string) {
 	s.t.Helper()
