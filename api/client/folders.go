@@ -8,9 +8,14 @@ import (
 
 // namespacePath returns the path of the namespace of a table in the management API.
 func (c *Client) namespacePath(ctx context.Context, table Name) (string, error) {
-	warehouse, err := c.Warehouse(ctx)
 	namespace, _ := table.Split()
-	return managementPrefix + "v1/warehouses/" + Segment(warehouse) + "/namespaces/" + NamespaceSegment(namespace), err
+	return c.WarehousePath(ctx, "/namespaces/"+NamespaceSegment(namespace))
+}
+
+// WarehousePath returns a path below the client's warehouse in the management API.
+func (c *Client) WarehousePath(ctx context.Context, rest string) (string, error) {
+	warehouse, err := c.Warehouse(ctx)
+	return managementPrefix + "v1/warehouses/" + Segment(warehouse) + rest, err
 }
 
 // TablePath returns the path of a table in the management API.

@@ -17,18 +17,12 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// ownWarehousePath returns a path below the warehouse of the command in the management API.
-func (r *remote) ownWarehousePath(ctx context.Context, rest string) (string, error) {
-	warehouse, err := r.Warehouse(ctx)
-	return warehousePath(warehouse) + rest, err
-}
-
 // pathParam joins the levels of a name for a parameter of the management API.
 func pathParam(name client.Name) string { return strings.Join(name, "\x1f") }
 
 // dropped returns the dropped objects of a kind whose names begin with a name.
 func (r *remote) dropped(ctx context.Context, kind client.Kind, below client.Name) ([]management.Dropped, error) {
-	warehouse, err := r.ownWarehousePath(ctx, "")
+	warehouse, err := r.WarehousePath(ctx, "")
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +129,7 @@ type undropping struct {
 }
 
 func (u *undropping) one(ctx context.Context, req management.Undrop) error {
-	path, err := u.ownWarehousePath(ctx, "/undrop")
+	path, err := u.WarehousePath(ctx, "/undrop")
 	if err == nil {
 		err = u.Post(ctx, path, req, nil)
 	}

@@ -65,7 +65,7 @@ func changeGrantCommand(cmd *cobra.Command, connect connect, holderFlag, route, 
 				return err
 			}
 		}
-		path, err := r.ownWarehousePath(cmd.Context(), route)
+		path, err := r.WarehousePath(cmd.Context(), route)
 		if err != nil {
 			return err
 		}
@@ -128,7 +128,7 @@ If you don't own NAME, it has only your own. Policies can permit and forbid more
 				query.Set(param, value)
 			}
 		}
-		path, err := r.ownWarehousePath(cmd.Context(), "/grants")
+		path, err := r.WarehousePath(cmd.Context(), "/grants")
 		if err != nil {
 			return err
 		}
@@ -163,7 +163,7 @@ func grantRow(g *management.Grant) []string {
 // renameWarnings describes the effect of a rename on access by grants. Older nodes and other catalogs have no grants.
 func (r *remote) renameWarnings(ctx context.Context, from, to client.Name) []string {
 	var preview management.RenamePreview
-	path, err := r.ownWarehousePath(ctx, "/grants/rename")
+	path, err := r.WarehousePath(ctx, "/grants/rename")
 	if err == nil {
 		err = r.Get(ctx, path, url.Values{"path": {pathParam(from)}, "to": {pathParam(to)}}, &preview)
 	}

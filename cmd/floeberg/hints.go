@@ -46,7 +46,7 @@ func (r *remote) withWayBack(cmd *cobra.Command, args []string, err error) error
 // wayBack describes the rename or drop of a missing object, with the command that brings it back. It returns "" if there was none.
 func (r *remote) wayBack(ctx context.Context, cmd *cobra.Command, kind client.Kind, name client.Name) string {
 	var last management.ChangeList
-	if path, err := r.ownWarehousePath(ctx, "/changes"); err == nil && kind != client.KindNamespace {
+	if path, err := r.WarehousePath(ctx, "/changes"); err == nil && kind != client.KindNamespace {
 		_ = r.Get(ctx, path, url.Values{"path": {pathParam(name)}, "page_size": {"1"}}, &last) // the error stays as it is
 	}
 	for _, c := range last.Changes {

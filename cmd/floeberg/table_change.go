@@ -119,7 +119,7 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 }
 
 func (r *remote) purgeNow(ctx context.Context, name client.Name, id string) error {
-	path, err := r.ownWarehousePath(ctx, "/purge")
+	path, err := r.WarehousePath(ctx, "/purge")
 	if err != nil {
 		return err
 	}

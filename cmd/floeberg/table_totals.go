@@ -100,7 +100,7 @@ func (r *remote) printTables(ctx context.Context, names []client.Name) error {
 
 // addTotals sets the totals of the tables in a namespace.
 func (r *remote) addTotals(ctx context.Context, namespaceSegment string, tables map[string]*listedTable) error {
-	path, err := r.ownWarehousePath(ctx, "/namespaces/"+namespaceSegment+"/tables")
+	path, err := r.WarehousePath(ctx, "/namespaces/"+namespaceSegment+"/tables")
 	if err != nil {
 		return err
 	}

@@ -56,7 +56,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		case req.To == "":
 			return r.listUndoOffers(cmd, req.Path)
 		}
-		path, err := r.ownWarehousePath(cmd.Context(), "/undo")
+		path, err := r.WarehousePath(cmd.Context(), "/undo")
 		if err != nil {
 			return err
 		}

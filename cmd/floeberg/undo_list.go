@@ -50,7 +50,7 @@ func (r *remote) listUndoOffers(cmd *cobra.Command, name client.Name) (err error
 }
 
 func (r *remote) undoOffers(ctx context.Context, name client.Name) (offers []management.UndoOffer, err error) {
-	path, err := r.ownWarehousePath(ctx, "")
+	path, err := r.WarehousePath(ctx, "")
 	if err != nil {
 		return nil, err
 	}

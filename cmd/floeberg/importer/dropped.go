@@ -37,7 +37,10 @@ func (i *Import) checkNotDropped(ctx context.Context, it *Item, raw json.RawMess
 // listDropped returns the last dropped table of each UUID.
 func (i *Import) listDropped(ctx context.Context) (map[string]management.Dropped, error) {
 	byUUID := map[string]management.Dropped{}
-	path := "/management/v1/warehouses/" + client.Segment(i.Warehouse.Name) + "/dropped"
+	path, err := i.Target.WarehousePath(ctx, "/dropped")
+	if err != nil {
+		return nil, err
+	}
 	for page, err := range client.Pages(ctx, i.Target, path, nil, func(page *management.DroppedList) string { return page.NextPageToken }) {
 		if err != nil {
 			return nil, err
