@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/test/hivetest"
 )
@@ -68,6 +69,24 @@ func TestImportOfATableThatWasUnregisteredAfterACommit(t *testing.T) {
 	}
 	l.run(t, exitDone, "table", "register", "sales.orders", orders.file)
 	l.want(importResults{"orders": "returned"}, "--unfence")
+}
+
+// The cluster of the backup has marked those files, not the restored one.
+func TestImportAfterARestoreFindsTheCommitsOfTheOldCluster(t *testing.T) {
+	t.Parallel()
+	l, store, root := newLake(t), "file://"+t.TempDir(), "file://"+t.TempDir()
+	settings := []string{"allow-locations", "file://" + l.dir, "warehouse", root, "snapshot-store", store}
+	l.served = serveInProcess(t, settings...)
+	orders := l.table("orders")
+	l.want(importResults{"orders": "registered"}, "--fence")
+	orders.commitHere()
+	last := orders.fileHere()
+	l.post(t, "/v1/default/namespaces/sales/tables/orders/unregister", "")
+	var made management.Backup
+	l.asJSON(t, &made, "backup", "create")
+	l.served = serveInProcess(t, settings...)
+	l.run(t, exitDone, "backup", "restore", made.ID, "--cluster-id", made.ClusterID, "--yes")
+	l.want(importResults{"orders": "skipped: " + last}, "--unfence")
 }
 
 // Maintenance and a Hive table in the same folder would delete each other's files.

@@ -73,19 +73,19 @@ func (f *Files) newerVersion(ctx context.Context, v *state.View, warehouse strin
 }
 
 // LaterCommit returns the last metadata file that this cluster has written for a table after the one in a record, or "".
-// It needs no trace of the table in the state.
+// The clusters from which it was recovered or restored count too. It needs no trace of the table in the state.
 func (f *Files) LaterCommit(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (string, error) {
 	listed, err := f.listNewer(ctx, warehouse, rec.MetadataLocation)
 	if err != nil {
 		return "", err
 	}
-	mark, err := MarkOf(v, rec.Id)
+	marks, err := clusterMarks(v)
 	if err != nil {
 		return "", err
 	}
 	var own []string
 	for _, file := range slices.Backward(listed) {
-		if markIn(file.Location).cluster == mark.cluster {
+		if slices.Contains(marks, markIn(file.Location).cluster) {
 			own = append(own, file.Location)
 		}
 	}

@@ -27,8 +27,25 @@ func MarkOf(v *state.View, tableID []byte) (Mark, error) {
 	if err != nil {
 		return Mark{}, ledger.Unreadable(err)
 	}
-	digits := func(text string) string { return fmt.Sprintf("%016x", xxh3.HashString(text))[:markDigits] }
-	return Mark{digits(string(tableID)), digits(cluster.GetId())}, nil
+	return Mark{digitsOf(string(tableID)), digitsOf(cluster.GetId())}, nil
+}
+
+func digitsOf(id string) string { return fmt.Sprintf("%016x", xxh3.HashString(id))[:markDigits] }
+
+// clusterMarks returns the digits of this cluster, and of those from which it was recovered or restored.
+func clusterMarks(v *state.View) (marks []string, _ error) {
+	cluster, _, err := v.Cluster()
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	restore, _, _, err := v.Restore()
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	for _, id := range append([]string{cluster.GetId(), restore.GetClusterId()}, cluster.GetPredecessors()...) {
+		marks = append(marks, digitsOf(id))
+	}
+	return marks, nil
 }
 
 // apply puts the mark into a random UUID.
