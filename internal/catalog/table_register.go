@@ -131,6 +131,9 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		if err := p.removeTable(r.req.Identifier, old); err != nil {
 			return nil, err
 		}
+		if err := p.inheritLoans(r.req.Identifier, old.record.Id, id); err != nil {
+			return nil, err
+		}
 		p.Event(eventOf("table.unregister", p.wh, r.req.Identifier, old.record))
 	}
 	if err := r.claimFolders(ctx, p, rec, oldRecord); err != nil {

@@ -57,20 +57,6 @@ func LocateTable(v *state.View, warehouse string, id []byte, once Path) (*Stored
 	return &StoredTable{Name: o.path.Identifier(), Record: o.asTable().record, Key: o.key, Revision: o.revision, Dropped: o.dropped != nil}, nil
 }
 
-// BorrowerOf returns a table that uses files in the folders of a maintained one, with its present name, or nil. A dropped table
-// counts while it can be undropped.
-func BorrowerOf(v *state.View, lender *state.TableMaintenance) (*state.Borrower, Identifier, error) {
-	for _, b := range lender.Borrowers {
-		switch borrower, err := LocateTable(v, b.Name.GetWarehouse(), b.TableId, b.Name.GetPath()); {
-		case err != nil:
-			return nil, Identifier{}, err
-		case borrower != nil:
-			return b, borrower.Name, nil
-		}
-	}
-	return nil, Identifier{}, nil
-}
-
 // Table returns the table with a name, or a refusal.
 func (tx *Tx) Table(name Identifier) (*StoredTable, error) {
 	e, err := tables.find(tx.View, tx.Warehouse.Name, name)

@@ -1,6 +1,7 @@
 package maintenance_test
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -182,6 +184,28 @@ func (l *lake) lend(file string) {
 	l.rename("t", "copy")
 	l.rename("source", "t")
 	l.location = source
+}
+
+func TestLoanOutlastsARegisterWithOverwrite(t *testing.T) {
+	t.Parallel()
+	for _, replaced := range [][]string{{"t"}, {"copy"}, {"t", "copy"}} {
+		inLake(t, func(t *testing.T, l *lake) {
+			lent := l.overwrite("")
+			l.lend(lent.data)
+			for _, name := range replaced {
+				stored, err := l.cat.LoadTable(t.Context(), "", ident(name), catalog.LoadOptions{})
+				l.check(err)
+				file := l.write(stored.Location+"/metadata/00009-copy.metadata.json", bytes.Join(stored.Metadata, nil))
+				_, err = l.cat.RegisterTable(t.Context(), ledger.Change{}, "", catalog.RegisterTable{Identifier: ident(name), MetadataLocation: file, Overwrite: true})
+				l.check(err)
+			}
+			l.drop("t")
+			l.await("to be purged", func(i tasks.Info) bool { return i.Kind == state.TaskKindPurge && i.Status == tasks.Done })
+			if !l.exists(lent.data) || l.exists(lent.list) {
+				t.Errorf("after registers of %v, the purge has left %v", replaced, l.files())
+			}
+		})
+	}
 }
 
 func TestPurgeKeepsTheFilesOfABorrower(t *testing.T) {
