@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -68,10 +69,16 @@ func (s *importSource) open(cmd *cobra.Command, args []string, job *importer.Imp
 	return s.Connect(cmd.Context())
 }
 
+// databaseURL matches the addresses of JDBC catalogs, and of PyIceberg's SQL catalogs.
+var databaseURL = regexp.MustCompile(`^(jdbc:|(sqlite|postgres|mysql|mariadb)[\w+]*://)`)
+
 // checkCatalogURL returns an error for a list or a metastore that would be taken for the host of a REST catalog.
 func checkCatalogURL(text string) error {
 	if info, err := os.Stat(text); err == nil && info.Mode().IsRegular() {
 		return fmt.Errorf("expected the URL of a catalog, not a file; for a list, write --list %s", usertext.ShellWord(text))
+	}
+	if databaseURL.MatchString(text) {
+		return errors.New("the import connects to no database: export the result of SELECT * FROM iceberg_tables, and give that file with --list")
 	}
 	if strings.HasSuffix(text, ":9083") && !strings.Contains(text, "://") {
 		return fmt.Errorf("write thrift://%s for a Hive metastore, or http://%[1]s for a REST catalog", text)

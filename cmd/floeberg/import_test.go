@@ -304,6 +304,7 @@ func TestImportFailures(t *testing.T) {
 		"half a credential":   {[]string{c.URL, "--source-credential", "b"}, exitUsage, "ID:SECRET"},
 		"no secret's file":    {[]string{c.URL, "--source-token", "file:///nonexistent"}, exitUsage, "/nonexistent"},
 		"no region":           {[]string{c.URL, "--source-sigv4", "glue"}, exitUsage, "glue/eu-central-1"},
+		"a database":          {[]string{"sqlite:///catalog.db"}, exitUsage, "--list"},
 		"no URL":              {[]string{"ftp://x"}, exitUsage, "ftp://x"},
 		"header with colon":   {[]string{c.URL, "--source-header", "Realm: two"}, exitUsage, "NAME=VALUE"},
 		"header of two lines": {[]string{c.URL, "--source-header", "Realm=a\nb"}, exitUsage, "control characters"},
