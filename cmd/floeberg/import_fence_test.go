@@ -208,21 +208,3 @@ func TestUnfence(t *testing.T) {
 	l.run(t, exitFailed, "import", l.metastore.URL)
 	tables["same"].wantAdopted(false)
 }
-
-func TestFenceWarnsIfDropsStillWork(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		settings hivetest.Settings
-		want     int
-	}{{hivetest.Settings{}, 0}, {hivetest.Settings{Listeners: "AuthorizationPreEventListener"}, 1}, {hivetest.Settings{Version: "4.0.1"}, 1}} {
-		l := newLake(t)
-		l.metastore.Set(c.settings)
-		l.table("orders")
-		l.table("items")
-		_, planned := l.want(importResults{"orders": "importable", "items": "importable"}, "--fence", "--dry-run")
-		_, moved := l.want(importResults{"orders": "registered", "items": "registered"}, "--fence")
-		if got := strings.Count(planned+moved, "still drops a fenced table"); got != 2*c.want {
-			t.Errorf("with %+v: %s%s", c.settings, planned, moved)
-		}
-	}
-}

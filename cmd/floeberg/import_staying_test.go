@@ -53,6 +53,22 @@ func TestFenceAdoptsNoTableWhoseFilesAnotherOneUses(t *testing.T) {
 	original.wantAdopted(true)
 }
 
+func TestFenceAdoptsNoTableWhoseFilesAnotherDatabaseUses(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	original, apart := l.table("original"), l.table("apart")
+	l.table("copy").append(original.folder + "/data").renameInto("hr")
+	l.tableIn("far", t.TempDir()).renameInto("hr")
+	for _, status := range []string{"registered", "present"} {
+		_, stderr := l.want(importResults{"original": status + ": hr.copy has files in its folder", "apart": status}, "--namespace", "sales", "--fence")
+		if !strings.Contains(stderr, "1 of the tables that stay in the metastore, such as hr.far, could not be checked") {
+			t.Errorf("no warning names the table outside of the warehouse: %s", stderr)
+		}
+	}
+	original.wantAdopted(false)
+	apart.wantAdopted(true)
+}
+
 // Maintenance deletes no file in an added folder, so the Hive table there is no obstacle.
 func TestFenceAdoptsATableWithTheFolderOfAHiveTable(t *testing.T) {
 	t.Parallel()

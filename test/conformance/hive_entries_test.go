@@ -2,7 +2,6 @@ package conformance_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
@@ -10,8 +9,11 @@ import (
 	"github.com/floeberg/floeberg/test/long"
 )
 
-// emptyLocation is in the metastore's error for the drop of a fenced table.
-const emptyLocation = "empty string"
+// These are in the errors of metastores for the drop of a fenced table.
+const (
+	emptyLocation = "empty string"
+	guardedByView = "materialized views [moved_to_floeberg."
+)
 
 func (s *hiveSite) connect(t *testing.T, catalog string) *hive.Client {
 	t.Helper()
@@ -38,11 +40,20 @@ func (s *hiveSite) checkEntries(t *testing.T, version string) {
 			t.Fatalf("%s: got %+v, %v", name, table, err)
 		}
 	}
-	s.keepsFiles(t, func() {
-		for _, name := range names {
-			s.refused(t, emptyLocation, "call", "drop_table", "kinds", name, true)
+	guard := func(c *hive.Client) {
+		t.Helper()
+		if err := c.Guard(t.Context(), "kinds", nil); err != nil {
+			t.Fatal(err)
 		}
-		s.refused(t, emptyLocation, "call", "drop_database", "kinds", true, true)
+	}
+	guard(c)
+	s.keepsFiles(t, func() {
+		for _, deleteData := range []bool{true, false} {
+			for _, name := range names {
+				s.refused(t, s.dropError, "call", "drop_table", "kinds", name, deleteData)
+			}
+			s.refused(t, "", "call", "drop_database", "kinds", deleteData, true)
+		}
 	})
 	for n, name := range names {
 		if _, err := c.Unfence(t.Context(), "kinds", name); err != nil {
@@ -50,6 +61,8 @@ func (s *hiveSite) checkEntries(t *testing.T, version string) {
 		}
 		expectRows(t, "the entry after the fence", s.do(t, "entry", "kinds."+name), before[n:n+1])
 	}
+	s.keepsFiles(t, func() { guard(c) })
+	s.refused(t, "NoSuchObject", "call", "get_database", hive.GuardDatabase)
 
 	if version != "2" {
 		s.do(t, "copy_entry", "kinds.plain", values{"tableName": "elsewhere", "catName": "spark"}, values{})
@@ -62,6 +75,8 @@ func (s *hiveSite) checkEntries(t *testing.T, version string) {
 		if table, err := other.Fence(t.Context(), "kinds", "elsewhere", "here"); err != nil || !table.Fenced {
 			t.Errorf("in the second catalog: got %+v, %v", table, err)
 		}
+		guard(other)
+		s.refused(t, s.dropError, "call", "drop_table", "@spark#kinds", "elsewhere", false)
 	}
 	if _, err := s.connect(t, "missing").Databases(t.Context()); err == nil {
 		t.Error("an unknown catalog has no error")
@@ -84,45 +99,6 @@ func TestHiveWithoutLocks(t *testing.T) {
 			s.checkEntries(t, version)
 			s.do(t, "create", "sales.orders")
 			s.refused(t, "", "append", "old", "sales.orders", 1)
-		})
-	}
-}
-
-// TestHiveThatStillDrops tries the metastores whose drops a fence can't stop. The command must warn of them, and a dropped table keeps its files.
-func TestHiveThatStillDrops(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	for version, withListener := range map[string]bool{"3": true, "4": false} {
-		t.Run(version, func(t *testing.T) {
-			s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, version), JavaFlags: javaFlags(), WithListener: withListener}, 1)
-			s.startClients(t, version)
-			tables := []string{"sales.orders", "sales.events"}
-			for _, name := range tables {
-				s.do(t, "create", name)
-				s.do(t, "append", "old", name, 1)
-			}
-			out, err := s.command(t, "import", s.metastore.URL, "--fence").CombinedOutput()
-			if err != nil || !strings.Contains(string(out), "still drops a fenced table") {
-				t.Fatalf("%v\n%s", err, out)
-			}
-			s.keepsFiles(t, func() {
-				s.refused(t, movedAway, "append", "old", "sales.orders", 2)
-				s.do(t, "drop", "sales.orders")
-				if withListener {
-					s.do(t, "call", "drop_table", "sales", "events", true)
-				} else {
-					s.refused(t, emptyLocation, "call", "drop_table", "sales", "events", true)
-					s.refused(t, emptyLocation, "call", "drop_database", "sales", true, true)
-					s.do(t, "drop", "sales.events")
-				}
-			})
-			for _, name := range tables {
-				expectRows(t, name, s.do(t, "rows", "floeberg", name), []string{"1"})
-			}
-			s.do(t, "call", "drop_database", "sales", true, true)
-			if deleted := s.metastore.Deleted(t); !slices.Contains(deleted, hiveserver.Warehouse+"/sales.db") {
-				t.Errorf("the warning is needless: the metastore has deleted only %v", deleted)
-			}
 		})
 	}
 }

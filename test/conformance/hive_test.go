@@ -20,6 +20,24 @@ func TestHive(t *testing.T) {
 			long.Subtests(t, "3", "4")
 			s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, version), JavaFlags: javaFlags()}, long.Size(1, 3))
 			s.startClients(t, version)
+			if version == "4" {
+				s.dropError = guardedByView
+			}
+			t.Run("entries", func(t *testing.T) { s.checkEntries(t, version) })
+			t.Run("move", func(t *testing.T) { s.checkMove(t, version) })
+		})
+	}
+}
+
+// TestHiveWithListeners moves the tables of metastores with a plugin that checks requests. They refuse drops for other reasons.
+func TestHiveWithListeners(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	for version, dropError := range map[string]string{"2": "index table", "3": "Exception thrown flushing changes", "4": guardedByView} {
+		t.Run(version, func(t *testing.T) {
+			s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, version), JavaFlags: javaFlags(), WithListener: true}, 1)
+			s.startClients(t, version)
+			s.dropError = dropError
 			t.Run("entries", func(t *testing.T) { s.checkEntries(t, version) })
 			t.Run("move", func(t *testing.T) { s.checkMove(t, version) })
 		})
@@ -66,13 +84,11 @@ func (s *hiveSite) checkMove(t *testing.T, version string) {
 		rows[name] = s.checkWriter(t, name)
 	}
 
-	if drops, err := s.connect(t, "").RemainingDrops(t.Context()); err != nil || (drops != "") != (version == "4") {
-		t.Errorf("the remaining drops are %q: %v", drops, err)
-	}
 	s.keepsFiles(t, func() {
 		s.refused(t, movedAway, "append", "old", "sales.added", 8)
-		s.refused(t, emptyLocation, "call", "drop_table", "sales", "added", true)
-		s.refused(t, emptyLocation, "call", "drop_database", "sales", true, true)
+		s.refused(t, s.dropError, "drop", "sales.events")
+		s.refused(t, s.dropError, "call", "drop_table", "sales", "added", true)
+		s.refused(t, "", "call", "drop_database", "sales", true, true)
 		if withSpark {
 			s.checkSparkIsFenced(t)
 			rows["sales.quiet"], rows["sales.cached"], rows["sales.one"] = []string{"1"}, []string{"1"}, []string{"1"}
@@ -98,6 +114,8 @@ func (s *hiveSite) checkMove(t *testing.T, version string) {
 	expectRows(t, "the entry after the way back", s.do(t, "entry", "sales.added"), entry)
 	s.do(t, "append", "old", "sales.added", 8)
 	expectRows(t, "the rows after the way back", s.do(t, "rows", "old", "sales.added"), []string{"7", "8"})
+	s.do(t, "drop", "sales.added")
+	s.refused(t, s.dropError, "drop", "sales.events")
 }
 
 // checkWriter stops a writer, and returns the rows of its table here. They must have each acknowledged commit.
@@ -120,7 +138,7 @@ func (s *hiveSite) checkWriter(t *testing.T, name string) []string {
 func (s *hiveSite) checkSparkIsFenced(t *testing.T) {
 	t.Helper()
 	s.refused(t, movedAway, "finish_commit")
-	s.refused(t, emptyLocation, "sql", "DROP TABLE old.sales.cached PURGE")
+	s.refused(t, s.dropError, "sql", "DROP TABLE old.sales.cached PURGE")
 	s.refused(t, movedAway, "sql", "INSERT INTO old.sales.quiet VALUES (2)")
 	// Spark reports no error for a table in its cache that it can't load any more. It drops nothing.
 	s.do(t, "fails", "sql", "DROP TABLE old.sales.quiet PURGE")
@@ -131,5 +149,4 @@ func (s *hiveSite) checkSparkIsFenced(t *testing.T) {
 	} {
 		s.refused(t, "", "sql", statement)
 	}
-	s.refused(t, emptyLocation, "drop", "sales.events")
 }

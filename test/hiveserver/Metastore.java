@@ -45,6 +45,7 @@ public class Metastore {
     conf.set("hive.warehouse.subdir.inherit.perms", "false");
     conf.set("metastore.expression.proxy", HIVE + "DefaultPartitionExpressionProxy");
     conf.set("metastore.task.threads.always", HIVE + "events.EventCleanerTask");
+    conf.set("hive.hmshandler.retry.interval", "100ms"); // Hive 3 repeats a drop that its database refuses ten times.
     conf.setClass("fs.s3a.impl", Folders.class, RawLocalFileSystem.class);
     if (Boolean.parseBoolean(args[3])) {
       conf.set("hive.metastore.pre.event.listeners", Listener.class.getName());

@@ -37,6 +37,10 @@ func (m *Metastore) result(method string, args thrift.Struct) thrift.Struct {
 		return thrift.Struct{0: thrift.Text(m.settings.Listeners)}
 	case "getVersion":
 		return thrift.Struct{0: thrift.Text(cmp.Or(m.settings.Version, "3.0"))}
+	case "create_database", "create_table", "update_creation_metadata", "drop_table", "drop_database":
+		return m.changeViews(method, args)
+	case "get_catalogs":
+		return thrift.Struct{0: thrift.Struct{}.Value()}
 	case "get_catalog":
 		if m.databasesOf(args[1].Struct()[1].Text()) == nil {
 			return exception(1, "No catalog")

@@ -119,19 +119,6 @@ func (i *Import) move(ctx context.Context, it *Item) error {
 	return nil
 }
 
-// warnOfDrops warns before a fence if the metastore can't be kept from all drops.
-func (i *Import) warnOfDrops(ctx context.Context) error {
-	if !i.Fence {
-		return nil
-	}
-	drops, err := i.metastore().RemainingDrops(ctx)
-	if drops != "" {
-		i.warn("the fence stops all commits, but the metastore can still cause files to be deleted: " + drops +
-			". After the move, take the rights of the metastore and its clients for these folders away in the store")
-	}
-	return err
-}
-
 // warnOfMaintenance warns before a fence if the adoption starts scheduled maintenance.
 func (i *Import) warnOfMaintenance() {
 	if parts := i.Warehouse.Maintenance; i.Fence && parts != "" && parts != "off" {

@@ -109,15 +109,12 @@ func (i *Import) Run(ctx context.Context) ([]*Item, error) {
 	if err := i.exclude(); err != nil {
 		return nil, err
 	}
-	if err := i.warnOfDrops(ctx); err != nil {
-		return nil, err
-	}
 	i.warnOfMaintenance()
 	var err error
 	if i.Unfence {
-		err = i.pass(ctx, "tables and views", i.unfence)
+		err = i.guardedPass(ctx, i.unfence)
 	} else if err = i.planAll(ctx); err == nil && !i.DryRun {
-		err = i.pass(ctx, "tables and views", i.carryOut)
+		err = i.guardedPass(ctx, i.carryOut)
 	}
 	if err != nil {
 		return nil, resumable(i.withTransit(err))
@@ -138,8 +135,11 @@ func (i *Import) planAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	i.surveyExcluded(ctx)
-	separate(slices.Concat(i.items, others))
+	all := slices.Concat(i.items, others)
+	if err := i.surveyStaying(ctx, all); err != nil {
+		return err
+	}
+	separate(all)
 	i.holdBack()
 	return nil
 }

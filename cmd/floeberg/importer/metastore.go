@@ -34,7 +34,9 @@ func (s metastoreSource) namespaces(ctx context.Context, only []client.Name, _ f
 	}
 	if len(only) == 0 {
 		for _, database := range databases {
-			all = append(all, client.Name{database})
+			if database != hive.GuardDatabase {
+				all = append(all, client.Name{database})
+			}
 		}
 	}
 	return all, nil
@@ -134,7 +136,7 @@ func ofMetastore(err error) error {
 	if errors.Is(err, hive.ErrNotFound) {
 		return &obstacle{Gone, err.Error()}
 	}
-	if _, refused := errors.AsType[*hive.Refusal](err); refused {
+	if isMetastoreRefusal(err) {
 		return skipped(err)
 	}
 	return ofSource(err)

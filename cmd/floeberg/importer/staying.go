@@ -43,22 +43,43 @@ func (i *Import) listOthers(ctx context.Context) (others []*Item, err error) {
 	return others, err
 }
 
-// surveyExcluded finds the folders in which the excluded tables have files. A node refuses to look into a table that it would
-// not register. Only the folders in the metastore's entry count then.
-func (i *Import) surveyExcluded(ctx context.Context) {
-	for _, it := range i.items {
-		if !i.Fence || it.Status != Omitted || it.Kind != client.KindTable || it.listed == nil {
-			continue
-		}
-		var found management.RegisterPreview
-		if err := i.Target.PreviewRegister(ctx, it.Name, it.listed.file, client.PreviewOptions{Overwrite: true}, &found); err == nil {
-			it.survey = &survey{it.listed.file, found.Folders, found.OutsideFiles}
-		} else if !isRefusal(err) || client.IsForbidden(err) {
-			i.warnUnchecked(it.Name.String(), err)
+// surveyStaying finds the folders in which the excluded tables and those of other databases have files. A node refuses to look
+// into a table that it would not register. Only the folders in the metastore's entry count then.
+func (i *Import) surveyStaying(ctx context.Context, all []*Item) error {
+	var staying, unchecked []*Item
+	for _, it := range all {
+		// A table that has moved here has all of its files in its own folders.
+		if i.Fence && it.Kind == client.KindTable && it.listed != nil && (it.Status == Omitted || it.Status == "") &&
+			(!it.Fenced || i.checkMovedHere(it.listed) != nil) {
+			staying = append(staying, it)
 		}
 	}
+	var example error
+	err := eachWithProgress(ctx, i, "other tables checked", staying, func(ctx context.Context, it *Item) error {
+		var found management.RegisterPreview
+		err := repeat(func() error {
+			return i.Target.PreviewRegister(ctx, it.Name, it.listed.file, client.PreviewOptions{Overwrite: true}, &found)
+		})
+		switch {
+		case err == nil:
+			it.survey = &survey{it.listed.file, found.Folders, found.OutsideFiles}
+		case !stillAnswers(ctx, i.Target, err):
+			return fmt.Errorf("%s can't be checked for files in the folders of the imported tables: %w", it.Name, err)
+		default:
+			i.mu.Lock()
+			defer i.mu.Unlock()
+			if unchecked = append(unchecked, it); example == nil {
+				example = err
+			}
+		}
+		return nil
+	})
+	if err == nil && example != nil {
+		i.warnUnchecked(fmt.Sprintf("%d of the tables that stay in the metastore, such as %s,", len(unchecked), unchecked[0].Name), example)
+	}
+	return err
 }
 
 func (i *Import) warnUnchecked(what string, err error) {
-	i.warn(fmt.Sprintf("%s was not checked for files in the folders of the imported tables: %v", what, err))
+	i.warn(fmt.Sprintf("%s could not be checked for files in the folders of the imported tables: %v", what, err))
 }

@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	scheme      = "thrift://"
-	defaultPort = "9083"
+	scheme         = "thrift://"
+	defaultPort    = "9083"
+	defaultCatalog = "hive"
 )
 
 // Client is a client of one metastore, which may have several servers. It is safe for concurrent use.
@@ -40,7 +41,7 @@ func IsURL(text string) bool { return strings.HasPrefix(strings.ToLower(text), s
 // may be empty. The timeout limits each call; the default is a minute.
 func New(urls, catalog string, timeout time.Duration) (*Client, error) {
 	c := &Client{catalog: strings.ToLower(catalog), timeout: timeout}
-	if c.catalog == "hive" { // Hive 2 has no catalogs, and would take the prefix as a part of a name
+	if c.catalog == defaultCatalog { // Hive 2 has no catalogs, and would take the prefix as a part of a name
 		c.catalog = ""
 	}
 	if timeout <= 0 {

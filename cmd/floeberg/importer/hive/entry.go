@@ -9,13 +9,16 @@ import (
 
 // The fields of Thrift's Table.
 const (
-	fieldName       = 1
-	fieldDatabase   = 2
-	fieldOwner      = 3
-	fieldStorage    = 7
-	fieldParameters = 9
-	fieldViewText   = 10
-	fieldType       = 12
+	fieldName             = 1
+	fieldDatabase         = 2
+	fieldOwner            = 3
+	fieldStorage          = 7
+	fieldParameters       = 9
+	fieldViewText         = 10
+	fieldExpandedViewText = 11
+	fieldType             = 12
+	fieldSources          = 16
+	fieldCatalog          = 17
 
 	fieldLocation = 2 // in fieldStorage
 )
@@ -30,6 +33,7 @@ const (
 	// savedPrefix begins the parameters that have the values from before the fence.
 	savedPrefix      = "floeberg.before."
 	savedLocationKey = savedPrefix + "location"
+	savedTypeKey     = savedPrefix + "type"
 
 	// movedText begins the format and the pointer of a fenced entry.
 	movedText = "moved to floeberg"
@@ -57,7 +61,7 @@ func (e *entry) encode() thrift.Value {
 }
 
 func (e *entry) clone() *entry {
-	return &entry{e.fields, maps.Clone(e.storage), maps.Clone(e.parameters)}
+	return &entry{maps.Clone(e.fields), maps.Clone(e.storage), maps.Clone(e.parameters)}
 }
 
 // isFenced reports whether the pointer is moved away. If it was set again by hand, writers can
@@ -90,26 +94,12 @@ func (e *entry) withFence(movedTo string) *entry {
 	return f
 }
 
-// withSeal returns a fenced entry that the metastore refuses to drop.
-//
-// Two statements delete files after they have dropped the entry, whatever it says: DROP DATABASE
-// CASCADE deletes the database's folder, and Spark's DROP TABLE PURGE deletes the files of the table
-// in its cache. The metastore fails to drop a table whose location is the empty string. Hive 4 looks
-// at the location only if it is to purge the table.
-func (e *entry) withSeal() *entry {
-	f := e.clone()
-	f.storage[fieldLocation], f.parameters[purgeKey] = thrift.Text(""), "true"
-	return f
-}
-
-// hasLocation reports whether the entry has a location, even an empty one.
-func (e *entry) hasLocation() bool { return e.storage[fieldLocation].Type != 0 }
-
-func (e *entry) isSealed() bool { return e.hasLocation() && e.storage[fieldLocation].Text() == "" }
-
 // withoutFence returns the entry as it was before the fence.
 func (e *entry) withoutFence() *entry {
 	f := e.clone()
+	if hiveType, ok := e.parameters[savedTypeKey]; ok {
+		f.fields[fieldType] = thrift.Text(hiveType)
+	}
 	if !e.isFenced() {
 		return f
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
@@ -16,7 +15,7 @@ const maxWrites = 20
 // MetadataLocation is final, and has each acknowledged commit. Clients get movedTo in their errors.
 // If the table is fenced already, Fence only completes an interrupted call.
 func (c *Client) Fence(ctx context.Context, database, name, movedTo string) (*Table, error) {
-	seal, err := c.maySeal(ctx)
+	seal, err := c.chooseSeal(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -28,11 +27,9 @@ func (c *Client) Fence(ctx context.Context, database, name, movedTo string) (*Ta
 			return nil, refuse("%s.%s can't be fenced: the metastore names no metadata file", database, name)
 		case !t.Fenced:
 			return e.withFence(movedTo), nil
-		case seal && !e.hasLocation():
-			// This is a second step, because Hive 4 checks a location that replaces another one.
-			return e.withSeal(), nil
 		}
-		return nil, nil
+		// This is a second step, because Hive 4 checks a location that replaces another one.
+		return e.withSeal(seal), nil
 	})
 }
 
@@ -42,39 +39,11 @@ func (c *Client) Unfence(ctx context.Context, database, name string) (*Table, er
 		switch {
 		case !e.isFenced():
 			return nil, nil
-		case e.isSealed():
+		case e.hasEmptyLocation():
 			return e.withFence(e.parameters[movedToKey]), nil
 		}
 		return e.withoutFence(), nil
 	})
-}
-
-// maySeal reports whether the metastore has no plugins that check requests. Such a plugin may fail on
-// an empty location in each later request, and then the fence could not be undone.
-func (c *Client) maySeal(ctx context.Context) (bool, error) {
-	args := thrift.Struct{1: thrift.Text("hive.metastore.pre.event.listeners"), 2: thrift.Text("")}
-	listeners, err := c.call(ctx, request{method: "get_config_value", args: args, result: thrift.TypeText})
-	if isRefusal(err) {
-		return false, nil
-	}
-	return listeners.Text() == "", err
-}
-
-// RemainingDrops describes the drops that the metastore carries out in spite of a fence; "" if there are none.
-func (c *Client) RemainingDrops(ctx context.Context) (string, error) {
-	seal, err := c.maySeal(ctx)
-	if err != nil {
-		return "", err
-	}
-	if !seal {
-		return "it has hive.metastore.pre.event.listeners or hides that setting, so it still drops a fenced table or its database", nil
-	}
-	// Hive 2 and 3 both answer "3.0".
-	version, err := c.call(ctx, request{method: "getVersion", result: thrift.TypeText})
-	if err != nil && !isRefusal(err) || strings.HasPrefix(version.Text(), "3.") {
-		return "", err
-	}
-	return "from version 4 on, it still drops a fenced table for Iceberg's libraries, and after that its database", nil
 }
 
 // change locks a table, and writes the entries that next returns. It ends when next returns nil for

@@ -47,7 +47,7 @@ func (e *entry) table() *Table {
 	if t.Fenced {
 		t.MovedTo = e.parameters[movedToKey]
 	}
-	t.Kind = kindOf(t, e.fields[fieldType].Text())
+	t.Kind = kindOf(t, original.fields[fieldType].Text())
 	return t
 }
 

@@ -69,6 +69,9 @@ func Texts(texts []string) Value {
 	return List(TypeText, values...)
 }
 
+// TextSet encodes a set of strings, which must differ.
+func TextSet(texts []string) Value { return Value{typeSet, Texts(texts).raw} }
+
 // Map encodes a map of strings.
 func Map(m map[string]string) Value {
 	raw := binary.BigEndian.AppendUint32([]byte{byte(TypeText), byte(TypeText)}, uint32(len(m)))

@@ -1,0 +1,74 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
+)
+
+// guardedPass is the pass that changes the items. With fences, it guards the items first, so an interruption leaves none
+// that is fenced and can be dropped. Afterwards only the fenced ones stay guarded.
+func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *Item) error) error {
+	const what = "tables and views"
+	if i.DryRun || !i.Fence && !i.Unfence {
+		return i.pass(ctx, what, step)
+	}
+	moving := i.movingByDatabase()
+	databases := slices.Sorted(maps.Keys(moving))
+	for _, database := range databases {
+		if len(moving[database]) == 0 {
+			continue
+		}
+		// The second call reports a refusal: a fence without a guard still stops all commits.
+		if err := i.metastore().Guard(ctx, database, moving[database]); err != nil && !isMetastoreRefusal(err) {
+			return err
+		}
+	}
+	if err := i.pass(ctx, what, step); err != nil {
+		return err
+	}
+	for _, database := range databases {
+		if err := i.metastore().Guard(ctx, database, nil); isMetastoreRefusal(err) {
+			i.add(&Item{Kind: client.KindNamespace, Name: client.Name{database}, Status: Skipped, Reason: i.guardRefused(database, err)})
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// movingByDatabase returns the names of the items that are to be fenced, for each database with Iceberg tables or views.
+func (i *Import) movingByDatabase() map[string]map[string]bool {
+	moving := map[string]map[string]bool{}
+	for _, it := range i.items {
+		if it.listed == nil {
+			continue
+		}
+		if moving[it.Name[0]] == nil {
+			moving[it.Name[0]] = map[string]bool{}
+		}
+		if it.isWanted() {
+			moving[it.Name[0]][it.Name[1]] = true
+		}
+	}
+	return moving
+}
+
+func (i *Import) guardRefused(database string, refusal error) string {
+	effect := "the metastore can still DROP its fenced tables, and their files with them"
+	if i.Unfence {
+		effect = "the metastore may refuse to drop its returned tables"
+	}
+	return fmt.Sprintf("%s, because the view %s.%s could not be written: %v. Create the database %[2]s there with a folder of its own, "+
+		"allow the import to change its views, and repeat the command", effect, hive.GuardDatabase, database, refusal)
+}
+
+func isMetastoreRefusal(err error) bool {
+	_, refused := errors.AsType[*hive.Refusal](err)
+	return refused
+}

@@ -1,0 +1,107 @@
+package hive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
+)
+
+// A guard is a materialized view without data that names the fenced tables of one database as its sources. The metastore
+// drops no source of such a view: Hive 4 checks that, and Hive 3 has a foreign key. One view for each table would be simpler,
+// but Hive 4 reads all materialized views in each drop.
+
+// GuardDatabase has the guards, each with the name of its database. They can't be beside their tables, because
+// DROP DATABASE CASCADE drops the materialized views first.
+const GuardDatabase = "moved_to_floeberg"
+
+const guardComment = "Keeps the metastore from dropping tables that have moved to floeberg"
+
+// Guard keeps the metastore from dropping the fenced tables of a database, and those with the given names. It releases
+// all other tables. Only one call may run at a time.
+func (c *Client) Guard(ctx context.Context, database string, also map[string]bool) error {
+	guards, err := c.TableNames(ctx, GuardDatabase)
+	if err != nil && !isRefusal(err) {
+		return err
+	}
+	exists := slices.Contains(guards, database)
+	if needed, err := c.needsGuards(ctx); err != nil || !needed && !exists {
+		return err
+	}
+	names, err := c.TableNames(ctx, database)
+	if err != nil {
+		return err
+	}
+	var guarded []string
+	for t, err := range c.Tables(ctx, database, names) {
+		if err != nil {
+			return err
+		}
+		if t.Fenced || also[t.Name] {
+			guarded = append(guarded, t.Name)
+		}
+	}
+	switch {
+	case len(guarded) > 0 && exists:
+		args := thrift.Struct{1: c.catalogName(), 2: thrift.Text(GuardDatabase), 3: thrift.Text(database), 4: c.sources(database, guarded)}
+		_, err = c.call(ctx, request{method: "update_creation_metadata", args: args})
+	case len(guarded) > 0:
+		err = c.createGuard(ctx, database, guarded)
+	case exists:
+		err = c.dropGuard(ctx, database, len(guards) == 1)
+	}
+	return err
+}
+
+func (c *Client) catalogName() thrift.Value { return thrift.Text(cmp.Or(c.catalog, defaultCatalog)) }
+
+// sources returns Thrift's CreationMetadata. Hive 3 reads the set of names. Hive 4 prefers the list, in which a name may have dots.
+func (c *Client) sources(database string, names []string) thrift.Value {
+	var qualified []string
+	var tables []thrift.Value
+	for _, name := range names {
+		table, noRows := thrift.Struct{fieldName: thrift.Text(name), fieldDatabase: thrift.Text(database)}, thrift.I64(0)
+		qualified = append(qualified, database+"."+name)
+		tables = append(tables, thrift.Struct{1: table.Value(), 2: noRows, 3: noRows, 4: noRows}.Value())
+	}
+	return thrift.Struct{
+		1: c.catalogName(), 2: thrift.Text(GuardDatabase), 3: thrift.Text(database),
+		4: thrift.TextSet(qualified), 7: thrift.List(thrift.TypeStruct, tables...),
+	}.Value()
+}
+
+func (c *Client) createGuard(ctx context.Context, database string, names []string) error {
+	_, err := c.Database(ctx, GuardDatabase)
+	if errors.Is(err, ErrNotFound) {
+		fields := thrift.Struct{1: thrift.Text(GuardDatabase), 2: thrift.Text(guardComment), 4: thrift.Map(nil), 8: c.catalogName()}
+		_, err = c.call(ctx, request{method: "create_database", args: thrift.Struct{1: fields.Value()}})
+	}
+	if err != nil {
+		return err
+	}
+	// Clients that list all tables expect a column, a query and a serializer.
+	query, column := thrift.Text("SELECT 1 AS moved"), thrift.Struct{1: thrift.Text("moved"), 2: thrift.Text("int")}
+	serializer := thrift.Struct{2: thrift.Text("org.apache.hadoop.hive.serde2.lazy.LazySimpleSerDe"), 3: thrift.Map(nil)}
+	view := thrift.Struct{
+		fieldName: thrift.Text(database), fieldDatabase: thrift.Text(GuardDatabase), fieldCatalog: c.catalogName(), fieldOwner: thrift.Text("floeberg"),
+		fieldType: thrift.Text("MATERIALIZED_VIEW"), fieldViewText: query, fieldExpandedViewText: query, fieldSources: c.sources(database, names),
+		fieldStorage:    thrift.Struct{1: thrift.List(thrift.TypeStruct, column.Value()), 7: serializer.Value()}.Value(),
+		fieldParameters: thrift.Map(map[string]string{"comment": guardComment}),
+	}
+	_, err = c.call(ctx, request{method: "create_table", args: thrift.Struct{1: view.Value()}})
+	return err
+}
+
+// dropGuard drops a guard, and with the last one their database. The omitted arguments are false, so no folder is deleted.
+func (c *Client) dropGuard(ctx context.Context, database string, isLast bool) error {
+	_, err := c.call(ctx, request{method: "drop_table", args: thrift.Struct{1: c.inCatalog(GuardDatabase), 2: thrift.Text(database)}})
+	if err != nil || !isLast {
+		return err
+	}
+	if _, err = c.call(ctx, request{method: "drop_database", args: thrift.Struct{1: c.inCatalog(GuardDatabase)}}); isRefusal(err) {
+		return nil // An empty database does no harm.
+	}
+	return err
+}
