@@ -2,6 +2,9 @@ package main
 
 import (
 	"context"
+	"os"
+	"os/signal"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -47,7 +50,11 @@ skipped, or if clients can't read it.`)
 			return &usageError{err}
 		}
 		defer job.Source.Close()
-		return r.runImport(cmd.Context(), &job)
+		// The first signal lets the begun moves end, so that no table stays locked or in neither catalog.
+		ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+		defer stop()
+		context.AfterFunc(ctx, stop)
+		return r.runImport(ctx, &job)
 	})
 	return cmd
 }
