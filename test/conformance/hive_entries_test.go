@@ -102,3 +102,13 @@ func TestHiveWithoutLocks(t *testing.T) {
 		})
 	}
 }
+
+// TestHiveWithoutDirectSQL fences tables in a metastore that fails each change with an expected pointer.
+func TestHiveWithoutDirectSQL(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, "4"), JavaFlags: append(javaFlags(), "-Dmetastore.try.direct.sql=false")}, 1)
+	s.startClients(t, "4")
+	s.dropError = guardedByView
+	s.checkMove(t, "4")
+}

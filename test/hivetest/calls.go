@@ -92,6 +92,9 @@ func (m *Metastore) alter(database, name string, table thrift.Struct, environmen
 	if old == nil {
 		return exception(1, name+" table not found")
 	}
+	if m.settings.ComparisonError != "" && environment["expected_parameter_key"] != "" {
+		return exception(2, m.settings.ComparisonError)
+	}
 	if key := environment["expected_parameter_key"]; m.settings.Compares && key != "" && old[9].Map()[key] != environment["expected_parameter_value"] {
 		return exception(2, "The table has been modified")
 	}

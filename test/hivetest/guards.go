@@ -14,7 +14,7 @@ func (m *Metastore) changeViews(method string, args thrift.Struct) thrift.Struct
 	switch fields := args[1].Struct(); method {
 	case "create_database":
 		name := fields[1].Text()
-		m.databases[name], m.tables[name] = Database{Name: name}, map[string]thrift.Struct{}
+		m.databases[name], m.tables[name] = Database{Name: name, Comment: fields[2].Text()}, map[string]thrift.Struct{}
 	case "create_table":
 		m.tables[fields[2].Text()][fields[1].Text()] = fields
 	case "update_creation_metadata":

@@ -60,6 +60,8 @@ type Metastore struct {
 type Settings struct {
 	// Compares makes it honor expected_parameter_key, as Hive 2.3.10 and 4 do.
 	Compares bool
+	// ComparisonError is its answer to each change with that key. Optional.
+	ComparisonError string
 	// Listeners is the value of hive.metastore.pre.event.listeners.
 	Listeners string
 	// Version is the answer to getVersion. The default is that of Hive 2 and 3.

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
@@ -27,6 +28,8 @@ type Client struct {
 	addresses []string
 	catalog   string // empty for the default catalog
 	timeout   time.Duration
+	// comparesNoPointers is remembered, because the metastore needs 20 seconds to find that out.
+	comparesNoPointers atomic.Bool
 
 	mu     sync.Mutex
 	idle   []*connection
@@ -160,6 +163,7 @@ var errUnknownMethod = errors.New("unknown method")
 // Refusal is an error of one call or table. The metastore still answers.
 type Refusal struct {
 	Message string
+	whole   string // the metastore's text with its nested errors
 	cause   error
 }
 

@@ -139,7 +139,7 @@ func otherProtocol(begin []byte) error {
 func refusalIn(answer thrift.Message, r request) error {
 	const unknownMethod = 1
 	refusal := func(message thrift.Value, cause error) error {
-		return &Refusal{fmt.Sprintf("the metastore refused %s: %s", r.method, firstLine(message.Text())), cause}
+		return &Refusal{Message: fmt.Sprintf("the metastore refused %s: %s", r.method, firstLine(message.Text())), whole: message.Text(), cause: cause}
 	}
 	if answer.Kind == thrift.Exception {
 		if answer.Body[2].Int() == unknownMethod {

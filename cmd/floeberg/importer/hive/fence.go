@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
@@ -80,7 +81,9 @@ func (c *Client) change(ctx context.Context, database, name string, next func(*e
 			return nil, err
 		}
 		pointer = e.parameters[pointerKey]
-		if refused = c.alter(ctx, database, name, pointer, changed); refused != nil && !isRefusal(refused) {
+		if refused = c.alter(ctx, database, name, pointer, changed); errors.Is(refused, errNoComparison) {
+			refused = nil
+		} else if refused != nil && !isRefusal(refused) {
 			held = nil // the write may still arrive, and would overwrite a commit after the lock
 			return nil, fmt.Errorf("%w. %s.%s may be fenced or not, and stays locked", refused, database, name)
 		}
@@ -91,12 +94,27 @@ func (c *Client) change(ctx context.Context, database, name string, next func(*e
 // alter replaces an entry. Hive 2.3.10 and 4 refuse that if the entry has another pointer, which
 // protects the commits of writers without locks. An interruption waits for the answer.
 func (c *Client) alter(ctx context.Context, database, name, pointer string, e *entry) error {
-	environment := thrift.Struct{1: thrift.Map(map[string]string{
-		"expected_parameter_key":   pointerKey,
-		"expected_parameter_value": pointer,
-		"DO_NOT_UPDATE_STATS":      "true", // or the metastore lists the table's folder
-	})}
-	args := thrift.Struct{1: c.inCatalog(database), 2: thrift.Text(name), 3: e.encode(), 4: environment.Value()}
+	environment := map[string]string{"DO_NOT_UPDATE_STATS": "true"} // or the metastore lists the table's folder
+	compares := !c.comparesNoPointers.Load()
+	if compares {
+		environment["expected_parameter_key"], environment["expected_parameter_value"] = pointerKey, pointer
+	}
+	args := thrift.Struct{1: c.inCatalog(database), 2: thrift.Text(name), 3: e.encode(), 4: thrift.Struct{1: thrift.Map(environment)}.Value()}
 	_, err := c.call(context.WithoutCancel(ctx), request{method: "alter_table_with_environment_context", args: args, once: true})
+	if compares && failsAllComparisons(err) {
+		c.comparesNoPointers.Store(true)
+		return errNoComparison
+	}
 	return err
+}
+
+// errNoComparison asks for another attempt, in which the metastore does not compare the pointer.
+var errNoComparison = errors.New("the metastore can't compare pointers")
+
+// failsAllComparisons recognizes a metastore without direct SQL, or with the schema for Derby or Oracle, whose column
+// can't be compared. Writers without locks can't commit there either, so the lock is enough.
+func failsAllComparisons(err error) bool {
+	r, ok := errors.AsType[*Refusal](err)
+	return ok && (strings.Contains(r.whole, "Cannot update parameter with JDO") ||
+		strings.Contains(r.Message, `update "TABLE_PARAMS"`) && strings.Contains(r.whole, "CLOB"))
 }

@@ -244,3 +244,14 @@ func TestNoSealWithPlugins(t *testing.T) {
 		}
 	}
 }
+
+func TestFenceGivesUpOnlyAComparisonThatCanNeverWork(t *testing.T) {
+	t.Parallel()
+	const statement = `JDODataStoreException: Error executing SQL query "update "TABLE_PARAMS" set "PARAM_VALUE"=?".` + "\nRoot cause: "
+	m, c := withOrders(t, hivetest.Settings{ComparisonError: statement + "could not serialize access"})
+	if _, err := c.Fence(t.Context(), "sales", "orders", "here"); err == nil {
+		t.Error("a passing error of the database has switched the comparison off")
+	}
+	m.Set(hivetest.Settings{ComparisonError: statement + "Comparisons between 'CLOB (UCS_BASIC)' and 'CLOB (UCS_BASIC)' are not supported."})
+	wantFence(t, m, c, file(1))
+}

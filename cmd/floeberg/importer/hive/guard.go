@@ -94,13 +94,18 @@ func (c *Client) createGuard(ctx context.Context, database string, names []strin
 	return err
 }
 
-// dropGuard drops a guard, and with the last one their database. The omitted arguments are false, so no folder is deleted.
+// dropGuard drops a guard, and with the last one their database, unless an administrator has made that.
+// The omitted arguments are false, so no folder is deleted.
 func (c *Client) dropGuard(ctx context.Context, database string, isLast bool) error {
 	_, err := c.call(ctx, request{method: "drop_table", args: thrift.Struct{1: c.inCatalog(GuardDatabase), 2: thrift.Text(database)}})
 	if err != nil || !isLast {
 		return err
 	}
-	if _, err = c.call(ctx, request{method: "drop_database", args: thrift.Struct{1: c.inCatalog(GuardDatabase)}}); isRefusal(err) {
+	d, err := c.Database(ctx, GuardDatabase)
+	if err == nil && d.Comment == guardComment {
+		_, err = c.call(ctx, request{method: "drop_database", args: thrift.Struct{1: c.inCatalog(GuardDatabase)}})
+	}
+	if isRefusal(err) {
 		return nil // An empty database does no harm.
 	}
 	return err

@@ -17,7 +17,9 @@ const tablesPerCall = 100
 // Database is a database of the metastore.
 type Database struct {
 	Name, Comment, Location, Owner string
-	Properties                     map[string]string
+	// ManagedLocation is a second folder in Hive 4. Optional.
+	ManagedLocation string
+	Properties      map[string]string
 }
 
 // Databases returns the sorted names of the catalog's databases.
@@ -49,7 +51,7 @@ func (c *Client) Database(ctx context.Context, name string) (*Database, error) {
 		return nil, notFound(err, "database "+name)
 	}
 	d := result.Struct()
-	return &Database{Name: d[1].Text(), Comment: d[2].Text(), Location: d[3].Text(), Properties: d[4].Map(), Owner: d[6].Text()}, nil
+	return &Database{Name: d[1].Text(), Comment: d[2].Text(), Location: d[3].Text(), Properties: d[4].Map(), Owner: d[6].Text(), ManagedLocation: d[10].Text()}, nil
 }
 
 // TableNames returns the sorted names of a database's tables and views. An unknown database has none.
@@ -160,7 +162,7 @@ func (c *Client) inCatalog(database string) thrift.Value {
 // notFound replaces the message of ErrNotFound, which is only a name in some versions.
 func notFound(err error, object string) error {
 	if errors.Is(err, ErrNotFound) {
-		return &Refusal{"the metastore has no " + object, ErrNotFound}
+		return &Refusal{Message: "the metastore has no " + object, cause: ErrNotFound}
 	}
 	return err
 }
