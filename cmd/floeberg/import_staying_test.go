@@ -75,9 +75,23 @@ func TestFenceAdoptsATableWithTheFolderOfAHiveTable(t *testing.T) {
 	l := newLake(t)
 	orders := l.table("orders").append(l.dir + "/plain")
 	l.metastore.PutTable(hivetest.Table{Database: "sales", Name: "plain", Location: "file:" + l.dir + "/plain"})
-	l.want(importResults{"orders": "registered", "plain": "omitted"}, "--add-folders")
-	l.want(importResults{"orders": "present", "plain": "omitted"}, "--fence")
+	l.want(importResults{"orders": "registered: it uses files of sales.plain", "plain": "omitted"}, "--add-folders")
+	l.want(importResults{"orders": "present: it uses files of sales.plain", "plain": "omitted"}, "--fence")
 	orders.wantAdopted(true)
+}
+
+func TestFenceWarnsOfADatabaseWithTheFolderOfARenamedTable(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	for name, folder := range map[string]string{"default": "", "sales": "/sales.db", "stage": "/stage.db", "apart": "/apart.db"} {
+		l.metastore.PutDatabase(hivetest.Database{Name: name, Location: "file:" + l.dir + folder})
+	}
+	l.table("orders")
+	l.tableIn("renamed", l.dir+"/stage.db/renamed")
+	_, stderr := l.want(importResults{"orders": "importable", "renamed": "importable"}, "--namespace", "sales", "--fence", "--dry-run")
+	if strings.Count(stderr, "DROP DATABASE") != 1 || !strings.Contains(stderr, "/stage.db, in which sales.renamed has files") {
+		t.Errorf("want one warning, of the database stage: %s", stderr)
+	}
 }
 
 func TestFenceWarnsIfMaintenanceIsOn(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
 )
 
-// guardedPass is the pass that changes the items. With fences, it guards the items first, so an interruption leaves none
-// that is fenced and can be dropped. Afterwards only the fenced ones stay guarded.
+// guardedPass is the pass that changes the items. It guards them before their fences, because it may be interrupted.
+// Afterwards only the fenced ones stay guarded.
 func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *Item) error) error {
 	const what = "tables and views"
 	if i.DryRun || !i.Fence && !i.Unfence {
@@ -24,8 +24,10 @@ func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *It
 		if len(moving[database]) == 0 {
 			continue
 		}
-		// The second call reports a refusal: a fence without a guard still stops all commits.
-		if err := i.metastore().Guard(ctx, database, moving[database]); err != nil && !isMetastoreRefusal(err) {
+		// A fence without a guard still stops all commits.
+		if err := i.metastore().Guard(ctx, database, moving[database]); isMetastoreRefusal(err) {
+			i.warn(database + ": " + i.guardRefused(database, err))
+		} else if err != nil {
 			return err
 		}
 	}
@@ -64,7 +66,7 @@ func (i *Import) guardRefused(database string, refusal error) string {
 	if i.Unfence {
 		effect = "the metastore may refuse to drop its returned tables"
 	}
-	return fmt.Sprintf("%s, because the view %s.%s could not be written: %v. Create the database %[2]s there with a folder of its own, "+
+	return fmt.Sprintf("%s, because the view %s.%s could not be written: %v. Create the database %[2]s there with a LOCATION of its own (in Hive 4 also a MANAGEDLOCATION), "+
 		"allow the import to change its views, and repeat the command", effect, hive.GuardDatabase, database, refusal)
 }
 

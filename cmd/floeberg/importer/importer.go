@@ -63,6 +63,8 @@ type Item struct {
 	rivals map[string]*Item
 	// neighbour is a table that has files in this one's folders, and stays in the source.
 	neighbour *Item
+	// lender is a table that stays in the source, and has a folder that is added to this one.
+	lender *Item
 	// inTransit is true while the table may be fenced there and missing here.
 	inTransit bool
 }
@@ -141,7 +143,7 @@ func (i *Import) planAll(ctx context.Context) error {
 	}
 	separate(all)
 	i.holdBack()
-	return nil
+	return i.warnOfDatabases(ctx, all)
 }
 
 // resumable adds the next step to an error that has interrupted the import. It returns nil for nil.

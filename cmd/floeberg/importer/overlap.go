@@ -129,8 +129,11 @@ func (c claim) meet(other claim) {
 	case other.use == asBorrowed, other.use == asLeftOut && c.use != asOutside:
 		if c.use != asOutside && !it.hasAdded(c.folder) {
 			it.neighbour = other.item
+		} else if other.use == asLeftOut {
+			it.lender = other.item
 		}
 	case other.use == asLeftOut && other.item.Status == Omitted: // --add-folders is meant for the folder of a plain Hive table
+		it.lender = other.item
 	case c.use == asOutside, c.use == asPath && other.use == asPath:
 		if it.rivals == nil {
 			it.rivals = map[string]*Item{}

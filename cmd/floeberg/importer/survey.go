@@ -160,6 +160,9 @@ func (i *Import) conclude(it *Item) {
 			it.remark(fmt.Sprintf("%s has files in its folder and stays at the source, so it is not adopted for maintenance, "+
 				"and a DROP TABLE of that table can delete this one's files", it.neighbour.Name))
 		}
+		if it.lender != nil {
+			it.remark(fmt.Sprintf("it uses files of %s, which stays at the source: a DROP TABLE or an overwrite of that table can delete them", it.lender.Name))
+		}
 		it.remark(it.survey.Warning)
 	}
 }
