@@ -34,18 +34,27 @@ func digitsOf(id string) string { return fmt.Sprintf("%016x", xxh3.HashString(id
 
 // clusterMarks returns the digits of this cluster, and of those from which it was recovered or restored.
 func clusterMarks(v *state.View) (marks []string, _ error) {
-	cluster, _, err := v.Cluster()
+	cluster, restore, err := originOf(v)
 	if err != nil {
-		return nil, ledger.Unreadable(err)
-	}
-	restore, _, _, err := v.Restore()
-	if err != nil {
-		return nil, ledger.Unreadable(err)
+		return nil, err
 	}
 	for _, id := range append([]string{cluster.GetId(), restore.GetClusterId()}, cluster.GetPredecessors()...) {
 		marks = append(marks, digitsOf(id))
 	}
 	return marks, nil
+}
+
+// originOf returns the records that tell from which cluster the state has come.
+func originOf(v *state.View) (*state.Cluster, *state.Restore, error) {
+	cluster, _, err := v.Cluster()
+	if err != nil {
+		return nil, nil, ledger.Unreadable(err)
+	}
+	restore, _, _, err := v.Restore()
+	if err != nil {
+		return nil, nil, ledger.Unreadable(err)
+	}
+	return cluster, restore, nil
 }
 
 // apply puts the mark into a random UUID.
@@ -88,13 +97,9 @@ func ownFilesOf(v *state.View, rec *state.Table) (*ownFiles, error) {
 	if err != nil {
 		return nil, err
 	}
-	cluster, _, err := v.Cluster()
+	cluster, restore, err := originOf(v)
 	if err != nil {
-		return nil, ledger.Unreadable(err)
-	}
-	restore, _, _, err := v.Restore()
-	if err != nil {
-		return nil, ledger.Unreadable(err)
+		return nil, err
 	}
 	return &ownFiles{mark, state.Time(max(cluster.GetCreatedMs(), restore.GetStartedMs())), rec.Overwritten}, nil
 }
