@@ -44,7 +44,7 @@ func clusterMarks(v *state.View) (marks []string, _ error) {
 	return marks, nil
 }
 
-// originOf returns the records that tell from which cluster the state has come.
+// originOf returns the record of this cluster, and that of its last restore.
 func originOf(v *state.View) (*state.Cluster, *state.Restore, error) {
 	cluster, _, err := v.Cluster()
 	if err != nil {
