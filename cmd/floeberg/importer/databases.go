@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
@@ -38,7 +39,7 @@ func (i *Import) warnOfDatabases(ctx context.Context, all []*Item) error {
 			return nil
 		}
 		database, err := i.metastore().Database(ctx, name[0])
-		if isMetastoreRefusal(err) {
+		if hive.IsRefusal(err) {
 			i.warnUnchecked("the database "+name.String(), err)
 			return nil
 		} else if err != nil {

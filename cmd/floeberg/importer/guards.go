@@ -2,7 +2,6 @@ package importer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,7 +24,7 @@ func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *It
 			continue
 		}
 		// A fence without a guard still stops all commits.
-		if err := i.metastore().Guard(ctx, database, moving[database]); isMetastoreRefusal(err) {
+		if err := i.metastore().Guard(ctx, database, moving[database]); hive.IsRefusal(err) {
 			i.warn(database + ": " + i.guardRefused(database, err))
 		} else if err != nil {
 			return err
@@ -35,7 +34,7 @@ func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *It
 		return err
 	}
 	for _, database := range databases {
-		if err := i.metastore().Guard(ctx, database, nil); isMetastoreRefusal(err) {
+		if err := i.metastore().Guard(ctx, database, nil); hive.IsRefusal(err) {
 			i.add(&Item{Kind: client.KindNamespace, Name: client.Name{database}, Status: Skipped, Reason: i.guardRefused(database, err)})
 		} else if err != nil {
 			return err
@@ -68,9 +67,4 @@ func (i *Import) guardRefused(database string, refusal error) string {
 	}
 	return fmt.Sprintf("%s, because the view %s.%s could not be written: %v. Create the database %[2]s there with a LOCATION of its own (in Hive 4 also a MANAGEDLOCATION), "+
 		"allow the import to change its views, and repeat the command", effect, hive.GuardDatabase, database, refusal)
-}
-
-func isMetastoreRefusal(err error) bool {
-	_, refused := errors.AsType[*hive.Refusal](err)
-	return refused
 }

@@ -136,7 +136,7 @@ func ofMetastore(err error) error {
 	if errors.Is(err, hive.ErrNotFound) {
 		return &obstacle{Gone, err.Error()}
 	}
-	if isMetastoreRefusal(err) {
+	if hive.IsRefusal(err) {
 		return skipped(err)
 	}
 	return ofSource(err)

@@ -117,7 +117,7 @@ func (c *Client) call(ctx context.Context, r request) (thrift.Value, error) {
 	c.mu.Unlock()
 
 	if conn != nil { // the server may have closed it meanwhile
-		if result, err := c.callOn(ctx, conn, r); err == nil || isRefusal(err) || r.once {
+		if result, err := c.callOn(ctx, conn, r); err == nil || IsRefusal(err) || r.once {
 			return result, err
 		}
 	}
@@ -130,7 +130,7 @@ func (c *Client) call(ctx context.Context, r request) (thrift.Value, error) {
 			c.first = index
 			c.mu.Unlock()
 			var result thrift.Value
-			if result, err = c.callOn(ctx, conn, r); err == nil || isRefusal(err) || r.once {
+			if result, err = c.callOn(ctx, conn, r); err == nil || IsRefusal(err) || r.once {
 				return result, err
 			}
 		}
@@ -148,7 +148,7 @@ func (c *Client) callOn(ctx context.Context, conn *connection, r request) (thrif
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.idle = append(c.idle, conn)
-	if c.closed || err != nil && !isRefusal(err) { // the other connections lead to the same server
+	if c.closed || err != nil && !IsRefusal(err) { // the other connections lead to the same server
 		c.closeIdle()
 	}
 	return result, err
@@ -172,7 +172,8 @@ func (r *Refusal) Unwrap() error { return r.cause }
 
 func refuse(format string, args ...any) error { return &Refusal{Message: fmt.Sprintf(format, args...)} }
 
-func isRefusal(err error) bool {
+// IsRefusal reports whether an error is a Refusal.
+func IsRefusal(err error) bool {
 	var refusal *Refusal
 	return errors.As(err, &refusal)
 }

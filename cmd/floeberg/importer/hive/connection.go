@@ -41,7 +41,7 @@ func connect(ctx context.Context, address string, timeout time.Duration) (*conne
 	c := &connection{Conn: socket, address: address, reader: bufio.NewReader(socket)}
 	// A metastore ignores the second field. An HTTP server answers only after the end of a line.
 	greeting := request{method: "get_database", args: thrift.Struct{1: thrift.Text("default"), 99: thrift.Text("\r\n\r\n")}}
-	if _, err := c.call(ctx, greeting, timeout); err != nil && !isRefusal(err) {
+	if _, err := c.call(ctx, greeting, timeout); err != nil && !IsRefusal(err) {
 		c.Close()
 		return nil, err
 	}

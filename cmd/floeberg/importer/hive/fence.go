@@ -83,7 +83,7 @@ func (c *Client) change(ctx context.Context, database, name string, next func(*e
 		pointer = e.parameters[pointerKey]
 		if refused = c.alter(ctx, database, name, pointer, changed); errors.Is(refused, errNoComparison) {
 			refused = nil
-		} else if refused != nil && !isRefusal(refused) {
+		} else if refused != nil && !IsRefusal(refused) {
 			held = nil // the write may still arrive, and would overwrite a commit after the lock
 			return nil, fmt.Errorf("%w. %s.%s may be fenced or not, and stays locked", refused, database, name)
 		}

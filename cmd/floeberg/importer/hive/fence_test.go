@@ -114,7 +114,7 @@ func TestFenceRefusals(t *testing.T) {
 	} {
 		_, err := c.Fence(t.Context(), "sales", name, here)
 		wantError(t, err, want)
-		if !isRefusal(err) || len(m.Locks()) > 0 {
+		if !IsRefusal(err) || len(m.Locks()) > 0 {
 			t.Errorf("%s: %v, with the locks %v", name, err, m.Locks())
 		}
 	}
@@ -191,7 +191,7 @@ func TestNoFenceWithoutTheLock(t *testing.T) {
 
 	m.Set(hivetest.Settings{})
 	m.Lock(hivetest.Lock{Database: "sales", Table: "orders", User: "etl", Agent: "Iceberg-1"})
-	for err = nil; !isRefusal(err); { // on a busy machine, a call may take too long instead
+	for err = nil; !IsRefusal(err); { // on a busy machine, a call may take too long instead
 		if _, err = connect(t, m.URL, "", 300*time.Millisecond).Fence(t.Context(), "sales", "orders", here); err == nil {
 			break
 		}
@@ -224,7 +224,7 @@ func TestFenceWithoutAnAnswer(t *testing.T) {
 	_, err := c.Fence(t.Context(), "sales", "orders", here)
 	wantError(t, err, "may be fenced or not")
 	locks := m.Locks()
-	if len(locks) != 1 || isRefusal(err) {
+	if len(locks) != 1 || IsRefusal(err) {
 		t.Fatalf("got %v, with the locks %v", err, locks)
 	}
 	m.Unlock(locks[0].ID)

@@ -23,7 +23,7 @@ const guardComment = "Keeps the metastore from dropping tables that have moved t
 // all other tables. Only one call may run at a time.
 func (c *Client) Guard(ctx context.Context, database string, also map[string]bool) error {
 	guards, err := c.TableNames(ctx, GuardDatabase)
-	if err != nil && !isRefusal(err) {
+	if err != nil && !IsRefusal(err) {
 		return err
 	}
 	exists := slices.Contains(guards, database)
@@ -105,7 +105,7 @@ func (c *Client) dropGuard(ctx context.Context, database string, isLast bool) er
 	if err == nil && d.Comment == guardComment {
 		_, err = c.call(ctx, request{method: "drop_database", args: thrift.Struct{1: c.inCatalog(GuardDatabase)}})
 	}
-	if isRefusal(err) {
+	if IsRefusal(err) {
 		return nil // An empty database does no harm.
 	}
 	return err

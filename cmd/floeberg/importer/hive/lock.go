@@ -37,10 +37,10 @@ func (c *Client) lock(ctx context.Context, database, name string) (*lock, error)
 	fields := thrift.Struct{1: thrift.List(thrift.TypeStruct, component.Value()), 3: thrift.Text("floeberg"), 4: thrift.Text(host), 5: thrift.Text(agent)}
 	// An interruption waits for the id, which is needed to release the lock.
 	answer, err := c.call(context.WithoutCancel(ctx), request{method: "lock", args: thrift.Struct{1: fields.Value()}, result: thrift.TypeStruct, once: true})
-	if isRefusal(err) {
+	if IsRefusal(err) {
 		// The refusal does not name its cause. If the metastore's database lacks the tables for locks,
 		// the listing fails too, and no writer can be using locks.
-		if _, err := c.locks(ctx, database, name); isRefusal(err) {
+		if _, err := c.locks(ctx, database, name); IsRefusal(err) {
 			return &lock{}, nil
 		}
 	}
@@ -74,7 +74,7 @@ func (l *lock) wait(ctx context.Context, database, name string) error {
 			return err
 		}
 		all, err := l.client.locks(ctx, database, name)
-		if err != nil && !isRefusal(err) {
+		if err != nil && !IsRefusal(err) {
 			return err
 		}
 		holder := "another client"

@@ -83,7 +83,7 @@ func TestOtherPeers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, err := connect(t, test.url, "", 0).Databases(t.Context())
 			wantError(t, err, append(test.want, strings.TrimPrefix(test.url, "thrift://"))...)
-			if isRefusal(err) {
+			if IsRefusal(err) {
 				t.Error("the error lets the import go on")
 			}
 		})

@@ -36,7 +36,7 @@ func wantError(t *testing.T, err error, parts ...string) {
 	}
 }
 
-func isRefusal(err error) bool {
+func IsRefusal(err error) bool {
 	var refusal *hive.Refusal
 	return errors.As(err, &refusal)
 }
@@ -139,7 +139,7 @@ func TestListing(t *testing.T) {
 			if calls.Load() != 8*3 {
 				t.Errorf("%d calls, want 3 for each listing", calls.Load())
 			}
-			if _, err := c.Table(t.Context(), "sales", "t100"); !errors.Is(err, hive.ErrNotFound) || !isRefusal(err) {
+			if _, err := c.Table(t.Context(), "sales", "t100"); !errors.Is(err, hive.ErrNotFound) || !IsRefusal(err) {
 				t.Errorf("a dropped table: %v", err)
 			}
 			if _, err := c.Database(t.Context(), "other"); !errors.Is(err, hive.ErrNotFound) {
@@ -187,7 +187,7 @@ func TestSeveralAddresses(t *testing.T) {
 	}
 	_, err := c.Databases(t.Context())
 	wantError(t, err, "can't connect", down, strings.TrimPrefix(first.URL, "thrift://"), strings.TrimPrefix(second.URL, "thrift://"))
-	if isRefusal(err) {
+	if IsRefusal(err) {
 		t.Error("the error lets the import go on")
 	}
 }

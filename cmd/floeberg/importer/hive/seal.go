@@ -34,13 +34,13 @@ func (c *Client) chooseSeal(ctx context.Context) (seal, error) {
 	switch listeners, err := c.call(ctx, request{method: "get_config_value", args: args, result: thrift.TypeText}); {
 	case err == nil && listeners.Text() == "":
 		return emptyLocation, nil
-	case err != nil && !isRefusal(err):
+	case err != nil && !IsRefusal(err):
 		return noSeal, err
 	}
 	switch _, err := c.call(ctx, request{method: "get_catalogs"}); {
 	case errors.Is(err, errUnknownMethod): // Hive 3 has added catalogs, and removed indexes.
 		return indexType, nil
-	case err != nil && !isRefusal(err):
+	case err != nil && !IsRefusal(err):
 		return noSeal, err
 	}
 	return noSeal, nil
@@ -52,7 +52,7 @@ func (c *Client) needsGuards(ctx context.Context) (bool, error) {
 		return s == noSeal, err
 	}
 	version, err := c.call(ctx, request{method: "getVersion", result: thrift.TypeText})
-	if isRefusal(err) {
+	if IsRefusal(err) {
 		return true, nil
 	}
 	return version.Text() != "3.0", err // the answer of both Hive 2 and 3
