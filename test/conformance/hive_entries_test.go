@@ -12,6 +12,7 @@ import (
 // These are in the errors of metastores for the drop of a fenced table.
 const (
 	emptyLocation = "empty string"
+	guardedByKey  = "Exception thrown flushing changes"
 	guardedByView = "materialized views [moved_to_floeberg."
 )
 
@@ -23,6 +24,18 @@ func (s *hiveSite) connect(t *testing.T, catalog string) *hive.Client {
 	}
 	t.Cleanup(c.Close)
 	return c
+}
+
+// keepsDatabase expects the refusal of DROP DATABASE CASCADE. To delete data, Hive 4 checks the locations before the guard.
+func (s *hiveSite) keepsDatabase(t *testing.T, name string, deleteData bool) {
+	t.Helper()
+	want := s.dropError
+	if deleteData && !s.withListener {
+		want = emptyLocation
+	} else if want == guardedByKey { // The error can also come with the query for the next table.
+		want = "Exception thrown"
+	}
+	s.refused(t, want, "call", "drop_database", name, deleteData, true)
 }
 
 // checkEntries fences the entries that Hive itself makes, whose folders a drop would delete.
@@ -52,7 +65,7 @@ func (s *hiveSite) checkEntries(t *testing.T, version string) {
 			for _, name := range names {
 				s.refused(t, s.dropError, "call", "drop_table", "kinds", name, deleteData)
 			}
-			s.refused(t, "", "call", "drop_database", "kinds", deleteData, true)
+			s.keepsDatabase(t, "kinds", deleteData)
 		}
 	})
 	for n, name := range names {

@@ -25,7 +25,8 @@ type hiveSite struct {
 	cluster   *cluster.Cluster
 	clients   *coprocess
 	// dropError is in the error for the drop of a fenced table.
-	dropError string
+	dropError    string
+	withListener bool
 }
 
 // sitePackages returns the folder of the packages of an interpreter.
@@ -49,7 +50,7 @@ func hiveJars(t *testing.T, version string) string {
 
 func newHiveSite(t *testing.T, o hiveserver.Options, nodes int) *hiveSite {
 	t.Helper()
-	s := &hiveSite{metastore: hiveserver.Start(t, o), store: minioserver.Start(t, "lake"), dropError: emptyLocation}
+	s := &hiveSite{metastore: hiveserver.Start(t, o), store: minioserver.Start(t, "lake"), dropError: emptyLocation, withListener: o.WithListener}
 	s.cluster = cluster.Start(t, cluster.Options{
 		Nodes: nodes, Warehouse: "s3://lake/warehouse",
 		S3:   &cluster.S3{Endpoint: s.store.Endpoint, Region: s.store.Region, AccessKey: s.store.AccessKey, SecretKey: s.store.SecretKey},

@@ -33,7 +33,7 @@ func TestHive(t *testing.T) {
 func TestHiveWithListeners(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
-	for version, dropError := range map[string]string{"2": "index table", "3": "Exception thrown flushing changes", "4": guardedByView} {
+	for version, dropError := range map[string]string{"2": "index table", "3": guardedByKey, "4": guardedByView} {
 		t.Run(version, func(t *testing.T) {
 			s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, version), JavaFlags: javaFlags(), WithListener: true}, 1)
 			s.startClients(t, version)
@@ -88,7 +88,7 @@ func (s *hiveSite) checkMove(t *testing.T, version string) {
 		s.refused(t, movedAway, "append", "old", "sales.added", 8)
 		s.refused(t, s.dropError, "drop", "sales.events")
 		s.refused(t, s.dropError, "call", "drop_table", "sales", "added", true)
-		s.refused(t, "", "call", "drop_database", "sales", true, true)
+		s.keepsDatabase(t, "sales", true)
 		if withSpark {
 			s.checkSparkIsFenced(t)
 			rows["sales.quiet"], rows["sales.cached"], rows["sales.one"] = []string{"1"}, []string{"1"}, []string{"1"}
