@@ -1,4 +1,4 @@
-# Which package may import which is checked by test/rules.
+# Which package may import which is checked by test/suites/rules.
 version: "2"
 
 run:

@@ -24,10 +24,10 @@ export CGO_ENABLED := 0
 
 # The target that runs a test (test/README.md). A test file with the build tag "faults" or "engines" belongs to that target, like
 # these folders. `make test` runs all others.
-FAULTS  := ./test/faults
-ENGINES := ./test/conformance ./test/console
+FAULTS  := ./test/suites/faults
+ENGINES := ./test/conformance ./test/suites/console
 # Tests of the built program. They run after the unit tests.
-PROCESSES := ./test/cluster ./test/failover ./test/icebergo ./test/scale ./test/release
+PROCESSES := ./test/suites/cluster ./test/suites/failover ./test/suites/icebergo ./test/suites/scale ./test/suites/release
 UNIT       = $$(go list ./... | grep -vxFf <(go list $(FAULTS) $(ENGINES) $(PROCESSES)))
 # Packages in which goroutines share data. The packages that take longest come first.
 RACE := ./internal/app/... ./cluster/... ./internal/catalog/... ./internal/maintenance/... ./api/... ./internal/storage/... ./fsm/... ./internal/tasks/... \
@@ -86,7 +86,7 @@ test-all: ## Run test, race, faults and engines, as CI does
 	$(MAKE) faults
 	$(MAKE) engines
 
-# The tests that use test/long, and the race detector with the tests that it leaves out in CI.
+# The tests that use test/helpers/long, and the race detector with the tests that it leaves out in CI.
 # The packages run one after the other: beside another one, Trino needs minutes to start on two processors.
 .PHONY: long
 long: faults-tools long-tools build ## Run the slow tests that CI leaves out or shortens; needs all that race, faults and engines need
@@ -155,7 +155,7 @@ engines-tools: test-tools
 	@test/tools/maven.sh test/conformance/trino/pom.xml
 	@test/tools/maven.sh test/conformance/flink/pom.xml
 	@test/tools/maven.sh test/conformance/flink/iceberg.xml
-	@test/tools/python.sh test/awskms/requirements.txt
+	@test/tools/python.sh test/servers/awskms/requirements.txt
 	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt
 	@test/tools/python.sh test/conformance/pyiceberg/requirements-old.txt
 	@test/tools/python.sh test/conformance/schemathesis/requirements.txt
@@ -177,19 +177,19 @@ long-tools: engines-tools
 
 .PHONY: chaos
 chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m); CHAOS_SEED repeats a printed seed
-	$(PROCESS_TEST) -timeout 0 -tags faults ./test/faults -run '^TestChaos$$' -chaos $(or $(CHAOS_FOR),10m) -seed $(or $(CHAOS_SEED),0)
+	$(PROCESS_TEST) -timeout 0 -tags faults ./test/suites/faults -run '^TestChaos$$' -chaos $(or $(CHAOS_FOR),10m) -seed $(or $(CHAOS_SEED),0)
 
 .PHONY: schedules
 schedules: ## Search SCHEDULES (10000) schedules of faults in virtual time, from seed SCHEDULES_SEED (1001) on
-	cd test/schedules && go test -timeout 0 -schedules $(or $(SCHEDULES),10000) -seed $(or $(SCHEDULES_SEED),1001) -failures 20
+	cd test/suites/schedules && go test -timeout 0 -schedules $(or $(SCHEDULES),10000) -seed $(or $(SCHEDULES_SEED),1001) -failures 20
 
 .PHONY: losses
 losses: faults-tools build ## Run the whole table of losses, of which test and faults run a part; needs Linux and root
-	FLOEBERG_TEST_LONG=1 $(PROCESS_TEST) -timeout 1h ./test/losses ./test/cluster ./test/faults -run '^TestLosses$$' -all-losses
+	FLOEBERG_TEST_LONG=1 $(PROCESS_TEST) -timeout 1h ./test/suites/losses ./test/suites/cluster ./test/suites/faults -run '^TestLosses$$' -all-losses
 
 .PHONY: scale
 scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables
-	FLOEBERG_TEST_LONG=1 SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/scale
+	FLOEBERG_TEST_LONG=1 SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/suites/scale
 
 # COMPARE has more arguments, such as "-operations append,table-load -rounds 6", or "-release 0.2" for an earlier release.
 BENCHSTAT := v0.0.0-20260929162123-406019bb8b68
@@ -197,7 +197,7 @@ BENCHSTAT := v0.0.0-20260929162123-406019bb8b68
 .PHONY: bench
 bench: limits ## Check the limits of time, and compare the speed of this program with the last release's
 	@benchstat=$$(test/tools/gotool.sh benchstat golang.org/x/perf/cmd/benchstat $(BENCHSTAT)); \
-	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/compare -released $(COMPARE) >bin/bench.txt; \
+	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/suites/compare -released $(COMPARE) >bin/bench.txt; \
 	"$$benchstat" -col '/program@(released this)' bin/bench.txt
 
 # A benchmark named BenchmarkLimit… fails if something takes too long. It needs a calm machine.
@@ -206,20 +206,20 @@ limits: test-tools build
 	$(PROCESS_TEST) -tags faults,engines -run '^$$' -bench '^BenchmarkLimit' -benchtime 1x \
 		$$(git grep -l '^func BenchmarkLimit' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 
-# append-shared is left out: floeberg bench can't write manifests into a store, and test/compare measures a busy table itself.
+# append-shared is left out: floeberg bench can't write manifests into a store, and test/suites/compare measures a busy table itself.
 ON_STORE := -duration 1500ms -connections 1,10,50,100,200 -operations namespace-create,table-list,table-load,commit-properties,append,transaction,mixed,table-create
 
 .PHONY: rival
 rival: build ## Measure beside rustberg and write the tables into docs/benchmarks.md
 	@rustberg=$$(test/tools/rustberg.sh); minio=$$(test/tools/minio.sh); \
-	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/compare -rustberg "$$rustberg" -page docs/benchmarks.md -minio "$$minio" $(ON_STORE) $(COMPARE); \
-	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/compare -rustberg "$$rustberg" -page docs/benchmarks.md $(COMPARE)
+	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/suites/compare -rustberg "$$rustberg" -page docs/benchmarks.md -minio "$$minio" $(ON_STORE) $(COMPARE); \
+	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/suites/compare -rustberg "$$rustberg" -page docs/benchmarks.md $(COMPARE)
 
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 .PHONY: release
 release: dist ## Build a release and test it; needs Debian, root and micromamba
-	go test -v -count=1 -timeout 30m ./test/release -run 'Reproducible|GoInstall|Packages|Runbook|Container|Compose|Chart' -dist $(CURDIR)/dist
+	go test -v -count=1 -timeout 30m ./test/suites/release -run 'Reproducible|GoInstall|Packages|Runbook|Container|Compose|Chart' -dist $(CURDIR)/dist
 
 .PHONY: dist
 dist: ## Build the archives and packages of a release in dist/

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/apitest"
-	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
 // A writer's clock may be behind, and a replacement of the table may have been prepared before the last commit.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/api/rest"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // row is a row of a table whose first cell is code.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
 // allWrite gives each principal the rights of the built-in group writer.

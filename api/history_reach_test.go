@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
 // noise returns a text that shares nothing with those of other seeds.

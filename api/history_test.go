@@ -10,9 +10,9 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/apitest"
-	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 const day = 24 * time.Hour

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
 func creationAt(name, location string, properties client.Object) client.Object {

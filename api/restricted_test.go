@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // lent gives one tenant rights on all that another has, but for what is in its tables.

@@ -21,8 +21,8 @@ import (
 	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/ops/audit"
-	"github.com/floeberg/floeberg/test/apitest"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // The tests of this file are mistakes that other catalogs made with who may do what.

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/apitest"
-	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 const adminAndWriters = `permit (principal in Floeberg::Group::"admin", action, resource);

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/apitest"
-	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 func structOf(fields ...string) string {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // heldMachine applies no entries while its gate is closed, like a node with a slow disk.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // rawClient returns a client for the node-to-node protocol that is no node.

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // seed draws the tests' schedules. Raft draws its timeouts itself, so each run still differs.

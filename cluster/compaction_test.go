@@ -10,8 +10,8 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
-	"github.com/floeberg/floeberg/test/clustertest"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // hookedMachine calls functions after each batch and after each restore.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/clustertest"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // An election needs four writes in a row. On slow disks these take longer than the election timeout.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // A node that was removed while it was down still takes the others for voters. One of them has lost its disk since, and has

@@ -14,8 +14,8 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/test/clustertest"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // disturb transfers leadership, isolates leaders and crashes them until the context ends.

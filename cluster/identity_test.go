@@ -12,8 +12,8 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/floeberg/floeberg/cluster/raftstore"
-	"github.com/floeberg/floeberg/test/clustertest"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // dropNote deletes a note from the files of a stopped node. Older programs write none.

@@ -14,8 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/test/clustertest"
-	"github.com/floeberg/floeberg/test/output"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
 func gossipKey(i int) []byte { return bytes.Repeat([]byte{byte('A' + i)}, 32) }

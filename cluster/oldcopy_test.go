@@ -11,9 +11,9 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/cluster/raftstore"
-	"github.com/floeberg/floeberg/test/clustertest"
-	"github.com/floeberg/floeberg/test/damage"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/damage"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // copyFolder copies the folder of a node, which it stops meanwhile. It returns a function that puts the copy back.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // Raft's replication to a node that is down pauses for up to ten seconds. The leader must notice at

@@ -10,7 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // Every node immediately reads what was written through another one, with many writers and readers.

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/internal/logging"
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm"
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // A snapshot can end with entries that no state machine sees, so its state is behind its index. A node that has

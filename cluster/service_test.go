@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 func TestAskService(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // single starts a cluster of one node, and waits until it leads.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // The leader falls silent in the middle of a snapshot, and its connection stays open. The receiver's vote is needed.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 func TestSetTimeEndsWhileTheDiskHangs(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // lossyDialer connects a node to the others. It can drop a response and close the connection.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 func writeFile(t *testing.T, fs vfs.FS, path, text string) {

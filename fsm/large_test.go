@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 // A state of many frames and several tables comes back.

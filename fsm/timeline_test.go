@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // pastModel has a copy of the state for each revision that the machine must be able to show.

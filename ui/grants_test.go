@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 func TestOwnerGrantsAndRevokesOnEachKind(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/apitest"
-	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
 func TestPropertiesFormLosesNoUpdate(t *testing.T) {

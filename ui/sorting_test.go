@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
 var rowHeads = regexp.MustCompile(`(?s)<th scope="row"[^>]*>(.*?)</th>`)

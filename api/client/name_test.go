@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/api/client"
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 func TestParseName(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 type numbers struct {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 // If a joined answer can't be sent, the client must not get the next answer in its place.

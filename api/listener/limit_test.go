@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/middleware"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // acceptor accepts connections with limits.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 func newServer(t *testing.T, address string, returning bool) *Server {

@@ -22,7 +22,7 @@ import (
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // fakeCluster answers what a test gives it, and remembers what it was asked.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // A table or view that has taken the name of the expected one stays as it is.

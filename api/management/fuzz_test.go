@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // FuzzRequests sends any path and any body to what operators' commands use. Whatever

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
 // PyIceberg's create_namespace_if_not_exists sends a plain create, and accepts only a conflict.

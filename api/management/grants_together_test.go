@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/apitest"
-	"github.com/floeberg/floeberg/test/client"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
 func TestGrantKeepsFoldersInsideItsNamespace(t *testing.T) {

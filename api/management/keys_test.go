@@ -11,7 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 const keys = "/management/v1/keys"

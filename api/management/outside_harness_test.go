@@ -10,9 +10,9 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/apitest"
-	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 // foreign is a table of another catalog. Its paths are relative to the root of the warehouse, unless they have a scheme.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // Not parallel: a process can record only one profile of a kind.

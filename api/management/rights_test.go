@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // Who may do what, for each route: the groups in the order of their rights.

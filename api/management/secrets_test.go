@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/secret"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 type fakeSecrets struct {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/apitest"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 const (

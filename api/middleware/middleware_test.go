@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/base/budget"
-	"github.com/floeberg/floeberg/test/output"
+	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
 func engine(use ...gin.HandlerFunc) *gin.Engine {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/internal/base/trace"
-	"github.com/floeberg/floeberg/test/output"
+	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
 func TestSlowRequestsAreLogged(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/process"
+	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
 // BenchmarkChange measures each kind of change through the whole handler chain, with

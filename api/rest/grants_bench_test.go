@@ -11,7 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // BenchmarkGrants compares requests that a policy permits with those that one of 10,000 grants permits, among 100,000

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/planner"
 	"github.com/floeberg/floeberg/internal/warehouse"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // site is the ground of the tests: two warehouses, a key for each group, and

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/catalog/planner"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 // BenchmarkPlan measures plans of a table with 100,000 files in 1,000 manifests, which are in the cache.

@@ -3,7 +3,7 @@ package trino_test
 import (
 	"testing"
 
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // FuzzQuestions checks that no body makes an address fail.

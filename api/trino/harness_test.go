@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/api/trino"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/ops/audit"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 type object = map[string]any

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // Trino takes a denial of a column for a reason to leave out its mask, so only a failure is safe.

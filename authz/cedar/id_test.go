@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/authz"
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 func TestIDsAreReadable(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/judge"
 	"github.com/floeberg/floeberg/fsm/state"
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 // A judge that caches decisions decides like one that can't, whatever changes in between.

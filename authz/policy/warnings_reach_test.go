@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 var entityType = regexp.MustCompile(`([ \[])((?:User|Group|Tenant|Action|Warehouse|Namespace|Table|PolicySet)\b)`)

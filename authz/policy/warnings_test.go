@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 var seesAll = policy.Viewer{May: func(authz.Action, authz.Resource) bool { return true }}

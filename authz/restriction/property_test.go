@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/authz/restriction"
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 // told is what a reader is told.

@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/cluster/journal"
-	"github.com/floeberg/floeberg/test/long"
-	_ "github.com/floeberg/floeberg/test/seed"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 // database is where values move to. It also knows what the journal has accepted.

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // entryOf returns the content of an entry in these tests.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // startJournal starts the journal as Start does, and waits until it takes entries.

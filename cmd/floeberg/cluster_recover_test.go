@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 func TestClusterRecover(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 // Scripts and probes see by the exit code whether the cluster is in order. The output is complete in

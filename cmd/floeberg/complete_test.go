@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 // completions returns the words that a shell offers for a line, and whether it adds a space.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/engines"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/manual"
+	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
 func TestConnectNeedsOnlyAGrant(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/manual"
+	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
 // TestTranscriptOfHistoryPage types the first example of docs/history.md at a terminal, with the key that made the mistake.

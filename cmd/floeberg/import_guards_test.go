@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/hivetest"
+	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
 func (l *lake) wantGuarded(want ...string) {

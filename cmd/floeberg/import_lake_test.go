@@ -13,8 +13,8 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/internal/base/usertext"
-	"github.com/floeberg/floeberg/test/hivetest"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
+	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
 // lake is a folder with tables that other writers have made, a metastore for them, and a node that includes the folder.

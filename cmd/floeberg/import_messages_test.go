@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/hivetest"
+	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
 // A repetition can't mend a wrong argument, so its error does not ask for one.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/base/usertext"
-	"github.com/floeberg/floeberg/test/hivetest"
+	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
 // fenceAndLoseNode runs an import whose registers get no answer from the node.

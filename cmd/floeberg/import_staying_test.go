@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/hivetest"
+	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
 // renameInto moves a table to another database of the metastore. Its folder stays.

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/manifesttest"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 // agedTable creates the table a.t with two snapshots, of which one has expired. It returns the manifest list of that one.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz/cedar"
-	"github.com/floeberg/floeberg/test/manual"
+	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
 // exampleKeys has the flags of the keys that the examples of the manual are about.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/output"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
 func TestAdminKeyIsPrintedOnlyOnATerminal(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 func TestAdoptManyTables(t *testing.T) {

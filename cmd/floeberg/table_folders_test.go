@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/client"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 func TestVerifyGivesTheCommandThatAddsAFolder(t *testing.T) {

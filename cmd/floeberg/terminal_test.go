@@ -17,9 +17,9 @@ import (
 
 	"github.com/floeberg/floeberg/internal/app"
 	"github.com/floeberg/floeberg/internal/config"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/output"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/output"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write what the commands print into testdata")

@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/fsm/calendar"
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/fsmtest"
+	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
 // The keys as they stand in states that exist.

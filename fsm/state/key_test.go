@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 // anyNames draws names of any bytes, with those that the encoding uses often.

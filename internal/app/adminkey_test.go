@@ -10,9 +10,9 @@ import (
 
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/internal/app"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/output"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/output"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 const namespaces = "/v1/default/namespaces"

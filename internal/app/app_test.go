@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/datadir"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 func TestRestart(t *testing.T) {

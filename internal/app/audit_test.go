@@ -12,8 +12,8 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/ops/audit"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 func read[T any](t *testing.T, n *node, path string) T {

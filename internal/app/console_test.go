@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/dexserver"
+	"github.com/floeberg/floeberg/test/servers/dexserver"
 )
 
 // With --public-url, a proxy need not state the address, nor remove the path.

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // overHTTP2 returns a client that only uses HTTP/2, on as few connections as possible.

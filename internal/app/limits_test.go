@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // secured starts a node with TLS, and returns its certificate authority.

@@ -3,7 +3,7 @@ package app_test
 import (
 	"testing"
 
-	"github.com/floeberg/floeberg/test/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 // Stopped nodes leave no goroutines.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // scrape returns all metrics of a node, by name with labels.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/config"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // SIGHUP reloads the authorities of identity providers. An invalid file changes nothing.

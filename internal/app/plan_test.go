@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 // A cache that is too small for a manifest reads it again for each plan.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 // Responses without authentication describe problems, but contain no names, paths or addresses.

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/dexserver"
-	"github.com/floeberg/floeberg/test/oidcserver"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/servers/dexserver"
+	"github.com/floeberg/floeberg/test/servers/oidcserver"
 )
 
 // asking sends a request with a credential. It returns the response without the parts that always

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/damage"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/damage"
 )
 
 func (n *node) decode(t *testing.T, path string, into any) {

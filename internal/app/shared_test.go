@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // A setting that differs between nodes is reported on all of them until it is the same again.

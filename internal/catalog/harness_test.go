@@ -25,8 +25,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
-	"github.com/floeberg/floeberg/test/ledgertest"
-	_ "github.com/floeberg/floeberg/test/seed"
+	"github.com/floeberg/floeberg/test/helpers/ledgertest"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 // sharedLog is one log in front of one real state machine. Several catalogs on

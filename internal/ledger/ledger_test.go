@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/fsmtest"
+	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
 // failingLog fails after it has applied a transaction.

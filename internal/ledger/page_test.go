@@ -12,7 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/test/fsmtest"
+	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
 // tables is a state with tables in one namespace, "a".

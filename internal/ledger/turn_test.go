@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/test/ledgertest"
+	"github.com/floeberg/floeberg/test/helpers/ledgertest"
 )
 
 // busyTable is an entity whose changes write a file, and are refused unless their client has read the last one.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
-	"github.com/floeberg/floeberg/test/manifesttest"
-	"github.com/floeberg/floeberg/test/process"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
 // addSummaries commits snapshots without files to a branch of a table, whose last snapshot has the id last. It returns the new last id.

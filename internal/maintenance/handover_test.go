@@ -8,7 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 // An engine would make damage permanent, and could copy the rows of another table with its own rights.

@@ -29,9 +29,9 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/ledgertest"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/ledgertest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 // sharedLog is one log in front of one real state machine, for several nodes.

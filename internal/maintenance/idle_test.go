@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
-	"github.com/floeberg/floeberg/test/long"
-	"github.com/floeberg/floeberg/test/manifesttest"
-	"github.com/floeberg/floeberg/test/process"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
 // Each table has one run when maintenance is switched on, and none after that. IDLE_TABLES=100000 makes more tables.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/awskms"
+	"github.com/floeberg/floeberg/test/servers/awskms"
 )
 
 // TestAWSServer speaks to what others wrote to speak like AWS: keys by id and alias, and

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 func TestSealAndOpen(t *testing.T) {

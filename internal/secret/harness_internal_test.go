@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/test/ledgertest"
+	"github.com/floeberg/floeberg/test/helpers/ledgertest"
 )
 
 // testLog is the shared log as one node sees it.

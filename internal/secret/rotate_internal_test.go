@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 func keepAll(t *testing.T, b *Encrypter, log testLog, owner notes, n int) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
 
-	"github.com/floeberg/floeberg/test/azurite"
+	"github.com/floeberg/floeberg/test/servers/azurite"
 )
 
 // The emulator has no hierarchical namespaces, so it refuses signatures for folders. It checks those for one blob, which

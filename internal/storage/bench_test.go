@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/process"
-	"github.com/floeberg/floeberg/test/s3server"
+	"github.com/floeberg/floeberg/test/helpers/process"
+	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
 func BenchmarkCanonical(b *testing.B) {

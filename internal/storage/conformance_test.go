@@ -15,14 +15,14 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/s3server"
+	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
 func TestMain(m *testing.M) {
 	if runChild() {
 		return
 	}
-	// What is there already is the thread that starts servers: see test/process.
+	// What is there already is the thread that starts servers: see test/helpers/process.
 	goleak.VerifyTestMain(m, goleak.IgnoreCurrent())
 }
 

@@ -16,9 +16,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/azurite"
-	"github.com/floeberg/floeberg/test/gcsserver"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/servers/azurite"
+	"github.com/floeberg/floeberg/test/servers/gcsserver"
 )
 
 // TestConformanceOfEmulators is TestConformance for Google Cloud Storage and Azure.

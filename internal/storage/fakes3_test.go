@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // fakeS3 is as much of an S3 server as it takes to misbehave on purpose. That

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/disk"
+	"github.com/floeberg/floeberg/test/helpers/disk"
 )
 
 // A Put that fails leaves no part of a file, so the same object can be written later. It does not remove the file of

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 // The encoding is stored in locations for good: these must never change.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // stuck is a transport that does not listen to contexts, as a system call on a

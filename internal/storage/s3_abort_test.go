@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/s3server"
+	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
 // What a process that was killed in an upload has sent stays in a bucket, unseen,

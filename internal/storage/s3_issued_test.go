@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/minioserver"
-	"github.com/floeberg/floeberg/test/seaweedfs"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
+	"github.com/floeberg/floeberg/test/servers/seaweedfs"
 )
 
 // A real store must refuse everything but the table to credentials for a table.

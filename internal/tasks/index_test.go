@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/tasks"
-	"github.com/floeberg/floeberg/test/ledgertest"
+	"github.com/floeberg/floeberg/test/helpers/ledgertest"
 )
 
 func TestUnknownKindIsLeftAlone(t *testing.T) {

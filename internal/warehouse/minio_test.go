@@ -7,7 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
-	"github.com/floeberg/floeberg/test/minioserver"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
 func TestCreateOnARealStore(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
-	"github.com/floeberg/floeberg/test/apitest"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // A store is kept as long as its warehouse is the same, and not a moment longer.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/ops/audit"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // wantChain insists that lines follow each other, from number first on.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/ops/audit"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // clock is a time that tests move.

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/ops/backup"
-	"github.com/floeberg/floeberg/test/fsmtest"
+	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
 const clusterID = "7d5c6a1e-0000-4000-8000-000000000001"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/ops/backup"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 func TestBackupAfterAStepBack(t *testing.T) {

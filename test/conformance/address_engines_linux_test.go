@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/engines"
-	"github.com/floeberg/floeberg/test/await"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // appender adds a row to an engine's table, and returns all rows of it.

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/load"
-	"github.com/floeberg/floeberg/test/long"
-	"github.com/floeberg/floeberg/test/must"
-	"github.com/floeberg/floeberg/test/network"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/load"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/must"
+	"github.com/floeberg/floeberg/test/helpers/network"
 )
 
 // TestOneAddress follows docs/install.md with real HAProxy and keepalived, connects four engines by floeberg connect, and

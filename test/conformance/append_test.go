@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
 // TestAppendsAtOnce appends to one table with many writers of Spark and PyIceberg at once, and compacts

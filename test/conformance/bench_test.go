@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
 // TestBench measures all operations of the reference server, which has no metrics of its own.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/floeberg/floeberg/api/engines"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/long"
-	"github.com/floeberg/floeberg/test/manual"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
 // TestClientsPage pastes the examples of docs/clients.md with a writer's key, for a node with its own authority and MinIO.

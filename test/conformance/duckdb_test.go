@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
 // TestDuckDB runs one SQL job on the reference server and on floeberg, and compares the

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
 // flink is a running flink/Flink.java, with the model of its events.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
 // TestFlink runs a job that appends, upserts, and copies a table by a streaming read, while the catalog maintains the

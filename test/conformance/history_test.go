@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
 // TestHistory moves money between two tables in DuckDB's transactions, and sums both at earlier moments with DuckDB, PyIceberg

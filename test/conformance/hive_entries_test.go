@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
+	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/hiveserver"
-	"github.com/floeberg/floeberg/test/long"
 )
 
 // These are in the errors of metastores for the drop of a fenced table.

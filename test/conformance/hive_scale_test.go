@@ -18,9 +18,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 	"github.com/floeberg/floeberg/test/hiveserver"
-	"github.com/floeberg/floeberg/test/long"
-	"github.com/floeberg/floeberg/test/manifesttest"
 )
 
 // TestHiveWithManyTables imports 1,000 and 10,000 tables of a real metastore, each with a snapshot. It logs time and memory.

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/hiveserver"
-	"github.com/floeberg/floeberg/test/long"
 )
 
 // TestHiveSessionCatalog tries the fence with Spark's session catalog, which takes a fenced table for a plain table of Hive.

@@ -13,9 +13,9 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/hiveserver"
-	"github.com/floeberg/floeberg/test/minioserver"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
 // hiveSite is a real metastore and a cluster, both with their tables in MinIO.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/hiveserver"
-	"github.com/floeberg/floeberg/test/long"
 )
 
 // movedAway is in the errors of clients for a fenced table.

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/hiveserver"
-	"github.com/floeberg/floeberg/test/long"
 )
 
 // TestHiveWithTrino moves a table and a view of Trino, and leaves out its materialized view.

@@ -5,17 +5,17 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestIcebergGoOnReference runs the suite of test/icebergo on the reference server. It shows that the
+// TestIcebergGoOnReference runs the suite of test/suites/icebergo on the reference server. It shows that the
 // suite expects what Iceberg itself does.
 func TestIcebergGoOnReference(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
 	ref := startReference(t)
 	cmd := exec.CommandContext(t.Context(), "go", "test", "-v", "-count=1", "-vet=off", ".")
-	cmd.Dir = "../icebergo/suite"
+	cmd.Dir = "../suites/icebergo/suite"
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "FLOEBERG_TEST_REFERENCE=1", "FLOEBERG_TEST_URI="+ref.URL)
 	printed, err := cmd.CombinedOutput()
 	t.Logf("%s", printed)

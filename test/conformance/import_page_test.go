@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/manual"
+	"github.com/floeberg/floeberg/test/helpers/output"
 	"github.com/floeberg/floeberg/test/hiveserver"
-	"github.com/floeberg/floeberg/test/manual"
-	"github.com/floeberg/floeberg/test/minioserver"
-	"github.com/floeberg/floeberg/test/output"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
 // reader is a user of the manual, with the program and PyIceberg in a folder.
@@ -84,7 +84,7 @@ func TestImportPage(t *testing.T) {
 	switched := false
 	for _, b := range manual.Blocks(t, "import.md", "") {
 		if strings.Contains(b.Intro, "as root") {
-			continue // The node has this setting already. TestFirstRow of test/release runs the block.
+			continue // The node has this setting already. TestFirstRow of test/suites/release runs the block.
 		}
 		code := 0
 		if strings.Contains(b.Text, "--dry-run") {

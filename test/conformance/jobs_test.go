@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/haproxy"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
 // jobs are jobs of engines that know one address, that of HAProxy, and one key.

@@ -10,12 +10,12 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/long"
-	"github.com/floeberg/floeberg/test/minioserver"
-	"github.com/floeberg/floeberg/test/output"
-	"github.com/floeberg/floeberg/test/port"
-	"github.com/floeberg/floeberg/test/process"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/output"
+	"github.com/floeberg/floeberg/test/helpers/port"
+	"github.com/floeberg/floeberg/test/helpers/process"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
 // TestHandOver has the catalog start compactions in Spark and in Trino. They keep the order and apply deletes, and their errors reach the task.

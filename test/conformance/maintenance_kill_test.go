@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
 // TestMaintenanceBesideWriters lets Spark and PyIceberg write tables that are maintained every second, while workers and

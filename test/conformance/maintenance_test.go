@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // TestMaintenance has Spark, PyIceberg and DuckDB write drawn tables, and the catalog expire, merge and compact them. The

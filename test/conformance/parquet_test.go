@@ -3,8 +3,8 @@ package conformance_test
 import (
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // TestParquetFiles has PyArrow, DuckDB, Polars, Spark and ClickHouse write drawn values with each of their encodings, page versions

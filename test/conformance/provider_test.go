@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/process"
+	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
 // provider is a running identity provider, built from the module in provider/.

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/output"
-	"github.com/floeberg/floeberg/test/port"
-	"github.com/floeberg/floeberg/test/process"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/output"
+	"github.com/floeberg/floeberg/test/helpers/port"
+	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
 // reference is Iceberg's own REST catalog, with a database in memory and a warehouse in a

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/minioserver"
-	"github.com/floeberg/floeberg/test/storeproxy"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
+	"github.com/floeberg/floeberg/test/servers/storeproxy"
 )
 
 var renewing = flag.Duration("renewing", 0, "how long the engines of TestCredentialsOfAMinute work")

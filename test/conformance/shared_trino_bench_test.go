@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
 // BenchmarkShowTables measures SHOW TABLES of 100,000 tables in a Trino with the plugin and in one without it. The user ann has

@@ -16,10 +16,10 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/trino"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/process"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
 // trinoGroups is the file of Trino's group provider. A map makes ops admins; the group admin must give nothing.

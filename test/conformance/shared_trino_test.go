@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/long"
-	"github.com/floeberg/floeberg/test/s3server"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
 var recordTrino = flag.Bool("record-trino", false, "TestSharedTrino renews the requests that CI replays")

@@ -3,8 +3,8 @@ package conformance_test
 import (
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/s3server"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
 // TestSigning runs PyIceberg and Spark without credentials for the object store, which can't make

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/manual"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
 // snippet returns the settings that floeberg connect prints for an engine, so that the test runs what users copy.

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/output"
-	"github.com/floeberg/floeberg/test/process"
+	"github.com/floeberg/floeberg/test/helpers/output"
+	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
 // sparkServer is the JVM that all jobs of Spark share, because each JVM needs 20 s of processor time to

@@ -14,9 +14,9 @@ import (
 
 	"github.com/floeberg/floeberg/api/engines"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/minioserver"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
 // This file has the parts that the tests of Flink and Kafka Connect share. Their tables are in the namespace "streams".

@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/secret"
-	"github.com/floeberg/floeberg/test/client"
-	"github.com/floeberg/floeberg/test/cluster"
-	"github.com/floeberg/floeberg/test/long"
-	"github.com/floeberg/floeberg/test/minioserver"
-	"github.com/floeberg/floeberg/test/seaweedfs"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
+	"github.com/floeberg/floeberg/test/servers/seaweedfs"
 )
 
 // TestVendedCredentials runs engines that know only the catalog's address and a key. They get

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/port"
-	"github.com/floeberg/floeberg/test/process"
+	"github.com/floeberg/floeberg/test/helpers/port"
+	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
 //go:embed Metastore.java

@@ -1,9 +1,9 @@
 #!/bin/sh
 # Installs axe-core, which checks the accessibility of web pages, outside of the checkout, and
-# prints the path of its script. test/console/axe/package-lock.json pins it. It needs npm.
+# prints the path of its script. test/suites/console/axe/package-lock.json pins it. It needs npm.
 set -eu
 
-pins=$(CDPATH='' cd -- "$(dirname -- "$0")/../console/axe" && pwd)
+pins=$(CDPATH='' cd -- "$(dirname -- "$0")/../suites/console/axe" && pwd)
 version=$(sed -n 's/.*"axe-core": "\(.*\)".*/\1/p' "$pins/package.json")
 folder=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}/axe-$version
 

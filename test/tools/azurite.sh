@@ -1,10 +1,10 @@
 #!/bin/sh
 # Installs Azurite, an emulator of Azure's Blob Service, outside of the checkout, and prints
-# the path of its program. test/azurite/package-lock.json pins it. It needs Node.js and npm.
+# the path of its program. test/servers/azurite/package-lock.json pins it. It needs Node.js and npm.
 set -eu
 
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
-lock=$here/../azurite/package-lock.json
+lock=$here/../servers/azurite/package-lock.json
 sum=$(sha256sum "$lock" | cut -c 1-16)
 
 tools=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}
@@ -25,7 +25,7 @@ if [ ! -f "$program" ]; then
 	build=$(mktemp -d "$tools/.azurite.XXXXXX")
 	trap 'rm -rf "$build"' EXIT
 	trap 'exit 1' HUP INT TERM
-	cp "$lock" "$here/../azurite/package.json" "$build/"
+	cp "$lock" "$here/../servers/azurite/package.json" "$build/"
 	# The packages work without their install scripts.
 	(cd "$build" && npm ci --omit=dev --ignore-scripts --no-audit --no-fund --no-update-notifier >&2)
 	rm -rf "$folder"

@@ -4,7 +4,7 @@
 set -euo pipefail
 
 here=$(dirname "$0")
-version=$(sed -n 's/^const Version = "\(v[^"]*\)"$/\1/p' "$here/../minioserver/server.go")
+version=$(sed -n 's/^const Version = "\(v[^"]*\)"$/\1/p' "$here/../servers/minioserver/server.go")
 folder=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}/minio-$version
 
 mkdir -p "$folder"

@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
 # Builds an OpenTelemetry Collector, and prints its path.
-exec "$(dirname "$0")/gotool.sh" otelcol "$(dirname "$0")/../otelcol/collector" "$(dirname "$0")/../otelcol/server.go"
+exec "$(dirname "$0")/gotool.sh" otelcol "$(dirname "$0")/../servers/otelcol/collector" "$(dirname "$0")/../servers/otelcol/server.go"

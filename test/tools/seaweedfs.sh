@@ -2,7 +2,7 @@
 # Installs conda-forge's SeaweedFS, an S3 server with a Security Token Service, and prints its path.
 set -euo pipefail
 
-version=$(sed -n 's/^const Version = "\([^"]*\)"$/\1/p' "$(dirname "$0")/../seaweedfs/server.go")
+version=$(sed -n 's/^const Version = "\([^"]*\)"$/\1/p' "$(dirname "$0")/../servers/seaweedfs/server.go")
 folder=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}/seaweedfs-$version
 
 mkdir -p "$(dirname "$folder")"

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/api/rest/wire"
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 // Entries of a listing are written by hand: they must be what encoding/json

@@ -8,8 +8,8 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn/oidc"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/oidcserver"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/servers/oidcserver"
 )
 
 // TestARealProvider has tokens of a provider that nobody here wrote: as they are, after

@@ -21,9 +21,9 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/app/dev"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/output"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/output"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 // The test's binary also plays the node: it listens on the HTTP address, reports that it is ready,

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/internal/base/gzipjoin"
-	_ "github.com/floeberg/floeberg/test/seed"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 // A stream of any pieces has their text, also if they begin at the same place.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/trace"
-	"github.com/floeberg/floeberg/test/await"
-	"github.com/floeberg/floeberg/test/output"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
 // call is a request that a collector got.

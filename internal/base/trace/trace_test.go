@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/trace"
-	"github.com/floeberg/floeberg/test/output"
+	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
 // span has the fields of a span that the tests read.

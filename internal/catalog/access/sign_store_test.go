@@ -12,7 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/catalog/access"
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/test/s3server"
+	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
 // client sends requests to a real store with the signatures that it gets.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/test/fsmtest"
+	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
 func TestTallyWarnsOfMoreFoldersThanACredentialReaches(t *testing.T) {

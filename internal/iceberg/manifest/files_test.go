@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
-	"github.com/floeberg/floeberg/test/manifesttest"
-	_ "github.com/floeberg/floeberg/test/seed"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 func read(t interface{ Fatal(...any) }, raw []byte, f manifest.File) *manifest.Manifest {

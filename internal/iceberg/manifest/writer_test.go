@@ -12,7 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 // layoutOf returns the layout of a table that is partitioned by its only column.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 // BenchmarkPlan plans a table of 100,000 files in 1,000 manifests that are in memory. Each

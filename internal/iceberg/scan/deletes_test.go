@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 const idAndDay = `{"id":1,"name":"id","required":false,"type":"long"},{"id":2,"name":"day","required":false,"type":"date"}`

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
-	"github.com/floeberg/floeberg/test/manifesttest"
-	_ "github.com/floeberg/floeberg/test/seed"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
+	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
 func typeOf(name string) *iceberg.Type {

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
-	"github.com/floeberg/floeberg/test/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
 // history is a table whose snapshots 1 to 5 follow each other. Snapshot 3 replaced files,

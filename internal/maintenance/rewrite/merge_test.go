@@ -10,7 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // The merged manifests have every field, with the ids and sequence numbers that the files had inherited.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 func TestPlanChoosesFiles(t *testing.T) {

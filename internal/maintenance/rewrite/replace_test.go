@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
-	"github.com/floeberg/floeberg/test/long"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // A compaction follows appends and equality deletes. The new file is as old as the snapshot that was read, so the deletes

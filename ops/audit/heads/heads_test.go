@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/ops/audit/heads"
-	"github.com/floeberg/floeberg/test/ledgertest"
+	"github.com/floeberg/floeberg/test/helpers/ledgertest"
 )
 
 // After Close, the state has the position of the last record.

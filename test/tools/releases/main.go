@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/floeberg/floeberg/test/cluster"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
 func main() {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
-	"github.com/floeberg/floeberg/test/hivetest"
+	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
 const (

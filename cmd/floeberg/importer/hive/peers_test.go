@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
-	"github.com/floeberg/floeberg/test/hivetest"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/port"
+	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
 // peer serves each connection's first call with a function, and returns its URL.

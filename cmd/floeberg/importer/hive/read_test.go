@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
-	"github.com/floeberg/floeberg/test/hivetest"
-	"github.com/floeberg/floeberg/test/port"
+	"github.com/floeberg/floeberg/test/helpers/port"
+	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
 func connect(t *testing.T, url, catalog string, timeout time.Duration) *hive.Client {

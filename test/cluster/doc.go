@@ -1,9 +1,0 @@
-// Package cluster runs floeberg as its users do: as separate processes of the released program,
-// each with its own data folder and ports. Tests can kill, pause, stop and restart them.
-//
-// The program is built from the checkout, unless FLOEBERG_BIN names one. Every wait has a
-// deadline, and its error says what was missing. Processes are ended by their own ids only.
-//
-// The tests of this package need no root, and no tools that Go can't build, except for those with
-// the build tag engines. Limits of time are checked by the benchmarks named BenchmarkLimit….
-package cluster

@@ -1,0 +1,160 @@
+// Package apitest helps to test the HTTP API: nodes that share one real state, an API
+// key for each group, and requests.
+package apitest
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"testing"
+
+	"github.com/google/uuid"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/authz/judge"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
+	"github.com/floeberg/floeberg/test/helpers/ledgertest"
+)
+
+// Site has two warehouses, "default" and "other", and an API key for each group. A test
+// adds the nodes that it needs.
+type Site struct {
+	T   testing.TB
+	Log ledgertest.Log
+	// Root is the location above the warehouses.
+	Root  string
+	Store storage.Store
+}
+
+// NewSite returns a site that is closed at the end of the test.
+func NewSite(t testing.TB) *Site {
+	t.Helper()
+	root := "file://" + t.TempDir()
+	store, err := storage.Open(root, storage.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := store.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	s := &Site{T: t, Log: ledgertest.NewLog(t), Root: root, Store: store}
+
+	for _, name := range []string{"default", "other"} {
+		s.Log.Put(t, state.WarehouseKey(name), &state.Warehouse{Name: name, Root: root + "/" + name})
+	}
+	for _, group := range []string{authz.GroupAdmin, authz.GroupWriter, authz.GroupReader, authz.GroupAuditor} {
+		s.GiveKey(group, group)
+	}
+	return s
+}
+
+// KeyOf returns the API key of a name.
+func KeyOf(name string) string { return "fb_test_key_of_" + name }
+
+// GiveKey creates a key or changes its groups.
+func (s *Site) GiveKey(name string, groups ...string) {
+	s.T.Helper()
+	hash := authn.HashKey(KeyOf(name))
+	s.Log.Put(s.T, state.APIKeyKey(hash), &state.APIKey{Id: "id-" + name, Name: name, Groups: groups})
+	s.Log.Put(s.T, state.KeyIDKey("id-"+name), &state.KeyEntry{Hash: hash})
+}
+
+// RevokeKey deletes a key.
+func (s *Site) RevokeKey(name string) {
+	s.T.Helper()
+	s.Log.Delete(s.T, state.APIKeyKey(authn.HashKey(KeyOf(name))))
+}
+
+// Stores returns the store that all warehouses share.
+func (s *Site) Stores(context.Context, string) (metadata.Store, error) { return s.Store, nil }
+
+// Ledger returns the ledger of one more node.
+func (s *Site) Ledger() *ledger.Ledger { return ledger.New(s.Log, ledger.Options{}) }
+
+// Tasks returns the queue of tasks of one more node, which runs none of them.
+func (s *Site) Tasks() *tasks.Queue {
+	queue := tasks.NewQueue(s.Ledger(), "")
+	queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind(), maintenance.Maintain{}.MeasureKind())
+	return queue
+}
+
+// Maintenance returns the schedule of a node's catalog.
+func (s *Site) Maintenance(c *catalog.Catalog) *maintenance.Schedule {
+	return &maintenance.Schedule{Catalog: c, Ledger: s.Ledger(), Tasks: s.Tasks()}
+}
+
+// Catalog returns the catalog of one more node.
+func (s *Site) Catalog(adjust ...func(*catalog.Options)) *catalog.Catalog {
+	s.T.Helper()
+	opts := catalog.Options{Ledger: s.Ledger(), Tasks: s.Tasks(), Stores: s.Stores, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" }}
+	for _, a := range adjust {
+		a(&opts)
+	}
+	c, err := catalog.New(opts)
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	s.T.Cleanup(c.Close)
+	return c
+}
+
+// Options returns the options of a node that accepts the site's keys.
+func (s *Site) Options(id string) serve.Options {
+	s.T.Helper()
+	view := func(context.Context) (*state.View, error) { return s.Log.State() }
+	keys, err := authn.NewKeys(authn.Options{Local: view, Proven: view, Current: view, NowMs: s.Log.NowMs})
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	return serve.Options{
+		Authenticator: keys, Authorizer: s.Judge(), Ledger: s.Ledger(), NodeID: id, Logger: slog.New(slog.DiscardHandler),
+		DefaultWarehouse: func() string { return "default" },
+	}
+}
+
+// Judge returns an authorizer for the site's policies.
+func (s *Site) Judge() *judge.Judge {
+	s.T.Helper()
+	return NewJudge(s.T, s.Log.State)
+}
+
+// PutPolicies sets the policies of a warehouse, or of the cluster if scope is "".
+func (s *Site) PutPolicies(scope, text string) {
+	s.T.Helper()
+	if _, err := cedar.Compile(text, scope); err != nil {
+		s.T.Fatal(err)
+	}
+	v, err := s.Log.State()
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	head, _, _, err := v.PolicySet(scope)
+	v.Close()
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	version := head.Version + 1
+	s.Log.Put(s.T, state.PolicyVersionKey(scope, version), &state.PolicyVersion{Version: version, Text: text})
+	s.Log.Put(s.T, state.PolicySetKey(scope), &state.PolicySet{Version: version})
+}
+
+// Handler returns a handler for the routes.
+func (s *Site) Handler(opts serve.Options, routes []serve.Route) http.Handler {
+	s.T.Helper()
+	h, err := serve.New(opts, routes)
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	return h
+}

@@ -1,0 +1,137 @@
+package cluster
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/floeberg/floeberg/test/helpers/process"
+)
+
+// BinaryEnv names the environment variable with the path of the program under test.
+const BinaryEnv = "FLOEBERG_BIN"
+
+// Binary returns the path of the program under test: the value of FLOEBERG_BIN, or a program
+// that is built from the checkout, like `make build` does.
+var Binary = sync.OnceValues(func() (string, error) {
+	if path := os.Getenv(BinaryEnv); path != "" {
+		return filepath.Abs(path)
+	}
+	return buildCheckout("floeberg")
+})
+
+// NextBinary returns the path of a program from the same source that acts as the next release:
+// once all members run it, they write log entries that the program under test does not know.
+var NextBinary = sync.OnceValues(func() (string, error) {
+	return buildCheckout("floeberg-next", "-tags", "floeberg_ahead")
+})
+
+// buildCheckout builds the program in the checkout's bin/test, so that two checkouts never run
+// each other's program. Go does not link it again if it is up to date.
+func buildCheckout(name string, flags ...string) (string, error) {
+	root, err := ModuleRoot()
+	if err != nil {
+		return "", err
+	}
+	program := filepath.Join(root, "bin", "test", name)
+	return program, locked(program, func() error { return build(root, program, flags...) })
+}
+
+// buildCommit builds the program of a commit in the folder of the tools, unless it is there.
+func buildCommit(commit string) (string, error) {
+	tools, err := process.ToolsDir()
+	if err != nil {
+		return "", fmt.Errorf("finding a folder for the released program: %w", err)
+	}
+	program := filepath.Join(tools, "releases", fmt.Sprintf("floeberg-%s-%s-%s", commit, runtime.Version(), runtime.GOARCH))
+	return program, locked(program, func() error {
+		if _, err := os.Stat(program); err == nil {
+			return nil
+		}
+		source, err := os.MkdirTemp("", "floeberg-released-")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(source)
+		if err := export(commit, source); err != nil {
+			return err
+		}
+		// An interrupted build must not leave half a program under the final name.
+		if err := build(source, program+".new", "-buildvcs=false"); err != nil {
+			return err
+		}
+		return os.Rename(program+".new", program)
+	})
+}
+
+// export writes the files of a commit into a folder.
+func export(commit, folder string) error {
+	root, err := ModuleRoot()
+	if err != nil {
+		return err
+	}
+	var stderr bytes.Buffer
+	git := exec.Command("git", "-C", root, "archive", "--format=zip", "-0", commit)
+	git.Stderr = &stderr
+	out, err := git.Output()
+	if err != nil {
+		return fmt.Errorf("the tests need a git clone that has the released commit %s (a shallow clone needs git fetch --unshallow): %w\n%s", commit, err, &stderr)
+	}
+	files, err := zip.NewReader(bytes.NewReader(out), int64(len(out)))
+	if err != nil {
+		return fmt.Errorf("reading the source of %s: %w", commit, err)
+	}
+	// CopyFS can't copy links from a zip file, and the program needs none.
+	files.File = slices.DeleteFunc(files.File, func(f *zip.File) bool { return f.Mode()&fs.ModeSymlink != 0 })
+	return os.CopyFS(folder, files)
+}
+
+// locked calls write while no other test process writes the same program.
+func locked(program string, write func() error) error {
+	if err := os.MkdirAll(filepath.Dir(program), 0o755); err != nil {
+		return fmt.Errorf("creating a folder for the program: %w", err)
+	}
+	lock, err := os.Create(program + ".lock")
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+		return fmt.Errorf("locking %s: %w", lock.Name(), err)
+	}
+	return write()
+}
+
+func build(source, program string, flags ...string) error {
+	args := append([]string{"build", "-trimpath", "-ldflags", "-s -w", "-o", program}, flags...)
+	cmd := exec.Command("go", append(args, "./cmd/floeberg")...)
+	cmd.Dir = source
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("building the program: %w\n%s", err, out)
+	}
+	return nil
+}
+
+// ModuleRoot returns the folder of this module's go.mod.
+func ModuleRoot() (string, error) {
+	out, err := exec.Command("go", "env", "GOMOD").Output()
+	if err != nil {
+		return "", fmt.Errorf("finding the module with go env: %w", err)
+	}
+	mod := strings.TrimSpace(string(out))
+	if mod == "" || mod == os.DevNull {
+		return "", errors.New("not inside a module: run the tests from a checkout")
+	}
+	return filepath.Dir(mod), nil
+}

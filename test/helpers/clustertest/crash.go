@@ -1,0 +1,76 @@
+package clustertest
+
+import (
+	"errors"
+	"os"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/damage"
+)
+
+// KillNode crashes a node, like kill -9; see KillNodes.
+func (c *Cluster) KillNode(i int) {
+	c.t.Helper()
+	c.KillNodes(i)
+}
+
+// KillNodes crashes some nodes at the same moment, like kill -9. They neither hand over leadership nor inform other
+// nodes, and their files stay as they are: the state is not flushed, and the journal keeps its entries.
+// Stopped nodes are skipped.
+//
+// With Options.TCP the nodes close their files in order, because real time has no moment at which they all wait.
+func (c *Cluster) KillNodes(nodes ...int) {
+	c.t.Helper()
+	if c.opts.TCP {
+		for _, i := range nodes {
+			c.stop(i, true)
+		}
+		return
+	}
+	awaitStillness()
+	var crashed []int
+	for _, i := range nodes {
+		if m := c.nodes[i]; c.Running(i) && m.crashed.CompareAndSwap(false, true) {
+			if err := os.CopyFS(m.crashDir(), os.DirFS(m.dir)); err != nil {
+				c.t.Errorf("crash of %s: %v", ID(i), err)
+			}
+			crashed = append(crashed, i)
+		}
+	}
+	// The nodes must not acknowledge anything that their copies lack.
+	for _, i := range crashed {
+		c.Network.disconnect(c.Address(i))
+	}
+	for _, i := range crashed {
+		c.stop(i, true)
+		m := c.nodes[i]
+		if err := errors.Join(os.RemoveAll(m.dir), os.Rename(m.crashDir(), m.dir)); err != nil {
+			c.t.Errorf("crash of %s: %v", ID(i), err)
+		}
+	}
+}
+
+// EmptyNode crashes a node if it runs, and empties its folder, as if its machine was replaced.
+func (c *Cluster) EmptyNode(i int) {
+	c.t.Helper()
+	c.stop(i, true)
+	if err := errors.Join(os.RemoveAll(c.Dir(i)), os.Mkdir(c.Dir(i), 0o700)); err != nil {
+		c.t.Errorf("emptying the folder of %s: %v", ID(i), err)
+	}
+}
+
+// CopyDir replaces a folder by a copy of a node's, like a snapshot of its machine. A running node needs virtual time.
+func (c *Cluster) CopyDir(i int, to string) {
+	c.t.Helper()
+	awaitStillness()
+	if err := damage.Copy(c.Dir(i), to); err != nil {
+		c.t.Errorf("copy of %s: %v", ID(i), err)
+	}
+}
+
+// awaitStillness returns when no file changes until the caller waits. Virtual time advances only when all goroutines
+// wait, and no other timer ends at this odd moment.
+func awaitStillness() { time.Sleep(time.Nanosecond) }
+
+// crashDir has the files from the moment of a crash, while the node closes its own.
+func (m *member) crashDir() string { return m.dir + ".crash" }

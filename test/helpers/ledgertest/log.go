@@ -1,0 +1,26 @@
+// Package ledgertest is for tests: a log for a ledger over one real state machine.
+package ledgertest
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/test/helpers/fsmtest"
+)
+
+// Log implements ledger.Log. All nodes of a test share it, and all are always current.
+type Log struct{ *fsmtest.Log }
+
+// NewLog makes a log, which the end of the test closes.
+func NewLog(t testing.TB) Log {
+	t.Helper()
+	return Log{fsmtest.NewLog(t)}
+}
+
+// View returns the current state, whatever the consistency.
+func (l Log) View(context.Context, cluster.Consistency, time.Duration) (*state.View, error) {
+	return l.State()
+}

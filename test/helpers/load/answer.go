@@ -1,0 +1,103 @@
+package load
+
+import (
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/history"
+)
+
+// answer is a request with its response.
+type answer struct {
+	op       history.Operation
+	request  client.Request
+	response *client.Response
+	err      error
+}
+
+// reading is the meaning of an answer.
+type reading struct {
+	code string // as it is counted
+	// good is true for the answers of a healthy cluster. wrong is set if no node may ever give
+	// this answer. The other answers are those of a cluster in trouble.
+	good  bool
+	wrong string
+
+	recorded bool
+	fate     history.Fate
+	current  int64
+}
+
+// read interprets an answer. It is strict about the codes that clients act on: 503 promises
+// that the node did nothing and says when to retry, 500 means that the outcome of a change is
+// unknown, and 409 and 404 depend on the state. All other codes are wrong.
+func (a answer) read() reading {
+	write := a.op.Writes()
+	if a.err != nil {
+		return reading{code: "no answer", recorded: write, fate: history.Unknown}
+	}
+	status, kind := a.response.Status, a.response.Error().Type
+	r := reading{code: strconv.Itoa(status)}
+	if kind != "" {
+		r.code += " " + kind
+	}
+	switch {
+	case status == a.done():
+		r.good, r.recorded, r.fate = true, true, history.Done
+		if a.op.Kind == history.Load {
+			table, err := a.response.Table()
+			if err != nil {
+				return reading{code: r.code, wrong: err.Error()}
+			}
+			r.current = table.Metadata.Current()
+		}
+	case a.refused(status, kind):
+		r.good, r.recorded, r.fate = true, true, history.Refused
+	case status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests:
+		// The answer does not show the outcome of an earlier attempt.
+		r.recorded, r.fate = write && a.response.Unsure, history.Unknown
+		if a.response.Header.Get("Retry-After") == "" {
+			r.wrong = "no Retry-After"
+		}
+	case status == http.StatusInternalServerError && kind == "CommitStateUnknownException" && write:
+		r.recorded, r.fate = true, history.Unknown
+	default:
+		r.wrong = "nobody may say this"
+	}
+	return r
+}
+
+// done returns the status of a successful operation.
+func (a answer) done() int {
+	switch a.op.Kind {
+	case history.Drop, history.Look:
+		return http.StatusNoContent
+	default:
+		return http.StatusOK
+	}
+}
+
+func (a answer) refused(status int, kind string) bool {
+	switch a.op.Kind {
+	case history.Append:
+		return status == http.StatusConflict && kind == "CommitFailedException"
+	case history.Create:
+		return status == http.StatusConflict && kind == "AlreadyExistsException"
+	case history.Drop, history.Look:
+		return status == http.StatusNotFound
+	default:
+		return false
+	}
+}
+
+func (a answer) String() string {
+	took := a.op.Returned.Sub(a.op.Called).Round(time.Millisecond)
+	what := fmt.Sprintf("%s, after %s: %s %s", a.op.Called.Format("15:04:05.000"), took, a.request.Method, a.request.Path)
+	if a.err != nil {
+		return what + ": " + a.err.Error()
+	}
+	return fmt.Sprintf("%s, %d nodes asked: %s", what, a.response.Attempts, a.response)
+}

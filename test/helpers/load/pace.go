@@ -1,0 +1,44 @@
+package load
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+)
+
+// enough acknowledged changes, and as many reads, show that a cluster works.
+const enough = 20
+
+// Burst makes the workers send requests without pauses until end is called. Bursts may overlap.
+func (l *Load) Burst() (end func()) {
+	l.bursts.Add(1)
+	return sync.OnceFunc(func() { l.bursts.Add(-1) })
+}
+
+// AwaitProgress waits until enough changes and reads that begin from now on have succeeded. The
+// wait is a burst.
+func (l *Load) AwaitProgress(ctx context.Context) error {
+	defer l.Burst()()
+	began := time.Now()
+	return await.Check(ctx, fmt.Sprintf("%d changes and %d reads", enough, enough), func(context.Context) error {
+		if writes, reads := l.History.Succeeded(began); writes < enough || reads < enough {
+			return fmt.Errorf("%d changes and %d reads succeeded: %w", writes, reads, l.answers.last())
+		}
+		return nil
+	})
+}
+
+// pause returns the time between a worker's last request and its next one.
+func (l *Load) pause(good bool) time.Duration {
+	pause := l.options.Pause
+	if l.bursts.Load() > 0 {
+		pause = 0
+	}
+	if !good {
+		pause = max(pause, afterFailure)
+	}
+	return pause
+}

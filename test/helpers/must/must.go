@@ -1,0 +1,82 @@
+// Package must sends requests for a test, and fails the test unless they get the expected answer.
+package must
+
+import (
+	"context"
+	"net/http"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+)
+
+// Send sends a request and returns the answer whatever its status.
+func Send(t testing.TB, c *client.Client, r client.Request) *client.Response {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+	defer cancel()
+	res, err := c.Do(ctx, r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return res
+}
+
+// Do is like Send, but the answer must have a status.
+func Do(t testing.TB, c *client.Client, want int, r client.Request) *client.Response {
+	t.Helper()
+	res := Send(t, c, r)
+	if res.Status != want {
+		t.Fatalf("%s %s: want %d, got %s", r.Method, r.Path, want, res)
+	}
+	return res
+}
+
+// Refuse is like Do, but the answer must be an Iceberg error of a type.
+func Refuse(t testing.TB, c *client.Client, want int, wantType string, r client.Request) client.Error {
+	t.Helper()
+	res := Do(t, c, want, r)
+	e := res.Error()
+	if e.Code != want || e.Type != wantType || e.Message == "" {
+		t.Fatalf("%s %s: want an Iceberg error %s with code %d, got %s", r.Method, r.Path, wantType, want, res)
+	}
+	return e
+}
+
+// Namespace creates a namespace and returns its name.
+func Namespace(t testing.TB, c *client.Client) string {
+	t.Helper()
+	ns := client.NewName("ns")
+	Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, ns))
+	return ns
+}
+
+// Table creates a table and returns it with its name.
+func Table(t testing.TB, c *client.Client, ns string) (string, *client.Table) {
+	t.Helper()
+	name := client.NewName("t")
+	return name, TableOf(t, Do(t, c, http.StatusOK, client.CreateTableRequest(c, ns, name)))
+}
+
+// Load loads a table.
+func Load(t testing.TB, c *client.Client, ns, name string) *client.Table {
+	t.Helper()
+	return TableOf(t, Do(t, c, http.StatusOK, client.Get(c.TablePath(ns, name))))
+}
+
+// Append appends a snapshot to a table that has no other writer.
+func Append(t testing.TB, c *client.Client, ns, name string) *client.Table {
+	t.Helper()
+	requirements, updates := Load(t, c, ns, name).Append("main", client.NewSnapshotID())
+	return TableOf(t, Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates)))
+}
+
+// TableOf returns the table in an answer.
+func TableOf(t testing.TB, res *client.Response) *client.Table {
+	t.Helper()
+	table, err := res.Table()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return table
+}

@@ -1,0 +1,60 @@
+// Package awskms runs moto, an emulator of AWS's Key Management Service, on a free loopback
+// port.
+package awskms
+
+import (
+	"crypto/sha256"
+	_ "embed"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/process"
+)
+
+//go:embed requirements.txt
+var requirements []byte
+
+// Server is a running moto.
+type Server struct {
+	*process.Service
+
+	// Endpoint is the server's URL.
+	Endpoint string
+}
+
+// Start runs a server until the test ends.
+func Start(t testing.TB) *Server {
+	t.Helper()
+	python := process.Tool(t, "python.sh test/servers/awskms/requirements.txt", "python-"+sum(t), "bin", "python")
+	s := &Server{}
+	s.Service = process.Serve(t, "moto", func(port int) *exec.Cmd {
+		cmd := exec.Command(python, "-m", "moto.server", "-H", "127.0.0.1", "-p", fmt.Sprint(port))
+		// The server must not see real credentials.
+		cmd.Env = append(os.Environ(), "AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=")
+		return cmd
+	}, func(port int) (string, int) {
+		return fmt.Sprintf("http://127.0.0.1:%d/moto-api/data.json", port), http.StatusOK
+	})
+	s.Endpoint = "http://" + s.Address()
+	return s
+}
+
+// sum returns the hash in the name of the Python environment, which test/tools/python.sh
+// computes from the requirements and the version of Python.
+func sum(t testing.TB) string {
+	t.Helper()
+	python := os.Getenv("PYTHON")
+	if python == "" {
+		python = "python3"
+	}
+	version, err := exec.Command(python, "-V").Output()
+	if err != nil {
+		t.Fatal("there is no " + python + ": " + err.Error())
+	}
+	sum := sha256.Sum256(append(append([]byte{}, requirements...), version...))
+	return hex.EncodeToString(sum[:])[:16]
+}

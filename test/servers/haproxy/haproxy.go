@@ -1,0 +1,168 @@
+// Package haproxy runs HAProxy in front of nodes, with the configuration from deploy/haproxy and the command of docs/proxy.md.
+package haproxy
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/manual"
+	"github.com/floeberg/floeberg/test/helpers/output"
+	"github.com/floeberg/floeberg/test/helpers/port"
+	"github.com/floeberg/floeberg/test/helpers/process"
+)
+
+const (
+	startPatience = 10 * time.Second
+	stopPatience  = 5 * time.Second
+)
+
+// Proxy is a running HAProxy.
+type Proxy struct {
+	// URL is the address for clients.
+	URL string
+
+	printed output.Buffer
+}
+
+// Start runs HAProxy in front of three nodes, given as host:port, until the test ends. It adds
+// lines to the frontend of the configuration.
+func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
+	t.Helper()
+	program := program(t)
+	listen := port.Address(t)
+	config, err := configuration(listen, nodes, frontend)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "haproxy.cfg"), []byte(config), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p := &Proxy{URL: "http://" + listen}
+	cmd := exec.Command("sh", "-c", "exec "+manual.Blocks(t, "proxy.md", "# Load balancers and proxies")[0].Text)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
+	cmd.Stdout, cmd.Stderr = &p.printed, &p.printed
+	if err := process.Start(cmd); err != nil {
+		t.Fatalf("starting HAProxy: %v", err)
+	}
+	exited := make(chan struct{})
+	go func() {
+		defer close(exited)
+		// Only the end matters; errors are in the output.
+		_ = cmd.Wait()
+	}()
+	t.Cleanup(func() {
+		// This fails only if the process has already ended.
+		_ = cmd.Process.Signal(syscall.SIGTERM)
+		select {
+		case <-exited:
+		case <-time.After(stopPatience):
+			_ = cmd.Process.Kill()
+			<-exited
+		}
+		if t.Failed() {
+			t.Logf("HAProxy's log ends with\n%s", p.log(60))
+		}
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), startPatience)
+	defer cancel()
+	err = await.Check(ctx, "HAProxy to listen", func(ctx context.Context) error {
+		select {
+		case <-exited:
+			return fmt.Errorf("the process exited: %s", p.printed.String())
+		default:
+		}
+		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", listen)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// Served counts the requests that each node answered, by its name in the configuration.
+// Requests that no node answered count for "<NOSRV>".
+func (p *Proxy) Served() map[string]int {
+	served := map[string]int{}
+	for _, line := range requestLine.FindAllStringSubmatch(p.printed.String(), -1) {
+		served[line[1]]++
+	}
+	return served
+}
+
+// Redispatched counts the requests that were sent to another node after the first one failed.
+func (p *Proxy) Redispatched() int {
+	n := 0
+	for _, line := range requestLine.FindAllStringSubmatch(p.printed.String(), -1) {
+		if strings.HasPrefix(line[2], "+") {
+			n++
+		}
+	}
+	return n
+}
+
+// requestLine finds the node and the number of retries in a line of HAProxy's HTTP log. The
+// number has a plus if another node was tried.
+var requestLine = regexp.MustCompile(` floeberg nodes/(\S+) \S+ \d+ \d+ \S+ \S+ \S+ \d+/\d+/\d+/\d+/(\+?\d+) `)
+
+// log returns the last lines of the output.
+func (p *Proxy) log(lines int) string {
+	all := strings.Split(strings.TrimRight(p.printed.String(), "\n"), "\n")
+	return strings.Join(all[max(0, len(all)-lines):], "\n")
+}
+
+// configuration returns the configuration from deploy/haproxy with these addresses.
+func configuration(listen string, nodes [3]string, frontend []string) (string, error) {
+	root, err := cluster.ModuleRoot()
+	if err != nil {
+		return "", err
+	}
+	raw, err := os.ReadFile(filepath.Join(root, "deploy", "haproxy", "haproxy.cfg"))
+	if err != nil {
+		return "", err
+	}
+	config := string(raw)
+	for _, r := range [][2]string{
+		{"bind *:8181\n", "bind " + listen + "\n" + strings.Join(frontend, "\n") + "\n"},
+		{"server node1 10.0.0.1:8181 ", "server node1 " + nodes[0] + " "},
+		{"server node2 10.0.0.2:8181 ", "server node2 " + nodes[1] + " "},
+		{"server node3 10.0.0.3:8181 ", "server node3 " + nodes[2] + " "},
+	} {
+		if n := strings.Count(config, r[0]); n != 1 {
+			return "", fmt.Errorf("deploy/haproxy/haproxy.cfg has %d lines %q, want one", n, r[0])
+		}
+		config = strings.Replace(config, r[0], r[1], 1)
+	}
+	return config, nil
+}
+
+func program(t testing.TB) string {
+	t.Helper()
+	root, err := cluster.ModuleRoot()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command(filepath.Join(root, "test", "tools", "haproxy.sh"))
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("looking for HAProxy: %v", err)
+	}
+	return strings.TrimSpace(string(out))
+}

@@ -1,0 +1,312 @@
+//go:build engines
+
+package haproxy_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/servers/haproxy"
+)
+
+// lostNodes are three nodes. The first one that gets a request dies before it answers. All stay
+// ready, so that only the broken connection shows the loss. The parameter "status" chooses the answer.
+type lostNodes struct {
+	addresses [3]string
+	listeners [3]net.Listener
+
+	mu   sync.Mutex
+	seen map[string][]int    // which nodes got a request, by the path that names it
+	keys map[string][]string // the Idempotency-Keys of these requests
+}
+
+func startLostNodes(t *testing.T, lose func(*testing.T, net.Conn)) *lostNodes {
+	t.Helper()
+	n := &lostNodes{seen: map[string][]int{}, keys: map[string][]string{}}
+	for i := range n.addresses {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/ready" {
+				return
+			}
+			body, err := io.ReadAll(r.Body)
+			if err != nil {
+				t.Errorf("%s: reading the body: %v", r.URL.Path, err)
+			}
+			n.mu.Lock()
+			n.seen[r.URL.Path] = append(n.seen[r.URL.Path], i)
+			n.keys[r.URL.Path] = append(n.keys[r.URL.Path], r.Header.Get("Idempotency-Key"))
+			first := len(n.seen[r.URL.Path]) == 1
+			n.mu.Unlock()
+			if first && strings.HasPrefix(r.URL.Path, "/lost/") {
+				conn, _, err := w.(http.Hijacker).Hijack()
+				if err != nil {
+					t.Errorf("taking over the connection: %v", err)
+					return
+				}
+				lose(t, conn)
+				return
+			}
+			if status, err := strconv.Atoi(r.URL.Query().Get("status")); err == nil {
+				w.Header().Set("Retry-After", "1")
+				w.WriteHeader(status)
+			}
+			_, _ = w.Write(body) // a client that went away is not missed
+		}))
+		t.Cleanup(server.Close)
+		n.addresses[i], n.listeners[i] = server.Listener.Addr().String(), server.Listener
+	}
+	return n
+}
+
+func (n *lostNodes) stopListening() {
+	for _, l := range n.listeners {
+		_ = l.Close() // it fails only if it is closed already
+	}
+}
+
+// got returns the nodes that received the request, in their order. They must have received the
+// same Idempotency-Key.
+func (n *lostNodes) got(t *testing.T, path string) []int {
+	t.Helper()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if keys := slices.Compact(n.keys[path]); len(keys) != 1 {
+		t.Errorf("the nodes got %s with the keys %q", path, keys)
+	}
+	return n.seen[path]
+}
+
+func closed(t *testing.T, conn net.Conn) {
+	if err := conn.Close(); err != nil {
+		t.Errorf("closing: %v", err)
+	}
+}
+
+func reset(t *testing.T, conn net.Conn) {
+	if err := conn.(*net.TCPConn).SetLinger(0); err != nil {
+		t.Errorf("setting up a reset: %v", err)
+	}
+	closed(t, conn)
+}
+
+// TestNodeLostInARequest loses a node after it received a request. The request goes to another
+// node, and the client notices nothing. A change that is too large for HAProxy's buffer is sent
+// once, and the answer says that its outcome is unknown.
+func TestNodeLostInARequest(t *testing.T) {
+	t.Parallel()
+	for how, lose := range map[string]func(*testing.T, net.Conn){"closed": closed, "reset": reset} {
+		t.Run(how, func(t *testing.T) {
+			t.Parallel()
+			nodes := startLostNodes(t, lose)
+			proxy := haproxy.Start(t, nodes.addresses)
+			for name, test := range map[string]struct {
+				method string
+				keyed  bool
+				size   int
+				want   int
+			}{
+				"read":                 {method: http.MethodGet, want: http.StatusOK},
+				"head":                 {method: http.MethodHead, want: http.StatusOK},
+				"keyed-post":           {method: http.MethodPost, keyed: true, size: 100, want: http.StatusOK},
+				"keyed-post-large":     {method: http.MethodPost, keyed: true, size: 100 << 10, want: http.StatusOK},
+				"keyed-post-too-large": {method: http.MethodPost, keyed: true, size: 1 << 20, want: http.StatusInternalServerError},
+				"keyed-delete":         {method: http.MethodDelete, keyed: true, want: http.StatusOK},
+				"post":                 {method: http.MethodPost, size: 100, want: http.StatusOK},
+				"delete":               {method: http.MethodDelete, want: http.StatusOK},
+			} {
+				t.Run(name, func(t *testing.T) {
+					t.Parallel()
+					path := "/lost/" + name
+					sent := bytes.Repeat([]byte("x"), test.size)
+					status, _, body := send(t, once, proxy, test.method, path, sent, test.keyed)
+					if status != test.want {
+						t.Fatalf("%s: %d, want %d: %s", name, status, test.want, body)
+					}
+					got := nodes.got(t, path)
+					if test.want == http.StatusOK {
+						if len(got) != 2 || got[0] == got[1] {
+							t.Errorf("nodes %v got the request, want one and then another", got)
+						}
+						if test.method != http.MethodHead && !bytes.Equal(body, sent) {
+							t.Errorf("the second node got %d bytes of %d", len(body), len(sent))
+						}
+						return
+					}
+					if len(got) != 1 {
+						t.Errorf("nodes %v got the request, want one", got)
+					}
+					icebergError(t, body, http.StatusInternalServerError, "CommitStateUnknownException")
+				})
+			}
+		})
+	}
+}
+
+// TestLossOnAKeptConnection loses a node in a request that is not the first on its connections.
+// The request is repeated. A large one is sent once; HAProxy closes the connection without an
+// answer.
+func TestLossOnAKeptConnection(t *testing.T) {
+	t.Parallel()
+	nodes := startLostNodes(t, reset)
+	proxy := haproxy.Start(t, nodes.addresses)
+	kept := &http.Client{Transport: &http.Transport{MaxConnsPerHost: 1}}
+	t.Cleanup(kept.CloseIdleConnections)
+	for range 6 {
+		if status, _, body := send(t, kept, proxy, http.MethodPost, "/well", nil, false); status != http.StatusOK {
+			t.Fatalf("%d: %s", status, body)
+		}
+	}
+	if status, _, body := send(t, kept, proxy, http.MethodPost, "/lost/keyed", []byte("x"), true); status != http.StatusOK {
+		t.Errorf("keyed: %d: %s", status, body)
+	}
+	if got := nodes.got(t, "/lost/keyed"); len(got) != 2 || got[0] == got[1] {
+		t.Errorf("nodes %v got the keyed request, want one and then another", got)
+	}
+	// Go's client repeats requests with a key by itself; it must not have done so here. HAProxy
+	// writes its log after the answer.
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	defer cancel()
+	err := await.Check(ctx, "HAProxy to log a request that it sent to another node", func(context.Context) error {
+		if n := proxy.Redispatched(); n != 1 {
+			return fmt.Errorf("got %d", n)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
+	}
+	res, err := kept.Do(request(t, proxy, http.MethodPost, "/lost/large", make([]byte, 1<<20), false))
+	if err == nil {
+		res.Body.Close()
+		t.Errorf("a large request: %s, want a closed connection", res.Status)
+	}
+	if got := nodes.got(t, "/lost/large"); len(got) != 1 {
+		t.Errorf("nodes %v got the large request, want one", got)
+	}
+}
+
+// TestRefusalAfterALoss loses the node that may have made a change, and lets the next node refuse the
+// repeat. The refusal must not reach the client, which would delete the files of its commit.
+func TestRefusalAfterALoss(t *testing.T) {
+	t.Parallel()
+	proxy := haproxy.Start(t, startLostNodes(t, reset).addresses)
+	for _, refusal := range []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests, http.StatusServiceUnavailable} {
+		query := fmt.Sprint("?status=", refusal)
+		status, header, body := send(t, once, proxy, http.MethodPost, fmt.Sprint("/lost/change", refusal, query), []byte("x"), false)
+		wantUnknown(t, status, header, body)
+		for path, method := range map[string]string{"/lost/read": http.MethodGet, "/first-attempt": http.MethodPost} {
+			status, header, _ := send(t, once, proxy, method, fmt.Sprint(path, refusal, query), nil, false)
+			if status != refusal || header.Get("Retry-After") != "1" {
+				t.Errorf("%s: %d with the headers %v, want the node's %d", path, status, header, refusal)
+			}
+		}
+	}
+	// The log has decided a conflict, also for the first attempt.
+	if status, _, _ := send(t, once, proxy, http.MethodPost, "/lost/conflict?status=409", nil, false); status != http.StatusConflict {
+		t.Errorf("a conflict: %d", status)
+	}
+}
+
+// TestAllNodesLostInAChange loses all nodes after one has received a change.
+func TestAllNodesLostInAChange(t *testing.T) {
+	t.Parallel()
+	all := make(chan *lostNodes, 1)
+	nodes := startLostNodes(t, func(t *testing.T, conn net.Conn) {
+		(<-all).stopListening()
+		reset(t, conn)
+	})
+	all <- nodes
+	status, header, body := send(t, once, haproxy.Start(t, nodes.addresses), http.MethodPost, "/lost/change", []byte("x"), false)
+	wantUnknown(t, status, header, body)
+}
+
+func wantUnknown(t *testing.T, status int, header http.Header, body []byte) {
+	t.Helper()
+	if status != http.StatusInternalServerError || header.Get("Retry-After") != "" {
+		t.Errorf("%d with Retry-After %q, want 500 without one", status, header.Get("Retry-After"))
+		return
+	}
+	icebergError(t, body, http.StatusInternalServerError, "CommitStateUnknownException")
+}
+
+// TestNoNodeReachable checks that clients get 503 if no node is reachable: for a read at once, and
+// for a change after the health checks have noticed it.
+func TestNoNodeReachable(t *testing.T) {
+	t.Parallel()
+	nodes := startLostNodes(t, reset)
+	proxy := haproxy.Start(t, nodes.addresses)
+	nodes.stopListening()
+	wantUnavailable := func(method string) {
+		status, header, body := send(t, once, proxy, method, "/", nil, false)
+		if status != http.StatusServiceUnavailable || header.Get("Retry-After") == "" {
+			t.Errorf("%s: %d with Retry-After %q, want 503 with one", method, status, header.Get("Retry-After"))
+		}
+		icebergError(t, body, http.StatusServiceUnavailable, "ServiceUnavailableException")
+	}
+	wantUnavailable(http.MethodGet)
+	await.Success(t, "the health checks to fail", func() error {
+		if status, _, body := send(t, once, proxy, http.MethodPost, "/", nil, false); status == http.StatusInternalServerError {
+			return fmt.Errorf("got %s", body)
+		}
+		return nil
+	})
+	wantUnavailable(http.MethodPost)
+}
+
+// once uses each connection for one request.
+var once = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+
+func request(t *testing.T, p *haproxy.Proxy, method, path string, body []byte, keyed bool) *http.Request {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, p.URL+path, bytes.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if keyed {
+		req.Header.Set("Idempotency-Key", "0198c8a5-0000-7000-8000-000000000001")
+	}
+	return req
+}
+
+func send(t *testing.T, client *http.Client, p *haproxy.Proxy, method, path string, body []byte, keyed bool) (int, http.Header, []byte) {
+	t.Helper()
+	res, err := client.Do(request(t, p, method, path, body, keyed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	raw, err := io.ReadAll(res.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return res.StatusCode, res.Header, raw
+}
+
+func icebergError(t *testing.T, body []byte, code int, kind string) {
+	t.Helper()
+	var answer struct {
+		Error struct {
+			Message, Type string
+			Code          int
+		}
+	}
+	if err := json.Unmarshal(body, &answer); err != nil {
+		t.Fatalf("not an Iceberg error: %v: %s", err, body)
+	}
+	if e := answer.Error; e.Code != code || e.Type != kind || e.Message == "" {
+		t.Errorf("%s, want code %d and type %s", body, code, kind)
+	}
+}

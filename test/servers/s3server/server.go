@@ -1,0 +1,90 @@
+// Package s3server runs VersityGW, an S3 server, on a free loopback port with a data folder of
+// its own.
+//
+// README.md beside this file compares it with MinIO and SeaweedFS: it is maintained and quick
+// to build from source.
+package s3server
+
+import (
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/process"
+)
+
+// Version is the version of VersityGW that test/tools/s3server.sh installs.
+const Version = "v1.8.0"
+
+// PyArrowSetting belongs in the environment of each client that writes with PyArrow. Without it, PyArrow sends chunks with a
+// trailing checksum. If the last, empty chunk arrives late, the server takes it for the next request and answers 400.
+const PyArrowSetting = "AWS_REQUEST_CHECKSUM_CALCULATION=when_required"
+
+// Server is a running S3 server.
+type Server struct {
+	*process.Service
+
+	// Endpoint is http://127.0.0.1:port.
+	Endpoint string
+	// Region is the region that requests must be signed for.
+	Region string
+	// AccessKey and SecretKey are the root user's credentials.
+	AccessKey, SecretKey string
+
+	folder string
+}
+
+// Start runs a server until the test ends.
+func Start(t testing.TB) *Server {
+	t.Helper()
+	binary := process.Tool(t, "s3server.sh", "versitygw-"+Version, "versitygw")
+	s := &Server{
+		Region:    "eu-test-1", // Not the usual default, so that nothing relies on it.
+		AccessKey: "floeberg-test",
+		SecretKey: "floeberg-test-secret",
+		folder:    t.TempDir(),
+	}
+	for _, name := range []string{"buckets", "attributes"} {
+		if err := os.Mkdir(filepath.Join(s.folder, name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// A random path shows that this server answers, and not another one that took the port
+	// first.
+	health := "/health-" + rand.Text()
+	s.Service = process.Serve(t, "the S3 server", func(port int) *exec.Cmd {
+		cmd := exec.Command(binary,
+			"--port", fmt.Sprintf("127.0.0.1:%d", port),
+			"--region", s.Region,
+			"--health", health,
+			"--keep-alive",
+			"--quiet",
+			"posix",
+			// Attributes are stored in files, because temporary folders often lack extended
+			// attributes.
+			"--sidecar", filepath.Join(s.folder, "attributes"),
+			filepath.Join(s.folder, "buckets"),
+		)
+		// Other users of the machine can't see the environment.
+		cmd.Env = append(os.Environ(), "ROOT_ACCESS_KEY="+s.AccessKey, "ROOT_SECRET_KEY="+s.SecretKey)
+		cmd.Dir = s.folder
+		return cmd
+	}, func(port int) (string, int) {
+		return fmt.Sprintf("http://127.0.0.1:%d%s", port, health), http.StatusOK
+	})
+	s.Endpoint = "http://" + s.Address()
+	return s
+}
+
+// CreateBucket creates a bucket.
+func (s *Server) CreateBucket(t testing.TB, name string) {
+	t.Helper()
+	// The server stores buckets as folders, so no S3 client is needed.
+	if err := os.Mkdir(filepath.Join(s.folder, "buckets", name), 0o700); err != nil {
+		t.Fatal(err)
+	}
+}

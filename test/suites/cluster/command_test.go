@@ -1,0 +1,93 @@
+package cluster_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/must"
+	"github.com/floeberg/floeberg/test/helpers/port"
+)
+
+// floeberg runs the program with the address and key in the environment. If addr is "", no node
+// listens at the address, not even one of the developer's own.
+func floeberg(t testing.TB, addr string, args ...string) (code int, stdout, stderr string) {
+	t.Helper()
+	program, err := cluster.Binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if addr == "" {
+		addr = "http://" + port.Address(t)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+addr, "FLOEBERG_KEY="+cluster.Key)
+	var out, errs strings.Builder
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	err = cmd.Run()
+	var exit *exec.ExitError
+	if err != nil && !errors.As(err, &exit) {
+		t.Fatal(err)
+	}
+	return cmd.ProcessState.ExitCode(), out.String(), errs.String()
+}
+
+// TestCommandsWithOneNodeGone runs commands against three nodes after the leader was killed.
+// The others must answer, and carry out each change once.
+func TestCommandsWithOneNodeGone(t *testing.T) {
+	t.Parallel()
+	s := start(t, cluster.Options{})
+	c := s.Client()
+	ns := must.Namespace(t, c)
+	name, made := must.Table(t, c, ns)
+	leader := s.Nodes[s.MustLeader(t)]
+	if err := leader.Kill9(); err != nil {
+		t.Fatal(err)
+	}
+	addr := leader.URL
+	for _, url := range s.URLs() {
+		if url != leader.URL {
+			addr += "," + url
+		}
+	}
+	for _, args := range [][]string{
+		{"namespace", "list"}, {"table", "list", ns}, {"table", "show", ns + "." + name}, {"table", "verify", "--all"},
+		{"table", "rebuild", ns + "." + name, "--yes"}, {"warehouse", "list"},
+	} {
+		code, stdout, stderr := floeberg(t, addr, append(args, "--output", "json")...)
+		if code != 0 || !json.Valid([]byte(stdout)) {
+			t.Errorf("%v: exit code %d, %q %q", args, code, stdout, stderr)
+		}
+	}
+	code, stdout, stderr := floeberg(t, addr, "debug", "bundle", "--out", filepath.Join(t.TempDir(), "b.tar.gz"), "--output", "json")
+	var bundle struct {
+		Missing []struct{ Node, Reason string }
+	}
+	if err := json.Unmarshal([]byte(stdout), &bundle); err != nil || code != 0 || len(bundle.Missing) != 1 || bundle.Missing[0].Node != leader.ID || bundle.Missing[0].Reason == "" {
+		t.Errorf("a bundle without the dead node: exit code %d, %v, %q %q", code, err, stdout, stderr)
+	}
+	_, stdout, _ = floeberg(t, addr, "table", "show", ns+"."+name, "--output", "json")
+	var shown struct {
+		MetadataLocation string `json:"metadata_location"`
+	}
+	if err := json.Unmarshal([]byte(stdout), &shown); err != nil || shown.MetadataLocation != made.MetadataLocation {
+		t.Errorf("%v, %q, want %s", err, stdout, made.MetadataLocation)
+	}
+	must.Do(t, s.Client(), http.StatusOK, client.NamespaceRequest(c, nil, client.NewName("ns")))
+
+	code, _, stderr = floeberg(t, leader.URL, "namespace", "list")
+	if code != 1 || strings.Count(stderr, "\n") != 1 || !strings.Contains(stderr, leader.URL) {
+		t.Errorf("the dead node alone: exit code %d, %q", code, stderr)
+	}
+}

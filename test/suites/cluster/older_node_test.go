@@ -1,0 +1,67 @@
+package cluster_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+)
+
+// TestOlderNodesIgnoreNoInput runs this program's commands against each release.
+func TestOlderNodesIgnoreNoInput(t *testing.T) {
+	t.Parallel()
+	needProcesses(t)
+	// Each command has its input that is new, and the first command version whose release knows it.
+	commands := []struct {
+		line, input string
+		since       uint32
+	}{
+		{"warehouse update default --read-only", "read_only", 2},
+		{"warehouse update default --read-only=false --max-format-version 2", "max_format_version", 2},
+		{"warehouse update default --purge-delay 7d", "purge_delay_seconds", 4},
+		{"key create reader --group reader", "", 1},
+		{"key list --created-by reader", "created_by", 4},
+		{"audit list --changes", "changes", 4},
+		{"audit list --principal somebody", "", 1},
+	}
+	for _, release := range cluster.Releases {
+		t.Run(release.Number, func(t *testing.T) {
+			t.Parallel()
+			node := start(t, cluster.Options{Nodes: 1, Program: release.Program(t)}).Nodes[0]
+			for _, c := range commands {
+				if release.Version < c.since {
+					refusedRun(t, node, `would ignore "`+c.input+`", so the request was not sent`, strings.Fields(c.line)...)
+				} else if code, _, stderr := floeberg(t, node.URL, strings.Fields(c.line)...); code != 0 {
+					t.Errorf("%s: exit code %d, %s", c.line, code, stderr)
+				}
+			}
+			if release.Version >= 4 {
+				refusedRun(t, node, `would ignore "ignore"`, "table", "maintain", "a.t", "--ignore", "older-than-table")
+				return
+			}
+			code, _, stderr := floeberg(t, withoutDescription(t, node.URL), "warehouse", "update", "default", "--purge-delay", "7d")
+			if code != 1 || !strings.Contains(stderr, `has ignored "purge_delay_seconds"`) {
+				t.Errorf("behind a proxy: exit code %d, %s", code, stderr)
+			}
+		})
+	}
+}
+
+// withoutDescription returns the address of a proxy that hides a node's description of the API.
+func withoutDescription(t *testing.T, node string) string {
+	t.Helper()
+	target, err := url.Parse(node)
+	if err != nil {
+		t.Fatal(err)
+	}
+	routes := http.NewServeMux()
+	routes.Handle("/", httputil.NewSingleHostReverseProxy(target))
+	routes.Handle("/openapi.json", http.NotFoundHandler())
+	proxy := httptest.NewServer(routes)
+	t.Cleanup(proxy.Close)
+	return proxy.URL
+}

@@ -1,0 +1,233 @@
+package cluster_test
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/must"
+)
+
+// restored has the fields that a restore prints.
+type restored struct {
+	Status        string  `json:"status"`
+	ClusterID     string  `json:"cluster_id"`
+	Backup        string  `json:"backup"`
+	Index         uint64  `json:"index"`
+	StateChecksum *string `json:"state_checksum"`
+	Entries       uint64  `json:"entries"`
+	Tables        uint64  `json:"tables"`
+	Checked       uint64  `json:"checked"`
+	MissingCount  uint64  `json:"missing_count"`
+	Missing       []struct {
+		Namespace []string `json:"namespace"`
+		Name      string   `json:"name"`
+	} `json:"missing"`
+}
+
+func (r *restored) checksum() string {
+	if r.StateChecksum == nil {
+		return "none"
+	}
+	return *r.StateChecksum
+}
+
+// archived waits until the log is archived up to an index.
+func archived(t *testing.T, s *cluster.Cluster, index uint64) {
+	t.Helper()
+	await.Success(t, fmt.Sprintf("entry %d in the archive", index), func() error {
+		m, err := s.Nodes[s.MustLeader(t)].Metrics(t.Context())
+		if err != nil {
+			return err
+		}
+		if at, ok := m["floeberg_log_archive_index"]; !ok || at < float64(index) {
+			return fmt.Errorf("archived up to %v", at)
+		}
+		return nil
+	})
+}
+
+// passedMoment returns the present time once replicated time has passed it, so that the next change is later. Replicated
+// time lags by as long as the voters took to tell their clocks. A staged table shows it without a change.
+func passedMoment(t *testing.T, c *client.Client, ns string) time.Time {
+	t.Helper()
+	moment := time.Now().UTC()
+	stage := client.CreateTableRequest(c, ns, client.NewName("staged"))
+	stage.Body.(client.Object)["stage-create"] = true
+	await.Success(t, "replicated time to pass "+moment.String(), func() error {
+		if now := time.UnixMilli(must.TableOf(t, must.Do(t, c, http.StatusOK, stage)).Metadata.LastUpdatedMs); !now.After(moment) {
+			return fmt.Errorf("it is %s", now)
+		}
+		return nil
+	})
+	return moment
+}
+
+// indexNow returns the log index that a read reflects.
+func indexNow(t *testing.T, c *client.Client, ns string) uint64 {
+	t.Helper()
+	index, err := strconv.ParseUint(must.Do(t, c, http.StatusOK, client.Get(c.NamespacePath(ns))).Header.Get("Floeberg-Index"), 10, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return index
+}
+
+// TestLoseAllMachines backs up a cluster, loses all its machines and restores it into new ones.
+// It restores a moment between two snapshots, with a table that was dropped later; the exact
+// index of the newer snapshot from the older one, where the checksums must match; and
+// everything in the archive. It also checks that invalid restores are refused.
+func TestLoseAllMachines(t *testing.T) {
+	t.Parallel()
+	needProcesses(t)
+	dir := t.TempDir()
+	key, store, warehouse := filepath.Join(dir, "key"), "file://"+filepath.Join(dir, "store"), "file://"+filepath.Join(dir, "warehouse")
+	if code, _, stderr := floeberg(t, "", "backup", "keygen", "--out", key); code != 0 {
+		t.Fatal(stderr)
+	}
+	options := func(nodes int, key string) cluster.Options {
+		return cluster.Options{Nodes: nodes, Warehouse: warehouse, Args: []string{
+			"--snapshot-store", store, "--snapshot-key", key, "--log-archive-interval", "1s",
+		}}
+	}
+	lost := start(t, options(3, key))
+	c := lost.Client()
+	addr := strings.Join(lost.URLs(), ",")
+	ns := must.Namespace(t, c)
+	kept, _ := must.Table(t, c, ns)
+	victim, _ := must.Table(t, c, ns)
+	var first, second listed
+	asJSON(t, &first, addr, "backup", "create")
+	early, _ := must.Table(t, c, ns)
+	moment := passedMoment(t, c, ns)
+	must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.TablePath(ns, victim)})
+	asJSON(t, &second, addr, "backup", "create")
+	late, made := must.Table(t, c, ns)
+	end := indexNow(t, c, ns)
+	archived(t, lost, end)
+	for _, n := range lost.Nodes {
+		if err := n.Kill9(); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.RemoveAll(n.Dir); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	// Restore the moment before the drop into three new machines.
+	s := start(t, options(3, key))
+	addr = strings.Join(s.URLs(), ",")
+	c = s.Client()
+	refuse := func(addr string, want string, args ...string) {
+		t.Helper()
+		code, _, stderr := floeberg(t, addr, append([]string{"backup", "restore", "--yes"}, args...)...)
+		if code != 1 || strings.Count(stderr, "floeberg:") != 1 || !strings.Contains(stderr, want) {
+			t.Errorf("%q: exit code %d, %s", args, code, stderr)
+		}
+	}
+	refuse(addr, first.ClusterID, "latest")
+	refuse(addr, "not a point that can be restored", "--cluster-id", first.ClusterID, "--to-index", fmt.Sprint(end+1000))
+	refuse(addr, "there is index ", "--cluster-id", first.ClusterID, "--to-time", "2001-01-01T00:00:00Z")
+	refuse(addr, "no such backup", "--cluster-id", first.ClusterID, "none")
+	refuse(addr, "no such file or directory", "--from", "file://"+filepath.Join(dir, "nowhere"))
+	for _, wrong := range [][]string{{"--to-time", "yesterday"}, {"--to-index", "0"}, {"--to-index", "1", "--to-time", "2026-01-01T00:00:00Z"}} {
+		if code, _, stderr := floeberg(t, addr, append([]string{"backup", "restore", "--yes"}, wrong...)...); code != 2 {
+			t.Errorf("%q: exit code %d, %s", wrong, code, stderr)
+		}
+	}
+	var got restored
+	asJSON(t, &got, addr, "backup", "restore", "--yes", "--cluster-id", first.ClusterID, "--to-time", moment.Format(time.RFC3339Nano))
+	if got.Status != "done" || got.Backup != first.ID || got.Index <= first.Index || got.Index >= second.Index || got.Tables != 3 || got.Checked != 3 || got.MissingCount != 0 {
+		t.Errorf("to %s: %+v", moment, got)
+	}
+	for i := range s.Nodes {
+		for name, want := range map[string]int{kept: http.StatusOK, victim: http.StatusOK, early: http.StatusOK, late: http.StatusNotFound} {
+			res, err := c.DoAt(patient(t), i, client.Get(c.TablePath(ns, name)))
+			if err != nil || res.Status != want {
+				t.Errorf("%s on node %d: want %d, %v, %s", name, i, want, err, res)
+			}
+		}
+	}
+	// The restored cluster accepts tables and makes backups, and refuses another restore.
+	must.Table(t, c, ns)
+	if err := s.Verify(patient(t)); err != nil {
+		t.Error(err)
+	}
+	var next listed
+	asJSON(t, &next, addr, "backup", "create")
+	if next.ClusterID == first.ClusterID {
+		t.Error("the new cluster has the lost cluster's id")
+	}
+	refuse(addr, "not empty", "--cluster-id", first.ClusterID)
+
+	// Restore a single machine from the older snapshot up to the index of the newer one.
+	one := start(t, options(1, key))
+	asJSON(t, &got, one.Nodes[0].URL, "backup", "restore", "--yes", first.ID, "--cluster-id", first.ClusterID, "--to-index", fmt.Sprint(second.Index))
+	if got.checksum() != second.StateChecksum || got.Entries != second.Index-first.Index {
+		t.Errorf("to the index of %s, %s: %+v, checksum %s", second.ID, second.StateChecksum, got, got.checksum())
+	}
+
+	// Restore the whole archive after a metadata file was lost, through a node that has no key
+	// at first.
+	if err := os.Remove(strings.TrimPrefix(made.MetadataLocation, "file://")); err != nil {
+		t.Fatal(err)
+	}
+	other := filepath.Join(dir, "other")
+	if code, _, stderr := floeberg(t, "", "backup", "keygen", "--out", other); code != 0 {
+		t.Fatal(stderr)
+	}
+	last := start(t, options(1, other))
+	refuse(last.Nodes[0].URL, "encrypted for other keys", "--cluster-id", first.ClusterID)
+	whole := start(t, cluster.Options{Nodes: 1, Warehouse: warehouse, Args: []string{
+		"--snapshot-store", "file://" + filepath.Join(dir, "a new store"), "--snapshot-key", key,
+	}})
+	asJSON(t, &got, whole.Nodes[0].URL, "backup", "restore", "newest", "--yes", "--from", store, "--cluster-id", first.ClusterID, "--to-index", "latest")
+	if got.Index < end || got.MissingCount != 1 || len(got.Missing) != 1 || got.Missing[0].Name != late {
+		t.Errorf("restoring everything up to %d: %+v", end, got)
+	}
+	must.Do(t, whole.Client(), http.StatusOK, client.Get(c.TablePath(ns, kept)))
+}
+
+// TestRestoreSurvivesItsNode stops the node that works on a restore. The command must continue
+// through another node.
+func TestRestoreSurvivesItsNode(t *testing.T) {
+	t.Parallel()
+	needProcesses(t)
+	dir := t.TempDir()
+	args := []string{"--snapshot-store", "file://" + filepath.Join(dir, "store")}
+	old := start(t, cluster.Options{Nodes: 1, Args: args})
+	c := old.Client()
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
+	var made listed
+	asJSON(t, &made, old.Nodes[0].URL, "backup", "create")
+	s := start(t, cluster.Options{Args: args})
+	ended := make(chan error, 1)
+	go func() {
+		code, _, stderr := floeberg(t, strings.Join(s.URLs(), ","), "backup", "restore", "--yes", "--cluster-id", made.ClusterID)
+		if code != 0 {
+			ended <- fmt.Errorf("exit code %d, %s", code, stderr)
+			return
+		}
+		ended <- nil
+	}()
+	// The command asked this node first. The restore may have reached any step.
+	if err := s.Nodes[0].Kill9(); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-ended; err != nil {
+		t.Fatal(err)
+	}
+	restoredCluster := s.Client()
+	await.Success(t, "the table", func() error {
+		return status(must.Send(t, restoredCluster, client.Get(c.TablePath(ns, name))), nil, http.StatusOK)
+	})
+}

@@ -1,0 +1,89 @@
+package cluster_test
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/must"
+	"github.com/floeberg/floeberg/test/servers/s3server"
+)
+
+// startOnS3 starts a cluster whose warehouse is in an object store.
+func startOnS3(t testing.TB) (*cluster.Cluster, *s3server.Server) {
+	t.Helper()
+	needProcesses(t)
+	store := s3server.Start(t)
+	store.CreateBucket(t, "lake")
+	return start(t, cluster.Options{
+		Warehouse: "s3://lake/warehouse",
+		S3:        &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
+	}), store
+}
+
+// TestStoreAway stops the object store. Changes that need the store are refused and not made, other
+// requests go on, and everything works again with the store.
+func TestStoreAway(t *testing.T) {
+	t.Parallel()
+	s, store := startOnS3(t)
+	c := s.Client()
+	ns := must.Namespace(t, c)
+	name, _ := must.Table(t, c, ns)
+	before := must.Append(t, c, ns, name)
+
+	store.Stop()
+	for i := range s.Nodes {
+		if got := must.Load(t, s.At(i), ns, name); got.MetadataLocation != before.MetadataLocation {
+			t.Errorf("without the store, node %d returns %s", i, got.MetadataLocation)
+		}
+	}
+	must.Namespace(t, c)
+	requirements, updates := before.Append("main", client.NewSnapshotID())
+	commit := client.CommitRequest(c, ns, name, requirements, updates)
+	commit.Key = client.NoKey
+	began := time.Now()
+	res := must.Do(t, c, http.StatusServiceUnavailable, commit)
+	t.Logf("a commit without the store was refused after %s", time.Since(began).Round(time.Millisecond))
+	if res.Header.Get("Retry-After") == "" || res.Error().Code != http.StatusServiceUnavailable {
+		t.Errorf("want Retry-After and an Iceberg error body, got %s %v", res, res.Header)
+	}
+
+	store.Restart(t)
+	after := must.TableOf(t, must.Do(t, c, http.StatusOK, commit))
+	if n := len(after.Metadata.Snapshots); n != 2 {
+		t.Errorf("with the store back the table has %d snapshots, want 2", n)
+	}
+}
+
+// TestLoadsNeedNoStore checks that loads on a follower send no request to the object store.
+func TestLoadsNeedNoStore(t *testing.T) {
+	t.Parallel()
+	const storeCalls = "floeberg_object_store_duration_seconds_count"
+	c := start(t, cluster.Options{})
+	at := c.At(c.Follower(t))
+	ns := must.Namespace(t, at)
+	name, _ := must.Table(t, at, ns)
+	must.Append(t, at, ns, name)
+	must.Load(t, at, ns, name)
+	// Each node checks the store once after its start. The check ends with the only deletion here.
+	for _, n := range c.Nodes {
+		await.True(t, n.ID+" to check the store", func() bool { return scrape(t, n).Sum(storeCalls, `operation="delete"`) > 0 })
+	}
+	calls := func() (sum float64) {
+		for _, n := range c.Nodes {
+			sum += scrape(t, n).Sum(storeCalls)
+		}
+		return sum
+	}
+	const loads = 200
+	before := calls()
+	for range loads {
+		must.Load(t, at, ns, name)
+	}
+	if after := calls(); after != before {
+		t.Errorf("%d loads made %v calls to the object store", loads, after-before)
+	}
+}

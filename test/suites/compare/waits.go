@@ -1,0 +1,246 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	api "github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/test/helpers/client"
+)
+
+const (
+	// manyTables is the size of the large transaction.
+	manyTables = 40
+	// writers is the number of clients of a busy table. They write for busyTimes the duration of other measurements.
+	writers, busyTimes = 16, 5
+)
+
+// storeWaits has the measurements in which the round trips to the store decide.
+type storeWaits struct {
+	putMs, manyPutsMs, oneTableMs, manyTablesMs float64 // medians
+	plain, rebased                              busyTable
+}
+
+// busyTable is the result of many writers that append to one table.
+type busyTable struct {
+	perSecond float64
+	// filesPerAppend counts metadata files.
+	filesPerAppend float64
+	// storeMs is the store's processor time for each append, also for the requests of the writers.
+	storeMs float64
+	// least and most are the numbers of appends of one writer.
+	least, most float64
+}
+
+// session is a namespace on a server.
+type session struct {
+	*client.Client
+	prefix string // of the catalog's paths
+	store  *distantStore
+}
+
+const waitsNamespace = "waits"
+
+func measureWaits(ctx context.Context, s *server, store *distantStore, duration time.Duration) (*storeWaits, error) {
+	configured, err := api.New(api.Options{Addresses: s.addresses, Key: s.key})
+	if err != nil {
+		return nil, err
+	}
+	defer configured.Close()
+	namespaces, err := configured.CatalogPath(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	c := &session{client.New(client.Options{URLs: s.addresses, Token: s.key}), strings.TrimSuffix(namespaces, "/namespaces"), store}
+	if _, err := c.post(ctx, "/namespaces", client.Object{"namespace": []string{waitsNamespace}}); err != nil {
+		return nil, err
+	}
+	var tables []string
+	for range manyTables + 2 {
+		tables = append(tables, client.NewName("t"))
+		if _, err := c.post(ctx, "/namespaces/"+waitsNamespace+"/tables", client.Object{"name": tables[len(tables)-1], "schema": client.Schema()}); err != nil {
+			return nil, err
+		}
+	}
+	w := &storeWaits{}
+	if w.putMs, err = medianMs(func() error { return barePuts(ctx, store, 1) }); err != nil {
+		return nil, err
+	}
+	if w.manyPutsMs, err = medianMs(func() error { return barePuts(ctx, store, manyTables) }); err != nil {
+		return nil, err
+	}
+	if w.oneTableMs, err = medianMs(func() error { return c.transaction(ctx, tables[:1]) }); err != nil {
+		return nil, err
+	}
+	if w.manyTablesMs, err = medianMs(func() error { return c.transaction(ctx, tables[:manyTables]) }); err != nil {
+		return nil, err
+	}
+	if w.plain, err = c.busy(ctx, tables[manyTables], false, busyTimes*duration); err != nil {
+		return nil, err
+	}
+	w.rebased, err = c.busy(ctx, tables[manyTables+1], s.program != rustbergProgram, busyTimes*duration)
+	return w, err
+}
+
+// barePuts writes files of the size of a new table's metadata, side by side.
+func barePuts(ctx context.Context, store *distantStore, files int) error {
+	var g errgroup.Group
+	for range files {
+		g.Go(func() error { return put(ctx, store.far, newWarehouse(), make([]byte, 2000)) })
+	}
+	return g.Wait()
+}
+
+func medianMs(do func() error) (float64, error) {
+	took := make([]time.Duration, 9)
+	for i := range took {
+		began := time.Now()
+		if err := do(); err != nil {
+			return 0, err
+		}
+		took[i] = time.Since(began)
+	}
+	slices.Sort(took)
+	return took[len(took)/2].Seconds() * 1000, nil
+}
+
+func (c *session) post(ctx context.Context, path string, body any) (*client.Response, error) {
+	res, err := c.Do(ctx, client.Request{Method: http.MethodPost, Path: c.prefix + path, Body: body, Key: client.NoKey})
+	if err == nil && res.Status >= http.StatusMultipleChoices {
+		err = fmt.Errorf("%s: %s", path, res)
+	}
+	return res, err
+}
+
+func (c *session) transaction(ctx context.Context, tables []string) error {
+	var changes []client.Object
+	for _, name := range tables {
+		changes = append(changes, client.Object{
+			"identifier":   client.Object{"namespace": []string{waitsNamespace}, "name": name},
+			"requirements": []client.Object{}, "updates": []client.Object{client.SetProperty("at", client.NewName("v"))},
+		})
+	}
+	_, err := c.post(ctx, "/transactions/commit", client.Object{"table-changes": changes})
+	return err
+}
+
+// busy lets writers append to a table without a pause, each through one node. It fails unless the table then has
+// exactly the acknowledged snapshots.
+func (c *session) busy(ctx context.Context, name string, rebase bool, duration time.Duration) (busyTable, error) {
+	path := c.prefix + "/namespaces/" + waitsNamespace + "/tables/" + name
+	appended := make([][]int64, writers)
+	storeBefore, err := c.store.processorSeconds()
+	if err != nil {
+		return busyTable{}, err
+	}
+	files, began := c.store.metadataFiles.Load(), time.Now()
+	lists := &lists{store: c.store}
+	var g errgroup.Group
+	for i := range appended {
+		g.Go(func() (err error) {
+			var t *client.Table // nil after a conflict
+			for time.Since(began) < duration && err == nil {
+				id := client.NewSnapshotID()
+				if t == nil {
+					t, err = c.tableOf(ctx, i, client.Get(path))
+				}
+				if err == nil && rebase {
+					err = lists.write(ctx, t, id)
+				}
+				if err != nil {
+					break
+				}
+				requirements, updates := t.Append("main", id)
+				if t, err = c.tableOf(ctx, i, client.Request{
+					Method: http.MethodPost, Path: path, Key: client.NoKey, Header: http.Header{"Floeberg-Rebase-Appends": {fmt.Sprint(rebase)}},
+					Body: client.Object{"requirements": requirements, "updates": updates},
+				}); t != nil {
+					appended[i] = append(appended[i], id)
+				}
+			}
+			return err
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return busyTable{}, err
+	}
+	took, all := time.Since(began), slices.Sorted(slices.Values(slices.Concat(appended...)))
+	storeAfter, err := c.store.processorSeconds()
+	if err != nil {
+		return busyTable{}, err
+	}
+	t, err := c.tableOf(ctx, 0, client.Get(path))
+	if err != nil {
+		return busyTable{}, err
+	}
+	kept := make(map[int64]bool)
+	for _, s := range t.Metadata.Snapshots {
+		kept[s.ID] = true
+	}
+	if len(t.Metadata.Snapshots) != len(all) || !slices.Equal(slices.Sorted(maps.Keys(kept)), all) {
+		return busyTable{}, fmt.Errorf("%d appends were acknowledged, and the table has %d snapshots, or other ones", len(all), len(t.Metadata.Snapshots))
+	}
+	slices.SortFunc(appended, func(a, b []int64) int { return len(a) - len(b) })
+	return busyTable{
+		perSecond: float64(len(all)) / took.Seconds(), filesPerAppend: float64(c.store.metadataFiles.Load()-files) / float64(len(all)),
+		storeMs: 1000 * (storeAfter - storeBefore) / float64(len(all)),
+		least:   float64(len(appended[0])), most: float64(len(appended[writers-1])),
+	}, nil
+}
+
+// tableOf sends a request to a writer's node. It returns no table after a conflict.
+func (c *session) tableOf(ctx context.Context, writer int, r client.Request) (*client.Table, error) {
+	res, err := c.DoAt(ctx, writer, r)
+	if err != nil || res.Status == http.StatusConflict {
+		return nil, err
+	}
+	return res.Table()
+}
+
+// lists writes the manifests and manifest lists that a rebase reads. It uses the store without the delay, because the
+// time of the clients is not what is measured.
+type lists struct {
+	store *distantStore
+	mu    sync.Mutex
+	head  *manifest.List // as last read
+}
+
+func (l *lists) write(ctx context.Context, t *client.Table, id int64) error {
+	list, err := l.current(ctx, &t.Metadata)
+	if err != nil {
+		return err
+	}
+	folder, sequence := t.Metadata.Location+"/metadata", t.Metadata.LastSequenceNumber+1
+	added := fmt.Sprintf("%s/%d-m0.avro", folder, id)
+	if err := put(ctx, l.store.near, added, manifest.Adding(fmt.Sprintf("%s/data/%d.parquet", t.Metadata.Location, id))); err != nil {
+		return err
+	}
+	return put(ctx, l.store.near, fmt.Sprintf("%s/snap-%d.avro", folder, id), list.Add(added, id, sequence, 0, 1000, false).File(list.Snapshot(), sequence, 0))
+}
+
+func (l *lists) current(ctx context.Context, m *client.Metadata) (*manifest.List, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case m.Current() == 0:
+		return manifest.NewList(2, -1), nil
+	case l.head != nil && l.head.Snapshot() == m.Current():
+		return l.head, nil
+	}
+	i := slices.IndexFunc(m.Snapshots, func(s client.Snapshot) bool { return s.ID == m.Current() })
+	body, err := get(ctx, l.store.near, m.Snapshots[i].ManifestList)
+	if err == nil {
+		l.head, err = manifest.ReadHead(bytes.NewReader(body), 2, m.Current())
+	}
+	return l.head, err
+}

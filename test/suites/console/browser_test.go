@@ -1,0 +1,284 @@
+package console_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/chromedp/cdproto/css"
+	"github.com/chromedp/cdproto/dom"
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+)
+
+// alias is a name for this machine in the browser. It trusts a plain HTTP page less under a name
+// than under a loopback address.
+const alias = "node.test"
+
+// browser is Chromium with one page. It reaches this machine only.
+//
+// Pages load, refresh themselves and leave while a test runs, so no step relies on timing. Each step waits for a
+// loaded page and for its element. An action ends when it has had its effect: the click has hit the element, and
+// the next page is loaded. A text that is shown only for a moment is recorded with watch.
+type browser struct {
+	t   *testing.T
+	ctx context.Context
+	// axe makes look check the pages with axe, which takes most of its time.
+	axe bool
+
+	mu sync.Mutex
+	// expected are texts of errors that belong to the test.
+	expected []string
+	errors   []string
+	// seen are the texts of watch that a page has shown.
+	seen []string
+}
+
+func newBrowser(t *testing.T, axe bool) *browser {
+	t.Helper()
+	skipIfShort(t)
+	path, err := exec.LookPath("chromium")
+	if err != nil {
+		t.Fatalf("not installed (run test/tools/chromium.sh): %v", err)
+	}
+	options := []chromedp.ExecAllocatorOption{chromedp.ExecPath(path), chromedp.WindowSize(1280, 900)}
+	for _, flag := range []string{"headless", "disable-gpu", "no-sandbox", "disable-quic", "no-first-run", "disable-background-networking"} {
+		options = append(options, chromedp.Flag(flag, true))
+	}
+	options = append(options, chromedp.Flag("host-resolver-rules", "MAP "+alias+" 127.0.0.1, MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"))
+	// Chromium would load the popups of its address bar while the first pages load, with a second of processor time.
+	options = append(options, chromedp.Flag("disable-features", "WebUIOmniboxPopup,WebUIOmniboxAimPopup"))
+	ctx, stop := chromedp.NewExecAllocator(t.Context(), options...)
+	t.Cleanup(stop)
+	ctx, closePage := chromedp.NewContext(ctx)
+	t.Cleanup(closePage)
+	b := &browser{t: t, ctx: ctx, axe: axe}
+	chromedp.ListenTarget(ctx, b.listen)
+	// The browser lives as long as the context of its first action. No step needs the inspectors that
+	// chromedp enables, and they slow each page down.
+	if err := chromedp.Run(ctx, log.Enable(), runtime.AddBinding("reportSeen"), css.Disable(), dom.Disable(), network.Disable()); err != nil {
+		t.Fatalf("starting %s: %v", path, err)
+	}
+	b.do("remove the limits of time", chromedp.ActionFunc(func(ctx context.Context) error {
+		_, err := page.AddScriptToEvaluateOnNewDocument(noTimeouts).Do(ctx)
+		return err
+	}))
+	return b
+}
+
+// noTimeouts lets the requests of a page take any time. On a busy machine, a page that refreshes itself would otherwise
+// leave for another node in the middle of a test.
+const noTimeouts = `AbortSignal.timeout = () => new AbortController().signal`
+
+// forbiddenWarnings are the sources of warnings that count as errors. Other warnings depend on the speed of the
+// machine and on the version of Chromium.
+var forbiddenWarnings = []log.Source{log.SourceSecurity, log.SourceNetwork, log.SourceJavascript, log.SourceRendering}
+
+// listen records the errors in the browser's console, and the reports of watch.
+func (b *browser) listen(event any) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	text := ""
+	switch e := event.(type) {
+	case *runtime.EventBindingCalled:
+		b.seen = append(b.seen, e.Payload)
+	case *runtime.EventExceptionThrown:
+		text = e.ExceptionDetails.Error()
+	case *runtime.EventConsoleAPICalled:
+		if e.Type == runtime.APITypeError || e.Type == runtime.APITypeWarning {
+			text = fmt.Sprint("console: ", e.Args)
+		}
+	case *log.EventEntryAdded:
+		if e.Entry.Level == log.LevelError || e.Entry.Level == log.LevelWarning && slices.Contains(forbiddenWarnings, e.Entry.Source) {
+			text = fmt.Sprintf("%s: %s %s", e.Entry.Source, e.Entry.Text, e.Entry.URL)
+		}
+	}
+	if text != "" {
+		b.errors = append(b.errors, text)
+	}
+}
+
+// expect allows errors with a text.
+func (b *browser) expect(text string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.expected = append(b.expected, text)
+}
+
+// checkErrors fails the test if the browser showed an error that was not expected.
+func (b *browser) checkErrors() {
+	b.t.Helper()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+next:
+	for _, text := range b.errors {
+		for _, expected := range b.expected {
+			if strings.Contains(text, expected) {
+				continue next
+			}
+		}
+		b.t.Errorf("the browser shows an error: %s", text)
+	}
+}
+
+// do runs actions that don't depend on the elements of a page. The queries of chromedp do, and they
+// fail if the page is loading: use await.
+func (b *browser) do(what string, actions ...chromedp.Action) {
+	b.t.Helper()
+	ctx, cancel := context.WithTimeout(b.ctx, await.Patience)
+	defer cancel()
+	if err := chromedp.Run(ctx, actions...); err != nil {
+		b.t.Fatalf("%s: %v", what, err)
+	}
+}
+
+// inLoadedPage runs the body of a function if the page is loaded and painted. Before the first paint,
+// Chromium drops clicks. find takes a CSS selector, or an XPath that begins with a slash.
+const inLoadedPage = `(() => {
+	if (document.left) throw "the browser still shows " + location.href;
+	if (document.readyState !== "complete" || !performance.getEntriesByType("paint").length) throw "the page is loading";
+	const shown = () => location.href + "\n" + document.body.innerText;
+	const find = (selector) => {
+		const e = selector[0] === "/" ? document.evaluate(selector, document).iterateNext() : document.querySelector(selector);
+		if (!e?.checkVisibility()) throw shown();
+		return e;
+	};
+	%s
+})()`
+
+// await runs the body of a function in the loaded page until it throws nothing. It must not leave the page.
+func (b *browser) await(what, body string, result any) {
+	b.t.Helper()
+	ctx, cancel := context.WithTimeout(b.ctx, await.Patience)
+	defer cancel()
+	script := chromedp.Evaluate(fmt.Sprintf(inLoadedPage, body), result, func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) })
+	if err := await.Check(ctx, what, func(ctx context.Context) error { return chromedp.Run(ctx, script) }); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
+// leave runs an action that leads to another page, and waits until that page is loaded.
+func (b *browser) leave(what string, action chromedp.Action) {
+	b.t.Helper()
+	b.do(what, chromedp.Evaluate("document.left = true", nil), action)
+	b.await("the page after: "+what, "", nil)
+}
+
+func (b *browser) open(url string) {
+	b.t.Helper()
+	b.leave("open "+url, chromedp.ActionFunc(func(ctx context.Context) error {
+		_, _, refusal, _, err := page.Navigate(url).Do(ctx)
+		if refusal != "" {
+			return errors.New(refusal)
+		}
+		return err
+	}))
+}
+
+// back goes to the previous page, which may be an error page of the browser.
+func (b *browser) back() {
+	b.t.Helper()
+	b.leave("go back", chromedp.ActionFunc(func(ctx context.Context) error {
+		current, entries, err := page.GetNavigationHistory().Do(ctx)
+		if err != nil {
+			return err
+		}
+		return page.NavigateToHistoryEntry(entries[current-1].ID).Do(ctx)
+	}))
+}
+
+// read waits until the page shows a text.
+func (b *browser) read(text string) {
+	b.t.Helper()
+	b.await(fmt.Sprintf("the page to show %q", text), fmt.Sprintf(`if (!shown().includes(%q)) throw shown()`, text), nil)
+}
+
+// watch begins to look for a text that the page will show only for a moment, which read could miss. It returns
+// a function that waits until the page has shown it.
+func (b *browser) watch(text string) (awaitShown func()) {
+	b.t.Helper()
+	b.await("the page", fmt.Sprintf(`new MutationObserver(() => shown().includes(%[1]q) && reportSeen(%[1]q))
+		.observe(document.body, {subtree: true, childList: true, characterData: true, attributes: true})`, text), nil)
+	return func() {
+		b.t.Helper()
+		await.True(b.t, fmt.Sprintf("the page to show %q", text), func() bool {
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			return slices.Contains(b.seen, text)
+		})
+	}
+}
+
+// textOf returns the text of an element.
+func (b *browser) textOf(selector string) (text string) {
+	b.t.Helper()
+	b.await(selector, fmt.Sprintf(`return find(%q).innerText`, selector), &text)
+	return text
+}
+
+// fill pastes a value into a field, which is faster than to type it.
+func (b *browser) fill(selector, value string) {
+	b.t.Helper()
+	b.await(selector, fmt.Sprintf(`find(%q).value = %q`, selector, value), nil)
+}
+
+// aim scrolls to an element and returns its middle. The page may refresh itself before the click comes, so a
+// click on another element is cancelled.
+const aim = `const e = find(%q);
+	e.scrollIntoView({block: "nearest", inline: "nearest"});
+	const box = e.getClientRects()[0], x = box.x + box.width / 2, y = box.y + box.height / 2;
+	if (!e.contains(document.elementFromPoint(x, y))) throw "another element covers it";
+	document.missed = true;
+	document.onclick = (click) => {
+		if (!e.contains(click.target)) return click.preventDefault();
+		Object.assign(document, {missed: false, left: %t, onclick: null});
+	};
+	return {x, y}`
+
+// hit clicks with the mouse until the element has got one click. If the element leads to another page, hit
+// waits until that page is loaded.
+func (b *browser) hit(selector string, leaves bool) {
+	b.t.Helper()
+	await.True(b.t, "a click to hit "+selector, func() bool {
+		var at struct{ X, Y float64 }
+		b.await(selector, fmt.Sprintf(aim, selector, leaves), &at)
+		b.do("click on "+selector, chromedp.MouseClickXY(at.X, at.Y))
+		missed := false
+		b.await("the page after a click on "+selector, `return document.missed === true`, &missed)
+		return !missed
+	})
+}
+
+// click clicks on an element that does not lead to another page.
+func (b *browser) click(selector string) {
+	b.t.Helper()
+	b.hit(selector, false)
+}
+
+// followElement clicks on an element that leads to another page.
+func (b *browser) followElement(selector string) {
+	b.t.Helper()
+	b.hit(selector, true)
+}
+
+// follow clicks on the link or button with a text.
+func (b *browser) follow(text string) {
+	b.t.Helper()
+	b.followElement(fmt.Sprintf(`//*[self::a or self::button][normalize-space()=%q]`, text))
+}
+
+func (b *browser) signIn(key string) {
+	b.t.Helper()
+	b.fill("#key", key)
+	b.follow("Sign in")
+}

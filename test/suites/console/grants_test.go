@@ -1,0 +1,44 @@
+package console_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/must"
+)
+
+// TestConsoleGrants makes an owner, who then gives and revokes a grant.
+func TestConsoleGrants(t *testing.T) {
+	t.Parallel()
+	c := start(t, cluster.Options{Nodes: 1})
+	all := c.Client()
+	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "fleet"))
+	must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, "fleet", "ships"))
+	owner := newKey(t, all, "olga", "captains")
+	b := newBrowser(t, long.Size(false, true))
+	b.open(c.Nodes[0].URL + "/ui/catalog?in=fleet")
+	b.signIn(cluster.Key)
+	b.follow("Access")
+	b.fill("#level", "own")
+	b.fill("#holder", "group:captains")
+	b.follow("Grant")
+	b.read("member of captains")
+	b.look("namespace-access")
+
+	b.follow("Sign out")
+	b.signIn(owner)
+	b.follow("fleet")
+	b.follow("ships")
+	b.follow("Access")
+	b.fill("#holder", "user:cert:cn:pilot")
+	b.follow("Grant")
+	b.read("grant read on this table")
+	b.look("owner-access")
+	b.follow("Revoke")
+	b.follow("Revoke grant")
+	b.read("The grant was revoked.")
+	b.checkErrors()
+}

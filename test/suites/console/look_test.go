@@ -1,0 +1,132 @@
+package console_test
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
+
+	"github.com/floeberg/floeberg/test/helpers/process"
+)
+
+var (
+	screens = flag.String("screens", "", "folder for pictures of all pages")
+	// FLOEBERG_TEST_LONG=1 go test ./test/suites/console -run TestConsoleWithManyTables -picture "$PWD/docs/console.png"
+	readmePicture = flag.String("picture", "", "file for the README's picture")
+)
+
+// axeVersion is also in axe/package.json.
+const axeVersion = "4.10.3"
+
+// runAxe returns the faults that axe-core finds, and ids that are not unique.
+const runAxe = `const twice = [...document.querySelectorAll('[id]')].filter((e) => document.getElementById(e.id) !== e).map((e) => 'the id ' + e.id + ' is not unique');
+	return axe.run({preload: false, resultTypes: ['violations'], %s}).then(({violations}) =>
+		[...twice, ...violations.map((v) => v.id + ': ' + v.nodes[0].html + ' ' + v.nodes[0].failureSummary)])`
+
+// axeOptions select the rules for a screen and a theme. Only the colours depend on the theme, and only the layout on the screen.
+var axeOptions = map[string]string{
+	"desktop light": `iframes: false`, // all default rules
+	"desktop dark":  `runOnly: ['color-contrast', 'link-in-text-block']`,
+	"phone dark":    `runOnly: ['scrollable-region-focusable', 'button-name', 'link-name']`,
+}
+
+// measure returns the bytes of a page and its files without compression, and the milliseconds until
+// the node had begun to answer, the browser had painted, and the answer was complete.
+const measure = `return (async () => {
+	const files = [...document.querySelectorAll('link, script, img')].map((e) => e.href ?? e.src);
+	const sizes = [...new Set(files)].map(async (file) => (await (await fetch(file)).blob()).size);
+	const {responseStart: answered, responseEnd: complete} = performance.getEntriesByType('navigation')[0];
+	const painted = performance.getEntriesByType('paint').at(-1).startTime;
+	const bytes = (await Promise.all(sizes)).reduce((a, b) => a + b, new Blob([document.documentElement.outerHTML]).size);
+	return {bytes, answered, complete, painted};
+})()`
+
+// hidden returns the buttons in tables that people see only after scrolling sideways.
+const hidden = `return [...document.querySelectorAll('td :is(a.button, button)')].filter((e) => e.getBoundingClientRect().right > innerWidth).map((e) => e.outerHTML)`
+
+// cutWords returns the words in lists, the header and the tree that are cut at the end of a line, although they are no longer than usual names.
+const cutWords = `const cut = [], texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), range = document.createRange();
+	while (texts.nextNode()) {
+		const text = texts.currentNode;
+		if (!text.parentElement.closest('tbody, .user, .tree') || text.parentElement.closest('code, #schemas')) continue;
+		for (const {0: word, index} of text.data.matchAll(/[^\s-]+/g)) {
+			range.setStart(text, index);
+			range.setEnd(text, index + word.length);
+			if (/^[\w.]{1,32}$/.test(word) && new Set([...range.getClientRects()].map((box) => box.top)).size > 1) cut.push(word);
+		}
+	}
+	return cut`
+
+// cutNames returns the names in the header and the tree that are not wholly visible.
+const cutNames = `return [...document.querySelectorAll('.user bdi, .tree bdi')].filter((e) => e.scrollWidth > e.clientWidth).map((e) => e.textContent)`
+
+// look checks that a page is small, fits on a phone and, with axe, suits screen readers. It takes pictures of the page
+// if a folder is given for them.
+func (b *browser) look(name string) {
+	b.t.Helper()
+	var faults []string
+	if b.axe {
+		axe, err := os.ReadFile(process.Tool(b.t, "axe.sh", "axe-"+axeVersion, "axe.min.js"))
+		if err != nil {
+			b.t.Fatal(err)
+		}
+		b.do("load axe", chromedp.Evaluate(string(axe)+";0", nil))
+	}
+	var page struct {
+		Bytes                       int
+		Answered, Painted, Complete float64
+	}
+	b.await("the size of the page", measure, &page)
+	b.t.Logf("%s: %d bytes, answered after %.0f ms, painted after %.0f ms, complete after %.0f ms", name, page.Bytes, page.Answered, page.Painted, page.Complete)
+	if page.Bytes > 100_000 {
+		b.t.Errorf("%s has %d bytes, want at most 100,000", name, page.Bytes)
+	}
+	for _, screen := range []struct {
+		name          string
+		width, height int64
+	}{{"phone", 375, 700}, {"desktop", 1280, 900}} {
+		tooWide := false
+		b.do("resize the page", chromedp.EmulateViewport(screen.width, screen.height))
+		b.await("the width of the page", `return document.documentElement.scrollWidth > innerWidth`, &tooWide)
+		if tooWide {
+			b.t.Errorf("%s is too wide for a %s", name, screen.name)
+		}
+		b.await("the buttons outside of the screen", hidden, &faults)
+		if len(faults) > 0 {
+			b.t.Errorf("%s hides buttons on a %s: %q", name, screen.name, faults)
+		}
+		b.await("the words that are cut", cutWords, &faults)
+		if len(faults) > 0 {
+			b.t.Errorf("%s cuts words on a %s: %q", name, screen.name, faults)
+		}
+		b.await("the names that are cut", cutNames, &faults)
+		if len(faults) > 0 {
+			b.t.Errorf("%s cuts names on a %s: %q", name, screen.name, faults)
+		}
+		for _, scheme := range []string{"dark", "light"} {
+			b.do("change the theme", emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}))
+			if options := axeOptions[screen.name+" "+scheme]; b.axe && options != "" {
+				b.await("the result of axe", fmt.Sprintf(runAxe, options), &faults)
+				if len(faults) > 0 {
+					b.t.Errorf("axe reports on %s (%s, %s):\n%s", name, screen.name, scheme, strings.Join(faults, "\n"))
+				}
+			}
+			if *screens != "" {
+				b.savePicture(filepath.Join(*screens, name+"-"+screen.name+"-"+scheme+".png"))
+			}
+		}
+	}
+}
+
+func (b *browser) savePicture(file string) {
+	b.t.Helper()
+	var picture []byte
+	b.do("take a picture", chromedp.FullScreenshot(&picture, 100))
+	if err := os.WriteFile(file, picture, 0o600); err != nil {
+		b.t.Fatal(err)
+	}
+}

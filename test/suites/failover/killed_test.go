@@ -1,0 +1,41 @@
+package failover
+
+import (
+	"flag"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/load"
+	"github.com/floeberg/floeberg/test/helpers/trial"
+)
+
+var kills = flag.Int("kills", 8, "how often the leader is killed")
+
+// TestLeaderKilled kills the leader again and again while clients commit, load, create and drop
+// through all nodes. A client retries with the next node and the same Idempotency-Key, and only
+// if a connection is refused or breaks. No request may fail, and a consumer of the feed gets each change once.
+func TestLeaderKilled(t *testing.T) {
+	parallel(t)
+	killLeader(t)
+}
+
+func BenchmarkLimitLeaderKilled(b *testing.B) { trial.LimitGaps(b, killLeader) }
+
+func killLeader(t testing.TB) load.Gaps {
+	c, tr := trial.Start(t, cluster.Options{})
+	verifyFeed := tr.Follow()
+	for range *kills {
+		// Wait for the last node that was killed: the cluster needs a majority.
+		must(t, c.AwaitReady(trial.Context(t)))
+		victim := c.Nodes[c.MustLeader(t)]
+		tr.Inject(victim.Kill9)
+		tr.AwaitProgress()
+		must(t, victim.Start())
+	}
+	tr.Verify(trial.NoFailure)
+	verifyFeed()
+	if tr.Load.Report().Repeated == 0 {
+		t.Error("no kill interrupted a change")
+	}
+	return tr.Gaps()
+}

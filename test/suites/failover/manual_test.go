@@ -1,0 +1,246 @@
+package failover
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/load"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	check "github.com/floeberg/floeberg/test/helpers/must"
+	"github.com/floeberg/floeberg/test/helpers/trial"
+)
+
+// manual are the arguments of this program. The first two releases don't know them.
+var manual = []string{"--upgrade", "manual"}
+
+// TestManualUpgrade upgrades all nodes of each release with --upgrade manual, goes back to the release in the same
+// folders, upgrades again and finishes. Each program reads what the other one has written, and no request fails.
+func TestManualUpgrade(t *testing.T) {
+	parallel(t)
+	for _, release := range cluster.Releases {
+		t.Run(release.Number, func(t *testing.T) {
+			if release.Number != cluster.LastRelease.Number {
+				long.Only(t)
+			}
+			t.Parallel()
+			goBackAndFinish(t, release)
+		})
+	}
+}
+
+func goBackAndFinish(t *testing.T, release cluster.Release) {
+	released := release.Program(t)
+	_, err := cluster.Binary() // so that no node waits for it
+	must(t, err)
+	c := cluster.Start(t, cluster.Options{Program: released, Args: []string{
+		"--snapshot-store", "file://" + t.TempDir(), "--log-archive-interval", "1s",
+		"--raft-snapshot-threshold", "50", "--raft-snapshot-interval", "1s",
+	}})
+	tr := trial.New(t, c, c.Client(), load.Options{})
+	tr.Go(c.Client(), trial.Workers/2)
+	metrics, err := c.Nodes[0].Metrics(t.Context())
+	must(t, err)
+	old := metrics["floeberg_newest_command_version"]
+	awaitVersion(t, c, old)
+	var written []func() // each checks what one program has written
+	useAndCheck := func() {
+		t.Helper()
+		written = append(written, useFeatures(t, c))
+		for _, again := range written {
+			again()
+		}
+		awaitVersion(t, c, old)
+	}
+	installOnAll := func(program string, args ...string) {
+		t.Helper()
+		leader := c.MustLeader(t)
+		for _, i := range []int{(leader + 1) % 3, (leader + 2) % 3} {
+			must(t, c.Nodes[i].Term(await.Patience))
+			startWith(t, c, i, program, args...)
+		}
+		tr.Inject(func() error { return c.Nodes[leader].Term(await.Patience) })
+		startWith(t, c, leader, program, args...)
+	}
+
+	installOnAll("", manual...)
+	older := release.Version < command.NewestVersion
+	if older {
+		awaitWarning(t, c, `waits for "floeberg cluster upgrade finish", because --upgrade is manual on n1, n2, n3`)
+	}
+	useAndCheck()
+	if release.Number == cluster.FirstRelease.Number {
+		refused := check.Send(t, c.Client(), client.Request{
+			Method: http.MethodPatch, Path: "/management/v1/labels?namespace=a&table=b", Body: client.Object{"labels": client.Object{"pii": "yes"}},
+		})
+		if refused.Status != http.StatusServiceUnavailable || !strings.Contains(string(refused.Body), "floeberg cluster upgrade finish") {
+			t.Errorf("labels before the upgrade is finished: %s", refused)
+		}
+	}
+
+	// The first release does not know the journal, which only a clean stop empties.
+	killed := c.Follower(t)
+	tr.Inject(c.Nodes[killed].Kill9)
+	if release.Number == cluster.FirstRelease.Number {
+		wantRefusal(t, c.Nodes[killed], released, "format 2")
+	} else {
+		startWith(t, c, killed, released)
+		tr.Inject(c.Nodes[killed].Kill9)
+	}
+	startWith(t, c, killed, "", manual...)
+
+	installOnAll(released)
+	useAndCheck()
+	must(t, c.Verify(trial.Context(t)))
+	installOnAll("", manual...)
+	useAndCheck()
+
+	for range 2 {
+		if said := run(t, c, "cluster", "upgrade", "finish"); !strings.Contains(said, fmt.Sprint("command version ", command.NewestVersion)) {
+			t.Errorf("cluster upgrade finish: %s", said)
+		}
+	}
+	awaitVersion(t, c, float64(command.NewestVersion))
+	tr.Verify(trial.NoFailure)
+	for _, again := range written {
+		again()
+	}
+	// The first two releases have written the records without a verb of their own.
+	listed := run(t, c, "audit", "list", "--principal", "bootstrap", "--action", "ManageKeys", "--changes")
+	if strings.Contains(listed, " ManageKeys ") != (release.Version <= cluster.SecondRelease.Version) || !strings.Contains(listed, " CreateKey ") {
+		t.Errorf("the changes of keys by both programs:\n%s", listed)
+	}
+	await.Success(t, "the finish in an audit log", func() error {
+		for _, n := range c.Nodes {
+			if log, _ := os.ReadFile(filepath.Join(n.Dir, "audit", "audit.jsonl")); strings.Contains(string(log), `"action":"ManageCluster"`) {
+				return nil
+			}
+		}
+		return errors.New("no node has a record")
+	})
+	back := c.Follower(t)
+	must(t, c.Nodes[back].Term(await.Patience))
+	if older {
+		wantRefusal(t, c.Nodes[back], released, fmt.Sprint("version ", command.NewestVersion))
+	} else {
+		startWith(t, c, back, released)
+	}
+}
+
+// TestManualUpgradeBesideARelease has one node with --upgrade manual, and a leader of the second release, which knows
+// nothing of that setting. The leader does not raise the version of the first release, also while that node is down.
+func TestManualUpgradeBesideARelease(t *testing.T) {
+	long.Only(t)
+	parallel(t)
+	c := cluster.Start(t, cluster.Options{Program: cluster.FirstRelease.Program(t)})
+	must(t, c.Nodes[2].Term(await.Patience))
+	startWith(t, c, 2, "", manual...)
+	for i := range 2 {
+		must(t, c.Nodes[i].Term(await.Patience))
+		startWith(t, c, i, cluster.SecondRelease.Program(t))
+	}
+	run(t, c, "cluster", "transfer", "n1")
+	const held = "n3 knows command versions up to 1"
+	awaitWarning(t, c, held)
+	refused := check.Send(t, c.At(2), client.Request{Method: http.MethodPost, Path: "/management/v1/cluster/upgrade/finish"})
+	if refused.Status != http.StatusConflict || !strings.Contains(string(refused.Body), "n1 knows command versions up to 2: upgrade it; n2 knows") {
+		t.Errorf("finish beside two nodes of the release: %s", refused)
+	}
+	auditBesideARelease(t, c.At(0), c.At(2))
+	must(t, c.Verify(trial.Context(t)))
+	must(t, c.Nodes[2].Kill9())
+	// The reason of the next leader is not from before the kill.
+	run(t, c, "cluster", "transfer", "n2")
+	awaitWarning(t, c, held)
+	must(t, uses(t.Context(), c, 1, 1))
+}
+
+// useFeatures writes records of many kinds, and returns a function that checks them.
+func useFeatures(t *testing.T, c *cluster.Cluster) (checkAll func()) {
+	t.Helper()
+	all := c.Client()
+	ns := check.Namespace(t, all)
+	table, _ := check.Table(t, all, ns)
+	snapshot := check.Append(t, all, ns, table).Metadata.Current()
+	purged, last := check.Table(t, all, ns)
+	check.Do(t, all, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: all.TablePath(ns, purged) + "?purgeRequested=true"})
+	var key, revoked, backup struct{ ID, Key string }
+	must(t, json.Unmarshal([]byte(run(t, c, "key", "create", ns, "--group", "reader", "--output", "json")), &key))
+	must(t, json.Unmarshal([]byte(run(t, c, "key", "create", ns+"-revoked", "--group", "reader", "--output", "json")), &revoked))
+	run(t, c, "key", "revoke", revoked.ID, "--yes")
+	must(t, json.Unmarshal([]byte(run(t, c, "backup", "create", "--output", "json")), &backup))
+	return func() {
+		t.Helper()
+		reader := all.With(func(o *client.Options) { o.Token = key.Key })
+		if got := check.Load(t, reader, ns, table).Metadata.Current(); got != snapshot {
+			t.Errorf("%s.%s has snapshot %d, not %d", ns, table, got, snapshot)
+		}
+		check.Do(t, all.With(func(o *client.Options) { o.Token = revoked.Key }), http.StatusUnauthorized, client.Get(all.TablePath(ns, table)))
+		check.Do(t, all, http.StatusNotFound, client.Get(all.TablePath(ns, purged)))
+		await.True(t, "the purge", func() bool {
+			_, err := os.Stat(strings.TrimPrefix(last.MetadataLocation, "file://"))
+			return errors.Is(err, fs.ErrNotExist)
+		})
+		run(t, c, "backup", "verify", backup.ID)
+		run(t, c, "audit", "verify")
+	}
+}
+
+// startWith starts a stopped node with a program; "" is the program under test.
+func startWith(t *testing.T, c *cluster.Cluster, i int, program string, args ...string) {
+	t.Helper()
+	c.Nodes[i].Program, c.Nodes[i].Args = program, args
+	must(t, c.Nodes[i].Start())
+	must(t, c.AwaitReady(trial.Context(t)))
+}
+
+// wantRefusal checks that a release refuses the folder of a stopped node.
+func wantRefusal(t *testing.T, n *cluster.Node, released, reason string) {
+	t.Helper()
+	n.Program, n.Args = released, nil
+	must(t, n.Start())
+	code, err := n.Exit(trial.Context(t))
+	must(t, err)
+	if said := n.Log(1); code != 1 || !strings.Contains(said, reason) {
+		t.Errorf("the release in the folder of %s: exit code %d, %q; want a refusal with %q", n.ID, code, said, reason)
+	}
+}
+
+func awaitWarning(t *testing.T, c *cluster.Cluster, text string) {
+	t.Helper()
+	await.Success(t, "a warning in the cluster's status", func() error {
+		var status struct{ Warnings []string }
+		must(t, check.Do(t, c.At(0), http.StatusOK, client.Get("/management/v1/cluster")).Decode(&status))
+		if all := strings.Join(status.Warnings, "\n"); !strings.Contains(all, text) {
+			return fmt.Errorf("no %q in %q", text, all)
+		}
+		return nil
+	})
+}
+
+// run runs a command of the program under test against the cluster, and returns its output.
+func run(t *testing.T, c *cluster.Cluster, args ...string) string {
+	t.Helper()
+	program, err := cluster.Binary()
+	must(t, err)
+	cmd := exec.CommandContext(trial.Context(t), program, args...)
+	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+strings.Join(c.URLs(), ","), "FLOEBERG_KEY="+cluster.Key)
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%v: %v: %s", args, err, &stderr)
+	}
+	return string(out)
+}

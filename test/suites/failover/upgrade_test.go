@@ -1,0 +1,131 @@
+package failover
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/load"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/trial"
+)
+
+// TestRollingUpgrade upgrades from the later releases to this program, and from this program to the next release.
+func TestRollingUpgrade(t *testing.T) {
+	parallel(t)
+	for _, release := range cluster.Releases[1:] {
+		t.Run("from "+release.Number, func(t *testing.T) {
+			if release.Number != cluster.LastRelease.Number {
+				long.Only(t)
+			}
+			t.Parallel()
+			upgrade(t, release.Program(t), "", float64(command.NewestVersion))
+		})
+	}
+	t.Run("to the next release", func(t *testing.T) {
+		t.Parallel()
+		upgradeToNext(t)
+	})
+}
+
+func BenchmarkLimitRollingUpgrade(b *testing.B) { trial.LimitGaps(b, upgradeToNext) }
+
+func upgradeToNext(t testing.TB) load.Gaps {
+	next, err := cluster.NextBinary()
+	must(t, err)
+	return upgrade(t, "", next, float64(command.NewestVersion+1))
+}
+
+// upgrade installs a newer program on one node after the other, under load; "" is the program under
+// test. The newer program writes log entries of the raised command version, but only after all nodes
+// run it. Until then nodes can go back, and one does. No request may fail. The change feed
+// works once the version is raised. Afterwards the older program refuses to start, unless it knows that version.
+func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
+	_, err := cluster.Binary() // so that no node waits for it
+	must(t, err)
+	c, tr := trial.Start(t, cluster.Options{Program: older})
+	metrics, err := c.Nodes[0].Metrics(t.Context())
+	must(t, err)
+	old := metrics["floeberg_newest_command_version"]
+	install := func(i int, program string) {
+		t.Helper()
+		n := c.Nodes[i]
+		tr.Inject(func() error { return n.Term(await.Patience) })
+		tr.AwaitProgress()
+		n.Program = program
+		must(t, n.Start())
+		must(t, c.AwaitReady(trial.Context(t)))
+	}
+	// The leader last, as one does it.
+	last := c.MustLeader(t)
+	order := []int{(last + 1) % 3, (last + 2) % 3, last}
+	install(order[0], newer)
+	install(order[0], older)
+	for _, i := range order[:2] {
+		install(i, newer)
+		tr.AwaitProgress()
+		for i := range c.Nodes {
+			must(t, uses(t.Context(), c, i, old))
+		}
+	}
+	if old < float64(command.HistoryVersion) {
+		res, err := c.At(order[0]).Do(trial.Context(t), client.Get("/v1/config?warehouse=default@0s"))
+		if must(t, err); !strings.Contains(res.Error().Message, "History needs this release on all nodes") {
+			t.Errorf("the past, before the last node is upgraded: %s", res)
+		}
+	}
+	install(last, newer)
+	awaitVersion(t, c, raised)
+	verifyFeed := tr.Follow()
+	// Entries of the new version, across another election.
+	install(c.MustLeader(t), newer)
+	if old == raised {
+		install(c.Follower(t), older)
+	}
+	tr.Verify(trial.NoFailure)
+	verifyFeed()
+	if old == raised {
+		return tr.Gaps()
+	}
+
+	back := c.Nodes[c.Follower(t)]
+	must(t, back.Term(await.Patience))
+	back.Program = older
+	must(t, back.Start())
+	code, err := back.Exit(trial.Context(t))
+	must(t, err)
+	said := back.Log(1)
+	if code != 1 || !strings.HasPrefix(said, "floeberg: ") ||
+		!strings.Contains(said, fmt.Sprintf("version %v", raised)) || !strings.Contains(said, fmt.Sprintf("up to %v", old)) {
+		t.Errorf("the old program with the new data folder: exit code %d, %q", code, said)
+	}
+	back.Program = newer
+	must(t, back.Start())
+	must(t, c.AwaitReady(trial.Context(t)))
+	return tr.Gaps()
+}
+
+// awaitVersion waits until every node applies commands of a version.
+func awaitVersion(t testing.TB, c *cluster.Cluster, version float64) {
+	t.Helper()
+	for i := range c.Nodes {
+		await.Success(t, "every node to use the new command version", func() error { return uses(t.Context(), c, i, version) })
+	}
+}
+
+// uses returns nil if node i applies commands of this version.
+func uses(ctx context.Context, c *cluster.Cluster, i int, version float64) error {
+	m, err := c.Nodes[i].Metrics(ctx)
+	if err != nil {
+		return err
+	}
+	if got := m["floeberg_command_version"]; got != version {
+		return fmt.Errorf("%s uses command version %v, not %v", c.Nodes[i].ID, got, version)
+	}
+	return nil
+}

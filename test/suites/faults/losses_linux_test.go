@@ -1,0 +1,198 @@
+package faults
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/damage"
+	"github.com/floeberg/floeberg/test/helpers/disk"
+	"github.com/floeberg/floeberg/test/helpers/load"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/trial"
+)
+
+// TestLosses is the table of losses for files that hang; test/suites/losses has the other kinds. Each file of a running node
+// hangs in turn, under load. The node goes on serving, or is not ready and names the disk. The others go on if they
+// are a majority, and nothing is lost.
+func TestLosses(t *testing.T) {
+	parallel(t)
+	var table damage.Table
+	t.Cleanup(func() { t.Log(&table) })
+	for _, age := range []string{"young", "old"} {
+		for _, others := range []string{"behind", "current", "down"} {
+			for _, role := range []string{"leader", "follower"} {
+				column := others + "," + role
+				if !*damage.All && age+"/"+column != "old/current,leader" {
+					continue
+				}
+				t.Run(age+"/"+column, func(t *testing.T) {
+					t.Parallel()
+					h := startHangingFiles(t, age == "old", role == "leader", others)
+					for _, pattern := range h.patterns(t) {
+						name, outcome := strings.ReplaceAll(pattern, "/", ":")+",hanging", ""
+						if !t.Run(name, func(t *testing.T) {
+							if pattern != "raft/journal" {
+								long.Only(t)
+							}
+							outcome = h.hang(t, pattern)
+						}) {
+							table.Set(age+"/"+name, column, "FAILED")
+							return // the cluster is not fit for the next case
+						}
+						if outcome != "" {
+							table.Set(age+"/"+name, column, outcome)
+						}
+					}
+				})
+			}
+		}
+	}
+}
+
+// hangingFiles is a cluster whose first node has a disk on which files can hang.
+type hangingFiles struct {
+	*cluster.Cluster
+	disk  *disk.Disk
+	leads bool
+	// others says whether the last node is current, behind or down when a file begins to hang.
+	others string
+	// writesWithin is the time in which a node under load writes each file that it writes at all.
+	writesWithin time.Duration
+}
+
+// startHangingFiles starts a cluster. An old one takes snapshots, flushes its state and truncates its log all the time.
+func startHangingFiles(t *testing.T, old, leads bool, others string) *hangingFiles {
+	o := cluster.Options{Dir: t.TempDir()}
+	h := &hangingFiles{leads: leads, others: others, writesWithin: 1200 * time.Millisecond}
+	h.disk = disk.Start(t, filepath.Join(o.Dir, "n1"), filepath.Join(o.Dir, "contents"))
+	if old {
+		o.Args = []string{"--raft-snapshot-threshold", "2", "--raft-snapshot-interval", "1s", "--raft-trailing-logs", "64"}
+		h.writesWithin += time.Second
+	}
+	h.Cluster = cluster.Start(t, o)
+	await.True(t, "a snapshot", func() bool {
+		found, _ := filepath.Glob(filepath.Join(h.Nodes[0].Dir, "raft", "snapshots", "*", "meta.sum")) // the pattern is valid
+		return !old || len(found) > 0
+	})
+	return h
+}
+
+// numbered matches the parts of a file's name that change while a node runs.
+var numbered = regexp.MustCompile(`[0-9][0-9-]*(\.tmp)?`)
+
+// patterns returns a pattern for each file that the first node has. The whole table also has the folders.
+func (h *hangingFiles) patterns(t *testing.T) (patterns []string) {
+	dir := h.Nodes[0].Dir
+	await.Success(t, "a list of the node's files, which come and go", func() error {
+		patterns = nil
+		return filepath.WalkDir(dir, func(path string, entry os.DirEntry, err error) error {
+			if err == nil && path != dir && (*damage.All || !entry.IsDir()) {
+				patterns = append(patterns, numbered.ReplaceAllString(path[len(dir)+1:], "*"))
+			}
+			return err
+		})
+	})
+	slices.Sort(patterns)
+	return slices.Compact(patterns)
+}
+
+// hang runs one case, and returns its outcome.
+func (h *hangingFiles) hang(t *testing.T, pattern string) (outcome string) {
+	defer h.disk.Set(disk.Faults{})
+	tr := trial.New(t, h.Cluster, h.Client(), load.Options{Namespace: client.NewName("hang"), Tables: 2})
+	h.moveLeadership(t)
+	third := h.Nodes[2]
+	if h.others != "current" {
+		must(t, third.Kill9())
+	}
+	tr.Go(h.At(1), 2)
+	met := h.disk.Met()
+	tr.Inject(func() error { h.disk.Set(disk.Faults{Hangs: true, Only: pattern}); return nil })
+	if h.others == "behind" {
+		must(t, third.Start())
+	}
+	// A node writes its audit log only for its own requests. The change may hang or be refused.
+	_ = succeeds(t.Context(), h.At(0), client.NamespaceRequest(h.At(0), nil, client.NewName("audited")))
+	for began := time.Now(); h.disk.Met() == met && time.Since(began) < h.writesWithin; {
+		hold(50 * time.Millisecond)
+	}
+	outcome = "unwritten"
+	if h.disk.Met() > met {
+		outcome = h.awaitReaction(t)
+	}
+	if h.others != "down" {
+		tr.AwaitProgress()
+	}
+	h.disk.Set(disk.Faults{})
+	if h.others == "down" {
+		must(t, third.Start())
+	}
+	if h.others == "current" {
+		tr.Verify(trial.NoFailure)
+	} else {
+		tr.Verify(trial.Trouble)
+	}
+	return outcome
+}
+
+func (h *hangingFiles) moveLeadership(t *testing.T) {
+	to := h.Nodes[1].ID
+	if h.leads {
+		to = h.Nodes[0].ID
+	}
+	await.Success(t, to+" to lead", func() error {
+		return succeeds(t.Context(), h.Client(), client.Request{Method: http.MethodPost, Path: "/management/v1/cluster/transfer", Body: client.Object{"to": to}})
+	})
+}
+
+// awaitReaction waits until the first node names its disk, or still serves when it has had the time to notice the hang.
+func (h *hangingFiles) awaitReaction(t *testing.T) (outcome string) {
+	// This is longest for raft.db, because the journal takes its entries for a while.
+	const notices = 9 * time.Second
+	began, own := time.Now(), h.At(0)
+	await.Success(t, "the node to serve or to name its disk", func() error {
+		status, body, err := h.Nodes[0].Get(t.Context(), "/ready")
+		if err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, "disk hangs") {
+			outcome = "refused"
+			return nil
+		}
+		if err != nil || status != http.StatusOK || time.Since(began) < notices {
+			return unexpected(status, body, err)
+		}
+		outcome = "whole"
+		name := client.NewName("served")
+		err = succeeds(t.Context(), own, client.NamespaceRequest(own, nil, name))
+		if err != nil && h.others == "down" && strings.Contains(err.Error(), "The audit log takes no records now") {
+			// The majority needs this node, so it stays ready. It must serve reads, which need no audit log.
+			outcome = "refused"
+			return succeeds(t.Context(), own, client.Get("/v1/default/namespaces"))
+		}
+		if err != nil {
+			return fmt.Errorf("the node is ready, but a change fails: %w", err)
+		}
+		return succeeds(t.Context(), own, client.Get(own.NamespacePath(name)))
+	})
+	return outcome
+}
+
+// succeeds makes one short attempt at a request, for a loop that repeats it.
+func succeeds(ctx context.Context, c *client.Client, r client.Request) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	res, err := c.Do(ctx, r)
+	if err == nil && res.Status >= http.StatusMultipleChoices {
+		err = fmt.Errorf("%s %s: %s", r.Method, r.Path, res)
+	}
+	return err
+}

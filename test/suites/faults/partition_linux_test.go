@@ -1,0 +1,113 @@
+package faults
+
+import (
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/load"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/network"
+	"github.com/floeberg/floeberg/test/helpers/trial"
+)
+
+// cutFor is how long a connection is cut: long enough for several elections, and less than a
+// node lets a request wait, so that requests on an isolated node are answered after the cut.
+const cutFor = 4 * time.Second
+
+// meshed is a cluster whose nodes are on separate hosts.
+type meshed struct {
+	*cluster.Cluster
+	network *network.Network
+}
+
+// mesh starts a cluster on a network that can fail. Clients run on the nodes' hosts, so that
+// only the connections between nodes fail.
+func mesh(t testing.TB, hosts int, co cluster.Options) meshed {
+	t.Helper()
+	n := network.Start(t, hosts)
+	for i := range hosts {
+		co.Hosts = append(co.Hosts, n.Host(i))
+	}
+	return meshed{cluster.Start(t, co), n}
+}
+
+// TestSlowNetwork runs a cluster whose round trips take longer than the default heartbeat timeout.
+func TestSlowNetwork(t *testing.T) {
+	long.Only(t)
+	parallel(t)
+	m := mesh(t, 3, cluster.Options{Args: []string{"--raft-heartbeat-timeout", "2s", "--raft-election-timeout", "3s"}})
+	tr := trial.New(t, m.Cluster, m.Client(), load.Options{})
+	tr.Go(m.Client(), trial.Workers)
+	leader := m.MustLeader(t)
+	tr.Inject(func() error {
+		m.network.Everywhere(network.Link{Delay: 200 * time.Millisecond})
+		return nil
+	})
+	tr.AwaitProgress()
+	if now := m.MustLeader(t); now != leader {
+		t.Errorf("leadership moved from %s to %s", m.Nodes[leader].ID, m.Nodes[now].ID)
+	}
+	must(t, m.Nodes[leader].Kill9())
+	tr.AwaitProgress()
+	m.network.Heal()
+	restart(t, m.Cluster, leader)
+	tr.Verify(trial.NoFailure)
+}
+
+// TestPartitions breaks the network between the nodes in different ways, under load through all
+// of them.
+func TestPartitions(t *testing.T) {
+	parallel(t)
+	m := mesh(t, 3, cluster.Options{})
+	n, down := m.network, network.Link{Down: true}
+	for _, cut := range []struct {
+		name string
+		// progress means that a majority must accept writes meanwhile.
+		progress bool
+		begin    func(leader, follower int)
+	}{
+		{"leader_alone", true, func(leader, _ int) { n.Isolate(leader) }},
+		{"follower_alone", true, func(_, follower int) { n.Isolate(follower) }},
+		{"leader_is_not_heard", true, func(leader, _ int) { n.From(leader, down) }},
+		{"leader_does_not_hear", true, func(leader, _ int) { n.To(leader, down) }},
+		{"follower_is_not_heard", true, func(_, follower int) { n.From(follower, down) }},
+		{"follower_does_not_hear", true, func(_, follower int) { n.To(follower, down) }},
+		{"one_wire", true, func(leader, follower int) { n.Between(leader, follower, down) }},
+		{"everybody_alone", false, func(_, _ int) { n.Everywhere(down) }},
+		{"flapping", false, func(leader, _ int) {
+			for range 5 {
+				n.Isolate(leader)
+				hold(cutFor / 8)
+				n.Heal()
+				hold(cutFor / 8)
+			}
+		}},
+		{"slow", true, func(_, _ int) { n.Everywhere(network.Link{Delay: 40 * time.Millisecond}) }},
+		{"lossy_and_out_of_order", true, func(_, _ int) { n.Everywhere(network.Link{Loss: 0.1, Jitter: 20 * time.Millisecond}) }},
+	} {
+		t.Run(cut.name, func(t *testing.T) {
+			long.Subtests(t, "follower_alone", "leader_does_not_hear", "follower_is_not_heard", "follower_does_not_hear", "flapping", "slow", "everybody_alone")
+			defer n.Heal() // for the next subtest, if this one fails
+			tr := trial.New(t, m.Cluster, m.Client(), load.Options{Namespace: cut.name})
+			for _, i := range every(m.Cluster) {
+				tr.Go(m.At(i), trial.Workers/2)
+			}
+			leader := m.MustLeader(t)
+			var began time.Time
+			tr.Inject(func() error {
+				began = time.Now()
+				cut.begin(leader, others(m.Cluster, leader)[0])
+				return nil
+			})
+			if cut.progress {
+				tr.AwaitProgress()
+			}
+			hold(cutFor - time.Since(began))
+			n.Heal()
+			tr.AwaitProgress()
+			tr.Verify(trial.NoFailure)
+			t.Log(n)
+		})
+	}
+}

@@ -1,0 +1,65 @@
+package faults
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/load"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/trial"
+)
+
+// pauseFor is long enough for several elections, and for the others to close their connections
+// to the paused node.
+const pauseFor = 3 * time.Second
+
+// TestPaused stops the leader's process under load, as a live migration does, and continues it
+// after the others have elected another leader. It then still believes that it leads, and has
+// old answers of the followers in its sockets. Its answers must include all acknowledged
+// writes, and no write that it acknowledges may be lost.
+func TestPaused(t *testing.T) {
+	parallel(t)
+	c := cluster.Start(t, cluster.Options{})
+	tr := trial.New(t, c, c.Client(), load.Options{})
+	old := c.MustLeader(t)
+
+	// The paused leader answers its open requests when it continues.
+	before, stop := context.WithCancel(t.Context())
+	defer stop()
+	tr.Load.Go(before, c.Client(), trial.Workers/2)
+	tr.Go(c.But(old), trial.Workers/2)
+	tr.Inject(c.Nodes[old].Pause)
+	stop()
+	hold(pauseFor)
+	// The others acknowledge writes up to the moment at which the old leader continues.
+	endBurst := tr.Load.Burst()
+	tr.AwaitProgress()
+	// These requests are in its sockets when it continues, so it answers them before it can
+	// learn of the new leader.
+	tr.Load.LoadAtOnce(t.Context(), c.At(old), 16)
+	hold(100 * time.Millisecond)
+	must(t, c.Nodes[old].Resume())
+	tr.Go(c.At(old), 2)
+	tr.AwaitProgress()
+	endBurst()
+	// The old leader's timeouts pass, and its old requests reach the others.
+	hold(pauseFor)
+	tr.Verify(trial.NoFailure)
+}
+
+// TestPausedAgain pauses the leader repeatedly, also for about as long as an election timeout.
+func TestPausedAgain(t *testing.T) {
+	long.Only(t)
+	parallel(t)
+	c, tr := trial.Start(t, cluster.Options{})
+	for _, pause := range []time.Duration{250, 500, 750, 1000, 1500, 3000} {
+		tr.AwaitProgress() // the last pause may have changed the leader
+		leader := c.Nodes[c.MustLeader(t)]
+		tr.Inject(leader.Pause)
+		hold(pause * time.Millisecond)
+		must(t, leader.Resume())
+	}
+	tr.Verify(trial.NoFailure)
+}

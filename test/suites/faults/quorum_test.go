@@ -1,0 +1,104 @@
+package faults
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/load"
+	"github.com/floeberg/floeberg/test/helpers/trial"
+)
+
+// TestQuorumLost kills two of three nodes under load. The third refuses changes and has not
+// made them, serves reads that may be stale, and reports why it is not ready. When the others
+// are back, everything works again.
+func TestQuorumLost(t *testing.T) {
+	parallel(t)
+	loseQuorum(t)
+}
+
+// BenchmarkLimitQuorumLost checks that a node lets a request wait for a majority for 30 seconds at most.
+func BenchmarkLimitQuorumLost(b *testing.B) {
+	for b.Loop() {
+		trial.Limit(b, "answer", loseQuorum(b), 45*time.Second)
+	}
+}
+
+// loseQuorum returns how long the third node took to answer.
+func loseQuorum(t testing.TB) time.Duration {
+	// Bounded reads work as long as the state may be this old.
+	c := cluster.Start(t, cluster.Options{Args: []string{"--max-staleness", "5m"}})
+	alone := c.Follower(t)
+	gone := others(c, alone)
+	// The third node gets requests only after the loss. If it had acknowledged a change that it
+	// lacks, it would refuse bounded reads.
+	tr := trial.New(t, c, c.But(alone), load.Options{})
+	l := tr.Load
+	tr.Go(c.But(alone), trial.Workers/2)
+	tr.Inject(func() error { return kill(c, gone...) })
+	tr.Go(c.Client(), trial.Workers/2)
+	await.Success(t, "the node to report that it is not ready", func() error {
+		status, body, err := c.Nodes[alone].Get(t.Context(), "/ready")
+		if err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, "leader") {
+			t.Logf("/ready: %s", strings.TrimSpace(body))
+			return nil
+		}
+		return unexpected(status, body, err)
+	})
+
+	last := c.At(alone)
+	ask := func(r client.Request) <-chan *client.Response {
+		answer := make(chan *client.Response, 1)
+		go func() {
+			defer close(answer)
+			asked := time.Now()
+			res, err := last.Do(trial.Context(t), r)
+			if err != nil {
+				t.Errorf("without a majority: %v", err)
+				return
+			}
+			t.Logf("%s %s (%s) was answered with %d after %s", r.Method, r.Path, r.Header.Get("Floeberg-Consistency"), res.Status, time.Since(asked).Round(time.Millisecond))
+			answer <- res
+		}()
+		return answer
+	}
+	read := func(consistency string) client.Request {
+		return client.Request{
+			Method: http.MethodGet, Path: last.TablePath(l.Namespace(), l.Tables()[0]),
+			Header: http.Header{"Floeberg-Consistency": {consistency}},
+		}
+	}
+	began := time.Now()
+	create := ask(client.CreateTableRequest(last, l.Namespace(), "refused"))
+	current := ask(read("linearizable"))
+	for what, answer := range map[string]struct {
+		res  <-chan *client.Response
+		want int
+	}{
+		"a change":            {create, http.StatusServiceUnavailable},
+		"a linearizable read": {current, http.StatusServiceUnavailable},
+		"a bounded read":      {ask(read("bounded")), http.StatusOK},
+		"a stale read":        {ask(read("stale")), http.StatusOK},
+	} {
+		res := <-answer.res
+		if res == nil {
+			continue // said above
+		}
+		if res.Status != answer.want || res.Status == http.StatusServiceUnavailable && res.Header.Get("Retry-After") == "" {
+			t.Errorf("%s without a majority: want %d, got %s, Retry-After %q", what, answer.want, res, res.Header.Get("Retry-After"))
+		}
+	}
+	waited := time.Since(began)
+
+	restart(t, c, gone...)
+	tr.Verify(trial.Trouble)
+	look := client.Request{Method: http.MethodHead, Path: last.TablePath(l.Namespace(), "refused")}
+	if res, err := last.Do(trial.Context(t), look); err != nil || res.Status != http.StatusNotFound {
+		t.Errorf("a refused change was made: %v %v", res, err)
+	}
+	return waited
+}

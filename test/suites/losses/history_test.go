@@ -1,0 +1,148 @@
+package losses
+
+import (
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/damage"
+)
+
+// history is the life of a cluster before the loss.
+type history struct {
+	name string
+	// snapshots makes the nodes flush their states and truncate their logs.
+	snapshots bool
+	// election changes the leader after the older copy was made, so that this copy lacks a term and a vote.
+	election bool
+	// stopped nodes have shut down in order. The others have crashed, with the last commits only in their journals.
+	stopped bool
+	// powerCut makes all nodes also lose their last writes to unsyncedFile.
+	powerCut bool
+
+	// These choose the cases of the fixed part. fixedLog takes each loss of the log's files in the first column.
+	// fixedSample takes each file and each kind, spread over all columns.
+	fixedLog, fixedSample bool
+}
+
+var histories = []history{
+	{name: "young"},
+	{name: "reelected", election: true, fixedLog: true},
+	{name: "old", snapshots: true, election: true, fixedLog: true, fixedSample: true},
+	{name: "stopped", snapshots: true, stopped: true, fixedSample: true},
+	{name: "power_cut", powerCut: true, fixedLog: true},
+}
+
+// unsyncedFile is the only file that a node writes without a sync before it answers.
+const unsyncedFile = "raft/acknowledged"
+
+// recording has the folders that a history has left. Each case begins with a copy.
+type recording struct {
+	history
+	root string
+	// The nodes in their last roles. Only third can lack commits.
+	leader, follower, third int
+	acknowledged            commits
+	// shown is the result of each node's last stale read.
+	shown [3]commits
+	// shownByCopy is that result at the time of oldDir.
+	shownByCopy [3]commits
+	end         time.Time
+}
+
+func (r *recording) dir(i int) string { return filepath.Join(r.root, clustertest.ID(i)) }
+
+// oldDir is a copy of a node's folder from the middle of the history.
+func (r *recording) oldDir(i int) string { return r.dir(i) + ".old" }
+
+// syncedDir is a copy of a node's folder from just before the last commits.
+func (r *recording) syncedDir(i int) string { return r.dir(i) + ".synced" }
+
+func newCluster(t *testing.T, logger *slog.Logger) *clustertest.Cluster {
+	return clustertest.Start(t, clustertest.Options{Stopped: true, Logger: logger, Adjust: func(_ int, o *cluster.Options) {
+		o.TrailingLogs, o.StabilizeAfter, o.SurveyInterval = 4, 250*time.Millisecond, 250*time.Millisecond
+	}})
+}
+
+// record runs a history. If lagging is set, the third node crashes early.
+func (h history) record(t *testing.T, lagging bool) *recording {
+	r := &recording{history: h, root: t.TempDir()}
+	clustertest.Run(t, func(t *testing.T) {
+		c := newCluster(t, nil)
+		c.StartAll()
+		c.WaitReady()
+		r.leader = c.Leader()
+		r.follower, r.third = (r.leader+1)%3, (r.leader+2)%3
+
+		r.write(t, c, h.snapshots)
+		if lagging {
+			c.KillNode(r.third)
+		}
+		r.write(t, c, false)
+		r.copyFolders(t, c, r.oldDir)
+		r.shownByCopy = r.shown
+		if h.election {
+			must(t, c.Node(r.leader).Transfer(t.Context(), clustertest.ID(r.follower)))
+			r.leader, r.follower = r.follower, r.leader
+		}
+		r.write(t, c, h.snapshots)
+		r.write(t, c, false)
+		time.Sleep(1100 * time.Millisecond) // the entries move out of the journal
+		r.copyFolders(t, c, r.syncedDir)
+		r.write(t, c, false)
+		if h.stopped {
+			for _, i := range []int{r.third, r.follower, r.leader} {
+				c.StopNode(i)
+			}
+		}
+		c.KillNodes(0, 1, 2)
+		r.copyFolders(t, c, r.dir)
+		for i := 0; h.powerCut && i < c.Len(); i++ {
+			must(t, damage.Loss{Path: unsyncedFile, Kind: damage.Older}.Apply(r.dir(i), r.syncedDir(i)))
+		}
+		r.end = time.Now()
+	})
+	if t.Failed() {
+		t.FailNow()
+	}
+	return r
+}
+
+// write makes some commits, reads them on all running nodes, and then takes snapshots if that is set.
+func (r *recording) write(t *testing.T, c *clustertest.Cluster, snapshots bool) {
+	for range 8 {
+		name := fmt.Sprint("before-", len(r.acknowledged))
+		must(t, commit(c.Node(r.leader), name))
+		r.acknowledged = append(r.acknowledged, name)
+	}
+	for i := range c.Len() {
+		if !c.Running(i) {
+			continue
+		}
+		must(t, c.Node(i).CatchUp(t.Context()))
+		var err error
+		r.shown[i], err = r.acknowledged.read(c.Node(i), cluster.Stale)
+		must(t, err)
+		if snapshots {
+			must(t, c.Node(i).Snapshot())
+		}
+	}
+}
+
+func (r *recording) copyFolders(t *testing.T, c *clustertest.Cluster, to func(int) string) {
+	time.Sleep(time.Nanosecond) // returns when all nodes wait, so no file changes during the copy
+	for i := range c.Len() {
+		must(t, damage.Copy(c.Dir(i), to(i)))
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

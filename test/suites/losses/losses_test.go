@@ -1,0 +1,90 @@
+// Package losses tests that a node which has lost a file of its log or state never loses a commit in silence. It runs
+// whole clusters in virtual time. The other files of a node are in test/suites/cluster, and files that hang in test/suites/faults.
+package losses
+
+import (
+	"path"
+	"slices"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
+	"github.com/floeberg/floeberg/test/helpers/damage"
+)
+
+func TestMain(m *testing.M) { clustertest.VerifyTestMain(m) }
+
+// others is what the other two nodes do while the damaged one starts.
+type others string
+
+const (
+	// current nodes have all commits, and run.
+	current others = "current"
+	// behind is the dangerous case: one node lacks commits and runs, and the one that has them is down.
+	behind others = "behind"
+	// down nodes have all commits, and start later.
+	down others = "down"
+)
+
+// column is a situation in which the victim loses a file.
+type column struct {
+	others others
+	// role is the one that the victim had last.
+	role string
+}
+
+var columns = []column{
+	{behind, "follower"}, {behind, "leader"}, {current, "follower"}, {current, "leader"}, {down, "follower"}, {down, "leader"},
+}
+
+// The outcomes of a case that passes.
+const (
+	// whole: the cluster needed no operator.
+	whole = "whole"
+	// refused: the damaged node stopped, and the repair in its message worked.
+	refused = "refused"
+	// reported: commits were lost, and the node that has them says so and keeps them; see runWithoutWitness.
+	reported = "reported"
+)
+
+// TestLosses stops a cluster, damages one file or folder of one node, and starts the nodes again. The files are those
+// that the node really has, so a new file joins the table by itself.
+func TestLosses(t *testing.T) {
+	var table damage.Table
+	t.Cleanup(func() { t.Log(&table) })
+	for _, h := range histories {
+		complete, lagging := h.record(t, false), h.record(t, true)
+		for k, col := range columns {
+			from := complete
+			if col.others == behind {
+				from = lagging
+			}
+			victim := map[string]int{"leader": from.leader, "follower": from.follower}[col.role]
+			losses, err := damage.List(from.dir(victim), from.oldDir(victim))
+			must(t, err)
+			for i, name := range damage.Names(losses) {
+				if !*damage.All && !h.isInFixedPart(losses[i], losses, k) {
+					continue
+				}
+				row, heading := h.name+"/"+name, string(col.others)+","+col.role
+				t.Run(row+"/"+heading, func(t *testing.T) {
+					t.Parallel()
+					table.Set(row, heading, "FAILED")
+					clustertest.Run(t, func(t *testing.T) {
+						if outcome := newTrial(t, from, victim, losses[i]).run(col.others); !t.Failed() {
+							table.Set(row, heading, outcome)
+						}
+					})
+				})
+			}
+		}
+	}
+}
+
+// isInFixedPart reports whether a case runs without the flag -all-losses.
+func (h history) isInFixedPart(loss damage.Loss, losses []damage.Loss, column int) bool {
+	if h.fixedLog && column == 0 && (path.Dir(loss.Path) == "raft" || loss.Path == "raft" || loss.Path == ".") {
+		return true
+	}
+	i := slices.Index(damage.Sample(losses), loss)
+	return h.fixedSample && i >= 0 && i%len(columns) == column
+}

@@ -1,0 +1,69 @@
+package losses
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/cluster/raftstore"
+	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/test/helpers/damage"
+)
+
+// isOldCopy reports whether all files of the victim are as they were at an earlier time. The node can't know that, so its
+// stale reads may go back to that time. Without snapshots, the state on disk has not changed since then.
+func (tr *trial) isOldCopy() bool {
+	return tr.loss.Kind == damage.Older && (tr.loss.Path == "." || tr.loss.Path == "raft" && !tr.from.snapshots)
+}
+
+// runWithoutWitness is the one loss that no node can prevent: an old copy forms a majority with a node that has been down
+// since before the copy. When the node with the later commits returns, it must stop, name the loss, and keep them.
+func (tr *trial) runWithoutWitness() string {
+	holder := 3 - tr.victim - tr.from.third
+	tr.acknowledged = append(commits{}, tr.shown[tr.victim]...)
+	tr.start(tr.from.third)
+	tr.start(tr.victim)
+	tr.await("the old copy and the third node to be ready", tr.runningAreReady)
+	tr.write()
+
+	tr.c.StartNode(holder)
+	for end := time.Now().Add(patience); tr.c.Halted(holder) == nil; time.Sleep(step / 10) {
+		if tr.isReady(holder) || time.Now().After(end) {
+			tr.t.Fatalf("the node with the lost commits does not stop: %+v", tr.c.Node(holder).Status())
+		}
+	}
+	reason := tr.c.Halted(holder)
+	tr.c.StopNode(holder)
+	for _, err := range []error{reason, tr.c.TryStartNode(holder)} {
+		if !errors.Is(err, cluster.ErrStopped) || !strings.Contains(err.Error(), cluster.ErrLostChanges.Error()) || strings.Contains(err.Error(), replaceNode) {
+			tr.t.Errorf("the node with the lost commits says: %v", err)
+		}
+	}
+	if lost := tr.from.acknowledged.without(tr.recoverable(holder)); len(lost) > 0 {
+		tr.t.Errorf("no node has the commits %v any more", lost)
+	}
+	return reported
+}
+
+// recoverable returns the commits that a recovery finds in the folder of a node that was stopped for good.
+func (tr *trial) recoverable(i int) commits {
+	dir := filepath.Join(tr.c.Dir(i), "raft")
+	must(tr.t, os.Remove(filepath.Join(dir, raftstore.StoppedFile)))
+	remains, err := cluster.OpenRemains(dir, slog.New(slog.DiscardHandler))
+	must(tr.t, err)
+	defer remains.Close()
+	machine, err := fsm.Open(fsm.Options{Dir: filepath.Join(tr.c.Dir(i), "state")})
+	must(tr.t, err)
+	defer machine.Close()
+	must(tr.t, remains.Replay(tr.t.Context(), machine))
+	view, err := machine.View()
+	must(tr.t, err)
+	defer view.Close()
+	found, err := tr.from.acknowledged.in(view)
+	must(tr.t, err)
+	return found
+}

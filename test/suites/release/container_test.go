@@ -1,0 +1,90 @@
+package release
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/manual"
+	"github.com/floeberg/floeberg/test/helpers/port"
+)
+
+// bundle is the file with the authorities in an image.
+const bundle = "/etc/ssl/certs/ca-certificates.crt"
+
+// TestContainer builds the image with the program of the release, and runs a node in it.
+func TestContainer(t *testing.T) {
+	archive := built(t, *dist, ".tar.gz")
+	if os.Getuid() != 0 {
+		t.Fatal("running a container without an engine needs root")
+	}
+	root, dir := moduleRoot(t), t.TempDir()
+	if _, err := exec.LookPath("buildah"); err != nil {
+		run(t, root, "test/tools/apt.sh", "buildah")
+	}
+	// With the driver overlay, a build of several stages leaves a mount behind.
+	buildah := func(args ...string) []string {
+		return append([]string{"buildah", "--storage-driver", "vfs", "--root", filepath.Join(dir, "storage"), "--runroot", filepath.Join(dir, "run")}, args...)
+	}
+	run(t, dir, "tar", "-xf", archive, "--strip-components=1")
+	// build returns a container of a new image, which must trust the authorities in a file.
+	build := func(authorities string, args ...string) string {
+		run(t, root, buildah(append(append([]string{"build", "--pull=never", "--isolation", "chroot", "--format", "docker"}, args...),
+			"--file", "deploy/container/Containerfile", "--tag", "floeberg", dir)...)...)
+		container := run(t, root, buildah("from", "--pull=never", "floeberg")...)
+		t.Cleanup(func() { run(t, root, buildah("rm", container)...) })
+		run(t, dir, "cmp", authorities, run(t, root, buildah("mount", container)...)+bundle)
+		return container
+	}
+	run(t, dir, "./floeberg", "cert", "ca", "--out", "own")
+	run(t, dir, "cp", "own/ca.crt", "own/ca-certificates.crt")
+	build("own/ca.crt", "--build-context", "certs="+filepath.Join(dir, "own"))
+
+	// The test uses no registry. In place of Alpine it makes an image with only the file that the build copies.
+	run(t, dir, "./floeberg", "cert", "ca", "--out", "public")
+	alpine := run(t, dir, buildah("from", "scratch")...)
+	run(t, dir, buildah("copy", alpine, "public/ca.crt", bundle)...)
+	run(t, dir, buildah("commit", "--rm", alpine, "docker.io/library/alpine:3")...)
+	container := build("public/ca.crt")
+
+	address := port.Address(t)
+	inside := func(args ...string) *exec.Cmd {
+		all := buildah(append([]string{
+			"run", "--isolation", "chroot", "--env", "FLOEBERG_HTTP_LISTEN=" + address, "--env", "FLOEBERG_ADDR=http://" + address,
+			"--env", "FLOEBERG_CLUSTER_LISTEN=" + port.Address(t), "--env", "FLOEBERG_GOSSIP_LISTEN=" + port.Address(t), container, "--", "/usr/bin/floeberg",
+		}, args...)...)
+		return exec.Command(all[0], all[1:]...)
+	}
+	serve(t, inside("serve"), func() error { return says(inside("cluster", "ready").CombinedOutput()) })
+}
+
+// TestContainerWithPodman pastes the manual's commands for Podman, but only creates the container: crun can't start it on a
+// machine with both versions of cgroups. TestContainer runs a node in the image.
+func TestContainerWithPodman(t *testing.T) {
+	archive := built(t, *dist, ".tar.gz")
+	root, dir := moduleRoot(t), t.TempDir()
+	if _, err := exec.LookPath("podman"); err != nil {
+		run(t, root, "test/tools/apt.sh", "podman")
+	}
+	run(t, root, "cp", "-r", "--parents", "deploy/container", dir)
+	run(t, dir, "mkdir", "bin")
+	run(t, dir, "tar", "-xf", archive, "-C", "bin", "--strip-components=1")
+
+	// Podman gets empty folders and no network. An image with only the authorities takes the place of Alpine.
+	const setup = `for folder in /run /var/lib /dev/shm; do mount -t tmpfs none $folder; done
+export STORAGE_DRIVER=vfs BUILDAH_ISOLATION=chroot
+tar -c ` + bundle + ` | podman import - docker.io/library/alpine:3
+`
+	const inspect = `podman container inspect --latest --format '{{.Path}} {{.Args}} user={{.Config.User}} read-only={{.HostConfig.ReadonlyRootfs}}
+{{range .Mounts}}{{.Name}}:{{.Destination}}{{end}} {{.HostConfig.PortBindings}}
+{{.Config.Healthcheck.Test}}'`
+	const want = `/usr/bin/floeberg [serve] user=65532:65532 read-only=true
+floeberg:/var/lib/floeberg map[8181/tcp:[{ 8181}]]
+[CMD /usr/bin/floeberg cluster ready]`
+	script := strings.Replace(manual.Blocks(t, "packages.md", "## Containers")[0].Text, "podman run ", "podman create ", 1)
+	if got := run(t, dir, "unshare", "--mount", "--net", "sh", "-ec", setup+script+inspect); !strings.HasSuffix(got, want) {
+		t.Errorf("Podman printed:\n%s\nwant at the end:\n%s", got, want)
+	}
+}

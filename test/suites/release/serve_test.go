@@ -1,0 +1,47 @@
+package release
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+)
+
+// serve runs the command of a node until the node is ready, and then stops it.
+func serve(t *testing.T, cmd *exec.Cmd, ready func() error) {
+	t.Helper()
+	var log strings.Builder
+	cmd.Stdout, cmd.Stderr = &log, &log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	missing := await.Check(ctx, "the node to be ready", func(context.Context) error { return ready() })
+	// Buildah starts the program through others, which would kill it if they got the signal.
+	program, err := strconv.Atoi(run(t, "", "pgrep", "--pgroup", strconv.Itoa(cmd.Process.Pid), "--exact", "floeberg"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := syscall.Kill(program, syscall.SIGTERM); err != nil {
+		t.Error(err)
+	}
+	if err := cmd.Wait(); err != nil || missing != nil {
+		t.Fatalf("%v, %v\n%s", missing, err, log.String())
+	}
+}
+
+// says adds what a command printed to its error.
+func says(out []byte, err error) error {
+	if err != nil {
+		return fmt.Errorf("%w: %s", err, out)
+	}
+	return nil
+}

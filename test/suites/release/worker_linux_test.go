@@ -1,0 +1,210 @@
+package release
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/output"
+	"github.com/floeberg/floeberg/test/servers/s3server"
+)
+
+// merged is what a worker reports for a table of createScatteredTable.
+const merged = "job=manifests outcome=done"
+
+// TestRunbookWorkers has a table maintained under systemd: first by the node's own worker, then by the worker's unit.
+func TestRunbookWorkers(t *testing.T) {
+	for _, warehouse := range []string{"bucket", "folder"} {
+		t.Run(warehouse, func(t *testing.T) {
+			o := newOperator(t, built(t, *dist, ".deb"))
+			o.startMachine(0)
+			m := o.machines[0]
+			o.paste("dpkg --install floeberg_*.deb")
+			o.pasteOn(0, "dpkg --install floeberg_*.deb")
+			o.paste(`floeberg cert ca --out ca
+floeberg cert node --ca ca --id node1 --host 10.0.0.1 --out node1
+scp ca/ca.crt node1/* root@10.0.0.1:/etc/floeberg/
+export SSL_CERT_FILE=$PWD/ca/ca.crt FLOEBERG_ADDR=https://10.0.0.1:8181 FLOEBERG_KEY=` + cluster.Key)
+
+			node := "FLOEBERG_HTTP_LISTEN=10.0.0.1:8181\nFLOEBERG_TLS_CERT=/etc/floeberg/node.crt\nFLOEBERG_TLS_KEY=/etc/floeberg/node.key\n" +
+				"FLOEBERG_BOOTSTRAP_KEY=" + cluster.Key + "\n"
+			worker := "FLOEBERG_ADDR=https://10.0.0.1:8181\nSSL_CERT_FILE=/etc/floeberg-ca.crt\nFLOEBERG_KEY=" + cluster.Key + "\n"
+			put := func(location string, content []byte) error {
+				return os.WriteFile(m.root+strings.TrimPrefix(location, "file://"), content, 0o644)
+			}
+			if warehouse == "bucket" {
+				host := o.network.Host(len(o.machines) + 1)
+				store := startStore(t, host)
+				node += "FLOEBERG_WAREHOUSE=s3://lake/warehouse\n" + strings.Join(nodeVariables(store, host.Address()), "\n") + "\n"
+				worker += strings.Join(workerVariables(store), "\n") + "\n"
+				put = putInto(t, store)
+			} else { // as the comment of the unit says
+				o.pasteOn(0, `mkdir /etc/systemd/system/floeberg-worker.service.d
+sed -n 's/^#   //p' /usr/lib/systemd/system/floeberg-worker.service >/etc/systemd/system/floeberg-worker.service.d/override.conf
+systemctl daemon-reload`)
+			}
+			maintain := func(table string) {
+				t.Helper()
+				o.await("the node", func() error { return says(o.try("floeberg cluster ready")) })
+				createScatteredTable(t, o.client(cluster.Key, 0), table, put)
+				checkMerged(t, o.paste("timeout 60 floeberg table maintain --only manifests "+table+".t"))
+			}
+
+			m.write(environment, node)
+			o.pasteOn(0, "chown floeberg /etc/floeberg/*.key\nsystemctl start floeberg")
+			maintain("own")
+
+			m.write(environment, node+"FLOEBERG_WORKER_MEMORY_MB=0\n")
+			m.write("/etc/floeberg/worker-environment", worker)
+			o.pasteOn(0, "install -m 0644 /etc/floeberg/ca.crt /etc/floeberg-ca.crt\nsystemctl restart floeberg\nsystemctl enable --now floeberg-worker")
+			maintain("remote")
+			o.await("the worker's log", func() error { return says(o.try(o.ssh(0, "journalctl --unit floeberg-worker | grep '"+merged+"'"))) })
+
+			o.pasteOn(0, `before=$(systemctl show --value --property MainPID floeberg-worker)
+dpkg --install floeberg_*.deb
+systemctl is-active floeberg-worker
+[ "$(systemctl show --value --property MainPID floeberg-worker)" != "$before" ]
+dpkg --remove floeberg
+[ "$(systemctl is-active floeberg-worker)" = inactive ]
+[ ! -L /etc/systemd/system/multi-user.target.wants/floeberg-worker.service ]`)
+		})
+	}
+}
+
+// TestChartWorker runs a worker with the arguments, the environment, the user and the files that the chart gives it.
+func TestChartWorker(t *testing.T) {
+	// The pods here have no memory limit, which would turn the nodes' own workers off.
+	p := newPods(t, false, "workers.count=1", "settings.warehouse=s3://lake/warehouse", "settings.worker-memory-mb=0")
+	host := p.network.Host(3)
+	store := startStore(t, host)
+	p.secrets = append(p.secrets, nodeVariables(store, host.Address())...)
+	p.start(0, 1, 2)
+	createScatteredTable(t, p.client(0), "a", putInto(t, store))
+
+	var deployment statefulSet // has the same template
+	if err := p.objects["Deployment"].Spec.Decode(&deployment); err != nil {
+		t.Fatal(err)
+	}
+	spec, root := deployment.Template.Spec, t.TempDir()
+	container, program := spec.Containers[0], p.list[0].root+"/usr/bin/floeberg"
+	run(t, root, "install", "-d", ".", "proc")
+	run(t, root, "install", "-D", program, "usr/bin/floeberg")
+	run(t, root, "install", "-D", "-m", "0644", p.list[0].root+"/etc/hosts", "etc/hosts")
+	// Kubernetes mounts the entries of a Secret as links.
+	volume := root + container.VolumeMounts[0].MountPath
+	run(t, root, "install", "-D", "-m", "0644", p.files+"/ca.crt", volume+"/..data/ca.crt")
+	run(t, volume, "ln", "-s", "..data/ca.crt")
+
+	var log output.Buffer
+	ids := spec.SecurityContext
+	worker := exec.Command("unshare", append([]string{
+		"--mount-proc", "--root", root, fmt.Sprint("--setuid=", ids.RunAsUser), fmt.Sprint("--setgid=", ids.RunAsGroup), "/usr/bin/floeberg",
+	}, container.Args...)...)
+	worker.Env = append(workerVariables(store), "FLOEBERG_KEY="+cluster.Key)
+	for _, variable := range container.Env {
+		worker.Env = append(worker.Env, variable.Name+"="+variable.Value)
+	}
+	worker.Stdout, worker.Stderr = &log, &log
+	if err := host.Start(worker); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = worker.Process.Signal(syscall.SIGTERM) // fails if the worker has ended, which Wait reports
+		if err := worker.Wait(); err != nil || !strings.Contains(log.String(), merged) {
+			t.Errorf("the worker ended with %v, and has logged:\n%s", err, log.String())
+		}
+	})
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	var out output.Buffer
+	// Not the node of the worker.
+	maintain := exec.CommandContext(ctx, "chroot", root, "/usr/bin/floeberg", "table", "maintain", "--only", "manifests", "a.t",
+		"--addr", fmt.Sprintf("https://%s.%s.%s.svc:8181", podName(1), p.set.ServiceName, chartNamespace))
+	maintain.Env, maintain.Stdout, maintain.Stderr = worker.Env, &out, &out
+	if err := host.Start(maintain); err != nil {
+		t.Fatal(err)
+	}
+	if err := maintain.Wait(); err != nil {
+		t.Fatalf("%v: %s", err, out.String())
+	}
+	checkMerged(t, out.String())
+}
+
+// nodeVariables returns the settings of a node for a store of startStore.
+func nodeVariables(s *s3server.Server, host string) []string {
+	return []string{
+		"FLOEBERG_S3_ENDPOINT=http://" + host + ":9000", "FLOEBERG_S3_REGION=" + s.Region, "FLOEBERG_S3_PATH_STYLE=true",
+		"FLOEBERG_S3_ACCESS_KEY_ID=" + s.AccessKey, "FLOEBERG_S3_SECRET_ACCESS_KEY=" + s.SecretKey,
+	}
+}
+
+// workerVariables returns the credentials of a worker for a store.
+func workerVariables(s *s3server.Server) []string {
+	return []string{"AWS_ACCESS_KEY_ID=" + s.AccessKey, "AWS_SECRET_ACCESS_KEY=" + s.SecretKey, "AWS_EC2_METADATA_DISABLED=true"}
+}
+
+// putInto returns a function that writes a file into the bucket "lake".
+func putInto(t *testing.T, s *s3server.Server) func(location string, content []byte) error {
+	t.Helper()
+	store, err := storage.Open("s3://lake", storage.Config{S3: storage.S3Config{
+		Endpoint: s.Endpoint, Region: s.Region, AccessKeyID: s.AccessKey, SecretAccessKey: s.SecretKey, PathStyle: true,
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = store.Close() })
+	return func(location string, content []byte) error { return store.Put(t.Context(), location, content) }
+}
+
+// createScatteredTable creates a namespace with the table "t", which has five small manifests. A worker must read and
+// write files to merge them.
+func createScatteredTable(t *testing.T, c *client.Client, namespace string, put func(location string, content []byte) error) {
+	t.Helper()
+	succeeded := func(res *client.Response, err error) *client.Response {
+		t.Helper()
+		if err != nil || res.Status != http.StatusOK {
+			t.Fatal(res, err)
+		}
+		return res
+	}
+	succeeded(c.CreateNamespace(t.Context(), nil, namespace))
+	table, err := succeeded(c.CreateTable(t.Context(), namespace, "t")).Table()
+	if err != nil {
+		t.Fatal(err)
+	}
+	write := func(name string, content []byte) manifesttest.File {
+		location := table.Metadata.Location + "/metadata/" + name
+		if err := put(location, content); err != nil {
+			t.Fatal(err)
+		}
+		return manifesttest.File{Path: location, Length: int64(len(content))}
+	}
+	var manifests []manifesttest.File
+	for i := range 5 {
+		entry := manifesttest.Entry{Path: fmt.Sprintf("%s/data/%d.parquet", table.Metadata.Location, i)}
+		manifests = append(manifests, write(fmt.Sprint(i, ".avro"), manifesttest.Manifest(1, []manifesttest.Entry{entry})))
+	}
+	write("snap-1.avro", manifesttest.List(1, manifests))
+	requirements, updates := table.Append("main", 1)
+	succeeded(c.Commit(t.Context(), namespace, "t", requirements, updates))
+}
+
+// checkMerged checks what "floeberg table maintain" has printed for a table of createScatteredTable.
+func checkMerged(t *testing.T, printed string) {
+	t.Helper()
+	if !regexp.MustCompile(`manifests +done +5 files, .* 1 file, `).MatchString(printed) {
+		t.Fatalf("the manifests were not merged:\n%s", printed)
+	}
+}

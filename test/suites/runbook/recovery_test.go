@@ -1,0 +1,108 @@
+//go:build faults
+
+package runbook_test
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
+)
+
+// TestRunbookMostMachinesAreLost loses one machine, and the disk of another one turns up without the last commit.
+func TestRunbookMostMachinesAreLost(t *testing.T) {
+	t.Parallel()
+	m := prepare(t, 3).boot()
+	m.twice(func() {
+		survivor, behind, lost := m.Nodes[0], m.Nodes[1], m.Nodes[2]
+		m.kill(behind)
+		m.commit(survivor, lost)
+		m.kill(lost)
+		m.recoverCluster([]*cluster.Node{behind, survivor}, lost)
+	})
+}
+
+// recoverCluster follows the recovery from the remaining nodes. The lost ones get new machines.
+func (m *machines) recoverCluster(remaining []*cluster.Node, lost ...*cluster.Node) {
+	m.t.Helper()
+	s := m.open(operations, "Most machines are lost")
+	s.wantUnfinished()
+	winner, others := m.choose(remaining, s.asRoot(remaining...))
+	s.asRoot(winner)
+	s.asRoot(others...)
+	m.replace(lost...)
+	m.start(lost...)
+	s.finish()
+}
+
+// surveyRow matches the last term and the last entry in the output of a survey.
+var surveyRow = regexp.MustCompile(`(?m)^\S+ +node\d +(\d+) +(\d+) `)
+
+// choose returns the node whose survey wins by the rule of the manual, and the other nodes.
+func (m *machines) choose(nodes []*cluster.Node, surveys []string) (winner *cluster.Node, others []*cluster.Node) {
+	m.t.Helper()
+	best, bestTerm, bestEntry := 0, 0, 0
+	for i, survey := range surveys {
+		row := surveyRow.FindStringSubmatch(survey)
+		if row == nil {
+			m.t.Fatalf("no last entry in:\n%s", survey)
+		}
+		term, _ := strconv.Atoi(row[1])
+		entry, _ := strconv.Atoi(row[2])
+		if cmp.Or(term-bestTerm, entry-bestEntry) > 0 {
+			best, bestTerm, bestEntry = i, term, entry
+		}
+	}
+	return nodes[best], slices.Concat(nodes[:best], nodes[best+1:])
+}
+
+func TestRunbookTwoClusters(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	m := prepare(t, 3).boot()
+	m.twice(func() {
+		recovered, old := m.split()
+		m.commit(recovered)
+		s := m.open(operations, "Two clusters after a recovery")
+		s.wantUnfinished()
+		s.asRoot(old...)
+		s.asRoot(old...)
+		s.finish()
+	})
+}
+
+func TestRunbookKeepTheOldCluster(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	m := prepare(t, 3).boot()
+	m.twice(func() {
+		recovered, old := m.split()
+		m.called = old
+		s := m.open("troubleshooting.md", "Keep the old cluster after a recovery")
+		s.wantUnfinished()
+		s.asRoot(recovered)
+		s.asAdmin()
+		s.asRoot(recovered)
+		s.finish()
+	})
+}
+
+// split recovers a cluster from one node, and then starts the two others with their old data.
+func (m *machines) split() (recovered *cluster.Node, old []*cluster.Node) {
+	m.t.Helper()
+	recovered, old = m.Nodes[0], m.Nodes[1:]
+	m.wantLastCommit(recovered)
+	m.kill(old...)
+	s := m.open(operations, "Most machines are lost")
+	s.asRoot(recovered)
+	s.asRoot(recovered)
+	m.awaitReady(recovered)
+	m.start(old...)
+	m.awaitWarning(recovered, "another cluster")
+	m.awaitWarning(old[0], "takes no changes")
+	return recovered, old
+}

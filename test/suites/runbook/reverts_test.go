@@ -1,0 +1,143 @@
+//go:build faults
+
+package runbook_test
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
+)
+
+// TestRunbookOldCopy reverts one node while another one is down.
+func TestRunbookOldCopy(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	m := prepare(t, 3).boot()
+	m.twice(func() {
+		witness, down, old := m.Nodes[0], m.Nodes[1], m.Nodes[2]
+		m.stop(old)
+		revert := m.copyDisks(old)
+		m.start(old)
+		m.awaitReady(old)
+		m.kill(down)
+		m.showProgress(old, witness)
+		m.kill(old)
+		revert()
+		m.start(old)
+		m.awaitWarning(witness, "started from an old copy")
+		s := m.open(operations, "A node is an old copy")
+		s.wantUnfinished()
+		s.asRoot(witness, down)
+		s.finish()
+	})
+}
+
+// showProgress lets one node see that another one has applied a new commit. They must be the only running nodes.
+func (m *machines) showProgress(of, to *cluster.Node) {
+	m.t.Helper()
+	m.commit(of, to)
+	m.wantLastCommit(of)
+	// Nodes exchange their progress when they connect.
+	m.stop(of)
+	m.start(of)
+	m.commit(of, to)
+}
+
+// TestRunbookLostChanges lets an old copy form a majority with a node that has been down since before the copy.
+func TestRunbookLostChanges(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	m := prepare(t, 3).boot()
+	m.twice(func() {
+		holder, old, absent := m.Nodes[0], m.Nodes[1], m.Nodes[2]
+		m.kill(absent)
+		m.stop(old)
+		revert := m.copyDisks(old)
+		m.start(old)
+		m.commit(holder, old)
+		m.wantLastCommit(holder)
+		m.stop(holder, old)
+		revert()
+		m.start(old, absent)
+		m.commit(old, absent)
+		m.start(holder)
+		m.awaitExit(holder, "acknowledged changes")
+		m.awaitWarning(old, "acknowledged changes were lost")
+		s := m.open("troubleshooting.md", "Acknowledged changes were lost")
+		s.wantUnfinished()
+		s.asRoot(holder)
+		s.asRoot(holder)
+		s.finish()
+	})
+}
+
+// TestRunbookAllMachinesWereReverted reverts all machines to images of one moment, behind a backup.
+func TestRunbookAllMachinesWereReverted(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	m := prepare(t, 3).withBackups().boot()
+	m.twice(func() {
+		m.backUp()
+		m.stop(m.Nodes...)
+		revert, inImage := m.copyDisks(m.Nodes...), m.last
+		m.start(m.Nodes...)
+		m.commit(m.Nodes...)
+		m.backUp()
+		m.kill(m.Nodes...)
+		revert()
+		m.last = inImage
+		m.start(m.Nodes...)
+		m.awaitWarning(m.Nodes[0], "the cluster was reverted")
+		s := m.open(operations, "All machines were reverted")
+		s.wantUnfinished()
+		s.asAdmin()
+		s.asAdmin()
+		s.finish()
+		if status := m.mustRun("floeberg cluster status || true"); strings.Contains(status, "reverted") {
+			t.Errorf("the warning stays:\n%s", status)
+		}
+	})
+}
+
+// TestRunbookImagesSecondsApart reverts all machines to images of different moments. The newest remembers that the others were further.
+func TestRunbookImagesSecondsApart(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	m := prepare(t, 3).boot()
+	m.twice(func() {
+		first, second, newest := m.Nodes[0], m.Nodes[1], m.Nodes[2]
+		m.stop(first, second)
+		revertOlder := m.copyDisks(first, second)
+		for _, n := range []*cluster.Node{first, second} {
+			m.start(n)
+			m.showProgress(n, newest)
+			m.wantLastCommit(newest)
+			m.stop(n)
+		}
+		m.stop(newest)
+		revertOlder()
+		m.start(newest)
+		m.awaitWarning(newest, "there is no leader")
+		m.start(first, second)
+		m.awaitWarning(newest, "no leader can be elected")
+		m.recoverCluster(m.Nodes)
+	})
+}
+
+// copyDisks takes images of stopped nodes. The result reverts the nodes, which must be stopped again.
+func (m *machines) copyDisks(nodes ...*cluster.Node) (revert func()) {
+	m.t.Helper()
+	for _, n := range nodes {
+		m.run("cp", "-a", n.Dir, n.Dir+".image")
+	}
+	return func() {
+		m.t.Helper()
+		for _, n := range nodes {
+			check(m.t, errors.Join(os.RemoveAll(n.Dir), os.Rename(n.Dir+".image", n.Dir)))
+		}
+	}
+}

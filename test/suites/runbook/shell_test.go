@@ -1,0 +1,93 @@
+//go:build faults
+
+package runbook_test
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/trial"
+)
+
+// callSystemd passes the arguments of systemctl to the test, and waits for its answer.
+const callSystemd = `systemctl() { echo "$*" >&3; read -r _ <&4; }` + "\n"
+
+// shell runs a script as root and returns its output. On the machine of a node the shell has no key. On the
+// administrator's machine, which nil selects, it has a key and no data folder.
+func (m *machines) shell(on *cluster.Node, script string) (string, error) {
+	m.t.Helper()
+	calls, callsOfShell, err := os.Pipe()
+	check(m.t, err)
+	defer calls.Close()
+	answersOfShell, answers, err := os.Pipe()
+	check(m.t, err)
+	defer answers.Close()
+
+	var out strings.Builder
+	cmd := exec.CommandContext(trial.Context(m.t), "bash", "-c", callSystemd+m.localize(on, script))
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = m.dir, &out, &out, []*os.File{callsOfShell, answersOfShell}
+	cmd.Env = []string{"PATH=" + m.dir + ":" + os.Getenv("PATH")}
+	if on == nil {
+		cmd.Env = append(cmd.Env, "FLOEBERG_ADDR="+strings.Join(urlsOf(m.called), ","), "FLOEBERG_KEY="+cluster.Key)
+	}
+	check(m.t, errors.Join(cmd.Start(), callsOfShell.Close(), answersOfShell.Close()))
+	for lines := bufio.NewScanner(calls); lines.Scan(); {
+		check(m.t, m.systemctl(on, lines.Text()))
+		fmt.Fprintln(answers)
+	}
+	err = cmd.Wait()
+	return out.String(), err
+}
+
+// systemctl takes the place of systemd on the machine of a node. It does not restart a node that fails.
+func (m *machines) systemctl(n *cluster.Node, args string) error {
+	if n == nil {
+		return fmt.Errorf("systemctl %s: the administrator's machine has no node", args)
+	}
+	if n.PID() != 0 && !n.Running() {
+		if _, err := n.Exit(trial.Context(m.t)); err != nil {
+			return err
+		}
+	}
+	switch args {
+	case "start floeberg":
+		if n.Running() {
+			return nil
+		}
+		return n.Start()
+	case "stop floeberg":
+		if !n.Running() {
+			return nil
+		}
+		// A node that is still starting ends by the signal. That is no failure of systemctl.
+		if err := n.Term(await.Patience); !errors.As(err, new(*exec.ExitError)) {
+			return err
+		}
+		return nil
+	case "restart floeberg":
+		return errors.Join(m.systemctl(n, "stop floeberg"), n.Start())
+	}
+	return fmt.Errorf("the test does not know systemctl %s", args)
+}
+
+// mustRun runs a script of the test on the administrator's machine, and returns its output.
+func (m *machines) mustRun(script string) string {
+	m.t.Helper()
+	out, err := m.shell(nil, script)
+	check(m.t, says(out, err))
+	return out
+}
+
+// says adds the output of a script to its error.
+func says(out string, err error) error {
+	if err != nil {
+		return fmt.Errorf("%w:\n%s", err, out)
+	}
+	return nil
+}

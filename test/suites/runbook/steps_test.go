@@ -1,0 +1,129 @@
+//go:build faults
+
+package runbook_test
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/manual"
+)
+
+// stopAtError makes a script fail with its first failing command.
+const stopAtError = "set -euo pipefail\n"
+
+// steps are the blocks of a section that are not yet pasted. The test says where each one runs, in the order of the page.
+type steps struct {
+	*machines
+	blocks []manual.Block
+}
+
+// open returns the steps below a heading of a page.
+func (m *machines) open(page, heading string) *steps {
+	m.t.Helper()
+	return &steps{m, manual.Blocks(m.t, page, "## "+heading)}
+}
+
+// next returns the next block. The page must name its user.
+func (s *steps) next(user string) manual.Block {
+	s.t.Helper()
+	if len(s.blocks) == 0 {
+		s.t.Fatal("the section has fewer blocks than the test knows")
+	}
+	b := s.blocks[0]
+	s.blocks = s.blocks[1:]
+	if !strings.Contains(strings.ToLower(b.Intro), "as "+user) {
+		s.t.Fatalf("the page does not say that this runs as %s:\n%s", user, b.Text)
+	}
+	return b
+}
+
+// asRoot pastes the next block on the machines of some nodes, and returns the output of each.
+func (s *steps) asRoot(on ...*cluster.Node) (printed []string) {
+	s.t.Helper()
+	b := s.next("root")
+	for _, n := range on {
+		printed = append(printed, s.paste(n, b))
+	}
+	return printed
+}
+
+// asAdmin pastes the next block on the administrator's machine.
+func (s *steps) asAdmin() {
+	s.t.Helper()
+	s.paste(nil, s.next("admin"))
+}
+
+// finish repeats the last block until it prints that the emergency is over.
+func (s *steps) finish() {
+	s.t.Helper()
+	b := s.next("admin")
+	if len(s.blocks) > 0 || b.Prints == "" {
+		s.t.Fatalf("want the last block, with its output, and got:\n%s", b.Text)
+	}
+	s.repeat(b)
+}
+
+// wantUnfinished waits until the last block reports the emergency. A check that always passes would prove nothing.
+func (s *steps) wantUnfinished() {
+	s.t.Helper()
+	b := s.blocks[len(s.blocks)-1]
+	await.True(s.t, "this check to fail:\n"+b.Text, func() bool {
+		_, err := s.try(nil, b)
+		return err != nil
+	})
+}
+
+func (m *machines) repeat(b manual.Block) {
+	m.t.Helper()
+	var printed string
+	await.Success(m.t, "the output of the page", func() (err error) {
+		printed, err = m.try(nil, b)
+		return err
+	})
+	m.t.Logf("%s\n%s", strings.TrimSpace(b.Text), printed)
+}
+
+func (m *machines) paste(on *cluster.Node, b manual.Block) string {
+	m.t.Helper()
+	printed, err := m.try(on, b)
+	check(m.t, err)
+	m.t.Logf("%s%s", b.Text, printed)
+	if m.again {
+		// A terminal goes on after a refusal. The repetition may be refused, but must do no harm.
+		out, err := m.shell(on, b.Text)
+		m.t.Logf("again: %v\n%s", err, out)
+	}
+	return printed
+}
+
+// try runs a block. It returns an error if a command fails, or the output is not that of the page.
+func (m *machines) try(on *cluster.Node, b manual.Block) (string, error) {
+	m.t.Helper()
+	printed, err := m.shell(on, stopAtError+b.Text)
+	b.Prints = m.localize(on, b.Prints)
+	if line := b.Missing(printed); err == nil && line != "" {
+		err = fmt.Errorf("the output lacks %q", line)
+	}
+	if err != nil {
+		return printed, fmt.Errorf("%w:\n%s%s", err, b.Text, printed)
+	}
+	return printed, nil
+}
+
+// awaitWarning waits until the status of a node has a text by which the manual finds an emergency.
+func (m *machines) awaitWarning(n *cluster.Node, text string) {
+	m.t.Helper()
+	if !strings.Contains(manual.Page(m.t, "operations.md"), `"`+text+`"`) {
+		m.t.Fatalf("docs/operations.md does not have the symptom %q", text)
+	}
+	await.Success(m.t, "the warning "+text, func() error {
+		// The exit code is 1 in most emergencies.
+		if out, _ := m.shell(nil, "floeberg cluster status --addr "+n.URL); !strings.Contains(strings.ToLower(out), strings.ToLower(text)) {
+			return fmt.Errorf("the status is:\n%s", out)
+		}
+		return nil
+	})
+}

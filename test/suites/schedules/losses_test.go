@@ -1,0 +1,162 @@
+package schedules
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/test/helpers/damage"
+)
+
+// isSound reports whether a node has undamaged data of the current cluster.
+func (r *run) isSound(n *node) bool {
+	return !n.damaged && !n.forgetful && r.model.shownBy(n.id).lineage == r.model.currentLineage()
+}
+
+// mayLose reports whether a node may lose files: another one must remain from which the cluster can be recovered.
+func (r *run) mayLose(n *node) bool {
+	return n.used && r.isCalm() && slices.ContainsFunc(r.nodes, func(other *node) bool { return other != n && r.isSound(other) })
+}
+
+// replaceOne gives a node an empty folder without removing it first.
+func (r *run) replaceOne() {
+	if n := r.pick(r.mayLose); n != nil {
+		r.journal.step("replace", "%s", named(n))
+		r.empty(n)
+		r.start(n)
+	}
+}
+
+func (r *run) copyOne() {
+	if n := r.pick(isRunning); n != nil && r.isCalm() {
+		r.copyFolder(n)
+	}
+}
+
+// copyFolder copies the folder of a running node, like a snapshot of its machine.
+func (r *run) copyFolder(n *node) {
+	r.journal.step("copy", "the folder of %s", named(n))
+	n.oldCopy, n.oldVoters = r.c.Dir(n.index)+".old", len(n.voters())
+	r.c.CopyDir(n.index, n.oldCopy)
+}
+
+// loseFile damages any file or folder of a node.
+func (r *run) loseFile() {
+	n := r.pick(r.mayLose)
+	if n == nil {
+		return
+	}
+	r.end(n)
+	losses, err := damage.List(r.c.Dir(n.index), n.oldCopy)
+	r.must(err)
+	// Nodes in virtual time use no other files.
+	losses = slices.DeleteFunc(losses, func(l damage.Loss) bool {
+		return !strings.HasPrefix(l.Path, "raft") && !strings.HasPrefix(l.Path, "state")
+	})
+	if len(losses) > 0 {
+		loss := oneOf(r.random, losses...)
+		r.lose(n, loss, r.mayGoUnnoticed(n, loss))
+	}
+	r.start(n)
+}
+
+// end crashes a node or stops it in order.
+func (r *run) end(n *node) {
+	switch crashes := r.random.IntN(3) > 0; {
+	case !isRunning(n):
+	case crashes:
+		r.journal.step("crash", "%s", named(n))
+		r.crash(n)
+	default:
+		r.journal.step("stop", "%s", named(n))
+		r.stop(n)
+	}
+}
+
+// rollBack starts a node from an old copy of its folder.
+func (r *run) rollBack() {
+	if n := r.pick(func(n *node) bool { return n.oldCopy != "" && r.mayLose(n) }); n != nil {
+		r.end(n)
+		r.lose(n, wholeFolder, r.mayGoUnnoticed(n, wholeFolder))
+		r.start(n)
+	}
+}
+
+// rollBackUnseen aims at a legitimate loss: the node that remains has not seen the other one beyond its copy.
+func (r *run) rollBackUnseen() {
+	if nodes := r.shuffled(isRunning); len(nodes) == 3 && r.mayLose(nodes[0]) {
+		r.copyFolder(nodes[0])
+		r.forgetChanges(nodes[0], nodes[1], nodes[2], false)
+	}
+}
+
+// memoryTime is enough for each node to see how far the others are, and to write that to its disk.
+const memoryTime = 5 * time.Second
+
+// rollBackSeen allows no loss: all nodes know that the copy is old.
+func (r *run) rollBackSeen() {
+	if len(r.matching(isUsed)) != 3 || !r.isCalm() {
+		return
+	}
+	r.mend()
+	nodes := r.shuffled(isRunning)
+	if !r.mayLose(nodes[0]) {
+		return
+	}
+	r.copyFolder(nodes[0])
+	r.demandWhole() // it writes
+	r.pause(memoryTime)
+	r.forgetChanges(nodes[0], nodes[1], nodes[2], true)
+}
+
+// forgetChanges makes a node forget changes that only it and a witness have, and leaves it with the third node.
+func (r *run) forgetChanges(forgets, witness, behind *node, seen bool) {
+	r.end(behind)
+	common := max(r.model.shownBy(behind.id).index, r.model.shownBy(forgets.id).index)
+	r.pause(between(r.random, 500*time.Millisecond, 2*time.Second))
+	r.end(witness)
+	witness.hasOnlyCopy = !seen && r.model.shownBy(witness.id).index > common
+	r.end(forgets)
+	r.lose(forgets, wholeFolder, !seen)
+	r.start(forgets)
+	r.start(behind)
+	r.pause(between(r.random, time.Second, 3*time.Second))
+}
+
+// wholeFolder is the loss of everything since the copy.
+var wholeFolder = damage.Loss{Path: ".", Kind: damage.Older}
+
+// mayGoUnnoticed reports whether the loss of a stopped node may cost acknowledged changes. The node must notice each
+// loss by itself, except that its log is older.
+func (r *run) mayGoUnnoticed(n *node, loss damage.Loss) bool {
+	olderLog := loss.Kind == damage.Older && !strings.HasPrefix(loss.Path, "state")
+	return olderLog && (n.oldVoters == 1 || !r.othersHaveAll(n))
+}
+
+// lose damages the folder of a stopped node.
+func (r *run) lose(n *node, loss damage.Loss, mayFork bool) {
+	r.journal.step("loss "+string(loss.Kind), "%s of %s; it may go unnoticed: %t", loss.Path, n, mayFork)
+	r.must(loss.Apply(r.c.Dir(n.index), n.oldCopy))
+	n.damaged, n.forgetful, r.mayHaveLost = true, true, r.mayHaveLost || mayFork
+	r.model.update(func() {
+		delete(r.model.shown, n.id)
+		r.model.current.mayFork = mayFork
+	})
+}
+
+// othersHaveAll reports whether all other nodes have everything that a stopped node has acknowledged. None of them then
+// votes for a node that lacks a part of it.
+func (r *run) othersHaveAll(stopped *node) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), 1500*time.Millisecond)
+	defer cancel()
+	others := r.matching(func(n *node) bool { return n.used && n != stopped })
+	if slices.ContainsFunc(others, isStopped) {
+		return false
+	}
+	return !slices.ContainsFunc(others, func(n *node) bool {
+		_, err := n.process.read(ctx, cluster.Linearizable)
+		return err != nil
+	})
+}

@@ -1,0 +1,168 @@
+package schedules
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/test/helpers/damage"
+)
+
+// images are copies of all folders, like snapshots of virtual machines, with the model's knowledge at that time.
+type images struct {
+	lineage *lineage
+	// kept was acknowledged or shown before the first image, so no revert may lose it.
+	kept     point
+	machines []machineImage
+
+	// These are from the last image. refused is by the id of the change.
+	known     point
+	sums      map[uint64]checksum
+	revisions map[revision]*change
+	refused   []*lineage
+}
+
+// machineImage is what the test knew of a node at its image.
+type machineImage struct {
+	used, damaged, forgetful bool
+	shown                    point
+}
+
+func (r *run) imageDir(n *node) string { return r.c.Dir(n.index) + ".image" }
+
+// takeImages copies all folders. It calls wait between two machines.
+func (r *run) takeImages(wait func()) *images {
+	m := r.model
+	all := &images{lineage: m.currentLineage(), machines: make([]machineImage, len(r.nodes))}
+	all.kept = locked(m, func() point { return all.lineage.known })
+	for i, n := range r.shuffled(isUsed) {
+		if i > 0 {
+			wait()
+		}
+		m.update(func() {
+			all.known, all.sums, all.revisions = all.lineage.known, maps.Clone(all.lineage.sums), maps.Clone(m.revisions)
+			all.refused = nil
+			for _, c := range m.changes {
+				all.refused = append(all.refused, c.refusedIn)
+			}
+		})
+		all.machines[n.index] = machineImage{true, n.damaged, n.forgetful, m.shownBy(n.id)}
+		r.c.CopyDir(n.index, r.imageDir(n))
+	}
+	return all
+}
+
+// revertTo puts the images back, and starts the nodes. The model forgets all that happened after the last image.
+func (r *run) revertTo(all *images, mayFork bool) {
+	r.crash(r.nodes...)
+	for _, n := range r.nodes {
+		r.empty(n)
+		was := all.machines[n.index]
+		n.used, n.damaged, n.forgetful, n.oldCopy = was.used, was.damaged, was.forgetful, ""
+		if was.used {
+			r.must(damage.Copy(r.imageDir(n), r.c.Dir(n.index)))
+		}
+	}
+	r.backup, r.mayHaveLost = nil, true
+	m, l := r.model, all.lineage
+	m.update(func() {
+		l.known, l.sums, l.mayFork = all.known, maps.Clone(all.sums), mayFork
+		m.revisions, m.repeats = maps.Clone(all.revisions), nil
+		for _, c := range m.changes {
+			if c.refusedIn = nil; c.id < len(all.refused) {
+				c.refusedIn = all.refused[c.id]
+			}
+		}
+		for _, n := range r.nodes {
+			m.shown[n.id] = all.machines[n.index].shown
+		}
+	})
+	r.startAll()
+}
+
+// imageAll takes images of all machines at the same moment.
+func (r *run) imageAll() {
+	if r.isCalm() {
+		r.journal.step("images", "of all machines at the same moment")
+		r.images = r.takeImages(func() {})
+	}
+}
+
+// revertAll goes back to images of the same moment. For the nodes that is a crash, so all invariants hold from there.
+// The backup store stays as it is.
+func (r *run) revertAll() {
+	if r.images == nil || r.images.lineage != r.model.currentLineage() {
+		if !r.isCalm() {
+			return
+		}
+		r.imageAll()
+		r.pause(between(r.random, 0, 2*time.Second))
+	}
+	backsUp := r.random.IntN(2) == 0
+	if backsUp {
+		r.backUp()
+	}
+	if r.isCalm() {
+		r.journal.step("revert", "all machines to %v", r.images.known)
+		r.revertTo(r.images, false)
+		if backsUp {
+			r.pause(between(r.random, time.Second, 5*time.Second))
+			r.backUp()
+		}
+	}
+}
+
+// revertApart goes back to images that are seconds apart. The earlier ones are old copies, so changes after the first image
+// may be lost, and the cluster may need a recovery.
+func (r *run) revertApart() {
+	if !r.isCalm() {
+		return
+	}
+	if r.mend(); slices.ContainsFunc(r.nodes, func(n *node) bool { return n.used && !r.isSound(n) }) {
+		return
+	}
+	r.journal.step("images apart", "of all machines")
+	r.images = nil // their folders are used again
+	all := r.takeImages(func() {
+		if r.random.IntN(4) == 0 {
+			r.crashAndStart()
+		}
+		r.pause(oneOf(r.random, 50*time.Millisecond, time.Second, memoryTime))
+	})
+	r.pause(between(r.random, 0, time.Second))
+	r.journal.step("revert apart", "all machines to images from %v to %v", all.kept, all.known)
+	r.revertTo(all, true)
+	for _, n := range r.nodes {
+		n.reverted = true
+	}
+	r.mend()
+	for _, n := range r.nodes {
+		n.reverted = false
+	}
+	r.demandChanges(all.kept)
+}
+
+// demandChanges ends the schedule unless the cluster has the changes of a state.
+func (r *run) demandChanges(kept point) {
+	r.await("a read after the revert", func() string {
+		n := r.pick(isReady)
+		if n == nil {
+			return "no node is ready"
+		}
+		var seen point
+		if err := request(func(ctx context.Context) (err error) {
+			seen, err = n.process.read(ctx, cluster.Linearizable)
+			return err
+		}); err != nil {
+			return err.Error()
+		}
+		for i, c := range seen.tables {
+			if !c.includes(kept.tables[i]) {
+				r.fatalf("%s shows %v, and all images were taken after %v", n, seen, kept)
+			}
+		}
+		return ""
+	})
+}
