@@ -46,9 +46,11 @@ const (
 	GrantsVersion = PatchesVersion
 	// AddedFoldersVersion is the version from which on no member deletes files in the added folders of a table.
 	AddedFoldersVersion = PatchesVersion
+	// HoldsVersion is the version from which on all members obey the holds on deletions, and a restore drill.
+	HoldsVersion uint32 = 6
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
-	NewestVersion = PatchesVersion + versionsAhead
+	NewestVersion = HoldsVersion + versionsAhead
 
 	// maxVersion is the largest version that fits in the first byte of an entry.
 	maxVersion uint32 = 255

@@ -21,8 +21,9 @@ type Release struct {
 var (
 	FirstRelease  = newRelease("0.1", "5c24079", 1)
 	SecondRelease = newRelease("0.2", "3241406", 2)
-	LastRelease   = newRelease("0.3", "d302c88e", 4)
-	Releases      = []Release{FirstRelease, SecondRelease, LastRelease}
+	ThirdRelease  = newRelease("0.3", "d302c88e", 4)
+	LastRelease   = newRelease("0.4", "97f1e9a3", 5)
+	Releases      = []Release{FirstRelease, SecondRelease, ThirdRelease, LastRelease}
 )
 
 func newRelease(number, commit string, version uint32) Release {

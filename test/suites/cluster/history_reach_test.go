@@ -31,7 +31,7 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	root := t.TempDir()
-	options := cluster.Options{Program: cluster.LastRelease.Program(t), Warehouse: "file://" + root + "/default", Args: []string{
+	options := cluster.Options{Program: cluster.ThirdRelease.Program(t), Warehouse: "file://" + root + "/default", Args: []string{
 		"--warehouse-locations", "file://" + root, "--snapshot-store", "file://" + t.TempDir(),
 	}}
 	nodes := start(t, options)
@@ -55,7 +55,7 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	set := func(c *client.Client, name, value string) {
 		must.Do(t, c, http.StatusOK, client.CommitRequest(c, "n", "t", nil, []client.Object{client.SetProperty(name, value)}))
 	}
-	awaitMetric("floeberg_command_version", float64(cluster.LastRelease.Version))
+	awaitMetric("floeberg_command_version", float64(cluster.ThirdRelease.Version))
 	run("warehouse create busy --root " + root + "/busy")
 	large := randomText(0, 20_000)
 	for _, c := range []*client.Client{in("default", 0), in("busy", 0)} {
@@ -143,7 +143,7 @@ func BenchmarkHistoryBesideTheRelease(b *testing.B) {
 			var clients [2]*client.Client
 			var tables [2]*client.Table
 			var bytes, took [2]float64
-			for i, program := range []string{cluster.LastRelease.Program(b), ""} {
+			for i, program := range []string{cluster.ThirdRelease.Program(b), ""} {
 				at := start(b, cluster.Options{Nodes: 1, Program: program}).Client()
 				await.True(b, "history", func() bool { return must.Send(b, at, client.Get("/management/v1/history")).Status == http.StatusOK })
 				must.Do(b, at, http.StatusOK, client.NamespaceRequest(at, nil, "n"))

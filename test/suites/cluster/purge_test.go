@@ -492,7 +492,7 @@ func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 // In a cluster with both programs, each finishes the purges that the other has begun.
 func TestPurgesInAMixedCluster(t *testing.T) {
 	t.Parallel()
-	for _, release := range []cluster.Release{cluster.SecondRelease, cluster.LastRelease} {
+	for _, release := range cluster.Releases[1:] {
 		t.Run(release.Number, func(t *testing.T) {
 			if release.Number != cluster.LastRelease.Number {
 				long.Only(t)
