@@ -9,11 +9,11 @@ import (
 )
 
 // RequireHistory refuses a state that keeps no history yet.
-func RequireHistory(v *state.View) error { return RequireRelease(v, "History") }
+func RequireHistory(v *state.View) error { return RequireRelease(v, command.HistoryVersion, "History") }
 
-// RequireRelease refuses a feature that came with history, unless all members of the cluster have it.
-func RequireRelease(v *state.View, feature string) error {
-	if v.CommandVersion >= command.HistoryVersion {
+// RequireRelease refuses a feature until the cluster uses the command version that introduced it.
+func RequireRelease(v *state.View, version uint32, feature string) error {
+	if v.CommandVersion >= version {
 		return nil
 	}
 	return Refuse(KindUnsupported, "%s needs this release on all nodes: upgrade the others (floeberg cluster status names them), "+

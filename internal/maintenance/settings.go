@@ -68,7 +68,9 @@ func (s *Schedule) Problems(context.Context) []string {
 }
 
 // requireMaintenance refuses a request if not all members of the cluster know maintenance.
-func requireMaintenance(v *state.View) error { return ledger.RequireRelease(v, "Maintenance") }
+func requireMaintenance(v *state.View) error {
+	return ledger.RequireRelease(v, command.HistoryVersion, "Maintenance")
+}
 
 // SettingsChange changes the settings of maintenance. Zero values change nothing.
 type SettingsChange struct {

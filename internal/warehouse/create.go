@@ -144,7 +144,7 @@ func CheckUpkeep(v *state.View, rec *state.Warehouse) error {
 	if rec.GetPurgeDelayMs() == 0 && rec.GetMaintenance() == "" {
 		return nil
 	}
-	return ledger.RequireRelease(v, "A purge delay or maintenance")
+	return ledger.RequireRelease(v, command.HistoryVersion, "A purge delay or maintenance")
 }
 
 // seal encrypts credentials into a record; nil changes nothing. Each attempt encrypts again

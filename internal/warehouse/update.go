@@ -135,7 +135,7 @@ func updateUpkeep(p *ledger.Plan, q Update, next *state.Warehouse) error {
 		next.PurgeDelayMs = uint64(q.PurgeDelay.Milliseconds())
 	}
 	if q.Maintenance != nil || q.MaintenanceEngine != nil {
-		if err := ledger.RequireRelease(p.View, "Maintenance"); err != nil {
+		if err := ledger.RequireRelease(p.View, command.HistoryVersion, "Maintenance"); err != nil {
 			return err
 		}
 	}

@@ -48,9 +48,8 @@ func (s *Set) checkAddable(folder string) error {
 	if _, err := x.wh.ConfineFile(folder); err != nil {
 		return err
 	}
-	if x.plan.View.CommandVersion < command.AddedFoldersVersion {
-		return ledger.Refuse(ledger.KindUnsupported, "Adding folders needs this release on all nodes: upgrade the others (floeberg cluster status names them), "+
-			"and with --upgrade manual run floeberg cluster upgrade finish")
+	if err := ledger.RequireRelease(x.plan.View, command.AddedFoldersVersion, "Adding folders"); err != nil {
+		return err
 	}
 	if err := x.RequireInArea(folder); err != nil {
 		return err
