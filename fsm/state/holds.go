@@ -20,16 +20,14 @@ func (v *View) UsesMaintenance() (bool, error) {
 	return false, nil
 }
 
-// HoldsPurges reports whether a purge from before a restore or a recovery waits for an operator's release.
-func (v *View) HoldsPurges() (held bool, _ error) {
+// HoldsPurges reports whether no operator has released the purges since the last restore, recovery or revert.
+func (v *View) HoldsPurges() (bool, error) {
 	settings, _, err := v.HistorySettings()
-	if err != nil || settings.GetPurgesReleased() >= v.History.Continued {
-		return false, err
-	}
-	err = v.Scan(SpaceRange(SpaceWaitingPurge), func(_ []byte, value Value) bool {
-		// An entry with a value was handed over, and has the revision of that instead of the drop's.
-		held = value.Revision <= v.History.Continued || len(value.Data) > 0
-		return !held
-	})
-	return held, err
+	return settings.GetPurgesReleased() < v.History.Continued, err
+}
+
+// IsDrill reports whether the cluster is a copy that must not change any warehouse or the backup store.
+func (v *View) IsDrill() (bool, error) {
+	own, _, err := v.Cluster()
+	return own.GetDrill(), err
 }

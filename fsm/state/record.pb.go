@@ -142,8 +142,10 @@ type Cluster struct {
 	Successor *Successor `protobuf:"bytes,10,opt,name=successor,proto3" json:"successor,omitempty"`
 	// The ids of the successors that an operator has told this cluster to ignore.
 	DismissedSuccessors []string `protobuf:"bytes,11,rep,name=dismissed_successors,json=dismissedSuccessors,proto3" json:"dismissed_successors,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The cluster is a read-only copy of another one, for good. From command version 6 on.
+	Drill         bool `protobuf:"varint,12,opt,name=drill,proto3" json:"drill,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Cluster) Reset() {
@@ -209,6 +211,13 @@ func (x *Cluster) GetDismissedSuccessors() []string {
 		return x.DismissedSuccessors
 	}
 	return nil
+}
+
+func (x *Cluster) GetDrill() bool {
+	if x != nil {
+		return x.Drill
+	}
+	return false
 }
 
 // Successor is a cluster that was recovered from a node of this one.
@@ -2664,7 +2673,7 @@ var File_fsm_state_record_proto protoreflect.FileDescriptor
 
 const file_fsm_state_record_proto_rawDesc = "" +
 	"\n" +
-	"\x16fsm/state/record.proto\x12\x11floeberg.state.v1\"\xcb\x01\n" +
+	"\x16fsm/state/record.proto\x12\x11floeberg.state.v1\"\xe1\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -2672,7 +2681,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\fpredecessors\x18\x03 \x03(\tR\fpredecessors\x12:\n" +
 	"\tsuccessor\x18\n" +
 	" \x01(\v2\x1c.floeberg.state.v1.SuccessorR\tsuccessor\x121\n" +
-	"\x14dismissed_successors\x18\v \x03(\tR\x13dismissedSuccessors\"5\n" +
+	"\x14dismissed_successors\x18\v \x03(\tR\x13dismissedSuccessors\x12\x14\n" +
+	"\x05drill\x18\f \x01(\bR\x05drill\"5\n" +
 	"\tSuccessor\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\";\n" +
