@@ -1,6 +1,7 @@
 package authz
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
@@ -21,6 +22,19 @@ const (
 	KindPolicySet Kind = "PolicySet"
 )
 
+// LoadAction returns the action that shows a warehouse, a namespace, a table or a view.
+func (k Kind) LoadAction() Action {
+	switch k {
+	case KindNamespace:
+		return ActionLoadNamespace
+	case KindTable:
+		return ActionLoadTable
+	case KindView:
+		return ActionLoadView
+	}
+	return ActionGetConfig
+}
+
 // Resource is the object of an action. The levels of a namespace are never joined, because a
 // level named "a.b" differs from the levels "a" and "b".
 type Resource struct {
@@ -31,6 +45,26 @@ type Resource struct {
 	// Labels are those of a table or view. A caller sets them for one of the past. Otherwise the judge reads them, if a
 	// policy uses labels.
 	Labels *state.Labels
+}
+
+// Is reports whether two resources have the same kind and name.
+func (r Resource) Is(other Resource) bool {
+	return r.Kind == other.Kind && r.Warehouse == other.Warehouse && r.Name == other.Name && slices.Equal(r.Namespace, other.Namespace)
+}
+
+// Parent returns the namespace, the warehouse or the cluster that directly contains the resource.
+func (r Resource) Parent() Resource {
+	in := r.Namespace
+	if r.Kind == KindNamespace && len(in) > 0 {
+		in = in[:len(in)-1]
+	}
+	switch {
+	case r.Kind == KindWarehouse:
+		return Resource{Kind: KindCluster}
+	case len(in) == 0:
+		return Resource{Kind: KindWarehouse, Warehouse: r.Warehouse}
+	}
+	return Resource{Kind: KindNamespace, Warehouse: r.Warehouse, Namespace: in}
 }
 
 // ReadLabels reads the labels of a table or view, and returns the record that they are in.

@@ -35,6 +35,9 @@ type Ruling struct {
 	Evidence []Evidence
 }
 
+// LacksPermit reports whether the request is denied although no policy forbids it.
+func (r *Ruling) LacksPermit() bool { return !r.Allowed && len(r.Policies)+len(r.Failures) == 0 }
+
 // Filter decides which entries of a listing a principal may see. It is not safe for concurrent
 // use.
 type Filter interface {

@@ -97,7 +97,7 @@ func (a *api) changePage(ctx context.Context, c *serve.Call, q catalog.ListChang
 	if q.Before, err = strconv.ParseUint(cmp.Or(p.Token, "0"), 10, 64); err != nil {
 		return nil, serve.BadRequest("Invalid page token: use the one of the page before")
 	}
-	q.Size, q.Sees = min(cmp.Or(p.Size, defaultChanges), maxChanges), c.SeesPast(ctx)
+	q.Size, q.Permissions = min(cmp.Or(p.Size, defaultChanges), maxChanges), c.Permissions()
 	changes, more, err := a.History.Changes(ctx, c.Read, c.Param("warehouse"), q)
 	if err != nil {
 		return nil, err

@@ -121,7 +121,7 @@ func (a *api) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	list, next, err := a.History.ListDropped(ctx, c.Read, c.Param("warehouse"), kind, serve.SplitNamespace(c.Query.Get("path")), p, c.SeesPast(ctx))
+	list, next, err := a.History.ListDropped(ctx, c.Read, c.Param("warehouse"), kind, serve.SplitNamespace(c.Query.Get("path")), p, c.Permissions())
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +145,7 @@ func (a *api) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, err
 // findDropped returns the visible dropped object that a request means, or nil, and the resource that policies see.
 func (a *api) findDropped(ctx context.Context, c *serve.Call, kind catalog.ObjectKind, path catalog.Path, id string) (*catalog.Dropped, authz.Resource, error) {
 	name := catalog.LabelledName{Path: path, Labels: &state.Labels{}}
-	d, err := a.History.FindDropped(ctx, c.Param("warehouse"), kind, path, id, c.SeesPast(ctx))
+	d, err := a.History.FindDropped(ctx, c.Param("warehouse"), kind, path, id, c.Permissions())
 	if d != nil {
 		name = d.Names[0]
 	}
@@ -165,7 +165,7 @@ func (a *api) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if err != nil {
 		return nil, err
 	}
-	req := catalog.Undrop{Kind: kind, Path: body.Path, As: body.Path, Force: body.Force, MayWrite: c.MayWrite(ctx)}
+	req := catalog.Undrop{Kind: kind, Path: body.Path, As: body.Path, Force: body.Force}
 	if len(body.As) > 0 {
 		req.As = body.As
 		err = serve.NewName("name", req.As.Identifier().Name)
@@ -194,9 +194,7 @@ func (a *api) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 			return nil, err
 		}
 	}
-	change := c.Change()
-	change.MayCreateIn = nil // the object gets only the folders that it had
-	return serve.NoContent(a.History.Undrop(ctx, change, c.Param("warehouse"), req))
+	return serve.NoContent(a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
 }
 
 // undropNothing answers the repeat of an undrop, and refuses any other request. The refusal does not reveal a hidden object.

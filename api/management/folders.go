@@ -38,7 +38,7 @@ func (a *api) listFolders(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	all, err := a.Catalog.Folders(ctx, c.Read, t, c.MayTake)
+	all, err := a.Catalog.Folders(ctx, c.Read, t, c.Permissions())
 	if err != nil {
 		return nil, err
 	}

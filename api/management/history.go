@@ -50,8 +50,8 @@ type ForgetHistory struct {
 // Histories has the use cases of history.
 type Histories interface {
 	// ListDropped lists the dropped objects of a kind, and FindDropped returns the newest one of a name, or nil.
-	ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, below catalog.Path, page ledger.Page, sees catalog.Sees) ([]*catalog.Dropped, string, error)
-	FindDropped(ctx context.Context, warehouse string, kind catalog.ObjectKind, path catalog.Path, id string, sees catalog.Sees) (*catalog.Dropped, error)
+	ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
+	FindDropped(ctx context.Context, warehouse string, kind catalog.ObjectKind, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
 	// Undrop brings a dropped object back.
 	Undrop(ctx context.Context, change ledger.Change, warehouse string, req catalog.Undrop) (uint64, error)
 	// PurgeDropped has the files of a dropped table deleted now.

@@ -43,9 +43,9 @@ type Catalog interface {
 	// they differed.
 	RebuildTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (*metadata.Verification, error)
 	// Folders returns the folders of a table's files.
-	Folders(ctx context.Context, read ledger.Read, t *catalog.Table, mayTake catalog.MayTake) (folders.Folders, error)
+	Folders(ctx context.Context, read ledger.Read, t *catalog.Table, may catalog.Permissions) (folders.Folders, error)
 	// FindOutsideFiles searches a table for files outside of its folders.
-	FindOutsideFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, mayTake catalog.MayTake, walk catalog.WalkOutside) (*catalog.OutsideFiles, error)
+	FindOutsideFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, may catalog.Permissions, walk catalog.WalkOutside) (*catalog.OutsideFiles, error)
 	// PreviewRegister checks a register without making it.
 	PreviewRegister(ctx context.Context, read ledger.Read, warehouse string, req catalog.PreviewRegister) (*catalog.RegisterPreview, error)
 	// RegisterTable creates a table from a metadata file.

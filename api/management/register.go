@@ -64,7 +64,7 @@ func authorizedRegister(ctx context.Context, c *serve.Call, name, file string, o
 	}
 	_, err := c.AuthorizeRegister(ctx, tableNamed(c, name), overwrite)
 	return catalog.RegisterTable{
-		Identifier: catalog.Identifier{Namespace: c.Namespace, Name: name}, MetadataLocation: usertext.Location(file), Overwrite: overwrite, MayWrite: c.MayWrite(ctx),
+		Identifier: catalog.Identifier{Namespace: c.Namespace, Name: name}, MetadataLocation: usertext.Location(file), Overwrite: overwrite,
 	}, err
 }
 
@@ -82,7 +82,7 @@ func (a *api) previewRegister(ctx context.Context, c *serve.Call) (*serve.Reply,
 		return nil, err
 	}
 	found, err := a.Catalog.PreviewRegister(ctx, c.Read, c.Param("warehouse"), catalog.PreviewRegister{
-		RegisterTable: req, MayTake: c.MayTake, MayCreateIn: c.MayCreateIn(ctx), Walk: walkOutside, FindLater: findLater,
+		RegisterTable: req, Permissions: c.Permissions(), Walk: walkOutside, FindLater: findLater,
 	})
 	if err != nil {
 		return nil, err

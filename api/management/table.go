@@ -38,7 +38,7 @@ func (a *api) verifyTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	}
 	out := verification(found)
 	if found.Matches {
-		outside, err := a.Catalog.FindOutsideFiles(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.MayTake, walkOutside)
+		outside, err := a.Catalog.FindOutsideFiles(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.Permissions(), walkOutside)
 		if err != nil {
 			return nil, err
 		}

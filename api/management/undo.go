@@ -2,9 +2,7 @@ package management
 
 import (
 	"context"
-	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
@@ -40,20 +38,9 @@ func (a *api) planUndo(ctx context.Context, c *serve.Call, req *UndoRequest, pre
 		return nil, serve.BadRequest("Invalid undo: to must be a moment, such as 10m, 2026-01-31T12:00Z or r1234")
 	}
 	return a.History.PlanUndo(ctx, c.Param("warehouse"), catalog.Undo{
-		Path: req.Path, To: catalog.Moment(req.To), By: req.By, Sees: c.SeesPast(ctx), MayWrite: c.MayWrite(ctx), MayOwnViews: c.MayOwnViews(),
-		Loads: func(s catalog.Sighting) (bool, error) {
-			return c.Allowed(ctx, serve.LoadAction(s.Kind), serve.Resource(s.Kind, s.Warehouse, s.Names[0]))
-		},
+		Path: req.Path, To: catalog.Moment(req.To), By: req.By, Permissions: c.Permissions(),
 		MissingFiles: func(ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error) {
 			return reach.MissingFiles(ctx, store, folders, snapshots)
-		},
-		Denied: func(s *catalog.UndoStep) (string, error) {
-			for _, r := range rightsFor(ctx, c, s) {
-				if allowed, err := c.Allowed(ctx, r.action, r.on); err != nil || !allowed {
-					return fmt.Sprintf("You lack the right %s on %s", r.action, r.on), err
-				}
-			}
-			return "", nil
 		},
 	}, preview)
 }
@@ -139,25 +126,6 @@ func rightsToReturn(ctx context.Context, c *serve.Call, kind catalog.ObjectKind,
 	owns := right{authz.ActionManageGrants, named(c, kind, path)}
 	if c.OnlyLacks(ctx, rights[0].action, rights[0].on) && c.May(ctx, owns.action, owns.on) {
 		rights[0] = owns
-	}
-	return rights
-}
-
-// rightsFor returns the rights that a step needs: those of the same changes by other requests.
-func rightsFor(ctx context.Context, c *serve.Call, s *catalog.UndoStep) (rights []right) {
-	actions := actionsOf[s.Kind]
-	today := serve.Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1])
-	switch {
-	case s.Drops():
-		rights = []right{{actions.drop, today}}
-	case s.Undrops() || s.Renames():
-		rights = rightsToReturn(ctx, c, s.Kind, s.Then)
-	}
-	if !s.Drops() && s.Kind != catalog.NamespaceObject && !slices.Equal(s.Then, s.Names[len(s.Names)-1].Path) {
-		rights = append(rights, right{actions.rename, today})
-	}
-	if s.Reverts {
-		rights = append(rights, right{actions.change, today})
 	}
 	return rights
 }

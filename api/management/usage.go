@@ -204,7 +204,7 @@ func visibleTables(ctx context.Context, c *serve.Call, warehouse string, tables 
 		var sees bool
 		var err error
 		if t.Dropped != nil {
-			sees, err = c.SeesPast(ctx)(*t.Dropped)
+			sees, err = c.Permissions().Sees(*t.Dropped)
 		} else {
 			sees, err = c.MayReadAll(ctx, authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name})
 		}

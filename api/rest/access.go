@@ -78,7 +78,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	if f.offer.Way == warehouse.DelegateSigning {
 		return out, a.allowSigning(ctx, c, out, table, t)
 	}
-	all, err := a.Catalog.Folders(ctx, c.Read, t, c.MayTake)
+	all, err := a.Catalog.Folders(ctx, c.Read, t, c.Permissions())
 	if err != nil {
 		return nil, err
 	}

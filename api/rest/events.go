@@ -46,7 +46,7 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	if err != nil {
 		return nil, err
 	}
-	q.Sees = c.SeesPast(ctx)
+	q.Permissions = c.Permissions()
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	defer context.AfterFunc(a.Serving, cancel)()

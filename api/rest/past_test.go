@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
 // prefixOfNow returns the prefix under which a warehouse stays as it is now.
@@ -61,7 +62,7 @@ func TestPastCredentialsReachNoAddedFolderAfterItsRelease(t *testing.T) {
 	location := decode[withAccess](t, ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)).Metadata.Location
 	cat, id := s.Catalog(), catalog.Identifier{Namespace: []string{"a"}, Name: "t"}
 	kept, released := location+"-kept", location+"-released"
-	if _, err := cat.AddFolders(t.Context(), ledger.Change{}, "", id, []string{kept, released}); err != nil {
+	if _, err := cat.AddFolders(t.Context(), ledger.Change{Permissions: permit.Writer{}}, "", id, []string{kept, released}); err != nil {
 		t.Fatal(err)
 	}
 	past := prefixOfNow(t, h, "default") + "/namespaces/a/tables/t"

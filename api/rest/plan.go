@@ -139,7 +139,7 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 		q.SnapshotID = (*jsonbody.Integer)(&s.Snapshots()[0].ID)
 	}
 	q.Select, q.SchemaIDs = nil, s.SchemaIDs()
-	folders, err := a.Catalog.Folders(ctx, c.Read, t, c.MayTake)
+	folders, err := a.Catalog.Folders(ctx, c.Read, t, c.Permissions())
 	if err != nil {
 		return nil, nil, err
 	}

@@ -20,7 +20,7 @@ func (a *api) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 		return nil, err
 	}
 	t, err := a.Catalog.RegisterTable(ctx, c.Change(), c.Warehouse, catalog.RegisterTable{
-		Identifier: id, MetadataLocation: usertext.Location(req.MetadataLocation), Overwrite: req.Overwrite, MayWrite: c.MayWrite(ctx),
+		Identifier: id, MetadataLocation: usertext.Location(req.MetadataLocation), Overwrite: req.Overwrite,
 	})
 	if err != nil {
 		return nil, err

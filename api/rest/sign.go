@@ -44,7 +44,7 @@ func (a *api) allowSigning(ctx context.Context, c *serve.Call, out *wire.Access,
 	out.Signing = &wire.SigningConfig{}
 	endpoint := tablePath(t, table) + "/sign"
 	if t.Revision == 0 {
-		folders, err := a.Catalog.Folders(ctx, ledger.Read{}, t, c.MayTake)
+		folders, err := a.Catalog.Folders(ctx, ledger.Read{}, t, c.Permissions())
 		if err != nil {
 			return err
 		}
@@ -130,7 +130,7 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 	if staged != "" && ledger.KindOf(err) == ledger.KindNoSuchTable {
 		if err = authorizeCreate(ctx, c, c.Identifier()); err == nil {
 			more := strings.FieldsFunc(cmp.Or(req.Properties[stagedFolders], c.Query.Get(stagedFolders)), func(r rune) bool { return r == '\n' })
-			t, err = a.Catalog.StagedTable(ctx, read, c.Warehouse, append([]string{staged}, more...), c.MayCreateIn(ctx))
+			t, err = a.Catalog.StagedTable(ctx, read, c.Warehouse, append([]string{staged}, more...), c.Permissions())
 		}
 	}
 	if err != nil {
@@ -149,7 +149,7 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 	}
 	locations := []string{t.Location}
 	if everywhere || t.Revision == 0 {
-		folders, err := a.Catalog.Folders(ctx, read, t, c.MayTake)
+		folders, err := a.Catalog.Folders(ctx, read, t, c.Permissions())
 		if err != nil {
 			return nil, err
 		}

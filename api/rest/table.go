@@ -46,7 +46,7 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	t, err := a.Catalog.CreateTable(ctx, c.Change(), c.Warehouse, catalog.CreateTable{
 		Identifier: id,
 		Location:   usertext.Location(req.Location), Schema: req.Schema, PartitionSpec: req.PartitionSpec,
-		SortOrder: req.WriteOrder, Properties: req.Properties, Stage: req.StageCreate, MayWrite: c.MayWrite(ctx),
+		SortOrder: req.WriteOrder, Properties: req.Properties, Stage: req.StageCreate,
 	})
 	if err != nil {
 		return nil, err
@@ -177,7 +177,7 @@ func (a *api) commitTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		return nil, err
 	}
 	t, err := a.Catalog.CommitTable(ctx, c.Change(), c.Warehouse, catalog.CommitTable{
-		Identifier: c.Identifier(), Requirements: requirements, Updates: updates, Body: c.Body, Rebase: rebase, MayWrite: c.MayWrite(ctx),
+		Identifier: c.Identifier(), Requirements: requirements, Updates: updates, Body: c.Body, Rebase: rebase,
 	})
 	if err != nil {
 		return nil, err

@@ -23,7 +23,6 @@ func (a *api) commitTransaction(ctx context.Context, c *serve.Call) (*serve.Repl
 		if reqs[i], err = tableChange(ctx, change); err != nil {
 			return nil, err
 		}
-		reqs[i].MayWrite = c.MayWrite(ctx)
 		if err := authorizeChange(ctx, c, reqs[i]); err != nil {
 			return nil, err
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -36,23 +35,28 @@ type Authorizer interface {
 // handlers check what only the request's body names. If the principal may not see
 // the resource, the error says that it does not exist.
 func (c *Call) Authorize(ctx context.Context, action authz.Action, resource authz.Resource) error {
+	_, err := c.authorize(ctx, action, resource, true)
+	return err
+}
+
+func (c *Call) authorize(ctx context.Context, action authz.Action, resource authz.Resource, hide bool) (authz.Ruling, error) {
 	c.rights.checked = true
 	// A read that accepts an older state is authorized by that state. So is work on the
 	// cluster itself, which must be possible without a leader.
 	firm := !c.Route.Operates && (c.Route.Change || c.Read.Consistency == cluster.Linearizable)
 	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), firm)
 	if err != nil {
-		return err
+		return ruling, err
 	}
 	if !ruling.Allowed {
 		c.recordDenial(action, resource, ruling)
-		if ruling.Missing == nil {
-			return &authz.Denial{Action: action, Resource: resource}
+		if ruling.Missing == nil || !hide {
+			return ruling, &authz.Denial{Action: action, Resource: resource}
 		}
-		return notFound(*ruling.Missing)
+		return ruling, notFound(*ruling.Missing)
 	}
 	if err := c.addEvidence(ruling.Evidence); err != nil {
-		return err
+		return ruling, err
 	}
 	if ruling.Granted && action.Class() == authz.ClassWrite {
 		c.rights.grantedIn = new(resource.Warehouse)
@@ -60,16 +64,13 @@ func (c *Call) Authorize(ctx context.Context, action authz.Action, resource auth
 	if action == authz.ActionLoadTable {
 		c.rights.loads = append(c.rights.loads, load{resource, ruling.Restrictions, ruling.Versions})
 	}
-	return c.recordAllowed(ctx, action, resource, ruling)
+	return ruling, c.recordAllowed(ctx, action, resource, ruling)
 }
 
 // AuthorizeNew checks that the principal may see a resource that it is about to
 // create. Otherwise a 409 would reveal that a hidden resource has that name.
 func (c *Call) AuthorizeNew(ctx context.Context, action authz.Action, resource authz.Resource) error {
-	err := c.Authorize(ctx, action, resource)
-	if isMissing(err) {
-		return &authz.Denial{Action: action, Resource: resource}
-	}
+	_, err := c.authorize(ctx, action, resource, false)
 	return err
 }
 
@@ -86,24 +87,24 @@ func (c *Call) Filter(ctx context.Context, action authz.Action, in authz.Resourc
 // Sees reports whether the principal may do something. Unlike Authorize it records no
 // denial in the audit log: an entry that a listing leaves out was not asked for.
 func (c *Call) Sees(ctx context.Context, action authz.Action, resource authz.Resource) bool {
-	allowed, err := c.Allowed(ctx, action, resource)
-	return err == nil && allowed
+	ruling, err := c.Decide(ctx, action, resource)
+	return err == nil && ruling.Allowed && c.addEvidence(ruling.Evidence) == nil
 }
 
-// Allowed is Sees for a caller that must not take an error for a denial.
-func (c *Call) Allowed(ctx context.Context, action authz.Action, resource authz.Resource) (bool, error) {
-	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
-	if err != nil || !ruling.Allowed {
-		return false, err
-	}
-	return true, c.addEvidence(ruling.Evidence)
+// Decide returns a ruling by this node's state. It writes no audit record and keeps no evidence.
+func (c *Call) Decide(ctx context.Context, action authz.Action, resource authz.Resource) (authz.Ruling, error) {
+	return c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
 }
 
-// MayWrite returns the check whether the caller may commit to another table.
-func (c *Call) MayWrite(ctx context.Context) catalog.MayWrite {
-	return func(warehouse string, id catalog.Identifier) bool {
-		return c.Sees(ctx, authz.ActionCommitTable, authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name})
+// consult is Decide for a ruling that the call depends on, even if it denies. The state may be old: the evidence covers that.
+func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.Resource, access authz.Access) (authz.Ruling, error) {
+	r := c.AuthzRequest(action, resource)
+	r.Context.Access = access
+	ruling, err := c.authorizer.Authorize(ctx, r, false)
+	if err != nil {
+		return ruling, err
 	}
+	return ruling, c.addEvidence(ruling.Evidence)
 }
 
 // May is like Sees for advice about many resources, such as warnings. The call is not repeated if
@@ -177,12 +178,4 @@ func notFound(r authz.Resource) error {
 		return catalog.NoSuchView(catalog.Identifier{Namespace: r.Namespace, Name: r.Name})
 	}
 	return ledger.NoSuchWarehouse(r.Warehouse)
-}
-
-func isMissing(err error) bool {
-	switch ledger.KindOf(err) {
-	case ledger.KindNoSuchWarehouse, ledger.KindNoSuchNamespace, ledger.KindNoSuchTable, ledger.KindNoSuchView:
-		return true
-	}
-	return errors.Is(err, authz.ErrDenied)
 }

@@ -76,16 +76,3 @@ func (d Delegate) Record(of Decision) {
 	}
 	c.server.opts.Audit.Add(r)
 }
-
-// MayOwnViews returns the check whether the caller may write views that run as another user, or nil if all callers may.
-func (c *Call) MayOwnViews() func() (bool, error) {
-	if !c.server.opts.GuardViewOwners {
-		return nil
-	}
-	// The evidence of the call has the cluster's policies and the caller's groups.
-	r := c.AuthzRequest(authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster})
-	return func() (bool, error) {
-		ruling, err := c.server.opts.Authorizer.Authorize(c.Request.Context(), r, false)
-		return ruling.Allowed, err
-	}
-}

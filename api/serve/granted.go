@@ -9,22 +9,6 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// MayCreateIn returns the check that keeps a caller's new folders inside its own namespaces. It returns nil unless a grant on a
-// part of the warehouse has allowed the change: principals with policies may choose any free folder.
-func (c *Call) MayCreateIn(ctx context.Context) func(namespace []string) bool {
-	if c.rights.grantedIn == nil {
-		return nil
-	}
-	warehouse := authz.Resource{Kind: authz.KindWarehouse, Warehouse: *c.rights.grantedIn}
-	if c.Sees(ctx, authz.ActionCreateNamespace, warehouse) {
-		return nil
-	}
-	return func(namespace []string) bool {
-		in := authz.Resource{Kind: authz.KindNamespace, Warehouse: warehouse.Warehouse, Namespace: namespace}
-		return c.Sees(ctx, authz.ActionCreateTable, in) || c.Sees(ctx, authz.ActionCreateView, in)
-	}
-}
-
 // AuthorizeMove checks that grants don't make a writer the owner of a table or view that it renames. The caller has checked
 // the other rights. A rename within a namespace is exempt, because dbt replaces a table in this way.
 func (c *Call) AuthorizeMove(ctx context.Context, from, to authz.Resource) error {

@@ -55,8 +55,7 @@ func (c *Call) Change() ledger.Change {
 	c.server.opts.Audit.Flush()
 	change := ledger.Change{
 		Principal: c.Principal.ID, PrincipalName: c.Principal.Name, Key: c.idempotencyKey,
-		ExpectedUUID: c.Request.Header.Get(ExpectedUUIDHeader), Recorded: c.awaitRecords, MayTake: c.MayTake, MayOwnViews: c.MayOwnViews(),
-		MayCreateIn: c.MayCreateIn(c.Request.Context()), LateGuards: c.guards,
+		ExpectedUUID: c.Request.Header.Get(ExpectedUUIDHeader), Recorded: c.awaitRecords, Permissions: permissions{c}, LateGuards: c.guards,
 	}
 	change.ExpectedMetadata = c.Request.Header.Get(expectedMetadataHeader)
 	if file, err := url.PathUnescape(change.ExpectedMetadata); err == nil {

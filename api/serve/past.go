@@ -91,33 +91,6 @@ func LoadAction(kind catalog.ObjectKind) authz.Action {
 	return authz.ActionLoadNamespace
 }
 
-// SeesPast returns the check whether the principal may see all of an object as it was. A table with read restrictions is
-// hidden, because its changes have no place for them. The audit log gets no denials.
-func (c *Call) SeesPast(ctx context.Context) catalog.Sees {
-	return func(s catalog.Sighting) (bool, error) {
-		ruling, err := authorizeSighting(ctx, c.authorizer, c.AuthzRequest(LoadAction(s.Kind), authz.Resource{}), &s, false)
-		if err != nil {
-			return false, err
-		}
-		// Also for a denial: if the rights change before the answer, the call starts over.
-		return ruling.Allowed && len(ruling.Restrictions) == 0, c.addEvidence(ruling.Evidence)
-	}
-}
-
-// MayTake reports whether the principal may have the folders of a dropped table: it may read all of that table, and has dropped
-// it or may see it.
-func (c *Call) MayTake(rec *state.Dropped) (bool, error) {
-	s := catalog.SightingOf(rec)
-	s.Dropped = rec.Principal != c.Principal.ID
-	r := c.AuthzRequest(authz.ActionLoadTable, authz.Resource{})
-	r.Context.Access = authz.AccessRead
-	ruling, err := authorizeSighting(c.Request.Context(), c.server.opts.Authorizer, r, &s, false)
-	if err != nil {
-		return false, err
-	}
-	return ruling.Allowed && len(ruling.Restrictions) == 0, c.addEvidence(ruling.Evidence)
-}
-
 // authorizeSighting decides a request under each name of an object, and joins the restrictions. An object that is dropped
 // also needs ActionLoadDropped, unless it is the principal's own drop.
 func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Ruling, err error) {

@@ -36,6 +36,8 @@ type Options struct {
 	NewUUID func() string
 	// DefaultWarehouse is used for requests that name no warehouse.
 	DefaultWarehouse func() string
+	// DefaultPermissions apply to changes that carry none. The default denies everything.
+	DefaultPermissions ledger.Permissions
 	// CacheBytes is half of the memory for cached tables: their documents and their decoded
 	// metadata. Manifest lists get another half of it, and paths an eighth. Default 64 MiB.
 	CacheBytes int64

@@ -16,7 +16,7 @@ import (
 
 // Folders returns the folders of a table, which must have its metadata or be from StagedTable. The folders of a staged
 // table, and those of an earlier moment, count as shared if a waiting purge keeps them from the caller.
-func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, mayTake MayTake) (_ folders.Folders, err error) {
+func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may Permissions) (_ folders.Folders, err error) {
 	paths := t.StagedPaths
 	if t.Metadata != nil {
 		if paths, err = c.cache.Paths(t.ID, t.Revision, t.Metadata); err != nil {
@@ -31,9 +31,10 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, mayTa
 		return nil, err
 	}
 	defer v.Close()
-	index := c.trial(v.Present(), wh).setMayTake(mayTake).folders
+	index := c.trial(v.Present(), wh).as(may).folders
 	if t.Revision == 0 {
 		// The index does not protect the location of a table that is staged, or was dropped since.
+		index.AllowAnyArea()
 		if err := index.Claim(t.Location, t.ID); err != nil {
 			return nil, err
 		}
@@ -72,7 +73,7 @@ func (c *Catalog) AddFolders(ctx context.Context, ch ledger.Change, warehouse st
 		}
 		p.Require(command.KeyUnchanged(e.key, e.revision))
 		had := len(e.record.Folders)
-		if err := p.foldersOf(id, e.record, nil).Add(locations); err != nil {
+		if err := p.foldersOf(id, e.record).Add(locations); err != nil {
 			return err
 		}
 		if p.Nothing = len(e.record.Folders) == had; p.Nothing {
@@ -117,7 +118,7 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 				return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: table %s writes new files there; change its %s first", usertext.Excerpt(location), id, n.Field)
 			}
 		}
-		if removed, err = p.foldersOf(id, d.record, nil).Remove(location); err != nil {
+		if removed, err = p.foldersOf(id, d.record).Remove(location); err != nil {
 			return err
 		}
 	}
@@ -128,13 +129,6 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 	return err
 }
 
-// MayWrite reports whether the caller may commit to a table. A nil function allows nothing.
-type MayWrite func(warehouse string, table Identifier) bool
-
-func (m MayWrite) allows(owner *state.LocationOwner) bool {
-	return m != nil && m(owner.Warehouse, Identifier{owner.Namespace, owner.Name})
-}
-
-func (p *plan) foldersOf(table Identifier, rec *state.Table, mayWrite MayWrite) *folders.Set {
-	return p.folders.SetOf(table.Namespace, table.Name, rec, mayWrite.allows)
+func (p *plan) foldersOf(table Identifier, rec *state.Table) *folders.Set {
+	return p.folders.SetOf(table.Namespace, table.Name, rec)
 }

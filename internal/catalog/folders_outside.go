@@ -33,7 +33,7 @@ type OutsideFiles struct {
 
 // FindOutsideFiles searches the snapshots of a table for files outside of its folders. The caller may only read the table, so
 // the search reads no manifest elsewhere.
-func (c *Catalog) FindOutsideFiles(ctx context.Context, read ledger.Read, warehouse string, id Identifier, mayTake MayTake, walk WalkOutside) (*OutsideFiles, error) {
+func (c *Catalog) FindOutsideFiles(ctx context.Context, read ledger.Read, warehouse string, id Identifier, may Permissions, walk WalkOutside) (*OutsideFiles, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return nil, err
 	}
@@ -50,12 +50,12 @@ func (c *Catalog) FindOutsideFiles(ctx context.Context, read ledger.Read, wareho
 	if err != nil {
 		return nil, err
 	}
-	p := c.trial(v, wh).setMayTake(mayTake)
+	p := c.trial(v, wh).as(may)
 	has, err := p.folders.Of(e.record, t.Paths())
 	if err != nil {
 		return nil, err
 	}
-	return p.searchOutside(ctx, t, has, p.foldersOf(id, e.record, nil).Tally(has), walk, func(string) bool { return false })
+	return p.searchOutside(ctx, t, has, p.foldersOf(id, e.record).Tally(has), walk, func(string) bool { return false })
 }
 
 func (p *plan) searchOutside(

@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
 func mayWriteAll(string, Identifier) bool { return true }
@@ -22,8 +23,13 @@ func mayWriteAll(string, Identifier) bool { return true }
 // foldersTest changes the tables of the namespace ns. Its paths are relative to the warehouse.
 type foldersTest struct {
 	*site
-	c        *Catalog
-	mayWrite MayWrite
+	c *Catalog
+	permit.Writer
+	mayWrite func(warehouse string, table Identifier) bool
+}
+
+func (f *foldersTest) MayWrite(table *state.LocationOwner) bool {
+	return f.mayWrite != nil && f.mayWrite(table.Warehouse, Identifier{table.Namespace, table.Name})
 }
 
 func newFoldersTest(t *testing.T) *foldersTest {
@@ -35,7 +41,7 @@ func newFoldersTest(t *testing.T) *foldersTest {
 }
 
 func (f *foldersTest) request(name, location, dataPath string) CreateTable {
-	req := CreateTable{Identifier: ident("ns", name), Schema: []byte(testSchema), Location: f.root + "/" + location, MayWrite: f.mayWrite}
+	req := CreateTable{Identifier: ident("ns", name), Schema: []byte(testSchema), Location: f.root + "/" + location}
 	if dataPath != "" {
 		req.Properties = map[string]string{"write.data.path": f.root + "/" + dataPath}
 	}
@@ -43,13 +49,12 @@ func (f *foldersTest) request(name, location, dataPath string) CreateTable {
 }
 
 func (f *foldersTest) create(name, location, dataPath string) error {
-	_, err := f.c.CreateTable(f.t.Context(), ledger.Change{}, "", f.request(name, location, dataPath))
+	_, err := f.c.CreateTable(f.t.Context(), ledger.Change{Permissions: f}, "", f.request(name, location, dataPath))
 	return err
 }
 
 func (f *foldersTest) commit(req CommitTable) error {
-	req.MayWrite = f.mayWrite
-	_, err := f.c.CommitTable(f.t.Context(), ledger.Change{}, "", req)
+	_, err := f.c.CommitTable(f.t.Context(), ledger.Change{Permissions: f}, "", req)
 	return err
 }
 
@@ -73,8 +78,8 @@ func (f *foldersTest) unregister(name string) (file string) {
 }
 
 func (f *foldersTest) register(name, file string, overwrite bool) error {
-	_, err := f.c.RegisterTable(f.t.Context(), ledger.Change{}, "", RegisterTable{
-		Identifier: ident("ns", name), MetadataLocation: file, Overwrite: overwrite, MayWrite: f.mayWrite,
+	_, err := f.c.RegisterTable(f.t.Context(), ledger.Change{Permissions: f}, "", RegisterTable{
+		Identifier: ident("ns", name), MetadataLocation: file, Overwrite: overwrite,
 	})
 	return err
 }
@@ -186,7 +191,7 @@ func TestSharedFolder(t *testing.T) {
 	for _, path := range []string{"data/a", "data/a/x", "data"} {
 		staged := f.request("c", "c", path)
 		staged.Stage = true
-		_, err := f.c.CreateTable(t.Context(), ledger.Change{}, "", staged)
+		_, err := f.c.CreateTable(t.Context(), ledger.Change{Permissions: f}, "", staged)
 		for _, err := range []error{err, f.set("b", "write.data.path", path), f.create("c", "c", path)} {
 			wantKind(t, err, ledger.KindForbiddenLocation)
 			if strings.Contains(err.Error(), "salaries") {
@@ -218,7 +223,7 @@ func TestStagedTableHasItsFolders(t *testing.T) {
 	for path, want := range map[string][]string{"own": {"s", "own"}, "data": {"s"}} {
 		req := f.request("s", "s", path)
 		req.Stage = true
-		staged, err := f.c.CreateTable(t.Context(), ledger.Change{}, "", req)
+		staged, err := f.c.CreateTable(t.Context(), ledger.Change{Permissions: f}, "", req)
 		f.must(err)
 		f.wantOwnOf(staged, want...)
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/test/helpers/ledgertest"
+	"github.com/floeberg/floeberg/test/helpers/permit"
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
@@ -180,6 +181,7 @@ func (s *site) tasks() *tasks.Queue {
 func (s *site) node(adjust ...func(*Options)) *Catalog {
 	s.t.Helper()
 	opts := Options{Ledger: ledger.New(s.log, ledger.Options{}), Tasks: s.tasks(), Stores: oneStore(s.st), NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" }}
+	opts.DefaultPermissions = permit.Writer{}
 	for _, a := range adjust {
 		a(&opts)
 	}

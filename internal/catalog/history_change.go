@@ -141,7 +141,7 @@ func (c *Change) pathBefore() Path {
 func (c *Change) ends() bool { return c.Verb == "drop" || c.Verb == "unregister" }
 
 // visible reports whether the caller may see the object before and after the change.
-func (c *Change) visible(v *state.View, sees Sees) (bool, error) {
+func (c *Change) visible(v *state.View, may Permissions) (bool, error) {
 	type stand struct {
 		revision uint64
 		path     Path
@@ -166,7 +166,7 @@ func (c *Change) visible(v *state.View, sees Sees) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if visible, err := sees(*s); err != nil || !visible {
+		if visible, err := orDenied(may).Sees(*s); err != nil || !visible {
 			return false, err
 		}
 		if today != nil && today.dropped == nil {

@@ -54,7 +54,7 @@ func idText(id []byte) string {
 
 // visibleDropped decodes a record of SpaceDropped. It returns nil if the caller may not see it, or if it is of an earlier
 // warehouse of the name.
-func visibleDropped(v *state.View, key []byte, value state.Value, sees Sees) (*Dropped, error) {
+func visibleDropped(v *state.View, key []byte, value state.Value, may Permissions) (*Dropped, error) {
 	rec := &state.Dropped{}
 	if err := state.Decode(value, rec); err != nil {
 		return nil, ledger.Unreadable(err)
@@ -66,14 +66,14 @@ func visibleDropped(v *state.View, key []byte, value state.Value, sees Sees) (*D
 	if err != nil {
 		return nil, err
 	}
-	if visible, err := sees(d.Sighting); err != nil || !visible {
+	if visible, err := orDenied(may).Sees(d.Sighting); err != nil || !visible {
 		return nil, err
 	}
 	return d, nil
 }
 
 // ListDropped returns one page of the dropped objects of a kind whose paths begin with a path, in the order of their names.
-func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind ObjectKind, below Path, page ledger.Page, sees Sees) (list []*Dropped, next string, err error) {
+func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind ObjectKind, below Path, page ledger.Page, may Permissions) (list []*Dropped, next string, err error) {
 	v, wh, err := h.viewOf(ctx, read, warehouse)
 	if err != nil {
 		return nil, "", err
@@ -83,7 +83,7 @@ func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse s
 	next, err = ledger.ScanPage(v, state.DroppedBelow(wh.Name, kind.space(), below), page, func(key []byte, value state.Value) (func(), error) {
 		var d *Dropped
 		if failed = ctx.Err(); failed == nil {
-			d, failed = visibleDropped(v, key, value, sees)
+			d, failed = visibleDropped(v, key, value, may)
 		}
 		if d != nil && d.Purge {
 			var taken bool
@@ -103,20 +103,20 @@ func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse s
 
 // FindDropped returns the newest dropped object of a name that the caller may see, or nil. If id is not empty, the object
 // has that as its ID or its UUID.
-func (h *History) FindDropped(ctx context.Context, warehouse string, kind ObjectKind, path Path, id string, sees Sees) (*Dropped, error) {
+func (h *History) FindDropped(ctx context.Context, warehouse string, kind ObjectKind, path Path, id string, may Permissions) (*Dropped, error) {
 	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
-	return newestDropped(v, state.DroppedAt(wh.Name, kind.space(), path), id, sees)
+	return newestDropped(v, state.DroppedAt(wh.Name, kind.space(), path), id, may)
 }
 
-func newestDropped(v *state.View, keys state.KeyRange, id string, sees Sees) (newest *Dropped, failed error) {
+func newestDropped(v *state.View, keys state.KeyRange, id string, may Permissions) (newest *Dropped, failed error) {
 	revision := uint64(0)
 	err := v.Scan(keys, func(key []byte, value state.Value) bool {
 		var d *Dropped
-		if d, failed = visibleDropped(v, key, value, sees); d != nil && (id == "" || strings.EqualFold(id, d.ID) || strings.EqualFold(id, d.UUID)) {
+		if d, failed = visibleDropped(v, key, value, may); d != nil && (id == "" || strings.EqualFold(id, d.ID) || strings.EqualFold(id, d.UUID)) {
 			several := newest != nil
 			if value.Revision > revision {
 				newest, revision = d, value.Revision

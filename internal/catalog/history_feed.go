@@ -29,9 +29,9 @@ type FeedQuery struct {
 	Since time.Time
 	Size  int
 	// Wants selects changes before they are checked and described. UUIDs selects tables and views, unless it is empty.
-	Wants func(*Change) bool
-	UUIDs []string
-	Sees  Sees
+	Wants       func(*Change) bool
+	UUIDs       []string
+	Permissions Permissions
 }
 
 // FeedPage has changes in the order of the log.
@@ -111,7 +111,7 @@ func (p *FeedPage) add(v *state.View, changes []*Change, size int) error {
 }
 
 func (q *FeedQuery) selected(v *state.View, changes []*Change) ([]*Change, error) {
-	changes, err := visibleChanges(v, slices.DeleteFunc(changes, func(c *Change) bool { return !q.Wants(c) }), q.Sees)
+	changes, err := visibleChanges(v, slices.DeleteFunc(changes, func(c *Change) bool { return !q.Wants(c) }), q.Permissions)
 	if len(q.UUIDs) > 0 {
 		changes = slices.DeleteFunc(changes, func(c *Change) bool { return !slices.Contains(q.UUIDs, c.UUID) })
 	}

@@ -20,9 +20,9 @@ type ListChanges struct {
 	// OnlyTables selects the tables with exactly that name. It is an error if there has been none.
 	OnlyTables bool
 	// Before is a revision, or 0 for all changes. A page has whole revisions, so it may exceed Size.
-	Before uint64
-	Size   int
-	Sees   Sees
+	Before      uint64
+	Size        int
+	Permissions Permissions
 }
 
 // Changes returns a page of changes, the newest first. More is true if there are older ones.
@@ -42,7 +42,7 @@ func (h *History) Changes(ctx context.Context, read ledger.Read, warehouse strin
 		w.name = []byte(q.Path[len(q.Path)-1])
 	}
 	if err = w.run(ctx); err == nil && q.OnlyTables && q.Before == 0 && w.changes == nil {
-		_, err = tableOrDropped(v, wh.Name, q.Path.Identifier(), q.Sees)
+		_, err = tableOrDropped(v, wh.Name, q.Path.Identifier(), q.Permissions)
 	}
 	return w.changes, w.more, err
 }
@@ -117,7 +117,7 @@ func (w *nameWalk) visit(ctx context.Context, revision uint64) error {
 	return eachRevision(ctx, w.view, w.warehouse, revision-1, nil, func(e *state.TimelineEntry, all []*Change) (bool, error) {
 		found, err := visibleChanges(w.view, slices.DeleteFunc(all, func(c *Change) bool {
 			return e.Revision != revision || !w.isNamed(c.Kind, c.Path) && !w.isNamed(c.Kind, c.From) && !w.hasArrived(c)
-		}), w.Sees)
+		}), w.Permissions)
 		if err != nil {
 			return false, err
 		}
@@ -145,11 +145,11 @@ func (w *nameWalk) visit(ctx context.Context, revision uint64) error {
 	})
 }
 
-func tableOrDropped(v *state.View, warehouse string, id Identifier, sees Sees) (*object, error) {
+func tableOrDropped(v *state.View, warehouse string, id Identifier, may Permissions) (*object, error) {
 	if o, err := findObject(v, warehouse, TableObject, id.Path()); err != nil || o != nil {
 		return o, err
 	}
-	d, err := newestDropped(v, state.DroppedAt(warehouse, state.SpaceTable, id.Path()), "", sees)
+	d, err := newestDropped(v, state.DroppedAt(warehouse, state.SpaceTable, id.Path()), "", may)
 	if err != nil || d == nil {
 		return nil, cmp.Or(err, NoSuchTable(id))
 	}
@@ -157,9 +157,9 @@ func tableOrDropped(v *state.View, warehouse string, id Identifier, sees Sees) (
 }
 
 // visibleChanges returns the changes that the caller may see, or nil.
-func visibleChanges(v *state.View, all []*Change, sees Sees) (visible []*Change, err error) {
+func visibleChanges(v *state.View, all []*Change, may Permissions) (visible []*Change, err error) {
 	for _, change := range all {
-		ok, err := change.visible(v, sees)
+		ok, err := change.visible(v, may)
 		if err != nil {
 			return nil, err
 		}

@@ -26,9 +26,6 @@ type LabelledName struct {
 	Labels *state.Labels
 }
 
-// Sees reports whether the caller may see an object. An error ends the request: nothing is left out because of one.
-type Sees func(Sighting) (bool, error)
-
 func (o *object) name() LabelledName { return LabelledName{o.path, cmp.Or(o.labels, &state.Labels{})} }
 
 // Sight returns the sighting of the object that has a name in a view of the past, or nil if there is none.

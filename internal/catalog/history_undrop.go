@@ -20,8 +20,6 @@ type Undrop struct {
 	As Path
 	// Force skips the check of a table's files.
 	Force bool
-	// MayWrite decides with which tables this one may share a folder.
-	MayWrite MayWrite
 }
 
 // Undrop brings a dropped namespace, table or view back with its labels, and returns the log index of that.
@@ -34,7 +32,8 @@ func (h *History) Undrop(ctx context.Context, ch ledger.Change, warehouse string
 			p.deleteDropped(o)
 			return p.restoreNamespace(req.As, o.namespace)
 		}
-		back, err := p.undrop(o, req.As.Identifier(), req.MayWrite)
+		p.folders.AllowAnyArea()
+		back, err := p.undrop(o, req.As.Identifier())
 		if ledger.KindOf(err) == ledger.KindNoSuchNamespace {
 			return ledger.Refuse(ledger.KindNoSuchNamespace, "%s; bring it back with floeberg namespace undrop, or choose another one with --as", ledger.MessageOf(err))
 		}
@@ -80,7 +79,7 @@ func (p *plan) restoreNamespace(path Path, earlier *state.Namespace) error {
 }
 
 // undrop plans the return of a table or a view, and returns it as it will be. Its revision is still that of the drop.
-func (p *plan) undrop(o *object, as Identifier, mayWrite MayWrite) (*object, error) {
+func (p *plan) undrop(o *object, as Identifier) (*object, error) {
 	if _, err := p.requireFree(as, func(by holder) string {
 		return string(by) + " already exists: " + as.String() + "; choose another name with --as"
 	}); err != nil {
@@ -94,7 +93,7 @@ func (p *plan) undrop(o *object, as Identifier, mayWrite MayWrite) (*object, err
 	var err error
 	if o.kind == TableObject {
 		rec := proto.CloneOf(o.asTable().record)
-		back.record, err = rec, p.foldersOf(as, rec, mayWrite).Reclaim()
+		back.record, err = rec, p.foldersOf(as, rec).Reclaim()
 		if t, failed := metadata.ReadOutline(p.View, rec.Id, nil); failed == nil {
 			p.requestTimeRepair(t)
 		}

@@ -20,12 +20,7 @@ type plan struct {
 	restored map[string]*state.Namespace
 	// principal and principalName are the caller.
 	principal, principalName string
-	// mayTake decides whether the caller may have the folders of a waiting purge.
-	mayTake MayTake
-	// mayCreateIn limits the caller's new folders. It may be nil.
-	mayCreateIn folders.MayCreateIn
-	// mayOwnViews guards views that run as their owner.
-	mayOwnViews MayOwnViews
+	may                      ledger.Permissions
 
 	core *core
 }
@@ -42,7 +37,7 @@ func (c *core) plan(p *ledger.Plan, warehouse string) (*plan, error) {
 }
 
 func (c *core) newPlan(p *ledger.Plan, wh *WarehouseInfo) *plan {
-	return &plan{Plan: p, wh: wh, folders: folders.NewIndex(p, &wh.Warehouse), core: c}
+	return &plan{Plan: p, wh: wh, folders: folders.NewIndex(p, &wh.Warehouse), may: denied{}, core: c}
 }
 
 // trial returns a plan that is never proposed, to check locations in a state.
@@ -60,8 +55,8 @@ func (c *core) transact(ctx context.Context, ch ledger.Change, warehouse string,
 		if err := p.wh.requireWritable(); err != nil {
 			return err
 		}
-		p.principal, p.principalName, p.mayOwnViews = ch.Principal, ch.PrincipalName, ch.MayOwnViews
-		return attempt(ctx, p.setMayTake(ch.MayTake).limitTo(ch.MayCreateIn))
+		p.principal, p.principalName = ch.Principal, ch.PrincipalName
+		return attempt(ctx, p.as(ch.Permissions))
 	})
 }
 
@@ -70,12 +65,6 @@ func (wh *WarehouseInfo) requireWritable() error {
 		return ledger.Refuse(ledger.KindReadOnly, "Forbidden: warehouse %s is read only: an administrator can change that with warehouse update", wh.Name)
 	}
 	return nil
-}
-
-func (p *plan) limitTo(mayCreateIn folders.MayCreateIn) *plan {
-	p.mayCreateIn = mayCreateIn
-	p.folders.LimitTo(mayCreateIn)
-	return p
 }
 
 // WithoutConflict changes the refusal of a request that has no requirements of its own,

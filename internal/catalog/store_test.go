@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
 // weather is a store whose calls go to hooks where they are set.
@@ -170,7 +171,8 @@ func TestCloseDoesNotWaitForADeadStore(t *testing.T) {
 		return ctx.Err()
 	}}
 	c, err := New(Options{
-		Ledger: ledger.New(s.log, ledger.Options{}), Tasks: s.tasks(), Stores: oneStore(w), NewUUID: func() string { return "" },
+		DefaultPermissions: permit.Writer{},
+		Ledger:             ledger.New(s.log, ledger.Options{}), Tasks: s.tasks(), Stores: oneStore(w), NewUUID: func() string { return "" },
 		Observer: Observer{OrphanKept: func(location string) {
 			mu.Lock()
 			defer mu.Unlock()

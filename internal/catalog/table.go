@@ -52,7 +52,7 @@ func (c *Catalog) FindTable(ctx context.Context, warehouse string, id Identifier
 
 // StagedTable returns a table that was staged with these paths: its location, then those of its
 // properties. It is only good for Folders, which refuses a location that the commit would refuse.
-func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse string, paths []string, mayCreateIn folders.MayCreateIn) (*Table, error) {
+func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse string, paths []string, may Permissions) (*Table, error) {
 	v, wh, err := c.view(ctx, read, warehouse)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse s
 		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid staged table: it has %d folders, 1 to %d are possible", len(paths), iceberg.MaxPaths)
 	}
 	t := &Table{Warehouse: wh.Name}
-	index := c.trial(v, wh).limitTo(mayCreateIn).folders
+	index := c.trial(v, wh).as(may).folders
 	for _, path := range paths {
 		// Folders leaves out a path that is not in the warehouse.
 		if folder, outside := wh.ConfineFile(path); outside == nil {

@@ -84,7 +84,7 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 		return nil, err
 	}
 	rec := nextRecord(e, t)
-	if err := p.foldersOf(req.Identifier, rec, req.MayWrite).Change(base.Paths(), t); err != nil {
+	if err := p.foldersOf(req.Identifier, rec).Change(base.Paths(), t); err != nil {
 		return nil, err
 	}
 	return &draft{
@@ -131,7 +131,7 @@ func (p *plan) draftStaged(ctx context.Context, req CommitTable) (*draft, error)
 	if err != nil {
 		return nil, metadata.Refusal(err)
 	}
-	return p.draftCreate(req.Identifier, t, req.MayWrite)
+	return p.draftCreate(req.Identifier, t)
 }
 
 // checkGrowth keeps many commits from making a table that is too large to be changed. Snapshots do not count,

@@ -47,7 +47,7 @@ func (p *plan) createTable(ctx context.Context, req CreateTable, suffix string) 
 	if req.Stage {
 		return p.stage(ctx, req, t)
 	}
-	d, err := p.draftCreate(req.Identifier, t, req.MayWrite)
+	d, err := p.draftCreate(req.Identifier, t)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested
 // would refuse. It makes the folder for metadata if the store has folders, and stores nothing but
 // the answer of a request with an Idempotency-Key.
 func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*Table, error) {
-	d, err := p.core.trial(p.View, p.wh).setMayTake(p.mayTake).limitTo(p.mayCreateIn).draftCreate(req.Identifier, t, req.MayWrite)
+	d, err := p.core.trial(p.View, p.wh).as(p.may).draftCreate(req.Identifier, t)
 	if err != nil {
 		return nil, err
 	}
@@ -114,13 +114,13 @@ func (p *plan) makeStagedFolder(ctx context.Context, folder string) error {
 }
 
 // draftCreate makes the first generation of a table and claims its folders.
-func (p *plan) draftCreate(id Identifier, t *iceberg.Table, mayWrite MayWrite) (*draft, error) {
+func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
 	entryID, err := p.newID()
 	if err != nil {
 		return nil, err
 	}
 	rec := &state.Table{Id: entryID, Uuid: t.UUID(), CreatedMs: uint64(p.env("").NowMs), Origin: state.TableOrigin_TABLE_ORIGIN_CREATED}
-	if err := p.foldersOf(id, rec, mayWrite).Create(t); err != nil {
+	if err := p.foldersOf(id, rec).Create(t); err != nil {
 		return nil, err
 	}
 	return &draft{id: id, event: "table.create", table: t, changes: iceberg.Changes{Put: t.Parts()}, before: -1, record: rec}, nil

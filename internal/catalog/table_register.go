@@ -87,7 +87,7 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if old != nil {
 		oldRecord = old.record
 	}
-	if err := p.folders.RequireUnclaimed(file, oldRecord.GetId(), r.req.MayWrite.allows); err != nil {
+	if err := p.folders.RequireUnclaimed(file, oldRecord.GetId(), p.may.MayWrite); err != nil {
 		return nil, err
 	}
 	if old != nil && old.record.MetadataLocation == r.req.MetadataLocation {
@@ -148,7 +148,7 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 
 // claimFolders gives the table its folders, also those that it had before its current ones.
 func (r *registration) claimFolders(ctx context.Context, p *plan, rec, old *state.Table) error {
-	return p.foldersOf(r.req.Identifier, rec, r.req.MayWrite).Register(r.table, old, func() (_ []iceberg.NamedLocation, err error) {
+	return p.foldersOf(r.req.Identifier, rec).Register(r.table, old, func() (_ []iceberg.NamedLocation, err error) {
 		if r.earlier == nil {
 			r.earlier, err = folders.EarlierPaths(ctx, p.core.files, &p.wh.Warehouse, r.table)
 		}

@@ -22,9 +22,7 @@ type RegisterPreview struct {
 // PreviewRegister is a request to check a register.
 type PreviewRegister struct {
 	RegisterTable
-	// MayTake and MayCreateIn are the checks of ledger.Change.
-	MayTake     MayTake
-	MayCreateIn folders.MayCreateIn
+	Permissions Permissions
 	Walk        WalkOutside
 	// FindLater costs a listing of the folder of the metadata file.
 	FindLater bool
@@ -43,7 +41,7 @@ func (c *Catalog) PreviewRegister(ctx context.Context, read ledger.Read, warehou
 	if err := wh.requireWritable(); err != nil {
 		return nil, err
 	}
-	p := c.trial(v, wh).setMayTake(req.MayTake).limitTo(req.MayCreateIn)
+	p := c.trial(v, wh).as(req.Permissions)
 	p.restored = map[string]*state.Namespace{string(state.NamespaceKey(wh.Name, req.Namespace)): {Path: req.Namespace}}
 	r := c.newRegistration(req.RegisterTable, nil)
 	defer r.end(ctx)
@@ -71,7 +69,7 @@ func (c *Catalog) PreviewRegister(ctx context.Context, read ledger.Read, warehou
 	if out.Folders, err = p.folders.Of(rec, t.Paths()); err != nil {
 		return nil, err
 	}
-	tally := p.foldersOf(req.Identifier, rec, nil).Tally(out.Folders)
+	tally := p.foldersOf(req.Identifier, rec).Tally(out.Folders)
 	out.Outside, err = p.searchOutside(ctx, t, out.Folders, tally, req.Walk, tally.MayRead)
 	return out, err
 }

@@ -108,7 +108,7 @@ func (p *plan) replaceMetadata(id Identifier, e *tableEntry, file *iceberg.Table
 	p.Answer = tableAnswer(e.record)
 	p.Require(command.KeyUnchanged(e.key, e.revision))
 	// The stored metadata may be damaged, so only the record says which paths the table had.
-	if err := p.foldersOf(id, e.record, nil).Change([]iceberg.NamedLocation{{Field: "location", Location: e.record.Location}}, file); err != nil {
+	if err := p.foldersOf(id, e.record).Change([]iceberg.NamedLocation{{Field: "location", Location: e.record.Location}}, file); err != nil {
 		return err
 	}
 	old := state.PartsOf(e.record.Id)

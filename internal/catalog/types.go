@@ -96,8 +96,6 @@ type CreateTable struct {
 	SortOrder     json.RawMessage // nil for an unsorted table
 	Properties    map[string]string
 	Stage         bool
-	// MayWrite decides with which tables this one may share a folder.
-	MayWrite MayWrite
 }
 
 // CommitTable is a request to change a table, or to create one that was staged.
@@ -105,8 +103,6 @@ type CommitTable struct {
 	Identifier
 	Requirements []iceberg.Requirement
 	Updates      []iceberg.Update
-	// MayWrite decides with which tables this one may share a folder.
-	MayWrite MayWrite
 	// Body has both as JSON. Without it, an append is not combined with others.
 	Body []byte
 	// Rebase is the client's choice for an append that comes too late.
@@ -121,8 +117,6 @@ type RegisterTable struct {
 	Overwrite bool
 	// AddFolders are added to a new table, as by Catalog.AddFolders.
 	AddFolders []string
-	// MayWrite decides with which tables this one may share a folder.
-	MayWrite MayWrite
 }
 
 // View is one generation of a view as clients see it.

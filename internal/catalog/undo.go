@@ -107,7 +107,8 @@ type revertedView struct {
 
 // planSteps plans steps without writing files. It calls problem for each step that is impossible, and goes on if that returns nil.
 func (u *undoing) planSteps(undo *UndoPlan, steps []*UndoStep, problem func(*UndoStep, error) error) error {
-	u.vacated, u.mayOwnViews = map[string]bool{}, undo.mayOwnViews
+	u.vacated = map[string]bool{}
+	u.folders.AllowAnyArea()
 	for _, s := range steps {
 		if s.Drops() || s.Renames() {
 			u.vacated[string(s.today.key)] = true
@@ -167,7 +168,7 @@ func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	o, id := s.today, s.Then.Identifier()
 	switch {
 	case s.Undrops():
-		o, err = u.undrop(o, id, undo.mayWrite)
+		o, err = u.undrop(o, id)
 	case s.Renames():
 		err = u.rename(o, id)
 	default:
@@ -198,7 +199,7 @@ func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	if err := u.wh.ConfineAll(d.table.Paths()); err != nil {
 		return err
 	}
-	if err := u.foldersOf(id, d.record, undo.mayWrite).Change(d.base.Paths(), d.table); err != nil {
+	if err := u.foldersOf(id, d.record).Change(d.base.Paths(), d.table); err != nil {
 		return err
 	}
 	if !u.isTrial { // which may have more tables than fit into memory

@@ -18,16 +18,8 @@ type Undo struct {
 	Path Path
 	To   Moment
 	// By limits the undo to what this principal has changed, by its id or its name. Optional.
-	By   string
-	Sees Sees
-	// Loads reports whether the caller may load an object under one name today, perhaps with row filters or masks.
-	Loads Sees
-	// Denied returns the right that the caller lacks for a step, or "".
-	Denied func(*UndoStep) (string, error)
-	// MayWrite decides with which tables one may share a folder.
-	MayWrite MayWrite
-	// MayOwnViews guards views that run as their owner.
-	MayOwnViews MayOwnViews
+	By          string
+	Permissions Permissions
 	// MissingFiles returns, by snapshot id, a file in some folders that each incomplete snapshot lacks.
 	MissingFiles func(ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error)
 }
@@ -101,7 +93,7 @@ func (f *finder) add(subject string, t *trail) error {
 	case t.others != 0:
 		s.Skipped, s.Problem, s.last = "Other principals have changed it too", "", t.others
 	case s.Possible():
-		if s.Problem, err = f.Denied(s); err != nil {
+		if s.Problem, err = f.Permissions.UndoDenial(s); err != nil {
 			return err
 		}
 	}
@@ -163,7 +155,7 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 	if s.Sighting = *seen; t.kind == NamespaceObject && s.then != nil && s.today != nil {
 		s.Dropped = s.then.namespace.CreatedMs != s.today.namespace.CreatedMs
 	}
-	visible, err := f.Sees(s.Sighting)
+	visible, err := f.Permissions.Sees(s.Sighting)
 	if err != nil || visible {
 		return s, err
 	}
@@ -174,7 +166,7 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
 	if s.Today.Within(f.Path) {
 		today := Sighting{Kind: s.Kind, Warehouse: s.Warehouse, Names: []LabelledName{s.today.name()}}
-		if loads, err := f.Loads(today); err != nil || loads {
+		if loads, err := f.Permissions.Loads(today); err != nil || loads {
 			return &UndoStep{
 				Then: s.Today, Today: s.Today, Sighting: today, Reverts: true,
 				Problem: "Its past is hidden from you, for example by a row filter or a mask; ask an administrator",
@@ -183,7 +175,7 @@ func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
 	}
 	// A drop and a move to a hidden name get the same answer.
 	if (s.Undrops() || s.Renames()) && !f.hiddenDrops {
-		f.hiddenDrops, err = f.Loads(Sighting{Kind: s.Kind, Warehouse: s.Warehouse, Names: s.Names[:1]})
+		f.hiddenDrops, err = f.Permissions.Loads(Sighting{Kind: s.Kind, Warehouse: s.Warehouse, Names: s.Names[:1]})
 	}
 	return nil, err
 }
@@ -220,7 +212,7 @@ func (f *finder) requireObject() error {
 				return err
 			}
 			if s != nil {
-				if visible, err := f.Sees(*s); err != nil || visible {
+				if visible, err := f.Permissions.Sees(*s); err != nil || visible {
 					return err
 				}
 			}

@@ -31,9 +31,7 @@ type UndoPlan struct {
 
 	warehouse string
 	// selective is true if the caller has asked only for the changes of one principal.
-	selective   bool
-	mayWrite    MayWrite
-	mayOwnViews MayOwnViews
+	selective bool
 }
 
 // PlanUndo returns what an undo would do. It lists the changes only for a preview.
@@ -46,7 +44,8 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 		return nil, err
 	}
 	defer v.Close()
-	plan := &UndoPlan{Revision: v.Revision, Index: v.Index, warehouse: wh.Name, selective: u.By != "", mayWrite: u.MayWrite, mayOwnViews: u.MayOwnViews}
+	u.Permissions = orDenied(u.Permissions)
+	plan := &UndoPlan{Revision: v.Revision, Index: v.Index, warehouse: wh.Name, selective: u.By != ""}
 	if plan.To, err = h.resolve(v, wh, u.To); err != nil {
 		return nil, err
 	}
@@ -67,7 +66,7 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 	for failed := true; failed; {
 		if failed, err = f.keepNamesFilled(plan.possible()); err == nil && !failed {
 			trial := h.tryUndo(v, wh)
-			trial.setMayTake(u.Sees.mayTake)
+			trial.as(u.Permissions)
 			err = trial.planSteps(plan, plan.possible(), func(s *UndoStep, err error) error {
 				s.Problem, failed = ledger.MessageOf(err), true
 				return nil
@@ -83,7 +82,7 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 	if err := f.describe(plan.Steps); err != nil {
 		return nil, err
 	}
-	return plan, plan.listChanges(ctx, v, f.steps, u.Sees)
+	return plan, plan.listChanges(ctx, v, f.steps, u.Permissions)
 }
 
 // The phases of an undo. Each frees or creates what later ones need.

@@ -47,7 +47,7 @@ func (f *finder) countRows(s *UndoStep) {
 	}
 }
 
-func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[string]*UndoStep, sees Sees) error {
+func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[string]*UndoStep, may Permissions) error {
 	return eachRevision(ctx, v, p.warehouse, p.To, nil, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
 		changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Verb == "label" || steps[c.subject()] == nil })
 		if p.MoreChanges = len(changes) > 0 && len(p.Changes) >= maxUndoChanges; p.MoreChanges {
@@ -55,7 +55,7 @@ func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[str
 		}
 		for _, c := range changes {
 			const hidden = "It also loses changes that are hidden from you"
-			if visible, err := c.visible(v, sees); err != nil {
+			if visible, err := c.visible(v, may); err != nil {
 				return false, err
 			} else if s := steps[c.subject()]; !visible {
 				if !slices.Contains(s.Warnings, hidden) {

@@ -78,7 +78,7 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 		if _, err := p.requireFree(req.Identifier, takenFor(heldByView, req.Identifier)); err != nil {
 			return nil, err
 		}
-		if err := p.folders.RequireUnclaimed(file, nil, MayWrite(nil).allows); err != nil {
+		if err := p.folders.RequireUnclaimed(file, nil, denied{}.MayWrite); err != nil {
 			return nil, err
 		}
 		if err := p.folders.RequireUnguarded(file); err != nil {

@@ -8,16 +8,13 @@ import (
 // ViewOwnerProperty names the user with whose rights Trino reads the tables of a view.
 const ViewOwnerProperty = "trino.run-as-owner"
 
-// MayOwnViews reports whether the caller may write views that have ViewOwnerProperty. If it is nil, all callers may.
-type MayOwnViews func() (bool, error)
-
 // checkOwner refuses a view that would run as a user, unless the caller is trusted to name that user.
 func (p *plan) checkOwner(view *iceberg.View) error {
 	owner, runsAsOwner := view.Property(ViewOwnerProperty)
-	if p.mayOwnViews == nil || !runsAsOwner {
+	if !runsAsOwner {
 		return nil
 	}
-	if trusted, err := p.mayOwnViews(); trusted || err != nil {
+	if trusted, err := p.may.MayOwnViews(false); trusted || err != nil {
 		return err
 	}
 	return ledger.Refuse(ledger.KindViewOwner, "Forbidden: Trino would run this view with the rights of %q, which needs the right DecideForUsers. "+
@@ -26,7 +23,7 @@ func (p *plan) checkOwner(view *iceberg.View) error {
 
 // checkStoredOwner is checkOwner for a table or a view that gets a name.
 func (p *plan) checkStoredOwner(o *object) error {
-	if p.mayOwnViews == nil || o.kind != ViewObject {
+	if o.kind != ViewObject {
 		return nil
 	}
 	view, err := iceberg.ParseView(o.asView().record.Metadata)
@@ -43,8 +40,11 @@ func (p *plan) checkReplacedOwner(base, view *iceberg.View, updates []iceberg.Up
 		return err
 	}
 	owner, runsAsOwner := view.Property(ViewOwnerProperty)
-	if p.mayOwnViews == nil || !runsAsOwner || view.HasQueryOf(base) || iceberg.SetsProperty(updates, ViewOwnerProperty) {
+	if !runsAsOwner || view.HasQueryOf(base) || iceberg.SetsProperty(updates, ViewOwnerProperty) {
 		return nil
+	}
+	if allowed, err := p.may.MayOwnViews(true); allowed || err != nil {
+		return err
 	}
 	return ledger.Refuse(ledger.KindViewOwner, "Forbidden: the new query would run with the rights of %q, who owns the old one. Drop the view and create it again", owner)
 }

@@ -35,12 +35,8 @@ type Change struct {
 	// Recorded waits until the audit log has the records without which nothing may be
 	// proposed. Optional.
 	Recorded func(context.Context) error `json:"-"`
-	// MayTake reports whether the caller may have the folders of a dropped table that waits for its purge. Optional.
-	MayTake func(*state.Dropped) (bool, error) `json:"-"`
-	// MayCreateIn limits the caller's new folders to the locations of the namespaces that it allows. Optional.
-	MayCreateIn func(namespace []string) bool `json:"-"`
-	// MayOwnViews reports whether the caller may write views that run as another user. If it is nil, the caller may.
-	MayOwnViews func() (bool, error) `json:"-"`
+	// Permissions are those of the caller. Nil denies.
+	Permissions Permissions `json:"-"`
 	// Receipt is set by Delegate.
 	Receipt Receipt `json:"-"`
 

@@ -25,7 +25,7 @@ func TestExpiryMendsUpsertsWithoutExpiringMore(t *testing.T) {
 			"snapshots":[{"snapshot-id":2,"parent-snapshot-id":1,"sequence-number":2,"timestamp-ms":%[2]d,"manifest-list":%q,"first-row-id":0,"added-rows":0,
 			"summary":{"operation":"overwrite","flink.job-id":"j"}}]}`, l.location, l.log.NowMs(), list))
 		_, err = l.cat.RegisterTable(t.Context(), ledger.Change{}, "", catalog.RegisterTable{
-			Identifier: ident("t"), MetadataLocation: stored.MetadataLocation, MayWrite: func(string, catalog.Identifier) bool { return true },
+			Identifier: ident("t"), MetadataLocation: stored.MetadataLocation,
 		})
 		l.check(err)
 		parent := func() int64 {

@@ -32,6 +32,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/ledgertest"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
+	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
 // sharedLog is one log in front of one real state machine, for several nodes.
@@ -131,7 +132,8 @@ func newSite(t *testing.T) *site {
 	s.queue = tasks.NewQueue(l, "")
 	s.queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind(), maintenance.Maintain{}.MeasureKind())
 	s.cat, err = catalog.New(catalog.Options{
-		Ledger: l, Tasks: s.queue, Stores: func(context.Context, string) (metadata.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" },
+		DefaultPermissions: permit.Writer{Shares: true},
+		Ledger:             l, Tasks: s.queue, Stores: func(context.Context, string) (metadata.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -225,7 +227,6 @@ func (s *site) create(name string, properties map[string]string) (location strin
 	location = s.root + "/ns/" + name
 	_, err := s.cat.CreateTable(s.t.Context(), ledger.Change{}, "", catalog.CreateTable{
 		Identifier: ident(name), Location: location, Schema: json.RawMessage(schema), Properties: properties,
-		MayWrite: func(string, catalog.Identifier) bool { return true },
 	})
 	if err != nil {
 		s.t.Fatal(err)

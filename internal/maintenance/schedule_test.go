@@ -100,7 +100,7 @@ func TestScheduleFollowsRenamesAndDrops(t *testing.T) {
 		l.live(10)
 		l.wantData(old.files(), current.files())
 
-		dropped, err := l.cat.History.FindDropped(t.Context(), "", catalog.TableObject, catalog.Path{"ns", "renamed"}, "", func(catalog.Sighting) (bool, error) { return true, nil })
+		dropped, err := l.cat.History.FindDropped(t.Context(), "", catalog.TableObject, catalog.Path{"ns", "renamed"}, "", seesAll{})
 		l.check(err)
 		_, err = l.cat.History.Undrop(t.Context(), ledger.Change{}, "", catalog.Undrop{Kind: catalog.TableObject, Path: catalog.Path{"ns", "renamed"}, Dropped: dropped, As: catalog.Path{"ns", "t"}})
 		l.check(err)

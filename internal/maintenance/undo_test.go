@@ -13,12 +13,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
 func (l *lake) planUndo(u catalog.Undo) *catalog.UndoPlan {
 	l.t.Helper()
-	u.Sees = func(catalog.Sighting) (bool, error) { return true, nil }
-	u.Denied = func(*catalog.UndoStep) (string, error) { return "", nil }
+	u.Permissions = seesAll{permit.Writer{Takes: true}}
 	u.MissingFiles = func(ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error) {
 		return reach.MissingFiles(ctx, store, folders, snapshots)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
 // yard is the warehouses of a site, whose own are "default" and "other".
@@ -37,7 +38,7 @@ func newYard(t *testing.T) *yard {
 }
 
 func by(key string) ledger.Change {
-	ch := ledger.Change{Principal: "ann", Key: key}
+	ch := ledger.Change{Principal: "ann", Key: key, Permissions: permit.Writer{}}
 	if key != "" {
 		ch.Fingerprint = []byte("the same request")
 	}

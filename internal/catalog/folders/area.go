@@ -6,17 +6,19 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// MayCreateIn reports whether the caller may create tables in a namespace. A caller that has such a check gets new folders
-// only inside the locations of those namespaces. Otherwise it could get credentials for another team's future or dropped tables.
-type MayCreateIn func(namespace []string) bool
+// SetPermissions sets the permissions of the caller. Without them it gets no directory.
+func (x *Index) SetPermissions(may ledger.Permissions) { x.may = may }
 
-// LimitTo sets the check of the caller. With nil it may have any free folder of the warehouse.
-func (x *Index) LimitTo(mayCreateIn MayCreateIn) { x.mayCreateIn = mayCreateIn }
+// AllowAnyArea turns RequireInArea off, for objects that get only the directories that they had.
+func (x *Index) AllowAnyArea() { x.anyArea = true }
 
 // RequireInArea refuses a canonical folder unless the nearest location of a namespace above it is one of the caller's, and
 // none is at or below it.
 func (x *Index) RequireInArea(folder string) error {
-	if x.mayCreateIn == nil {
+	if x.may == nil {
+		return outsideArea(folder)
+	}
+	if x.anyArea || x.may.MayLocateIn(nil) {
 		return nil
 	}
 	var nearest []*state.Namespace
@@ -36,7 +38,7 @@ func (x *Index) RequireInArea(folder string) error {
 		}
 	}
 	for _, namespace := range nearest {
-		if x.mayCreateIn(namespace.Path) {
+		if x.may.MayLocateIn(namespace.Path) {
 			return nil
 		}
 	}

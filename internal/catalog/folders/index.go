@@ -25,8 +25,8 @@ type Index struct {
 	leaving map[string]bool
 	// mayTake is the check of OnWaitingPurge.
 	mayTake func(tableID []byte) (bool, error)
-	// mayCreateIn is the check of LimitTo.
-	mayCreateIn MayCreateIn
+	may     ledger.Permissions
+	anyArea bool
 }
 
 // NewIndex returns the index as a plan in a warehouse sees it.
@@ -214,7 +214,7 @@ func Contains(folder, location string) bool {
 
 // RequireUnclaimed refuses a canonical file in a folder of another entry than own, whatever the file
 // says of itself. It accepts the folder of a table that the caller may write, but no current location.
-func (x *Index) RequireUnclaimed(file string, own []byte, mayWrite MayWrite) error {
+func (x *Index) RequireUnclaimed(file string, own []byte, mayWrite func(*state.LocationOwner) bool) error {
 	return x.eachNeighbour(file, own, func(n neighbour) error {
 		if n.isLocation || !mayWrite(n.LocationOwner) {
 			return occupied(file, n)

@@ -8,6 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/test/helpers/fsmtest"
+	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
 func TestTallyWarnsOfMoreFoldersThanACredentialReaches(t *testing.T) {
@@ -29,7 +30,8 @@ func TestTallyWarnsOfMoreFoldersThanACredentialReaches(t *testing.T) {
 	} {
 		rec := &state.Table{Id: []byte{1}, Location: tc.root + "/t"}
 		index := NewIndex(&ledger.Plan{View: v}, &Warehouse{Name: "default", Root: tc.root})
-		tally := index.SetOf(nil, "t", rec, nil).Tally(Folders{{Location: rec.Location}})
+		index.SetPermissions(permit.Writer{})
+		tally := index.SetOf(nil, "t", rec).Tally(Folders{{Location: rec.Location}})
 		for i := range tc.folders {
 			tally.Count(fmt.Sprintf("%s/%d/file", tc.root, i))
 		}

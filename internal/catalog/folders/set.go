@@ -18,9 +18,6 @@ const maxFolders = 100
 // register does not find the folder again. The folder follows, and the value is the time.
 const PropReleased = "floeberg.released."
 
-// MayWrite reports whether the caller may commit to the table of an entry of the index.
-type MayWrite func(*state.LocationOwner) bool
-
 // Set changes the folders of one table, in its record and in the index of locations.
 type Set struct {
 	index     *Index
@@ -28,15 +25,14 @@ type Set struct {
 	name      string
 	record    *state.Table
 	// own is the id under which the state has the table: its own, or that of the table that it replaces.
-	own      []byte
-	mayWrite MayWrite
+	own []byte
 	// registered is true if the table has its files already, so that it can't choose other folders.
 	registered bool
 }
 
 // SetOf returns the folders of a table with a name.
-func (x *Index) SetOf(namespace []string, name string, rec *state.Table, mayWrite MayWrite) *Set {
-	return &Set{index: x, namespace: namespace, name: name, record: rec, own: rec.Id, mayWrite: mayWrite}
+func (x *Index) SetOf(namespace []string, name string, rec *state.Table) *Set {
+	return &Set{index: x, namespace: namespace, name: name, record: rec, own: rec.Id}
 }
 
 // keepsFolders reports whether all members of the cluster keep the folders of tables. Until then a
@@ -248,7 +244,7 @@ func (s *Set) check(f *state.Folder) (err error) {
 		case f.Common && !Contains(n.folder, indexed(f.Location)): // it takes nothing from those below it
 		case n.isLocation:
 			return occupied(f.Location, n)
-		case !s.mayWrite(n.LocationOwner):
+		case !s.index.may.MayWrite(n.LocationOwner):
 			return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: another table has files at %q, below it or around it, "+
 				"and only a principal who may write both tables can make them share a folder", usertext.Excerpt(f.Location))
 		}

@@ -217,7 +217,7 @@ func (t *olderTable) complete(p *ledger.Plan, id []byte, paths []iceberg.NamedLo
 		return err
 	}
 	p.Require(command.KeyUnchanged(state.WarehouseKey(wh.Name), whRevision))
-	if err := NewIndex(p, wh).SetOf(t.namespace, t.name, rec, nil).adopt(paths); err != nil {
+	if err := NewIndex(p, wh).SetOf(t.namespace, t.name, rec).adopt(paths); err != nil {
 		return err
 	}
 	rec.FoldersComplete = true

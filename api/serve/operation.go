@@ -1,0 +1,57 @@
+package serve
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Require returns an error unless the principal has all permissions for a change.
+func (c *Call) Require(ctx context.Context, change authz.Change) error {
+	return change.Check(checker{ctx: ctx, call: c, audited: true})
+}
+
+// Preview is Require by this node's state, and without records in the audit log.
+func (c *Call) Preview(ctx context.Context, change authz.Change) error {
+	return change.Check(checker{ctx: ctx, call: c})
+}
+
+// checker implements authz.Checker for a call.
+type checker struct {
+	ctx     context.Context
+	call    *Call
+	audited bool
+}
+
+func (k checker) Decide(action authz.Action, on authz.Resource) (authz.Ruling, error) {
+	return k.call.consult(k.ctx, action, on, authz.AccessNone)
+}
+
+func (k checker) Require(action authz.Action, on authz.Resource, hide bool) (authz.Ruling, error) {
+	if k.audited {
+		return k.call.authorize(k.ctx, action, on, hide)
+	}
+	ruling, err := k.Decide(action, on)
+	if err == nil && !ruling.Allowed {
+		err = &authz.Denial{Action: action, Resource: on}
+	}
+	return ruling, err
+}
+
+func (k checker) RequireUnrestricted(table authz.Resource) error {
+	for _, access := range []authz.Access{authz.AccessNone, authz.AccessRead} {
+		ruling, err := k.call.consult(k.ctx, authz.ActionLoadTable, table, access)
+		if err != nil {
+			return err
+		}
+		if set := ruling.Restrictions; len(set) > 0 {
+			if k.audited {
+				k.call.recordDenial(authz.ActionLoadTable, table, authz.Ruling{Policies: set.Policies(), Versions: ruling.Versions, Restrictions: set})
+			}
+			return ledger.Refuse(ledger.KindReadRestricted, "Forbidden: the policies restrict what you may read of %s, and this change could lift that; "+
+				"ask a writer who has no row filter or mask on it", table)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,194 @@
+package authz
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// Operation is a change that several entry points offer, or that needs several permissions.
+type Operation string
+
+// The operations.
+const (
+	OpCreate   Operation = "create"
+	OpRegister Operation = "register"
+	OpUpdate   Operation = "update"
+	// OpRemoveSchemas is part of a commit. Old schemas keep a renamed column masked.
+	OpRemoveSchemas Operation = "remove schemas of"
+	OpRename        Operation = "rename"
+	// OpDrop also covers overwriting a table and releasing one of its directories. After each, another table can claim the files.
+	OpDrop       Operation = "drop"
+	OpUnregister Operation = "unregister"
+	// OpPurge skips the purge delay, which protects from principals that may only drop.
+	OpPurge Operation = "purge"
+	// OpRestore gives a name to an object of the history, by an undrop or an undo.
+	OpRestore Operation = "restore"
+	// opRestoreAs is OpRestore with another name than the object's last one.
+	opRestoreAs Operation = "restore and rename"
+)
+
+// rule says on which resource a permission is needed, and when.
+type rule uint8
+
+const (
+	onObject rule = iota
+	// onParent is the parent of the new name.
+	onParent
+	// onParentUnlessOwner accepts the owner of the new name instead, unless a policy forbids the action.
+	onParentUnlessOwner
+	// onName is any holder of the new name, because a conflict would reveal it.
+	onName
+	// unrestricted refuses a principal that has a row filter or a mask on the object. These apply by name, so the same files
+	// could have none under another name.
+	unrestricted
+	// ifNewOwner is onObject if grants would make the principal the owner by a move to another namespace. It could purge the
+	// object there. A rename within a namespace is exempt, because dbt replaces tables in this way.
+	ifNewOwner
+)
+
+type needs []struct {
+	action Action
+	rule   rule
+}
+
+var (
+	entryName  = needs{{ActionLoadTable, onName}, {ActionLoadView, onName}}
+	leaveTable = needs{{ActionRenameTable, onObject}, {ActionLoadTable, onObject}, {ActionLoadTable, unrestricted}}
+	leaveView  = needs{{ActionRenameView, onObject}, {ActionLoadView, onObject}}
+	keepOwners = needs{{ActionManageGrants, ifNewOwner}}
+
+	createTable = slices.Concat(needs{{ActionCreateTable, onParent}}, entryName)
+	createView  = slices.Concat(needs{{ActionCreateView, onParent}}, entryName)
+
+	restoreNamespace = needs{{ActionCreateNamespace, onParentUnlessOwner}, {ActionLoadNamespace, onName}}
+	restoreTable     = slices.Concat(needs{{ActionCreateTable, onParentUnlessOwner}}, entryName)
+	restoreView      = slices.Concat(needs{{ActionCreateView, onParentUnlessOwner}}, entryName)
+)
+
+// permissions is the table of permissions, for all entry points. They are checked in this order.
+var permissions = map[Kind]map[Operation]needs{
+	KindWarehouse: {
+		OpCreate: {{ActionCreateWarehouse, onParent}, {ActionShowWarehouse, onName}},
+	},
+	KindNamespace: {
+		OpCreate:    {{ActionCreateNamespace, onParent}, {ActionLoadNamespace, onName}},
+		OpUpdate:    {{ActionUpdateNamespace, onObject}},
+		OpDrop:      {{ActionDropNamespace, onObject}},
+		OpRestore:   restoreNamespace,
+		opRestoreAs: slices.Concat(restoreNamespace, keepOwners),
+	},
+	KindTable: {
+		OpCreate:        createTable,
+		OpRegister:      slices.Concat(needs{{ActionRegisterTable, onParent}}, entryName),
+		OpUpdate:        {{ActionCommitTable, onObject}},
+		OpRemoveSchemas: {{ActionLoadTable, unrestricted}},
+		OpRename:        slices.Concat(leaveTable, createTable, keepOwners),
+		OpDrop:          {{ActionDropTable, onObject}, {ActionLoadTable, unrestricted}},
+		OpUnregister:    {{ActionUnregisterTable, onObject}, {ActionLoadTable, unrestricted}},
+		OpPurge:         {{ActionDropTable, onObject}, {ActionLoadDropped, onObject}, {ActionLoadTable, unrestricted}},
+		OpRestore:       restoreTable,
+		opRestoreAs:     slices.Concat(restoreTable, leaveTable, keepOwners),
+	},
+	KindView: {
+		OpCreate:    createView,
+		OpRegister:  slices.Concat(needs{{ActionRegisterView, onParent}}, entryName),
+		OpUpdate:    {{ActionReplaceView, onObject}},
+		OpRename:    slices.Concat(leaveView, createView, keepOwners),
+		OpDrop:      {{ActionDropView, onObject}},
+		OpRestore:   restoreView,
+		opRestoreAs: slices.Concat(restoreView, leaveView, keepOwners),
+	},
+}
+
+// Checker makes the decisions of one entry point about one principal.
+type Checker interface {
+	// Decide returns a ruling without recording it.
+	Decide(action Action, on Resource) (Ruling, error)
+	// Require returns an error unless the action is allowed. If hide is false, the error must not say "not found".
+	Require(action Action, on Resource, hide bool) (Ruling, error)
+	// RequireUnrestricted returns an error if the principal has a row filter or a mask on a table.
+	RequireUnrestricted(table Resource) error
+}
+
+// Change is an operation on an object.
+type Change struct {
+	Operation Operation
+	// From and To are the object's names before and after the change.
+	From, To Resource
+}
+
+// On returns the operation on an object that has only one name.
+func (op Operation) On(object Resource) Change { return Change{op, object, object} }
+
+// Move returns the operation on an object that gets another name.
+func (op Operation) Move(from, to Resource) Change { return Change{op, from, to} }
+
+// Check returns the checker's error for the first permission that is missing. It denies an operation that is not in the table.
+func (ch Change) Check(c Checker) error {
+	op, hide := ch.Operation, ch.Operation != OpRestore // the principal has seen the object in the history
+	if op == OpRestore && !ch.From.Is(ch.To) {
+		op = opRestoreAs
+	}
+	all := permissions[ch.From.Kind][op]
+	if len(all) == 0 {
+		return fmt.Errorf("%w: nobody may %s %s", ErrDenied, op, ch.From)
+	}
+	granted := false
+	for _, need := range all {
+		var ruling Ruling
+		var err error
+		switch need.rule {
+		case onObject:
+			ruling, err = c.Require(need.action, ch.From, hide)
+		case onParent:
+			ruling, err = c.Require(need.action, ch.To.Parent(), hide)
+		case onParentUnlessOwner:
+			ruling, err = ch.requireParentOrOwner(c, need.action)
+		case onName:
+			ruling, err = c.Require(need.action, ch.holder(need.action), false)
+		case unrestricted:
+			err = c.RequireUnrestricted(ch.From)
+		case ifNewOwner:
+			err = ch.requireIfNewOwner(c, need.action, granted)
+		}
+		if err != nil {
+			return err
+		}
+		granted = granted || (ruling.Granted && need.action.Class() == ClassWrite)
+	}
+	return nil
+}
+
+// holder returns the new name as the kind that an action loads, because tables and views share their names.
+func (ch Change) holder(load Action) Resource {
+	for _, kind := range []Kind{KindTable, KindView} {
+		if load == kind.LoadAction() {
+			ch.To.Kind = kind
+		}
+	}
+	return ch.To
+}
+
+func (ch Change) requireParentOrOwner(c Checker, create Action) (Ruling, error) {
+	if creates, err := c.Decide(create, ch.To.Parent()); err == nil && creates.LacksPermit() {
+		if owns, err := c.Decide(ActionManageGrants, ch.To); err == nil && owns.Allowed {
+			return c.Require(ActionManageGrants, ch.To, false)
+		}
+	}
+	return c.Require(create, ch.To.Parent(), false)
+}
+
+func (ch Change) requireIfNewOwner(c Checker, own Action, granted bool) error {
+	if slices.Equal(ch.From.Namespace, ch.To.Namespace) {
+		return nil
+	}
+	owns, err := c.Decide(own, ch.To)
+	if byGrants := owns.Granted || granted; err != nil || !owns.Allowed || !byGrants {
+		return err
+	}
+	if _, err = c.Require(own, ch.From, false); errors.Is(err, ErrDenied) {
+		return fmt.Errorf("%w: its new name would make you its owner; ask an owner to do this, or for the grant own on its namespace", err)
+	}
+	return err
+}

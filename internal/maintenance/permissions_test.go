@@ -1,0 +1,13 @@
+package maintenance_test
+
+import (
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/test/helpers/permit"
+)
+
+// seesAll is the catalog.Permissions of a writer that may see and undo all of the history.
+type seesAll struct{ permit.Writer }
+
+func (seesAll) Sees(catalog.Sighting) (bool, error)          { return true, nil }
+func (seesAll) Loads(catalog.Sighting) (bool, error)         { return true, nil }
+func (seesAll) UndoDenial(*catalog.UndoStep) (string, error) { return "", nil }

@@ -1,0 +1,22 @@
+// Package permit has permissions for tests that call the catalog without the API.
+package permit
+
+import "github.com/floeberg/floeberg/fsm/state"
+
+// Writer is the ledger.Permissions of a principal that may choose any free directory.
+type Writer struct {
+	// Shares allows the directories of other tables, and Takes those of tables that wait for their purge.
+	Shares, Takes bool
+}
+
+// MayWrite implements ledger.Permissions.
+func (w Writer) MayWrite(*state.LocationOwner) bool { return w.Shares }
+
+// MayTake implements ledger.Permissions.
+func (w Writer) MayTake(*state.Dropped) (bool, error) { return w.Takes, nil }
+
+// MayLocateIn implements ledger.Permissions.
+func (Writer) MayLocateIn([]string) bool { return true }
+
+// MayOwnViews implements ledger.Permissions.
+func (Writer) MayOwnViews(bool) (bool, error) { return true, nil }
