@@ -31,6 +31,9 @@ type Config struct {
 	// name before its Put has returned: a crash can leave a part of the file.
 	InPlace bool
 
+	// ReadOnly, if set, is asked before each write and deletion. If it returns true, the call fails with ErrDenied.
+	ReadOnly func() bool `json:"-"`
+
 	// Timeouts limit the duration of calls.
 	Timeouts Timeouts
 

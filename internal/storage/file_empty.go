@@ -16,6 +16,9 @@ const KeepMarker = ".floeberg-keep"
 
 // RemoveEmptyFolders implements Store.
 func (f *router) RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error {
+	if err := f.checkAllowed("remove_folders"); err != nil {
+		return err
+	}
 	canonical, m, err := f.resolveObject(location)
 	if err != nil {
 		return describe("remove_folders", location, err)

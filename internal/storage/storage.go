@@ -115,8 +115,9 @@ type mount struct {
 
 // router checks locations, picks the store of each, and reports the calls to observe.
 type router struct {
-	mounts  []mount
-	observe func(string, time.Duration, error)
+	mounts   []mount
+	observe  func(string, time.Duration, error)
+	readOnly func() bool
 }
 
 // Open opens the stores that hold root and the further roots of cfg. A local root is created if it does not exist.
@@ -126,7 +127,7 @@ func Open(root string, cfg Config) (Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &router{observe: cfg.Observe}
+	f := &router{observe: cfg.Observe, readOnly: cfg.IsReadOnly}
 	var roots []string
 	for _, r := range append([]string{root}, cfg.AllowLocations...) {
 		canonical, err := Canonical(r)
@@ -317,6 +318,9 @@ func (f *router) runOperation(ctx context.Context, operation, location string, c
 
 // timed reports to observe how long a call took and how it ended.
 func (f *router) timed(ctx context.Context, operation string, call func() error) error {
+	if err := f.checkAllowed(operation); err != nil {
+		return err
+	}
 	wait := trace.Begin(ctx, trace.ObjectStore, operation)
 	err := call()
 	f.observe(operation, wait.End(), err)
