@@ -750,6 +750,15 @@ operations:
       protects data ends by this. The call can be repeated.
     answer: { schema: TimeChange, description: The time matches the clocks. }
     errors: { 409: refused }
+  POST /management/v1/cluster/activate:
+    id: activateCluster
+    tag: cluster
+    summary: Let purges and maintenance continue after a restore, recovery or revert
+    description: |
+      Releases all holds that these have caused, in one transaction. Stop every other cluster that uses the same warehouses first.
+      A restore drill refuses with 403. The call can be repeated.
+    answer: { schema: ActivatedCluster, index: true, description: "The holds are released, now or already." }
+    errors: { 422: keyReused }
   POST /management/v1/cluster/keep:
     id: keepCluster
     tag: cluster

@@ -22,7 +22,7 @@ func namedTypes() map[string]reflect.Type {
 		management.AuditHeads{}, management.AuditVerification{}, management.Author{}, management.BackupOperations{}, management.Caller{},
 		management.Change{}, management.ChangeLabels{}, management.ChangeList{}, management.ClusterStatus{}, management.ClusterTime{}, management.ClusterVerification{},
 		management.Connection{}, management.ConsideredPolicy{}, management.CreateKey{}, management.CreateWarehouse{}, management.Dropped{}, management.DroppedList{},
-		management.ExplainPolicies{}, management.FinishedUpgrade{}, management.KeptCluster{}, management.Folders{}, management.ForgetHistory{}, management.History{},
+		management.ExplainPolicies{}, management.FinishedUpgrade{}, management.KeptCluster{}, management.ActivatedCluster{}, management.Folders{}, management.ForgetHistory{}, management.History{},
 		management.Key{}, management.KeyringChange{}, management.KeyringState{}, management.Labels{}, management.LogLevelChange{},
 		management.LogLevelState{}, management.MaintainTable{}, management.Maintenance{}, management.MaintenanceResult{},
 		management.MaintenanceRun{}, management.Member{}, management.MembershipChange{}, management.NewKey{}, management.OverviewList{},

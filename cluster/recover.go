@@ -262,6 +262,7 @@ func (r *Remains) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 	// A successor of the old cluster still writes to the same tables.
 	value, err := state.Encode(&state.Cluster{
 		Id: uuid.NewString(), CreatedMs: now, Predecessors: append([]string{was.GetId()}, was.GetPredecessors()...), Successor: was.GetSuccessor(),
+		Drill: was.GetDrill(),
 	})
 	if err != nil {
 		return 0, err

@@ -116,6 +116,12 @@ func ReadSnapshot(r io.Reader, row func(key, value []byte) error) (Header, error
 	return h, readRows(r, h, row)
 }
 
+// RowValue returns the value in a row that ReadSnapshot has passed on, if the row is a record of the state.
+func RowValue(row []byte) (state.Value, error) {
+	v, err := parseValue(row)
+	return state.Value{Data: v.data, Revision: v.revision}, err
+}
+
 // VerifySnapshot checks a whole stream, for example a backup after its upload.
 func VerifySnapshot(r io.Reader) (Header, error) {
 	return ReadSnapshot(r, func([]byte, []byte) error { return nil })

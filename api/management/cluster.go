@@ -58,6 +58,7 @@ type ClusterStatus struct {
 	CommitIndex        uint64       `json:"commit_index"`
 	FailureTolerance   int          `json:"failure_tolerance" schema:"minimum: 0" doc:"Number of voters that can still fail before writes stop. 0 without a leader."`
 	Successor          string       `json:"successor,omitempty" doc:"The cluster that was recovered from this one, which takes no changes therefore. Missing if there is none."`
+	Drill              bool         `json:"drill,omitempty" doc:"True if the cluster is a restore drill, which is read only. Missing otherwise."`
 	SnapshotAgeSeconds *float64     `json:"snapshot_age_seconds" doc:"Age of the newest backup. Null if none is known."`
 	Warnings           []string     `json:"warnings" doc:"Problems that an operator should fix, one line each."`
 	Members            []Member     `json:"members"`
@@ -108,6 +109,11 @@ type KeptCluster struct {
 	TakesChanges bool `json:"takes_changes" doc:"Always true."`
 }
 
+// ActivatedCluster is the result of activating a cluster.
+type ActivatedCluster struct {
+	MaintenancePaused bool `json:"maintenance_paused" doc:"True if an operator has paused maintenance, which activation does not change."`
+}
+
 // JoinRequest has gossip addresses of a cluster.
 type JoinRequest struct {
 	Addresses []string `json:"addresses" schema:"items: {examples: ['10.0.0.1:8183']}, minItems: 1" doc:"Gossip addresses of nodes of the cluster."`
@@ -141,6 +147,7 @@ func (a *api) clusterRoutes() []serve.Route {
 		with(change("TransferLeadership", newLeader), pathCluster+"/transfer", true, a.transfer),
 		with(change("FinishUpgrade", nil), pathCluster+"/upgrade/finish", false, a.finishUpgrade),
 		with(change("KeepCluster", nil), pathCluster+"/keep", false, a.keepCluster),
+		{Method: http.MethodPost, Path: pathCluster + "/activate", Action: authz.ActionManageCluster, Resource: onCluster, Change: true, Operation: "ActivateCluster", Handle: a.activateCluster},
 		with(change("RemoveMember", member), pathMember+"/remove", false, a.onMember("removed", a.Cluster.Remove)),
 		with(change("PromoteMember", member), pathMember+"/promote", false, a.onMember("promoted", a.Cluster.Promote)),
 		with(change("DemoteMember", member), pathMember+"/demote", false, a.onMember("demoted", a.Cluster.Demote)),
@@ -168,8 +175,8 @@ func (a *api) clusterStatus(ctx context.Context, _ *serve.Call) (*serve.Reply, e
 		return nil, err
 	}
 	if history, err := a.History.Status(ctx, ledger.Read{Consistency: cluster.Local}); err == nil { // the status matters most if the state is unreadable
-		if status.History = historyOf(history); history.PurgesOnHold {
-			status.Warnings = append(status.Warnings, "purges of dropped tables are on hold since a restore or recovery: if this cluster is not a copy, run floeberg history update --release-purges")
+		if status.History = historyOf(history); history.PurgesOnHold && !status.Drill {
+			status.Warnings = append(status.Warnings, "all purges are on hold since a restore, recovery or revert: if this cluster is production and not a copy, run floeberg cluster activate")
 		}
 	}
 	return serve.JSON(0, status)
@@ -250,6 +257,18 @@ func (a *api) finishUpgrade(ctx context.Context, _ *serve.Call) (*serve.Reply, e
 
 func (a *api) keepCluster(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
 	return jsonReply(&KeptCluster{TakesChanges: true}, a.Cluster.Keep(ctx))
+}
+
+func (a *api) activateCluster(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	index, err := a.Maintenance.Activate(ctx, c.Change())
+	if err != nil {
+		return nil, err
+	}
+	status, err := a.Maintenance.Status(ctx, ledger.Read{})
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(index, ActivatedCluster{MaintenancePaused: status.Paused != ""})
 }
 
 // onMember returns the handler for a change of the node in the path.

@@ -33,6 +33,8 @@ type Maintainer interface {
 	// Status and Configure show and change the schedule of the cluster.
 	Status(ctx context.Context, read ledger.Read) (*maintenance.Status, error)
 	Configure(ctx context.Context, change ledger.Change, req maintenance.SettingsChange) (uint64, error)
+	// Activate releases the holds of a restore, a recovery or a revert.
+	Activate(ctx context.Context, change ledger.Change) (uint64, error)
 }
 
 // MaintainTable is a request for a run.

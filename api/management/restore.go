@@ -23,6 +23,7 @@ type RestoreRequest struct {
 	ToIndex   uint64     `json:"to_index" required:"false" doc:"Restore the state after this log entry. At most one of the three fields is possible."`
 	ToTime    *time.Time `json:"to_time" required:"false" doc:"Restore the state at this time."`
 	ToEnd     bool       `json:"to_end" required:"false" doc:"Restore everything that is archived."`
+	Drill     bool       `json:"drill,omitempty" doc:"Make this cluster a copy that can't change the warehouses or the backup store. This can't be undone."`
 }
 
 // Restore is the progress or the result of a restore.
@@ -35,6 +36,7 @@ type Restore struct {
 	Store           string        `json:"store"`
 	ClusterID       string        `json:"cluster_id" doc:"The cluster that created the backup."`
 	Backup          string        `json:"backup" doc:"The id of the backup."`
+	Drill           bool          `json:"drill,omitempty" doc:"True for a drill. Missing otherwise."`
 	Index           uint64        `json:"index" doc:"The last log entry in the restored state."`
 	Term            uint64        `json:"term"`
 	Time            *time.Time    `json:"time" doc:"The replicated time at that entry."`
@@ -65,7 +67,7 @@ type MissingFile struct {
 func restoreOf(r *restore.Restore) Restore {
 	out := Restore{
 		ID: r.ID, Status: string(r.Status), Node: r.Node, StartedAt: r.Started, FinishedAt: optionalTime(r.Finished),
-		Store: r.Store, ClusterID: r.ClusterID, Backup: r.Snapshot,
+		Store: r.Store, ClusterID: r.ClusterID, Backup: r.Snapshot, Drill: r.Drill,
 		Index: r.Index, Term: r.Term, Time: optionalTime(r.Time), StateChecksum: optionalText(r.Checksum),
 		BytesDone: r.BytesRead, BytesTotal: r.BytesTotal, BytesWritten: r.BytesWritten, Entries: r.Entries,
 		Tables: r.Tables, Checked: r.Checked, MissingCount: r.MissingCount, Missing: []MissingFile{},
@@ -95,7 +97,7 @@ func (a *api) startRestore(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	request := restore.Request{
 		ID: cmp.Or(body.ID, c.Change().Key, uuid.NewString()), Principal: c.Principal.ID,
 		From: body.From, ClusterID: body.ClusterID, Snapshot: body.Snapshot,
-		ToIndex: index, ToEnd: body.ToEnd,
+		ToIndex: index, ToEnd: body.ToEnd, Drill: body.Drill,
 	}
 	if body.Snapshot == backup.NewestID {
 		request.Snapshot = ""

@@ -30,6 +30,7 @@ func TestRights(t *testing.T) {
 		{apitest.Ask{Method: "GET", Path: warehouses + "/default/forecast"}, admin},
 		{apitest.Ask{Method: "GET", Path: "/management/v1/maintenance"}, admin},
 		{apitest.Ask{Method: "PATCH", Path: "/management/v1/maintenance", Body: `{"paused":true}`}, admin},
+		{apitest.Ask{Method: "POST", Path: "/management/v1/cluster/activate"}, admin},
 		{apitest.Ask{Method: "POST", Path: "/management/v1/maintenance/work", Body: `{}`}, admin},
 		{apitest.Ask{Method: "PATCH", Path: labelsOfT, Body: `{"labels":{"a":"b"}}`}, admin},
 		{apitest.Ask{Method: "DELETE", Path: labelsOfT}, admin},

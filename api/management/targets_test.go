@@ -86,6 +86,7 @@ var recordedChanges = []struct {
 	{"PATCH /management/v1/history", "", `{"max_age_seconds":9}`, 204, "SetHistory cluster"},
 	{"POST /management/v1/history/forget", "", `{}`, 204, "ForgetHistory cluster"},
 	{"PATCH /management/v1/maintenance", "", `{"paused":false}`, 204, "SetMaintenance cluster"},
+	{"POST /management/v1/cluster/activate", "", "", 200, "ActivateCluster cluster"},
 
 	{"POST /management/v1/warehouses", "", `{"name":"lake"}`, 400, "CreateWarehouse warehouse lake"},
 	{"PATCH /management/v1/warehouses/{warehouse}", "", `{`, 400, "UpdateWarehouse warehouse default"},

@@ -102,6 +102,9 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 		return nil, err
 	}
 	given := handout{Access: f.rights, Locations: issued.Locations, ID: issued.ID}
+	if !issued.Write {
+		given.Access = authz.AccessRead
+	}
 	if !issued.Expires.IsZero() {
 		given.Expires = issued.Expires.Format(time.RFC3339Nano)
 	}

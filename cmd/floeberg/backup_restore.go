@@ -40,7 +40,10 @@ If all machines were reverted to an earlier state, an earlier backup is used onl
 To restore a lost cluster, name it with --cluster-id. The nodes read the backup store
 themselves, so a folder must exist on all of them. They decrypt the backup with their
 backup key (--snapshot-key). The result lists the tables whose metadata file is missing in
-the warehouse. The restore continues if this command is interrupted.`,
+the warehouse. The restore continues if this command is interrupted.
+
+To rehearse, or to read an earlier state beside production, use --drill. The cluster then stays
+read only for good: it changes no warehouse, gives clients no write access and writes no backups.`,
 		Example: `  floeberg backup restore --from s3://vault/floeberg --cluster-id 8b1c… --to-time 2026-05-04T11:59:00Z`,
 		Args:    atMostOneArg,
 	}
@@ -49,6 +52,7 @@ the warehouse. The restore continues if this command is interrupted.`,
 	cmd.Flags().StringVar(&body.ClusterID, "cluster-id", "", "the cluster whose backups to use (default this one, or one from which it was recovered)")
 	toTime := momentFlag(cmd.Flags(), "to-time", "restore the state at this time: "+momentForms)
 	toIndex := cmd.Flags().String("to-index", "", "restore the state after this log entry, or latest for everything that is archived")
+	cmd.Flags().BoolVar(&body.Drill, "drill", false, "restore a read-only copy that can't affect production")
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if len(args) == 1 && args[0] != backup.NewestID {
@@ -131,6 +135,9 @@ func restoreText(body *management.RestoreRequest) string {
 	if body.From != "" {
 		text += " from " + body.From
 	}
+	if body.Drill {
+		text += " as a read-only drill"
+	}
 	return text
 }
 
@@ -164,6 +171,9 @@ func (r *remote) restore(ctx context.Context, body *management.RestoreRequest, b
 	}
 	if now.Error != nil {
 		return nil, errors.New(*now.Error)
+	}
+	if body.Drill && !now.Drill {
+		return nil, errors.New("a node of an older release has ignored --drill, so this copy can change production's files: stop it, and repeat the drill with this release")
 	}
 	return &now, nil
 }

@@ -10,13 +10,11 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-const resumeStep, releaseStep = "floeberg maintenance resume", "floeberg history update --release-purges"
-
-// wantSteps checks that an output names exactly these of the two commands.
-func wantSteps(t *testing.T, output string, resume, release bool) {
+// wantActivation checks whether an output asks for cluster activate.
+func wantActivation(t *testing.T, output string, want bool) {
 	t.Helper()
-	if strings.Contains(output, resumeStep) != resume || strings.Contains(output, releaseStep) != release {
-		t.Errorf("want resume %v and release %v in:\n%s", resume, release, output)
+	if strings.Contains(output, "floeberg cluster activate") != want {
+		t.Errorf("want cluster activate %v in:\n%s", want, output)
 	}
 }
 
@@ -40,25 +38,31 @@ func TestRecoverySaysWhatIsLeft(t *testing.T) {
 		return stdout
 	}
 	stdout := recoverNode()
-	wantSteps(t, stdout, false, false)
+	wantActivation(t, stdout, true)
 	if id := strings.Fields(cli("cluster", "status"))[1]; !strings.Contains(stdout, "new cluster id "+id) || !strings.Contains(stdout, "tokens") {
 		t.Errorf("the id %s or the tokens are missing in:\n%s", id, stdout)
 	}
 
-	// A drop after the recovery is not on hold.
-	cli("warehouse", "update", "default", "--purge-delay", "7d")
-	cli("namespace", "create", "a")
-	n.want(t, http.StatusOK, "POST", "/v1/default/namespaces/a/tables", `{"name":"t","schema":`+ordersSchema+`}`)
-	n.want(t, http.StatusNoContent, "DELETE", "/v1/default/namespaces/a/tables/t?purgeRequested=true", "")
-	wantSteps(t, cli("cluster", "status"), false, false)
+	wantActivation(t, cli("cluster", "status"), true) // although no purge waits
 	n.want(t, http.StatusOK, "PATCH", "/management/v1/warehouses/default", `{"maintenance":"all"}`)
-	wantSteps(t, cli("cluster", "status"), true, false)
+	cli("cluster", "activate", "--dry-run")
+	wantActivation(t, cli("maintenance", "status"), true)
+	cli("cluster", "activate")
+	wantActivation(t, cli("cluster", "status")+cli("maintenance", "status"), false)
 
-	wantSteps(t, recoverNode(), true, true)
-	wantSteps(t, cli("cluster", "status"), true, true)
+	// Each of the two older commands releases one hold.
+	recoverNode()
 	cli("maintenance", "resume")
+	wantActivation(t, cli("cluster", "status"), true)
 	cli("history", "set", "--release-purges")
-	wantSteps(t, cli("cluster", "status"), false, false)
+	wantActivation(t, cli("cluster", "status"), false)
+
+	cli("maintenance", "pause")
+	recoverNode()
+	if said := cli("cluster", "activate"); !strings.Contains(said, "floeberg maintenance resume") {
+		t.Errorf("an operator's pause must stay: %s", said)
+	}
+	wantActivation(t, cli("cluster", "status"), false)
 }
 
 func TestRestoreSaysWhatIsLeft(t *testing.T) {
@@ -72,12 +76,12 @@ func TestRestoreSaysWhatIsLeft(t *testing.T) {
 	var made management.Backup
 	first.asJSON(t, &made, "backup", "create")
 	stdout, _ := second.run(t, exitDone, "backup", "restore", made.ID, "--from", store, "--cluster-id", made.ClusterID, "--yes")
-	wantSteps(t, stdout, true, false)
-	if !strings.Contains(stdout, "new cluster id") {
-		t.Errorf("the new id is missing in:\n%s", stdout)
+	wantActivation(t, stdout, true)
+	if !strings.Contains(stdout, "new cluster id") || !strings.Contains(stdout, "grants") {
+		t.Errorf("the new id or the revoked grants are missing in:\n%s", stdout)
 	}
 	stdout, _ = first.run(t, exitDone, "backup", "restore", made.ID, "--yes")
-	if wantSteps(t, stdout, true, false); strings.Contains(stdout, "new cluster id") {
+	if wantActivation(t, stdout, true); strings.Contains(stdout, "new cluster id") {
 		t.Errorf("a cluster that restores its own backup keeps its id:\n%s", stdout)
 	}
 }

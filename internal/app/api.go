@@ -166,7 +166,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	}
 	a.cleanup.background("repairing times", a.logger, func(ctx context.Context) { repair.KeepRunning(ctx, a.node.Leads) })
 	operated := &operator.Cluster{
-		Support: support, TimeRepair: repair, LogLevel: a.level, Logger: a.logger,
+		Support: support, Drill: a.drill.Load, TimeRepair: repair, LogLevel: a.level, Logger: a.logger,
 		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, cat.SharedFolders, a.schedule.Problems},
 	}
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
@@ -231,8 +231,8 @@ func (a *App) warnings() []string {
 	if a.settings.Differ.Load() {
 		out = append(out, "settings differ between nodes: floeberg cluster status names them")
 	}
-	if a.node.Successor() != "" {
-		out = append(out, "this cluster takes no changes, because another one was recovered from it")
+	if a.drill.Load() {
+		out = append(out, "this cluster is a restore drill")
 	}
 	if len(a.node.ForeignNodes()) > 0 {
 		out = append(out, "nodes of another cluster answer in this one's network")

@@ -67,6 +67,7 @@ type App struct {
 	halted    chan error
 	haltGrace time.Duration // haltGrace, or longer in tests
 	draining  atomic.Bool
+	drill     atomic.Bool // see isDrill
 
 	// The parts of the node, set by the steps of Start in this order. Those that may be needed
 	// before their step are atomic.
@@ -203,6 +204,9 @@ func (a *App) readyForReads() error { return a.ready(a.node.ReadyForReads) }
 func (a *App) ready(nodeReady func() error) error {
 	if a.draining.Load() {
 		return errors.New("this node is draining")
+	}
+	if a.node.Successor() != "" { // Its tables are out of date, and never catch up.
+		return cluster.ErrSuperseded
 	}
 	if err := nodeReady(); err != nil {
 		return err

@@ -45,10 +45,10 @@ func (a *App) listen(ctx context.Context) error {
 }
 
 // acceptClients accepts connections once the node is ready, or if it makes no progress. A new node that finds no
-// cluster accepts them at once, so that operators can ask it why it waits.
+// cluster accepts them at once, so that operators can ask it why it waits. So does a node of a superseded cluster.
 func (a *App) acceptClients(ctx context.Context) error {
 	ready := func() error {
-		if a.node.FoundNoCluster() {
+		if a.node.FoundNoCluster() || a.node.Successor() != "" {
 			return nil
 		}
 		return a.Ready()

@@ -81,6 +81,7 @@ func (a *App) openState(ctx context.Context) error {
 		return fmt.Errorf("opening the state: %w", err)
 	}
 	a.machine = machine
+	a.isDrill()
 	a.cleanup.add("closing the state", func(context.Context) error { return machine.Close() })
 	index, _ := machine.Applied()
 	a.logger.DebugContext(ctx, "state opened", "applied_index", index, "took", time.Since(begun))
@@ -92,8 +93,9 @@ func (a *App) watchState(bytes int64, patience time.Duration, do func() error) e
 }
 
 // stateReplaced is called after a snapshot from another node has replaced the whole state, which
-// may have another default warehouse.
+// may have another default warehouse, or be a drill.
 func (a *App) stateReplaced() {
+	a.isDrill()
 	setup := a.setup.Load()
 	if setup == nil {
 		return // the node is starting, and opens the warehouse later
@@ -213,6 +215,7 @@ func (a *App) openSecrets(context.Context) error {
 // storageConfig returns the access to object stores, with metrics.
 func (a *App) storageConfig() storage.Config {
 	c := a.config.Storage()
+	c.ReadOnly = a.isDrill
 	c.Observe = metrics.StoreCall(a.metrics)
 	c.Logger = a.logger.With("component", "storage")
 	return c
@@ -261,7 +264,7 @@ func (a *App) startSnapshots(context.Context) (err error) {
 		return nil
 	}
 	a.backups, err = backups.Start(backups.Options{
-		Config: a.config, Version: a.opts.Version, Node: a.node, Machine: a.machine, Storage: a.storageConfig(),
+		Config: a.config, Version: a.opts.Version, Node: a.node, Machine: a.machine, Drill: a.drill.Load, Storage: a.storageConfig(),
 		Scratch: a.dir.Join(datadir.Scratch), Metrics: a.metrics, Logger: a.logger,
 	})
 	if err == nil {

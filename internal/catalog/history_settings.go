@@ -39,7 +39,7 @@ type HistoryStatus struct {
 	// Reach is the age of the oldest moment that all warehouses have. Cut is true if the size limit keeps it below MaxAge.
 	Reach time.Duration
 	Cut   bool
-	// PurgesOnHold is true from a restore or a recovery until an operator releases the purges that waited then.
+	// PurgesOnHold is true from a restore, a recovery or a revert until an operator releases the purges.
 	PurgesOnHold bool
 	Index        uint64
 }
@@ -114,6 +114,9 @@ func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistor
 		}
 		rec.MaxAgeMs, rec.MaxBytes = cmp.Or(uint64(req.MaxAge.Milliseconds()), rec.MaxAgeMs), cmp.Or(req.MaxBytes, rec.MaxBytes)
 		if req.ReleasePurges {
+			if err := ledger.RefuseInDrill(p.View); err != nil {
+				return err
+			}
 			rec.PurgesReleased = p.View.History.Continued
 		}
 		p.Require(command.KeyUnchanged(state.HistorySettingsKey(), revision))

@@ -52,7 +52,7 @@ func (c *core) transact(ctx context.Context, ch ledger.Change, warehouse string,
 		if err != nil {
 			return err
 		}
-		if err := p.wh.requireWritable(); err != nil {
+		if err := p.wh.requireWritable(lp.View); err != nil {
 			return err
 		}
 		p.principal, p.principalName = ch.Principal, ch.PrincipalName
@@ -60,8 +60,11 @@ func (c *core) transact(ctx context.Context, ch ledger.Change, warehouse string,
 	})
 }
 
-func (wh *WarehouseInfo) requireWritable() error {
+func (wh *WarehouseInfo) requireWritable(v *state.View) error {
 	if wh.ReadOnly {
+		if err := ledger.RefuseInDrill(v); err != nil {
+			return err
+		}
 		return ledger.Refuse(ledger.KindReadOnly, "Forbidden: warehouse %s is read only: an administrator can change that with warehouse update", wh.Name)
 	}
 	return nil

@@ -38,7 +38,7 @@ func (c *Catalog) PreviewRegister(ctx context.Context, read ledger.Read, warehou
 		return nil, err
 	}
 	defer v.Close()
-	if err := wh.requireWritable(); err != nil {
+	if err := wh.requireWritable(v); err != nil {
 		return nil, err
 	}
 	p := c.trial(v, wh).as(req.Permissions)

@@ -37,13 +37,17 @@ func readSettings(v *state.View) (*clusterSettings, error) {
 	if s.fixedDelay = rec.DeleteDelayMs != nil; s.fixedDelay {
 		s.delayMs = *rec.DeleteDelayMs
 	}
-	switch {
+	switch drill, err := v.IsDrill(); {
+	case err != nil:
+		return nil, ledger.Unreadable(err)
+	case drill:
+		s.paused = "maintenance does not run in a restore drill"
 	case rec.Paused && rec.Revert != nil:
 		s.paused = "maintenance is paused since the cluster was reverted, because it would delete the files of the abandoned commits; " +
-			"if nobody needs them, run floeberg maintenance resume"
+			"if nobody needs them, run floeberg cluster activate"
 	case v.HoldsMaintenance(rec):
 		s.paused = "maintenance is paused since a restore or a recovery, because it would delete the files of later commits and those of the original cluster; " +
-			"if nobody needs them, run floeberg maintenance resume"
+			"if nobody needs them, run floeberg cluster activate"
 	case rec.Paused:
 		s.paused = "maintenance is paused; run floeberg maintenance resume"
 	}
@@ -94,6 +98,9 @@ func (s *Schedule) Configure(ctx context.Context, ch ledger.Change, req Settings
 		}
 		if req.Paused != nil {
 			if rec.Paused = *req.Paused; !rec.Paused {
+				if err := ledger.RefuseInDrill(p.View); err != nil {
+					return err
+				}
 				rec.Resumed, rec.Revert = p.View.History.Continued, nil
 			}
 		}

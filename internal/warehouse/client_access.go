@@ -72,6 +72,8 @@ func (s *Store) clientAccess() (access ClientAccess, note string) {
 		return AccessNone, own + "the nodes use a SAS token or no credentials, and can't make temporary ones from that"
 	case way == DelegateNothing:
 		return AccessNone, "clients get credentials only if they ask for them, because the delegation is " + string(s.Clients.Delegation)
+	case s.Issuer.Lifetime() == 0 && s.Config.IsReadOnly():
+		return AccessNone, own + "a restore drill does not share the store's credentials, which can write"
 	case s.Issuer.Lifetime() == 0:
 		return AccessShared, "they don't expire, and reach all files that the nodes reach"
 	}

@@ -204,6 +204,11 @@ func (w *Warehouses) newStoreCheck() *storeCheck {
 
 // put adds a record to a plan, also as the answer for a repeat of the request.
 func put(p *ledger.Plan, rec *state.Warehouse) error {
+	if !rec.GetReadOnly() {
+		if err := ledger.RefuseInDrill(p.View); err != nil {
+			return err
+		}
+	}
 	setAnswer(p, rec, 0)
 	return p.Put(state.WarehouseKey(rec.GetName()), rec)
 }

@@ -61,6 +61,10 @@ func (t *storeCheck) try(ctx context.Context, rec *state.Warehouse, own *Credent
 		return fmt.Errorf("the store can't be opened: %w", err)
 	}
 	defer func() { _ = store.Close() }() // this closes idle connections only
+	if store.Config.IsReadOnly() {
+		_, err := store.Exists(ctx, t.probeName(store.Root))
+		return err
+	}
 	// Google and Azure always limit credentials, and may make none.
 	vends := store.Issuer != nil && schemeOf(rec.GetRoot()) == "s3"
 	for _, root := range rootsOf(rec) {

@@ -36,7 +36,7 @@ func Operations() []string {
 		CreateWarehouse UpdateWarehouse DeleteWarehouse
 		CreateKey UpdateKey RotateKey RevokeKey
 		PutPolicies RollbackPolicies Grant RevokeGrant
-		JoinCluster LeaveCluster RemoveMember PromoteMember DemoteMember TransferLeadership FinishUpgrade SetTime KeepCluster SetLogLevel
+		JoinCluster LeaveCluster RemoveMember PromoteMember DemoteMember TransferLeadership FinishUpgrade SetTime KeepCluster ActivateCluster SetLogLevel
 		InstallGossipKey UseGossipKey RemoveGossipKey RotateSecrets
 		CreateBackup VerifyBackup RestoreBackup
 		CancelTask`)

@@ -15,7 +15,7 @@ var ownSpaces = []state.Space{state.SpaceCluster, state.SpaceMember, state.Space
 // preserve returns the writes that put back this cluster's own records after the state was
 // replaced: ownSpaces; the API keys, so that the caller is not locked out; and the
 // warehouses whose names the restored state does not have.
-func preserve(v *state.View, restored map[string]bool) ([]*command.Write, error) {
+func preserve(v *state.View, restored map[string]*state.Warehouse) ([]*command.Write, error) {
 	var writes []*command.Write
 	for _, space := range ownSpaces {
 		r := state.SpaceRange(space)
@@ -62,7 +62,7 @@ func preserve(v *state.View, restored map[string]bool) ([]*command.Write, error)
 	writes = append(writes, command.PutValue(state.WarehousesChangedKey(), nil))
 	err = eachRecord(v, state.SpaceWarehouse, func(key []byte, value state.Value) error {
 		name, err := state.WarehouseName(key)
-		if err == nil && !restored[name] {
+		if err == nil && restored[name] == nil {
 			writes = append(writes, command.PutValue(key, value.Data))
 			if v.CommandVersion >= command.HistoryVersion { // The restored history may have another warehouse of the name.
 				writes = append(writes, command.PutValue(state.WarehouseCreatedKey(name), nil))

@@ -44,6 +44,8 @@ type plan struct {
 	// line has the snapshots of its line, the newest first, if the request is for a point in time.
 	line    []*backup.Manifest
 	request Request
+	// olderRecoveries are the clusters that were recovered from the restored one, but ended before it.
+	olderRecoveries []string
 }
 
 // newPlan finds the snapshot to begin with. It refuses impossible requests now, since the

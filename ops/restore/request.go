@@ -24,6 +24,8 @@ type Request struct {
 	ToIndex uint64
 	ToTime  time.Time
 	ToEnd   bool
+	// Drill makes the cluster a read-only copy, for good.
+	Drill bool
 }
 
 const maxID = 128

@@ -13,6 +13,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -122,6 +123,9 @@ func (r *Restorer) Start(ctx context.Context, q Request) (*Restore, error) {
 	}
 	p, err := newPlan(ctx, place, own, q)
 	if err == nil {
+		err = p.checkDrillTarget(own)
+	}
+	if err == nil {
 		err = rec.update(ctx, step{
 			preconditions: stillEmpty(),
 			writes:        []*command.Write{deletePieces()},
@@ -171,6 +175,8 @@ func (r *Restorer) prepare(ctx context.Context, q Request) (rec *record, own *st
 	running := underWay(last) && last.GetLeaseMs() > now
 	repeat := last.GetId() == q.ID
 	switch {
+	case repeat && q.Drill != last.GetDrill():
+		return nil, nil, nil, fmt.Errorf("%w: restore %s was started with drill=%t; repeat that, or use another id", ErrBadRequest, q.ID, last.GetDrill())
 	case repeat && (running || !underWay(last)):
 		known, err := reportWithSteps(v, last, now)
 		return nil, nil, known, err
@@ -188,7 +194,7 @@ func (r *Restorer) prepare(ctx context.Context, q Request) (rec *record, own *st
 	if !ok {
 		return nil, nil, nil, fmt.Errorf("%w: the cluster is still being created; try again in a moment", ErrUnderWay)
 	}
-	return rec, own, nil, checkEmpty(v)
+	return rec, own, nil, cmp.Or(checkDrill(v, q), checkEmpty(v))
 }
 
 // describe fills the record of a new restore.
@@ -198,7 +204,7 @@ func (r *Restorer) describe(s *state.Restore, p *plan) {
 	s.Id, s.Status, s.Principal = q.ID, state.RestoreStatus_RESTORE_STATUS_COPYING, q.Principal
 	s.StartedMs, s.Node = r.opts.Ledger.NowMs(), r.opts.Node
 	s.Store, s.ClusterId, s.Snapshot = p.place.Root, p.snapshot.ClusterID, p.snapshot.ID
-	s.ToIndex, s.ToEnd = q.ToIndex, q.ToEnd
+	s.ToIndex, s.ToEnd, s.Drill, s.OlderRecoveries = q.ToIndex, q.ToEnd, q.Drill, p.olderRecoveries
 	if !q.ToTime.IsZero() {
 		s.ToMs = uint64(q.ToTime.UnixMilli())
 	}
@@ -239,7 +245,7 @@ func (r *Restorer) restore(ctx context.Context, p *plan, rec *record) error {
 	r.opts.Logger.Info("restore started", "restore", p.request.ID, "snapshot", p.snapshot.ID, "of_cluster", p.snapshot.ClusterID, "store", p.place.Root)
 	content, err := r.copy(ctx, p, rec)
 	if err == nil {
-		err = r.replaceState(ctx, rec, content)
+		err = r.replaceState(ctx, rec, content, p.request.Drill)
 	}
 	switch {
 	case err == nil || ctx.Err() == nil && rec.replaced(ctx):
@@ -296,12 +302,17 @@ func (r *Restorer) renew(ctx context.Context, rec *record, progress func(*state.
 }
 
 // replaceState replaces the state with the copied one.
-func (r *Restorer) replaceState(ctx context.Context, rec *record, c *content) error {
+func (r *Restorer) replaceState(ctx context.Context, rec *record, c *content, drill bool) error {
 	v, err := r.opts.Ledger.View(ctx, ledger.Read{})
 	if err != nil {
 		return err
 	}
 	own, err := preserve(v, c.warehouses)
+	if err == nil && drill {
+		var marks []*command.Write
+		marks, err = markDrill(v, c.warehouses)
+		own = append(own, marks...)
+	}
 	v.Close()
 	if err != nil {
 		return err

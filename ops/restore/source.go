@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -18,18 +19,39 @@ import (
 // content summarizes the restored state.
 type content struct {
 	header     fsm.Header
-	warehouses map[string]bool
+	cluster    state.Cluster
+	warehouses map[string]*state.Warehouse
 	tables     uint64 // including views
 }
 
-func (c *content) add(key []byte) error {
+// contentSpaces are the keyspaces that content summarizes.
+var contentSpaces = []state.Space{state.SpaceCluster, state.SpaceWarehouse, state.SpaceTable, state.SpaceView}
+
+// addRow is add for any row of a snapshot.
+func (c *content) addRow(key, row []byte) error {
+	if !slices.Contains(contentSpaces, state.Space(key[0])) {
+		return nil
+	}
+	value, err := fsm.RowValue(row)
+	if err != nil {
+		return err
+	}
+	return c.add(key, value)
+}
+
+func (c *content) add(key []byte, value state.Value) error {
 	switch state.Space(key[0]) {
+	case state.SpaceCluster:
+		if bytes.Equal(key, state.ClusterKey()) {
+			return state.Decode(value, &c.cluster)
+		}
 	case state.SpaceWarehouse:
 		name, err := state.WarehouseName(key)
 		if err != nil {
 			return fmt.Errorf("the name of a warehouse in the backup: %w", err)
 		}
-		c.warehouses[name] = true
+		c.warehouses[name] = &state.Warehouse{}
+		return state.Decode(value, c.warehouses[name])
 	case state.SpaceTable, state.SpaceView:
 		c.tables++
 	default:
@@ -48,17 +70,22 @@ type observer struct {
 
 // write writes the requested state as a stream.
 func (p *plan) write(ctx context.Context, w io.Writer, scratch string, observe observer) (*content, error) {
-	c := &content{warehouses: make(map[string]bool)}
+	c := &content{warehouses: make(map[string]*state.Warehouse)}
 	stream, err := p.backups.Read(ctx, p.snapshot)
 	if err != nil {
 		return nil, err
 	}
 	stream = &backup.CountingReader{R: stream, Report: observe.read}
-	if !p.request.pointInTime() {
-		c.header, err = fsm.ReadSnapshot(io.TeeReader(stream, w), func(key, _ []byte) error { return c.add(key) })
-		return c, p.snapshot.Explain(err)
+	if p.request.pointInTime() {
+		err = p.replay(ctx, c, stream, w, scratch, observe)
+	} else {
+		c.header, err = fsm.ReadSnapshot(io.TeeReader(stream, w), c.addRow)
+		err = p.snapshot.Explain(err)
 	}
-	return c, p.replay(ctx, c, stream, w, scratch, observe)
+	if err != nil {
+		return nil, err
+	}
+	return c, p.checkNotSuperseded(&c.cluster)
 }
 
 // replay restores the snapshot into a state machine of its own, applies the archived log,
@@ -84,10 +111,10 @@ func (p *plan) replay(ctx context.Context, c *content, snapshot io.Reader, w io.
 	if err != nil {
 		return err
 	}
-	for _, space := range []state.Space{state.SpaceWarehouse, state.SpaceTable, state.SpaceView} {
+	for _, space := range contentSpaces {
 		var failed error
-		err := view.Scan(state.SpaceRange(space), func(key []byte, _ state.Value) bool {
-			failed = c.add(key)
+		err := view.Scan(state.SpaceRange(space), func(key []byte, value state.Value) bool {
+			failed = c.add(key, value)
 			return failed == nil
 		})
 		if err := errors.Join(err, failed); err != nil {

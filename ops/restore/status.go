@@ -31,6 +31,7 @@ const (
 type Restore struct {
 	ID     string
 	Status Status
+	Drill  bool
 	// Node is the node that runs it, or ran it last.
 	Node              string
 	Started, Finished time.Time
@@ -65,6 +66,10 @@ type Restore struct {
 func reportWithSteps(v *state.View, s *state.Restore, nowMs uint64) (r *Restore, err error) {
 	if r = report(s, v.Index, nowMs); r.Status == Done {
 		r.LeftToDo, err = todo.List(v, r.ClusterID)
+		r.LeftToDo = append(r.LeftToDo, "grants, API keys and policies that were revoked after the restored time are back: revoke them again")
+		for _, id := range s.GetOlderRecoveries() {
+			r.LeftToDo = append(r.LeftToDo, "cluster "+id+" was recovered from the restored one, but ended earlier: unless that was a rehearsal, its changes are missing here")
+		}
 	}
 	return r, err
 }
@@ -80,7 +85,7 @@ func report(s *state.Restore, index, nowMs uint64) *Restore {
 		status = Interrupted
 	}
 	return &Restore{
-		ID: s.GetId(), Status: status, Node: s.GetNode(), Started: state.Time(s.GetStartedMs()), Finished: state.Time(s.GetFinishedMs()),
+		ID: s.GetId(), Status: status, Drill: s.GetDrill(), Node: s.GetNode(), Started: state.Time(s.GetStartedMs()), Finished: state.Time(s.GetFinishedMs()),
 		Store: s.GetStore(), ClusterID: s.GetClusterId(), Snapshot: s.GetSnapshot(),
 		Index: s.GetIndex(), Term: s.GetTerm(), Time: state.Time(s.GetTimeMs()), Checksum: hex.EncodeToString(s.GetChecksum()),
 		BytesRead: s.GetBytesRead(), BytesTotal: s.GetBytesTotal(), Entries: s.GetEntries(), BytesWritten: s.GetBytesWritten(),

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/ops/backup"
 	"github.com/floeberg/floeberg/ops/restore"
@@ -53,5 +54,53 @@ func TestIDFromBeforeARecovery(t *testing.T) {
 		} {
 			checkError(t, what, try(q), nil)
 		}
+	})
+}
+
+// Production goes on after a rehearsed recovery. A superseded cluster whose machines come back writes later backups too.
+func TestRecoveryThatEndedEarlier(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		o, recovered := newSource(t, nil), newSource(t, nil)
+		old := o.clusterID()
+		o.snapshot()
+		var err error
+		recovered.vault, err = backup.Open(backup.Options{Store: o.store, Root: o.root, ClusterID: recovered.clusterID(), FullSpeed: true})
+		checkError(t, "opening the store", err, nil)
+		recovered.archive, err = recovered.vault.Archive(0)
+		checkError(t, "opening the archive", err, nil)
+		_, err = recovered.vault.Create(t.Context(), recovered.c.Machine(0), backup.About{Node: "n", Predecessors: []string{old}}, nil)
+		checkError(t, "a backup of the recovered cluster", err, nil)
+		archived := map[*source]uint64{}
+		change := func(s *source, w *command.Write) {
+			index := write(t, s.c.Node(0), w).Index
+			s.log(archived[s]+1, index)
+			archived[s] = index
+		}
+		namespace := putRecord(t, state.NamespaceKey("default", []string{"later"}), &state.Namespace{})
+		try := func(toEnd bool) error {
+			q := restore.Request{ClusterID: old, ToEnd: toEnd}
+			_, err := restore.Write(t.Context(), o.place(), &state.Cluster{Id: "new"}, q, filepath.Join(t.TempDir(), "replay"), io.Discard)
+			return err
+		}
+
+		change(o, namespace)
+		checkError(t, "production's archive is later", try(true), nil)
+		o.snapshot()
+		target := single(t)
+		r := o.restorer(target, 0, o.place())
+		_, err = r.Start(t.Context(), restore.Request{ID: "r", ClusterID: old})
+		checkError(t, "production's backup is later", err, nil)
+		if done := awaitEnd(t, target, r, "r"); !strings.Contains(strings.Join(done.LeftToDo, "\n"), recovered.clusterID()) {
+			t.Errorf("the restore does not name the recovery: %+v", done)
+		}
+
+		change(recovered, namespace)
+		checkError(t, "the recovered cluster's archive is later", try(true), restore.ErrForeign)
+
+		change(o, putRecord(t, state.ClusterKey(), &state.Cluster{Id: old, Successor: &state.Successor{Id: recovered.clusterID()}}))
+		checkError(t, "the later archive of a superseded cluster", try(true), restore.ErrForeign)
+		o.snapshot()
+		checkError(t, "the later backup of a superseded cluster", try(false), restore.ErrForeign)
 	})
 }

@@ -3,28 +3,29 @@ package todo
 
 import "github.com/floeberg/floeberg/fsm/state"
 
+// Drill describes a restore drill, for which no step is left but its removal.
+const Drill = "this cluster is a restore drill: it is read only, deletes no files and writes no backups; afterwards, stop it and delete its data directories"
+
 // List returns the steps that a state still needs, one line each. from is the id of the cluster whose data it has.
 func List(v *state.View, from string) ([]string, error) {
-	steps := []string{}
+	own, _, err := v.Cluster()
+	if err != nil {
+		return nil, err
+	}
+	if own.GetDrill() {
+		return []string{Drill}, nil
+	}
 	settings, _, err := v.MaintenanceSettings()
 	if err != nil {
 		return nil, err
 	}
-	switch used, err := v.UsesMaintenance(); {
-	case err != nil:
-		return nil, err
-	case used && v.HoldsMaintenance(settings):
-		steps = append(steps, "maintenance is paused: if nobody needs the files of lost commits or of the old cluster, run floeberg maintenance resume")
-	}
-	switch held, err := v.HoldsPurges(); {
-	case err != nil:
-		return nil, err
-	case held:
-		steps = append(steps, "purges of dropped tables are on hold: if the old cluster is gone for good, run floeberg history update --release-purges")
-	}
-	own, _, err := v.Cluster()
+	held, err := v.HoldsPurges()
 	if err != nil {
 		return nil, err
+	}
+	steps := []string{}
+	if held || v.HoldsMaintenance(settings) {
+		steps = append(steps, "purges and maintenance are on hold: if the old cluster is gone for good and nobody needs the files of lost commits, run floeberg cluster activate")
 	}
 	if id := own.GetId(); id != from {
 		steps = append(steps,

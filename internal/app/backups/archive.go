@@ -13,10 +13,13 @@ import (
 )
 
 // archivedLog is a node's log as the archiver sees it.
-type archivedLog struct{ *cluster.Node }
+type archivedLog struct {
+	*cluster.Node
+	writes func() bool
+}
 
 // Leads implements archive.Log. The first leader of a cluster begins only once the cluster has an id, which names the archive.
-func (l archivedLog) Leads() bool { return l.Node.Leads() && l.ClusterID() != "" }
+func (l archivedLog) Leads() bool { return l.writes() && l.ClusterID() != "" }
 
 // startArchiver makes this node archive the log while it leads.
 func (s *Store) startArchiver() error {
@@ -25,7 +28,7 @@ func (s *Store) startArchiver() error {
 	}
 	archiver, err := archive.StartArchiver(archive.ArchiverOptions{
 		Archive:  s.openArchive,
-		Log:      archivedLog{s.opts.Node},
+		Log:      archivedLog{s.opts.Node, s.writes},
 		LogCut:   cluster.ErrLogCut,
 		Bases:    s,
 		Interval: s.opts.Config.LogArchiveInterval,

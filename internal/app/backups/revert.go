@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
-var errTwin = errors.New("a copy of this cluster writes to the same backup store; stop the copy, then run floeberg maintenance resume")
+var errTwin = errors.New("a copy of this cluster writes to the same backup store; stop the copy, then run floeberg cluster activate")
 
 // recordRevert makes the cluster continue as after a restore: deletions pause, and revisions are skipped.
 func (s *Store) recordRevert(ctx context.Context, found backup.Revert) error {
@@ -110,5 +110,5 @@ func (s *Store) RevertProblems(context.Context) []string {
 func revertWarning(r *state.Revert) string {
 	return fmt.Sprintf(`the cluster was reverted to an earlier state: at %s the backup store had entry %d, which the cluster lacks; `+
 		`backups continue in line %d, and deletions are paused; check "floeberg table verify --all" and "floeberg key list", `+
-		`then end this warning with "floeberg maintenance resume"`, state.Time(r.GetFoundMs()).Format(time.RFC3339), r.GetIndex(), r.GetLine())
+		`then end this warning with "floeberg cluster activate"`, state.Time(r.GetFoundMs()).Format(time.RFC3339), r.GetIndex(), r.GetLine())
 }

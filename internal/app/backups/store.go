@@ -31,6 +31,8 @@ type Options struct {
 	Version string
 	Node    *cluster.Node
 	Machine *fsm.Machine
+	// Drill reports whether the cluster is a restore drill. It must not wait for the disk.
+	Drill func() bool
 	// Storage is the access to object stores.
 	Storage storage.Config
 	// Scratch is the folder in which snapshots are test-restored.
@@ -89,7 +91,7 @@ func Start(opts Options) (_ *Store, err error) {
 		Reverted:       s.recordRevert,
 		KeepsAbandoned: s.keepsAbandoned,
 		About:          s.about,
-		Leading:        opts.Node.Leads,
+		Leading:        s.writes,
 		LeaderID:       opts.Node.LeaderID,
 		Peers:          peers{cluster.ServicePeers{Node: opts.Node, Service: service}},
 		Now:            func() time.Time { return time.UnixMilli(int64(opts.Node.NowMs())) },

@@ -15,13 +15,16 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/ledger/timerepair"
 	"github.com/floeberg/floeberg/ops/backup"
+	"github.com/floeberg/floeberg/ops/todo"
 )
 
 // Cluster implements management.Cluster.
 type Cluster struct {
 	*Support
 	// Snapshots returns the state of the snapshot store; nil without a store.
-	Snapshots  func(context.Context) backup.Status
+	Snapshots func(context.Context) backup.Status
+	// Drill reports whether the cluster is a restore drill.
+	Drill      func() bool
 	TimeRepair *timerepair.Repair
 	// LogLevel is the log level of this node, which AnswerLogLevel changes.
 	LogLevel *slog.LevelVar
@@ -49,7 +52,7 @@ func (c *Cluster) Status(ctx context.Context) (*management.ClusterStatus, error)
 	}
 	status := &management.ClusterStatus{
 		ClusterID: optional(o.ClusterID), Leader: optional(o.Leader), Term: o.Term, CommitIndex: o.CommitIndex,
-		FailureTolerance: o.FailureTolerance, Successor: o.Successor, Warnings: append([]string{}, o.Warnings...),
+		FailureTolerance: o.FailureTolerance, Successor: o.Successor, Drill: c.Drill(), Warnings: append([]string{}, o.Warnings...),
 		Members: make([]management.Member, 0, len(o.Members)), Leaders: []management.Leadership{},
 	}
 	for _, l := range c.Node.Leaders() {
@@ -58,10 +61,13 @@ func (c *Cluster) Status(ctx context.Context) (*management.ClusterStatus, error)
 	for i := range o.Members {
 		status.Members = append(status.Members, memberOf(&o.Members[i]))
 	}
-	if c.Snapshots != nil {
+	switch {
+	case status.Drill:
+		status.Warnings = append(status.Warnings, todo.Drill)
+	case c.Snapshots != nil:
 		s := c.Snapshots(ctx)
 		status.Warnings, status.SnapshotAgeSeconds = append(status.Warnings, s.Warnings...), s.AgeSeconds
-	} else {
+	default:
 		status.Warnings = append(status.Warnings, noSnapshots)
 	}
 	for _, warnings := range c.Warnings {

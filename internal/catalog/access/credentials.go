@@ -21,6 +21,8 @@ type Credentials struct {
 	storage.Issued
 	// Locations are those of the grant that they reach.
 	Locations []string
+	// Write is false if the grant or the store allows only reads.
+	Write bool
 }
 
 // cached are credentials that are kept for the period in which they were issued.
@@ -49,6 +51,12 @@ func (o *Offer) Period(location string) int64 {
 // Locations that the store can't limit credentials to are left out, except for the first ones,
 // which are needed. Concurrent calls for the same grant share one request to the store.
 func (o *Offer) Credentials(ctx context.Context, g storage.Grant, needed int) (Credentials, error) {
+	if o.Store.Config.IsReadOnly() {
+		if o.Store.Issuer.Lifetime() == 0 { // These are the store's own credentials, which no grant limits.
+			return Credentials{}, storage.ErrNotIssued
+		}
+		g.Write = false
+	}
 	a, table := o.access, g.Locations[0]
 	key := o.Store.ID + "\x00" + strconv.FormatBool(g.Write) + strconv.Itoa(needed) + "\x00" + g.Session + "\x00" + strings.Join(g.Locations, "\x00")
 	kept := func() (Credentials, bool) {
@@ -93,6 +101,6 @@ func (o *Offer) issue(ctx context.Context, g storage.Grant, needed int) (Credent
 			o.access.Logger.WarnContext(ctx, "a credential can't reach all earlier folders of a table, because of their number or their names; "+
 				"rewrite the files there and release the folders (floeberg table folders)", "location", g.Locations[0], "folders", missing)
 		}
-		return Credentials{issued, g.Locations}, err
+		return Credentials{issued, g.Locations, g.Write}, err
 	}
 }

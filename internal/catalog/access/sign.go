@@ -43,6 +43,9 @@ func (a *Access) Sign(ctx context.Context, warehouse string, locations []string,
 	if err != nil {
 		return nil, err
 	}
+	if !r.Reads() && store.Config.IsReadOnly() {
+		return nil, ledger.DrillRefusal()
+	}
 	region := cmp.Or(store.Settings["s3.region"], r.Region)
 	if strings.Trim(region, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" || region == "" {
 		return nil, refuse("%q is not a region", region)

@@ -109,6 +109,5 @@ def restore(lake: Lake) -> str:
     lake.note("the backup is restored")
     lake.model, lake.backed_up = saved, False
     set_delete_delay(lake, DELETE_DELAY)
-    catalog.must_run("maintenance", "resume")
-    catalog.must_run("history", "set", "--release-purges")
+    catalog.must_run("cluster", "activate")
     return DONE

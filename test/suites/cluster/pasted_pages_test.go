@@ -192,6 +192,14 @@ func TestBackupPage(t *testing.T) {
 	if code, _, stderr := floeberg(t, restored, "table", "show", "sales.orders"); code != 0 {
 		t.Errorf("the restore lacks the table: %s", stderr)
 	}
+
+	outputOf(t, old, "table undrop sales.orders")
+	outputOf(t, old, "backup create")
+	pastedPage{
+		name:   "backup.md",
+		except: []string{"backup create", "backup verify", "restore --cluster-id", "systemctl ", "cluster status &&"},
+		words:  []string{"OLD-ID", ids[0].Name(), "s3://lake-snapshots/floeberg", store},
+	}.paste(t, start(t, cluster.Options{Nodes: 1}).Nodes[0].URL)
 }
 
 // TestSignOnPage follows docs/sso.md with its own settings for Dex and for the node.

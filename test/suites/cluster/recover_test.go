@@ -186,9 +186,25 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 	if res := must.Do(t, s.At(leader), http.StatusServiceUnavailable, create); !strings.Contains(string(res.Body), "recovered from one of its nodes") {
 		t.Errorf("the refusal is %s", res.Body)
 	}
-	if code, _, stderr := floeberg(t, s.Nodes[leader].URL, "cluster", "keep", "--yes"); code != 0 {
+	wantSuperseded := func(n *cluster.Node) {
+		for _, path := range []string{"/ready", "/ready?for=reads"} {
+			await.True(t, path+" to name the recovery", func() bool {
+				status, body, _ := n.Get(t.Context(), path)
+				return status == http.StatusServiceUnavailable && strings.Contains(body, "recovered from it")
+			})
+		}
+	}
+	follower := s.Nodes[(leader+2)%len(s.Nodes)]
+	wantSuperseded(s.Nodes[leader])
+	wantSuperseded(follower)
+	if err := errors.Join(follower.Term(await.Patience), follower.Start()); err != nil {
+		t.Fatal(err)
+	}
+	wantSuperseded(follower)
+	if code, _, stderr := floeberg(t, follower.URL, "cluster", "keep", "--yes"); code != 0 {
 		t.Fatalf("keep: %d %s", code, stderr)
 	}
+	awaitNode(t, follower)
 	must.Namespace(t, others)
 	must.Namespace(t, s.At(i))
 }

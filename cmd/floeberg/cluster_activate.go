@@ -1,0 +1,40 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
+func clusterActivateCommand(connect connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "activate",
+		Short: "Let purges and maintenance continue after a restore, recovery or revert",
+		Long: `Declare that this cluster is production, and release the holds of a restore, a recovery or a
+revert. Purges and maintenance then delete files again, also those of lost commits. Stop every
+other cluster that uses the same warehouses first. A restore drill can't be activated.`,
+		Args: noArgs,
+	}
+	dryRun := cmd.Flags().Bool("dry-run", false, "list the purges that are on hold, and change nothing")
+	confirm := askAtTerminal(cmd)
+	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
+		if err := r.listHeldPurges(cmd.Context()); err != nil || *dryRun {
+			return err
+		}
+		if err := confirm("Let this cluster delete files in its warehouses?"); err != nil {
+			return err
+		}
+		return postAndPrint(cmd, r, clusterPath+"/activate", nil, func(w io.Writer, done *management.ActivatedCluster) error {
+			text := "this cluster is active: purges and maintenance continue"
+			if done.MaintenancePaused {
+				text = "this cluster is active, but an operator has paused maintenance: run floeberg maintenance resume"
+			}
+			_, err := fmt.Fprintln(w, text)
+			return err
+		})
+	})
+	return cmd
+}

@@ -1,0 +1,45 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Activate releases the holds of a restore, a recovery or a revert in one transaction, and returns its log index.
+// An operator's own pause of maintenance stays.
+func (s *Schedule) Activate(ctx context.Context, ch ledger.Change) (uint64, error) {
+	key, historyKey := state.MaintenanceSettingsKey(), state.HistorySettingsKey()
+	res, err := s.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {
+		v := p.View
+		if err := ledger.RequireRelease(v, command.HistoryVersion, "Activation"); err != nil {
+			return err
+		}
+		if err := ledger.RefuseInDrill(v); err != nil {
+			return err
+		}
+		// Each event that causes holds writes the cluster's record, so a node that has missed one tries again.
+		for _, read := range [][]byte{state.ClusterKey(), key, historyKey} {
+			if _, err := p.RequireUnchanged(read); err != nil {
+				return err
+			}
+		}
+		settings, _, err := v.MaintenanceSettings()
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		history, _, err := v.HistorySettings()
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if settings.Revert != nil {
+			settings.Paused, settings.Revert = false, nil
+		}
+		settings.Resumed, history.PurgesReleased = v.History.Continued, v.History.Continued
+		return errors.Join(p.Put(key, settings), p.Put(historyKey, history))
+	})
+	return res.Index, err
+}

@@ -1,0 +1,57 @@
+package restore
+
+import (
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// checkDrill refuses a request that would end a drill, or begin one that some node would not obey.
+func checkDrill(v *state.View, q Request) error {
+	if !q.Drill {
+		return ledger.RefuseInDrill(v)
+	}
+	return ledger.RequireRelease(v, command.HoldsVersion, "A restore drill")
+}
+
+// checkDrillTarget refuses a drill in the backup's own cluster, and in a recovered one, which would supersede its predecessor.
+func (p *plan) checkDrillTarget(own *state.Cluster) error {
+	if p.request.Drill && (p.snapshot.ClusterID == own.GetId() || len(own.GetPredecessors()) > 0) {
+		return fmt.Errorf("%w: a drill makes this cluster read only for good; start a new cluster for it, and name the original with --cluster-id", ErrBadRequest)
+	}
+	return nil
+}
+
+// markDrill returns the writes that make the cluster a drill and its warehouses read only. They follow those of preserve.
+func markDrill(v *state.View, restored map[string]*state.Warehouse) ([]*command.Write, error) {
+	own, _, err := v.Cluster()
+	if err != nil {
+		return nil, err
+	}
+	own.Drill = true
+	records := map[string]proto.Message{string(state.ClusterKey()): own}
+	for e, err := range state.All[state.Warehouse](v, state.SpaceRange(state.SpaceWarehouse)) {
+		if err != nil {
+			return nil, err
+		}
+		e.Record.ReadOnly = true
+		records[string(e.Key)] = e.Record
+	}
+	for name, rec := range restored {
+		rec.ReadOnly = true
+		records[string(state.WarehouseKey(name))] = rec
+	}
+	var writes []*command.Write
+	for key, rec := range records {
+		data, err := state.Encode(rec)
+		if err != nil {
+			return nil, err
+		}
+		writes = append(writes, command.PutValue([]byte(key), data))
+	}
+	return writes, nil
+}
