@@ -8,19 +8,25 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/storage"
 )
 
 const (
 	// monitorPoll is how often the Monitor searches the state for warehouses to check.
 	monitorPoll = 2 * time.Second
 	// recheckAfter is the minimum time between two checks of an unchanged warehouse.
-	recheckAfter = time.Minute
+	recheckAfter = 4 * time.Second
+	// recheckRefusedAfter replaces it if the store has refused the last check, which may have left an object behind.
+	recheckRefusedAfter = time.Minute
+	// pingAfter is the time between two pings of a store that works.
+	pingAfter = 10 * time.Second
 	// checksAtOnce limits the concurrent checks.
 	checksAtOnce = 8
 	// problemsTimeout limits the question to the other nodes.
@@ -38,7 +44,8 @@ type MonitorOptions struct {
 }
 
 // Monitor checks that this node can write, read and delete in the store of each warehouse: once
-// after the start or a change of the warehouse, and again while the check or writes fail.
+// after the start or a change of the warehouse, and again while the check or writes fail. In between it pings
+// the store: clients write their files first, so during an outage no commit may reach the catalog.
 type Monitor struct {
 	opts MonitorOptions
 
@@ -49,7 +56,7 @@ type Monitor struct {
 // checkedStore is the result of the last check of a warehouse.
 type checkedStore struct {
 	record string
-	at     time.Time
+	at     time.Time // also of the last ping
 	err    error
 }
 
@@ -80,8 +87,10 @@ func (m *Monitor) poll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(records, func(name, record string) bool { return !m.isDue(name, record) })
 	return parallel.All(ctx, parallel.AtOnce(checksAtOnce), slices.Collect(maps.Keys(records)), func(ctx context.Context, name string) error {
+		if !m.isDue(ctx, name, records[name]) {
+			return nil
+		}
 		return m.check(ctx, name, records[name])
 	})
 }
@@ -111,15 +120,37 @@ func (m *Monitor) records() (map[string]string, error) {
 	return records, nil
 }
 
-func (m *Monitor) isDue(name, record string) bool {
+// isDue reports whether a warehouse needs a check. It may ping the store to find out.
+func (m *Monitor) isDue(ctx context.Context, name, record string) bool {
 	m.mu.Lock()
-	defer m.mu.Unlock()
-	last, ok := m.checked[name]
-	if !ok || last.record != record {
-		return true
-	}
+	last := m.checked[name]
+	m.mu.Unlock()
 	_, writeFailed := m.opts.Stores.writeFailed.Load(name)
-	return (last.err != nil || writeFailed) && time.Since(last.at) >= recheckAfter
+	switch age := time.Since(last.at); {
+	case last.record != record:
+		return true
+	case last.err != nil && !errors.Is(last.err, storage.ErrUnavailable):
+		return age >= recheckRefusedAfter
+	case last.err != nil, writeFailed:
+		return age >= recheckAfter
+	case age < pingAfter:
+		return false
+	}
+	m.mu.Lock()
+	m.checked[name] = checkedStore{record: record, at: time.Now()}
+	m.mu.Unlock()
+	return !m.responds(ctx, name)
+}
+
+// responds pings a store. A refusal is a response: some stores refuse each request for a missing object.
+func (m *Monitor) responds(ctx context.Context, name string) bool {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeouts.Attempt)
+	defer cancel()
+	store, err := m.opts.Stores.Of(ctx, name)
+	if err == nil {
+		_, err = store.Exists(ctx, strings.TrimSuffix(store.Root, "/")+"/.floeberg-probe")
+	}
+	return err == nil || errors.Is(err, storage.ErrDenied)
 }
 
 // check checks the store of a warehouse and records the result. It only fails if the record can't
@@ -166,6 +197,9 @@ func (m *Monitor) problems() map[string]string {
 	}
 	return out
 }
+
+// Failing returns the number of warehouses whose last check on this node has failed.
+func (m *Monitor) Failing() int { return len(m.problems()) }
 
 // Answer answers the Monitor of another node.
 func (m *Monitor) Answer(context.Context, []byte) ([]byte, error) { return json.Marshal(m.problems()) }

@@ -26,7 +26,7 @@ func (n *oneNode) Ask(ctx context.Context, _ string, question []byte) ([]byte, e
 }
 
 // A store that refuses is reported with its warehouse, and checked again once a minute. A store
-// that works is checked again after a write has failed.
+// that works is checked again after a write or a ping has failed.
 func TestMonitor(t *testing.T) {
 	site := apitest.NewSite(t)
 	path := t.TempDir() + "/wh"
@@ -84,11 +84,14 @@ func TestMonitor(t *testing.T) {
 			t.Fatal(err)
 		}
 		breakStore()
-		after(10*time.Minute, false) // nobody writes
 		if err := store.Put(t.Context(), "file://"+path+"/a/b", []byte("x")); err == nil {
 			t.Error("a write into the broken store succeeds")
 		}
-		after(5*time.Second, true)
+		after(3*time.Second, true) // before the next ping
+		repairStore()
+		after(10*time.Minute, false)
+		breakStore()
+		after(13*time.Second, true) // nobody writes
 		cancel()
 		<-ended
 	})

@@ -2,9 +2,11 @@ package warehouse_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
 // Clients would be the first to notice that temporary credentials don't work, or work everywhere.
@@ -23,4 +25,38 @@ func TestCreateChecksTemporaryCredentials(t *testing.T) {
 	if objects, _ := store.left(); objects != 0 {
 		t.Errorf("%d objects are left", objects)
 	}
+}
+
+func TestUpdateChecksOnlyChangesOfTheStore(t *testing.T) {
+	t.Parallel()
+	y, store := newYard(t), newFakeS3(t, "k")
+	y.site.Log.RaiseVersion(t)
+	root := y.create(store.bucket("w", "k")).Root
+	store.takes("another key", "")
+	for _, q := range []warehouse.Update{
+		{ReadOnly: new(true)}, {ReadOnly: new(false)}, {PurgeDelay: new(time.Hour)}, {Maintenance: new("expire")}, {MaxFormatVersion: new(uint32(2))},
+	} {
+		q.Name = "w"
+		if _, err := y.Update(t.Context(), by(""), q); err != nil {
+			t.Errorf("%+v: %v", q, err)
+		}
+	}
+	for _, q := range []warehouse.Update{
+		{Region: new("other")}, {Credentials: store.bucket("w", "k").Credentials}, {AllowedRoots: &[]string{root + "-2"}}, {ShareCredentials: new(true)},
+	} {
+		q.Name = "w"
+		_, err := y.Update(t.Context(), by(""), q)
+		refused(t, err, ledger.KindStoreRefused, "can't be written")
+	}
+}
+
+func TestUpdateNamesTheSTSOfTheOldStore(t *testing.T) {
+	t.Parallel()
+	y, old, next := newYard(t), newFakeS3(t, "k"), newFakeS3(t, "k")
+	q := old.bucket("w", "k")
+	q.STS, old.sts = storage.STSConfig{Endpoint: old.URL}, "limits"
+	y.create(q)
+	old.sts = ""
+	_, err := y.Update(t.Context(), by(""), warehouse.Update{Name: "w", Endpoint: &next.URL, Credentials: q.Credentials})
+	refused(t, err, ledger.KindStoreRefused, "also pass --sts-endpoint")
 }

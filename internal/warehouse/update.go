@@ -53,7 +53,7 @@ func (q *Update) changesStore() bool {
 		q.STSEndpoint != nil || q.STSRole != nil || q.STSExternalID != nil || q.Credentials != nil || q.NodeCredentials
 }
 
-// Update changes a warehouse after a test in its object store. It takes effect at one log
+// Update changes a warehouse after a test if its access to the object store changes. It takes effect at one log
 // index: changes that were checked against the previous settings fail after it.
 func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*Info, error) {
 	if q.Credentials != nil && q.NodeCredentials {
@@ -103,7 +103,7 @@ func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*I
 		if err := checkHostStyle(v, next); err != nil {
 			return err
 		}
-		if err := check.run(ctx, next, q.Credentials); err != nil {
+		if err := check.runForUpdate(ctx, q, rec, next); err != nil {
 			return err
 		}
 		if err := w.seal(ctx, p, next, q.Credentials); err != nil {
@@ -124,6 +124,22 @@ func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*I
 		return w.fromAnswer(ctx, res.Answer)
 	}
 	return made, nil
+}
+
+// runForUpdate checks the store if an update changes how it is used. Other settings must stay changeable while it is full or down.
+func (t *storeCheck) runForUpdate(ctx context.Context, q Update, rec, next *state.Warehouse) error {
+	before, after := rec.GetStore(), next.GetStore()
+	addsRoot := slices.ContainsFunc(next.AllowedRoots, func(root string) bool { return !slices.Contains(rec.AllowedRoots, root) })
+	startsSharing := clientsOf(next.GetClients()).ShareCredentials && !clientsOf(rec.GetClients()).ShareCredentials
+	if q.Credentials == nil && proto.Equal(before, after) && !addsRoot && !startsSharing {
+		return nil
+	}
+	err := t.run(ctx, next, q.Credentials)
+	keepsOldSTS := before.GetEndpoint() != after.GetEndpoint() && q.STSEndpoint == nil && after.GetStsEndpoint() != ""
+	if err != nil && keepsOldSTS {
+		return ledger.Refuse(ledger.KindOf(err), "The STS endpoint is still %s: if that is the old store, also pass --sts-endpoint. %s", after.GetStsEndpoint(), ledger.MessageOf(err))
+	}
+	return err
 }
 
 // updateUpkeep changes the settings of purges and maintenance in a record.
