@@ -103,6 +103,8 @@ operations:
     tag: tables
     summary: Compare a table's metadata with its metadata file
     description: The catalog answers from its own copy of the metadata; other programs may read the file. They should never differ. If they don't, the node searches the manifests for files outside of the table's folders.
+    query:
+      files: { description: "Also check that the store has the table's files with the right sizes, and record the result for the cluster's status.", allowEmptyValue: true, schema: { type: boolean, default: false } }
     answer: { schema: Verification, description: The result of the comparison. }
     errors: { 413: tooLarge }
   POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/rebuild:

@@ -115,6 +115,14 @@ var (
 	HistoryBytes         = newSeries("history_bytes", "Size of the history before compression.")
 )
 
+// Problems of tables, and of the services that the catalog needs.
+var (
+	DamagedTables        = newSeries("damaged_tables", "Tables in which table verify or maintenance has found a missing or damaged file, up to 1000.")
+	MaintenanceStuck     = newSeries("maintenance_stuck_tables", "Tables whose maintenance keeps failing or is stopped by a safety check, up to 1000.")
+	StoresFailing        = newSeries("warehouse_stores_failing", "Warehouses whose object store has failed this node's last check.")
+	ProvidersUnreachable = newSeries("identity_providers_unreachable", "Identity providers whose keys this node can't fetch.")
+)
+
 // The cache of manifests for plans of scans.
 var (
 	MaintenanceBacklog = newSeries("maintenance_backlog_tables", "Tables whose maintenance is due and has not begun.")

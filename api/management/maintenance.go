@@ -30,6 +30,8 @@ type Maintainer interface {
 	Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace) (*maintenance.Usage, error)
 	Measure(ctx context.Context, change ledger.Change, warehouse string, below catalog.Namespace) (*tasks.Info, error)
 	Measurement(ctx context.Context, read ledger.Read, warehouse, task string) (*tasks.Info, error)
+	// VerifyFiles checks that the store has the files of a table.
+	VerifyFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*maintenance.FileReport, error)
 	// Status and Configure show and change the schedule of the cluster.
 	Status(ctx context.Context, read ledger.Read) (*maintenance.Status, error)
 	Configure(ctx context.Context, change ledger.Change, req maintenance.SettingsChange) (uint64, error)

@@ -10,11 +10,12 @@ import (
 // Verification compares a table's metadata in the catalog with its metadata file.
 type Verification struct {
 	MetadataLocation string       `json:"metadata_location" doc:"The metadata file of the table."`
-	Matches          bool         `json:"matches" doc:"The catalog has the content of the file, and the table has no files outside of its folders."`
+	Matches          bool         `json:"matches" doc:"The catalog has the content of the file, and the table has no files outside of its folders and no damaged ones among those checked."`
 	Problem          *string      `json:"problem" doc:"Why the comparison was impossible. Null if it was possible."`
 	Differences      []Difference `json:"differences" doc:"The first differences."`
 	More             bool         `json:"more" doc:"There are further differences."`
 	AsRegistered     bool         `json:"as_registered,omitempty" doc:"The table was registered, and has certainly had no commit in this catalog."`
+	Files            *FileCheck   `json:"files,omitempty" doc:"The check of the files, if it was requested and the metadata allows it."`
 	// OutsideFiles is empty if the catalog differs from the file, and after a rebuild.
 	OutsideFiles
 }
@@ -32,6 +33,10 @@ func (a *api) verifyTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if _, err := c.Reading(ctx, onTable(c)); err != nil {
 		return nil, err
 	}
+	files, err := boolParam(c, "files")
+	if err != nil {
+		return nil, err
+	}
 	found, err := a.Catalog.VerifyTable(ctx, c.Read, c.Param("warehouse"), c.Identifier())
 	if err != nil {
 		return nil, err
@@ -43,6 +48,14 @@ func (a *api) verifyTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 			return nil, err
 		}
 		out.OutsideFiles, out.Matches = outsideFilesOf(outside), len(outside.Folders) == 0
+	}
+	if files && len(found.Differences) == 0 {
+		switch report, err := a.Maintenance.VerifyFiles(ctx, c.Read, c.Param("warehouse"), c.Identifier()); {
+		case err == nil:
+			out.Files, out.Matches = fileCheckOf(report), out.Matches && len(report.Defects) == 0
+		case found.Problem == "": // Otherwise the problem is the better explanation.
+			return nil, err
+		}
 	}
 	return serve.JSON(found.Index, out)
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/mattn/go-isatty"
 )
@@ -16,6 +17,9 @@ func isTerminal(stream any) bool {
 
 const barWidth = 30
 
+// quietTime is the time without output after which any progress gets a line.
+const quietTime = 10 * time.Second
+
 // progress reports the progress of a long operation: with a bar on a terminal, else with
 // a line for each phase and each 10 % of it.
 type progress struct {
@@ -23,9 +27,12 @@ type progress struct {
 	terminal bool
 	phase    string
 	tenth    int64
+	printed  time.Time
 }
 
-func newProgress(w io.Writer) *progress { return &progress{w: w, terminal: isTerminal(w)} }
+func newProgress(w io.Writer) *progress {
+	return &progress{w: w, terminal: isTerminal(w), printed: time.Now()}
+}
 
 // items reports progress on a number of items.
 func (p *progress) items(what string, done, total int) {
@@ -58,7 +65,8 @@ func (p *progress) show(phase, text string, done, total int64) {
 		fmt.Fprintf(p.w, "\r[%s%s] %s\x1b[K", strings.Repeat("#", filled), strings.Repeat(" ", barWidth-filled), text)
 	case p.terminal:
 		fmt.Fprintf(p.w, "\r%s\x1b[K", text)
-	case phase != p.phase, tenth > p.tenth:
+	case phase != p.phase, tenth > p.tenth, time.Since(p.printed) >= quietTime:
+		p.printed = time.Now()
 		fmt.Fprintln(p.w, text)
 	}
 	p.phase, p.tenth = phase, tenth

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -28,6 +29,8 @@ func (v *verification) name() client.Name {
 // result summarizes the comparison.
 func (v *verification) result() string {
 	switch {
+	case len(v.damaged()) > 0:
+		return v.damage()
 	case v.Problem != nil:
 		return *v.Problem
 	case v.Matches:
@@ -42,25 +45,40 @@ func (v *verification) result() string {
 	return fmt.Sprintf("differs in %d places", len(v.Differences))
 }
 
-// note returns the warnings of the search for outside files, or "".
+// note returns the warnings of the checks, or "".
 func (v *verification) note() string {
-	return strings.Trim(v.Unreadable+"; "+v.Warning, "; ")
+	files := v.Unreadable
+	if v.Files != nil {
+		files = strings.Join(v.Files.Warnings, "; ")
+	}
+	return strings.Trim(files+"; "+v.Warning, "; ")
+}
+
+// verifier verifies tables, with or without their files.
+type verifier struct {
+	*remote
+	files bool
 }
 
 func tableVerifyCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify [NAMESPACE.TABLE]",
-		Short: "Compare tables with their metadata files",
-		Long: `Compare the metadata in the catalog with the metadata files: for one table, a namespace or the
-whole warehouse. Also search the manifests for files outside of the table's folders, to which
-clients get no access. The exit code is 1 if a table differs, has such files, or its metadata file
-can't be read. To repair a table that differs, use "table rebuild".`,
+		Short: "Check the metadata and the files of tables",
+		Long: `Check one table, a namespace or the whole warehouse. The exit code is 1 if a table:
+
+- is damaged: a file of the head of a branch or tag is missing or has the wrong size. The output
+  has the undo command for the newest intact state. Damage in older snapshots is only a warning.
+- differs from its metadata file, or that file can't be read. "table rebuild" repairs a difference.
+- has files outside of its folders, to which clients get no access.
+
+"cluster status" reports a damaged table until it is repaired.`,
 		Args: atMostOneArg,
 	}
 	in := cmd.Flags().String("namespace", "", "verify all tables of this namespace")
 	all := cmd.Flags().Bool("all", false, "verify all tables of the warehouse")
-	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
-		given := len(args)
+	files := cmd.Flags().Bool("files", true, "look for each file in the store; --files=false is faster, and works with nodes before 0.5")
+	cmd.RunE = connected(connect.withTimeout(registerTimeout), func(cmd *cobra.Command, node *remote, args []string) error {
+		r, given := verifier{node, *files}, len(args)
 		if *in != "" {
 			given++
 		}
@@ -72,7 +90,7 @@ can't be read. To repair a table that differs, use "table rebuild".`,
 		}
 		switch {
 		case *all:
-			names, err := allTables(cmd.Context(), r)
+			names, err := allTables(cmd.Context(), node)
 			if err != nil {
 				return err
 			}
@@ -97,15 +115,20 @@ can't be read. To repair a table that differs, use "table rebuild".`,
 	return cmd
 }
 
-func verifyOne(cmd *cobra.Command, r *remote, name client.Name) error {
+func verifyOne(cmd *cobra.Command, r verifier, name client.Name) error {
 	v, err := r.verify(cmd.Context(), name)
 	if err != nil {
 		return err
 	}
-	if err := r.print(v, func(w io.Writer) error { return writeVerification(w, v) }); err != nil {
+	if err := r.print(v, func(w io.Writer) error {
+		defer writeRepairs(w, cmd, v)
+		return writeVerification(w, v)
+	}); err != nil {
 		return err
 	}
 	switch {
+	case len(v.damaged()) > 0:
+		return fmt.Errorf("%s is damaged", name)
 	case v.Problem != nil:
 		return fmt.Errorf("%s can't be compared with its metadata file", name)
 	case len(v.OutsideFolders) > 0:
@@ -124,6 +147,12 @@ func writeVerification(w io.Writer, v *verification) error {
 	if err := writeFields(w, fields); err != nil {
 		return err
 	}
+	if files := v.damaged(); len(files) > 1 {
+		rows := rowsOf(files, func(f *management.DamagedFile) []string { return []string{f.Location, f.Problem} })
+		if err := writeSection(w, []string{"FILE", "PROBLEM"}, rows); err != nil {
+			return err
+		}
+	}
 	if err := writeOutsideFolders(w, v.OutsideFolders); err != nil {
 		return err
 	}
@@ -132,29 +161,37 @@ func writeVerification(w io.Writer, v *verification) error {
 	}))
 }
 
-func verifyMany(cmd *cobra.Command, r *remote, names []client.Name) error {
+func verifyMany(cmd *cobra.Command, r verifier, names []client.Name) error {
 	found, stopped := r.verifyAll(cmd.Context(), names)
 	rows := make([][]string, len(found))
-	wrong, outside := 0, 0
+	damaged, wrong, outside := 0, 0, 0
 	for i, v := range found {
 		rows[i] = []string{v.name().String(), v.result()}
 		if note := v.note(); note != "" {
-			fmt.Fprintf(r.err, "warning: %s: %s\n", v.name(), note)
+			fmt.Fprintf(r.err, "warning: %s: %s\n", v.name(), printable(note))
 		}
 		switch {
+		case len(v.damaged()) > 0:
+			damaged++
 		case len(v.OutsideFolders) > 0:
 			outside++
 		case !v.Matches:
 			wrong++
 		}
 	}
-	if err := r.print(found, func(w io.Writer) error { return writeTable(w, []string{"TABLE", "RESULT"}, rows) }); err != nil {
+	if err := r.print(found, func(w io.Writer) error {
+		defer writeRepairs(w, cmd, found...)
+		return writeTable(w, []string{"TABLE", "RESULT"}, rows)
+	}); err != nil {
 		return err
 	}
 	if stopped != nil {
 		return stopped
 	}
 	var problems []error
+	if damaged > 0 {
+		problems = append(problems, fmt.Errorf("%d of %d tables are damaged", damaged, len(found)))
+	}
 	if wrong > 0 {
 		problems = append(problems, fmt.Errorf("%d of %d tables differ from their metadata files or can't be compared with them", wrong, len(found)))
 	}
@@ -172,7 +209,7 @@ const (
 )
 
 // verifyAll skips tables that were dropped after their names were listed. If it stops early, it returns the results so far.
-func (r *remote) verifyAll(ctx context.Context, names []client.Name) ([]*verification, error) {
+func (r verifier) verifyAll(ctx context.Context, names []client.Name) ([]*verification, error) {
 	bar := newProgress(r.err)
 	defer bar.end()
 	bar.items("tables compared", 0, len(names))
@@ -209,7 +246,7 @@ func (r *remote) verifyAll(ctx context.Context, names []client.Name) ([]*verific
 }
 
 // verifyTogether returns nil for each table whose comparison has failed. The node may have the memory for it alone.
-func (r *remote) verifyTogether(ctx context.Context, names []client.Name) []*verification {
+func (r verifier) verifyTogether(ctx context.Context, names []client.Name) []*verification {
 	found, _ := parallel.Map(ctx, parallel.AtOnce(len(names)), names, func(ctx context.Context, name client.Name) (*verification, error) {
 		v, _ := r.verify(ctx, name)
 		return v, nil
@@ -218,6 +255,8 @@ func (r *remote) verifyTogether(ctx context.Context, names []client.Name) []*ver
 }
 
 func allTables(ctx context.Context, r *remote) ([]client.Name, error) {
+	bar := newProgress(r.err)
+	defer bar.end()
 	var names []client.Name
 	for namespace, err := range r.AllNamespaces(ctx, nil) {
 		if err != nil {
@@ -228,14 +267,26 @@ func allTables(ctx context.Context, r *remote) ([]client.Name, error) {
 			return nil, err
 		}
 		names = append(names, tables...)
+		bar.show("", counted(len(names), "table")+" found", 0, 0)
 	}
 	return names, nil
 }
 
-func (r *remote) verify(ctx context.Context, name client.Name) (*verification, error) {
+func (r verifier) verify(ctx context.Context, name client.Name) (*verification, error) {
 	v := newVerification(name)
-	if err := r.Verify(ctx, name, &v.Verification); err != nil {
+	path, err := r.TablePath(ctx, name)
+	if err != nil {
 		return nil, err
+	}
+	query := url.Values{}
+	if r.files {
+		query.Set("files", "true")
+	}
+	if err := r.Get(ctx, path+"/verify", query, &v.Verification); err != nil {
+		return nil, err
+	}
+	if r.files && v.Matches && v.Files == nil {
+		return nil, errors.New("the node runs an older version that does not check files: upgrade it, or pass --files=false")
 	}
 	return v, nil
 }

@@ -172,6 +172,33 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can't decrypt the secrets of warehouses: requests for these fail."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#the-secret-key-is-missing
+      - alert: FloebergStoreFails
+        expr: floeberg_warehouse_stores_failing > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} can't use the object store of a warehouse: commits fail."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#the-object-store-fails
+      - alert: FloebergIdentityProviderDown
+        expr: floeberg_identity_providers_unreachable > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} can't reach an identity provider: logins may fail."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#an-identity-provider-is-down
+      - alert: FloebergTablesDamaged
+        expr: max by (job) (floeberg_damaged_tables) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Tables of {{ $labels.job }} have lost files: {{ $value }}. Queries on them fail."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/store-recovery.md#repair-a-damaged-table
+      - alert: FloebergMaintenanceStuck
+        expr: max by (job) (floeberg_maintenance_stuck_tables) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Tables of {{ $labels.job }} whose maintenance keeps failing or is stopped by a safety check: {{ $value }}."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#maintenance-is-stuck
       - alert: FloebergMaintenanceBacklog
         expr: |
           max by (job) (floeberg_maintenance_backlog_tables) > 0

@@ -111,6 +111,8 @@ const (
 	SpaceGrant Space = 0x51
 	// SpaceAddedFolders has the added folders of tables that have left the catalog, by the UUID in their metadata.
 	SpaceAddedFolders Space = 0x52
+	// SpaceTableProblem has the damaged tables, and those with unfinished maintenance, by kind and id.
+	SpaceTableProblem Space = 0x58
 )
 
 // TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.

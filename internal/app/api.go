@@ -181,7 +181,8 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 	a.node.HandleService(traffic.Service, requests.Answer)
 	a.cleanup.background("recording the history of requests", a.logger, requests.Run)
 	opts.Traffic = cluster.ServicePeers{Node: a.node, Service: traffic.Service, MembersOnly: true}
-	figures := []func() ops.Figures{a.maintenanceFigures(), a.historyFigures()}
+	figures := []func() ops.Figures{a.maintenanceFigures(), a.historyFigures(), a.healthFigures()}
+	operated.Warnings = append(operated.Warnings, a.schedule.TableProblems, a.providerProblems)
 	if a.backups != nil {
 		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus
 		operated.Warnings = append(operated.Warnings, a.backups.RevertProblems)

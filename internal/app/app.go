@@ -85,6 +85,7 @@ type App struct {
 	backups  *backups.Store // nil without a snapshot store
 	restorer *restore.Restorer
 	issuers  *oidc.Client // nil without identity providers
+	tokens   *oidc.Tokens // nil without identity providers
 	tasks    *tasks.Queue
 	catalog  *catalog.Catalog
 	workers  *maintenance.Workers

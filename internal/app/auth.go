@@ -115,6 +115,7 @@ func (a *App) acceptTokens(others authn.Authenticator) (authn.Authenticator, err
 		return nil, err
 	}
 	a.cleanup.add("closing connections to identity providers", func(context.Context) error { tokens.Close(); return nil })
+	a.watchProviders(tokens)
 	return authn.WithTokens{Authenticator: others, Tokens: tokens}, nil
 }
 

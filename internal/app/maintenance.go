@@ -34,6 +34,9 @@ func (a *App) startMaintenance(context.Context) error {
 	a.cleanup.background("scheduling maintenance", a.logger, a.afterComparison(func(ctx context.Context) {
 		a.schedule.KeepScheduling(ctx, a.node.Leads, a.logger.With("component", "catalog"))
 	}))
+	a.cleanup.background("checking damaged tables", a.logger, func(ctx context.Context) {
+		a.schedule.KeepReviewing(ctx, a.node.Leads, a.logger.With("component", "catalog"))
+	})
 	return nil
 }
 

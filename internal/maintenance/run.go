@@ -105,12 +105,19 @@ func (m Maintain) run(ctx context.Context, attempt *tasks.Attempt) error {
 		for _, name := range r.order.Parts {
 			r.end(&state.JobResult{Job: string(name), Outcome: worker.Skipped, Message: refused})
 		}
-	} else if err := r.work(ctx); err != nil {
-		if r.announced != nil {
-			r.announced(&state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: tasks.Shorten(err.Error(), maxMessageBytes)})
+		return attempt.Guard(ctx, r.finish)
+	}
+	if err := r.work(ctx); err != nil {
+		if len(r.order.Parts) > 0 {
+			failure := &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: tasks.Shorten(err.Error(), maxMessageBytes)}
+			if r.announced != nil {
+				r.announced(failure)
+			}
+			r.recordHealth(ctx, append(r.results, failure))
 		}
 		return err
 	}
+	r.recordHealth(ctx, r.results)
 	return attempt.Guard(ctx, r.finish)
 }
 

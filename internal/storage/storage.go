@@ -57,6 +57,9 @@ type Store interface {
 	// Exists reports whether there is an object. A folder is not an object.
 	Exists(ctx context.Context, location string) (bool, error)
 
+	// Size returns the size of an object, or ErrNotFound.
+	Size(ctx context.Context, location string) (int64, error)
+
 	// Delete removes an object. It returns nil if there is none.
 	Delete(ctx context.Context, location string) error
 

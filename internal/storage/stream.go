@@ -132,6 +132,16 @@ func (f *router) ReadRange(ctx context.Context, location string, offset int64, l
 	return body, err
 }
 
+// Size implements Store.
+func (f *router) Size(ctx context.Context, location string) (int64, error) {
+	var first block
+	err := f.runOperation(ctx, "download", location, func(b backend, location string) (err error) {
+		first, err = b.readBlock(ctx, location, 0, 1)
+		return err
+	})
+	return first.size, err
+}
+
 // blockReader reads an object block by block, each with a call of its own. So its consumer may be slow, and a failed
 // call is retried.
 type blockReader struct {

@@ -67,6 +67,7 @@ type keySet struct {
 	got     time.Time // time of the last successful fetch
 	tried   time.Time // start of the last fetch
 	failure error     // error of the last fetch
+	outage  error     // error of the last fetch or probe
 	flight  chan struct{}
 }
 
@@ -191,7 +192,8 @@ func (k *keySet) startFetch() (flight <-chan struct{}) {
 		case err != nil && k.failure == nil:
 			k.opts.Logger.Warn("can't fetch the keys of an identity provider; using the cached ones and retrying", "issuer", k.issuer, "error", err)
 		}
-		if k.failure = err; err == nil {
+		k.failure, k.outage = err, err
+		if err == nil {
 			k.keys, k.got = keys, now
 			k.fetches.done.Add(1)
 		}

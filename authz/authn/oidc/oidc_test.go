@@ -503,6 +503,26 @@ func TestAProviderThatIsDown(t *testing.T) {
 	}
 }
 
+// Cached keys must not hide an outage, and its end must show without a further token.
+func TestWatchReportsAnOutage(t *testing.T) {
+	t.Parallel()
+	p, c, key := newProvider(t), newClock(), ecdsaKey(t, "1")
+	p.publish(key)
+	tokens := p.tokens(t, c)
+	if _, err := ask(tokens, key.sign(t, p.claims(c, nil))); err != nil || len(tokens.Unreachable()) > 0 {
+		t.Fatal(err, tokens.Unreachable())
+	}
+	ended := make(chan struct{})
+	go func() { defer close(ended); tokens.Watch(t.Context(), time.Millisecond) }()
+	t.Cleanup(func() { <-ended })
+	p.set(func() {
+		p.instead = func(w http.ResponseWriter, _ *http.Request) bool { w.WriteHeader(http.StatusBadGateway); return true }
+	})
+	await.True(t, "the outage", func() bool { return strings.Contains(tokens.Unreachable()[p.URL], "502") })
+	p.set(func() { p.instead = nil })
+	await.True(t, "its end", func() bool { return len(tokens.Unreachable()) == 0 })
+}
+
 func TestProvidersThatLead(t *testing.T) {
 	t.Parallel()
 	var visited atomic.Int32

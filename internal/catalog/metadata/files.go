@@ -26,6 +26,8 @@ type Store interface {
 	Get(ctx context.Context, location string, maxBytes int64) ([]byte, error)
 	// Exists reports whether an object exists.
 	Exists(ctx context.Context, location string) (bool, error)
+	// Size returns the size of an object.
+	Size(ctx context.Context, location string) (int64, error)
 	// List yields the objects below a folder.
 	List(ctx context.Context, location string) iter.Seq2[storage.Object, error]
 	// Delete removes an object; a missing one is no error.

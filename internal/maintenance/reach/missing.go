@@ -3,6 +3,7 @@ package reach
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
 
@@ -14,82 +15,160 @@ import (
 // Finder is a Store that can also look for files and list them.
 type Finder interface {
 	Store
-	// Exists reports whether an object exists.
-	Exists(ctx context.Context, location string) (bool, error)
+	// Size returns the size of an object, or storage.ErrNotFound.
+	Size(ctx context.Context, location string) (int64, error)
 	// List yields the objects below a folder.
 	List(ctx context.Context, location string) iter.Seq2[storage.Object, error]
 }
 
-// fewFiles is how many files are looked for one by one. For more, a listing of the folders is faster.
-const fewFiles = 1000
+// Defect is a file that readers can't use.
+type Defect struct {
+	Location string
+	// Problem completes a sentence about the file, such as IsMissing.
+	Problem string
+}
+
+// IsMissing is the Problem of a file that does not exist.
+const IsMissing = "is missing"
+
+func (d Defect) String() string { return d.Location + " " + d.Problem }
+
+// Checker compares the snapshots of one table with the store. Its calls share one listing, and skip the manifests that were intact.
+type Checker struct {
+	// Unchecked is a file that was skipped because of its location, or "".
+	Unchecked string
+
+	store  Finder
+	walker Walker
+	// mayLookUp reports whether a file outside of the walker's folders is checked.
+	mayLookUp   func(location string) bool
+	ignoreSizes bool
+	listed      map[Digest]int64 // nil until a listing is needed
+}
+
+// NewChecker returns a Checker that reads manifests in a table's own folders, and looks for data files in all its folders.
+// Writers choose the paths in manifests, so a lookup elsewhere would reveal the files of other tables.
+func NewChecker(store Finder, own, all []string) *Checker {
+	return &Checker{store: store, walker: Walker{Store: store, Folders: own, Known: Known{}}, mayLookUp: func(location string) bool {
+		canonical, err := storage.CanonicalObject(location)
+		return err == nil && Inside(all, canonical)
+	}}
+}
 
 // MissingFiles returns, by snapshot id, one missing or damaged file of each snapshot that has some. It reads only manifests
 // in some folders, and takes a file that the store can't reach for present.
 func MissingFiles(ctx context.Context, store Finder, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error) {
-	s := &search{Finder: store, walker: Walker{Store: store, Folders: folders, Known: Known{}}}
+	c := NewChecker(store, folders, nil)
+	c.mayLookUp, c.ignoreSizes = func(string) bool { return true }, true
 	missing := map[int64]string{}
-	for _, snapshot := range snapshots {
-		location, err := s.missingIn(ctx, snapshot)
+	for i, snapshot := range snapshots {
+		found, err := c.Defects(ctx, snapshots[i:i+1], 1)
 		if err != nil {
 			return nil, err
 		}
-		if location != "" {
-			missing[snapshot.ID] = location
-			clear(s.walker.Known) // A known manifest may be the one that names the file.
+		if len(found) > 0 {
+			missing[snapshot.ID] = found[0].Location
 		}
 	}
 	return missing, nil
 }
 
-// search is the state of one call of MissingFiles.
-type search struct {
-	Finder
-	walker Walker
-	listed map[Digest]struct{} // nil until a listing is needed
-}
+var errEnough = errors.New("enough defects were found")
 
-func (s *search) missingIn(ctx context.Context, snapshot iceberg.Snapshot) (missing string, err error) {
-	var leaves []string
-	err = s.walker.Snapshots(ctx, []Snapshot{{Snapshot: snapshot}}, func(f File) error {
-		switch {
-		case f.Missing || f.Damage != nil:
-			missing = f.Location
-		case f.Height == HeightLeaf || f.Outside:
-			leaves = append(leaves, f.Location)
+// Defects returns the first defects of some snapshots, up to a limit. After an error, the Checker must not be used again.
+func (c *Checker) Defects(ctx context.Context, snapshots []iceberg.Snapshot, limit int) ([]Defect, error) {
+	uncounted := make([]Snapshot, len(snapshots)) // A wrong summary keeps no client from reading.
+	for i, s := range snapshots {
+		uncounted[i].Snapshot = s
+	}
+	var found []Defect
+	var suspects []File
+	err := c.walker.Snapshots(ctx, uncounted, func(f File) error {
+		if suspect, err := c.isSuspect(ctx, f); err != nil {
+			return err
+		} else if suspect {
+			suspects = append(suspects, f)
+		}
+		if f.Height == HeightLeaf && len(suspects) < readsAtOnce {
+			return nil
+		}
+		problems, err := parallel.Map(ctx, parallel.AtOnce(readsAtOnce), suspects, c.problemOf)
+		if err != nil {
+			return err
+		}
+		for i, problem := range problems {
+			if d := (Defect{suspects[i].Location, problem}); problem != "" && !slices.Contains(found, d) {
+				found = append(found, d)
+			}
+		}
+		suspects = suspects[:0]
+		if len(found) > 0 {
+			delete(c.walker.Known, DigestOf(f.Location)) // This list or manifest may lead to a defect.
+		}
+		if len(found) >= limit {
+			return errEnough
 		}
 		return nil
 	})
-	if err == nil && missing == "" && len(leaves) > fewFiles && s.listed == nil {
-		err = s.list(ctx)
+	if errors.Is(err, errEnough) {
+		return found[:limit], nil
 	}
-	if err != nil || missing != "" {
-		return missing, err
-	}
-	leaves = slices.DeleteFunc(leaves, func(location string) bool { _, ok := s.listed[DigestOf(location)]; return ok })
-	for some := range slices.Chunk(leaves, fewFiles) {
-		exists := make([]bool, len(some))
-		err := parallel.Each(ctx, parallel.AtOnce(readsAtOnce), some, func(ctx context.Context, i int, location string) (err error) {
-			exists[i], err = s.Exists(ctx, location)
-			if errors.Is(err, storage.ErrOutside) || errors.Is(err, storage.ErrInvalidLocation) {
-				exists[i], err = true, nil
-			}
-			return err
-		})
-		if i := slices.Index(exists, false); i >= 0 || err != nil {
-			return some[max(i, 0)], err
-		}
-	}
-	return "", nil
+	return found, err
 }
 
-func (s *search) list(ctx context.Context) error {
-	s.listed = map[Digest]struct{}{}
-	for _, folder := range s.walker.Folders {
-		for o, err := range s.List(ctx, folder) {
+// isSuspect reports whether a file needs a closer look, because neither the walk nor the listing shows that it is intact.
+func (c *Checker) isSuspect(ctx context.Context, f File) (bool, error) {
+	if f.Outside {
+		allowed := c.mayLookUp(f.Location)
+		if !allowed || f.Height != HeightLeaf {
+			c.Unchecked = f.Location
+		}
+		return allowed, nil
+	}
+	if f.Height != HeightLeaf {
+		return !f.isSound(), nil
+	}
+	if c.listed == nil {
+		if err := c.list(ctx); err != nil {
+			return false, err
+		}
+	}
+	size, listed := c.listed[DigestOf(f.Location)]
+	return !listed || !c.sizeFits(f, size), nil
+}
+
+func (c *Checker) sizeFits(f File, size int64) bool {
+	return c.ignoreSizes || f.Height != HeightLeaf || f.Size <= 0 || f.Size == size
+}
+
+// problemOf returns "" for an intact file. It asks the store, because a listing may lack links and recent files.
+func (c *Checker) problemOf(ctx context.Context, f File) (string, error) {
+	if f.Missing {
+		return IsMissing, nil
+	}
+	if f.Damage != nil {
+		return fmt.Sprintf("can't be read: %v", f.Damage.Cause), nil
+	}
+	size, err := c.store.Size(ctx, f.Location)
+	switch {
+	case errors.Is(err, storage.ErrNotFound):
+		return IsMissing, nil
+	case errors.Is(err, storage.ErrOutside), errors.Is(err, storage.ErrInvalidLocation):
+		return "", nil
+	case err == nil && !c.sizeFits(f, size):
+		return fmt.Sprintf("has %d bytes instead of %d", size, f.Size), nil
+	}
+	return "", err
+}
+
+func (c *Checker) list(ctx context.Context) error {
+	c.listed = map[Digest]int64{}
+	for _, folder := range c.walker.Folders {
+		for o, err := range c.store.List(ctx, folder) {
 			if err != nil {
 				return err
 			}
-			s.listed[DigestOf(o.Location)] = struct{}{}
+			c.listed[DigestOf(o.Location)] = o.Size
 		}
 	}
 	return nil

@@ -347,3 +347,60 @@ tests:
             exp_annotations:
               summary: "999 tables of floeberg wait for maintenance, and their number does not fall."
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/workers.md#the-backlog-grows
+  # These four alerts end with the first scrape after the repair.
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_warehouse_stores_failing{job="floeberg",instance="n1"}', values: '0x4 2x19 0x4'}
+      - {series: 'floeberg_warehouse_stores_failing{job="floeberg",instance="n2"}', values: '0x29'}
+    alert_rule_test:
+      - {alertname: FloebergStoreFails, eval_time: 5m}
+      - alertname: FloebergStoreFails
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: floeberg, instance: n1}
+            exp_annotations:
+              summary: "n1 can't use the object store of a warehouse: commits fail."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#the-object-store-fails
+      - {alertname: FloebergStoreFails, eval_time: 25m}
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_identity_providers_unreachable{job="floeberg",instance="n1"}', values: '0x4 2x19 0x4'}
+      - {series: 'floeberg_identity_providers_unreachable{job="floeberg",instance="n2"}', values: '0x29'}
+    alert_rule_test:
+      - {alertname: FloebergIdentityProviderDown, eval_time: 5m}
+      - alertname: FloebergIdentityProviderDown
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: floeberg, instance: n1}
+            exp_annotations:
+              summary: "n1 can't reach an identity provider: logins may fail."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#an-identity-provider-is-down
+      - {alertname: FloebergIdentityProviderDown, eval_time: 25m}
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_damaged_tables{job="floeberg",instance="n1"}', values: '0x4 2x19 0x4'}
+      - {series: 'floeberg_damaged_tables{job="floeberg",instance="n2"}', values: '0x4 2x19 0x4'}
+    alert_rule_test:
+      - {alertname: FloebergTablesDamaged, eval_time: 4m}
+      - alertname: FloebergTablesDamaged
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: floeberg}
+            exp_annotations:
+              summary: "Tables of floeberg have lost files: 2. Queries on them fail."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/store-recovery.md#repair-a-damaged-table
+      - {alertname: FloebergTablesDamaged, eval_time: 25m}
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_maintenance_stuck_tables{job="floeberg",instance="n1"}', values: '0x4 2x19 0x4'}
+      - {series: 'floeberg_maintenance_stuck_tables{job="floeberg",instance="n2"}', values: '0x4 2x19 0x4'}
+    alert_rule_test:
+      - {alertname: FloebergMaintenanceStuck, eval_time: 19m}
+      - alertname: FloebergMaintenanceStuck
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: floeberg}
+            exp_annotations:
+              summary: "Tables of floeberg whose maintenance keeps failing or is stopped by a safety check: 2."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#maintenance-is-stuck
+      - {alertname: FloebergMaintenanceStuck, eval_time: 25m}

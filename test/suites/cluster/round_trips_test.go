@@ -170,5 +170,5 @@ func TestRoundTrips(t *testing.T) {
 		if code, _, stderr := floeberg(t, nodes.Nodes[0].URL, "table", "verify", "--namespace", ns); code != 0 {
 			t.Errorf("exit code %d: %s", code, stderr)
 		}
-	}, 16, 16, 8)
+	}, 16, 16, 16, 16, 8, 8)
 }

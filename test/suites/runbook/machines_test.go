@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 	"github.com/floeberg/floeberg/test/helpers/must"
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
@@ -85,6 +86,9 @@ func (m *machines) boot() *machines {
 	m.namespace = must.Namespace(m.t, c)
 	m.table, _ = must.Table(m.t, c, m.namespace)
 	m.last = must.Append(m.t, c, m.namespace, m.table)
+	list := strings.TrimPrefix(m.last.Metadata.Snapshots[0].ManifestList, "file://") // table verify reads it
+	check(m.t, os.WriteFile(list, manifesttest.List(m.last.Metadata.Current(), nil), 0o600))
+	check(m.t, os.Chown(list, nodeUser, nodeUser))
 	return m
 }
 

@@ -1,0 +1,36 @@
+package management
+
+import (
+	"time"
+
+	"github.com/floeberg/floeberg/internal/maintenance"
+)
+
+// FileCheck is the result of comparing a table's manifests with the store.
+type FileCheck struct {
+	Damaged  []DamagedFile `json:"damaged" doc:"The first unusable files of the heads of branches and tags, and the metadata file if it is missing."`
+	More     bool          `json:"more,omitempty" doc:"There are further damaged files."`
+	Intact   *IntactState  `json:"intact,omitempty" doc:"The newest intact state to which an undo can return, if a head is damaged."`
+	Warnings []string      `json:"warnings,omitempty" doc:"Damage in older snapshots, and checks that were left out."`
+}
+
+// DamagedFile is a file that is missing, has the wrong size, or can't be read.
+type DamagedFile struct {
+	Location string `json:"location"`
+	Problem  string `json:"problem"`
+}
+
+// IntactState is an earlier state of a table that has all its files.
+type IntactState struct {
+	Revision uint64    `json:"revision" doc:"The revision for the undo."`
+	Updated  time.Time `json:"updated" doc:"The time of the last commit that the state has."`
+	Empty    bool      `json:"empty,omitempty" doc:"The table had no rows yet."`
+}
+
+func fileCheckOf(report *maintenance.FileReport) *FileCheck {
+	out := &FileCheck{Damaged: []DamagedFile{}, More: report.More, Intact: (*IntactState)(report.Intact), Warnings: report.Warnings}
+	for _, d := range report.Defects {
+		out.Damaged = append(out.Damaged, DamagedFile(d))
+	}
+	return out
+}

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"path"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// damaged returns the files that readers need and can't use.
+func (v *verification) damaged() []management.DamagedFile {
+	if v.Files == nil {
+		return nil
+	}
+	return v.Files.Damaged
+}
+
+// damage summarizes the files of a damaged table.
+func (v *verification) damage() string {
+	files := v.damaged()
+	text := fmt.Sprintf("damaged: %s %s", files[0].Location, files[0].Problem)
+	switch {
+	case v.Files.More:
+		text += fmt.Sprintf(" (more than %d files in all)", len(files))
+	case len(files) > 1:
+		text += fmt.Sprintf(" (%d files in all)", len(files))
+	}
+	return text
+}
+
+// repair returns a line for a shell that makes a damaged table readable without its lost files.
+func (v *verification) repair(cmd *cobra.Command) string {
+	intact := v.Files.Intact
+	switch {
+	case v.damaged()[0].Location == v.MetadataLocation:
+		return fmt.Sprintf("%s --property replaced-metadata-file=%s  # any commit writes a new metadata file; no row is lost",
+			commandOn(cmd, "table update", v.name()), shellWord(path.Base(v.MetadataLocation)))
+	case intact == nil:
+		return fmt.Sprintf("# %s: no intact state was found in the history of this name", v.name())
+	case intact.Empty:
+		return fmt.Sprintf("%s --to r%d  # removes ALL rows", commandOn(cmd, "undo", v.name()), intact.Revision)
+	}
+	return fmt.Sprintf("%s --to r%d  # removes the commits after %s", commandOn(cmd, "undo", v.name()), intact.Revision, timeText(intact.Updated))
+}
+
+// writeRepairs prints the repair of each damaged table.
+func writeRepairs(w io.Writer, cmd *cobra.Command, found ...*verification) {
+	intro := "\nCopy the files back, and verify again. If they are lost for good, run:\n"
+	for _, v := range found {
+		if len(v.damaged()) > 0 {
+			fmt.Fprintf(w, "%s  %s\n", intro, printable(v.repair(cmd)))
+			intro = ""
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package main
+
+import (
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+)
+
+// reportsMetric reports whether the metrics have a line.
+func (n *served) reportsMetric(t *testing.T, line string) bool {
+	t.Helper()
+	_, metrics := request(t, testKey, http.MethodGet, n.url+"/metrics", "")
+	return strings.Contains(metrics, "\n"+line+"\n")
+}
+
+func TestVerifyPrintsARepairThatWorks(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	first := n.agedTable(t)
+	repair := func(lost, flags, says string) {
+		t.Helper()
+		if err := os.Remove(lost); err != nil {
+			t.Fatal(err)
+		}
+		n.says(t, exitFailed, "table verify --all", lost+" is missing", says, "1 of 1 tables are damaged")
+		n.says(t, exitDone, "cluster status", "table a.t in warehouse default is damaged")
+		if !n.reportsMetric(t, "floeberg_damaged_tables 1") {
+			t.Error("the metric does not count the table")
+		}
+		stdout, _ := n.run(t, exitFailed, "table", "verify", "a.t")
+		_, line, _ := strings.Cut(stdout, "  floeberg ")
+		line, _, _ = strings.Cut(line, "#")
+		n.says(t, exitDone, line+flags)
+		await.True(t, "the alert to end", func() bool { return n.reportsMetric(t, "floeberg_damaged_tables 0") })
+		n.says(t, exitDone, "table verify a.t", "matches", "older snapshot")
+	}
+	repair(strings.Replace(first, "snap-1", "snap-2", 1), "--yes", "removes the commits after")
+	var v verification
+	n.asJSON(t, &v, "table", "verify", "a.t", "--files=false")
+	repair(strings.TrimPrefix(v.MetadataLocation, "file://"), "", "no row is lost")
+	repair(first, "--yes", "removes ALL rows")
+}

@@ -1,0 +1,32 @@
+package state
+
+// ProblemKind is the kind of a TableProblem. The values are stored.
+type ProblemKind byte
+
+// The kinds of problems. A table has at most one of ProblemStuck and ProblemRetrying.
+const (
+	// ProblemDamaged is a missing or damaged file that readers need.
+	ProblemDamaged ProblemKind = 1
+	// ProblemStuck is maintenance that needs an operator.
+	ProblemStuck ProblemKind = 2
+	// ProblemRetrying is unfinished maintenance that is not reported yet.
+	ProblemRetrying ProblemKind = 3
+)
+
+// TableProblemKey returns the key of a TableProblem.
+func TableProblemKey(kind ProblemKind, tableID []byte) []byte {
+	return append([]byte{byte(SpaceTableProblem), byte(kind)}, tableID...)
+}
+
+// TableProblems returns the range of the problems of one kind.
+func TableProblems(kind ProblemKind) KeyRange { return prefixRange(TableProblemKey(kind, nil)) }
+
+// TableIDInProblem returns the id in a TableProblemKey.
+func TableIDInProblem(key []byte) []byte { return TableIDIn(key[1:]) }
+
+// TableProblem returns a problem of a table and its revision, which is 0 if there is none.
+func (v *View) TableProblem(kind ProblemKind, tableID []byte) (*TableProblem, uint64, error) {
+	rec := &TableProblem{}
+	revision, _, err := load(v, TableProblemKey(kind, tableID), rec)
+	return rec, revision, err
+}

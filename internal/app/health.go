@@ -1,0 +1,62 @@
+package app
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/authz/authn/oidc"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/ops"
+)
+
+const (
+	// providerService is the name of the service by which nodes ask each other which identity providers they can't reach.
+	providerService = "providers"
+	// providerInterval is the time between two tests of an identity provider.
+	providerInterval = 15 * time.Second
+)
+
+func (a *App) watchProviders(tokens *oidc.Tokens) {
+	a.tokens = tokens
+	a.node.HandleService(providerService, func(context.Context, []byte) ([]byte, error) { return json.Marshal(tokens.Unreachable()) })
+	a.cleanup.background("checking the identity providers", a.logger, func(ctx context.Context) { tokens.Watch(ctx, providerInterval) })
+}
+
+// providerProblems returns a line for each identity provider that a node can't reach.
+func (a *App) providerProblems(ctx context.Context) (out []string) {
+	if a.tokens == nil {
+		return nil
+	}
+	nodes := cluster.ServicePeers{Node: a.node, Service: providerService, MembersOnly: true}
+	for _, reply := range peers.Ask[map[string]string](ctx, time.Second, nodes, nodes.Nodes(), nil) {
+		for _, issuer := range slices.Sorted(maps.Keys(reply.Answer)) {
+			out = append(out, fmt.Sprintf("node %s can't reach the identity provider %s: %.300s", reply.Node, issuer, reply.Answer[issuer]))
+		}
+	}
+	return out
+}
+
+// healthFigures returns a source of the numbers of tables, stores and identity providers with problems.
+func (a *App) healthFigures() func() ops.Figures {
+	var tables disk.Figure[ops.Figures]
+	return func() ops.Figures {
+		out := ops.Figures{ops.StoresFailing: float64(a.monitor.Failing()), ops.ProvidersUnreachable: 0}
+		if a.tokens != nil {
+			out[ops.ProvidersUnreachable] = float64(len(a.tokens.Unreachable()))
+		}
+		counts, err := tables.Get(time.Second, func() (ops.Figures, error) {
+			damaged, stuck, err := a.schedule.CountProblems()
+			return ops.Figures{ops.DamagedTables: float64(damaged), ops.MaintenanceStuck: float64(stuck)}, err
+		})
+		if err == nil {
+			maps.Copy(out, counts)
+		}
+		return out
+	}
+}

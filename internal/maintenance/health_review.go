@@ -1,0 +1,101 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// reviewPauseFactor limits the leader's time for damaged tables that still get commits: it pauses so many times as long as it has worked.
+const reviewPauseFactor = 4
+
+// KeepReviewing deletes the records of problems that have ended, while this node leads and until the context ends. A repair can
+// be any commit, so the leader checks a damaged table again after each change.
+func (s *Schedule) KeepReviewing(ctx context.Context, leads func() bool, logger *slog.Logger) {
+	background.WhileLeading(ctx, leads, logger, (&reviewer{Schedule: s}).poll, "failed to check whether damaged tables are repaired; retrying")
+}
+
+type reviewer struct {
+	*Schedule
+	// index is the log index at the last complete review, and next the earliest time for another one.
+	index uint64
+	next  time.Time
+	// checked has, by key, the newer one of the revisions of a damaged table and of its problem at the last check.
+	checked map[string]uint64
+}
+
+func (r *reviewer) poll(ctx context.Context) (failed error) {
+	v, err := r.Ledger.Local()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	begun := time.Now()
+	if v.Index == r.index || begun.Before(r.next) {
+		return nil
+	}
+	checked, unavailable := map[string]uint64{}, map[string]bool{}
+	for e, err := range state.All[state.TableProblem](v, state.SpaceRange(state.SpaceTableProblem)) {
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		// With a store that is down, each table would wait for all retries.
+		if warehouse := e.Record.Name.Warehouse; !unavailable[warehouse] {
+			err = r.review(ctx, &ledger.Plan{View: v}, e, checked)
+			failed, unavailable[warehouse] = cmp.Or(failed, err), errors.Is(err, storage.ErrUnavailable)
+		}
+	}
+	r.checked, r.next = checked, time.Now().Add(min(reviewPauseFactor*time.Since(begun), time.Minute))
+	if failed == nil {
+		r.index = v.Index
+	}
+	return failed
+}
+
+func (r *reviewer) review(ctx context.Context, p *ledger.Plan, e state.Entry[*state.TableProblem], checked map[string]uint64) error {
+	name := e.Record.Name
+	table, err := catalog.LocateTable(p.View, name.Warehouse, state.TableIDInProblem(e.Key), name.Path)
+	if err != nil {
+		return err
+	}
+	if table == nil || table.Dropped {
+		p.Require(command.KeyUnchanged(e.Key, e.Revision))
+		p.Write(command.DeleteKey(e.Key))
+		return applyProblems(ctx, r.Ledger, p)
+	}
+	tx, err := r.Catalog.Begin(p, name.Warehouse)
+	if err != nil {
+		return err
+	}
+	if e.Record.Damage == "" {
+		m := &maintained{tx: tx, StoredTable: table}
+		if err := m.changeUnfinished(slices.Clone); err != nil { // This removes the parts that were switched off.
+			return err
+		}
+		return applyProblems(ctx, r.Ledger, p)
+	}
+	revision := max(table.Revision, e.Revision)
+	if r.checked[string(e.Key)] != revision {
+		ctx, cancel := context.WithTimeout(ctx, backgroundCheckTime)
+		defer cancel()
+		c, err := checkFiles(ctx, tx, table, 1)
+		if err == nil {
+			err = c.record(ctx, r.Ledger)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	checked[string(e.Key)] = revision
+	return nil
+}

@@ -1,0 +1,171 @@
+package maintenance
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+const (
+	// maxDefects bounds the files in a FileReport.
+	maxDefects = 20
+	// pastSearchTime limits the check of a table's older snapshots, and the search for an intact state.
+	pastSearchTime = time.Minute
+	// recordTime limits the wait for the log, so that a check also works without a leader.
+	recordTime = 5 * time.Second
+)
+
+// FileReport is the result of a check of a table's files.
+type FileReport struct {
+	// Defects are the first ones of the current metadata file and of the heads of branches and tags. More is true if there are others.
+	Defects []reach.Defect
+	More    bool
+	// Intact is the newest state without defects. It is nil if the heads are intact, or if there is none.
+	Intact *catalog.EarlierState
+	// Warnings are about older snapshots, and about checks that were left out.
+	Warnings []string
+}
+
+// VerifyFiles checks that the store has the files of a table, and records for the cluster's status whether it is damaged.
+func (s *Schedule) VerifyFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*FileReport, error) {
+	report := &FileReport{}
+	warn := func(format string, args ...any) {
+		report.Warnings = append(report.Warnings, fmt.Sprintf(format, args...))
+	}
+	return report, readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) error {
+		table, err := tx.Table(id)
+		if err != nil {
+			return err
+		}
+		c, err := checkFiles(ctx, tx, table, maxDefects+1)
+		if err != nil {
+			return err
+		}
+		report.Defects, report.More = c.defects[:min(len(c.defects), maxDefects)], len(c.defects) > maxDefects
+		if err := c.record(ctx, s.Ledger); err != nil {
+			warn("cluster status does not show this result: %s", ledger.MessageOf(err))
+		}
+		if c.meta.UsesEncryption() {
+			warn("the table is encrypted, so its files were not checked")
+		} else if c.Unchecked != "" {
+			warn("files outside of the table's own folders were not checked, such as %s", c.Unchecked)
+		}
+		ctx, cancel := context.WithTimeout(ctx, pastSearchTime)
+		defer cancel()
+		if c.headsDamaged {
+			if report.Intact, err = c.newestIntact(ctx); err != nil {
+				warn("the search for an intact state did not finish: %v", err)
+			}
+		} else if old, err := c.olderDefects(ctx); err != nil {
+			warn("not all older snapshots were checked: %v", err)
+		} else if len(old) > 0 {
+			warn("time travel to an older snapshot fails: %s", old[0])
+		}
+		return nil
+	})
+}
+
+// fileCheck is a check of a table's files in one state.
+type fileCheck struct {
+	*reach.Checker
+	tx      *catalog.Tx
+	table   *catalog.StoredTable
+	meta    *iceberg.Table
+	defects []reach.Defect
+	// headsDamaged is false if at most the metadata file is missing.
+	headsDamaged bool
+}
+
+// checkFiles checks the heads of a table's branches and tags, up to a limit of defects, and its current metadata file.
+func checkFiles(ctx context.Context, tx *catalog.Tx, table *catalog.StoredTable, limit int) (*fileCheck, error) {
+	t, err := tx.Metadata(table)
+	if err != nil {
+		return nil, err
+	}
+	folders, err := tx.Folders.Of(table.Record, t.Paths())
+	if err != nil {
+		return nil, err
+	}
+	store, err := tx.Store(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c := &fileCheck{Checker: reach.NewChecker(store, folders.Own().Locations(), folders.Locations()), tx: tx, table: table, meta: t}
+	exists, err := store.Exists(ctx, table.Record.MetadataLocation)
+	if err == nil && !t.UsesEncryption() {
+		c.defects, err = c.Defects(ctx, t.Heads(), limit)
+	}
+	if err != nil {
+		return nil, metadata.StoreFailed(err, "The files of the table can't be checked")
+	}
+	c.headsDamaged = len(c.defects) > 0
+	if !exists {
+		c.defects = append(c.defects, reach.Defect{Location: table.Record.MetadataLocation, Problem: reach.IsMissing})
+	}
+	return c, nil
+}
+
+// olderDefects returns the first defect of any snapshot.
+func (c *fileCheck) olderDefects(ctx context.Context) ([]reach.Defect, error) {
+	if c.meta.UsesEncryption() {
+		return nil, nil
+	}
+	var all []iceberg.Snapshot
+	for s, err := range c.meta.AllSnapshots() {
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, s)
+	}
+	return c.Defects(ctx, all, 1)
+}
+
+func (c *fileCheck) newestIntact(ctx context.Context) (*catalog.EarlierState, error) {
+	return c.tx.NewestState(ctx, c.table, func(heads []iceberg.Snapshot) (bool, error) {
+		found, err := c.Defects(ctx, heads, 1)
+		return len(found) == 0, err
+	})
+}
+
+// record stores whether the table is damaged, unless another check has changed that since this one began.
+func (c *fileCheck) record(ctx context.Context, l *ledger.Ledger) error {
+	next := &state.TableProblem{Name: &state.KnownName{Warehouse: c.tx.Warehouse.Name, Path: c.table.Name.Path()}}
+	if len(c.defects) > 0 {
+		next.Damage = tasks.Shorten(c.defects[0].String(), maxMessageBytes)
+	}
+	recorded, revision, err := c.tx.View.TableProblem(state.ProblemDamaged, c.table.Record.Id)
+	if err != nil || recorded.Damage == next.Damage {
+		return err
+	}
+	if err := ledger.RequireRelease(c.tx.View, command.HoldsVersion, "The list of damaged tables"); err != nil {
+		return err
+	}
+	p, key := &ledger.Plan{View: c.tx.View}, state.TableProblemKey(state.ProblemDamaged, c.table.Record.Id)
+	p.Require(command.KeyUnchanged(key, revision))
+	if next.Damage == "" {
+		p.Write(command.DeleteKey(key))
+	} else if err := p.Put(key, next); err != nil {
+		return err
+	}
+	return applyProblems(ctx, l, p)
+}
+
+// applyProblems proposes changes of TableProblem records. It ignores a conflict, because the other writer's result is as recent.
+func applyProblems(ctx context.Context, l *ledger.Ledger, p *ledger.Plan) error {
+	if len(p.Writes) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, recordTime)
+	defer cancel()
+	_, err := l.Apply(ctx, &command.Transaction{Preconditions: p.Preconditions, Writes: p.Writes})
+	return err
+}
