@@ -170,6 +170,7 @@ engines-tools: test-tools
 long-tools: engines-tools
 	@test/tools/trino.sh
 	@test/tools/keepalived.sh
+	@test/tools/rclone.sh
 	@test/tools/maven.sh test/conformance/kafka/pom.xml
 	@test/tools/maven.sh test/conformance/kafka/iceberg.xml
 	@test/tools/maven.sh test/hiveserver/hive3.xml

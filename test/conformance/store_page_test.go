@@ -1,0 +1,180 @@
+package conformance_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/secret"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/manual"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
+	"github.com/floeberg/floeberg/test/servers/seaweedfs"
+)
+
+const storePage = "store-recovery.md"
+
+// twoStores is a reader of docs/store-recovery.md. The cluster has the warehouses default and team in MinIO, and SeaweedFS is empty.
+type twoStores struct {
+	*reader
+	nodes *cluster.Cluster
+	old   *minioserver.Server
+	next  *seaweedfs.Server
+}
+
+func newTwoStores(t *testing.T) *twoStores {
+	t.Helper()
+	old, next := minioserver.Start(t, "lake", "lake-snapshots"), seaweedfs.Start(t, "lake", "lake-snapshots")
+	text, _ := secret.NewKey()
+	key := filepath.Join(t.TempDir(), "secret.key")
+	if err := os.WriteFile(key, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	nodes := cluster.Start(t, cluster.Options{
+		Warehouse: "s3://lake/warehouse",
+		S3:        &cluster.S3{Endpoint: old.Endpoint, Region: old.Region, AccessKey: old.AccessKey, SecretKey: old.SecretKey},
+		Args:      []string{"--s3-sts-endpoint", old.Endpoint, "--snapshot-store", "s3://lake-snapshots/floeberg", "--secret-key", "file://" + key},
+	})
+	s := &twoStores{newReader(t, nodes), nodes, old, next}
+	s.env = append(s.env, "RCLONE_CONFIG=rclone.conf", "AWS_CA_BUNDLE=")
+	s.paste(0, `ln -s "$1" rclone`, tool(t, "rclone.sh"))
+	const remote = `printf '[%s]\ntype=s3\nprovider=%s\nendpoint=%s\naccess_key_id=%s\nsecret_access_key=%s\nno_check_bucket=true\n' "$@" >> rclone.conf
+		printf '{"access_key_id":"%s","secret_access_key":"%s"}' "$4" "$5" > "$1-key.json"`
+	s.paste(0, remote, "old", "Minio", old.Endpoint, old.AccessKey, old.SecretKey)
+	s.paste(0, remote, "new", "SeaweedFS", next.Endpoint, next.AccessKey, next.SecretKey)
+	s.paste(0, `floeberg warehouse create team --root s3://lake/team --endpoint "$1" --sts-endpoint "$1" --region us-east-1 --credentials old-key.json
+		floeberg connect pyiceberg > lake.py
+		floeberg connect pyiceberg --warehouse team > team.py`, old.Endpoint)
+	s.python(`append("orders", 1); append("orders", 2); append("idle", 1); append("theirs", 7, team.catalog)`)
+	return s
+}
+
+// python runs statements that append rows to the tables of the namespace sales, and compare them.
+func (s *twoStores) python(statements string) {
+	s.t.Helper()
+	s.paste(0, `python -c "$1"`, `
+import lake, team, pyarrow
+def append(name, row, catalog=lake.catalog):
+    rows = pyarrow.table({"id": [row]})
+    catalog.create_namespace_if_not_exists("sales")
+    catalog.create_table_if_not_exists("sales." + name, rows.schema).append(rows)
+def want(name, rows, catalog=lake.catalog):
+    got = sorted(catalog.load_table("sales." + name).scan().to_arrow()["id"].to_pylist())
+    assert got == rows, (name, got, rows)
+`+statements)
+}
+
+func (s *twoStores) blocks(heading string, want int) []manual.Block {
+	s.t.Helper()
+	blocks := manual.Blocks(s.t, storePage, heading)
+	if len(blocks) != want {
+		s.t.Fatalf("%q has %d blocks, but the test follows %d", heading, len(blocks), want)
+	}
+	for i := range blocks {
+		blocks[i].Text = strings.ReplaceAll(blocks[i].Text, "https://new.example.com", s.next.Endpoint)
+	}
+	return blocks
+}
+
+func (s *twoStores) follow(blocks ...manual.Block) {
+	s.t.Helper()
+	for _, b := range blocks {
+		if printed := s.paste(0, b.Text); b.Missing(printed) != "" {
+			s.t.Fatalf("%sdoes not print %q:\n%s", b.Text, b.Missing(printed), printed)
+		}
+	}
+}
+
+// switchCatalog passes the page's settings as flags.
+func (s *twoStores) switchCatalog() {
+	s.t.Helper()
+	blocks := s.blocks("## Switch the catalog", 2)
+	flags := []string{"--s3-access-key-id", s.next.AccessKey, "--s3-secret-access-key", s.next.SecretKey}
+	for line := range strings.Lines(blocks[0].Text) {
+		name, value, _ := strings.Cut(line, " = ")
+		flags = append(flags, "--"+name, strings.Trim(value, "\"\n"))
+	}
+	for _, n := range s.nodes.Nodes {
+		n.Args = flags
+		if err := errors.Join(n.Term(await.Patience), n.Start(), s.nodes.AwaitReady(s.t.Context())); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	s.follow(blocks[1])
+}
+
+// awaitReport waits until a metric has a value. The status must have a text if, and only if, that is not 0.
+func (s *twoStores) awaitReport(metric string, value int, text string) {
+	s.t.Helper()
+	begun := time.Now()
+	await.Success(s.t, fmt.Sprint(metric, " ", value), func() error {
+		_, metrics, err := s.nodes.Nodes[0].Get(s.t.Context(), "/metrics")
+		if !strings.Contains(metrics, fmt.Sprintf("\n%s %d\n", metric, value)) {
+			return errors.Join(errors.New("it has another value"), err)
+		}
+		if status := s.paste(0, "floeberg cluster status 2>&1"); strings.Contains(status, text) != (value != 0) {
+			return errors.New(status)
+		}
+		return nil
+	})
+	s.t.Logf("%s was %d after %s", metric, value, time.Since(begun))
+}
+
+func TestMoveToAnotherStore(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	s := newTwoStores(t)
+	steps := s.blocks("## Move to another store", 5)
+	s.follow(steps[0])
+	s.python(`append("orders", 3)`)
+	s.follow(steps[1])
+	s.switchCatalog()
+
+	for damage, says := range map[string]string{"rclone deletefile": "is missing", "echo cut | rclone rcat": "has 4 bytes instead of"} {
+		s.paste(0, damage+` "new:lake/$(rclone lsf -R --files-only old:lake | grep 'orders.*parquet$' | tail -1)"`)
+		if printed := s.paste(1, steps[2].Text); !strings.Contains(printed, ".parquet "+says) {
+			t.Fatalf("an incomplete copy gives:\n%s", printed)
+		}
+		s.awaitReport("floeberg_damaged_tables", 1, "sales.orders in warehouse default is damaged")
+		s.follow(steps[1], steps[2])
+		s.awaitReport("floeberg_damaged_tables", 0, "damaged")
+	}
+
+	s.old.Stop()
+	s.follow(steps[3])
+	s.python(`append("orders", 4); want("orders", [1, 2, 3, 4]); want("idle", [1]); want("theirs", [7], team.catalog)`)
+	s.follow(steps[4])
+}
+
+func TestFallBackToACopyOfTheBucket(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	s := newTwoStores(t)
+	s.python(`append("compacted", 1); append("compacted", 2); append("compacted", 3); append("compacted", 4); append("compacted", 5)`)
+	s.follow(s.blocks("## Copy the bucket every night", 1)...)
+	s.python(`append("orders", 3); append("orders", 4); append("young", 1)`)
+	if printed := s.paste(0, `floeberg table update sales.idle --property owner=me
+		floeberg table update sales.compacted --property history.expire.max-snapshot-age-ms=0
+		floeberg table maintain sales.compacted`); !strings.Contains(printed, "expired 5 snapshots") {
+		t.Fatalf("the snapshots of the copy have not expired:\n%s", printed)
+	}
+	s.old.Stop()
+	s.awaitReport("floeberg_warehouse_stores_failing", 2, "can't use the store of warehouse default")
+
+	steps := s.blocks("## Fall back to last night's copy", 4)
+	s.follow(steps[0])
+	s.switchCatalog()
+	s.awaitReport("floeberg_warehouse_stores_failing", 0, "can't use the store")
+	s.follow(steps[1])
+	s.awaitReport("floeberg_damaged_tables", 4, "sales.orders in warehouse default is damaged")
+	s.follow(steps[2:]...)
+	s.awaitReport("floeberg_damaged_tables", 0, "damaged")
+	s.python(`want("orders", [1, 2]); want("idle", [1]); want("young", []); want("compacted", [1, 2, 3, 4, 5]); want("theirs", [7], team.catalog)
+append("orders", 5); want("orders", [1, 2, 5])`)
+}
