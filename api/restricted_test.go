@@ -55,7 +55,7 @@ func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 			}
 		}
 	}
-	if shown < 3 {
-		t.Errorf("%d answers show a table: load, commit and unregister do", shown)
+	if shown < 2 {
+		t.Errorf("%d answers show a table: load and commit do", shown)
 	}
 }

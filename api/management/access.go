@@ -36,7 +36,7 @@ type HolderAccess struct {
 func (a *api) accessRoute() serve.Route {
 	return serve.Route{
 		Method: http.MethodGet, Path: pathWarehouse + "/access", Action: authz.ActionGetConfig, Resource: onWarehouse,
-		Query: append([]string{"path", "kind", "name"}, pageQuery...), Handle: a.listAccess,
+		Query: append([]string{"path", "kind", "name"}, pageQuery...), Checks: serve.Check(authz.ActionShowGrants), Handle: a.listAccess,
 	}
 }
 
@@ -70,7 +70,7 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		WithPolicies: c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet, Warehouse: on.Warehouse}),
 	}
 	if !out.AllGrants {
-		if err := c.Authorize(ctx, loadAction(on.Kind), on); err != nil {
+		if err := c.Authorize(ctx, on.Kind.LoadAction(), on); err != nil {
 			return nil, err
 		}
 	}

@@ -20,7 +20,7 @@ type Connection struct {
 
 // connectionRoute needs only the right to connect. Its answer has no location, which needs the right ShowWarehouse.
 func (a *api) connectionRoute() serve.Route {
-	return serve.Route{Method: http.MethodGet, Path: pathWarehouse + "/connection", Action: authz.ActionGetConfig, Resource: onWarehouse, Handle: a.showConnection}
+	return serve.Route{Method: http.MethodGet, Path: pathWarehouse + "/connection", Action: authz.ActionGetConfig, Resource: onWarehouse, Checks: serve.ChecksNothing, Handle: a.showConnection}
 }
 
 func (a *api) showConnection(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

@@ -74,9 +74,9 @@ type PurgeNow struct {
 
 func (a *api) droppedRoutes() []serve.Route {
 	return []serve.Route{
-		{Method: http.MethodGet, Path: pathWarehouse + "/dropped", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"kind", "path"}, pageQuery...), Handle: a.listDropped},
-		{Method: http.MethodPost, Path: pathWarehouse + "/undrop", Action: authz.ActionLoadDropped, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Operation: "Undrop", Targets: undropped, Handle: a.undrop},
-		{Method: http.MethodPost, Path: pathWarehouse + "/purge", Action: authz.ActionDropTable, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Operation: "DropTable", Targets: purged, Handle: a.purgeNow},
+		{Method: http.MethodGet, Path: pathWarehouse + "/dropped", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"kind", "path"}, pageQuery...), Checks: serve.ChecksHistory, Handle: a.listDropped},
+		{Method: http.MethodPost, Path: pathWarehouse + "/undrop", Action: authz.ActionLoadDropped, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Operation: "Undrop", Targets: undropped, Checks: serve.Check(authz.OpRestore), Handle: a.undrop},
+		{Method: http.MethodPost, Path: pathWarehouse + "/purge", Action: authz.ActionDropTable, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Operation: "DropTable", Targets: purged, Checks: serve.Check(authz.OpPurge), Handle: a.purgeNow},
 	}
 }
 
@@ -180,26 +180,15 @@ func (a *api) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if req.Dropped == nil {
 		return a.undropNothing(ctx, c, req, on)
 	}
-	needed, moves := rightsToReturn(ctx, c, kind, req.As), !slices.Equal(req.As, req.Path)
-	if kind != catalog.NamespaceObject && moves {
-		needed = append(needed, right{actionsOf[kind].rename, on})
-	}
-	for _, r := range needed {
-		if err := c.AuthorizeNew(ctx, r.action, r.on); err != nil {
-			return nil, err
-		}
-	}
-	if moves {
-		if err := c.AuthorizeMove(ctx, on, named(c, kind, req.As)); err != nil {
-			return nil, err
-		}
+	if err := c.Require(ctx, authz.OpRestore.Move(on, named(c, kind, req.As))); err != nil {
+		return nil, err
 	}
 	return serve.NoContent(a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
 }
 
 // undropNothing answers the repeat of an undrop, and refuses any other request. The refusal does not reveal a hidden object.
 func (a *api) undropNothing(ctx context.Context, c *serve.Call, req catalog.Undrop, on authz.Resource) (*serve.Reply, error) {
-	if err := c.Authorize(ctx, authz.ActionGetConfig, onWarehouse(c)); err != nil {
+	if err := c.RequireNothing(ctx); err != nil {
 		return nil, err
 	}
 	index, err := a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req)
@@ -209,7 +198,6 @@ func (a *api) undropNothing(ctx context.Context, c *serve.Call, req catalog.Undr
 	return serve.NoContent(index, err)
 }
 
-// purgeNow needs ActionLoadDropped also for a table in the catalog: the delay protects from those who may only drop.
 func (a *api) purgeNow(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	var body PurgeNow
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
@@ -221,19 +209,15 @@ func (a *api) purgeNow(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 	}
 	exists := false
 	if body.ID == "" {
-		for _, action := range []authz.Action{authz.ActionDropTable, authz.ActionLoadDropped} {
-			if err := c.Authorize(ctx, action, named(c, catalog.TableObject, path)); err != nil {
-				return nil, err
-			}
+		if err := c.Require(ctx, authz.OpPurge.On(named(c, catalog.TableObject, path))); err != nil {
+			return nil, err
 		}
 		_, err := a.Catalog.TableExists(ctx, ledger.Read{}, warehouse, path.Identifier())
 		exists = ledger.KindOf(err) != ledger.KindNoSuchTable
 	}
 	d, on, err := a.findDropped(ctx, c, catalog.TableObject, path, body.ID)
-	for _, action := range []authz.Action{authz.ActionLoadDropped, authz.ActionDropTable} {
-		if err == nil {
-			err = c.Authorize(ctx, action, on)
-		}
+	if err == nil {
+		err = c.Require(ctx, authz.OpPurge.On(on))
 	}
 	switch {
 	case err != nil:

@@ -69,7 +69,7 @@ func (a *api) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, er
 		Maintenance: worker.FormatParts(parts), FirstRunAt: usage.FirstRun, FirstDeletionAt: usage.FirstDeletion, DefaultDelay: !usage.FixedDelay,
 		Paused: optionalText(usage.Paused), Tables: len(tables), Measuring: usage.Measuring, Affected: []TableForecast{}, Skipped: []TableForecast{},
 	}
-	if tables, err = visibleTables(ctx, c, c.Param("warehouse"), tables); err != nil {
+	if tables, err = visibleTables(ctx, c, c.Permissions(), c.Param("warehouse"), tables); err != nil {
 		return nil, err
 	}
 	for _, t := range tables {

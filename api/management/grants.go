@@ -53,13 +53,13 @@ type GrantPlace struct {
 const pathGrants = pathWarehouse + "/grants"
 
 func (a *api) grantRoutes() []serve.Route {
-	change := serve.Route{Method: http.MethodPost, Action: authz.ActionManageGrants, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Targets: granted}
+	change := serve.Route{Method: http.MethodPost, Action: authz.ActionManageGrants, Resource: onWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Body: true, Change: true, Targets: granted}
 	give, revoke := change, change
 	give.Path, give.Operation, give.Handle = pathGrants, "Grant", a.giveGrant
 	revoke.Path, revoke.Operation, revoke.Handle = pathGrants+"/revoke", "RevokeGrant", a.revokeGrant
 	return []serve.Route{
-		{Method: http.MethodGet, Path: pathGrants, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path", "kind", "holder"}, pageQuery...), Handle: a.listGrants},
-		{Method: http.MethodGet, Path: pathGrants + "/rename", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to"}, Handle: a.previewRename},
+		{Method: http.MethodGet, Path: pathGrants, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path", "kind", "holder"}, pageQuery...), Checks: serve.Check(authz.ActionShowGrants), Handle: a.listGrants},
+		{Method: http.MethodGet, Path: pathGrants + "/rename", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to"}, Checks: serve.Check(authz.OpRename), Handle: a.previewRename},
 		give, revoke,
 	}
 }
@@ -159,7 +159,7 @@ func chooseReading(ctx context.Context, c *serve.Call, readings []grant.Reading,
 		if revokes && r.Held && manages {
 			held = append(held, r.Resource)
 		}
-		if r.Exists && (manages || c.May(ctx, loadAction(r.Kind), r.Resource)) {
+		if r.Exists && (manages || c.May(ctx, r.Kind.LoadAction(), r.Resource)) {
 			existing = append(existing, r.Resource)
 		}
 	}
@@ -173,13 +173,6 @@ func chooseReading(ctx context.Context, c *serve.Call, readings []grant.Reading,
 	}
 	// The kind of a hidden table or view must not show.
 	return authz.GrantedOn(readings[0].GrantName("")), nil
-}
-
-func loadAction(kind authz.Kind) authz.Action {
-	if kind == authz.KindWarehouse {
-		return authz.ActionGetConfig
-	}
-	return serve.LoadAction(catalog.ObjectKind(strings.ToLower(string(kind))))
 }
 
 func grantPlace(r authz.Resource) GrantPlace {

@@ -37,7 +37,7 @@ type RenamePreview struct {
 
 // seesGranted reports whether the caller may know that an object with grants exists.
 func seesGranted(ctx context.Context, c *serve.Call, p grant.Place) bool {
-	return p.Exists && (c.May(ctx, loadAction(p.Kind), p.Resource) || c.May(ctx, authz.ActionShowGrants, p.Resource))
+	return p.Exists && (c.May(ctx, p.Kind.LoadAction(), p.Resource) || c.May(ctx, authz.ActionShowGrants, p.Resource))
 }
 
 // shownGrant hides the kind of an object that the caller may not see.
@@ -114,8 +114,7 @@ func (a *api) previewRename(ctx context.Context, c *serve.Call) (*serve.Reply, e
 		return nil, err
 	}
 	q, out := grant.Rename{From: from[0].Resource, To: named(c, kind, to)}, RenamePreview{Warnings: []string{}}
-	needed := append(rightsToCreate(c, kind, to), right{actionsOf[kind].rename, q.From})
-	if !from[0].Exists || slices.ContainsFunc(needed, func(r right) bool { return !c.Sees(ctx, r.action, r.on) }) {
+	if allowed := c.Preview(ctx, authz.OpRename.Move(q.From, q.To)) == nil; !allowed || !from[0].Exists {
 		return serve.JSON(0, out)
 	}
 	q.ShowsFrom, q.ShowsTo = c.Sees(ctx, authz.ActionShowGrants, q.From), c.Sees(ctx, authz.ActionShowGrants, q.To)

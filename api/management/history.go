@@ -76,7 +76,7 @@ const (
 func (a *api) historyRoutes() []serve.Route {
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathTable + "/history", Action: authz.ActionLoadTable, Resource: onTable, Query: pageQuery, Handle: a.tableHistory},
-		{Method: http.MethodGet, Path: pathWarehouse + "/changes", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path"}, pageQuery...), Handle: a.listChanges},
+		{Method: http.MethodGet, Path: pathWarehouse + "/changes", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path"}, pageQuery...), Checks: serve.ChecksHistory, Handle: a.listChanges},
 		{Method: http.MethodGet, Path: pathHistory, Action: authz.ActionShowCluster, Resource: onCluster, Handle: a.showHistory},
 		{Method: http.MethodPatch, Path: pathHistory, Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "SetHistory", Handle: a.setHistory},
 		{Method: http.MethodPost, Path: pathHistory + "/forget", Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "ForgetHistory", Timeout: undoTimeout, Handle: a.forgetHistory},

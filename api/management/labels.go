@@ -44,6 +44,7 @@ func (a *api) labelRoutes() []serve.Route {
 	get.Method, get.Handle = http.MethodGet, a.getLabels
 	change.Method, change.Handle, change.Change, change.Body = http.MethodPatch, a.changeLabels, true, true
 	remove.Method, remove.Handle, remove.Change = http.MethodDelete, a.removeLabels, true
+	change.Checks, remove.Checks = serve.Check(all.Action), serve.Check(all.Action)
 	change.Operation, remove.Operation = "ChangeLabels", "RemoveLabels"
 	return []serve.Route{get, change, remove}
 }

@@ -115,9 +115,9 @@ func declare(opts Options) []serve.Route {
 			{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},
 			{Method: http.MethodGet, Path: pathTable + "/folders", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.listFolders},
 			// A commit can give the table the same folders, by a property.
-			{Method: http.MethodPost, Path: pathTable + "/folders", Action: authz.ActionCommitTable, Resource: onTable, Handle: a.addFolders, Change: true, Operation: "AddFolders", Body: true},
+			{Method: http.MethodPost, Path: pathTable + "/folders", Action: authz.ActionCommitTable, Resource: onTable, Needs: authz.OpUpdate, Handle: a.addFolders, Change: true, Operation: "AddFolders", Body: true},
 			// Another table can claim a released folder and read its files, as after a drop.
-			{Method: http.MethodDelete, Path: pathTable + "/folders", Action: authz.ActionDropTable, Resource: onTable, Query: []string{"location"}, Handle: a.releaseFolder, Change: true, Operation: "ReleaseFolder"},
+			{Method: http.MethodDelete, Path: pathTable + "/folders", Action: authz.ActionDropTable, Resource: onTable, Query: []string{"location"}, Needs: authz.OpDrop, Handle: a.releaseFolder, Change: true, Operation: "ReleaseFolder"},
 			{Method: http.MethodGet, Path: pathTable + "/reports", Action: authz.ActionListReports, Resource: onTable, Handle: a.listReports},
 
 			a.trafficRoute(),

@@ -38,11 +38,11 @@ func (a *api) registerRoutes() []serve.Route {
 	return []serve.Route{
 		{
 			Method: http.MethodGet, Path: path, Action: authz.ActionRegisterTable, Resource: onNamespace, Query: []string{"name", "metadata_location", "overwrite", "find_later"},
-			Handle: a.previewRegister, Store: true, Sensitive: true, Timeout: registerTimeout,
+			Checks: serve.Check(authz.OpRegister), Handle: a.previewRegister, Store: true, Sensitive: true, Timeout: registerTimeout,
 		},
 		{
 			Method: http.MethodPost, Path: path, Action: authz.ActionRegisterTable, Resource: onNamespace,
-			Handle: a.registerTable, Change: true, Operation: "RegisterTable", Targets: registeredTable, Body: true, Timeout: registerTimeout,
+			Checks: serve.Check(authz.OpRegister), Handle: a.registerTable, Change: true, Operation: "RegisterTable", Targets: registeredTable, Body: true, Timeout: registerTimeout,
 		},
 	}
 }
@@ -62,7 +62,7 @@ func authorizedRegister(ctx context.Context, c *serve.Call, name, file string, o
 	if name == "" || file == "" {
 		return catalog.RegisterTable{}, serve.BadRequest("Invalid request: name and metadata_location are required")
 	}
-	_, err := c.AuthorizeRegister(ctx, tableNamed(c, name), overwrite)
+	_, err := serve.CheckRegister(ctx, c, tableNamed(c, name), overwrite)
 	return catalog.RegisterTable{
 		Identifier: catalog.Identifier{Namespace: c.Namespace, Name: name}, MetadataLocation: usertext.Location(file), Overwrite: overwrite,
 	}, err

@@ -119,14 +119,17 @@ var recordedChanges = []struct {
 	{"POST /management/v1/tasks/{task}/cancel", "", "", 404, "CancelTask task 7"},
 }
 
+// fillPath leaves out the prefix: such paths must name the default warehouse, too.
+var fillPath = strings.NewReplacer("/{prefix}", "", "{warehouse}", "default", "{namespace}", "a", "{table}", "t", "{view}", "v",
+	"{key}", "id-writer", "{node}", "n2", "{backup}", "b1", "{task}", "7")
+
 func renaming(from, to string) string {
 	return fmt.Sprintf(`{"source":{"namespace":["a"],"name":%q},"destination":{"namespace":["a"],"name":%q}}`, from, to)
 }
 
 // auditedRoutes returns a node with all routes and an audit log.
-func auditedRoutes(t *testing.T) (http.Handler, []serve.Route, *audit.Log) {
+func auditedRoutes(t *testing.T, s *apitest.Site) (http.Handler, []serve.Route, *audit.Log) {
 	t.Helper()
-	s := apitest.NewSite(t)
 	s.Log.RaiseVersion(t)
 	c, log := s.Catalog(), openLog(t, "n1")
 	routes, err := rest.Routes(rest.Options{Catalog: c, History: c.History})
@@ -175,14 +178,11 @@ func changesOf(t *testing.T, log *audit.Log, requestID string) string {
 // Each changing route records its verb and its object, whether the change is denied, fails or succeeds.
 func TestChangesRecordVerbAndObject(t *testing.T) {
 	t.Parallel()
-	h, routes, log := auditedRoutes(t)
-	// Paths without a prefix must name the default warehouse, too.
-	fill := strings.NewReplacer("/{prefix}", "", "{warehouse}", "default", "{namespace}", "a", "{table}", "t", "{view}", "v",
-		"{key}", "id-writer", "{node}", "n2", "{backup}", "b1", "{task}", "7")
+	h, routes, log := auditedRoutes(t, apitest.NewSite(t))
 	tried := map[string]bool{}
 	for _, tc := range recordedChanges {
 		tried[tc.route] = true
-		method, path, _ := strings.Cut(fill.Replace(tc.route), " ")
+		method, path, _ := strings.Cut(fillPath.Replace(tc.route), " ")
 		for _, as := range []string{"reader", "admin"} {
 			status, want := tc.status, strings.NewReplacer("[", "", "]", "").Replace(tc.want)
 			if as == "reader" && !strings.HasSuffix(path, "/undo") { // Only the steps of an undo need rights.
@@ -211,7 +211,7 @@ func TestChangesRecordVerbAndObject(t *testing.T) {
 // A key that a client sends in place of its id does not get into the audit log.
 func TestKeyInPathIsNotRecorded(t *testing.T) {
 	t.Parallel()
-	h, _, log := auditedRoutes(t)
+	h, _, log := auditedRoutes(t, apitest.NewSite(t))
 	w := apitest.Ask{Method: "POST", Path: keys + "/" + apitest.KeyOf("writer") + "/revoke"}.Want(t, h, 404)
 	if got := changesOf(t, log, w.Header().Get("X-Request-Id")); got != "RevokeKey key" {
 		t.Errorf("got %q", got)

@@ -20,8 +20,8 @@ const undoTimeout = 5 * time.Minute
 func (a *api) undoRoutes() []serve.Route {
 	const path = pathWarehouse + "/undo"
 	return []serve.Route{
-		{Method: http.MethodGet, Path: path, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to", "by"}, Store: true, Timeout: undoTimeout, Handle: a.previewUndo},
-		{Method: http.MethodPost, Path: path, Action: authz.ActionGetConfig, Resource: onWarehouse, Body: true, Change: true, Operation: "Undo", Targets: undone, Timeout: undoTimeout, Handle: a.undo},
+		{Method: http.MethodGet, Path: path, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to", "by"}, Store: true, Timeout: undoTimeout, Checks: serve.ChecksHistory, Handle: a.previewUndo},
+		{Method: http.MethodPost, Path: path, Action: authz.ActionGetConfig, Resource: onWarehouse, Body: true, Change: true, Operation: "Undo", Targets: undone, Timeout: undoTimeout, Checks: serve.ChecksHistory, Handle: a.undo},
 	}
 }
 
@@ -89,43 +89,4 @@ func (a *api) undo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		out.Done, out.Left = 0, len(steps)+left
 	}
 	return serve.JSON(res.Index, out)
-}
-
-// right is an action on a resource.
-type right struct {
-	action authz.Action
-	on     authz.Resource
-}
-
-// actionsOf has the actions that change an object of each kind.
-var actionsOf = map[catalog.ObjectKind]struct{ create, change, rename, drop authz.Action }{
-	catalog.NamespaceObject: {create: authz.ActionCreateNamespace, change: authz.ActionUpdateNamespace, drop: authz.ActionDropNamespace},
-	catalog.TableObject:     {authz.ActionCreateTable, authz.ActionCommitTable, authz.ActionRenameTable, authz.ActionDropTable},
-	catalog.ViewObject:      {authz.ActionCreateView, authz.ActionReplaceView, authz.ActionRenameView, authz.ActionDropView},
-}
-
-// rightsToCreate returns the rights to give an object a name. They include the right to load any holder of that name, because a
-// conflict would reveal the holder.
-func rightsToCreate(c *serve.Call, kind catalog.ObjectKind, path catalog.Path) []right {
-	parent := onWarehouse(c)
-	if in := path.Identifier().Namespace; len(in) > 0 {
-		parent = named(c, catalog.NamespaceObject, in)
-	}
-	rights := []right{{actionsOf[kind].create, parent}}
-	for _, holder := range catalog.ObjectKinds {
-		if (holder == catalog.NamespaceObject) == (kind == catalog.NamespaceObject) {
-			rights = append(rights, right{serve.LoadAction(holder), named(c, holder, path)})
-		}
-	}
-	return rights
-}
-
-// rightsToReturn is rightsToCreate for an object that comes back. The owner of a name needs no right on its parent for that.
-func rightsToReturn(ctx context.Context, c *serve.Call, kind catalog.ObjectKind, path catalog.Path) []right {
-	rights := rightsToCreate(c, kind, path)
-	owns := right{authz.ActionManageGrants, named(c, kind, path)}
-	if c.OnlyLacks(ctx, rights[0].action, rights[0].on) && c.May(ctx, owns.action, owns.on) {
-		rights[0] = owns
-	}
-	return rights
 }

@@ -105,7 +105,7 @@ func (a *api) usageRoutes() []serve.Route {
 		// The handler checks the right on each warehouse and on each table.
 		{
 			Method: http.MethodGet, Path: pathRoot + "/usage", Action: authz.ActionGetConfig, Resource: onCluster, ByBody: true,
-			Query: append([]string{warehouseQuery, "namespace", "sort"}, pageQuery...), Handle: a.showUsage,
+			Query: append([]string{warehouseQuery, "namespace", "sort"}, pageQuery...), Checks: serve.ChecksHistory, Handle: a.showUsage,
 		},
 		{Method: http.MethodPost, Path: pathWarehouse + "/measure", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Body: true, Change: true, Operation: "MeasureUsage", Handle: a.measureUsage},
 		{Method: http.MethodGet, Path: pathWarehouse + "/measure/{task}", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Handle: a.showMeasurement},
@@ -157,11 +157,11 @@ func (a *api) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
-	out, index := &Usage{}, uint64(0)
+	out, index, may := &Usage{}, uint64(0), c.Permissions()
 	for _, warehouse := range warehouses {
 		usage, err := a.Maintenance.Usage(ctx, c.Read, warehouse, below)
 		if err == nil {
-			usage.Tables, err = visibleTables(ctx, c, warehouse, usage.Tables)
+			usage.Tables, err = visibleTables(ctx, c, may, warehouse, usage.Tables)
 		}
 		if err != nil {
 			return nil, err
@@ -184,7 +184,7 @@ func (a *api) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.
 	if len(below) > 0 {
 		return nil, serve.BadRequest("Invalid query: namespace needs the parameter warehouse")
 	}
-	list, err := a.Warehouses.List(ctx, c.Read, ledger.Page{Filter: c.Filtered(ctx, authz.ActionGetConfig, warehouseNamed)})
+	list, err := a.Warehouses.List(ctx, c.Read, ledger.Page{Filter: ledger.FilterFunc(func(name string) bool { return c.Sees(ctx, authz.ActionGetConfig, warehouseNamed(name)) })})
 	if err != nil {
 		return nil, err
 	}
@@ -198,15 +198,18 @@ func (a *api) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.
 }
 
 // visibleTables leaves out the tables that the caller may not load, and those with restrictions: their size reveals hidden rows.
-func visibleTables(ctx context.Context, c *serve.Call, warehouse string, tables []maintenance.TableUsage) ([]maintenance.TableUsage, error) {
+func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, warehouse string, tables []maintenance.TableUsage) ([]maintenance.TableUsage, error) {
 	visible := tables[:0]
 	for _, t := range tables {
 		var sees bool
 		var err error
 		if t.Dropped != nil {
-			sees, err = c.Permissions().Sees(*t.Dropped)
+			sees, err = may.Sees(*t.Dropped)
 		} else {
-			sees, err = c.MayReadAll(ctx, authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name})
+			// There may be thousands, and the evidence for the warehouse has the policies.
+			var load authz.Ruling
+			load, err = c.Decide(ctx, authz.ActionLoadTable, authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name})
+			sees = load.Allowed && len(load.Restrictions) == 0
 		}
 		if err != nil {
 			return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
@@ -155,7 +156,7 @@ const generationQuery = "expected_generation"
 func (a *api) warehouseRoutes() []serve.Route {
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathWarehouses, Action: authz.ActionListWarehouses, Resource: onCluster, Query: pageQuery, Handle: a.listWarehouses},
-		{Method: http.MethodPost, Path: pathWarehouses, Action: authz.ActionCreateWarehouse, Resource: onCluster, Change: true, Operation: "CreateWarehouse", Targets: createdWarehouse, Body: true, Handle: a.createWarehouse},
+		{Method: http.MethodPost, Path: pathWarehouses, Action: authz.ActionCreateWarehouse, Resource: onCluster, Change: true, Operation: "CreateWarehouse", Targets: createdWarehouse, Body: true, Checks: serve.Check(authz.OpCreate), Handle: a.createWarehouse},
 		{Method: http.MethodGet, Path: pathWarehouse, Action: authz.ActionShowWarehouse, Resource: onWarehouse, Handle: a.showWarehouse},
 		{Method: http.MethodGet, Path: pathWarehouse + "/status", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Handle: a.showWarehouseStatus},
 		a.connectionRoute(),
@@ -173,7 +174,7 @@ func (a *api) listWarehouses(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	if err != nil {
 		return nil, err
 	}
-	p.Filter = c.Filtered(ctx, authz.ActionShowWarehouse, warehouseNamed)
+	p.Filter = ledger.FilterFunc(func(name string) bool { return c.Sees(ctx, authz.ActionShowWarehouse, warehouseNamed(name)) })
 	list, err := a.Warehouses.List(ctx, c.Read, p)
 	if err != nil {
 		return nil, err
@@ -224,7 +225,7 @@ func (a *api) createWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if body.Root == "" {
 		return nil, jsonbody.Fault("root", "is missing")
 	}
-	if err := c.AuthorizeNew(ctx, authz.ActionShowWarehouse, warehouseNamed(body.Name)); err != nil {
+	if err := c.Require(ctx, authz.OpCreate.On(warehouseNamed(body.Name))); err != nil {
 		return nil, err
 	}
 	own, err := body.Credentials.parse()

@@ -36,7 +36,7 @@ const maxLevels = 32
 func (a *api) callerRoute() serve.Route {
 	return serve.Route{
 		Method: http.MethodGet, Path: pathRoot + "/whoami", Action: authz.ActionGetConfig, Resource: onCluster, ByBody: true, Operates: true,
-		Query: []string{warehouseQuery, "name", "warehouses"}, Handle: a.showCaller,
+		Query: []string{warehouseQuery, "name", "warehouses"}, Checks: serve.ChecksNothing, Handle: a.showCaller,
 	}
 }
 

@@ -113,6 +113,7 @@ func TestWhatIsOnRecord(t *testing.T) {
 		"decision id-writer DropTable Table a/none allow",
 		"outcome id-writer DropTable Table a/none 404 NoSuchTableException",
 		"decision id-writer RenameTable Table a/t allow",
+		"decision id-writer LoadTable Table a/t allow",
 		"decision id-writer CreateTable Namespace a/ allow", // at the new name
 		"decision id-writer LoadTable Table a/u allow",
 		"decision id-writer LoadView View a/u allow",

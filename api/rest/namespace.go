@@ -36,17 +36,11 @@ func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err := newNamespace(req.Namespace); err != nil {
 		return nil, err
 	}
-	parent := onWarehouse(c)
-	if above := req.Namespace[:len(req.Namespace)-1]; len(above) > 0 {
-		parent = namespaceResource(c, above)
-	}
-	if c.OnlyLacks(ctx, authz.ActionCreateNamespace, parent) && a.existsForWriter(ctx, c, req.Namespace) {
+	on := namespaceResource(c, req.Namespace)
+	if a.existsForWriter(ctx, c, on) {
 		return nil, catalog.NamespaceTaken(req.Namespace)
 	}
-	if err := c.Authorize(ctx, authz.ActionCreateNamespace, parent); err != nil {
-		return nil, err
-	}
-	if err := c.AuthorizeNew(ctx, authz.ActionLoadNamespace, namespaceResource(c, req.Namespace)); err != nil {
+	if err := c.Require(ctx, authz.OpCreate.On(on)); err != nil {
 		return nil, err
 	}
 	info, err := a.Catalog.CreateNamespace(ctx, c.Change(), c.Warehouse, req.Namespace, req.Properties)
@@ -56,13 +50,18 @@ func (a *api) createNamespace(ctx context.Context, c *serve.Call) (*serve.Reply,
 	return namespaceReply(info), nil
 }
 
-// existsForWriter reports whether a namespace exists, and a grant lets the caller write in it. Jobs create their namespace
-// "if it does not exist" before they write, and accept only a conflict.
-func (a *api) existsForWriter(ctx context.Context, c *serve.Call, path catalog.Namespace) bool {
-	// The load comes first, because it makes the node current.
-	_, err := a.Catalog.LoadNamespace(ctx, c.Read, c.Warehouse, path)
-	on := namespaceResource(c, path)
-	return err == nil && c.HasGrant(ctx, authz.ActionCreateTable, on) && c.Sees(ctx, authz.ActionLoadNamespace, on)
+// existsForWriter reports whether a namespace exists that the caller can't create, and a grant lets it write there. Jobs create
+// their namespace "if it does not exist" before they write, and accept only a conflict.
+func (a *api) existsForWriter(ctx context.Context, c *serve.Call, on authz.Resource) bool {
+	if creates, err := c.Decide(ctx, authz.ActionCreateNamespace, on.Parent()); err != nil || !creates.LacksPermit() {
+		return false
+	}
+	// The load comes before the grant, because it makes the node current.
+	if _, err := a.Catalog.LoadNamespace(ctx, c.Read, c.Warehouse, on.Namespace); err != nil {
+		return false
+	}
+	writes, err := c.Decide(ctx, authz.ActionCreateTable, on)
+	return err == nil && writes.Granted && c.Sees(ctx, authz.ActionLoadNamespace, on)
 }
 
 func (a *api) loadNamespace(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

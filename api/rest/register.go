@@ -15,7 +15,7 @@ func (a *api) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 		return nil, err
 	}
 	id := catalog.Identifier{Namespace: c.Namespace, Name: req.Name}
-	reading, err := c.AuthorizeRegister(ctx, tableResource(c, id), req.Overwrite)
+	reading, err := serve.CheckRegister(ctx, c, tableResource(c, id), req.Overwrite)
 	if err != nil {
 		return nil, err
 	}

@@ -137,7 +137,6 @@ func TestAllAnswersThatShowATable(t *testing.T) {
 		{"create", ask{method: "POST", path: tables, body: peopleBody("u")}},
 		{"stage", ask{method: "POST", path: tables, body: `{"stage-create":true,"name":"v","schema":` + peopleSchema + `}`}},
 		{"commit", ask{method: "POST", path: table, body: setProperty("k", "v")}},
-		{"unregister", ask{method: "POST", path: tables + "/u/unregister"}},
 		{"register", ask{method: "POST", path: "/v1/default/namespaces/a/register", body: `{"name":"w","metadata-location":"LOCATION"}`}},
 	} {
 		a.as, a.body = "etl", strings.Replace(a.body, "LOCATION", location, 1)
@@ -147,7 +146,8 @@ func TestAllAnswersThatShowATable(t *testing.T) {
 		if got := restrictionsOf(t, w); got != want {
 			t.Errorf("%s: %s, want %s", a.name, got, want)
 		}
-		if a.name == "unregister" {
+		if a.name == "create" {
+			ask{method: "POST", path: tables + "/u/unregister", as: "writer"}.want(t, h, 200)
 			location = *decode[loaded](t, w).MetadataLocation
 		}
 	}

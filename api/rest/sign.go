@@ -128,7 +128,7 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 	})
 	staged := cmp.Or(req.Properties[stagedLocation], c.Query.Get(stagedLocation))
 	if staged != "" && ledger.KindOf(err) == ledger.KindNoSuchTable {
-		if err = authorizeCreate(ctx, c, c.Identifier()); err == nil {
+		if err = c.Require(ctx, authz.OpCreate.On(onTable(c))); err == nil {
 			more := strings.FieldsFunc(cmp.Or(req.Properties[stagedFolders], c.Query.Get(stagedFolders)), func(r rune) bool { return r == '\n' })
 			t, err = a.Catalog.StagedTable(ctx, read, c.Warehouse, append([]string{staged}, more...), c.Permissions())
 		}

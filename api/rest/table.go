@@ -35,8 +35,8 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	id, err := newIdentifier(ctx, c, "table name", req.Name)
-	if err != nil {
+	id := catalog.Identifier{Namespace: c.Namespace, Name: req.Name}
+	if err := requireNew(ctx, c, authz.OpCreate.On(tableResource(c, id))); err != nil {
 		return nil, err
 	}
 	reading, err := c.Reading(ctx, tableResource(c, id))
@@ -148,41 +148,45 @@ func (a *api) tableExists(ctx context.Context, c *serve.Call) (*serve.Reply, err
 }
 
 func (a *api) commitTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	req, err := wire.ParseCommit(c.Body)
+	body, err := wire.ParseCommit(c.Body)
 	if err != nil {
 		return nil, err
 	}
-	requirements, err := iceberg.ParseRequirements(req.Requirements)
+	req, reading, err := checkCommit(ctx, c, c.Identifier(), body.Requirements, body.Updates)
 	if err != nil {
 		return nil, err
 	}
-	updates, err := iceberg.ParseUpdates(ctx, req.Updates)
-	if err != nil {
+	if req.Rebase, err = rebaseChoice(c.Request.Header); err != nil {
 		return nil, err
 	}
-	if iceberg.IsCreate(requirements) {
-		if err := serve.NewName("table name", c.Name); err != nil {
-			return nil, err
-		}
-		if err := authorizeCreate(ctx, c, c.Identifier()); err != nil {
-			return nil, err
-		}
-	}
-	rebase, err := rebaseChoice(c.Request.Header)
-	if err != nil {
-		return nil, err
-	}
-	reading, err := c.Reading(ctx, onTable(c))
-	if err != nil {
-		return nil, err
-	}
-	t, err := a.Catalog.CommitTable(ctx, c.Change(), c.Warehouse, catalog.CommitTable{
-		Identifier: c.Identifier(), Requirements: requirements, Updates: updates, Body: c.Body, Rebase: rebase,
-	})
+	req.Body = c.Body
+	t, err := a.Catalog.CommitTable(ctx, c.Change(), c.Warehouse, req)
 	if err != nil {
 		return nil, err
 	}
 	return tableReply(c, t, reading, nil)
+}
+
+// checkCommit parses a commit, alone or in a transaction, and checks the permissions that it needs besides authz.OpUpdate.
+func checkCommit(ctx context.Context, c *serve.Call, id catalog.Identifier, requirements, updates []byte) (req catalog.CommitTable, reading serve.Reading, err error) {
+	req.Identifier = id
+	if req.Requirements, err = iceberg.ParseRequirements(requirements); err != nil {
+		return req, reading, err
+	}
+	if req.Updates, err = iceberg.ParseUpdates(ctx, updates); err != nil {
+		return req, reading, err
+	}
+	table := tableResource(c, id)
+	switch {
+	case iceberg.IsCreate(req.Requirements):
+		err = requireNew(ctx, c, authz.OpCreate.On(table))
+	case slices.ContainsFunc(req.Updates, func(u iceberg.Update) bool { return u.Action() == "remove-schemas" }):
+		err = c.Require(ctx, authz.OpRemoveSchemas.On(table))
+	}
+	if err == nil {
+		reading, err = c.Reading(ctx, table)
+	}
+	return req, reading, err
 }
 
 func (a *api) dropTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

@@ -32,8 +32,8 @@ func (a *api) createView(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	if err != nil {
 		return nil, err
 	}
-	id, err := newIdentifier(ctx, c, "view name", req.Name)
-	if err != nil {
+	id := catalog.Identifier{Namespace: c.Namespace, Name: req.Name}
+	if err := requireNew(ctx, c, authz.OpCreate.On(viewResource(c, id))); err != nil {
 		return nil, err
 	}
 	v, err := a.Catalog.CreateView(ctx, c.Change(), c.Warehouse, catalog.CreateView{
@@ -51,8 +51,8 @@ func (a *api) registerView(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	if err != nil {
 		return nil, err
 	}
-	id, err := newIdentifier(ctx, c, "view name", req.Name)
-	if err != nil {
+	id := catalog.Identifier{Namespace: c.Namespace, Name: req.Name}
+	if err := requireNew(ctx, c, authz.OpRegister.On(viewResource(c, id))); err != nil {
 		return nil, err
 	}
 	v, err := a.Catalog.RegisterView(ctx, c.Change(), c.Warehouse, catalog.RegisterView{
@@ -114,26 +114,12 @@ func (a *api) dropView(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 	return serve.NoContent(a.Catalog.DropView(ctx, c.Change(), c.Warehouse, c.Identifier()))
 }
 
-// renameView authorizes the request itself, because the views are in the body: it needs
-// the right to rename the source and to create the destination.
 func (a *api) renameView(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	from, to, err := parseRename(c)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Authorize(ctx, authz.ActionRenameView, viewResource(c, from)); err != nil {
-		return nil, err
-	}
-	if err := c.Authorize(ctx, authz.ActionCreateView, namespaceResource(c, to.Namespace)); err != nil {
-		return nil, err
-	}
-	if err := c.AuthorizeName(ctx, tableResource(c, to)); err != nil {
-		return nil, err
-	}
-	if err := c.AuthorizeMove(ctx, viewResource(c, from), viewResource(c, to)); err != nil {
-		return nil, err
-	}
-	if err := serve.NewName("view name", to.Name); err != nil {
+	if err := requireNew(ctx, c, authz.OpRename.Move(viewResource(c, from), viewResource(c, to))); err != nil {
 		return nil, err
 	}
 	return serve.NoContent(a.Catalog.RenameView(ctx, c.Change(), c.Warehouse, from, to))

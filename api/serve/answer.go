@@ -115,6 +115,9 @@ func (s *server) authorize(g *gin.Context, c *Call) (err error) {
 		if err := c.enterPast(ctx); err != nil || c.Route.ByBody {
 			return err
 		}
+		if c.Route.Needs != "" {
+			return c.Require(ctx, c.Route.Needs.On(c.Route.Resource(c)))
+		}
 		return c.Authorize(ctx, c.Route.Action, c.Route.Resource(c))
 	})
 }
@@ -161,6 +164,9 @@ func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 		return nil, err
 	}
 	rep, err := c.Route.Handle(ctx, c)
+	if err == nil {
+		c.mustHaveChecked()
+	}
 	if c.Route.Operates {
 		return rep, err
 	}

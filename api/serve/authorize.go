@@ -40,7 +40,7 @@ func (c *Call) Authorize(ctx context.Context, action authz.Action, resource auth
 }
 
 func (c *Call) authorize(ctx context.Context, action authz.Action, resource authz.Resource, hide bool) (authz.Ruling, error) {
-	c.rights.checked = true
+	c.noteCheck(Check(action))
 	// A read that accepts an older state is authorized by that state. So is work on the
 	// cluster itself, which must be possible without a leader.
 	firm := !c.Route.Operates && (c.Route.Change || c.Read.Consistency == cluster.Linearizable)
@@ -67,13 +67,6 @@ func (c *Call) authorize(ctx context.Context, action authz.Action, resource auth
 	return ruling, c.recordAllowed(ctx, action, resource, ruling)
 }
 
-// AuthorizeNew checks that the principal may see a resource that it is about to
-// create. Otherwise a 409 would reveal that a hidden resource has that name.
-func (c *Call) AuthorizeNew(ctx context.Context, action authz.Action, resource authz.Resource) error {
-	_, err := c.authorize(ctx, action, resource, false)
-	return err
-}
-
 // Filter returns a filter for a listing of the resources of a kind directly in a
 // resource. It matches those that the action is allowed on.
 func (c *Call) Filter(ctx context.Context, action authz.Action, in authz.Resource, kind authz.Kind) (ledger.Filter, error) {
@@ -93,6 +86,9 @@ func (c *Call) Sees(ctx context.Context, action authz.Action, resource authz.Res
 
 // Decide returns a ruling by this node's state. It writes no audit record and keeps no evidence.
 func (c *Call) Decide(ctx context.Context, action authz.Action, resource authz.Resource) (authz.Ruling, error) {
+	if !c.Route.Change {
+		c.noteCheck(Check(action))
+	}
 	return c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
 }
 
@@ -110,13 +106,8 @@ func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.
 // May is like Sees for advice about many resources, such as warnings. The call is not repeated if
 // the right is withdrawn while it runs.
 func (c *Call) May(ctx context.Context, action authz.Action, resource authz.Resource) bool {
-	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
+	ruling, err := c.Decide(ctx, action, resource)
 	return err == nil && ruling.Allowed
-}
-
-// Filtered returns a filter that calls Sees for each entry, for short listings.
-func (c *Call) Filtered(ctx context.Context, action authz.Action, entry func(name string) authz.Resource) ledger.Filter {
-	return ledger.FilterFunc(func(name string) bool { return c.Sees(ctx, action, entry(name)) })
 }
 
 // Recheck returns an error if the principal's credentials or rights have changed

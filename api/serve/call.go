@@ -66,7 +66,7 @@ type Call struct {
 
 // rights are the results of the authorization checks of one attempt at a call.
 type rights struct {
-	// checked is false until the first check.
+	// checked is true once the handler has made Route.Checks.
 	checked bool
 	// evidence are the records that the results depend on.
 	evidence []authz.Evidence

@@ -47,11 +47,9 @@ const ExpectedUUIDHeader = "Floeberg-Expected-Uuid"
 const expectedMetadataHeader = "Floeberg-Expected-Metadata"
 
 // Change returns the principal, the Idempotency-Key and the evidence of a change, for the
-// catalog. It panics if no right was checked.
+// catalog. It panics if the route's check was not made.
 func (c *Call) Change() ledger.Change {
-	if !c.rights.checked {
-		panic("serve: " + c.Route.Path + " makes a change without having checked a right")
-	}
+	c.mustHaveChecked()
 	c.server.opts.Audit.Flush()
 	change := ledger.Change{
 		Principal: c.Principal.ID, PrincipalName: c.Principal.Name, Key: c.idempotencyKey,

@@ -9,12 +9,30 @@ import (
 
 // Require returns an error unless the principal has all permissions for a change.
 func (c *Call) Require(ctx context.Context, change authz.Change) error {
+	c.noteCheck(Check(change.Operation))
 	return change.Check(checker{ctx: ctx, call: c, audited: true})
 }
 
 // Preview is Require by this node's state, and without records in the audit log.
 func (c *Call) Preview(ctx context.Context, change authz.Change) error {
+	if !c.Route.Change {
+		c.noteCheck(Check(change.Operation))
+	}
 	return change.Check(checker{ctx: ctx, call: c})
+}
+
+// RequireNothing replaces Require for a change without an object. It only keeps the route's warehouse hidden.
+func (c *Call) RequireNothing(ctx context.Context) error {
+	c.noteCheck(c.Route.Checks)
+	return c.Authorize(ctx, authz.ActionGetConfig, c.Route.Resource(c))
+}
+
+func (c *Call) noteCheck(made Check) { c.rights.checked = c.rights.checked || made == c.Route.Checks }
+
+func (c *Call) mustHaveChecked() {
+	if want := c.Route.Checks; want != "" && want != ChecksNothing && !c.rights.checked {
+		panic("serve: the handler of " + c.Route.Path + " has not made its check: " + string(want))
+	}
 }
 
 // checker implements authz.Checker for a call.
@@ -29,6 +47,9 @@ func (k checker) Decide(action authz.Action, on authz.Resource) (authz.Ruling, e
 }
 
 func (k checker) Require(action authz.Action, on authz.Resource, hide bool) (authz.Ruling, error) {
+	if r := k.call.Route; !r.ByBody && r.Needs == "" && action == r.Action && on.Is(r.Resource(k.call)) {
+		return authz.Ruling{Allowed: true}, nil // checked and recorded before the handler
+	}
 	if k.audited {
 		return k.call.authorize(k.ctx, action, on, hide)
 	}

@@ -80,17 +80,6 @@ func Resource(kind catalog.ObjectKind, warehouse string, name catalog.LabelledNa
 	return r
 }
 
-// LoadAction returns the action that shows an object of a kind.
-func LoadAction(kind catalog.ObjectKind) authz.Action {
-	switch kind {
-	case catalog.TableObject:
-		return authz.ActionLoadTable
-	case catalog.ViewObject:
-		return authz.ActionLoadView
-	}
-	return authz.ActionLoadNamespace
-}
-
 // authorizeSighting decides a request under each name of an object, and joins the restrictions. An object that is dropped
 // also needs ActionLoadDropped, unless it is the principal's own drop.
 func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Ruling, err error) {
@@ -141,14 +130,10 @@ func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Si
 		evidence = append(evidence, one.Evidence...)
 		return err == nil && (one.Allowed || action == authz.ActionLoadDropped && len(one.Policies) == 0)
 	}
-	last, parent := s.Names[len(s.Names)-1], authz.Resource{Kind: authz.KindWarehouse, Warehouse: s.Warehouse}
-	if in := last.Path.Identifier().Namespace; len(in) > 0 {
-		parent.Kind, parent.Namespace = authz.KindNamespace, in
-	}
-	own = passes(createActions[s.Kind], parent)
+	own = passes(createActions[s.Kind], Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1]).Parent())
 	for _, name := range s.Names {
 		on := Resource(s.Kind, s.Warehouse, name)
-		own = own && passes(LoadAction(s.Kind), on) && passes(authz.ActionLoadDropped, on)
+		own = own && passes(on.Kind.LoadAction(), on) && passes(authz.ActionLoadDropped, on)
 	}
 	return own, evidence, err
 }

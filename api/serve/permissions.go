@@ -12,6 +12,7 @@ import (
 
 // Permissions returns the caller's permissions for the catalog. The audit log gets no record of their decisions.
 func (c *Call) Permissions() catalog.Permissions {
+	c.noteCheck(ChecksHistory)
 	return permissions{c}
 }
 

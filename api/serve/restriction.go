@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
@@ -129,23 +128,12 @@ func (c *Call) Reading(ctx context.Context, table authz.Resource) (Reading, erro
 // one to commit.
 func (c *Call) restrictions(ctx context.Context, table authz.Resource) (set restriction.Set, asked map[string]uint64, err error) {
 	for _, k := range c.rights.loads {
-		if sameResource(k.table, table) {
+		if k.table.Is(table) {
 			return k.set, k.versions, nil
 		}
 	}
-	// The state may be old: the call's evidence covers that.
-	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(authz.ActionLoadTable, table), false)
-	if err != nil {
-		return nil, nil, err
-	}
-	return ruling.Restrictions, ruling.Versions, c.addEvidence(ruling.Evidence)
-}
-
-// MayReadAll reports whether the principal may load a table without restrictions. It is for sums over thousands of tables, so
-// it keeps no evidence: the call must have checked a right on the warehouse, whose evidence has the policies.
-func (c *Call) MayReadAll(ctx context.Context, table authz.Resource) (bool, error) {
-	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(authz.ActionLoadTable, table), false)
-	return err == nil && ruling.Allowed && len(ruling.Restrictions) == 0, err
+	ruling, err := c.consult(ctx, authz.ActionLoadTable, table, authz.AccessNone)
+	return ruling.Restrictions, ruling.Versions, err
 }
 
 // FileAccess returns the access to a table's files that the principal may be given: to
@@ -164,13 +152,8 @@ func (c *Call) FileAccess(ctx context.Context, table authz.Resource) (authz.Acce
 		authz.Action
 		authz.Access
 	}{{authz.ActionLoadTable, authz.AccessRead}, {authz.ActionCommitTable, authz.AccessWrite}} {
-		r := c.AuthzRequest(asked.Action, table)
-		r.Context.Access = asked.Access
-		ruling, err := c.authorizer.Authorize(ctx, r, false)
+		ruling, err := c.consult(ctx, asked.Action, table, asked.Access)
 		if err != nil {
-			return authz.AccessNone, err
-		}
-		if err := c.addEvidence(ruling.Evidence); err != nil {
 			return authz.AccessNone, err
 		}
 		// The client applies the restrictions that it is shown, and no others.
@@ -180,10 +163,6 @@ func (c *Call) FileAccess(ctx context.Context, table authz.Resource) (authz.Acce
 		granted = asked.Access
 	}
 	return granted, nil
-}
-
-func sameResource(a, b authz.Resource) bool {
-	return a.Kind == b.Kind && a.Warehouse == b.Warehouse && a.Name == b.Name && slices.Equal(a.Namespace, b.Namespace)
 }
 
 // supportsRestrictions reports whether the client claims to apply read restrictions.

@@ -25,6 +25,11 @@ type Route struct {
 	// either is missing.
 	Action   authz.Action
 	Resource func(*Call) authz.Resource
+	// Needs is checked on Resource instead of Action, which must be its first permission. Optional.
+	Needs authz.Operation
+	// Checks is the check that Handle must make before it changes anything or responds. New requires it if Action is GetConfig,
+	// which every user has, and for a change with ByBody.
+	Checks Check
 	// Change is true if the operation changes something: it accepts an Idempotency-Key
 	// and takes no consistency.
 	Change bool
@@ -48,13 +53,23 @@ type Route struct {
 	Body bool
 	// BodyCost estimates the memory for a body that is only decoded. Default: that for a commit.
 	BodyCost func(body []byte) int64
-	// ByBody is true if only the body names the resource. Handle must call
-	// Call.Authorize for each right.
+	// ByBody is true if only the body names the resource. Then only Handle checks permissions.
 	ByBody bool
 	// Timeout overrides Options.RequestTimeout if it is longer.
 	Timeout time.Duration
 	Handle  Handler
 }
+
+// Check is an authz.Operation for Call.Require, an authz.Action for Call.Authorize, or one of the constants. A read may
+// use Call.Preview or Call.Sees instead.
+type Check string
+
+const (
+	// ChecksHistory means that Call.Permissions decides about each object of the history.
+	ChecksHistory Check = "history"
+	// ChecksNothing is for a response that shows only the connection or the caller.
+	ChecksNothing Check = "nothing"
+)
 
 // Handler runs an operation and returns its answer.
 type Handler func(context.Context, *Call) (*Reply, error)

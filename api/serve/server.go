@@ -81,6 +81,9 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 		if r.Action.Class() == authz.ClassNone || r.Resource == nil {
 			return nil, fmt.Errorf("serve: route %s %s has no action or resource, so no right could be checked", r.Method, r.Path)
 		}
+		if reliesOnHandler := r.Action == authz.ActionGetConfig || (r.ByBody && r.Change); reliesOnHandler && r.Checks == "" {
+			return nil, fmt.Errorf("serve: route %s %s leaves its authorization to the handler, so it must declare Checks", r.Method, r.Path)
+		}
 		if r.Change && !slices.Contains(audit.Operations(), r.Operation) {
 			return nil, fmt.Errorf("serve: route %s %s makes a change, but its operation %q is not in audit.Operations", r.Method, r.Path, r.Operation)
 		}

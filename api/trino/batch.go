@@ -92,8 +92,8 @@ func (q *question) listing(n name, entries int) (func(*resource) (bool, error), 
 // visibleIn reports for each table and view of a namespace, by its name without case, whether the user may see it.
 func (q *question) visibleIn(in authz.Resource, size int) (map[string]bool, error) {
 	filters := map[authz.Kind]authz.Filter{}
-	for kind, load := range loadActions {
-		filter, err := q.user.Filter(q.ctx, load, in, kind)
+	for _, kind := range []authz.Kind{authz.KindTable, authz.KindView} {
+		filter, err := q.user.Filter(q.ctx, kind.LoadAction(), in, kind)
 		if err != nil {
 			return nil, err
 		}

@@ -26,17 +26,6 @@ func (o object) as(kind authz.Kind) authz.Resource {
 	return o.Resource
 }
 
-// parent returns the namespace or the warehouse that a resource is in.
-func parent(r authz.Resource) authz.Resource {
-	if r.Kind == authz.KindNamespace {
-		r.Namespace = r.Namespace[:len(r.Namespace)-1]
-	}
-	if r.Kind, r.Name = authz.KindNamespace, ""; len(r.Namespace) == 0 {
-		r.Kind, r.Namespace = authz.KindWarehouse, nil
-	}
-	return r
-}
-
 func (q *question) warehouse(n name) authz.Resource {
 	return authz.Resource{Kind: authz.KindWarehouse, Warehouse: q.mapping.Warehouses[n.Catalog]}
 }

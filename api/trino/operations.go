@@ -33,8 +33,8 @@ var rules = map[string]rule{
 	"CreateViewWithSelectFromColumns": (*question).readForView,
 
 	"CreateTable":           (*question).createTable,
-	"DropTable":             (*question).dropTable,
-	"RenameTable":           (*question).renameTable,
+	"DropTable":             drop(authz.KindTable),
+	"RenameTable":           rename(authz.KindTable),
 	"SetTableProperties":    (*question).setProperties,
 	"ExecuteTableProcedure": (*question).tableProcedure,
 	"InsertIntoTable":       (*question).change,
@@ -50,8 +50,8 @@ var rules = map[string]rule{
 	"SetViewComment":        (*question).change,
 
 	"CreateView": (*question).createView,
-	"DropView":   onRelation(authz.KindView, authz.ActionDropView),
-	"RenameView": (*question).renameView,
+	"DropView":   drop(authz.KindView),
+	"RenameView": rename(authz.KindView),
 
 	// These name no table, although they can read or change any.
 	"ExecuteProcedure":              (*question).actAsEngine,
@@ -114,19 +114,6 @@ func onNamespace(action authz.Action) rule {
 		o, err := q.namespace(n)
 		if err != nil {
 			return err
-		}
-		return q.need(action, o.Resource)
-	}
-}
-
-func onRelation(kind authz.Kind, action authz.Action) rule {
-	return func(q *question, n name) error {
-		o, err := q.existing(n)
-		if err != nil {
-			return err
-		}
-		if o.Kind != kind {
-			return deniedMissing
 		}
 		return q.need(action, o.Resource)
 	}

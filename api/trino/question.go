@@ -56,11 +56,21 @@ var onCluster = authz.Resource{Kind: authz.KindCluster}
 
 // need returns a denial unless the user has a right.
 func (q *question) need(action authz.Action, on authz.Resource) error {
-	_, err := q.decide(action, on, authz.AccessNone)
+	_, err := q.needAccess(action, on, authz.AccessNone)
 	return err
 }
 
-func (q *question) decide(action authz.Action, on authz.Resource, access authz.Access) (authz.Ruling, error) {
+// Require implements authz.Checker.
+func (q *question) Require(action authz.Action, on authz.Resource, _ bool) (authz.Ruling, error) {
+	return q.needAccess(action, on, authz.AccessNone)
+}
+
+// Decide implements authz.Checker.
+func (q *question) Decide(action authz.Action, on authz.Resource) (authz.Ruling, error) {
+	return q.user.Decide(q.ctx, action, on, authz.AccessNone)
+}
+
+func (q *question) needAccess(action authz.Action, on authz.Resource, access authz.Access) (authz.Ruling, error) {
 	// The labels must be those of the table that has the name in this state.
 	if _, err := on.ReadLabels(q.state); err != nil {
 		return authz.Ruling{}, ledger.Unreadable(err)

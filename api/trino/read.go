@@ -14,8 +14,6 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-var loadActions = map[authz.Kind]authz.Action{authz.KindTable: authz.ActionLoadTable, authz.KindView: authz.ActionLoadView}
-
 // isMetadataTable reports whether a name has the form of orders$partitions.
 func isMetadataTable(table string) bool { return strings.Contains(table, "$") }
 
@@ -28,7 +26,7 @@ func (q *question) describe(n name) error {
 	if err != nil {
 		return err
 	}
-	return q.need(loadActions[o.Kind], o.Resource)
+	return q.need(o.Kind.LoadAction(), o.Resource)
 }
 
 // read is the rule for reading rows. Restrictions must be possible to apply.
@@ -102,22 +100,22 @@ func (q *question) readMetadataTable(n name) error {
 	if o.isView() {
 		return deniedMissing
 	}
-	return q.readWhole(o.Resource)
+	return q.RequireUnrestricted(o.Resource)
 }
 
 // readRows returns the restrictions with which the user may read the rows of a table. Trino reads the files for the user, so
 // the user needs that access too.
 func (q *question) readRows(table authz.Resource) (restriction.Set, error) {
-	load, err := q.decide(authz.ActionLoadTable, table, authz.AccessNone)
+	load, err := q.needAccess(authz.ActionLoadTable, table, authz.AccessNone)
 	if err != nil {
 		return nil, err
 	}
-	files, err := q.decide(authz.ActionLoadTable, table, authz.AccessRead)
+	files, err := q.needAccess(authz.ActionLoadTable, table, authz.AccessRead)
 	return slices.Concat(load.Restrictions, files.Restrictions), err
 }
 
-// readWhole returns a denial unless the user may read all rows and columns of a table.
-func (q *question) readWhole(table authz.Resource) error {
+// RequireUnrestricted implements authz.Checker. The user must also be allowed to read the table, because Trino's key does the work.
+func (q *question) RequireUnrestricted(table authz.Resource) error {
 	set, err := q.readRows(table)
 	if err == nil && len(set) > 0 {
 		q.decision.Ruling.Restrictions, err = set, deniedRestricted

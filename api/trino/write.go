@@ -1,6 +1,7 @@
 package trino
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -18,11 +19,6 @@ func inOrder(checks ...func() error) error {
 	return nil
 }
 
-// needs returns the check of a right, for inOrder.
-func (q *question) needs(action authz.Action, on authz.Resource) func() error {
-	return func() error { return q.need(action, on) }
-}
-
 // change is the rule for changing a table or a view.
 func (q *question) change(n name) error {
 	o, err := q.existing(n)
@@ -32,40 +28,34 @@ func (q *question) change(n name) error {
 	case isMetadataTable(n.Table):
 		return deniedName
 	case o.isView():
-		return q.need(authz.ActionReplaceView, o.Resource)
+		return authz.OpUpdate.On(o.Resource).Check(q)
 	}
 	// A restricted user could change hidden rows, count them, or copy a masked column into another one.
-	return inOrder(func() error { return q.commit(o.Resource) }, func() error { return q.readWhole(o.Resource) })
+	return inOrder(func() error { return q.commit(o.Resource) }, func() error { return q.RequireUnrestricted(o.Resource) })
 }
 
 // commit returns a denial unless the user may commit to a table and write its files.
 func (q *question) commit(table authz.Resource) error {
-	if err := q.need(authz.ActionCommitTable, table); err != nil {
+	if err := authz.OpUpdate.On(table).Check(q); err != nil {
 		return err
 	}
-	_, err := q.decide(authz.ActionCommitTable, table, authz.AccessWrite)
+	_, err := q.needAccess(authz.ActionCommitTable, table, authz.AccessWrite)
 	return err
 }
 
-// claim returns a denial unless the user may give a free name to a table or a view, as in the REST protocol.
-func (q *question) claim(create authz.Action, o object) error {
-	if o.exists {
-		return deniedAmbiguous
-	}
-	return inOrder(
-		q.needs(create, parent(o.Resource)), func() error { return checkNew(o.Name) },
-		q.needs(authz.ActionLoadTable, o.as(authz.KindTable)), q.needs(authz.ActionLoadView, o.as(authz.KindView)),
-	)
+// claim returns a denial unless the user may give a free name to a table or a view.
+func (q *question) claim(change authz.Change) error {
+	return cmp.Or(change.Check(q), checkNew(change.To.Name))
 }
 
 // replace is the rule for creating a table or a view whose name is taken, because Trino asks no more for CREATE OR REPLACE.
-func (q *question) replace(create authz.Action, o object, n name) error {
+func (q *question) replace(kind authz.Kind, o object, n name) error {
 	if err := q.change(n); err != nil || o.Name == n.Table {
 		return err
 	}
 	// A Trino that matches names with case creates a second one.
-	o.Name, o.exists = n.Table, false
-	return q.claim(create, o)
+	o.Name = n.Table
+	return q.claim(authz.OpCreate.On(o.as(kind)))
 }
 
 func (q *question) createTable(n name) error {
@@ -73,9 +63,9 @@ func (q *question) createTable(n name) error {
 	switch {
 	case err != nil:
 	case o.exists:
-		err = q.replace(authz.ActionCreateTable, o, n)
+		err = q.replace(authz.KindTable, o, n)
 	default:
-		err = inOrder(func() error { return q.claim(authz.ActionCreateTable, o) }, func() error { return q.commit(o.Resource) })
+		err = inOrder(func() error { return q.claim(authz.OpCreate.On(o.as(authz.KindTable))) }, func() error { return q.commit(o.Resource) })
 	}
 	if err != nil {
 		return err
@@ -89,63 +79,26 @@ func (q *question) createView(n name) error {
 	case err != nil:
 		return err
 	case o.exists:
-		return q.replace(authz.ActionCreateView, o, n)
+		return q.replace(authz.KindView, o, n)
 	}
-	return q.claim(authz.ActionCreateView, o)
+	return q.claim(authz.OpCreate.On(o.as(authz.KindView)))
 }
 
-func (q *question) renameTable(n name) error {
-	if err := q.rename(n, authz.KindTable, authz.ActionRenameTable, authz.ActionCreateTable); err != nil {
-		return err
-	}
-	// Restrictions follow names, so another name could have none.
-	o, err := q.existing(n)
-	if err != nil {
-		return err
-	}
-	return q.readWhole(o.Resource)
-}
-
-func (q *question) renameView(n name) error {
-	return q.rename(n, authz.KindView, authz.ActionRenameView, authz.ActionCreateView)
-}
-
-func (q *question) rename(n name, kind authz.Kind, rename, create authz.Action) error {
-	if err := onRelation(kind, rename)(q, n); err != nil {
-		return err
-	}
-	to := q.action.Target.subject()
-	if to.Catalog != n.Catalog {
-		return deniedCatalog
-	}
-	o, err := q.relation(to)
-	if err != nil {
-		return err
-	}
-	from, err := q.existing(n)
-	if err != nil {
-		return err
-	}
-	return inOrder(func() error { return q.claim(create, o) }, func() error { return q.keepOwners(from.Resource, o.as(kind), rename, create) })
-}
-
-// keepOwners is serve.Call.AuthorizeMove for the user: grants must not make a writer the owner of a renamed object.
-func (q *question) keepOwners(from, to authz.Resource, rename, create authz.Action) error {
-	if slices.Equal(from.Namespace, to.Namespace) {
-		return nil
-	}
-	granted := false
-	for action, on := range map[authz.Action]authz.Resource{authz.ActionManageGrants: to, rename: from, create: parent(to)} {
-		ruling, err := q.user.Decide(q.ctx, action, on, authz.AccessNone)
-		if err != nil || action == authz.ActionManageGrants && !ruling.Allowed {
-			return err
+func rename(kind authz.Kind) rule {
+	return onRelation(kind, func(q *question, n name, from authz.Resource) error {
+		target := q.action.Target.subject()
+		if target.Catalog != n.Catalog {
+			return deniedCatalog
 		}
-		granted = granted || ruling.Granted
-	}
-	if !granted {
-		return nil
-	}
-	return q.need(authz.ActionManageGrants, from)
+		to, err := q.relation(target)
+		switch {
+		case err != nil:
+			return err
+		case to.exists:
+			return deniedAmbiguous
+		}
+		return q.claim(authz.OpRename.Move(from, to.as(kind)))
+	})
 }
 
 func (q *question) setProperties(n name) error {
@@ -208,45 +161,39 @@ func (q *question) createSchema(n name) error {
 		}
 		q.decision = serve.Decision{}
 	}
-	return inOrder(
-		q.needs(authz.ActionCreateNamespace, parent(o.Resource)), q.needs(authz.ActionLoadNamespace, o.Resource),
-		func() error { return checkNew(o.Namespace[len(o.Namespace)-1]) },
-	)
+	return cmp.Or(authz.OpCreate.On(o.Resource).Check(q), checkNew(o.Namespace[len(o.Namespace)-1]))
 }
-
-var dropActions = map[authz.Kind]authz.Action{authz.KindTable: authz.ActionDropTable, authz.KindView: authz.ActionDropView}
 
 // dropSchema also needs the right to drop all that is in the schema, because Trino asks no more for CASCADE.
 func (q *question) dropSchema(n name) error {
 	o, err := q.namespace(n)
 	if err == nil {
-		err = q.need(authz.ActionDropNamespace, o.Resource)
+		err = authz.OpDrop.On(o.Resource).Check(q)
 	}
 	if err != nil {
 		return err
 	}
 	return q.eachRelation(o.Resource, func(kind authz.Kind, name string) error {
 		return inOrder(q.ctx.Err, func() error {
-			return q.drop(authz.Resource{Kind: kind, Warehouse: o.Warehouse, Namespace: o.Namespace, Name: name})
+			return authz.OpDrop.On(authz.Resource{Kind: kind, Warehouse: o.Warehouse, Namespace: o.Namespace, Name: name}).Check(q)
 		})
 	})
 }
 
-func (q *question) dropTable(n name) error {
-	o, err := q.existing(n)
-	switch {
-	case err != nil:
-		return err
-	case o.isView():
-		return deniedMissing
-	}
-	return q.drop(o.Resource)
+func drop(kind authz.Kind) rule {
+	return onRelation(kind, func(q *question, _ name, r authz.Resource) error { return authz.OpDrop.On(r).Check(q) })
 }
 
-// drop returns a denial unless the user may drop a table or a view. Trino purges a table, also the rows that a filter hides.
-func (q *question) drop(r authz.Resource) error {
-	if err := q.need(dropActions[r.Kind], r); err != nil || r.Kind == authz.KindView {
-		return err
+// onRelation returns the rule for an existing table or view.
+func onRelation(kind authz.Kind, check func(*question, name, authz.Resource) error) rule {
+	return func(q *question, n name) error {
+		o, err := q.existing(n)
+		if err != nil {
+			return err
+		}
+		if o.Kind != kind {
+			return deniedMissing
+		}
+		return check(q, n, o.Resource)
 	}
-	return q.readWhole(r)
 }
