@@ -160,7 +160,7 @@ func TestFallBackToACopyOfTheBucket(t *testing.T) {
 	s.follow(s.blocks("## Copy the bucket every night", 1)...)
 	s.python(`append("orders", 3); append("orders", 4); append("young", 1)`)
 	if printed := s.paste(0, `floeberg table update sales.idle --property owner=me
-		floeberg table update sales.compacted --property history.expire.max-snapshot-age-ms=0
+		floeberg table update sales.compacted --property history.expire.max-snapshot-age-ms=0 --property history.expire.min-snapshots-to-keep=1
 		floeberg table maintain sales.compacted`); !strings.Contains(printed, "expired 5 snapshots") {
 		t.Fatalf("the snapshots of the copy have not expired:\n%s", printed)
 	}
