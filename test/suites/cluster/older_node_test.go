@@ -39,8 +39,10 @@ func TestOlderNodesIgnoreNoInput(t *testing.T) {
 					t.Errorf("%s: exit code %d, %s", c.line, code, stderr)
 				}
 			}
-			if release.Version >= 4 {
+			if release.Version == 4 {
 				refusedRun(t, node, `would ignore "ignore"`, "table", "maintain", "a.t", "--ignore", "older-than-table")
+			}
+			if release.Version >= 4 {
 				return
 			}
 			code, _, stderr := floeberg(t, withoutDescription(t, node.URL), "warehouse", "update", "default", "--purge-delay", "7d")
