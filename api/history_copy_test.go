@@ -16,7 +16,5 @@ func TestCopyPurgesNoTableThatItsOriginalHasBroughtBack(t *testing.T) {
 	l.do(204, "DELETE", tableAt("n.t")+"?purgeRequested=true", nil)
 	l.becomeRestored(time.Now().Add(time.Minute))
 	l.refused(422, "newer metadata file", "POST", ownPath+"/purge", management.PurgeNow{Path: levels("n.t")})
-	if l.pass(time.Hour); l.purges() != 0 || len(l.dropped("admin")) != 0 {
-		t.Errorf("%d purges, and dropped: %+v", l.purges(), l.dropped("admin"))
-	}
+	l.wantHeldThenCancelled()
 }

@@ -101,9 +101,7 @@ func TestOnlyAnotherCatalogsNewerFileStopsUndropAndPurge(t *testing.T) {
 				l.refused(422, "newer metadata file", "POST", ownPath+"/undrop", undropOf("n.t"))
 				l.refused(409, "newer metadata file", "POST", ownPath+"/undo", l.undoOf("n", moment))
 				l.refused(422, "newer metadata file", "POST", ownPath+"/purge", purge)
-				if l.pass(time.Hour); l.purges() != 0 || len(l.dropped("admin")) != 0 {
-					t.Errorf("%d purges, and dropped: %+v", l.purges(), l.dropped("admin"))
-				}
+				l.wantHeldThenCancelled()
 				return
 			}
 			l.do(204, "POST", ownPath+"/undrop", undropOf("n.t"))
@@ -114,5 +112,16 @@ func TestOnlyAnotherCatalogsNewerFileStopsUndropAndPurge(t *testing.T) {
 				t.Errorf("%d purges", l.purges())
 			}
 		})
+	}
+}
+
+func (l *lake) wantHeldThenCancelled() {
+	l.t.Helper()
+	l.pass(time.Hour)
+	if dropped := l.dropped("admin"); len(dropped) != 1 || dropped[0].Purge != "held" || !strings.Contains(dropped[0].Hold, "newer metadata file") {
+		l.t.Errorf("dropped: %+v", dropped)
+	}
+	if l.pass(7 * day); l.purges() != 0 || len(l.dropped("admin")) != 0 {
+		l.t.Errorf("%d purges, and dropped: %+v", l.purges(), l.dropped("admin"))
 	}
 }

@@ -1,11 +1,15 @@
 package api_test
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
@@ -88,7 +92,15 @@ func TestDelayedPurges(t *testing.T) {
 	want("with a delay", 1, 4)
 	l.do(204, "POST", ownPath+"/undrop", undropOf("n.back"))
 	l.do(204, "POST", ownPath+"/purge", management.PurgeNow{Path: levels("n.now")})
-	l.do(200, "POST", "/v1/default/namespaces/n/register", client.Object{"name": "again", "metadata-location": given.MetadataLocation})
+	for _, fix := range []string{"table undrop n.given_away", "--purge --now"} {
+		l.refused(409, fix, "POST", "/v1/default/namespaces/n/register", client.Object{"name": "again", "metadata-location": given.MetadataLocation})
+	}
+	other := given.Metadata.Location + "/metadata/other.metadata.json"
+	doc, err := l.Store.Get(t.Context(), given.MetadataLocation, 1<<20)
+	if err = errors.Join(err, l.Store.Put(t.Context(), other, bytes.ReplaceAll(doc, []byte(given.Metadata.UUID), []byte(uuid.NewString())))); err != nil {
+		t.Fatal(err)
+	}
+	l.do(200, "POST", "/v1/default/namespaces/n/register", client.Object{"name": "again", "metadata-location": other})
 	l.do(200, "POST", tableAt("n.again")+"/unregister", nil)
 	l.pass(59 * time.Minute)
 	want("before the time", 2, 2)

@@ -143,8 +143,8 @@ operations:
   POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/register:
     id: registerTableWithFolders
     tag: tables
-    summary: Register a table and add folders to it
-    description: Both happen in one transaction.
+    summary: Import a table of another catalog, and add folders to it
+    description: Both happen in one transaction. The catalog deletes none of the table's files until it is adopted.
     body: RegisterTable
     answer: { description: The table was registered. }
   DELETE /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders:
@@ -196,7 +196,7 @@ operations:
     summary: Drop a table and delete its files without the delay
     description: Without an id, this is the table with the name, which may be dropped. The answer is 400 if there are several.
     body: PurgeNow
-    answer: { description: A task deletes the files. }
+    answer: { description: "A task deletes the files, or the table is dropped and its purge is on hold." }
   GET /management/v1/warehouses/{warehouse}/undo:
     id: previewUndo
     tag: history

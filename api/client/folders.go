@@ -44,8 +44,8 @@ func (c *Client) PreviewRegister(ctx context.Context, name Name, metadataLocatio
 	}, into)
 }
 
-// RegisterWithFolders registers a table and adds folders to it, in one transaction.
-func (c *Client) RegisterWithFolders(ctx context.Context, name Name, metadataLocation string, folders []string) error {
+// ImportTable registers a table of another catalog and adds folders to it, in one transaction.
+func (c *Client) ImportTable(ctx context.Context, name Name, metadataLocation string, folders []string) error {
 	path, err := c.namespacePath(ctx, name)
 	if err != nil {
 		return err

@@ -35,6 +35,7 @@ type Dropped struct {
 	By        Author            `json:"by"`
 	Until     time.Time         `json:"until" doc:"It can come back until then."`
 	Purge     string            `json:"purge" schema:"enum: [none, waiting, held]" doc:"Whether its files are deleted then."`
+	Hold      string            `json:"hold,omitempty" doc:"Why its purge is held, and how to release it."`
 }
 
 // NewestDropped returns the last dropped object of a list that has a name, or nil.
@@ -68,8 +69,9 @@ type Undrop struct {
 // PurgeNow deletes the files of a table without a delay. Without an id, that is the table with the name or, if there is none,
 // the newest dropped one.
 type PurgeNow struct {
-	Path []string `json:"path" schema:"minItems: 2"`
-	ID   string   `json:"id,omitempty" doc:"The id or UUID of a dropped table."`
+	Path  []string `json:"path" schema:"minItems: 2"`
+	ID    string   `json:"id,omitempty" doc:"The id or UUID of a dropped table."`
+	Force bool     `json:"force,omitempty" doc:"Also if the table was imported, or another catalog has committed to it."`
 }
 
 func (a *api) droppedRoutes() []serve.Route {
@@ -132,8 +134,8 @@ func (a *api) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, err
 			DroppedAt: d.At, By: Author{d.Principal, d.PrincipalName}, Until: d.Until, Purge: "none",
 		}
 		maps.Copy(one.Labels, d.Names[0].Labels.GetObject())
-		if d.OnHold {
-			one.Purge = "held"
+		if d.Hold != "" {
+			one.Purge, one.Hold = "held", d.Hold
 		} else if d.Purge {
 			one.Purge = "waiting"
 		}
@@ -226,7 +228,7 @@ func (a *api) purgeNow(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 		return nil, serve.BadRequest("Nothing was purged: several tables have had the name %s; choose a dropped one with --id from floeberg table list --dropped, "+
 			"and first drop the one in the catalog if you mean that", path)
 	case exists:
-		return serve.NoContent(a.Catalog.PurgeTable(ctx, c.Change(), warehouse, path.Identifier()))
+		return serve.NoContent(a.Catalog.PurgeTable(ctx, c.Change(), warehouse, path.Identifier(), body.Force))
 	}
-	return serve.NoContent(a.History.PurgeDropped(ctx, c.Change(), warehouse, path, d))
+	return serve.NoContent(a.History.PurgeDropped(ctx, c.Change(), warehouse, path, d, body.Force))
 }

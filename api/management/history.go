@@ -55,7 +55,7 @@ type Histories interface {
 	// Undrop brings a dropped object back.
 	Undrop(ctx context.Context, change ledger.Change, warehouse string, req catalog.Undrop) (uint64, error)
 	// PurgeDropped has the files of a dropped table deleted now.
-	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped) (uint64, error)
+	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped, force bool) (uint64, error)
 	// Changes returns the changes at and below a name, the newest first.
 	Changes(ctx context.Context, read ledger.Read, warehouse string, q catalog.ListChanges) ([]*catalog.Change, bool, error)
 	// PlanUndo returns what an undo would do, and Undo does it.

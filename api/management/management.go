@@ -36,7 +36,7 @@ type Catalog interface {
 	// TableExists returns an error if the table does not exist.
 	TableExists(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (uint64, error)
 	// PurgeTable drops a table, and has its files deleted without a delay.
-	PurgeTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (uint64, error)
+	PurgeTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, force bool) (uint64, error)
 	// VerifyTable compares a table's metadata with its metadata file.
 	VerifyTable(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*metadata.Verification, error)
 	// RebuildTable restores a table's metadata from its metadata file, and returns how

@@ -26,7 +26,7 @@ type RegisterPreview struct {
 	OutsideFiles
 }
 
-// RegisterTable registers a table, and adds folders to it in the same transaction.
+// RegisterTable imports a table of another catalog, and adds folders to it in the same transaction.
 type RegisterTable struct {
 	Name             string   `json:"name"`
 	MetadataLocation string   `json:"metadata_location"`
@@ -64,7 +64,7 @@ func authorizedRegister(ctx context.Context, c *serve.Call, name, file string, o
 	}
 	_, err := serve.CheckRegister(ctx, c, tableNamed(c, name), overwrite)
 	return catalog.RegisterTable{
-		Identifier: catalog.Identifier{Namespace: c.Namespace, Name: name}, MetadataLocation: usertext.Location(file), Overwrite: overwrite,
+		Identifier: catalog.Identifier{Namespace: c.Namespace, Name: name}, MetadataLocation: usertext.Location(file), Overwrite: overwrite, Imported: true,
 	}, err
 }
 

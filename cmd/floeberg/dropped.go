@@ -142,15 +142,15 @@ func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 	return err
 }
 
-// undropHint returns a line on how to undo the drop that was just made, or "" if that is impossible for the caller.
-func (r *remote) undropHint(ctx context.Context, kind client.Kind, name client.Name, before []management.Dropped) string {
+// newlyDropped returns the dropped object of a name that an earlier list lacks, or an empty one.
+func (r *remote) newlyDropped(ctx context.Context, kind client.Kind, name client.Name, before []management.Dropped) management.Dropped {
 	after, _ := r.dropped(ctx, kind, name) // the drop was made in any case
 	for _, d := range after {
 		if slices.Equal(d.Path, name) && !slices.ContainsFunc(before, func(old management.Dropped) bool { return old.ID == d.ID }) {
-			return fmt.Sprintf("until %s it comes back with: floeberg %s undrop %s\n", timeText(d.Until), kind, shellWord(name.String()))
+			return d
 		}
 	}
-	return ""
+	return management.Dropped{}
 }
 
 // shellWord quotes a text for a shell, if it needs that.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/api/client"
@@ -38,7 +39,7 @@ func (r *remote) heldPurges(ctx context.Context) (rows [][]string, _ error) {
 		for _, d := range list {
 			when := timeText(d.Until)
 			switch {
-			case d.Purge != "held":
+			case d.Purge != "held", strings.HasSuffix(d.Hold, "--force"): // only that flag releases the hold of a table
 				continue
 			case w.ReadOnly:
 				when = "when the warehouse is writable, from " + when

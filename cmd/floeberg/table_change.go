@@ -72,11 +72,12 @@ func renameCommand(connect connect, kind client.Kind) *cobra.Command {
 // dropCommand returns the command that drops a namespace, a table or a view.
 func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Command {
 	cmd := &cobra.Command{Use: use, Short: short, Args: oneArg("a " + string(kind))}
-	var purge, now bool
+	var purge, now, force bool
 	var id string
 	if kind == client.KindTable {
 		cmd.Flags().BoolVar(&purge, "purge", false, "also delete its files, in the background (see task list), after the warehouse's --purge-delay")
 		cmd.Flags().BoolVar(&now, "now", false, "with --purge: without the delay; the table may be dropped already")
+		cmd.Flags().BoolVar(&force, "force", false, "with --now: also if the table was imported, or another catalog has committed to it")
 		cmd.Flags().StringVar(&id, "id", "", "with --now: purge the dropped table with this id, from list --dropped")
 	}
 	confirm := yesFlag(cmd)
@@ -85,6 +86,8 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 		switch {
 		case err != nil:
 			return err
+		case force && !now:
+			return &usageError{errors.New("--force needs --purge and --now")}
 		case now && !purge, cmd.Flags().Changed("id") && (!now || id == ""):
 			return &usageError{errors.New("--now needs --purge, and --id needs both and a value")}
 		}
@@ -92,25 +95,35 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 		if purge {
 			question += " and delete its files permanently (data files stay if gc.enabled is false)"
 		}
+		if force {
+			question += ", even if another catalog still uses them"
+		}
 		if err := confirm(question + "?"); err != nil {
 			return err
 		}
 		ctx := cmd.Context()
 		before, errBefore := r.dropped(ctx, kind, name)
 		if now {
-			err = r.purgeNow(ctx, name, id)
+			err = r.purgeNow(ctx, management.PurgeNow{Path: name, ID: id, Force: force})
 		} else {
 			err = r.Drop(ctx, kind, name, purge)
 		}
 		if err != nil {
 			return err
 		}
+		var kept management.Dropped
+		if errBefore == nil { // other catalogs have no such list
+			kept = r.newlyDropped(ctx, kind, name, before)
+		}
 		return r.print(struct {
 			Dropped client.Name `json:"dropped"`
-		}{name}, func(w io.Writer) error {
+			Hold    string      `json:"hold,omitempty"`
+		}{name, kept.Hold}, func(w io.Writer) error {
 			_, err := fmt.Fprintf(w, "dropped %s %s\n", kind, name)
-			if errBefore == nil { // other catalogs have no such list
-				fmt.Fprint(r.err, r.undropHint(ctx, kind, name, before))
+			if kept.Hold != "" {
+				fmt.Fprintln(r.err, "its purge is on hold: "+printable(kept.Hold))
+			} else if kept.ID != "" {
+				fmt.Fprintf(r.err, "until %s it comes back with: floeberg %s undrop %s\n", timeText(kept.Until), kind, shellWord(name.String()))
 			}
 			return err
 		})
@@ -118,10 +131,10 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 	return cmd
 }
 
-func (r *remote) purgeNow(ctx context.Context, name client.Name, id string) error {
+func (r *remote) purgeNow(ctx context.Context, req management.PurgeNow) error {
 	path, err := r.WarehousePath(ctx, "/purge")
 	if err != nil {
 		return err
 	}
-	return r.Post(ctx, path, management.PurgeNow{Path: name, ID: id}, nil)
+	return r.Post(ctx, path, req, nil)
 }

@@ -774,7 +774,9 @@ type Table struct {
 	FoldersComplete bool        `protobuf:"varint,7,opt,name=folders_complete,json=foldersComplete,proto3" json:"folders_complete,omitempty"`
 	Origin          TableOrigin `protobuf:"varint,8,opt,name=origin,proto3,enum=floeberg.state.v1.TableOrigin" json:"origin,omitempty"`
 	// The metadata files that were current when a register replaced them by an older one.
-	Overwritten   []string `protobuf:"bytes,9,rep,name=overwritten,proto3" json:"overwritten,omitempty"`
+	Overwritten []string `protobuf:"bytes,9,rep,name=overwritten,proto3" json:"overwritten,omitempty"`
+	// Whether an import has registered the table, or a client. Older versions leave it unset.
+	Imported      *bool `protobuf:"varint,10,opt,name=imported,proto3,oneof" json:"imported,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -870,6 +872,13 @@ func (x *Table) GetOverwritten() []string {
 		return x.Overwritten
 	}
 	return nil
+}
+
+func (x *Table) GetImported() bool {
+	if x != nil && x.Imported != nil {
+		return *x.Imported
+	}
+	return false
 }
 
 // Folder is a folder in which a table has files.
@@ -2743,7 +2752,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"created_ms\x18\x04 \x01(\x04R\tcreatedMs\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xcd\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfb\x02\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -2754,7 +2763,10 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\afolders\x18\x06 \x03(\v2\x19.floeberg.state.v1.FolderR\afolders\x12)\n" +
 	"\x10folders_complete\x18\a \x01(\bR\x0ffoldersComplete\x126\n" +
 	"\x06origin\x18\b \x01(\x0e2\x1e.floeberg.state.v1.TableOriginR\x06origin\x12 \n" +
-	"\voverwritten\x18\t \x03(\tR\voverwritten\"R\n" +
+	"\voverwritten\x18\t \x03(\tR\voverwritten\x12\x1f\n" +
+	"\bimported\x18\n" +
+	" \x01(\bH\x00R\bimported\x88\x01\x01B\v\n" +
+	"\t_imported\"R\n" +
 	"\x06Folder\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x16\n" +
 	"\x06common\x18\x02 \x01(\bR\x06common\x12\x14\n" +
@@ -3003,6 +3015,7 @@ func file_fsm_state_record_proto_init() {
 	if File_fsm_state_record_proto != nil {
 		return
 	}
+	file_fsm_state_record_proto_msgTypes[7].OneofWrappers = []any{}
 	file_fsm_state_record_proto_msgTypes[15].OneofWrappers = []any{
 		(*Answer_Failure)(nil),
 		(*Answer_Done)(nil),

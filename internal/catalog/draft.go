@@ -2,17 +2,15 @@ package catalog
 
 import (
 	"context"
-	"slices"
-	"strconv"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
 )
 
 // draft is a table's next generation before its metadata file is written. Its plan already
@@ -31,8 +29,7 @@ type draft struct {
 	// emptied is the new snapshot without files of an undo, or nil.
 	emptied *iceberg.Snapshot
 
-	dropped []string // old metadata files to delete; set by check
-	doc     [][]byte // set by write
+	doc [][]byte // set by write
 }
 
 // nextRecord returns the record of a table's next generation, for write to complete.
@@ -43,15 +40,11 @@ func nextRecord(e *tableEntry, t *iceberg.Table) *state.Table {
 }
 
 // check refuses a draft that must not be written.
-func (p *plan) check(d *draft) (err error) {
+func (p *plan) check(d *draft) error {
 	if err := checkFormatVersion(p.wh, d); err != nil {
 		return err
 	}
-	if err := p.checkMetadataFolder(d); err != nil {
-		return err
-	}
-	d.dropped, err = p.superseded(d)
-	return err
+	return p.checkMetadataFolder(d)
 }
 
 // write writes a draft's metadata file. It does not change the plan, so several drafts can be written at once.
@@ -65,9 +58,9 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 	if err != nil {
 		return err
 	}
-	mark, err := metadata.MarkOf(p.View, d.record.Id)
+	mark, err := lineage.MarkOf(p.View, d.record.Id)
 	if err != nil {
-		return err
+		return ledger.Unreadable(err)
 	}
 	location, doc, err := p.core.files.WriteTable(ctx, p.wh.Name, d.table, folder, d.before, mark)
 	if err == nil {
@@ -81,9 +74,7 @@ func (p *plan) add(d *draft) error {
 	p.OnAbandoned(func() { p.core.files.Discard(p.wh.Name, d.record.MetadataLocation) })
 	metadata.WriteParts(p.Plan, d.record.Id, d.table, d.changes)
 	p.requestTimeRepair(d.table)
-	if len(d.dropped) > 0 {
-		p.OnApplied(func(ledger.Result) { p.core.files.Discard(p.wh.Name, d.dropped...) })
-	}
+	p.discardSuperseded(d)
 	return p.putTable(d)
 }
 
@@ -111,20 +102,6 @@ func (p *plan) checkMetadataFolder(d *draft) error {
 		return folders.InField(metadata.PropPath, err)
 	}
 	return nil
-}
-
-// superseded returns the old metadata files to delete once they left the table's metadata log:
-// none unless a property asks for it, and only files in the table's own folders.
-func (p *plan) superseded(d *draft) ([]string, error) {
-	text, _ := d.table.Property(metadata.PropDeleteOld)
-	if on, _ := strconv.ParseBool(text); !on || len(d.changes.DroppedMetadata) == 0 {
-		return nil, nil
-	}
-	own, err := p.folders.Own(d.record)
-	return slices.DeleteFunc(slices.Clone(d.changes.DroppedMetadata), func(location string) bool {
-		canonical, err := storage.CanonicalFile(location)
-		return err != nil || !own.Contain(canonical)
-	}), err
 }
 
 // storeOne writes a draft's metadata file and plans it as the table's next generation. The returned

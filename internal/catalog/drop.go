@@ -5,14 +5,20 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // keepsHistory reports whether all members of the cluster keep history, and what was dropped.
 func (p *plan) keepsHistory() bool { return p.View.CommandVersion >= command.HistoryVersion }
 
-// drop plans the drop of a table or a view. It can come back, unless its files are deleted at once.
-func (p *plan) drop(o *object, purge bool, purgeDelayMs uint64) error {
+// drop plans the drop of a table or a view whose files stay.
+func (p *plan) drop(o *object) error {
+	return cmp.Or(p.dropName(o, false), p.keepForMaxAge(o))
+}
+
+// dropName takes a table or a view out of its namespace.
+func (p *plan) dropName(o *object, purge bool) error {
 	id := o.path.Identifier()
 	if err := p.release(o); err != nil {
 		return err
@@ -21,17 +27,7 @@ func (p *plan) drop(o *object, purge bool, purgeDelayMs uint64) error {
 	event := eventOf(string(o.kind)+".drop", p.wh, id, o.record)
 	event.Purge = purge
 	p.Event(event)
-	switch {
-	case purge && purgeDelayMs > 0:
-		own, err := p.purgedFolders(id, o.asTable().record)
-		if err != nil {
-			return err
-		}
-		return p.keepDropped(o, purgeDelayMs, own.Locations())
-	case purge:
-		return cmp.Or(p.erase(o, true), p.purge(p.principal, id, o.asTable().record, nil))
-	}
-	return p.keepForMaxAge(o)
+	return nil
 }
 
 // release frees the name and the folders of a table or a view. Its labels stay.
@@ -82,11 +78,11 @@ func (p *plan) keepForMaxAge(o *object) error {
 	if err != nil {
 		return err
 	}
-	return p.keepDropped(o, limits.MaxAgeMs, nil)
+	return p.keepDropped(o, limits.MaxAgeMs, nil, nil)
 }
 
 // keepDropped writes the record with which an object can come back.
-func (p *plan) keepDropped(o *object, forMs uint64, purgeFolders []string) (err error) {
+func (p *plan) keepDropped(o *object, forMs uint64, purgeFolders []string, hold *deletion.Hold) (err error) {
 	now := max(p.nowMs(), p.View.TimeMs)
 	rec := &state.Dropped{
 		Warehouse: p.wh.Name, Path: o.path, DroppedMs: now, UntilMs: now + forMs, Principal: p.principal, PrincipalName: p.principalName,
@@ -110,7 +106,7 @@ func (p *plan) keepDropped(o *object, forMs uint64, purgeFolders []string) (err 
 		p.Write(command.PutValue(state.WaitingPurgeKey(folder, rec.Id), nil))
 	}
 	key := state.DroppedKey(p.wh.Name, o.kind.space(), o.path, rec.Id)
-	p.Write(command.PutValue(state.DroppedDueKey(rec.UntilMs, key), nil))
+	p.Write(dueEntry(key, rec, hold))
 	return p.Put(key, rec)
 }
 

@@ -21,8 +21,9 @@ type Dropped struct {
 	Location                 string
 	At, Until                time.Time
 	Principal, PrincipalName string
-	// Purge is true if its files are deleted at Until. They stay while the purge is OnHold.
-	Purge, OnHold bool
+	// Purge is true if its files are deleted at Until. They stay if Hold has a reason.
+	Purge bool
+	Hold  string
 	// Several is set by FindDropped if it has found older ones too.
 	Several bool
 
@@ -43,7 +44,10 @@ func describeDropped(v *state.View, o *object) (*Dropped, error) {
 	if d.Purge, err = purgeWaits(v, rec); err != nil || !d.Purge {
 		return d, err
 	}
-	d.OnHold, err = purgeOnHold(v, o)
+	hold, untilMs, err := purgeHold(v, o)
+	if hold != nil {
+		d.Hold, d.Until = explainHold(rec, hold, untilMs), state.Time(untilMs)
+	}
 	return d, err
 }
 
@@ -156,22 +160,10 @@ func (h *History) changeDropped(
 	return res.Index, err
 }
 
-// PurgeDropped ends a dropped table of FindDropped, and has its files deleted now. It returns the log index of that.
-func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped) (uint64, error) {
+// PurgeDropped is PurgeTable for a dropped table of FindDropped. It refuses a purge that is on hold.
+func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped, force bool) (uint64, error) {
 	return h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) error {
-		if err := p.requireNoNewerVersion(ctx, o); err != nil {
-			return err
-		}
-		p.deleteDropped(o)
-		return cmp.Or(p.erase(o, true), p.purge(ch.Principal, path.Identifier(), o.asTable().record, o.dropped.PurgeFolders))
+		hold, err := p.purgeDropped(ctx, ch.Principal, o, force)
+		return cmp.Or(err, refuseHeld(o, hold))
 	})
-}
-
-// requireNoNewerVersion refuses the purge of a dropped table that has gone on elsewhere, with KindUnprocessable.
-func (p *plan) requireNoNewerVersion(ctx context.Context, o *object) error {
-	newer, err := p.core.files.NewerThanDropped(ctx, p.View, o.dropped)
-	if err != nil || newer == "" {
-		return err
-	}
-	return ledger.Refuse(ledger.KindUnprocessable, "Nothing was purged: table %s has a newer metadata file, so another table or catalog may need its files: %s", o.path, newer)
 }

@@ -6,11 +6,11 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -74,14 +74,11 @@ func (h *History) endDue(ctx context.Context) (failed error) {
 	failing, purgeIn := map[string]bool{}, map[string]string{}
 	for start := []byte{byte(state.SpaceDroppedDue)}; ; {
 		due, rest, err := h.endable(state.KeyRange{Start: start, End: now}, func(v *state.View, o *object) (bool, error) {
-			if keptUntil(v, o.dropped) > h.ledger.NowIn(v) {
-				return false, nil
-			}
 			if len(o.dropped.PurgeFolders) > 0 {
 				purgeIn[string(o.key)] = o.dropped.Warehouse
 			}
-			held, err := purgeOnHold(v, o)
-			return !held, err
+			_, over, err := h.isOver(v, o)
+			return over, err
 		})
 		failed = errors.Join(failed, err)
 		for _, key := range due {
@@ -124,29 +121,13 @@ func (h *History) endable(due state.KeyRange, test func(*state.View, *object) (b
 	return keys, rest, cmp.Or(failed, err)
 }
 
-// purgeOnHold reports whether a dropped table waits for a purge that must not begin. A restored cluster may be a copy, whose
-// original has brought the table back.
-func purgeOnHold(v *state.View, o *object) (bool, error) {
-	if waits, err := purgeWaits(v, o.dropped); err != nil || !waits {
-		return false, err
-	}
-	limits, _, err := HistoryLimits(v)
-	if err != nil {
-		return false, err
-	}
-	wh, _, _, err := v.Warehouse(o.dropped.Warehouse)
-	if err != nil {
-		return false, ledger.Unreadable(err)
-	}
-	if v.CommandVersion < command.SkipVersion { // A revert skips no revisions yet, so its record holds the purges.
-		if settings, _, err := v.MaintenanceSettings(); err != nil || settings.GetPaused() && settings.GetRevert() != nil {
-			return true, err
-		}
-	}
-	return wh.ReadOnly || o.revision <= v.History.Continued && limits.PurgesReleased < v.History.Continued, nil
+// isOver reports whether the record of a dropped object ends now. If there is a hold then, it cancels the purge.
+func (h *History) isOver(v *state.View, o *object) (*deletion.Hold, bool, error) {
+	hold, untilMs, err := purgeHold(v, o)
+	return hold, err == nil && untilMs <= h.ledger.NowIn(v) && (hold == nil || hold.Scope == deletion.TableScope), err
 }
 
-// endDropped ends a dropped object, and begins its purge if that is due.
+// endDropped ends a dropped object, unless its purge has yet to come.
 func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) error {
 	_, err := h.ledger.Transact(ctx, ch, func(ctx context.Context, lp *ledger.Plan) error {
 		o, err := findDropped(lp.View, key)
@@ -158,64 +139,47 @@ func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 		if err != nil {
 			return err
 		}
-		purged := false
 		if waits {
-			if lp.Nothing, err = purgeOnHold(lp.View, o); err != nil {
-				return err
-			}
-			if lp.Nothing = lp.Nothing || keptUntil(lp.View, o.dropped) > h.ledger.NowIn(lp.View); lp.Nothing {
-				return nil
-			}
-			if purged, err = h.beginPurge(ctx, lp, o); err != nil {
+			switch err := h.purgeIfDue(ctx, lp, o); ledger.KindOf(err) {
+			case ledger.KindNoSuchWarehouse, ledger.KindInvalid, ledger.KindForbiddenLocation, ledger.KindUnprocessable:
+				lp.OnApplied(func(ledger.Result) {
+					h.opts.Logger.Warn("the files of a dropped table are not purged", "warehouse", o.dropped.Warehouse, "table", o.path.String(), "reason", ledger.MessageOf(err))
+				})
+			default:
 				return err
 			}
 		}
 		p := h.newPlan(lp, &WarehouseInfo{}) // the warehouse may be gone
 		p.deleteDropped(o)
-		return p.erase(o, purged)
+		return p.erase(o, false)
 	})
 	return err
 }
 
-// newerVersionTimeout keeps a store that hangs from stopping the trimming of history.
-const newerVersionTimeout = 2 * time.Minute
-
-// beginPurge adds the purge of a dropped table, and reports whether it did. The files stay if its warehouse is gone, or if another table or
-// catalog may need them.
-func (h *History) beginPurge(ctx context.Context, lp *ledger.Plan, o *object) (bool, error) {
+// purgeIfDue begins a waiting purge, or records the hold on it. It returns a refusal if the files stay for good.
+func (h *History) purgeIfDue(ctx context.Context, lp *ledger.Plan, o *object) error {
 	rec := o.dropped
-	// A restore makes each plan fail that was made before it, and so puts this purge on hold.
-	if _, err := lp.RequireUnchanged(state.ClusterKey()); err != nil {
-		return false, err
+	switch hold, over, err := h.isOver(lp.View, o); {
+	case !over:
+		lp.Nothing = true
+		return err
+	case hold != nil:
+		return ledger.Refuse(ledger.KindUnprocessable, "%s", hold.Reason)
 	}
 	for _, folder := range rec.PurgeFolders {
 		lp.Require(command.KeyPresent(state.WaitingPurgeKey(folder, rec.Id)))
 	}
-	created, err := createdAt(lp.View, rec.Warehouse)
-	if err != nil {
-		return false, err
+	if created, err := createdAt(lp.View, rec.Warehouse); err != nil || o.revision < created {
+		return cmp.Or(err, ledger.NoSuchWarehouse(rec.Warehouse))
 	}
 	p, err := h.plan(lp, rec.Warehouse)
-	if err == nil && o.revision < created {
-		err = ledger.NoSuchWarehouse(rec.Warehouse)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		_, err = p.purgedFolders(o.path.Identifier(), o.asTable().record) // The store may not reach a location that is refused.
+	hold, err := p.purgeDropped(ctx, rec.Principal, o, false)
+	if hold != nil {
+		p.Require(command.KeyUnchanged(o.key, o.revision))
+		p.Write(dueEntry(o.key, rec, hold))
 	}
-	if err == nil {
-		ctx, cancel := context.WithTimeout(ctx, newerVersionTimeout)
-		defer cancel()
-		err = p.requireNoNewerVersion(ctx, o)
-	}
-	if err == nil {
-		err = p.purge(rec.Principal, o.path.Identifier(), o.asTable().record, rec.PurgeFolders)
-	}
-	switch ledger.KindOf(err) {
-	case ledger.KindNoSuchWarehouse, ledger.KindInvalid, ledger.KindForbiddenLocation, ledger.KindUnprocessable:
-		lp.OnApplied(func(ledger.Result) {
-			h.opts.Logger.Warn("the files of a dropped table are not purged", "warehouse", rec.Warehouse, "table", o.path.String(), "reason", ledger.MessageOf(err))
-		})
-		return false, nil
-	}
-	return err == nil, err
+	return err
 }

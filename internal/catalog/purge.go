@@ -1,14 +1,83 @@
 package catalog
 
 import (
+	"cmp"
+	"context"
 	"slices"
+	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
+
+// The search for another catalog's commit lists the store. If a drop's search takes too long, the leader repeats it. The leader's
+// limit keeps a store that hangs from stopping the trimming of history.
+const dropSearchTimeout, searchTimeout = 5 * time.Second, 2 * time.Minute
+
+// dropWithPurge plans the drop of a table whose files are deleted after a delay. A purge that can begin at once needs no record of the drop.
+func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, force bool) error {
+	if err := p.dropName(o, true); err != nil {
+		return err
+	}
+	own, err := p.purgedFolders(o.path.Identifier(), o.asTable().record)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, dropSearchTimeout)
+	defer cancel()
+	switch hold, err := p.checkPurge(ctx, o, delayMs == 0, force); {
+	case delayMs == 0 && hold == nil && err == nil:
+		return p.beginPurge(p.principal, o)
+	case !p.keepsHistory(): // No purge can wait yet.
+		return cmp.Or(err, refuseHeld(o, hold))
+	default:
+		return p.keepDropped(o, delayMs, own.Locations(), hold)
+	}
+}
+
+// checkPurge returns the hold on the purge of a table. Only a purge that is due asks the store. force overrules the holds of the table.
+func (p *plan) checkPurge(ctx context.Context, o *object, due, force bool) (*deletion.Hold, error) {
+	req, rec := deletion.Request{Warehouse: p.wh.Name}, o.asTable().record
+	// A restore and an adoption each make the plan fail.
+	for _, key := range [][]byte{state.ClusterKey(), state.MaintenanceKey(rec.Id)} {
+		if _, err := p.RequireUnchanged(key); err != nil {
+			return nil, err
+		}
+	}
+	if !force {
+		req.Table = rec
+	}
+	if due && !force {
+		req.ForeignCommit = p.core.foreignCommit(ctx, p.View, p.wh.Name, o)
+	}
+	return deletion.Check(p.View, req)
+}
+
+// foreignCommit returns the function of that name in a deletion.Request.
+func (c *core) foreignCommit(ctx context.Context, v *state.View, warehouse string, o *object) func() (string, error) {
+	load := func() (*iceberg.Table, error) { return c.cache.Table(v, o.record.GetId(), o.revision) }
+	return func() (string, error) {
+		return c.files.ForeignCommit(ctx, v, warehouse, o.asTable().record, o.dropped, load)
+	}
+}
+
+// purgeDropped begins the purge of a dropped table, or returns the hold on it.
+func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, force bool) (*deletion.Hold, error) {
+	if err := p.wh.CheckInside(o.path.Identifier(), o.record.GetLocation()); err != nil { // The store may not reach such a location.
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	if hold, err := p.checkPurge(ctx, o, true, force); hold != nil || err != nil {
+		return hold, err
+	}
+	return nil, p.beginPurge(principal, o)
+}
 
 // purgedFolders returns the folders in which the purge of a table deletes files, or a refusal.
 func (p *plan) purgedFolders(id Identifier, rec *state.Table) (folders.Folders, error) {
@@ -27,9 +96,10 @@ func (p *plan) purgedFolders(id Identifier, rec *state.Table) (folders.Folders, 
 	return p.folders.Own(rec)
 }
 
-// purge adds the task that deletes the files of a dropped table. After a delay, atDrop are the folders that the table
+// beginPurge ends a table, and adds the task that deletes its files. After a delay, the task gets only the folders that the table
 // had alone when it was dropped: a table that shared another one then may still need its files.
-func (p *plan) purge(principal string, id Identifier, rec *state.Table, atDrop []string) error {
+func (p *plan) beginPurge(principal string, o *object) error {
+	id, rec, atDrop := o.path.Identifier(), o.asTable().record, o.dropped.GetPurgeFolders()
 	own, err := p.purgedFolders(id, rec)
 	if err != nil {
 		return err
@@ -58,7 +128,10 @@ func (p *plan) purge(principal string, id Identifier, rec *state.Table, atDrop [
 	for _, f := range own {
 		p.Write(command.PutValue(state.PurgeKey(f.Location, task.Id), nil))
 	}
-	return nil
+	if o.dropped != nil {
+		p.deleteDropped(o)
+	}
+	return p.erase(o, true)
 }
 
 // ReleasePurge implements tasks.Kind.Release. It removes the records that keep tables from being registered in the folders of a purge, and those of the

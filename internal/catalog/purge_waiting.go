@@ -2,8 +2,11 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
+	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -44,4 +47,39 @@ func waitingPurgeOf(v *state.View, tableID []byte) (*state.Dropped, error) {
 		return nil, err
 	}
 	return o.dropped, nil
+}
+
+// requireNotPurged refuses to register a table that waits for its purge: a loader that finds its metadata files would bring the
+// dropped rows back. An import may replace an earlier import, whose rows belong to the source.
+func (p *plan) requireNotPurged(rec *state.Table) error {
+	var ids [][]byte
+	err := p.View.Scan(state.WaitingPurges(state.PurgesAt(rec.Location)), func(key []byte, _ state.Value) bool {
+		id, _ := state.PurgeTaskID(key) // a waiting purge has the table's id there
+		ids = append(ids, bytes.Clone(id))
+		return true
+	})
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	for _, id := range ids {
+		dropped, err := waitingPurgeOf(p.View, id)
+		if err != nil {
+			return err
+		}
+		old := dropped.GetTable()
+		if !strings.EqualFold(old.GetUuid(), rec.Uuid) && old.GetMetadataLocation() != rec.MetadataLocation {
+			continue
+		}
+		if wasImport, err := deletion.NeedsAdoption(p.View, old, false); err != nil || (wasImport && rec.GetImported()) {
+			return err
+		}
+		visible, err := p.may.MayTake(dropped)
+		args := "NAME"
+		if visible {
+			args = droppedArgs(dropped)
+		}
+		return cmp.Or[error](err, ledger.Refuse(ledger.KindAlreadyExists, "The table of this metadata file was dropped, and waits for its purge: "+
+			"bring it back with floeberg table undrop %s, or delete its files with floeberg table drop %[1]s --purge --now", args))
+	}
+	return nil
 }

@@ -119,12 +119,17 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 // DropTable removes a table from the catalog and returns the log index of that. Its files stay, or a task deletes
 // them after the warehouse's delay if purge is set.
 func (c *Catalog) DropTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, purge bool) (uint64, error) {
-	return c.dropTable(ctx, ch, warehouse, id, func(p *plan, o *object) error { return p.drop(o, purge, p.wh.PurgeDelayMs) })
+	return c.dropTable(ctx, ch, warehouse, id, func(p *plan, o *object) error {
+		if purge {
+			return p.dropWithPurge(ctx, o, p.wh.PurgeDelayMs, false)
+		}
+		return p.drop(o)
+	})
 }
 
-// PurgeTable is DropTable with a purge that has no delay.
-func (c *Catalog) PurgeTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier) (uint64, error) {
-	return c.dropTable(ctx, ch, warehouse, id, func(p *plan, o *object) error { return p.drop(o, true, 0) })
+// PurgeTable is DropTable with a purge that has no delay. force purges a table that another catalog may use.
+func (c *Catalog) PurgeTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, force bool) (uint64, error) {
+	return c.dropTable(ctx, ch, warehouse, id, func(p *plan, o *object) error { return p.dropWithPurge(ctx, o, 0, force) })
 }
 
 func (c *Catalog) dropTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, drop func(*plan, *object) error) (uint64, error) {

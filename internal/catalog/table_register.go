@@ -7,6 +7,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -126,8 +128,13 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		}
 	}
 	rec := &state.Table{Id: id, MetadataLocation: r.req.MetadataLocation, Uuid: r.table.UUID(), CreatedMs: p.nowMs(), Origin: state.TableOrigin_TABLE_ORIGIN_REGISTERED}
+	replacesImport, err := deletion.NeedsAdoption(p.View, oldRecord, false)
+	if err != nil {
+		return nil, err
+	}
+	rec.Imported = new(r.req.Imported || replacesImport)
 	if old != nil {
-		rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, metadata.Overwritten(old.record, rec)
+		rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, lineage.Overwritten(old.record, rec)
 		if err := p.removeTable(r.req.Identifier, old); err != nil {
 			return nil, err
 		}
@@ -137,6 +144,9 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		p.Event(eventOf("table.unregister", p.wh, r.req.Identifier, old.record))
 	}
 	if err := r.claimFolders(ctx, p, rec, oldRecord); err != nil {
+		return nil, err
+	}
+	if err := p.requireNotPurged(rec); err != nil {
 		return nil, err
 	}
 	named = append(named, iceberg.NamedLocation{Field: "metadata-location", Location: r.req.MetadataLocation})

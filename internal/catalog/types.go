@@ -115,6 +115,8 @@ type RegisterTable struct {
 	MetadataLocation string
 	// Overwrite replaces a table with the same name.
 	Overwrite bool
+	// Imported says that another catalog still has the table. None of its files is deleted until it is adopted.
+	Imported bool
 	// AddFolders are added to a new table, as by Catalog.AddFolders.
 	AddFolders []string
 }

@@ -41,7 +41,7 @@ func (c *Catalog) DropView(ctx context.Context, ch ledger.Change, warehouse stri
 		if err != nil {
 			return err
 		}
-		return p.drop(e.asObject(id), false, 0)
+		return p.drop(e.asObject(id))
 	})
 	return res.Index, WithoutConflict(id, err)
 }

@@ -32,9 +32,6 @@ func (t *Table) SortOrders() []*SortOrder { return slices.Clone(t.sortOrders) }
 // DefaultSortOrder is the order that new data is written in.
 func (t *Table) DefaultSortOrder() *SortOrder { return t.sortOrder(t.defaultSortOrderID) }
 
-// NumSnapshots is the number of snapshots.
-func (t *Table) NumSnapshots() int { return t.lists[Snapshots].len() }
-
 // Refs returns the branches and tags by name.
 func (t *Table) Refs() map[string]Ref {
 	refs := make(map[string]Ref, len(t.refs))

@@ -291,5 +291,8 @@ func (h *head) allRefs() []namedRef {
 	return h.refs
 }
 
+// NumSnapshots returns the number of snapshots.
+func (t *Table) NumSnapshots() int { return t.lists[Snapshots].len() }
+
 // NextSnapshotOrdinal returns the ordinal of the next snapshot that is added.
 func (t *Table) NextSnapshotOrdinal() uint64 { return t.lists[Snapshots].next }

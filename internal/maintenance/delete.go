@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
@@ -18,6 +19,8 @@ const callFiles = 500
 type deleter struct {
 	attempt *tasks.Attempt
 	store   Store
+	// allow asks package deletion before each batch.
+	allow   func(ctx context.Context, files []string) error
 	batch   int
 	deleted func(n int) // may be nil
 
@@ -53,6 +56,9 @@ func (d *deleter) flush(ctx context.Context) error {
 
 // deleteAll deletes files with several calls at once.
 func (d *deleter) deleteAll(ctx context.Context, locations []string) error {
+	if err := d.allow(ctx, locations); err != nil {
+		return err
+	}
 	chunks := slices.Collect(slices.Chunk(locations, callFiles))
 	return parallel.All(ctx, parallel.AtOnce(len(chunks)), chunks, func(ctx context.Context, chunk []string) error {
 		if err := d.store.DeleteMany(ctx, chunk); err != nil {
@@ -64,4 +70,13 @@ func (d *deleter) deleteAll(ctx context.Context, locations []string) error {
 		}
 		return nil
 	})
+}
+
+// requireNoHold returns the hold on a deletion as a refusal.
+func requireNoHold(v *state.View, req deletion.Request) error {
+	hold, err := deletion.Check(v, req)
+	if hold != nil {
+		return skip("%s", hold.Reason)
+	}
+	return err
 }

@@ -109,6 +109,7 @@ type site struct {
 	schedule *maintenance.Schedule
 	// oldestBackup is in milliseconds; 0 is none.
 	oldestBackup atomic.Uint64
+	backupsFail  atomic.Bool
 }
 
 func newSite(t *testing.T) *site {
@@ -165,7 +166,12 @@ func (s *site) start(n *node) *tasks.Runner {
 	n.workers = maintenance.NewWorkers(n.work, func() bool { return false })
 	maintain := maintenance.Maintain{
 		Catalog: s.cat, Ledger: s.schedule.Ledger, Workers: n.workers,
-		OldestBackup: func(context.Context) (time.Time, error) { return state.Time(s.oldestBackup.Load()), nil },
+		OldestBackup: func(context.Context) (time.Time, error) {
+			if s.backupsFail.Load() {
+				return time.Time{}, storage.ErrUnavailable
+			}
+			return state.Time(s.oldestBackup.Load()), nil
+		},
 		Stores: func(context.Context, string) (*maintenance.Access, error) {
 			return &maintenance.Access{Store: n, Root: s.root, Config: storage.Config{S3: storage.S3Config{AccessKeyID: "id", SecretAccessKey: "secret"}}}, nil
 		},

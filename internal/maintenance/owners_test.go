@@ -268,7 +268,14 @@ func TestOwnCommitsHideNoOtherCatalog(t *testing.T) {
 			commit()
 			l.overwrite("")
 		}, "--ignore other-catalog"},
-		"a failed commit is repeated": {func(l *lake) { fork(l)(); l.overwrite(compaction); l.overwrite("") }, "expire done"},
+		"a client follows here": {func(l *lake) { fork(l)(); l.overwrite("") }, "--ignore other-catalog"},
+		"a failed commit is repeated": {func(l *lake) {
+			now, _ := l.load()
+			fork(l)()
+			l.check(os.Rename(path(l.location+"/metadata/00003-other.metadata.json"), path(strings.Replace(now.MetadataLocation, "/00002-", "/00003-", 1))))
+			l.overwrite(compaction)
+			l.overwrite("")
+		}, "expire done"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -48,6 +49,18 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 	if work.GetLocation() == "" {
 		return errors.New("the purge names no location")
 	}
+	// A backup can have a purge that has begun, and a warehouse can become read only during one.
+	allow := func(_ context.Context, files []string) error {
+		v, err := attempt.View()
+		if err != nil {
+			return err
+		}
+		defer v.Close()
+		return requireNoHold(v, deletion.Request{Warehouse: attempt.Task.Warehouse, Files: files, Directories: work.AllFolders()})
+	}
+	if err := allow(ctx, nil); err != nil {
+		return err
+	}
 	attempt.Logger.Info("deleting the files of a dropped table", "location", work.Location, "metadata_location", work.MetadataLocation)
 	store, err := p.Stores(ctx, attempt.Task.Warehouse)
 	if err != nil {
@@ -67,7 +80,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 	}
 	// Like the reference implementation, keep data files that other tables may share.
 	walker := reach.Walker{Store: store, Folders: work.AllFolders(), SkipData: !t.OwnsFiles()}
-	files := &deleter{attempt: attempt, store: store, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
+	files := &deleter{attempt: attempt, store: store, allow: allow, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
 	var kept uint64
 	var firstDamage *reach.Damage
 	damaged := 0

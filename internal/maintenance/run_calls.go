@@ -6,9 +6,8 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -102,6 +101,9 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 			Metadata: t.Document(), MetadataLocation: m.Record.MetadataLocation, NowMs: int64(m.tx.NowMs()), MetadataVersion: int(m.schedule.MetadataVersion),
 			Gaps: m.tx.View.Calendar.Gaps, CreatedMs: int64(m.Record.CreatedMs), RanMs: int64(m.schedule.RanMs), Borrows: len(m.schedule.Lenders) > 0,
 		}
+		if out.Own, err = lineage.OwnOf(m.tx.View, m.Record); err != nil {
+			return err
+		}
 		added, err := m.tx.Folders.Added(m.Record)
 		if err != nil {
 			return err
@@ -142,33 +144,29 @@ func (r *run) delete(ctx context.Context, files []string) error {
 	if err := r.announce(ctx); err != nil {
 		return err
 	}
-	err := r.attempt.Guard(ctx, func(ctx context.Context) error {
+	allow := func(ctx context.Context, files []string) error {
 		return r.read(ctx, func(m *maintained) error { return r.checkDeletion(m, files) })
-	})
-	if err != nil {
-		return err
 	}
-	err = (&deleter{attempt: r.attempt, store: r.access.Store, waiting: [][]string{files}, deleted: r.Deleted}).flush(ctx)
+	err := (&deleter{attempt: r.attempt, store: r.access.Store, allow: allow, waiting: [][]string{files}, deleted: r.Deleted}).flush(ctx)
 	if errors.Is(err, storage.ErrDenied) {
 		return skip("%v", err)
 	}
 	return err
 }
 
-// checkDeletion refuses files that are not the table's alone, whatever a worker has concluded.
+// checkDeletion refuses files that must stay, whatever a worker has concluded.
 func (r *run) checkDeletion(m *maintained, files []string) error {
-	if _, err := r.admit(m, true); err != nil {
-		return err
-	}
-	folders, err := m.soleFolders()
+	t, err := r.admit(m, true)
 	if err != nil {
 		return err
 	}
-	current, _ := storage.CanonicalObject(m.Record.MetadataLocation)
-	for _, location := range files {
-		if canonical, err := storage.CanonicalObject(location); err != nil || canonical != location || !reach.Inside(folders, location) || location == current {
-			return skip("%q is not a file that maintenance may delete", usertext.Excerpt(location))
-		}
+	req := m.deletion(t)
+	req.Files = files
+	if req.Directories, err = m.soleFolders(); err != nil {
+		return err
+	}
+	if err := requireNoHold(m.tx.View, req); err != nil {
+		return err
 	}
 	return r.requireNoBorrower(m)
 }

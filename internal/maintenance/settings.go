@@ -8,6 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -37,21 +38,11 @@ func readSettings(v *state.View) (*clusterSettings, error) {
 	if s.fixedDelay = rec.DeleteDelayMs != nil; s.fixedDelay {
 		s.delayMs = *rec.DeleteDelayMs
 	}
-	switch drill, err := v.IsDrill(); {
-	case err != nil:
-		return nil, ledger.Unreadable(err)
-	case drill:
-		s.paused = "maintenance does not run in a restore drill"
-	case rec.Paused && rec.Revert != nil:
-		s.paused = "maintenance is paused since the cluster was reverted, because it would delete the files of the abandoned commits; " +
-			"if nobody needs them, run floeberg cluster activate"
-	case v.HoldsMaintenance(rec):
-		s.paused = "maintenance is paused since a restore or a recovery, because it would delete the files of later commits and those of the original cluster; " +
-			"if nobody needs them, run floeberg cluster activate"
-	case rec.Paused:
-		s.paused = "maintenance is paused; run floeberg maintenance resume"
+	hold, err := deletion.ClusterHold(v, true)
+	if hold != nil {
+		s.paused = hold.Reason
 	}
-	return s, nil
+	return s, err
 }
 
 // Problems returns a warning if maintenance is paused although tables need it, by this node's state.

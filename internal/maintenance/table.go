@@ -1,12 +1,12 @@
 package maintenance
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -83,19 +83,27 @@ func partsOf(tx *catalog.Tx, namespace catalog.Namespace, t *iceberg.Table) ([]w
 	return parts, nil
 }
 
-const notAdopted = "the table was registered or imported, so another catalog may still use its files; if none does, run floeberg table maintain --adopt"
+const notAdopted = deletion.NotAdopted + "; if none does, run floeberg table maintain --adopt"
 
-// exemption returns why no part may change a table, or "".
+// deletion returns the request for a deletion by maintenance. The worker looks for commits of other catalogs.
+func (m *maintained) deletion(t *iceberg.Table) deletion.Request {
+	return deletion.Request{Warehouse: m.tx.Warehouse.Name, Table: m.Record, Maintenance: true, Registered: wasRegistered(m.Record, t)}
+}
+
+// exemption returns why no part may change a table, or "". A pause is no exemption, because the table stays in the schedule.
 func (m *maintained) exemption(t *iceberg.Table) string {
-	switch {
-	case m.tx.Warehouse.ReadOnly:
-		return fmt.Sprintf("warehouse %s is read only", m.tx.Warehouse.Name)
+	switch hold, err := deletion.Check(m.tx.View, m.deletion(t)); {
+	case err != nil:
+		return ledger.MessageOf(err)
 	case t.UsesEncryption():
 		return "the table is encrypted"
-	case !m.schedule.Adopted && wasRegistered(m.Record, t):
+	case hold == nil || hold.Scope == deletion.ClusterScope:
+		return ""
+	case hold.Reason == deletion.NotAdopted:
 		return notAdopted
+	default:
+		return hold.Reason
 	}
-	return ""
 }
 
 // wasRegistered reports whether a table has come from elsewhere. Of an older program's table, only snapshots from before

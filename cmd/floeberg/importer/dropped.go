@@ -14,7 +14,7 @@ import (
 func (i *Item) mayHaveLeft() bool { return i.wasFenced() && i.here == "" }
 
 // checkNotDropped returns an error for a fenced table that was dropped here, under any name. The metastore's version may lack
-// its commits. A register would also call its purge off, and after an unfence the purge would delete the metastore's files.
+// its commits.
 func (i *Import) checkNotDropped(ctx context.Context, it *Item, raw json.RawMessage) error {
 	if !it.mayHaveLeft() || raw == nil {
 		return nil

@@ -68,8 +68,10 @@ func (i *Import) create(ctx context.Context, it *Item, e *entry) error {
 		return i.createView(ctx, it, e.metadata)
 	}
 	it.Status = Registered
-	if folders := i.foldersToAdd(it); len(folders) > 0 {
-		return i.Target.RegisterWithFolders(ctx, it.Name, e.file, folders)
+	if folders := i.foldersToAdd(it); it.Kind == client.KindTable {
+		if err := i.Target.ImportTable(ctx, it.Name, e.file, folders); !isUnknownRoute(err) || len(folders) > 0 {
+			return err
+		}
 	}
 	return i.Target.Register(ctx, it.Kind, it.Name, e.file, false)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -65,15 +66,16 @@ type Options struct {
 
 // Files writes, reads and deletes the metadata files of tables and views. It is safe for concurrent use.
 type Files struct {
-	opts    Options
-	janitor *janitor
+	opts       Options
+	janitor    *janitor
+	superseded backlogs
 	// large serializes the reading of large metadata files, to bound memory.
 	large *ledger.Queues
 }
 
 // NewFiles starts the deletion of discarded files. Close it.
 func NewFiles(opts Options) *Files {
-	f := &Files{opts: opts, large: ledger.NewQueues(maxLargeDocuments)}
+	f := &Files{opts: opts, superseded: backlogs{tables: map[string]*backlog{}}, large: ledger.NewQueues(maxLargeDocuments)}
 	f.janitor = &janitor{deleteFile: f.deleteNow, logger: opts.Logger, kept: opts.OrphanKept}
 	f.janitor.start()
 	return f
@@ -82,7 +84,7 @@ func NewFiles(opts Options) *Files {
 // Close waits briefly for files that are being deleted.
 func (f *Files) Close() { f.janitor.close() }
 
-// Discard deletes files in the background that no table points to or ever will. A failure costs only space.
+// Discard deletes files in the background that were never committed. A failure costs only space.
 func (f *Files) Discard(warehouse string, locations ...string) {
 	f.janitor.delete(warehouse, locations...)
 }
@@ -100,12 +102,12 @@ func (f *Files) deleteNow(ctx context.Context, warehouse, location string) error
 
 // WriteTable writes the metadata file of a table's generation and returns its location
 // and its document. The file is numbered after the version before it; -1 is none.
-func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder string, before int, mark Mark) (location string, doc [][]byte, err error) {
+func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder string, before int, mark lineage.Mark) (location string, doc [][]byte, err error) {
 	doc = t.Pieces(false)
 	if n := Size(doc); int64(n) > f.opts.MaxBytes {
 		return "", nil, ledger.Refuse(ledger.KindTooLarge, "The table's metadata is too large: %d bytes, at most %d are possible; expire snapshots", n, f.opts.MaxBytes)
 	}
-	location, err = f.write(ctx, warehouse, t, folder, doc, codecNone, before, mark.apply(f.opts.NewUUID()))
+	location, err = f.write(ctx, warehouse, t, folder, doc, codecNone, before, mark.Apply(f.opts.NewUUID()))
 	return location, doc, err
 }
 

@@ -1,13 +1,13 @@
 package metadata
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -39,98 +39,109 @@ func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse stri
 	if missing != nil {
 		return ledger.Refuse(ledger.KindUnprocessable, "Files of the table are gone, and probably its data too: %s", strings.Join(missing, ", "))
 	}
-	newer, err := f.newerVersion(ctx, v, warehouse, rec, nil)
+	own, listed, err := f.listNewer(ctx, v, warehouse, rec)
+	if err != nil {
+		return err
+	}
+	newer, err := f.firstForeign(ctx, warehouse, lineage.New(own, t, rec.MetadataLocation, listed))
 	if err == nil && newer != "" {
 		err = ledger.Refuse(ledger.KindUnprocessable, "The table has a newer metadata file, so it may have been registered in this or another catalog: %s", newer)
 	}
 	return err
 }
 
-// comparedFiles bounds the metadata files that are read to find a newer version of a table.
+// comparedFiles bounds the metadata files that are read to find another version of a table.
 const comparedFiles = 16
 
-// NewerThanDropped returns a metadata file that stops the purge of a dropped table, or "". If the drop has come with a backup,
-// the files of that backup's cluster count too: it may have brought the table back, and may still run.
-func (f *Files) NewerThanDropped(ctx context.Context, v *state.View, dropped *state.Dropped) (string, error) {
-	return f.newerVersion(ctx, v, dropped.Warehouse, dropped.GetTable(), dropped)
+// ForeignCommit returns the metadata file of another catalog's commit to a table, or "". It calls load only if this catalog has not written all
+// files. dropped is nil for a table in the catalog.
+func (f *Files) ForeignCommit(ctx context.Context, v *state.View, warehouse string, rec *state.Table, dropped *state.Dropped, load func() (*iceberg.Table, error)) (string, error) {
+	own, listed, err := f.list(ctx, v, warehouse, rec)
+	// If the drop has come with a backup, that backup's cluster may have brought the table back, and may still run.
+	if dropped != nil && state.Time(dropped.DroppedMs).Before(own.Inherited) {
+		own.Inherited = time.Time{}
+	}
+	if err != nil || !slices.ContainsFunc(listed, func(o storage.Object) bool { return !own.Wrote(o) }) {
+		return "", err
+	}
+	t, err := load()
+	if err != nil {
+		return "", err
+	}
+	return f.firstForeign(ctx, warehouse, lineage.New(own, t, rec.MetadataLocation, listed))
 }
 
-// newerVersion returns a metadata file of a table with a higher number than the current one beside it, or "". Files that this
-// catalog has left behind don't count.
-func (f *Files) newerVersion(ctx context.Context, v *state.View, warehouse string, rec *state.Table, purged *state.Dropped) (string, error) {
-	listed, err := f.listNewer(ctx, warehouse, rec.MetadataLocation)
-	if err != nil {
-		return "", err
+func (f *Files) firstForeign(ctx context.Context, warehouse string, history *lineage.History) (string, error) {
+	// Higher versions come first, so that other files can't push them beyond the limit.
+	var higher, others []storage.Object
+	for _, o := range history.Suspects(nil) {
+		if history.IsForeign(o, nil) {
+			higher = append(higher, o)
+		} else {
+			others = append(others, o)
+		}
 	}
-	own, err := ownFilesOf(v, rec)
-	if err != nil {
-		return "", err
-	}
-	if purged != nil && state.Time(purged.DroppedMs).Before(own.inherited) {
-		own.inherited = time.Time{}
-	}
-	return f.firstOfTable(ctx, warehouse, rec.Uuid, own.others(listed))
+	return f.firstMatch(ctx, warehouse, append(higher, others...), history.IsForeign)
 }
 
 // LaterCommit returns the last metadata file that this cluster has written for a table after the one in a record, or "".
 // The clusters from which it was recovered or restored count too. It needs no trace of the table in the state.
 func (f *Files) LaterCommit(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (string, error) {
-	listed, err := f.listNewer(ctx, warehouse, rec.MetadataLocation)
+	own, listed, err := f.listNewer(ctx, v, warehouse, rec)
 	if err != nil {
 		return "", err
 	}
-	marks, err := clusterMarks(v)
-	if err != nil {
-		return "", err
-	}
-	var own []string
-	for _, file := range slices.Backward(listed) {
-		if slices.Contains(marks, markIn(file.Location).cluster) {
-			own = append(own, file.Location)
-		}
-	}
-	return f.firstOfTable(ctx, warehouse, rec.Uuid, own)
+	listed = slices.DeleteFunc(listed, func(o storage.Object) bool { return !own.IsMarked(o.Location) })
+	return f.firstMatch(ctx, warehouse, listed, func(_ storage.Object, t *iceberg.Table) bool { return t == nil || t.UUID() == rec.Uuid })
 }
 
-// listNewer returns the files beside a metadata file that have higher numbers, the lowest first.
-func (f *Files) listNewer(ctx context.Context, warehouse, metadataFile string) (listed []storage.Object, _ error) {
-	version := iceberg.MetadataVersion(metadataFile)
-	if version < 0 {
-		return nil, nil
+// IsAsRegistered reports whether a table has certainly had no commit in this catalog. Older programs have not marked their files,
+// so the file must also be older than the table's record.
+func IsAsRegistered(v *state.View, rec *state.Table, file *iceberg.Table) (bool, error) {
+	own, err := lineage.OwnOf(v, rec)
+	if err != nil {
+		return false, ledger.Unreadable(err)
+	}
+	return !own.IsMarked(rec.MetadataLocation) && rec.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED && file.LastUpdatedMs() <= int64(rec.CreatedMs), nil
+}
+
+// list returns the metadata files beside a table's current one, the highest version first.
+func (f *Files) list(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (lineage.Own, []storage.Object, error) {
+	own, err := lineage.OwnOf(v, rec)
+	if err != nil {
+		return own, nil, ledger.Unreadable(err)
 	}
 	store, err := f.Store(ctx, warehouse)
 	if err != nil {
-		return nil, err
+		return own, nil, err
 	}
-	for file, err := range store.List(ctx, metadataFile[:strings.LastIndexByte(metadataFile, '/')]) {
-		if err != nil {
-			return nil, StoreFailed(err, "The table's metadata files can't be listed")
-		}
-		if iceberg.MetadataVersion(file.Location) > version {
-			listed = append(listed, file)
-		}
+	listed, err := lineage.List(ctx, store, rec.MetadataLocation)
+	if err != nil {
+		return own, nil, StoreFailed(err, "The table's metadata files can't be listed")
 	}
-	slices.SortFunc(listed, func(a, b storage.Object) int {
-		return iceberg.MetadataVersion(a.Location) - iceberg.MetadataVersion(b.Location)
-	})
-	return listed, nil
+	return own, listed, nil
 }
 
-// firstOfTable returns the first of some metadata files that belongs to a table, or "". Other tables may have used the folder too.
+// listNewer is list for the files with higher versions than the current one.
+func (f *Files) listNewer(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (lineage.Own, []storage.Object, error) {
+	own, listed, err := f.list(ctx, v, warehouse, rec)
+	current := iceberg.MetadataVersion(rec.MetadataLocation)
+	return own, slices.DeleteFunc(listed, func(o storage.Object) bool { return current < 0 || iceberg.MetadataVersion(o.Location) <= current }), err
+}
+
+// firstMatch returns the first of some metadata files that matches, or "". The content of a large or damaged file is nil.
 // Of a long list, it reads only the first files and the last one.
-func (f *Files) firstOfTable(ctx context.Context, warehouse, uuid string, files []string) (string, error) {
+func (f *Files) firstMatch(ctx context.Context, warehouse string, files []storage.Object, matches func(storage.Object, *iceberg.Table) bool) (string, error) {
 	if len(files) > comparedFiles {
 		files = append(files[:comparedFiles-1], files[len(files)-1])
 	}
-	for _, location := range files {
-		switch doc, err := f.read(ctx, warehouse, location, smallDocument); ledger.KindOf(err) {
-		case "":
-			if bytes.Contains(doc, []byte(uuid)) {
-				return location, nil
+	for _, o := range files {
+		switch t, err := f.readSmall(ctx, warehouse, o.Location); ledger.KindOf(err) {
+		case ledger.KindNotFound:
+		case "", ledger.KindTooLarge, ledger.KindInvalid:
+			if matches(o, t) {
+				return o.Location, nil
 			}
-		case ledger.KindTooLarge:
-			return location, nil
-		case ledger.KindNotFound, ledger.KindInvalid:
 		default:
 			return "", err
 		}

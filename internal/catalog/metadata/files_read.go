@@ -159,20 +159,27 @@ func (f *Files) ReadView(ctx context.Context, warehouse string, location string)
 // ReadEarlier reads an older metadata file of a table. It returns nil if the file is gone, large,
 // out of reach, damaged or of another table, and an error if another attempt may read it.
 func (f *Files) ReadEarlier(ctx context.Context, warehouse string, location, uuid string) (*iceberg.Table, error) {
-	doc, err := f.read(ctx, warehouse, location, smallDocument)
-	if ledger.KindOf(err) == ledger.KindUnavailable && !errors.Is(err, storage.ErrDenied) {
+	old, err := f.readSmall(ctx, warehouse, location)
+	if kind := ledger.KindOf(err); kind == ledger.KindBusy || (kind == ledger.KindUnavailable && !errors.Is(err, storage.ErrDenied)) {
 		return nil, err
 	}
-	cost := iceberg.FileCost(doc)
-	if cost > budget.Of(ctx).Limit() {
+	if old == nil || old.WithUUID(uuid).UUID() != uuid {
 		return nil, nil
+	}
+	return old.WithUUID(uuid), nil
+}
+
+// readSmall reads a metadata file that needs no turn. It returns nil if the file does not fit into memory or can't be parsed.
+func (f *Files) readSmall(ctx context.Context, warehouse, location string) (*iceberg.Table, error) {
+	doc, err := f.read(ctx, warehouse, location, smallDocument)
+	cost := iceberg.FileCost(doc)
+	if err != nil || cost > budget.Of(ctx).Limit() {
+		return nil, err
 	}
 	if err := reserveStored(ctx, cost); err != nil {
 		return nil, err
 	}
 	defer budget.Of(ctx).Shrink(cost)
-	if old, err := iceberg.ParseTable(doc); err == nil && old.WithUUID(uuid).UUID() == uuid {
-		return old.WithUUID(uuid), nil
-	}
-	return nil, nil
+	t, _ := iceberg.ParseTable(doc)
+	return t, nil
 }

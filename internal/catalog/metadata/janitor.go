@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -30,18 +31,16 @@ type janitor struct {
 	logger     *slog.Logger
 	kept       func(location string) // may be nil
 
-	orphans chan orphan
-	waiting atomic.Int64 // files queued or being deleted
+	jobs    chan func(context.Context)
+	waiting atomic.Int64 // jobs that are queued or running
 	closing chan struct{}
 	done    sync.WaitGroup
 	ctx     context.Context // of the deletions
 	cancel  context.CancelFunc
 }
 
-type orphan struct{ warehouse, location string }
-
 func (j *janitor) start() {
-	j.orphans = make(chan orphan, maxOrphans)
+	j.jobs = make(chan func(context.Context), maxOrphans)
 	j.closing = make(chan struct{})
 	j.ctx, j.cancel = context.WithCancel(context.Background())
 	for range deletionsAtOnce {
@@ -53,44 +52,53 @@ func (j *janitor) start() {
 func (j *janitor) run(context.Context) {
 	for {
 		select {
-		case o := <-j.orphans:
-			j.deleteOne(o)
+		case job := <-j.jobs:
+			j.runOne(job)
 			continue
 		case <-j.closing:
 		}
 		select {
-		case o := <-j.orphans:
-			j.deleteOne(o)
+		case job := <-j.jobs:
+			j.runOne(job)
 		default:
 			return
 		}
 	}
 }
 
-func (j *janitor) deleteOne(o orphan) {
+func (j *janitor) runOne(job func(context.Context)) {
 	defer j.waiting.Add(-1)
 	ctx, cancel := context.WithTimeout(j.ctx, cleanupTimeout)
 	defer cancel()
-	if err := j.deleteFile(ctx, o.warehouse, o.location); err != nil {
-		j.keep(o.location, err.Error())
+	job(ctx)
+}
+
+func (j *janitor) enqueue(job func(context.Context)) error {
+	select {
+	case <-j.closing:
+		return errors.New("the node is stopping")
+	default:
+	}
+	j.waiting.Add(1)
+	select {
+	case j.jobs <- job:
+		return nil
+	default:
+		j.waiting.Add(-1)
+		return errors.New("too many files wait to be deleted")
 	}
 }
 
 // delete queues files of a warehouse for deletion. A failure costs only space.
 func (j *janitor) delete(warehouse string, locations ...string) {
 	for _, location := range locations {
-		select {
-		case <-j.closing:
-			j.keep(location, "the node is stopping")
-			continue
-		default:
-		}
-		j.waiting.Add(1)
-		select {
-		case j.orphans <- orphan{warehouse, location}:
-		default:
-			j.waiting.Add(-1)
-			j.keep(location, "too many files wait to be deleted")
+		err := j.enqueue(func(ctx context.Context) {
+			if err := j.deleteFile(ctx, warehouse, location); err != nil {
+				j.keep(location, err.Error())
+			}
+		})
+		if err != nil {
+			j.keep(location, err.Error())
 		}
 	}
 }

@@ -98,7 +98,7 @@ func (w *worker) requireSound(ctx context.Context, t *table) error {
 	if t, err = w.load(ctx, OpLoad); err != nil {
 		return err
 	}
-	_, err = w.requireAlone(ctx, t, listed, func(storage.Object) bool { return false })
+	_, err = w.requireAlone(ctx, t, listed, nil)
 	return err
 }
 

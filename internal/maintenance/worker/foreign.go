@@ -3,38 +3,21 @@ package worker
 import (
 	"context"
 	"errors"
-	"path"
-	"strings"
 	"time"
 
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// commitTime is the longest time between the write of a metadata file and its commit.
-const commitTime = 10 * time.Minute
-
-func isMetadataFile(location string) bool {
-	name := path.Base(location)
-	return !strings.HasPrefix(name, ".") && (strings.HasSuffix(name, ".metadata.json") || strings.HasSuffix(name, ".metadata.json.gz"))
-}
-
 // listMetadata lists the folder of the table's current metadata file.
-func (w *worker) listMetadata(ctx context.Context, t *table) (files []storage.Object, err error) {
+func (w *worker) listMetadata(ctx context.Context, t *table) ([]storage.Object, error) {
 	current, err := confine(w.store.folders, t.MetadataLocation)
 	if err != nil {
 		return nil, err
 	}
-	for o, err := range w.store.store.List(ctx, current[:strings.LastIndexByte(current, '/')]) {
-		if err != nil {
-			return nil, err
-		}
-		if isMetadataFile(o.Location) {
-			files = append(files, o)
-		}
-	}
-	return files, nil
+	return lineage.List(ctx, w.store.store, current)
 }
 
 // predecessors are the other tables that had the table's folder before it, as after a drop without a purge.
@@ -51,8 +34,8 @@ func (p predecessors) mayNeed(o storage.Object) bool {
 // requireAlone returns a doubt if listed metadata files show that another table uses the folder, or that another catalog
 // continues this table. t must have been loaded after the listing.
 func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Object, toDelete func(storage.Object) bool) (p predecessors, _ error) {
-	own := newOwnVersions(t)
-	for _, o := range own.suspects(listed, toDelete) {
+	history := lineage.New(t.Own, t.meta, t.MetadataLocation, listed)
+	for _, o := range history.Suspects(toDelete) {
 		if p.mayNeed(o) {
 			break
 		}
@@ -61,8 +44,8 @@ func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Ob
 		case err != nil:
 			return p, err
 		case other == nil:
-		case other.UUID() == "" || strings.EqualFold(other.UUID(), t.meta.UUID()):
-			if own.isForked(other, isRecent(t, o)) && !w.ignores(GuardOtherCatalog) {
+		case history.IsOfTable(other):
+			if history.IsForeign(o, other) && !w.ignores(GuardOtherCatalog) {
 				return p, w.guarded(GuardOtherCatalog, "another catalog may have changed the table: its metadata file %s is not in this catalog's history; "+
 					"if no other catalog uses the table, delete that file or", o.Location)
 			}
@@ -78,7 +61,7 @@ func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Ob
 
 // isRecent reports whether the commit of a metadata file can still be under way.
 func isRecent(t *table, o storage.Object) bool {
-	return o.Modified.After(time.UnixMilli(t.NowMs).Add(-commitTime))
+	return o.Modified.After(time.UnixMilli(t.NowMs).Add(-lineage.CommitTime))
 }
 
 // readUnlogged returns nil for a metadata file that is gone, or is being written.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -131,7 +132,7 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 		if o.Location == current {
 			s.ahead = o.Modified.Sub(time.UnixMilli(t.meta.LastUpdatedMs()))
 		}
-		if isMetadataFile(o.Location) {
+		if lineage.IsMetadataFile(o.Location) {
 			s.metadata = append(s.metadata, o)
 		}
 		if name := subject(o.Location); live.has(name) {
@@ -197,7 +198,7 @@ func (w *worker) requireNoCheckpoint(orphans []storage.Object) error {
 func (w *worker) requireFew(orphans []storage.Object, used int) error {
 	others := 0
 	for _, o := range orphans {
-		if !isMetadataFile(subject(o.Location)) {
+		if !lineage.IsMetadataFile(subject(o.Location)) {
 			others++
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
@@ -101,6 +102,8 @@ type Order struct {
 type Table struct {
 	Metadata         json.RawMessage
 	MetadataLocation string
+	// Own is empty from an older node.
+	Own lineage.Own
 	// Folders are the canonical folders that the table has alone, first its location.
 	Folders []string
 	// AddedFolders are further ones, in which files are only read.

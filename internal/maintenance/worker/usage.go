@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 )
@@ -195,7 +196,7 @@ func (y *tally) holderOf(location string) holder {
 		return h
 	}
 	switch version := iceberg.MetadataVersion(location); {
-	case !isMetadataFile(location) || version < 0:
+	case !lineage.IsMetadataFile(location) || version < 0:
 	case version < y.recorded:
 		return byRecords
 	case version < y.oldestLogged:

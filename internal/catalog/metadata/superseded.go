@@ -1,0 +1,66 @@
+package metadata
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+)
+
+// The files that wait in memory are bounded. Expiry deletes those that are forgotten, also by a restart.
+const maxBacklogs, maxBacklogFiles = 256, 256
+
+// Filter returns those of some files that may be deleted now. If decided is false, all of them wait for later commits.
+type Filter func(ctx context.Context, files []string) (allowed []string, decided bool)
+
+// backlogs has the superseded metadata files that wait for their deletion, by table id.
+type backlogs struct {
+	mu     sync.Mutex
+	tables map[string]*backlog
+}
+
+type backlog struct {
+	files []string
+	// fresh counts the files since the last check, and queued is true until the next one begins.
+	fresh  int
+	queued bool
+}
+
+// DiscardSuperseded deletes old metadata files of a table in the background, once at least a batch has gathered and a filter allows it.
+func (f *Files) DiscardSuperseded(warehouse string, tableID []byte, files []string, batch int, filter Filter) {
+	id := string(tableID)
+	check := func(ctx context.Context) {
+		var files []string
+		f.superseded.update(id, func(b *backlog) { files, *b = b.files, backlog{} })
+		if allowed, decided := filter(ctx, files); decided {
+			f.Discard(warehouse, allowed...)
+		} else {
+			f.superseded.update(id, func(b *backlog) { b.files = slices.Concat(files[:min(len(files), maxBacklogFiles)], b.files) })
+		}
+	}
+	f.superseded.update(id, func(b *backlog) {
+		b.files, b.fresh = append(b.files, files...), b.fresh+len(files)
+		if !b.queued && b.fresh >= batch {
+			b.queued = f.janitor.enqueue(check) == nil
+		}
+	})
+}
+
+func (all *backlogs) update(id string, change func(*backlog)) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	b := cmp.Or(all.tables[id], &backlog{})
+	if change(b); len(b.files) == 0 {
+		delete(all.tables, id)
+		return
+	}
+	all.tables[id] = b
+	for other, b := range all.tables {
+		if len(all.tables) <= maxBacklogs {
+			return
+		}
+		if !b.queued {
+			delete(all.tables, other)
+		}
+	}
+}

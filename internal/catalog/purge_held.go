@@ -1,0 +1,105 @@
+package catalog
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// dueEntry returns the write of a dropped object's entry in SpaceDroppedDue. Its value is the reason if the table itself holds
+// its purge. So the store is not asked again, and the status finds the table.
+func dueEntry(key []byte, rec *state.Dropped, hold *deletion.Hold) *command.Write {
+	var reason []byte
+	if hold != nil && hold.Scope == deletion.TableScope {
+		reason = []byte(hold.Reason)
+	}
+	return command.PutValue(state.DroppedDueKey(rec.UntilMs, key), reason)
+}
+
+// purgeHold returns the known hold on the purge of a dropped object, and when its record ends. A hold of the table keeps the
+// record for as long as history, and then cancels the purge. Other holds keep it until their release.
+func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, _ error) {
+	untilMs = keptUntil(v, o.dropped)
+	if waits, err := purgeWaits(v, o.dropped); err != nil || !waits {
+		return nil, untilMs, err
+	}
+	entry, _, err := v.Get(state.DroppedDueKey(o.dropped.UntilMs, o.key))
+	if err != nil {
+		return nil, 0, ledger.Unreadable(err)
+	}
+	if len(entry.Data) == 0 {
+		hold, err = deletion.Check(v, deletion.Request{Warehouse: o.dropped.Warehouse})
+		return hold, untilMs, err
+	}
+	limits, _, err := HistoryLimits(v)
+	return &deletion.Hold{Scope: deletion.TableScope, Reason: string(entry.Data)}, v.Calendar.Gaps.End(untilMs, limits.GetMaxAgeMs()), err
+}
+
+// refuseHeld returns the refusal of a purge that can't wait for the end of a hold, or nil without one.
+func refuseHeld(o *object, hold *deletion.Hold) error {
+	if hold == nil {
+		return nil
+	}
+	fix := ""
+	if hold.Scope == deletion.TableScope {
+		fix = "; if none does, use floeberg table drop --purge --now --force"
+	}
+	return ledger.Refuse(ledger.KindUnprocessable, "Table %s was not purged: %s%s", o.path, hold.Reason, fix)
+}
+
+// droppedArgs returns the arguments with which the command line selects a dropped table.
+func droppedArgs(rec *state.Dropped) string {
+	return fmt.Sprintf("%s --warehouse %s --id %s", usertext.ShellWord(usertext.Dotted(rec.Path)), rec.Warehouse, idText(rec.Id))
+}
+
+// explainHold returns the reason of a hold with the command that releases it.
+func explainHold(rec *state.Dropped, hold *deletion.Hold, untilMs uint64) string {
+	if hold.Scope != deletion.TableScope {
+		return hold.Reason
+	}
+	return fmt.Sprintf("%s; to keep the files do nothing, and the purge is cancelled at %s; if nobody needs them, run floeberg table drop %s --purge --now --force",
+		hold.Reason, state.Time(untilMs).UTC().Format(time.RFC3339), droppedArgs(rec))
+}
+
+// maxHeldShown bounds the tables that HeldPurges names.
+const maxHeldShown = 5
+
+// HeldPurges returns warnings about the purges that are on hold or overdue, by this node's state.
+func (h *History) HeldPurges(context.Context) (warnings []string) {
+	v, err := h.ledger.Local()
+	if err != nil {
+		return nil // the status of the cluster reports an unreadable state by itself
+	}
+	defer v.Close()
+	now := state.Time(max(h.ledger.NowIn(v), v.TimeMs))
+	notDue := state.DroppedDueKey(uint64(now.UnixMilli())+1, nil)
+	_ = v.Scan(state.SpaceRange(state.SpaceDroppedDue), func(key []byte, entry state.Value) bool {
+		if len(entry.Data) == 0 && bytes.Compare(key, notDue) >= 0 {
+			return true
+		}
+		o, _ := findDropped(v, state.DroppedKeyIn(key))
+		if o == nil {
+			return true
+		}
+		subject := fmt.Sprintf("the purge of table %q in warehouse %s", o.path, o.dropped.Warehouse)
+		switch d, err := describeDropped(v, o); {
+		case err != nil || !d.Purge:
+		case d.Hold != "":
+			warnings = append(warnings, subject+" is on hold: "+d.Hold)
+		case now.Sub(d.Until) > searchTimeout:
+			warnings = append(warnings, subject+" is overdue; if that lasts, see the leader's log for errors of the object store")
+		}
+		return len(warnings) <= maxHeldShown
+	})
+	if len(warnings) > maxHeldShown {
+		warnings[maxHeldShown] = "more purges are on hold or overdue; floeberg table list --dropped shows them"
+	}
+	return warnings
+}

@@ -1,0 +1,55 @@
+package catalog
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// snapshotsPerPage is about how many snapshots fill a page in the listing of a metadata directory.
+const snapshotsPerPage = 500
+
+// discardSuperseded has the metadata files deleted that leave a table's metadata log, if a property asks for it. The check before
+// that lists the directory. So the files of a large table gather, and a commit costs about one page.
+func (p *plan) discardSuperseded(d *draft) {
+	text, _ := d.table.Property(metadata.PropDeleteOld)
+	if on, _ := strconv.ParseBool(text); !on || len(d.changes.DroppedMetadata) == 0 {
+		return
+	}
+	c, warehouse, id, name := p.core, p.wh.Name, d.record.Id, d.id
+	p.OnApplied(func(ledger.Result) {
+		c.files.DiscardSuperseded(warehouse, id, d.changes.DroppedMetadata, 1+d.table.NumSnapshots()/snapshotsPerPage,
+			func(ctx context.Context, files []string) ([]string, bool) {
+				return c.deletable(ctx, warehouse, id, name, files)
+			})
+	})
+}
+
+// deletable is a metadata.Filter. It leaves out the files that are not in the table's own folders.
+func (c *core) deletable(ctx context.Context, warehouse string, id []byte, name Identifier, files []string) (_ []string, decided bool) {
+	v, wh, err := c.view(ctx, ledger.Read{}, warehouse)
+	if err != nil {
+		return nil, false
+	}
+	defer v.Close()
+	o, err := locate(v, warehouse, TableObject, id, name.Path())
+	if err != nil || o == nil || o.dropped != nil {
+		return nil, err == nil
+	}
+	own, err := c.trial(v, wh).folders.Own(o.asTable().record)
+	if err != nil {
+		return nil, false
+	}
+	req := deletion.Request{Warehouse: warehouse, Table: o.asTable().record, Directories: own.Locations(), ForeignCommit: c.foreignCommit(ctx, v, warehouse, o)}
+	for _, file := range files {
+		if canonical, err := storage.CanonicalFile(file); err == nil && own.Contain(canonical) {
+			req.Files = append(req.Files, canonical)
+		}
+	}
+	hold, err := deletion.Check(v, req)
+	return req.Files, hold == nil && err == nil
+}

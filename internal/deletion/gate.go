@@ -1,0 +1,147 @@
+// Package deletion decides whether files of a table may be deleted now. DESIGN.md has the rules.
+package deletion
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// Request describes a deletion. Only Warehouse is required.
+type Request struct {
+	Warehouse string
+	// Table is nil for a purge that has begun, and if an operator overrules the holds of the table.
+	Table *state.Table
+	// Maintenance is true for expiry and orphan removal, and false if a client has asked for the deletion.
+	Maintenance bool
+	// Registered makes the table count as imported. Maintenance sets it for each table that was not created here.
+	Registered bool
+	// ForeignCommit returns the metadata file of another catalog's commit to the table, or "". It lists the store, so it is called last.
+	ForeignCommit func() (string, error)
+	// Files must be canonical locations in Directories, which the table has alone.
+	Files, Directories []string
+}
+
+// Scope says what a hold applies to, and so how it ends.
+type Scope int
+
+// The scopes.
+const (
+	// ClusterScope and WarehouseScope end with the command that the reason names.
+	ClusterScope Scope = iota
+	WarehouseScope
+	// TableScope means that another catalog may need the table's files. Only an operator can know.
+	TableScope
+	// FileScope never ends.
+	FileScope
+)
+
+// Hold is the reason why files must stay.
+type Hold struct {
+	Scope  Scope
+	Reason string
+}
+
+func holdf(scope Scope, format string, args ...any) (*Hold, error) {
+	return &Hold{scope, fmt.Sprintf(format, args...)}, nil
+}
+
+// NotAdopted is the reason of the hold on an imported table.
+const NotAdopted = "the table was registered or imported, so another catalog may still use its files"
+
+// Check returns nil if the files may be deleted now, or else the hold on them. All code that deletes committed files asks it.
+func Check(v *state.View, req Request) (*Hold, error) {
+	for _, file := range req.Files {
+		if !req.owns(file) {
+			return holdf(FileScope, "%q is not a file of the table that may be deleted", usertext.Excerpt(file))
+		}
+	}
+	drill, errDrill := v.IsDrill()
+	switch wh, _, _, err := v.Warehouse(req.Warehouse); {
+	case err != nil || errDrill != nil:
+		return nil, ledger.Unreadable(cmp.Or(err, errDrill))
+	case wh.GetReadOnly() && !drill: // No command makes the warehouse of a drill writable.
+		return holdf(WarehouseScope, "warehouse %s is read only; floeberg warehouse update %[1]s --read-only=false changes that", req.Warehouse)
+	}
+	switch foreign, err := NeedsAdoption(v, req.Table, req.Registered); {
+	case err != nil:
+		return nil, err
+	case foreign:
+		return holdf(TableScope, NotAdopted)
+	}
+	if hold, err := ClusterHold(v, req.Maintenance); hold != nil || err != nil || req.ForeignCommit == nil {
+		return hold, err
+	}
+	file, err := req.ForeignCommit()
+	if err != nil || file == "" {
+		return nil, err
+	}
+	return holdf(TableScope, "the table has a newer metadata file, so another table or catalog may need its files: %s", file)
+}
+
+func (req Request) owns(file string) bool {
+	current, _ := storage.CanonicalObject(req.Table.GetMetadataLocation())
+	canonical, _ := storage.CanonicalObject(file)
+	isInside := slices.ContainsFunc(req.Directories, func(dir string) bool { return strings.HasPrefix(file, dir+"/") })
+	return canonical == file && isInside && file != current
+}
+
+// NeedsAdoption reports whether a table was imported, and nobody has confirmed that its source no longer uses it. registered is
+// that of a Request.
+func NeedsAdoption(v *state.View, table *state.Table, registered bool) (bool, error) {
+	imported := registered || table.GetImported()
+	// Older versions don't say who has registered a table. Until its first commit here, it may be a trial import.
+	if !imported && table.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_REGISTERED && table.Imported == nil {
+		own, err := lineage.OwnOf(v, table)
+		if err != nil {
+			return false, ledger.Unreadable(err)
+		}
+		imported = !own.IsMarked(table.MetadataLocation)
+	}
+	if !imported {
+		return false, nil
+	}
+	maintained, _, err := v.TableMaintenance(table.Id)
+	if err != nil {
+		return false, ledger.Unreadable(err)
+	}
+	return !maintained.GetAdopted(), nil
+}
+
+// ClusterHold is the part of Check that applies to all tables. Maintenance and other deletions can be released separately.
+func ClusterHold(v *state.View, maintenance bool) (*Hold, error) {
+	drill, errDrill := v.IsDrill()
+	restored, errRestored := v.HoldsPurges()
+	settings, _, err := v.MaintenanceSettings()
+	if err = cmp.Or(err, errDrill, errRestored); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	reverted := settings.GetPaused() && settings.GetRevert() != nil
+	if v.CommandVersion < command.SkipVersion { // A revert skips no revisions yet, so only its record shows it.
+		restored = restored || reverted
+	}
+	switch {
+	case drill:
+		return holdf(ClusterScope, "the cluster is a restore drill, which deletes no files and runs no maintenance")
+	case !maintenance && restored:
+		return holdf(ClusterScope, "the cluster was restored, recovered or reverted, so another cluster may need the files; if this one is production, run floeberg cluster activate")
+	case !maintenance:
+	case reverted:
+		return holdf(ClusterScope, "maintenance is paused since the cluster was reverted, because it would delete the files of the abandoned commits; "+
+			"if nobody needs them, run floeberg cluster activate")
+	case v.HoldsMaintenance(settings):
+		return holdf(ClusterScope, "maintenance is paused since a restore or a recovery, because it would delete the files of later commits and those of the original cluster; "+
+			"if nobody needs them, run floeberg cluster activate")
+	case settings.GetPaused():
+		return holdf(ClusterScope, "maintenance is paused; run floeberg maintenance resume")
+	}
+	return nil, nil
+}

@@ -1,0 +1,27 @@
+package deletion_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/test/helpers/fsmtest"
+)
+
+// The other holds are tested with real deletions, in package maintenance.
+func TestRevertHoldsDeletionsBeforeRevisionsCanBeSkipped(t *testing.T) {
+	t.Parallel()
+	log := fsmtest.NewLog(t)
+	log.Put(t, state.MaintenanceSettingsKey(), &state.MaintenanceSettings{Paused: true, Revert: &state.Revert{}})
+	v, err := log.State()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.Close()
+	for _, maintenance := range []bool{false, true} {
+		if hold, err := deletion.Check(v, deletion.Request{Warehouse: "w", Maintenance: maintenance}); hold == nil || !strings.Contains(hold.Reason, "reverted") {
+			t.Errorf("maintenance %t: got the hold %v, %v", maintenance, hold, err)
+		}
+	}
+}

@@ -1,0 +1,147 @@
+// Package lineage tells from a table's metadata files whether another catalog has committed to it.
+package lineage
+
+import (
+	"context"
+	"iter"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// CommitTime is the longest time between the write of a metadata file and its commit.
+const CommitTime = 10 * time.Minute
+
+// IsMetadataFile reports whether a location has the name of a metadata file.
+func IsMetadataFile(location string) bool {
+	name := path.Base(location)
+	return !strings.HasPrefix(name, ".") && (strings.HasSuffix(name, ".metadata.json") || strings.HasSuffix(name, ".metadata.json.gz"))
+}
+
+// Store is the part of an object store that List uses.
+type Store interface {
+	// List yields the objects below a directory.
+	List(ctx context.Context, location string) iter.Seq2[storage.Object, error]
+}
+
+// List returns the metadata files in the directory of a table's current one, the highest version first.
+func List(ctx context.Context, store Store, current string) (files []storage.Object, _ error) {
+	for o, err := range store.List(ctx, current[:strings.LastIndexByte(current, '/')]) {
+		if err != nil {
+			return nil, err
+		}
+		if IsMetadataFile(o.Location) {
+			files = append(files, o)
+		}
+	}
+	slices.SortFunc(files, highestFirst)
+	return files, nil
+}
+
+// History compares this catalog's line of a table's metadata files with a listing.
+type History struct {
+	own    Own
+	table  *iceberg.Table
+	listed []storage.Object
+	// current is the canonical location of the newest file, and oldest the version of the oldest one in the metadata log.
+	current string
+	oldest  int
+	// next has the file that has replaced each one of the log.
+	next map[string]iceberg.MetadataLogEntry
+}
+
+// New returns the history of a table whose current metadata file is at a location.
+func New(own Own, t *iceberg.Table, location string, listed []storage.Object) *History {
+	h := &History{own: own, table: t, oldest: t.OldestMetadataVersion(location), next: map[string]iceberg.MetadataLogEntry{}}
+	h.listed = slices.SortedFunc(slices.Values(listed), highestFirst)
+	h.current, _ = storage.CanonicalObject(location) // a file without such a form is in no listing
+	next := iceberg.MetadataLogEntry{MetadataFile: location, TimestampMs: t.LastUpdatedMs()}
+	for _, e := range slices.Backward(t.MetadataLog()) {
+		file, _ := storage.CanonicalObject(e.MetadataFile)
+		h.next[file], next = next, e
+	}
+	return h
+}
+
+func version(o storage.Object) int { return iceberg.MetadataVersion(o.Location) }
+
+func highestFirst(a, b storage.Object) int { return version(b) - version(a) }
+
+// Suspects returns the listed files that are worth reading, the newest first. It has none that this catalog has written for the table,
+// and only the last one of any other table here. Files that have left the metadata log are many. Of these it has only the oldest,
+// those whose version occurs twice, and those that are about to be deleted. toDelete may be nil.
+func (h *History) Suspects(toDelete func(storage.Object) bool) (suspects []storage.Object) {
+	versions, seen := map[int]int{}, map[Mark]bool{}
+	for _, o := range h.listed {
+		versions[version(o)]++
+	}
+	for i, o := range h.listed {
+		if _, logged := h.next[o.Location]; logged || o.Location == h.current || h.own.Wrote(o) {
+			continue
+		}
+		n, mark := version(o), markIn(o.Location)
+		isEarlier := n >= 0 && n < h.oldest && versions[n] == 1 && i < len(h.listed)-1
+		if mark.Cluster == h.own.Mark.Cluster {
+			if !seen[mark] {
+				suspects, seen[mark] = append(suspects, o), true
+			}
+		} else if !isEarlier || (toDelete != nil && toDelete(o)) {
+			suspects = append(suspects, o)
+		}
+	}
+	slices.SortStableFunc(suspects, func(a, b storage.Object) int { return b.Modified.Compare(a.Modified) })
+	return suspects
+}
+
+// IsOfTable reports whether some metadata belongs to the table. Old files of format 1 have no UUID.
+func (h *History) IsOfTable(other *iceberg.Table) bool {
+	return other.UUID() == "" || strings.EqualFold(other.UUID(), h.table.UUID())
+}
+
+// IsForeign reports whether a suspect seems to be another catalog's commit to the table. other is its content; if that is nil,
+// the name decides. An earlier version is not foreign, nor is a commit that failed before the table came here.
+func (h *History) IsForeign(o storage.Object, other *iceberg.Table) bool {
+	switch current := iceberg.MetadataVersion(h.current); {
+	case other != nil && !h.IsOfTable(other), h.wasOverwritten(o):
+		return false
+	case current >= 0 && version(o) > current:
+		return true
+	case other == nil || len(other.MetadataLog()) == 0:
+		return false
+	}
+	log := other.MetadataLog()
+	parent, _ := storage.CanonicalObject(log[len(log)-1].MetadataFile)
+	switch sibling, logged := h.next[parent]; {
+	case parent == h.current:
+		return true
+	case !logged:
+		return other.LastUpdatedMs() > h.table.LastUpdatedMs() || (h.oldest >= 0 && iceberg.MetadataVersion(parent) >= h.oldest)
+	case other.LastUpdatedMs() > sibling.TimestampMs+CommitTime.Milliseconds(): // No failed commit builds on so old a version.
+		return true
+	default: // A commit that has failed here would have a mark, like the one that has won.
+		return h.own.IsMarked(sibling.MetadataFile) && h.lacksHeadOf(other)
+	}
+}
+
+// lacksHeadOf reports whether the table has the parent of a version's current snapshot, but not that snapshot.
+func (h *History) lacksHeadOf(other *iceberg.Table) bool {
+	id, ok := other.CurrentSnapshotID()
+	head, _ := other.Snapshot(id)
+	_, hasHead := h.table.Snapshot(id)
+	_, hasParent := h.table.Snapshot(head.Parent())
+	return ok && hasParent && !hasHead
+}
+
+// wasOverwritten reports whether a register has replaced a file, or a later one of the same line, by an older one.
+func (h *History) wasOverwritten(o storage.Object) bool {
+	return slices.ContainsFunc(h.own.Overwritten, func(location string) bool {
+		return slices.ContainsFunc(h.listed, func(last storage.Object) bool {
+			return path.Base(last.Location) == path.Base(location) && version(o) <= version(last) &&
+				(markIn(o.Location) == markIn(last.Location) || o.Modified.Before(last.Modified))
+		})
+	})
+}

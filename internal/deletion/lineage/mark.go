@@ -1,0 +1,101 @@
+package lineage
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// Mark identifies the table and the cluster that have written a metadata file. It is the first and the last digits of the UUID in the file's name:
+// hashes of the table's id, which a restore keeps and a register does not, and of the cluster's id.
+type Mark struct{ Table, Cluster string }
+
+const markDigits, uuidLength = 8, 36
+
+// MarkOf returns the mark of the files that this cluster writes for a table.
+func MarkOf(v *state.View, tableID []byte) (Mark, error) {
+	cluster, _, err := v.Cluster()
+	return Mark{digitsOf(string(tableID)), digitsOf(cluster.GetId())}, err
+}
+
+func digitsOf(id string) string { return fmt.Sprintf("%016x", xxh3.HashString(id))[:markDigits] }
+
+// Apply puts the mark into a random UUID.
+func (m Mark) Apply(uuid string) string {
+	if len(uuid) != uuidLength {
+		return uuid
+	}
+	return m.Table + uuid[markDigits:uuidLength-markDigits] + m.Cluster
+}
+
+// markIn returns the digits of a metadata file's name that would be its mark. They match no mark if another catalog has written it.
+func markIn(location string) Mark {
+	_, uuid, _ := strings.Cut(path.Base(location), "-")
+	if len(uuid) < uuidLength {
+		return Mark{location, location}
+	}
+	return Mark{uuid[:markDigits], uuid[uuidLength-markDigits : uuidLength]}
+}
+
+// Own recognizes this catalog's metadata files of a table by their names. A node sends it to its workers.
+type Own struct {
+	Mark Mark
+	// Clusters has the digits of this cluster, and of those from which it was recovered or restored.
+	Clusters []string
+	// Inherited is when this cluster took over the state of another one. The other cluster may still run, so its later files are foreign.
+	Inherited time.Time
+	// Overwritten is the field of that name in the table's record.
+	Overwritten []string
+}
+
+// OwnOf returns the Own of a table.
+func OwnOf(v *state.View, rec *state.Table) (Own, error) {
+	cluster, _, err := v.Cluster()
+	if err != nil {
+		return Own{}, err
+	}
+	restore, _, _, err := v.Restore()
+	if err != nil {
+		return Own{}, err
+	}
+	own := Own{Inherited: state.Time(max(cluster.GetCreatedMs(), restore.GetStartedMs())), Overwritten: rec.Overwritten}
+	for _, id := range append([]string{cluster.GetId(), restore.GetClusterId()}, cluster.GetPredecessors()...) {
+		own.Clusters = append(own.Clusters, digitsOf(id))
+	}
+	own.Mark, err = MarkOf(v, rec.Id)
+	return own, err
+}
+
+// Wrote reports whether this catalog has written a file for the table. Its commit may have failed, or a restore may have removed it.
+func (own Own) Wrote(o storage.Object) bool {
+	mark := markIn(o.Location)
+	return mark == own.Mark || (mark.Table == own.Mark.Table && o.Modified.Before(own.Inherited))
+}
+
+// IsMarked reports whether this catalog, or a copy of it, has written a file for any table.
+func (own Own) IsMarked(location string) bool {
+	mark := markIn(location)
+	return mark.Table == own.Mark.Table || slices.Contains(own.Clusters, mark.Cluster)
+}
+
+// maxOverwritten bounds the files in a table's record.
+const maxOverwritten = 8
+
+// Overwritten returns the field of that name for a table whose metadata file replaces that of another record.
+func Overwritten(old, rec *state.Table) []string {
+	if old.Uuid != rec.Uuid {
+		return nil
+	}
+	files := slices.DeleteFunc(append(slices.Clone(old.Overwritten), old.MetadataLocation), func(location string) bool {
+		return iceberg.MetadataVersion(location) <= iceberg.MetadataVersion(rec.MetadataLocation)
+	})
+	return files[max(0, len(files)-maxOverwritten):]
+}
