@@ -482,6 +482,9 @@ func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 					next := start(t, options)
 					c = next.Client()
 					asJSON(t, &restored{}, next.Nodes[0].URL, "backup", "restore", "--yes", "--cluster-id", backup.ClusterID, backup.ID)
+					if code, _, stderr := floeberg(t, next.Nodes[0].URL, "cluster", "activate", "--yes"); code != 0 {
+						t.Fatal(stderr)
+					}
 				}
 				l.wantPurged(c)
 			})
