@@ -106,7 +106,7 @@ func TestVerifyFailsForTagsAndWarnsOfOldSnapshots(t *testing.T) {
 		l.commit("t", `[{"action":"set-snapshot-ref","ref-name":"v1","type":"tag","snapshot-id":1}]`)
 		l.contains(fmt.Sprint(l.verify().Defects), old.data+" is missing")
 		l.wantProblems(1, 0)
-		_, err := l.cat.PurgeTable(t.Context(), ledger.Change{}, "", ident("t"))
+		_, err := l.cat.PurgeTable(t.Context(), ledger.Change{}, "", ident("t"), false)
 		l.check(err)
 		l.wantProblems(0, 0)
 	})
