@@ -1,0 +1,63 @@
+package authz_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// lacking is a checker that denies one permission.
+type lacking struct {
+	action authz.Action
+	on     authz.Resource
+}
+
+func (l lacking) Decide(action authz.Action, on authz.Resource) (authz.Ruling, error) {
+	return authz.Ruling{Allowed: action != l.action || !on.Is(l.on)}, nil
+}
+
+func (l lacking) Require(action authz.Action, on authz.Resource, _ bool) (authz.Ruling, error) {
+	ruling, err := l.Decide(action, on)
+	if !ruling.Allowed {
+		err = authz.ErrDenied
+	}
+	return ruling, err
+}
+
+func (lacking) RequireUnrestricted(authz.Resource) error { return nil }
+
+// The tests in api/management can't tell whether the table has these permissions: the route, or the search in the history,
+// refuses the request first.
+func TestTableDoesNotRelyOnEarlierChecks(t *testing.T) {
+	t.Parallel()
+	named := func(kind authz.Kind, name string) authz.Resource {
+		return authz.Resource{Kind: kind, Warehouse: "w", Namespace: []string{"a"}, Name: name}
+	}
+	namespace, table, view := named(authz.KindNamespace, ""), named(authz.KindTable, "t"), named(authz.KindView, "v")
+	for _, tc := range []struct {
+		change authz.Change
+		needs  lacking
+	}{
+		{authz.OpCreate.On(namespace.Parent()), lacking{authz.ActionCreateWarehouse, authz.Resource{Kind: authz.KindCluster}}},
+		{authz.OpCreate.On(view), lacking{authz.ActionCreateView, namespace}},
+		{authz.OpRegister.On(table), lacking{authz.ActionRegisterTable, namespace}},
+		{authz.OpRegister.On(view), lacking{authz.ActionRegisterView, namespace}},
+		{authz.OpRestore.On(namespace), lacking{authz.ActionLoadNamespace, namespace}},
+		{authz.OpRestore.On(table), lacking{authz.ActionLoadTable, table}},
+		{authz.OpRestore.On(view), lacking{authz.ActionLoadView, view}},
+		{authz.OpRestore.Move(table, named(authz.KindTable, "x")), lacking{authz.ActionLoadTable, table}},
+		{authz.OpRestore.Move(view, named(authz.KindView, "x")), lacking{authz.ActionLoadView, view}},
+	} {
+		if with, without := tc.change.Check(lacking{}), tc.change.Check(tc.needs); with != nil || !errors.Is(without, authz.ErrDenied) {
+			t.Errorf("%v: %v with %s, %v without it", tc.change, with, tc.needs.action, without)
+		}
+	}
+}
+
+func TestUndeclaredOperationIsDenied(t *testing.T) {
+	t.Parallel()
+	if err := authz.OpPurge.On(authz.Resource{Kind: authz.KindView}).Check(lacking{}); !errors.Is(err, authz.ErrDenied) {
+		t.Errorf("got %v", err)
+	}
+}
