@@ -144,6 +144,7 @@ func TestEverySettingIsTested(t *testing.T) {
 	t.Parallel()
 	left := maps.Clone(tested)
 	folders := map[string]sources{}
+	launcher := readSources(t, "../../test/helpers/cluster") // turns the options of test/suites/cluster into flags
 	for _, s := range config.Settings() {
 		place, ok := left[s.Name]
 		if !ok {
@@ -158,7 +159,8 @@ func TestEverySettingIsTested(t *testing.T) {
 		if !slices.Contains(folders[folder].tests, test) {
 			t.Errorf("--%s: there is no %s in %s", s.Name, test, folder)
 		}
-		if !folders[folder].say(s) {
+		byLauncher := folder == "test/suites/cluster" && launcher.say(s)
+		if !folders[folder].say(s) && !byLauncher {
 			t.Errorf("--%s: nothing in %s sets it", s.Name, folder)
 		}
 	}
