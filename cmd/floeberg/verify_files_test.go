@@ -27,8 +27,8 @@ func TestVerifyPrintsARepairThatWorks(t *testing.T) {
 		}
 		n.says(t, exitFailed, "table verify --all", lost+" is missing", says, "1 of 1 tables are damaged")
 		n.says(t, exitDone, "cluster status", "table a.t in warehouse default is damaged")
-		if !n.reportsMetric(t, "floeberg_damaged_tables 1") {
-			t.Error("the metric does not count the table")
+		if !n.reportsMetric(t, "floeberg_damaged_tables 1") || !n.reportsMetric(t, "floeberg_maintenance_stuck_tables 0") {
+			t.Error("the metrics must count the table as damaged only")
 		}
 		stdout, _ := n.run(t, exitFailed, "table", "verify", "a.t")
 		_, line, _ := strings.Cut(stdout, "  floeberg ")

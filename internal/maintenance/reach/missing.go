@@ -147,7 +147,7 @@ func (c *Checker) problemOf(ctx context.Context, f File) (string, error) {
 		return IsMissing, nil
 	}
 	if f.Damage != nil {
-		return fmt.Sprintf("can't be read: %v", f.Damage.Cause), nil
+		return fmt.Sprintf("can't be read: %v", f.Damage.Cause), nil //nolint:nilerr // the damage is the result
 	}
 	size, err := c.store.Size(ctx, f.Location)
 	switch {

@@ -62,6 +62,7 @@ func TestStoreAway(t *testing.T) {
 func TestLoadsNeedNoStore(t *testing.T) {
 	t.Parallel()
 	const storeCalls = "floeberg_object_store_duration_seconds_count"
+	begun := time.Now()
 	c := start(t, cluster.Options{})
 	at := c.At(c.Follower(t))
 	ns := must.Namespace(t, at)
@@ -74,7 +75,12 @@ func TestLoadsNeedNoStore(t *testing.T) {
 	}
 	calls := func() (sum float64) {
 		for _, n := range c.Nodes {
-			sum += scrape(t, n).Sum(storeCalls)
+			metrics := scrape(t, n)
+			pings := metrics.Sum(storeCalls, `operation="exists"`)
+			if pings > time.Since(begun).Seconds()/10 {
+				t.Errorf("%s has looked for %v files, more than its pings every 10 s explain", n.ID, pings)
+			}
+			sum += metrics.Sum(storeCalls) - pings
 		}
 		return sum
 	}
