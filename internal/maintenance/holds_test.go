@@ -379,6 +379,7 @@ func TestNodeDeletesOnlyTheTablesFilesForAWorker(t *testing.T) {
 func TestWaitingFilesAreNoOrphans(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
+		l.pass(time.Hour) // Files that are as old as the table stay in any case.
 		old, current := l.twoOldSnapshots()
 		l.expect(worker.Expire, "expired 1 snapshot")
 		for range 2 {

@@ -49,6 +49,11 @@ func TestForeignCommits(t *testing.T) {
 	t.Parallel()
 	line := []string{file(5, "source"), file(6, "source"), ownFile(7)}
 	table := metadata(t, tableUUID, 5, 2, slices.Clone(line)...)
+	// Some catalogs put no version into the names.
+	unnumbered := lineage.New(own, table, dir+"a.metadata.json", nil)
+	if !unnumbered.IsForeign(storage.Object{Location: dir + "b.metadata.json"}, metadata(t, tableUUID, 5, 2, dir+"a.metadata.json")) {
+		t.Error("a commit on top of the current file is not foreign")
+	}
 	for name, tc := range map[string]struct {
 		location string
 		content  *iceberg.Table
