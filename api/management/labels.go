@@ -57,20 +57,17 @@ func onLabelled(c *serve.Call) authz.Resource {
 	return out
 }
 
-// labelled returns the table or view that the query names, if the principal may do the action for its kind to it.
-func labelled(ctx context.Context, c *serve.Call, toTable, toView authz.Action) (authz.Resource, error) {
+// labelled returns the table or view that the query names, if the principal may do the action to it.
+func labelled(ctx context.Context, c *serve.Call, action authz.Action) (authz.Resource, error) {
 	if (c.Query.Get("table") == "") == (c.Query.Get("view") == "") || c.Query.Get("namespace") == "" {
 		return authz.Resource{}, serve.BadRequest("Invalid query: name a namespace, and either a table or a view")
 	}
 	on := onLabelled(c)
-	if on.Kind == authz.KindView {
-		return on, c.Authorize(ctx, toView, on)
-	}
-	return on, c.Authorize(ctx, toTable, on)
+	return on, c.Authorize(ctx, action, on)
 }
 
 func (a *api) getLabels(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	on, err := labelled(ctx, c, authz.ActionLoadTable, authz.ActionLoadView)
+	on, err := labelled(ctx, c, onLabelled(c).Kind.LoadAction())
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +113,7 @@ func (a *api) removeLabels(ctx context.Context, c *serve.Call) (*serve.Reply, er
 }
 
 func (a *api) label(ctx context.Context, c *serve.Call, change catalog.LabelsChange) (*serve.Reply, error) {
-	on, err := labelled(ctx, c, authz.ActionManageLabels, authz.ActionManageLabels)
+	on, err := labelled(ctx, c, authz.ActionManageLabels)
 	if err != nil {
 		return nil, err
 	}

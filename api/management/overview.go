@@ -28,8 +28,8 @@ type Overview struct {
 
 func (a *api) overviewRoutes() []serve.Route {
 	return []serve.Route{
-		{Method: http.MethodGet, Path: pathNamespace + "/tables", Action: authz.ActionListTables, Resource: onNamespace, Query: pageQuery, Handle: a.listOverviews(authz.KindTable, authz.ActionLoadTable)},
-		{Method: http.MethodGet, Path: pathNamespace + "/views", Action: authz.ActionListViews, Resource: onNamespace, Query: pageQuery, Handle: a.listOverviews(authz.KindView, authz.ActionLoadView)},
+		{Method: http.MethodGet, Path: pathNamespace + "/tables", Action: authz.ActionListTables, Resource: onNamespace, Query: pageQuery, Handle: a.listOverviews(authz.KindTable)},
+		{Method: http.MethodGet, Path: pathNamespace + "/views", Action: authz.ActionListViews, Resource: onNamespace, Query: pageQuery, Handle: a.listOverviews(authz.KindView)},
 	}
 }
 
@@ -41,7 +41,7 @@ func onNamespace(c *serve.Call) authz.Resource {
 const maxOverviews = 100
 
 // listOverviews returns the handler that lists the entries of a kind that the caller may load.
-func (a *api) listOverviews(kind authz.Kind, load authz.Action) serve.Handler {
+func (a *api) listOverviews(kind authz.Kind) serve.Handler {
 	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		p, err := page(c)
 		if err != nil {
@@ -51,7 +51,7 @@ func (a *api) listOverviews(kind authz.Kind, load authz.Action) serve.Handler {
 			p.Size = maxOverviews
 		}
 		in := onNamespace(c)
-		if p.Filter, err = c.Filter(ctx, load, in, kind); err != nil {
+		if p.Filter, err = c.Filter(ctx, kind.LoadAction(), in, kind); err != nil {
 			return nil, err
 		}
 		list, err := a.Catalog.ListOverviews(ctx, c.Read, in.Warehouse, in.Namespace, kind == authz.KindView, p)

@@ -111,17 +111,14 @@ func (a *api) connectable(ctx context.Context, c *serve.Call) ([]string, error) 
 func (a *api) actionsOnName(ctx context.Context, c *serve.Call, warehouse string, name []string) []authz.Action {
 	actions := allowedActions(ctx, c, authz.Resource{Kind: authz.KindNamespace, Warehouse: warehouse, Namespace: name})
 	id := catalog.Identifier{Namespace: name[:len(name)-1], Name: name[len(name)-1]}
-	for _, one := range []struct {
-		kind authz.Kind
-		load authz.Action
-	}{{authz.KindTable, authz.ActionLoadTable}, {authz.KindView, authz.ActionLoadView}} {
-		entry := authz.Resource{Kind: one.kind, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name}
+	for _, kind := range []authz.Kind{authz.KindTable, authz.KindView} {
+		entry := authz.Resource{Kind: kind, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name}
 		// Rights can depend on labels, so those on a hidden table would differ from those on a missing one.
-		if _, err := a.Catalog.Labels(ctx, localState, warehouse, id, one.kind == authz.KindView); err != nil || !c.Sees(ctx, one.load, entry) {
+		if _, err := a.Catalog.Labels(ctx, localState, warehouse, id, kind == authz.KindView); err != nil || !c.Sees(ctx, kind.LoadAction(), entry) {
 			continue
 		}
 		actions = append(actions, allowedActions(ctx, c, entry)...)
-		if one.kind == authz.KindTable && c.Restricted(ctx, entry) {
+		if kind == authz.KindTable && c.Restricted(ctx, entry) {
 			actions = slices.DeleteFunc(actions, func(action authz.Action) bool { return action == authz.ActionLoadTable })
 		}
 	}

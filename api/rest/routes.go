@@ -53,7 +53,7 @@ func (a *api) routes() []serve.Route {
 		{Method: http.MethodDelete, Path: pathTable + "/plan/{plan-id}", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.cancelPlan},
 		{Method: http.MethodPost, Path: pathTable + "/tasks", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.fetchTasks, Store: true, Body: true},
 		{Method: http.MethodPost, Path: pathNamespace + "/register", Action: authz.ActionRegisterTable, Resource: onNamespace, Checks: serve.Check(authz.OpRegister), Handle: a.registerTable, Change: true, Operation: "RegisterTable", Targets: registeredTable, Body: true, Timeout: registerTimeout},
-		{Method: http.MethodPost, Path: pathWarehouse + "/tables/rename", Action: authz.ActionRenameTable, Resource: onWarehouse, Checks: serve.Check(authz.OpRename), Handle: a.renameTable, Change: true, Operation: "RenameTable", Targets: renamed(tableResource), Body: true, ByBody: true},
+		{Method: http.MethodPost, Path: pathWarehouse + "/tables/rename", Action: authz.ActionRenameTable, Resource: onWarehouse, Checks: serve.Check(authz.OpRename), Handle: a.rename(tableResource), Change: true, Operation: "RenameTable", Targets: renamed(tableResource), Body: true, ByBody: true},
 		{Method: http.MethodPost, Path: pathWarehouse + "/transactions/commit", Action: authz.ActionCommitTable, Resource: onWarehouse, Checks: serve.Check(authz.OpUpdate), Handle: a.commitTransaction, Change: true, Operation: "CommitTable", Targets: committedTables, Body: true, ByBody: true},
 
 		{Method: http.MethodGet, Path: pathViews, Action: authz.ActionListViews, Resource: onNamespace, Query: []string{"pageToken", "pageSize"}, Handle: a.listViews},
@@ -63,7 +63,7 @@ func (a *api) routes() []serve.Route {
 		{Method: http.MethodHead, Path: pathView, Action: authz.ActionLoadView, Resource: onView, Handle: a.viewExists},
 		{Method: http.MethodPost, Path: pathView, Action: authz.ActionReplaceView, Resource: onView, Needs: authz.OpUpdate, Handle: a.replaceView, Change: true, Operation: "ReplaceView", Body: true},
 		{Method: http.MethodDelete, Path: pathView, Action: authz.ActionDropView, Resource: onView, Needs: authz.OpDrop, Handle: a.dropView, Change: true, Operation: "DropView"},
-		{Method: http.MethodPost, Path: pathWarehouse + "/views/rename", Action: authz.ActionRenameView, Resource: onWarehouse, Checks: serve.Check(authz.OpRename), Handle: a.renameView, Change: true, Operation: "RenameView", Targets: renamed(viewResource), Body: true, ByBody: true},
+		{Method: http.MethodPost, Path: pathWarehouse + "/views/rename", Action: authz.ActionRenameView, Resource: onWarehouse, Checks: serve.Check(authz.OpRename), Handle: a.rename(viewResource), Change: true, Operation: "RenameView", Targets: renamed(viewResource), Body: true, ByBody: true},
 
 		{Method: http.MethodPost, Path: pathWarehouse + "/events", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"wait"}, Checks: serve.ChecksHistory, Handle: a.listEvents, Body: true, Timeout: 2 * maxEventWait},
 	}

@@ -61,13 +61,20 @@ func parseRename(c *serve.Call) (from, to catalog.Identifier, err error) {
 	return from, to, catalog.CheckIdentifier(to)
 }
 
-func (a *api) renameTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	from, to, err := parseRename(c)
-	if err != nil {
-		return nil, err
+// rename returns the handler that renames a table or a view.
+func (a *api) rename(resource entryResource) serve.Handler {
+	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+		from, to, err := parseRename(c)
+		if err != nil {
+			return nil, err
+		}
+		change := authz.OpRename.Move(resource(c, from), resource(c, to))
+		if err := requireNew(ctx, c, change); err != nil {
+			return nil, err
+		}
+		if change.From.Kind == authz.KindView {
+			return serve.NoContent(a.Catalog.RenameView(ctx, c.Change(), c.Warehouse, from, to))
+		}
+		return serve.NoContent(a.Catalog.RenameTable(ctx, c.Change(), c.Warehouse, from, to))
 	}
-	if err := requireNew(ctx, c, authz.OpRename.Move(tableResource(c, from), tableResource(c, to))); err != nil {
-		return nil, err
-	}
-	return serve.NoContent(a.Catalog.RenameTable(ctx, c.Change(), c.Warehouse, from, to))
 }

@@ -113,14 +113,3 @@ func (a *api) replaceView(ctx context.Context, c *serve.Call) (*serve.Reply, err
 func (a *api) dropView(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	return serve.NoContent(a.Catalog.DropView(ctx, c.Change(), c.Warehouse, c.Identifier()))
 }
-
-func (a *api) renameView(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	from, to, err := parseRename(c)
-	if err != nil {
-		return nil, err
-	}
-	if err := requireNew(ctx, c, authz.OpRename.Move(viewResource(c, from), viewResource(c, to))); err != nil {
-		return nil, err
-	}
-	return serve.NoContent(a.Catalog.RenameView(ctx, c.Change(), c.Warehouse, from, to))
-}

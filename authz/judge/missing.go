@@ -21,18 +21,8 @@ func notFoundResource(r authz.Request, allowed func(authz.Request) bool) *authz.
 	if !may(authz.ActionGetConfig, warehouse) && !may(authz.ActionShowWarehouse, warehouse) {
 		return &warehouse
 	}
-	var see authz.Action
-	switch r.Resource.Kind {
-	case authz.KindNamespace:
-		see = authz.ActionLoadNamespace
-	case authz.KindTable:
-		see = authz.ActionLoadTable
-	case authz.KindView:
-		see = authz.ActionLoadView
-	default:
-		return nil
-	}
-	if may(see, r.Resource) {
+	see := r.Resource.Kind.LoadAction()
+	if inWarehouse := see != authz.ActionGetConfig; !inWarehouse || may(see, r.Resource) {
 		return nil
 	}
 	if r.Resource.Labels != nil {

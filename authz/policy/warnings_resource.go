@@ -75,15 +75,8 @@ func (l *lookup) resource(r authz.Resource) finding {
 
 // sees reports whether the viewer may know that a resource exists.
 func (l *lookup) sees(r authz.Resource) bool {
-	switch r.Kind {
-	case authz.KindNamespace:
-		return l.May(authz.ActionLoadNamespace, r)
-	case authz.KindTable:
-		return l.May(authz.ActionLoadTable, r)
-	case authz.KindView:
-		return l.May(authz.ActionLoadView, r)
-	}
-	return l.May(authz.ActionGetConfig, r) || l.May(authz.ActionShowWarehouse, r)
+	load := r.Kind.LoadAction()
+	return l.May(load, r) || (load == authz.ActionGetConfig && l.May(authz.ActionShowWarehouse, r))
 }
 
 // split returns the place that directly contains a resource, and its name there.
