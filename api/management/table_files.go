@@ -10,6 +10,7 @@ import (
 type FileCheck struct {
 	Damaged  []DamagedFile `json:"damaged" doc:"The first unusable files of the heads of branches and tags, and the metadata file if it is missing."`
 	More     bool          `json:"more,omitempty" doc:"There are further damaged files."`
+	Refs     []string      `json:"refs,omitempty" doc:"The damaged branches and tags."`
 	Intact   *IntactState  `json:"intact,omitempty" doc:"The newest intact state to which an undo can return, if a head is damaged."`
 	Warnings []string      `json:"warnings,omitempty" doc:"Damage in older snapshots, and checks that were left out."`
 }
@@ -28,7 +29,7 @@ type IntactState struct {
 }
 
 func fileCheckOf(report *maintenance.FileReport) *FileCheck {
-	out := &FileCheck{Damaged: []DamagedFile{}, More: report.More, Intact: (*IntactState)(report.Intact), Warnings: report.Warnings}
+	out := &FileCheck{Damaged: []DamagedFile{}, More: report.More, Refs: report.Refs, Intact: (*IntactState)(report.Intact), Warnings: report.Warnings}
 	for _, d := range report.Defects {
 		out.Damaged = append(out.Damaged, DamagedFile(d))
 	}

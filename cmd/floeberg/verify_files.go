@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -38,6 +40,12 @@ func (v *verification) repair(cmd *cobra.Command) string {
 	case v.damaged()[0].Location == v.MetadataLocation:
 		return fmt.Sprintf("%s --property replaced-metadata-file=%s  # any commit writes a new metadata file; no row is lost",
 			commandOn(cmd, "table update", v.name()), shellWord(path.Base(v.MetadataLocation)))
+	case len(v.Files.Refs) > 0 && !slices.Contains(v.Files.Refs, "main"):
+		line := fmt.Sprintf("# %s: main is intact; drop these branches or tags with an engine: %s", v.name(), strings.Join(v.Files.Refs, ", "))
+		if intact != nil {
+			line += fmt.Sprintf(". Or remove the commits after %s, on main too: %s --to r%d", timeText(intact.Updated), commandOn(cmd, "undo", v.name()), intact.Revision)
+		}
+		return line
 	case intact == nil:
 		return fmt.Sprintf("# %s: no intact state was found in the history of this name", v.name())
 	case intact.Empty:

@@ -43,3 +43,13 @@ func TestVerifyPrintsARepairThatWorks(t *testing.T) {
 	repair(strings.TrimPrefix(v.MetadataLocation, "file://"), "", "no row is lost")
 	repair(first, "--yes", "removes ALL rows")
 }
+
+func TestVerifySparesMainIfOnlyATagIsDamaged(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	if err := os.Remove(n.agedTable(t)); err != nil {
+		t.Fatal(err)
+	}
+	n.post(t, "/v1/default/namespaces/a/tables/t", `{"requirements":[],"updates":[{"action":"set-snapshot-ref","ref-name":"audit","type":"tag","snapshot-id":1}]}`)
+	n.says(t, exitFailed, "table verify a.t", "# a.t: main is intact", "tags with an engine: audit")
+}

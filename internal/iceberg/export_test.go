@@ -32,15 +32,6 @@ func (t *Table) SortOrders() []*SortOrder { return slices.Clone(t.sortOrders) }
 // DefaultSortOrder is the order that new data is written in.
 func (t *Table) DefaultSortOrder() *SortOrder { return t.sortOrder(t.defaultSortOrderID) }
 
-// Refs returns the branches and tags by name.
-func (t *Table) Refs() map[string]Ref {
-	refs := make(map[string]Ref, len(t.refs))
-	for _, ref := range t.refs {
-		refs[ref.name] = ref.Ref
-	}
-	return refs
-}
-
 // JSON returns the stored form of the schema. It must not be modified.
 func (s *Schema) JSON() []byte { return s.raw }
 

@@ -195,6 +195,15 @@ func (t *Table) AllSnapshots() iter.Seq2[Snapshot, error] {
 	}
 }
 
+// Refs returns the branches and tags by name.
+func (t *Table) Refs() map[string]Ref {
+	refs := make(map[string]Ref, len(t.refs))
+	for _, ref := range t.refs {
+		refs[ref.name] = ref.Ref
+	}
+	return refs
+}
+
 // Heads returns the snapshots to which branches and tags point.
 func (t *Table) Heads() (heads []Snapshot) {
 	for _, ref := range t.allRefs() {

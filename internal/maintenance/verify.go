@@ -3,6 +3,7 @@ package maintenance
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -29,6 +30,8 @@ type FileReport struct {
 	// Defects are the first ones of the current metadata file and of the heads of branches and tags. More is true if there are others.
 	Defects []reach.Defect
 	More    bool
+	// Refs are the damaged branches and tags.
+	Refs []string
 	// Intact is the newest state without defects. It is nil if the heads are intact, or if there is none.
 	Intact *catalog.EarlierState
 	// Warnings are about older snapshots, and about checks that were left out.
@@ -62,7 +65,10 @@ func (s *Schedule) VerifyFiles(ctx context.Context, read ledger.Read, warehouse 
 		ctx, cancel := context.WithTimeout(ctx, pastSearchTime)
 		defer cancel()
 		if c.headsDamaged {
-			if report.Intact, err = c.newestIntact(ctx); err != nil {
+			if report.Refs, err = c.damagedRefs(ctx); err == nil {
+				report.Intact, err = c.newestIntact(ctx)
+			}
+			if err != nil {
 				warn("the search for an intact state did not finish: %v", err)
 			}
 		} else if old, err := c.olderDefects(ctx); err != nil {
@@ -127,6 +133,20 @@ func (c *fileCheck) olderDefects(ctx context.Context) ([]reach.Defect, error) {
 		all = append(all, s)
 	}
 	return c.Defects(ctx, all, 1)
+}
+
+func (c *fileCheck) damagedRefs(ctx context.Context) (names []string, _ error) {
+	for name, ref := range c.meta.Refs() {
+		head, _ := c.meta.Snapshot(ref.SnapshotID)
+		switch found, err := c.Defects(ctx, []iceberg.Snapshot{head}, 1); {
+		case err != nil:
+			return nil, err
+		case len(found) > 0:
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names, nil
 }
 
 func (c *fileCheck) newestIntact(ctx context.Context) (*catalog.EarlierState, error) {
