@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -33,8 +32,10 @@ func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, for
 	switch hold, err := p.checkPurge(ctx, o, delayMs == 0, force); {
 	case delayMs == 0 && hold == nil && err == nil:
 		return p.beginPurge(p.principal, o)
-	case !p.keepsHistory(): // No purge can wait yet.
-		return cmp.Or(err, refuseHeld(o, hold))
+	case hold != nil && p.View.CommandVersion < command.HoldsVersion: // An older leader would ignore the hold.
+		return refuseHeld(o, hold)
+	case !p.keepsHistory(): // No purge can wait for the store yet.
+		return err
 	default:
 		return p.keepDropped(o, delayMs, own.Locations(), hold)
 	}

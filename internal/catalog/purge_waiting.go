@@ -51,7 +51,7 @@ func waitingPurgeOf(v *state.View, tableID []byte) (*state.Dropped, error) {
 
 // requireNotPurged refuses to register a table that waits for its purge: a loader that finds its metadata files would bring the
 // dropped rows back. An import may replace an earlier import, whose rows belong to the source.
-func (p *plan) requireNotPurged(rec *state.Table) error {
+func (p *plan) requireNotPurged(rec *state.Table, isImport bool) error {
 	var ids [][]byte
 	err := p.View.Scan(state.WaitingPurges(state.PurgesAt(rec.Location)), func(key []byte, _ state.Value) bool {
 		id, _ := state.PurgeTaskID(key) // a waiting purge has the table's id there
@@ -70,7 +70,7 @@ func (p *plan) requireNotPurged(rec *state.Table) error {
 		if !strings.EqualFold(old.GetUuid(), rec.Uuid) && old.GetMetadataLocation() != rec.MetadataLocation {
 			continue
 		}
-		if wasImport, err := deletion.NeedsAdoption(p.View, old, false); err != nil || (wasImport && rec.GetImported()) {
+		if wasImport, err := deletion.NeedsAdoption(p.View, old, false); err != nil || (wasImport && isImport) {
 			return err
 		}
 		visible, err := p.may.MayTake(dropped)

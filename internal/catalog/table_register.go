@@ -128,11 +128,11 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		}
 	}
 	rec := &state.Table{Id: id, MetadataLocation: r.req.MetadataLocation, Uuid: r.table.UUID(), CreatedMs: p.nowMs(), Origin: state.TableOrigin_TABLE_ORIGIN_REGISTERED}
-	replacesImport, err := deletion.NeedsAdoption(p.View, oldRecord, false)
+	imported, err := r.isImport(p, oldRecord)
 	if err != nil {
 		return nil, err
 	}
-	rec.Imported = new(r.req.Imported || replacesImport)
+	rec.Imported = &imported
 	if old != nil {
 		rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, lineage.Overwritten(old.record, rec)
 		if err := p.removeTable(r.req.Identifier, old); err != nil {
@@ -146,7 +146,7 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if err := r.claimFolders(ctx, p, rec, oldRecord); err != nil {
 		return nil, err
 	}
-	if err := p.requireNotPurged(rec); err != nil {
+	if err := p.requireNotPurged(rec, r.req.Imported); err != nil {
 		return nil, err
 	}
 	named = append(named, iceberg.NamedLocation{Field: "metadata-location", Location: r.req.MetadataLocation})
@@ -154,6 +154,23 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		return nil, err
 	}
 	return &plannedTable{record: rec, parts: parts, old: old}, nil
+}
+
+// isImport reports whether the request is an import, or continues one that it overwrites or that was dropped under its name.
+func (r *registration) isImport(p *plan, old *state.Table) (bool, error) {
+	var newest uint64
+	if old == nil {
+		for e, err := range state.All[state.Dropped](p.View, state.DroppedAt(p.wh.Name, state.SpaceTable, r.req.Path())) {
+			if err != nil {
+				return false, ledger.Unreadable(err)
+			}
+			if dropped := e.Record.GetTable(); dropped.GetUuid() == r.table.UUID() && e.Revision > newest {
+				old, newest = dropped, e.Revision
+			}
+		}
+	}
+	continues, err := deletion.NeedsAdoption(p.View, old, false)
+	return r.req.Imported || continues, err
 }
 
 // claimFolders gives the table its folders, also those that it had before its current ones.

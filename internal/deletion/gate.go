@@ -10,7 +10,6 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -97,16 +96,9 @@ func (req Request) owns(file string) bool {
 // NeedsAdoption reports whether a table was imported, and nobody has confirmed that its source no longer uses it. registered is
 // that of a Request.
 func NeedsAdoption(v *state.View, table *state.Table, registered bool) (bool, error) {
-	imported := registered || table.GetImported()
-	// Older versions don't say who has registered a table. Until its first commit here, it may be a trial import.
-	if !imported && table.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_REGISTERED && table.Imported == nil {
-		own, err := lineage.OwnOf(v, table)
-		if err != nil {
-			return false, ledger.Unreadable(err)
-		}
-		imported = !own.IsMarked(table.MetadataLocation)
-	}
-	if !imported {
+	// Older versions don't say whether an import or a client has registered a table.
+	mayBeImported := table.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_REGISTERED && table.Imported == nil
+	if imported := registered || table.GetImported() || mayBeImported; !imported {
 		return false, nil
 	}
 	maintained, _, err := v.TableMaintenance(table.Id)

@@ -271,7 +271,13 @@ func TestOnlyThePurgeOfAnImportIsHeld(t *testing.T) {
 		"adopted":                            {func(l *lake) { l.reregister(true); adopt(l) }, false},
 		"adopted and overwritten":            {func(l *lake) { l.reregister(true); adopt(l); overwrite(l) }, false},
 		"registered by an older version":     {byOlderVersion, true},
-		"changed since an older version did": {func(l *lake) { byOlderVersion(l); l.overwrite("") }, false},
+		"changed since an older version did": {func(l *lake) { byOlderVersion(l); l.overwrite("") }, true},
+		"imported, dropped and registered": {func(l *lake) {
+			l.reregister(true)
+			last, _ := l.load()
+			l.try(l.cat.DropTable(l.t.Context(), ledger.Change{}, "", ident("t"), false))
+			l.try(l.cat.RegisterTable(l.t.Context(), ledger.Change{}, "", catalog.RegisterTable{Identifier: ident("t"), MetadataLocation: last.MetadataLocation}))
+		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

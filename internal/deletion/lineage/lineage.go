@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -67,7 +69,12 @@ func New(own Own, t *iceberg.Table, location string, listed []storage.Object) *H
 	return h
 }
 
-func version(o storage.Object) int { return iceberg.MetadataVersion(o.Location) }
+func version(o storage.Object) int {
+	if name, _, _ := strings.Cut(path.Base(o.Location), "."); uuid.Validate(name) == nil { // A bare UUID may begin with digits.
+		return -1
+	}
+	return iceberg.MetadataVersion(o.Location)
+}
 
 func highestFirst(a, b storage.Object) int { return version(b) - version(a) }
 
@@ -110,6 +117,8 @@ func (h *History) IsForeign(o storage.Object, other *iceberg.Table) bool {
 		return false
 	case current >= 0 && version(o) > current:
 		return true
+	case markIn(o.Location).Cluster == h.own.Mark.Cluster: // A register here has abandoned it.
+		return false
 	case other == nil || len(other.MetadataLog()) == 0:
 		return false
 	}

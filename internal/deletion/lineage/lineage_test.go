@@ -64,6 +64,8 @@ func TestForeignCommits(t *testing.T) {
 		"another table":                 {file(9, "x"), metadata(t, strings.ReplaceAll(tableUUID, "1", "2"), 9, 2), false},
 		"failed commit here":            {ownFile(9), nil, false},
 		"name without a version":        {dir + "v9.metadata.json", metadata(t, tableUUID, 5, 2, ownFile(8)), true},
+		"bare UUID":                     {dir + tableUUID + ".metadata.json", metadata(t, tableUUID, 1, 2), false},
+		"abandoned by a register here":  {strings.Replace(ownFile(7), "aaaa", "bbbb", 1), metadata(t, tableUUID, 1, 3, file(6, "source")), false},
 		"earlier version":               {file(4, "source"), metadata(t, tableUUID, 1, 3, file(3, "source")), false},
 		"old branch that is still used": {file(4, "x"), metadata(t, tableUUID, 6, 3, file(3, "source")), true},
 		"second commit of a branch":     {file(8, "x"), metadata(t, tableUUID, 1, 2, file(7, "x")), true},
