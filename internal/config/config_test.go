@@ -146,7 +146,7 @@ func wants(t *testing.T) map[string]want {
 		"verify-metadata":                  on(func(c *config.Config) any { return c.VerifyMetadata }),
 		"read-restrictions":                on(func(c *config.Config) any { return c.ReadRestrictions }),
 		"snapshot-store":                   str("s3://bucket/snapshots", func(c *config.Config) any { return c.SnapshotStore }),
-		"snapshot-key":                     str(pem, func(c *config.Config) any { return c.SnapshotKey }, "snapshot-store", "s3://bucket/snapshots"),
+		"snapshot-key":                     str(pem, func(c *config.Config) any { return c.SnapshotKey }),
 		"snapshot-upload-interval":         {value: "90m", inFile: `"90m"`, got: func(c *config.Config) any { return c.SnapshotUploadInterval }, want: 90 * time.Minute},
 		"snapshot-keep":                    {value: "7", inFile: `7`, got: func(c *config.Config) any { return c.SnapshotKeep }, want: 7},
 		"log-archive-interval":             {value: "30s", inFile: `"30s"`, got: func(c *config.Config) any { return c.LogArchiveInterval }, want: 30 * time.Second},

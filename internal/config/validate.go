@@ -72,7 +72,6 @@ func checkCombinations(c *Config) (found Problems) {
 		{plaintext(c.GCS.Endpoint) && !c.GCS.NoAuth, "gcs-endpoint", "is http://, which would expose the token: use https://, or add --gcs-no-auth for an emulator"},
 		{c.Azure.AccountKey != "" && c.Azure.SASToken != "", "azure-sas-token", "and --azure-account-key exclude each other: remove one"},
 		{plaintext(c.Azure.Endpoint) && c.Azure.AccountKey == "", "azure-endpoint", "is http://, which would expose the token: use https://, or --azure-account-key, which is never sent"},
-		{c.SnapshotKey != "" && c.SnapshotStore == "", "snapshot-store", "is required with --snapshot-key"},
 		{c.SecretKey == "" && len(c.SecretKeysPrevious) > 0, "secret-key", "is required with --secret-key-previous: set the current key"},
 	} {
 		if rule.broken {
