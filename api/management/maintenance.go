@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/engine"
@@ -31,7 +32,7 @@ type Maintainer interface {
 	Measure(ctx context.Context, change ledger.Change, warehouse string, below catalog.Namespace) (*tasks.Info, error)
 	Measurement(ctx context.Context, read ledger.Read, warehouse, task string) (*tasks.Info, error)
 	// VerifyFiles checks that the store has the files of a table.
-	VerifyFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*maintenance.FileReport, error)
+	VerifyFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, compared *metadata.Verification) (*maintenance.FileReport, error)
 	// Status and Configure show and change the schedule of the cluster.
 	Status(ctx context.Context, read ledger.Read) (*maintenance.Status, error)
 	Configure(ctx context.Context, change ledger.Change, req maintenance.SettingsChange) (uint64, error)

@@ -50,7 +50,7 @@ func (a *api) verifyTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		out.OutsideFiles, out.Matches = outsideFilesOf(outside), len(outside.Folders) == 0
 	}
 	if files && len(found.Differences) == 0 {
-		switch report, err := a.Maintenance.VerifyFiles(ctx, c.Read, c.Param("warehouse"), c.Identifier()); {
+		switch report, err := a.Maintenance.VerifyFiles(ctx, c.Read, c.Param("warehouse"), c.Identifier(), found); {
 		case err == nil:
 			out.Files, out.Matches = fileCheckOf(report), out.Matches && len(report.Defects) == 0
 		case found.Problem == "": // Otherwise the problem is the better explanation.

@@ -22,7 +22,7 @@ func (r *remote) listHeldPurges(ctx context.Context) error {
 		return err
 	}
 	if len(rows) == 0 {
-		fmt.Fprintln(r.err, "no purge that you may see is on hold")
+		fmt.Fprintln(r.err, "this releases no purge that you may see; floeberg cluster status shows other holds")
 		return nil
 	}
 	fmt.Fprintln(r.err, "A release deletes the files of these tables. First undrop those that are in use again, also in the cluster of the backup.")

@@ -122,6 +122,8 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 			_, err := fmt.Fprintf(w, "dropped %s %s\n", kind, name)
 			if kept.Hold != "" {
 				fmt.Fprintln(r.err, "its purge is on hold: "+printable(kept.Hold))
+			} else if kept.Purge == "waiting" && kept.Until.Equal(kept.DroppedAt) {
+				fmt.Fprintln(r.err, "its purge waits until the object store can be listed")
 			} else if kept.ID != "" {
 				fmt.Fprintf(r.err, "until %s it comes back with: floeberg %s undrop %s\n", timeText(kept.Until), kind, shellWord(name.String()))
 			}

@@ -47,7 +47,8 @@ func (v *verification) repair(cmd *cobra.Command) string {
 		}
 		return line
 	case intact == nil:
-		return fmt.Sprintf("# %s: no intact state was found in the history of this name", v.name())
+		return fmt.Sprintf("# %s: no intact state since its last rename is in the history; rebuild the table, or choose an earlier change from: %s",
+			v.name(), commandOn(cmd, "undo", v.name()))
 	case intact.Empty:
 		return fmt.Sprintf("%s --to r%d  # removes ALL rows", commandOn(cmd, "undo", v.name()), intact.Revision)
 	}

@@ -41,6 +41,12 @@ func TestVerifyPrintsARepairThatWorks(t *testing.T) {
 	var v verification
 	n.asJSON(t, &v, "table", "verify", "a.t", "--files=false")
 	repair(strings.TrimPrefix(v.MetadataLocation, "file://"), "", "no row is lost")
+	n.asJSON(t, &v, "table", "verify", "a.t", "--files=false")
+	if err := os.Truncate(strings.TrimPrefix(v.MetadataLocation, "file://"), 10); err != nil {
+		t.Fatal(err)
+	}
+	n.says(t, exitFailed, "table verify a.t", "no row is lost")
+	n.says(t, exitDone, "cluster status", "is no valid metadata file")
 	repair(first, "--yes", "removes ALL rows")
 }
 

@@ -64,7 +64,7 @@ func explainHold(rec *state.Dropped, hold *deletion.Hold, untilMs uint64) string
 	if hold.Scope != deletion.TableScope {
 		return hold.Reason
 	}
-	return fmt.Sprintf("%s; to keep the files do nothing, and the purge is cancelled at %s; if nobody needs them, run floeberg table drop %s --purge --now --force",
+	return fmt.Sprintf("%s; to keep the files do nothing, and the purge is cancelled at %s; if nobody needs them, its owner can run floeberg table drop %s --purge --now --force",
 		hold.Reason, state.Time(untilMs).UTC().Format(time.RFC3339), droppedArgs(rec))
 }
 

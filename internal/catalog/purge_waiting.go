@@ -79,7 +79,7 @@ func (p *plan) requireNotPurged(rec *state.Table, isImport bool) error {
 			args = droppedArgs(dropped)
 		}
 		return cmp.Or[error](err, ledger.Refuse(ledger.KindAlreadyExists, "The table of this metadata file was dropped, and waits for its purge: "+
-			"bring it back with floeberg table undrop %s, or delete its files with floeberg table drop %[1]s --purge --now", args))
+			"bring it back with floeberg table undrop %s, or if nobody needs its files, have its owner run floeberg table drop %[1]s --purge --now", args))
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func (c *Catalog) VerifyTable(ctx context.Context, read ledger.Read, warehouse s
 	switch ledger.KindOf(err) {
 	case "":
 	case ledger.KindNotFound, ledger.KindInvalid, ledger.KindUnsupported, ledger.KindTooLarge, ledger.KindForbiddenLocation:
-		found.Problem = ledger.MessageOf(err)
+		found.Problem, found.Corrupt = ledger.MessageOf(err), ledger.KindOf(err) == ledger.KindInvalid
 		return found, nil
 	default:
 		return nil, err

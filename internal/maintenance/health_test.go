@@ -40,7 +40,7 @@ func (l *lake) intact(others ...string) snapshot {
 
 func (l *lake) verify() *maintenance.FileReport {
 	l.t.Helper()
-	report, err := l.schedule.VerifyFiles(l.t.Context(), ledger.Read{}, "", ident("t"))
+	report, err := l.schedule.VerifyFiles(l.t.Context(), ledger.Read{}, "", ident("t"), nil)
 	l.check(err)
 	return report
 }

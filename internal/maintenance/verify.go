@@ -39,7 +39,8 @@ type FileReport struct {
 }
 
 // VerifyFiles checks that the store has the files of a table, and records for the cluster's status whether it is damaged.
-func (s *Schedule) VerifyFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*FileReport, error) {
+// compared is the result of Catalog.VerifyTable, or nil.
+func (s *Schedule) VerifyFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, compared *metadata.Verification) (*FileReport, error) {
 	report := &FileReport{}
 	warn := func(format string, args ...any) {
 		report.Warnings = append(report.Warnings, fmt.Sprintf(format, args...))
@@ -52,6 +53,9 @@ func (s *Schedule) VerifyFiles(ctx context.Context, read ledger.Read, warehouse 
 		c, err := checkFiles(ctx, tx, table, maxDefects+1)
 		if err != nil {
 			return err
+		}
+		if compared != nil && compared.Corrupt && compared.Revision == table.Revision {
+			c.defects = append(c.defects, reach.Defect{Location: compared.MetadataLocation, Problem: "is no valid metadata file"})
 		}
 		report.Defects, report.More = c.defects[:min(len(c.defects), maxDefects)], len(c.defects) > maxDefects
 		if err := c.record(ctx, s.Ledger); err != nil {

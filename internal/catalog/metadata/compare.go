@@ -33,6 +33,8 @@ type Verification struct {
 	More     bool   `json:"more,omitempty"`
 	Revision uint64 `json:"revision"`
 	Index    uint64 `json:"index"`
+	// Corrupt is true if the file exists, but is no valid metadata.
+	Corrupt bool
 	// AsRegistered is the result of IsAsRegistered.
 	AsRegistered bool `json:"-"`
 }
