@@ -75,7 +75,7 @@ func newPositionLayout(t *iceberg.Table) (*layout, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &layout{codec: codec, fileBytes: math.MaxInt64, rowGroupBytes: 32 << 20, pageBytes: 1 << 20, pageRows: 1 << 17, dictionaryBytes: 1 << 16}
+	l := &layout{codec: codec, fileBytes: math.MaxInt64, rowGroupBytes: 32 << 20, rowGroupRows: math.MaxInt64, pageBytes: 1 << 20, pageRows: 1 << 17, dictionaryBytes: 1 << 16}
 	if err := l.addGroup(format.SchemaElement{Name: "table"}, nil, positionFields()); err != nil {
 		return nil, err
 	}

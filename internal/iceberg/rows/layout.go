@@ -24,14 +24,17 @@ type layout struct {
 	order   *sortOrder  // nil if the table has none
 	codec   compress.Codec
 
-	fileBytes, rowGroupBytes             int64
-	pageBytes, pageRows, dictionaryBytes int64
+	fileBytes, rowGroupBytes, rowGroupRows int64
+	pageBytes, pageRows, dictionaryBytes   int64
 }
 
 const (
 	// maxRowGroupBytes and maxPageBytes override larger properties, because both are held in memory.
 	maxRowGroupBytes = 256 << 20
 	maxPageBytes     = 16 << 20
+	// maxExpansion limits the decoded size of a row group, as a multiple of its target size. PyArrow can't read a nested column
+	// that has 2 GiB of strings in one row group.
+	maxExpansion = 4
 )
 
 func newLayout(t *iceberg.Table) (*layout, error) {
@@ -47,6 +50,7 @@ func newLayout(t *iceberg.Table) (*layout, error) {
 	}{
 		{&l.fileBytes, "write.target-file-size-bytes", 512 << 20, math.MaxInt64},
 		{&l.rowGroupBytes, "write.parquet.row-group-size-bytes", 128 << 20, maxRowGroupBytes},
+		{&l.rowGroupRows, "write.parquet.row-group-limit", 1 << 20, math.MaxInt64}, // PyIceberg's property and default
 		{&l.pageBytes, "write.parquet.page-size-bytes", 1 << 20, maxPageBytes},
 		{&l.pageRows, "write.parquet.page-row-limit", 20_000, 1 << 20},
 		{&l.dictionaryBytes, "write.parquet.dict-size-bytes", 2 << 20, maxPageBytes},

@@ -19,7 +19,7 @@ type sink interface {
 
 // batchLimits returns the rows and the bytes up to which a batch fits the pages, row groups and files.
 func (l *layout) batchLimits() (rows, bytes int64) {
-	return min(batchRows, l.pageRows), min(batchBytes, l.rowGroupBytes/4, l.fileBytes/4)
+	return min(batchRows, l.pageRows, l.rowGroupRows), min(batchBytes, l.rowGroupBytes/4, l.fileBytes/4)
 }
 
 // outputs is a sink that writes rows to new files of the target size.

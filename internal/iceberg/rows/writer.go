@@ -55,13 +55,15 @@ func (w *fileWriter) write(pieces ...[]byte) error {
 // endBatch is called when all columns have some more rows. It reports whether the file is full.
 func (w *fileWriter) endBatch(rows int) (full bool, err error) {
 	w.rows += int64(rows)
-	var buffered, slots int64
+	var buffered, decoded, slots int64
 	for i := range w.chunks {
 		buffered += w.chunks[i].size()
+		decoded += w.chunks[i].decoded
 		slots += int64(len(w.chunks[i].dictionary.slots))
 	}
 	target := w.layout.fileBytes
-	if buffered >= min(w.layout.rowGroupBytes, target-w.size) || slots > maxSlots {
+	fullForReaders := w.rows >= w.layout.rowGroupRows || decoded >= maxExpansion*w.layout.rowGroupBytes
+	if fullForReaders || buffered >= min(w.layout.rowGroupBytes, target-w.size) || slots > maxSlots {
 		err = w.writeRowGroup()
 	}
 	// The last pages shrink when they are compressed, so a row group is a little smaller than planned.

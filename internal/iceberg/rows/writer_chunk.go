@@ -26,6 +26,7 @@ type chunkWriter struct {
 	pages                    [][]byte
 	indexedPages, plainPages int32
 	compressed, uncompressed int64
+	decoded                  int64 // size of all values without a dictionary
 	summary                  summary
 	pageIndex                pageIndex
 	bloom                    bloom.SplitBlockFilter // nil if the column has none, and until the first page
@@ -54,6 +55,7 @@ func (w *chunkWriter) add(v *vector, rows int) error {
 	w.pending.rep, w.pending.def = append(w.pending.rep, v.rep...), append(w.pending.def, v.def...)
 	w.pending.addRange(&v.values, 0, v.count())
 	w.pendingRows += int64(rows)
+	w.decoded += int64(v.size())
 	return nil
 }
 

@@ -175,3 +175,16 @@ func TestBloomFilterSizes(t *testing.T) {
 		}
 	}
 }
+
+// These rows take almost no space in a file, so their compressed size ends no row group.
+func TestRowGroupsAreLimitedForReaders(t *testing.T) {
+	t.Parallel()
+	data := slices.Repeat([]row{{1: []row{{2: strings.Repeat("a", 1000)}}}}, 2000)
+	for property, value := range map[string]string{"write.parquet.row-group-limit": "400", "write.parquet.row-group-size-bytes": "100000"} {
+		f := newFixture(t, required(1, "l", "list", required(2, "element", "string")))
+		f.properties[property], f.properties["write.parquet.page-row-limit"] = value, "10"
+		if groups := f.rewritten(data).RowGroups(); len(groups) != 5 {
+			t.Errorf("%s: %d row groups, want 5", property, len(groups))
+		}
+	}
+}
