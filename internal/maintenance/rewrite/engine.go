@@ -22,6 +22,7 @@ func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
 	if p == nil || err != nil {
 		return err
 	}
+	p.smallBytes = targetFileBytes(t) / 4 * 3 // Spark's limit
 	err = p.walk(ctx, func(v *visited) error {
 		if err := p.readRecords(v.listed, v.body, func(*manifest.Record) error { return nil }); isRisk(refusal(err, v.listed.Path)) {
 			return err

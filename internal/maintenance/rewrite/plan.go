@@ -105,7 +105,7 @@ type candidate struct {
 // planner collects the candidates of a snapshot.
 type planner struct {
 	*source
-	target     int64 // size of a data file
+	smallBytes int64 // size below which a data file is small
 	fields     []iceberg.Field
 	inspector  *rows.Inspector
 	candidates [][]*candidate
@@ -130,7 +130,7 @@ func newPlanner(ctx context.Context, store Store, t *iceberg.Table) (*planner, e
 		return nil, err
 	}
 	p := &planner{
-		source: s, target: sizeProperty(t, "write.target-file-size-bytes", 512<<20), partitions: map[partitionKey]int{},
+		source: s, smallBytes: targetFileBytes(t) / 8, partitions: map[partitionKey]int{},
 		covered: map[*scan.File]int64{}, seed: maphash.MakeSeed(), repeated: map[uint64]bool{}, basis: t.RewriteBasis(), puffins: newPuffins(),
 	}
 	if p.fields, err = t.Schema(nil).TopFields(); err != nil {
@@ -140,7 +140,11 @@ func newPlanner(ctx context.Context, store Store, t *iceberg.Table) (*planner, e
 	return p, err
 }
 
-func (p *planner) isSmall(f *scan.File) bool { return f.Size < p.target-p.target/4 }
+func targetFileBytes(t *iceberg.Table) int64 {
+	return sizeProperty(t, "write.target-file-size-bytes", 512<<20)
+}
+
+func (p *planner) isSmall(f *scan.File) bool { return f.Size < p.smallBytes }
 
 func (p *planner) visit(v *visited) error {
 	p.puffins.visit(v)

@@ -11,7 +11,7 @@ func TestPlanChoosesFiles(t *testing.T) {
 	t.Parallel()
 	large := func(l *lake) file {
 		f := l.data(0, 10)
-		f.Size = 384 << 20
+		f.Size = 64 << 20
 		return f
 	}
 	costly := func(l *lake, count int) (files []file) {
@@ -48,6 +48,7 @@ func TestPlanChoosesFiles(t *testing.T) {
 			l.write([]file{l.equalityDeletes(0, l.keys[f.Path][:3]...)})
 		}, []int64{1}},
 		"more than 4 GiB": {func(l *lake) {
+			l.set("write.target-file-size-bytes", "4294967296")
 			for range 25 {
 				f := l.data(0, 10)
 				f.Size = 256 << 20
