@@ -45,6 +45,7 @@ type Warehouse struct {
 	PurgeDelaySeconds int64             `json:"purge_delay_seconds" doc:"How long a drop with purge can be undone."`
 	Maintenance       string            `json:"maintenance" doc:"The scheduled maintenance of its tables: all, off, or a list of parts with commas."`
 	MaintenanceEngine *string           `json:"maintenance_engine" doc:"The URL of the Spark or Trino that compacts what a worker can't."`
+	Properties        map[string]string `json:"properties" doc:"The properties that its tables inherit."`
 	OwnCredentials    bool              `json:"own_credentials" doc:"The warehouse has credentials of its own, which are never shown. Otherwise nodes use theirs."`
 	Credentials       *string           `json:"credentials" doc:"The public part of the credentials, such as an access key's id. Null if there are none or the caller may not manage the warehouse."`
 	// CreatedAt is null if it is unknown, ChangedAt if the warehouse never changed.
@@ -121,8 +122,9 @@ type CreateWarehouse struct {
 	ServerPlanning   bool                 `json:"server_planning,omitempty"`
 	MaxFormatVersion uint32               `json:"max_format_version,omitempty"`
 
-	PurgeDelaySeconds jsonbody.Integer `json:"purge_delay_seconds,omitempty" schema:"minimum: 0" doc:"How long a drop with purge can be undone. The default is 0."`
-	Maintenance       *string          `json:"maintenance,omitempty" schema:"examples: [all, 'off', 'expire,orphans']" doc:"The scheduled maintenance of its tables. The default is off."`
+	PurgeDelaySeconds jsonbody.Integer  `json:"purge_delay_seconds,omitempty" schema:"minimum: 0" doc:"How long a drop with purge can be undone. The default is 0."`
+	Maintenance       *string           `json:"maintenance,omitempty" schema:"examples: [all, 'off', 'expire,orphans']" doc:"The scheduled maintenance of its tables. The default is off."`
+	Properties        map[string]string `json:"properties,omitempty" doc:"The properties that its tables inherit."`
 }
 
 // UpdateWarehouse is a request to change a warehouse. Missing fields stay unchanged.
@@ -149,6 +151,9 @@ type UpdateWarehouse struct {
 	PurgeDelaySeconds *jsonbody.Integer     `json:"purge_delay_seconds,omitempty" schema:"minimum: 0"`
 	Maintenance       *string               `json:"maintenance,omitempty" schema:"examples: [all, 'off', 'expire,orphans']"`
 	MaintenanceEngine *string               `json:"maintenance_engine,omitempty" schema:"examples: ['sc://spark.example.com']" doc:"Needs the right ManageCluster too. An empty text removes it."`
+
+	Properties       map[string]string `json:"properties,omitempty" doc:"Sets properties that its tables inherit. The others stay."`
+	RemoveProperties []string          `json:"remove_properties,omitempty"`
 }
 
 const generationQuery = "expected_generation"
@@ -248,7 +253,7 @@ func (a *api) createWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 			Delegation: body.Delegation, ShareCredentials: body.ShareCredentials,
 			Defaults: body.ClientDefaults, Overrides: body.ClientOverrides, ServerPlanning: body.ServerPlanning,
 		},
-		MaxFormatVersion: body.MaxFormatVersion, PurgeDelay: *delay, Maintenance: *maintenance,
+		MaxFormatVersion: body.MaxFormatVersion, PurgeDelay: *delay, Maintenance: *maintenance, Properties: body.Properties,
 	})
 	if err != nil {
 		return nil, err
@@ -284,6 +289,7 @@ func (a *api) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 		Delegation: body.Delegation, ShareCredentials: body.ShareCredentials,
 		Defaults: body.ClientDefaults, Overrides: body.ClientOverrides, ServerPlanning: body.ServerPlanning,
 		ReadOnly: body.ReadOnly, MaxFormatVersion: body.MaxFormatVersion, PurgeDelay: delay, Maintenance: maintenance, MaintenanceEngine: body.MaintenanceEngine,
+		Properties: body.Properties, RemoveProperties: body.RemoveProperties,
 	})
 	if err != nil {
 		return nil, err
@@ -322,13 +328,14 @@ func warehouseOf(wh *warehouse.Info, manages bool) Warehouse {
 		FromSettings: wh.FromSettings, Endpoint: optionalText(wh.Endpoint), Region: optionalText(wh.Region), PathStyle: wh.PathStyle, HostStyle: wh.HostStyle,
 		STSEndpoint: optionalText(wh.STS.Endpoint), STSRole: optionalText(wh.STS.Role), STSExternalID: optionalText(wh.STS.ExternalID),
 		Delegation: cmp.Or(wh.Clients.Delegation, warehouse.DelegateCredentials), ShareCredentials: wh.Clients.ShareCredentials,
-		ClientDefaults: map[string]string{}, ClientOverrides: map[string]string{},
+		ClientDefaults: map[string]string{}, ClientOverrides: map[string]string{}, Properties: map[string]string{},
 		ServerPlanning: wh.Clients.ServerPlanning, ReadOnly: wh.ReadOnly, MaxFormatVersion: wh.MaxFormatVersion,
 		PurgeDelaySeconds: int64(wh.PurgeDelay / time.Second), Maintenance: cmp.Or(wh.Maintenance, "off"), MaintenanceEngine: optionalText(wh.MaintenanceEngine),
 		OwnCredentials: wh.Credentials != "", CreatedAt: optionalTime(wh.Created), ChangedAt: optionalTime(wh.Changed),
 	}
 	maps.Copy(out.ClientDefaults, wh.Clients.Defaults)
 	maps.Copy(out.ClientOverrides, wh.Clients.Overrides)
+	maps.Copy(out.Properties, wh.Properties)
 	if manages {
 		out.Credentials = optionalText(wh.Credentials)
 	}

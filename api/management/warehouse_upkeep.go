@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
@@ -28,4 +29,15 @@ func (wh *Warehouse) MaintenanceText() string {
 		return "off (small files and old snapshots pile up)"
 	}
 	return wh.Maintenance + " (off: " + strings.ReplaceAll(worker.FormatParts(off), ",", ", ") + ")"
+}
+
+// The recommended settings of a warehouse, besides RecommendedProperties.
+const (
+	RecommendedMaintenance = "all"
+	RecommendedPurgeDelay  = 7 * 24 * time.Hour
+)
+
+// RecommendedProperties returns the properties that a new warehouse should have.
+func RecommendedProperties() map[string]string {
+	return map[string]string{inherit.PurgeOnDrop: "true", inherit.MetadataCodec: "gzip"}
 }

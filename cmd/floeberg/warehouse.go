@@ -61,6 +61,7 @@ func writeWarehouse(w io.Writer, wh *management.Warehouse) error {
 		{"client defaults", settingsText(wh.ClientDefaults)}, {"client overrides", settingsText(wh.ClientOverrides)},
 		{"server planning", yes(wh.ServerPlanning)}, {"read only", yes(wh.ReadOnly)}, {"max format version", maxFormatText(wh.MaxFormatVersion)},
 		{"purge delay", wh.PurgeDelayText()}, {"maintenance", wh.MaintenanceText()}, {"maintenance engine", text(wh.MaintenanceEngine)},
+		{"properties", settingsText(wh.Properties)},
 		{"created", timeOr(wh.CreatedAt, "")}, {"changed", timeOr(wh.ChangedAt, "")},
 	})
 }

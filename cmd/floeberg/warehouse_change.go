@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -45,6 +47,8 @@ type warehouseFlags struct {
 
 	purgeDelay  *time.Duration
 	maintenance *string
+	properties  *[]string
+	recommended *bool
 }
 
 func addWarehouseFlags(cmd *cobra.Command) warehouseFlags {
@@ -70,6 +74,8 @@ func addWarehouseFlags(cmd *cobra.Command) warehouseFlags {
 
 		purgeDelay:  durationFlag(flags, "purge-delay", 0, "how long a drop with purge can be undone, such as 7d; 0 deletes the files at once"),
 		maintenance: flags.String("maintenance", "", "scheduled maintenance of its tables: all, off, or some of compact, manifests, expire and orphans, comma-separated"),
+		properties:  flags.StringArray("property", nil, "KEY=VALUE sets a property that its tables inherit, KEY- removes it; may be repeated"),
+		recommended: flags.Bool("recommended", false, "set all maintenance, a purge delay of at least 7d, purge on drop and compressed metadata; other flags take precedence"),
 	}
 }
 
@@ -86,15 +92,22 @@ func warehouseCreateCommand(connect connect) *cobra.Command {
 		if *root == "" {
 			return &usageError{fmt.Errorf("--root is required: the storage location of the tables, such as s3://lake/%s (see %s --help)", args[0], cmd.CommandPath())}
 		}
+		var upkeep management.UpdateWarehouse
+		err := given.setUpkeep(cmd.Flags(), &upkeep)
+		if err != nil {
+			return err
+		}
+		if *given.recommended {
+			recommend(&upkeep, &management.Warehouse{})
+		}
 		body := management.CreateWarehouse{
 			Name: args[0], Root: usertext.LocalLocation(*root), AllowedRoots: locations(*given.allowed),
 			Endpoint: *given.endpoint, Region: *given.region, PathStyle: changed(cmd.Flags(), "path-style", given.pathStyle),
 			STSEndpoint: *given.stsEndpoint, STSRole: *given.stsRole, STSExternalID: *given.stsExternalID,
 			Delegation: warehouse.Delegation(*given.delegation), ShareCredentials: *given.share,
 			ServerPlanning: *given.planning, MaxFormatVersion: *given.maxFormat,
-			PurgeDelaySeconds: given.delaySeconds(), Maintenance: changed(cmd.Flags(), "maintenance", given.maintenance),
+			PurgeDelaySeconds: *cmp.Or(upkeep.PurgeDelaySeconds, new(jsonbody.Integer)), Maintenance: upkeep.Maintenance, Properties: upkeep.Properties,
 		}
-		var err error
 		if body.ClientDefaults, err = keyValues("client-default", *given.defaults); err != nil {
 			return err
 		}
@@ -112,7 +125,7 @@ func warehouseCreateCommand(connect connect) *cobra.Command {
 func warehouseUpdateCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update NAME",
-		Short: "Change the allowed locations of a warehouse, or the access to its store",
+		Short: "Change a warehouse: its maintenance, properties, locations or access to its store",
 		Long: `Change a warehouse. Settings without a flag keep their values, and the root never changes.
 The change applies to all nodes at once. Tables outside of the allowed locations can only
 be dropped afterwards.
@@ -125,10 +138,12 @@ be dropped afterwards.
 		cmd.Flag(name).Usage += ", and replaces all earlier ones; KEY- alone removes one"
 	}
 	readOnly := cmd.Flags().Bool("read-only", false, "refuse changes of namespaces, tables and views; --read-only=false allows them again")
-	dryRun := cmd.Flags().Bool("dry-run", false, "change nothing, and show what the first runs with --maintenance would expire and delete")
+	dryRun := cmd.Flags().Bool("dry-run", false, "change nothing, and show what the first runs with --maintenance or --recommended would expire and delete")
 	engine := cmd.Flags().String("maintenance-engine", "", "Spark (sc://HOST) or Trino (trino+https://HOST/CATALOG) that compacts what a worker can't; empty removes it")
 	nodes := cmd.Flags().Bool("node-credentials", false, "delete the warehouse's own credentials and endpoint, and use the nodes'")
 	expect := cmd.Flags().Uint64("expect", 0, "only if the warehouse has this generation (default any)")
+	confirm := yesFlag(cmd)
+	cmd.Flag("yes").Usage += " of --recommended"
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		body := management.UpdateWarehouse{NodeCredentials: *nodes}
 		flags := cmd.Flags()
@@ -151,15 +166,25 @@ be dropped afterwards.
 		body.ServerPlanning = changed(flags, "server-planning", given.planning)
 		body.MaxFormatVersion = changed(flags, "max-format-version", given.maxFormat)
 		body.ReadOnly = changed(flags, "read-only", readOnly)
-		body.PurgeDelaySeconds = changed(flags, "purge-delay", new(given.delaySeconds()))
-		body.Maintenance, body.MaintenanceEngine = changed(flags, "maintenance", given.maintenance), changed(flags, "maintenance-engine", engine)
+		if err := given.setUpkeep(flags, &body); err != nil {
+			return err
+		}
+		body.MaintenanceEngine = changed(flags, "maintenance-engine", engine)
 		if body.Credentials, err = given.read(cmd); err != nil {
 			return err
 		}
-		if *dryRun && *given.maintenance == "" {
+		if *dryRun && flags.Changed("property") {
+			return &usageError{errors.New("--dry-run can't show the effect of --property: set the property first, while maintenance is off or paused")}
+		}
+		if *given.recommended {
+			if err := r.recommendUpdate(cmd.Context(), args[0], &body, *dryRun, confirm); err != nil {
+				return err
+			}
+		}
+		if *dryRun && text(body.Maintenance) == "" {
 			return &usageError{errors.New("--dry-run shows the effect of --maintenance: add that flag, as in --maintenance all")}
 		}
-		if body == (management.UpdateWarehouse{}) {
+		if reflect.ValueOf(body).IsZero() {
 			return &usageError{fmt.Errorf("expected a flag with a change (see %s --help)", cmd.CommandPath())}
 		}
 		if *nodes && body.Credentials != nil {
@@ -169,7 +194,7 @@ be dropped afterwards.
 			body.ExpectedGeneration = expect
 		}
 		if *dryRun {
-			return r.previewMaintenance(cmd.Context(), args[0], *given.maintenance)
+			return r.previewMaintenance(cmd.Context(), args[0], *body.Maintenance)
 		}
 		var wh management.Warehouse
 		if err := r.Patch(cmd.Context(), warehousePath(args[0]), body, &wh); err != nil {
@@ -220,10 +245,6 @@ func changed[T any](flags *pflag.FlagSet, name string, value *T) *T {
 		return nil
 	}
 	return value
-}
-
-func (f *warehouseFlags) delaySeconds() jsonbody.Integer {
-	return jsonbody.Integer(*f.purgeDelay / time.Second)
 }
 
 // read returns the credentials, or nil if the flag is not set.

@@ -109,7 +109,12 @@ type Dropped struct {
 	UntilMs uint64 `protobuf:"varint,11,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
 	// The folders whose files are deleted then. Each is in SpaceWaitingPurge, unless another
 	// table was registered with files there.
-	PurgeFolders  []string `protobuf:"bytes,12,rep,name=purge_folders,json=purgeFolders,proto3" json:"purge_folders,omitempty"`
+	PurgeFolders []string `protobuf:"bytes,12,rep,name=purge_folders,json=purgeFolders,proto3" json:"purge_folders,omitempty"`
+	// The purge follows from floeberg.purge-on-drop; no client has requested it. From command
+	// version 6 on.
+	PurgeImplied bool `protobuf:"varint,30,opt,name=purge_implied,json=purgeImplied,proto3" json:"purge_implied,omitempty"`
+	// The table had inherited gc.enabled=false when it was dropped.
+	KeepsData     bool `protobuf:"varint,31,opt,name=keeps_data,json=keepsData,proto3" json:"keeps_data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -241,6 +246,20 @@ func (x *Dropped) GetPurgeFolders() []string {
 	return nil
 }
 
+func (x *Dropped) GetPurgeImplied() bool {
+	if x != nil {
+		return x.PurgeImplied
+	}
+	return false
+}
+
+func (x *Dropped) GetKeepsData() bool {
+	if x != nil {
+		return x.KeepsData
+	}
+	return false
+}
+
 type isDropped_Object interface {
 	isDropped_Object()
 }
@@ -343,7 +362,7 @@ const file_fsm_state_history_proto_rawDesc = "" +
 	"\n" +
 	"max_age_ms\x18\x01 \x01(\x04R\bmaxAgeMs\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x04R\bmaxBytes\x12'\n" +
-	"\x0fpurges_released\x18\x03 \x01(\x04R\x0epurgesReleased\"\xd0\x03\n" +
+	"\x0fpurges_released\x18\x03 \x01(\x04R\x0epurgesReleased\"\x94\x04\n" +
 	"\aDropped\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1c\n" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x12\n" +
@@ -358,7 +377,10 @@ const file_fsm_state_history_proto_rawDesc = "" +
 	"\x0eprincipal_name\x18\n" +
 	" \x01(\tR\rprincipalName\x12\x19\n" +
 	"\buntil_ms\x18\v \x01(\x04R\auntilMs\x12#\n" +
-	"\rpurge_folders\x18\f \x03(\tR\fpurgeFoldersB\b\n" +
+	"\rpurge_folders\x18\f \x03(\tR\fpurgeFolders\x12#\n" +
+	"\rpurge_implied\x18\x1e \x01(\bR\fpurgeImplied\x12\x1d\n" +
+	"\n" +
+	"keeps_data\x18\x1f \x01(\bR\tkeepsDataB\b\n" +
 	"\x06object\"\x91\x01\n" +
 	"\vWhereabouts\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x03(\tR\tnamespace\x12\x12\n" +

@@ -358,8 +358,10 @@ type Warehouse struct {
 	Maintenance string `protobuf:"bytes,12,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
 	// The URL of the Spark or Trino that compacts what a worker can't.
 	MaintenanceEngine string `protobuf:"bytes,13,opt,name=maintenance_engine,json=maintenanceEngine,proto3" json:"maintenance_engine,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The properties that its tables inherit. From command version 6 on.
+	Properties    map[string]string `protobuf:"bytes,30,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Warehouse) Reset() {
@@ -481,6 +483,13 @@ func (x *Warehouse) GetMaintenanceEngine() string {
 		return x.MaintenanceEngine
 	}
 	return ""
+}
+
+func (x *Warehouse) GetProperties() map[string]string {
+	if x != nil {
+		return x.Properties
+	}
+	return nil
 }
 
 // WarehouseClients is what the catalog gives the clients of a warehouse.
@@ -688,9 +697,12 @@ type Namespace struct {
 	// The names from the top level to this one.
 	Path []string `protobuf:"bytes,1,rep,name=path,proto3" json:"path,omitempty"`
 	// Canonical location under which new tables are created.
-	Location      string            `protobuf:"bytes,2,opt,name=location,proto3" json:"location,omitempty"`
-	Properties    map[string]string `protobuf:"bytes,3,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	CreatedMs     uint64            `protobuf:"varint,4,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
+	Location   string            `protobuf:"bytes,2,opt,name=location,proto3" json:"location,omitempty"`
+	Properties map[string]string `protobuf:"bytes,3,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	CreatedMs  uint64            `protobuf:"varint,4,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
+	// The properties that were set since tables inherit them. Older releases have stored and
+	// ignored the others. From command version 6 on.
+	Inherited     []string `protobuf:"bytes,30,rep,name=inherited,proto3" json:"inherited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -751,6 +763,13 @@ func (x *Namespace) GetCreatedMs() uint64 {
 		return x.CreatedMs
 	}
 	return 0
+}
+
+func (x *Namespace) GetInherited() []string {
+	if x != nil {
+		return x.Inherited
+	}
+	return nil
 }
 
 // Table is the catalog entry of a table. Its metadata document is stored in parts under
@@ -2443,7 +2462,9 @@ type Purge struct {
 	Location string   `protobuf:"bytes,3,opt,name=location,proto3" json:"location,omitempty"`
 	Folders  []string `protobuf:"bytes,4,rep,name=folders,proto3" json:"folders,omitempty"`
 	// Another table uses some of its files, so its data files stay. An older program deletes them.
-	Lent          bool `protobuf:"varint,5,opt,name=lent,proto3" json:"lent,omitempty"`
+	Lent bool `protobuf:"varint,5,opt,name=lent,proto3" json:"lent,omitempty"`
+	// The table has inherited gc.enabled=false, so its data files stay. From command version 6 on.
+	KeepsData     bool `protobuf:"varint,30,opt,name=keeps_data,json=keepsData,proto3" json:"keeps_data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2509,6 +2530,13 @@ func (x *Purge) GetFolders() []string {
 func (x *Purge) GetLent() bool {
 	if x != nil {
 		return x.Lent
+	}
+	return false
+}
+
+func (x *Purge) GetKeepsData() bool {
+	if x != nil {
+		return x.KeepsData
 	}
 	return false
 }
@@ -2698,7 +2726,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x06Member\x12\x12\n" +
 	"\x04held\x18\x01 \x01(\bR\x04held\x12\x1d\n" +
 	"\n" +
-	"removed_ms\x18\x02 \x01(\x04R\tremovedMs\"\xe0\x03\n" +
+	"removed_ms\x18\x02 \x01(\x04R\tremovedMs\"\xed\x04\n" +
 	"\tWarehouse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\tR\x04root\x12#\n" +
@@ -2715,7 +2743,13 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	" \x01(\rR\x10maxFormatVersion\x12$\n" +
 	"\x0epurge_delay_ms\x18\v \x01(\x04R\fpurgeDelayMs\x12 \n" +
 	"\vmaintenance\x18\f \x01(\tR\vmaintenance\x12-\n" +
-	"\x12maintenance_engine\x18\r \x01(\tR\x11maintenanceEngine\"\xa4\x03\n" +
+	"\x12maintenance_engine\x18\r \x01(\tR\x11maintenanceEngine\x12L\n" +
+	"\n" +
+	"properties\x18\x1e \x03(\v2,.floeberg.state.v1.Warehouse.PropertiesEntryR\n" +
+	"properties\x1a=\n" +
+	"\x0fPropertiesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa4\x03\n" +
 	"\x10WarehouseClients\x12\x1e\n" +
 	"\n" +
 	"delegation\x18\x01 \x01(\tR\n" +
@@ -2741,7 +2775,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x10credentials_name\x18\x05 \x01(\tR\x0fcredentialsName\x12!\n" +
 	"\fsts_endpoint\x18\x06 \x01(\tR\vstsEndpoint\x12\x19\n" +
 	"\bsts_role\x18\a \x01(\tR\astsRole\x12&\n" +
-	"\x0fsts_external_id\x18\b \x01(\tR\rstsExternalId\"\xe7\x01\n" +
+	"\x0fsts_external_id\x18\b \x01(\tR\rstsExternalId\"\x85\x02\n" +
 	"\tNamespace\x12\x12\n" +
 	"\x04path\x18\x01 \x03(\tR\x04path\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12L\n" +
@@ -2749,7 +2783,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"properties\x18\x03 \x03(\v2,.floeberg.state.v1.Namespace.PropertiesEntryR\n" +
 	"properties\x12\x1d\n" +
 	"\n" +
-	"created_ms\x18\x04 \x01(\x04R\tcreatedMs\x1a=\n" +
+	"created_ms\x18\x04 \x01(\x04R\tcreatedMs\x12\x1c\n" +
+	"\tinherited\x18\x1e \x03(\tR\tinherited\x1a=\n" +
 	"\x0fPropertiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfb\x02\n" +
@@ -2894,13 +2929,15 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\vfiles_after\x18\x06 \x01(\x03R\n" +
 	"filesAfter\x12\x1f\n" +
 	"\vbytes_after\x18\a \x01(\x03R\n" +
-	"bytesAfter\"\x99\x01\n" +
+	"bytesAfter\"\xb8\x01\n" +
 	"\x05Purge\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
 	"\blocation\x18\x03 \x01(\tR\blocation\x12\x18\n" +
 	"\afolders\x18\x04 \x03(\tR\afolders\x12\x12\n" +
-	"\x04lent\x18\x05 \x01(\bR\x04lent\"\xb6\x03\n" +
+	"\x04lent\x18\x05 \x01(\bR\x04lent\x12\x1d\n" +
+	"\n" +
+	"keeps_data\x18\x1e \x01(\bR\tkeepsData\"\xb6\x03\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1c\n" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x1c\n" +
@@ -2944,7 +2981,7 @@ func file_fsm_state_record_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_state_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_fsm_state_record_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_fsm_state_record_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_fsm_state_record_proto_goTypes = []any{
 	(TableOrigin)(0),         // 0: floeberg.state.v1.TableOrigin
 	(TaskStatus)(0),          // 1: floeberg.state.v1.TaskStatus
@@ -2976,38 +3013,40 @@ var file_fsm_state_record_proto_goTypes = []any{
 	(*JobResult)(nil),        // 27: floeberg.state.v1.JobResult
 	(*Purge)(nil),            // 28: floeberg.state.v1.Purge
 	(*Event)(nil),            // 29: floeberg.state.v1.Event
-	nil,                      // 30: floeberg.state.v1.WarehouseClients.DefaultsEntry
-	nil,                      // 31: floeberg.state.v1.WarehouseClients.OverridesEntry
-	nil,                      // 32: floeberg.state.v1.Namespace.PropertiesEntry
+	nil,                      // 30: floeberg.state.v1.Warehouse.PropertiesEntry
+	nil,                      // 31: floeberg.state.v1.WarehouseClients.DefaultsEntry
+	nil,                      // 32: floeberg.state.v1.WarehouseClients.OverridesEntry
+	nil,                      // 33: floeberg.state.v1.Namespace.PropertiesEntry
 }
 var file_fsm_state_record_proto_depIdxs = []int32{
 	3,  // 0: floeberg.state.v1.Cluster.successor:type_name -> floeberg.state.v1.Successor
 	7,  // 1: floeberg.state.v1.Warehouse.store:type_name -> floeberg.state.v1.WarehouseStore
 	6,  // 2: floeberg.state.v1.Warehouse.clients:type_name -> floeberg.state.v1.WarehouseClients
-	30, // 3: floeberg.state.v1.WarehouseClients.defaults:type_name -> floeberg.state.v1.WarehouseClients.DefaultsEntry
-	31, // 4: floeberg.state.v1.WarehouseClients.overrides:type_name -> floeberg.state.v1.WarehouseClients.OverridesEntry
-	32, // 5: floeberg.state.v1.Namespace.properties:type_name -> floeberg.state.v1.Namespace.PropertiesEntry
-	10, // 6: floeberg.state.v1.Table.folders:type_name -> floeberg.state.v1.Folder
-	0,  // 7: floeberg.state.v1.Table.origin:type_name -> floeberg.state.v1.TableOrigin
-	16, // 8: floeberg.state.v1.APIKey.creator:type_name -> floeberg.state.v1.KeyCreator
-	19, // 9: floeberg.state.v1.Answer.failure:type_name -> floeberg.state.v1.Failure
-	18, // 10: floeberg.state.v1.Answer.done:type_name -> floeberg.state.v1.Done
-	8,  // 11: floeberg.state.v1.Answer.namespace:type_name -> floeberg.state.v1.Namespace
-	20, // 12: floeberg.state.v1.Answer.properties:type_name -> floeberg.state.v1.PropertiesChange
-	21, // 13: floeberg.state.v1.Answer.table:type_name -> floeberg.state.v1.TableAnswer
-	22, // 14: floeberg.state.v1.Answer.view:type_name -> floeberg.state.v1.ViewAnswer
-	23, // 15: floeberg.state.v1.Answer.warehouse:type_name -> floeberg.state.v1.WarehouseAnswer
-	5,  // 16: floeberg.state.v1.WarehouseAnswer.warehouse:type_name -> floeberg.state.v1.Warehouse
-	28, // 17: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
-	1,  // 18: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
-	25, // 19: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
-	26, // 20: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
-	27, // 21: floeberg.state.v1.TaskProgress.results:type_name -> floeberg.state.v1.JobResult
-	22, // [22:22] is the sub-list for method output_type
-	22, // [22:22] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	30, // 3: floeberg.state.v1.Warehouse.properties:type_name -> floeberg.state.v1.Warehouse.PropertiesEntry
+	31, // 4: floeberg.state.v1.WarehouseClients.defaults:type_name -> floeberg.state.v1.WarehouseClients.DefaultsEntry
+	32, // 5: floeberg.state.v1.WarehouseClients.overrides:type_name -> floeberg.state.v1.WarehouseClients.OverridesEntry
+	33, // 6: floeberg.state.v1.Namespace.properties:type_name -> floeberg.state.v1.Namespace.PropertiesEntry
+	10, // 7: floeberg.state.v1.Table.folders:type_name -> floeberg.state.v1.Folder
+	0,  // 8: floeberg.state.v1.Table.origin:type_name -> floeberg.state.v1.TableOrigin
+	16, // 9: floeberg.state.v1.APIKey.creator:type_name -> floeberg.state.v1.KeyCreator
+	19, // 10: floeberg.state.v1.Answer.failure:type_name -> floeberg.state.v1.Failure
+	18, // 11: floeberg.state.v1.Answer.done:type_name -> floeberg.state.v1.Done
+	8,  // 12: floeberg.state.v1.Answer.namespace:type_name -> floeberg.state.v1.Namespace
+	20, // 13: floeberg.state.v1.Answer.properties:type_name -> floeberg.state.v1.PropertiesChange
+	21, // 14: floeberg.state.v1.Answer.table:type_name -> floeberg.state.v1.TableAnswer
+	22, // 15: floeberg.state.v1.Answer.view:type_name -> floeberg.state.v1.ViewAnswer
+	23, // 16: floeberg.state.v1.Answer.warehouse:type_name -> floeberg.state.v1.WarehouseAnswer
+	5,  // 17: floeberg.state.v1.WarehouseAnswer.warehouse:type_name -> floeberg.state.v1.Warehouse
+	28, // 18: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
+	1,  // 19: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
+	25, // 20: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
+	26, // 21: floeberg.state.v1.Task.progress:type_name -> floeberg.state.v1.TaskProgress
+	27, // 22: floeberg.state.v1.TaskProgress.results:type_name -> floeberg.state.v1.JobResult
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_record_proto_init() }
@@ -3037,7 +3076,7 @@ func file_fsm_state_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_record_proto_rawDesc), len(file_fsm_state_record_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   31,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -32,6 +32,7 @@ func (a *App) openCatalog(context.Context) error {
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
 		VerifyMetadata:   a.config.VerifyMetadata,
 		Leads:            a.node.Leads,
+		OldestBackup:     a.oldestBackup,
 		AskLeader: func(ctx context.Context, question []byte) ([]byte, error) {
 			return a.node.AskLeader(ctx, appendService, question)
 		},

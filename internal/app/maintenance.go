@@ -98,7 +98,7 @@ func (a *App) auditMaintenance(ctx context.Context, task *state.Task) (func(*sta
 	}, nil
 }
 
-// oldestBackup implements maintenance.Maintain.OldestBackup.
+// oldestBackup returns the time of the oldest backup, or zero if there is none.
 func (a *App) oldestBackup(ctx context.Context) (time.Time, error) {
 	if a.backups == nil {
 		return time.Time{}, nil

@@ -52,7 +52,10 @@ func (q *Appends) planAll(ctx context.Context, p *plan, id Identifier, batch ite
 		record: nextRecord(e, base),
 	}
 	var combined []*pendingAppend
-	env := p.env(e.record.MetadataLocation)
+	env, err := p.commitEnv(id, e.record)
+	if err != nil {
+		return nil, errNotCombined
+	}
 	for one := range batch {
 		if _, err := files.path(one.ManifestList); err != nil || one.version != base.FormatVersion() || !one.rebase.allows(base) {
 			continue

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"time"
 
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
@@ -47,6 +48,8 @@ type Options struct {
 	VerifyMetadata bool
 	// Leads reports whether this node is the leader. Default: it is.
 	Leads func() bool
+	// OldestBackup returns the time of the oldest backup, or zero if there is none. Optional.
+	OldestBackup func(context.Context) (time.Time, error)
 	// AskLeader sends a question to Appends.Answer on the leader. After cluster.ErrUnavailable it has not arrived.
 	AskLeader func(ctx context.Context, question []byte) (answer []byte, err error)
 	Observer  Observer
@@ -102,7 +105,7 @@ func New(opts Options) (*Catalog, error) {
 	c.files = metadata.NewFiles(metadata.Options{
 		Stores: opts.Stores, NewUUID: opts.NewUUID, MaxBytes: opts.MaxMetadataBytes, Logger: opts.Logger, OrphanKept: opts.Observer.OrphanKept,
 	})
-	return &Catalog{core: c, History: &History{c}, Appends: appends}, nil
+	return &Catalog{core: c, History: &History{core: c}, Appends: appends}, nil
 }
 
 // Close waits briefly for files that are being deleted. Call it once. Requests may

@@ -52,6 +52,8 @@ type WarehouseInfo struct {
 	MaxFormatVersion uint32
 	// PurgeDelayMs is how long a drop with purge can be undone.
 	PurgeDelayMs uint64
+	// Properties are inherited by its tables.
+	Properties map[string]string
 	// Maintenance has the scheduled parts of tables that name none, or is "off". MaintenanceEngine is a URL for package engine, or "".
 	Maintenance, MaintenanceEngine string
 	Revision                       uint64
@@ -86,7 +88,7 @@ func (c *core) warehouse(v *state.View, name string) (*WarehouseInfo, error) {
 		Defaults:  rec.GetClients().GetDefaults(), Overrides: rec.GetClients().GetOverrides(),
 		// During an upgrade, a client's next request may reach a node that can't plan.
 		ServerPlanning: rec.GetClients().GetServerPlanning() && v.CommandVersion >= command.ScanPlanningVersion,
-		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), PurgeDelayMs: rec.GetPurgeDelayMs(),
+		ReadOnly:       rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(), PurgeDelayMs: rec.GetPurgeDelayMs(), Properties: rec.GetProperties(),
 		Maintenance: cmp.Or(rec.GetMaintenance(), "off"), MaintenanceEngine: rec.GetMaintenanceEngine(), Revision: value.Revision, Index: v.Index,
 	}, nil
 }

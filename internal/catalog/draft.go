@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -29,7 +30,8 @@ type draft struct {
 	// emptied is the new snapshot without files of an undo, or nil.
 	emptied *iceberg.Snapshot
 
-	doc [][]byte // set by write
+	properties inherit.Chain // set by check
+	doc        [][]byte      // set by write
 }
 
 // nextRecord returns the record of a table's next generation, for write to complete.
@@ -42,6 +44,9 @@ func nextRecord(e *tableEntry, t *iceberg.Table) *state.Table {
 // check refuses a draft that must not be written.
 func (p *plan) check(d *draft) error {
 	if err := checkFormatVersion(p.wh, d); err != nil {
+		return err
+	}
+	if err := p.resolveProperties(d); err != nil {
 		return err
 	}
 	return p.checkMetadataFolder(d)
@@ -62,7 +67,7 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	location, doc, err := p.core.files.WriteTable(ctx, p.wh.Name, d.table, folder, d.before, mark)
+	location, doc, err := p.core.files.WriteTable(ctx, p.wh.Name, d.table, folder, d.properties.Get(inherit.MetadataCodec).Value, d.before, mark)
 	if err == nil {
 		d.record.MetadataLocation, d.doc = location, doc
 	}

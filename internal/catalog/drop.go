@@ -5,6 +5,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -12,8 +13,11 @@ import (
 // keepsHistory reports whether all members of the cluster keep history, and what was dropped.
 func (p *plan) keepsHistory() bool { return p.View.CommandVersion >= command.HistoryVersion }
 
-// drop plans the drop of a table or a view whose files stay.
+// drop plans the drop of a table or a view without a request for a purge.
 func (p *plan) drop(o *object) error {
+	if purge, delayMs := p.purgeOnDrop(o); delayMs > 0 {
+		return cmp.Or(p.dropName(o, false), p.keepDropped(o, delayMs, purge))
+	}
 	return cmp.Or(p.dropName(o, false), p.keepForMaxAge(o))
 }
 
@@ -78,15 +82,23 @@ func (p *plan) keepForMaxAge(o *object) error {
 	if err != nil {
 		return err
 	}
-	return p.keepDropped(o, limits.MaxAgeMs, nil, nil)
+	return p.keepDropped(o, limits.MaxAgeMs, waitingPurge{})
+}
+
+// waitingPurge is the purge that ends a dropped table. The zero value is none.
+type waitingPurge struct {
+	folders []string
+	hold    *deletion.Hold
+	// implied is true if no client has requested it.
+	implied bool
 }
 
 // keepDropped writes the record with which an object can come back.
-func (p *plan) keepDropped(o *object, forMs uint64, purgeFolders []string, hold *deletion.Hold) (err error) {
+func (p *plan) keepDropped(o *object, forMs uint64, purge waitingPurge) (err error) {
 	now := max(p.nowMs(), p.View.TimeMs)
 	rec := &state.Dropped{
 		Warehouse: p.wh.Name, Path: o.path, DroppedMs: now, UntilMs: now + forMs, Principal: p.principal, PrincipalName: p.principalName,
-		PurgeFolders: purgeFolders,
+		PurgeFolders: purge.folders, PurgeImplied: purge.implied,
 	}
 	if o.labelsRevision != 0 {
 		rec.Labels = o.labels
@@ -94,6 +106,9 @@ func (p *plan) keepDropped(o *object, forMs uint64, purgeFolders []string, hold 
 	switch o.kind {
 	case TableObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_Table{Table: o.asTable().record}
+		if rec.KeepsData, err = p.inheritsKeptData(o); err != nil {
+			return err
+		}
 	case ViewObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_View{View: o.asView().record}
 	case NamespaceObject:
@@ -102,11 +117,15 @@ func (p *plan) keepDropped(o *object, forMs uint64, purgeFolders []string, hold 
 			return err
 		}
 	}
-	for _, folder := range purgeFolders {
-		p.Write(command.PutValue(state.WaitingPurgeKey(folder, rec.Id), nil))
+	var entry []byte
+	if purge.implied { // As after any plain drop, others may use the location.
+		entry = folders.HandedOver
+	}
+	for _, folder := range purge.folders {
+		p.Write(command.PutValue(state.WaitingPurgeKey(folder, rec.Id), entry))
 	}
 	key := state.DroppedKey(p.wh.Name, o.kind.space(), o.path, rec.Id)
-	p.Write(dueEntry(key, rec, hold))
+	p.Write(dueEntry(key, rec, purge.hold))
 	return p.Put(key, rec)
 }
 

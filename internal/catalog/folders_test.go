@@ -12,7 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/test/helpers/permit"
@@ -376,7 +376,7 @@ func TestRegisterRemembersReleases(t *testing.T) {
 func TestOldMetadataIsDeletedInOwnFoldersOnly(t *testing.T) {
 	f := newFoldersTest(t)
 	f.must(f.create("a", "a", ""), f.create("b", "b", "shared"), f.set("a", "write.metadata.path", "shared"), f.set("a", "write.metadata.path", "meta"))
-	for _, property := range [][2]string{{metadata.PropDeleteOld, "true"}, {"write.metadata.previous-versions-max", "1"}, {"k", "v"}} {
+	for _, property := range [][2]string{{inherit.DeleteOldMetadata, "true"}, {"write.metadata.previous-versions-max", "1"}, {"k", "v"}} {
 		f.must(f.commit(setProperty(t, ident("ns", "a"), property[0], property[1])))
 	}
 	f.c.janitorIdle(t)

@@ -10,7 +10,10 @@ import (
 
 // History lists past changes, undoes them, and restores dropped objects. It also trims the records to their limits.
 // It is safe for concurrent use.
-type History struct{ *core }
+type History struct {
+	*core
+	backups backupHorizon
+}
 
 // viewOf is view for a request that needs history. The view has the oldest moment of the warehouse.
 func (h *History) viewOf(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {

@@ -30,7 +30,7 @@ func (h *History) Trim(ctx context.Context) error {
 			return err
 		}
 		if deletions == nil {
-			return errors.Join(h.endDue(ctx), h.forgetEnded(ctx))
+			return errors.Join(h.endDue(ctx), h.listBackups(ctx), h.forgetEnded(ctx))
 		}
 		for _, tx := range deletions {
 			if _, err := h.ledger.Apply(ctx, tx); err != nil {
@@ -124,7 +124,14 @@ func (h *History) endable(due state.KeyRange, test func(*state.View, *object) (b
 // isOver reports whether the record of a dropped object ends now. If there is a hold then, it cancels the purge.
 func (h *History) isOver(v *state.View, o *object) (*deletion.Hold, bool, error) {
 	hold, untilMs, err := purgeHold(v, o)
-	return hold, err == nil && untilMs <= h.ledger.NowIn(v) && (hold == nil || hold.Scope == deletion.TableScope), err
+	switch {
+	case err != nil || untilMs > h.ledger.NowIn(v):
+		return hold, false, err
+	case hold != nil:
+		return hold, hold.Scope == deletion.TableScope, nil
+	}
+	needed, err := h.backupsNeed(v, o.dropped)
+	return nil, err == nil && !needed, err
 }
 
 // endDropped ends a dropped object, unless its purge has yet to come.

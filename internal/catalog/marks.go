@@ -1,43 +1,23 @@
 package catalog
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // This file has the writes that a change makes for package maintenance: markChanged, markStored, sweepIfChanged and forgetMaintenance.
 
-// PropMaintenance names the scheduled parts of a table, or of the tables below a namespace. The other properties of maintenance
-// begin with it.
-const PropMaintenance = "floeberg.maintenance"
+// PropMaintenance names the scheduled parts of a table, or of the tables below a namespace.
+const PropMaintenance = inherit.Maintenance
 
 // MaintenancePrincipal is the author of scheduled runs and of their commits.
 const MaintenancePrincipal = "maintenance"
-
-// nearestProperty returns a property of a table, or else of the nearest namespace that has it.
-func (p *plan) nearestProperty(namespace Namespace, t *iceberg.Table, name, byDefault string) (string, error) {
-	if text, given := t.Property(name); given {
-		return text, nil
-	}
-	for depth := len(namespace); depth > 0; depth-- {
-		rec, _, _, err := p.View.Namespace(p.wh.Name, namespace[:depth])
-		if err != nil {
-			return "", ledger.Unreadable(err)
-		}
-		// An undo restores a namespace and its tables in one plan.
-		rec = cmp.Or(p.restored[string(state.NamespaceKey(p.wh.Name, namespace[:depth]))], rec)
-		if text, given := rec.GetProperties()[name]; given {
-			return text, nil
-		}
-	}
-	return byDefault, nil
-}
 
 // isMaintained reports whether a table is scheduled. One with an invalid setting is, so that its runs report that.
 func (p *plan) isMaintained(namespace Namespace, t *iceberg.Table) (bool, error) {
@@ -65,10 +45,11 @@ func (p *plan) markStored(name Identifier, tableID []byte, revision uint64) erro
 	return p.markChanged(name, tableID, t)
 }
 
-// sweepIfChanged has the warehouse's tables checked if the maintenance of a namespace changes.
-func (p *plan) sweepIfChanged(before, after map[string]string) {
-	set, removed := iceberg.ChangedProperties(before, after)
-	if slices.ContainsFunc(append(set, removed...), func(name string) bool { return strings.HasPrefix(name, PropMaintenance) }) && p.keepsHistory() {
+// sweepIfChanged has the warehouse's tables checked if they inherit other values from a namespace.
+func (p *plan) sweepIfChanged(before, after *state.Namespace) {
+	set, removed := iceberg.ChangedProperties(before.Properties, after.Properties)
+	changed := slices.ContainsFunc(append(set, removed...), inherit.Applies) || !slices.Equal(before.Inherited, after.Inherited)
+	if changed && p.keepsHistory() {
 		p.Write(command.PutValue(state.MaintenanceSweepKey(p.wh.Name), nil))
 	}
 }

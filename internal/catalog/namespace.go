@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -184,7 +186,10 @@ func (p *plan) createNamespace(path Namespace, properties map[string]string) (*s
 	}
 	rec := &state.Namespace{Path: path, Properties: maps.Clone(properties), CreatedMs: p.nowMs()}
 	delete(rec.Properties, locationProperty)
-	var err error
+	err := p.passDown(rec, properties)
+	if err != nil {
+		return nil, err
+	}
 	if requested := properties[locationProperty]; requested != "" {
 		if rec.Location, err = p.wh.Confine(requested); err == nil {
 			err = p.folders.RequireInArea(rec.Location)
@@ -283,7 +288,7 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 	if err != nil {
 		return nil, err
 	}
-	done, before, location := &state.PropertiesChange{}, maps.Clone(rec.Properties), rec.Location
+	done, before := &state.PropertiesChange{}, proto.CloneOf(rec)
 	if rec.Properties == nil {
 		rec.Properties = make(map[string]string)
 	}
@@ -312,14 +317,17 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 	if err := checkProperties(rec.Properties); err != nil {
 		return nil, err
 	}
-	if rec.Location != location {
+	if err := p.passDown(rec, updates); err != nil {
+		return nil, err
+	}
+	if rec.Location != before.Location {
 		if err := p.folders.RequireInArea(rec.Location); err != nil {
 			return nil, err
 		}
 	}
 	key := state.NamespaceKey(p.wh.Name, path)
 	p.Require(command.KeyUnchanged(key, rev))
-	p.sweepIfChanged(before, rec.Properties)
+	p.sweepIfChanged(before, rec)
 	p.Event(&state.Event{Kind: "namespace.properties", Warehouse: p.wh.Name, Namespace: path})
 	p.Answer = &state.Answer{Outcome: &state.Answer_Properties{Properties: done}}
 	return done, p.Put(key, rec)

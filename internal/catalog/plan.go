@@ -18,6 +18,8 @@ type plan struct {
 	// namespaces that it brings back, by key. The preview of a register assumes its namespace there.
 	vacated  map[string]bool
 	restored map[string]*state.Namespace
+	// namespaces caches the records that chain has read, by key.
+	namespaces map[string]*state.Namespace
 	// principal and principalName are the caller.
 	principal, principalName string
 	may                      ledger.Permissions

@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -37,7 +38,7 @@ func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, for
 	case !p.keepsHistory(): // No purge can wait for the store yet.
 		return err
 	default:
-		return p.keepDropped(o, delayMs, own.Locations(), hold)
+		return p.keepDropped(o, delayMs, waitingPurge{folders: own.Locations(), hold: hold})
 	}
 }
 
@@ -116,10 +117,15 @@ func (p *plan) beginPurge(principal string, o *object) error {
 	if err != nil {
 		return err
 	}
+	keepsData, err := p.inheritsKeptData(o)
+	if err != nil {
+		return err
+	}
 	task := &state.Task{
 		Kind: state.TaskKindPurge, Principal: principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name,
 		Work: &state.Task_Purge{Purge: &state.Purge{
 			TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: own[1:].Locations(), Lent: borrower != nil,
+			KeepsData: keepsData || o.dropped.GetKeepsData(),
 		}},
 	}
 	if err := p.core.opts.Tasks.Add(p.Plan, task); err != nil {
@@ -133,6 +139,17 @@ func (p *plan) beginPurge(principal string, o *object) error {
 		p.deleteDropped(o)
 	}
 	return p.erase(o, true)
+}
+
+// inheritsKeptData reports whether a table inherits gc.enabled=false. The task of a purge sees only the table's own properties.
+func (p *plan) inheritsKeptData(o *object) (bool, error) {
+	c, err := p.chain(o.path.Identifier().Namespace, nil)
+	if err != nil || c.Get(inherit.GCEnabled).IsTrue() {
+		return false, err
+	}
+	c, err = p.storedChain(o)
+	damaged := err != nil // Such a table can still be dropped.
+	return damaged || !c.Get(inherit.GCEnabled).IsTrue(), nil
 }
 
 // ReleasePurge implements tasks.Kind.Release. It removes the records that keep tables from being registered in the folders of a purge, and those of the

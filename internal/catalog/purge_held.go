@@ -93,7 +93,7 @@ func (h *History) HeldPurges(context.Context) (warnings []string) {
 		case err != nil || !d.Purge:
 		case d.Hold != "":
 			warnings = append(warnings, subject+" is on hold: "+d.Hold)
-		case now.Sub(d.Until) > searchTimeout:
+		case now.Sub(d.Until) > searchTimeout && !o.dropped.PurgeImplied: // which may wait for backups
 			warnings = append(warnings, subject+" is overdue; if that lasts, see the leader's log for errors of the object store")
 		}
 		return len(warnings) <= maxHeldShown

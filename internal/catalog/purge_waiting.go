@@ -49,7 +49,7 @@ func waitingPurgeOf(v *state.View, tableID []byte) (*state.Dropped, error) {
 	return o.dropped, nil
 }
 
-// requireNotPurged refuses to register a table that waits for its purge: a loader that finds its metadata files would bring the
+// requireNotPurged refuses to register a table that waits for a requested purge: a loader that finds its metadata files would bring the
 // dropped rows back. An import may replace an earlier import, whose rows belong to the source.
 func (p *plan) requireNotPurged(rec *state.Table, isImport bool) error {
 	var ids [][]byte
@@ -67,7 +67,8 @@ func (p *plan) requireNotPurged(rec *state.Table, isImport bool) error {
 			return err
 		}
 		old := dropped.GetTable()
-		if !strings.EqualFold(old.GetUuid(), rec.Uuid) && old.GetMetadataLocation() != rec.MetadataLocation {
+		same := strings.EqualFold(old.GetUuid(), rec.Uuid) || old.GetMetadataLocation() == rec.MetadataLocation
+		if !same || dropped.GetPurgeImplied() {
 			continue
 		}
 		if wasImport, err := deletion.NeedsAdoption(p.View, old, false); err != nil || (wasImport && isImport) {

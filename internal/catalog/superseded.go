@@ -4,7 +4,7 @@ import (
 	"context"
 	"strconv"
 
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -16,8 +16,7 @@ const snapshotsPerPage = 500
 // discardSuperseded has the metadata files deleted that leave a table's metadata log, if a property asks for it. The check before
 // that lists the directory. So the files of a large table gather, and a commit costs about one page.
 func (p *plan) discardSuperseded(d *draft) {
-	text, _ := d.table.Property(metadata.PropDeleteOld)
-	if on, _ := strconv.ParseBool(text); !on || len(d.changes.DroppedMetadata) == 0 {
+	if on, _ := strconv.ParseBool(d.properties.Get(inherit.DeleteOldMetadata).Value); !on || len(d.changes.DroppedMetadata) == 0 {
 		return
 	}
 	c, warehouse, id, name := p.core, p.wh.Name, d.record.Id, d.id

@@ -70,8 +70,12 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 		return nil, err
 	}
 	p.Require(command.KeyUnchanged(e.key, e.revision))
+	env, err := p.commitEnv(req.Identifier, e.record)
+	if err != nil {
+		return nil, err
+	}
 	reqs, ups := p.aroundMaintenance(ctx, req, e, base)
-	t, changes, err := iceberg.Apply(ctx, p.env(e.record.MetadataLocation), base, reqs, ups)
+	t, changes, err := iceberg.Apply(ctx, env, base, reqs, ups)
 	switch {
 	case err != nil && iceberg.AlreadyApplied(base, req.Requirements, req.Updates):
 		return nil, errAlreadyCommitted

@@ -74,6 +74,9 @@ func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested
 // the answer of a request with an Idempotency-Key.
 func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*Table, error) {
 	d, err := p.core.trial(p.View, p.wh).as(p.may).draftCreate(req.Identifier, t)
+	if err == nil {
+		err = p.resolveProperties(d)
+	}
 	if err != nil {
 		return nil, err
 	}

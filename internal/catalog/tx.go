@@ -74,6 +74,16 @@ func (tx *Tx) Metadata(t *StoredTable) (*iceberg.Table, error) {
 	return tx.plan.core.cache.Table(tx.View, t.Record.Id, t.Revision)
 }
 
+// EffectiveMetadata is Metadata with the inherited properties. Workers get its document, so those of any release obey them.
+func (tx *Tx) EffectiveMetadata(t *StoredTable) (*iceberg.Table, error) {
+	own, err := tx.Metadata(t)
+	if err != nil {
+		return nil, err
+	}
+	c, err := tx.plan.chain(t.Name.Namespace, own)
+	return c.Effective(), err
+}
+
 // Commit writes the metadata file of a commit of maintenance, and plans it as the table's next generation. It returns the new
 // metadata, or nil if the commit changes nothing.
 func (tx *Tx) Commit(ctx context.Context, req CommitTable) (*iceberg.Table, error) {
@@ -89,7 +99,7 @@ func (tx *Tx) Commit(ctx context.Context, req CommitTable) (*iceberg.Table, erro
 	return d.table, err
 }
 
-// NearestProperty returns a property of a table, or else of the nearest namespace that has it.
+// NearestProperty returns a property of a table, or else of the nearest namespace that has it, or else of the warehouse.
 func (tx *Tx) NearestProperty(namespace Namespace, t *iceberg.Table, name, byDefault string) (string, error) {
 	return tx.plan.nearestProperty(namespace, t, name, byDefault)
 }

@@ -156,9 +156,9 @@ func (u *undoing) undoNamespace(s *UndoStep) error {
 		return u.restoreNamespace(s.Then, s.then.namespace)
 	}
 	rec := proto.CloneOf(s.today.namespace)
-	rec.Location, rec.Properties = s.then.namespace.Location, s.then.namespace.Properties
+	rec.Location, rec.Properties, rec.Inherited = s.then.namespace.Location, s.then.namespace.Properties, s.then.namespace.Inherited
 	u.Require(command.KeyUnchanged(s.today.key, s.today.revision))
-	u.sweepIfChanged(s.today.namespace.Properties, rec.Properties)
+	u.sweepIfChanged(s.today.namespace, rec)
 	u.Event(&state.Event{Kind: "namespace.undo", Warehouse: u.wh.Name, Namespace: s.Then})
 	return u.Put(s.today.key, rec)
 }
@@ -226,7 +226,11 @@ func (u *undoing) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := iceberg.Revert(u.env(e.record.MetadataLocation), base, iceberg.Reversion{
+	env, err := u.commitEnv(s.Then.Identifier(), e.record)
+	if err != nil {
+		return nil, err
+	}
+	r, err := iceberg.Revert(env, base, iceberg.Reversion{
 		Earlier: earlier, KeepProperties: folders.PropReleased, WhyGone: func(snapshot iceberg.Snapshot) string {
 			if _, waits := waiting.of(snapshot); !waits {
 				return "has expired since, and its files may be deleted"

@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"math"
@@ -19,6 +20,8 @@ type Env struct {
 	// MetadataLocation is the location of the base document, to be added to the metadata
 	// log. It is empty for a new table.
 	MetadataLocation string
+	// MetadataLogSize stands for write.metadata.previous-versions-max if the table lacks that property. Optional.
+	MetadataLogSize string
 	// SmallHead makes the head of the new version small; see Table.WithSmallHead.
 	SmallHead bool
 }
@@ -204,7 +207,7 @@ func (b *builder) logMetadata() error {
 		return nil
 	}
 	// An invalid limit must not block the table.
-	limit, err := strconv.Atoi(b.properties["write.metadata.previous-versions-max"])
+	limit, err := strconv.Atoi(cmp.Or(b.properties["write.metadata.previous-versions-max"], b.env.MetadataLogSize))
 	if err != nil {
 		limit = 100
 	}

@@ -164,6 +164,18 @@ func (t *Table) Property(name string) (string, bool) {
 // Properties returns a copy of the table's properties.
 func (t *Table) Properties() map[string]string { return maps.Clone(t.properties) }
 
+// WithProperties returns the same version of the table with further properties.
+func (t *Table) WithProperties(more map[string]string) *Table {
+	if len(more) == 0 {
+		return t
+	}
+	b, _ := newBuilder(Env{}, t, nil) // only a new table can fail
+	if b.setProperties(more); b.small {
+		b.separate()
+	}
+	return &b.Table
+}
+
 // Snapshot returns the snapshot with the given id.
 func (t *Table) Snapshot(id int64) (Snapshot, bool) {
 	raw, ok := t.snapshotJSON(id)

@@ -326,7 +326,7 @@ func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
 		harm   func(l *lake, current snapshot)
 		reason string
 	}{
-		"shared files":     {func(l *lake, _ snapshot) { l.set("gc.enabled", "no") }, "gc.enabled"},
+		"shared files":     {func(l *lake, _ snapshot) { l.set("gc.enabled", "false") }, "gc.enabled"},
 		"encryption":       {func(l *lake, _ snapshot) { l.set("encryption.key-id", "k") }, "encrypted"},
 		"missing manifest": {func(l *lake, s snapshot) { l.check(os.Remove(path(s.manifest))) }, "is missing"},
 		"damaged list":     {func(l *lake, s snapshot) { l.write(s.list, []byte("Obj")) }, "can't be read"},

@@ -79,7 +79,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 		return err
 	}
 	// Like the reference implementation, keep data files that other tables may share.
-	walker := reach.Walker{Store: store, Folders: work.AllFolders(), SkipData: !t.OwnsFiles()}
+	walker := reach.Walker{Store: store, Folders: work.AllFolders(), SkipData: work.KeepsData || !t.OwnsFiles()}
 	files := &deleter{attempt: attempt, store: store, allow: allow, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
 	var kept uint64
 	var firstDamage *reach.Damage

@@ -19,7 +19,7 @@ type maintained struct {
 	*scheduled
 }
 
-func (m *maintained) metadata() (*iceberg.Table, error) { return m.tx.Metadata(m.StoredTable) }
+func (m *maintained) metadata() (*iceberg.Table, error) { return m.tx.EffectiveMetadata(m.StoredTable) }
 
 // scheduled is a table's maintenance record in one state. Its revision is 0 if the table has none yet.
 type scheduled struct {

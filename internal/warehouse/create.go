@@ -36,6 +36,8 @@ type Create struct {
 	PurgeDelay time.Duration
 	// Maintenance has the scheduled parts of its tables in their checked form; "" is off.
 	Maintenance string
+	// Properties are inherited by its tables.
+	Properties map[string]string
 }
 
 // Create creates a warehouse after a test in its object store.
@@ -62,6 +64,9 @@ func (w *Warehouses) Create(ctx context.Context, ch ledger.Change, q Create) (*I
 			return err
 		}
 		if err := CheckUpkeep(v, rec); err != nil {
+			return err
+		}
+		if err := changeProperties(v, rec, q.Properties, nil); err != nil {
 			return err
 		}
 		if err := check.run(ctx, rec, q.Credentials); err != nil {

@@ -2,6 +2,7 @@ package warehouse
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -45,6 +46,9 @@ type Update struct {
 	Maintenance *string
 	// MaintenanceEngine is a checked URL; "" is none.
 	MaintenanceEngine *string
+	// Properties are set and RemoveProperties removed. The others stay.
+	Properties       map[string]string
+	RemoveProperties []string
 }
 
 // changesStore reports whether the request changes settings of the object store.
@@ -160,7 +164,11 @@ func updateUpkeep(p *ledger.Plan, q Update, next *state.Warehouse) error {
 	parts, engine := next.Maintenance, next.MaintenanceEngine
 	set(&next.Maintenance, q.Maintenance)
 	set(&next.MaintenanceEngine, q.MaintenanceEngine)
-	if reopens || parts != next.Maintenance || engine != next.MaintenanceEngine {
+	properties := maps.Clone(next.Properties)
+	if err := changeProperties(p.View, next, q.Properties, q.RemoveProperties); err != nil {
+		return err
+	}
+	if reopens || parts != next.Maintenance || engine != next.MaintenanceEngine || !maps.Equal(properties, next.Properties) {
 		p.Write(command.PutValue(state.MaintenanceSweepKey(q.Name), nil))
 	}
 	return nil

@@ -72,6 +72,8 @@ type Info struct {
 	MaxFormatVersion uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay time.Duration
+	// Properties are inherited by its tables.
+	Properties map[string]string
 	// Maintenance has the scheduled parts of its tables; "" is off. MaintenanceEngine is a URL, or "".
 	Maintenance, MaintenanceEngine string
 	// Credentials is the public part of the credentials, such as the id of an access key.
@@ -91,7 +93,7 @@ func newInfo(rec *state.Warehouse, generation, index uint64) *Info {
 		HostStyle: store.GetHostStyle(), STS: stsOf(store),
 		Clients: clientsOf(rec.GetClients()), ReadOnly: rec.GetReadOnly(), MaxFormatVersion: rec.GetMaxFormatVersion(),
 		PurgeDelay: time.Duration(rec.GetPurgeDelayMs()) * time.Millisecond, Maintenance: rec.GetMaintenance(), MaintenanceEngine: rec.GetMaintenanceEngine(),
-		Created: state.Time(rec.GetCreatedMs()), Changed: state.Time(rec.GetChangedMs()), Index: index,
+		Created: state.Time(rec.GetCreatedMs()), Changed: state.Time(rec.GetChangedMs()), Index: index, Properties: rec.GetProperties(),
 	}
 }
 

@@ -11,9 +11,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// handedOver is the value in SpaceWaitingPurge of a folder that another table or view has got since. The new owner's readers may
+// HandedOver is the value in SpaceWaitingPurge of a folder that another table or view has got since. The new owner's readers may
 // have the files, and its own purge guards the folder from then on. So any principal can replace a table at a fixed location.
-var handedOver = []byte{1}
+var HandedOver = []byte{1}
 
 // OnWaitingPurge sets the check whether the caller may have the folders of the table with an id, whose purge waits. Without
 // one, nobody may.
@@ -33,7 +33,7 @@ func (x *Index) takeFolder(folder string, own []byte) error {
 	}
 	for _, g := range inside {
 		x.plan.Require(g.Precondition())
-		x.plan.Write(command.PutValue(g.Key, handedOver))
+		x.plan.Write(command.PutValue(g.Key, HandedOver))
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func (x *Index) waitingIn(purges state.KeyRange, own []byte) (guarded bool, entr
 	err := x.plan.View.Scan(state.WaitingPurges(purges), func(key []byte, value state.Value) bool {
 		key = bytes.Clone(key)
 		id, _ := state.PurgeTaskID(key) // a waiting purge has the table's id there
-		if bytes.Equal(id, own) || bytes.Equal(value.Data, handedOver) {
+		if bytes.Equal(id, own) || bytes.Equal(value.Data, HandedOver) {
 			return true
 		}
 		allowed := false

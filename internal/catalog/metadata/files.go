@@ -37,11 +37,10 @@ type Store interface {
 	EnsureFolder(ctx context.Context, location string) error
 }
 
-// Properties of a table or view that decide how its metadata files are written and kept.
+// Properties of a table or view that decide how its metadata files are written.
 const (
 	PropPath          = "write.metadata.path"
 	propMetadataCodec = "write.metadata.compression-codec"
-	PropDeleteOld     = "write.metadata.delete-after-commit.enabled"
 )
 
 // The codecs of metadata files.
@@ -101,13 +100,14 @@ func (f *Files) deleteNow(ctx context.Context, warehouse, location string) error
 }
 
 // WriteTable writes the metadata file of a table's generation and returns its location
-// and its document. The file is numbered after the version before it; -1 is none.
-func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder string, before int, mark lineage.Mark) (location string, doc [][]byte, err error) {
+// and its document. The file is numbered after the version before it; -1 is none. An unknown
+// codec, which a registered table can have, counts as none.
+func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder, codec string, before int, mark lineage.Mark) (location string, doc [][]byte, err error) {
 	doc = t.Pieces(false)
 	if n := Size(doc); int64(n) > f.opts.MaxBytes {
 		return "", nil, ledger.Refuse(ledger.KindTooLarge, "The table's metadata is too large: %d bytes, at most %d are possible; expire snapshots", n, f.opts.MaxBytes)
 	}
-	location, err = f.write(ctx, warehouse, t, folder, doc, codecNone, before, mark.Apply(f.opts.NewUUID()))
+	location, err = f.write(ctx, warehouse, folder, doc, strings.EqualFold(codec, codecGzip), before, mark.Apply(f.opts.NewUUID()))
 	return location, doc, err
 }
 
@@ -118,28 +118,22 @@ func (f *Files) WriteView(ctx context.Context, warehouse string, view *iceberg.V
 	if err := CheckViewSize(doc); err != nil {
 		return "", nil, err
 	}
-	location, err = f.write(ctx, warehouse, view, folder, [][]byte{doc}, codecGzip, before, f.opts.NewUUID())
+	codec, _ := view.Property(propMetadataCodec)
+	zipped := codec == "" || strings.EqualFold(codec, codecGzip)
+	if !zipped && !strings.EqualFold(codec, codecNone) {
+		return "", nil, ledger.Refuse(ledger.KindInvalid, "Invalid %s %q: none and gzip are possible", propMetadataCodec, usertext.Excerpt(codec))
+	}
+	location, err = f.write(ctx, warehouse, folder, [][]byte{doc}, zipped, before, f.opts.NewUUID())
 	return location, doc, err
 }
 
-// write writes a metadata file under a new name, compressed by the codec in the
-// properties, or by defaultCodec.
-func (f *Files) write(ctx context.Context, warehouse string, m interface{ Property(string) (string, bool) }, folder string, doc [][]byte, defaultCodec string, before int, uuid string) (string, error) {
-	codec, _ := m.Property(propMetadataCodec)
-	if codec == "" {
-		codec = defaultCodec
-	}
-	body, zipped := doc, false
-	switch strings.ToLower(codec) {
-	case codecNone:
-	case codecGzip:
+// write writes a metadata file under a new name.
+func (f *Files) write(ctx context.Context, warehouse, folder string, body [][]byte, zipped bool, before int, uuid string) (string, error) {
+	if zipped {
 		var err error
-		if body, err = storage.Compress(doc...); err != nil {
+		if body, err = storage.Compress(body...); err != nil {
 			return "", ledger.RefuseBecause(ledger.KindUnavailable, err, "The metadata can't be compressed")
 		}
-		zipped = true
-	default:
-		return "", ledger.Refuse(ledger.KindInvalid, "Invalid %s %q: none and gzip are possible", propMetadataCodec, usertext.Excerpt(codec))
 	}
 	location := folder + "/" + iceberg.MetadataFileName(before+1, uuid, zipped)
 	store, err := f.Store(ctx, warehouse)

@@ -1,0 +1,39 @@
+package inherit
+
+import (
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Check is the validation for tables, namespaces and warehouses. The chain is that after a request, which has set the named
+// properties at its lowest level. Values that were stored before never make a request fail.
+func (c Chain) Check(_ *state.View, set []string) error {
+	for _, name := range set {
+		check := find(name).check
+		if check == nil {
+			continue
+		}
+		value := c.Get(name).Value
+		if err := check(value); err != nil {
+			return ledger.Refuse(ledger.KindInvalid, "Invalid %s %q: %v", name, usertext.Excerpt(value), err)
+		}
+	}
+	return nil
+}
+
+// SetIn returns the inherited properties to which a version of a table gives a new value. base is nil for a new table.
+func SetIn(base, t *iceberg.Table) (names []string) {
+	for _, p := range properties {
+		value, isSet := t.Property(p.name)
+		if isSet && base != nil {
+			old, had := base.Property(p.name)
+			isSet = !had || old != value
+		}
+		if isSet {
+			names = append(names, p.name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,120 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// chain returns the levels from which a table in a namespace gets its properties. t may be nil.
+func (p *plan) chain(namespace Namespace, t *iceberg.Table) (inherit.Chain, error) {
+	c := inherit.Chain{Warehouse: p.wh.Properties, Table: t, Mixed: p.View.CommandVersion < command.HoldsVersion}
+	if p.namespaces == nil {
+		p.namespaces = map[string]*state.Namespace{}
+	}
+	for depth := range namespace {
+		path := namespace[:depth+1]
+		key := state.NamespaceKey(p.wh.Name, path)
+		// An undo restores a namespace and its tables in one plan.
+		rec := cmp.Or(p.restored[string(key)], p.namespaces[string(key)])
+		if rec == nil {
+			var err error
+			if rec, _, _, err = p.View.Namespace(p.wh.Name, path); err != nil {
+				return c, ledger.Unreadable(err)
+			}
+			p.namespaces[string(key)] = rec
+		}
+		c.Namespaces = append(c.Namespaces, rec)
+	}
+	return c, nil
+}
+
+// nearestProperty returns a property of a table, or else of the nearest namespace that has it, or else of the warehouse.
+func (p *plan) nearestProperty(namespace Namespace, t *iceberg.Table, name, byDefault string) (string, error) {
+	c, err := p.chain(namespace, t)
+	if s := c.Get(name); s.Origin != inherit.FromDefault {
+		return s.Value, err
+	}
+	return byDefault, err
+}
+
+// commitEnv is env for a commit to an existing table.
+func (p *plan) commitEnv(id Identifier, rec *state.Table) (env iceberg.Env, err error) {
+	env = p.env(rec.MetadataLocation)
+	env.MetadataLogSize, err = p.nearestProperty(id.Namespace, nil, inherit.MetadataLogSize, "")
+	return env, err
+}
+
+// resolveProperties sets the chain of a draft, and refuses the invalid values that a client sets. An undo may bring back any value.
+func (p *plan) resolveProperties(d *draft) (err error) {
+	if d.properties, err = p.chain(d.id.Namespace, d.table); err != nil || d.event == "table.undo" {
+		return err
+	}
+	return d.properties.Check(p.View, inherit.SetIn(d.base, d.table))
+}
+
+// passDown validates the properties that a request has set in the record of a namespace, and lets its tables inherit them.
+func (p *plan) passDown(rec *state.Namespace, updates map[string]string) error {
+	set := slices.Sorted(maps.Keys(updates))
+	rec.Inherited = slices.DeleteFunc(rec.Inherited, func(name string) bool { _, stays := rec.Properties[name]; return !stays })
+	for _, name := range set {
+		if !inherit.IsNew(name) || slices.Contains(rec.Inherited, name) {
+			continue
+		}
+		if err := ledger.RequireRelease(p.View, command.HoldsVersion, "The property "+name+" on a namespace"); err != nil {
+			return err
+		}
+		rec.Inherited = append(rec.Inherited, name)
+	}
+	c, err := p.chain(rec.Path[:len(rec.Path)-1], nil)
+	if err != nil {
+		return err
+	}
+	c.Namespaces = append(c.Namespaces, rec)
+	return c.Check(p.View, set)
+}
+
+// storedChain is chain for a table that the plan does not change.
+func (p *plan) storedChain(o *object) (inherit.Chain, error) {
+	t, err := p.core.cache.Outline(p.View, o.record.GetId(), o.revision)
+	c, errChain := p.chain(o.path.Identifier().Namespace, t)
+	return c, cmp.Or(err, errChain)
+}
+
+// EffectiveProperties returns the values of a table's inherited properties, and the log index that they reflect. It leaves out
+// those that are not set and have no default.
+func (c *Catalog) EffectiveProperties(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (settings []inherit.Setting, index uint64, _ error) {
+	if err := CheckIdentifier(id); err != nil {
+		return nil, 0, err
+	}
+	v, wh, err := c.view(ctx, read, warehouse)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer v.Close()
+	e, err := tables.find(v, wh.Name, id)
+	if err != nil {
+		return nil, 0, err
+	}
+	chain, err := c.trial(v, wh).storedChain(e.asObject(id))
+	if err != nil {
+		return nil, 0, err
+	}
+	for _, name := range inherit.Names() {
+		s := chain.Get(name)
+		if name == PropMaintenance && s.Origin == inherit.FromDefault { // The warehouse has a field for it.
+			s.Value, s.Origin = wh.Maintenance, inherit.FromWarehouse
+		}
+		if s.Value != "" || s.Origin != inherit.FromDefault || s.Ignored != nil {
+			settings = append(settings, s)
+		}
+	}
+	return settings, v.Index, nil
+}

@@ -1,0 +1,94 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// purgeOnDrop returns the purge that follows the plain drop of an object, and its delay. The delay is 0 if the files stay, as they
+// do in any doubt: the drop itself must not fail.
+func (p *plan) purgeOnDrop(o *object) (_ waitingPurge, delayMs uint64) {
+	if o.kind != TableObject || o.asTable().record.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED {
+		return waitingPurge{}, 0
+	}
+	c, err := p.storedChain(o)
+	maintenance := c.Get(PropMaintenance)
+	optedOut := maintenance.Origin != inherit.FromDefault && strings.EqualFold(strings.TrimSpace(maintenance.Value), "off")
+	if err != nil || c.Mixed || optedOut || !c.Get(inherit.PurgeOnDrop).IsTrue() || !c.Get(inherit.GCEnabled).IsTrue() {
+		return waitingPurge{}, 0
+	}
+	own, err := p.purgedFolders(o.path.Identifier(), o.asTable().record)
+	history, _, errHistory := HistoryLimits(p.View)
+	settings, _, errSettings := p.View.MaintenanceSettings()
+	if cmp.Or(err, errHistory, errSettings) != nil {
+		return waitingPurge{}, 0
+	}
+	// The files wait at least as long as those of expired snapshots.
+	expiredMs := *cmp.Or(settings.DeleteDelayMs, &history.MaxAgeMs)
+	return waitingPurge{folders: own.Locations(), implied: true}, max(expiredMs, cmp.Or(p.wh.PurgeDelayMs, history.MaxAgeMs))
+}
+
+// backupListingLasts is how long the time of the oldest backup is cached.
+const backupListingLasts = time.Minute
+
+// backupHorizon has the time before which no backup was made. The backups are listed only while a purge waits for them.
+type backupHorizon struct {
+	mu               sync.Mutex
+	wanted           bool
+	oldest, listedAt time.Time
+}
+
+// backupsNeed reports whether a backup may have a table whose purge no client has requested. As for expired files, a fixed
+// delay overrules the backups.
+func (h *History) backupsNeed(v *state.View, rec *state.Dropped) (bool, error) {
+	if !rec.PurgeImplied || h.opts.OldestBackup == nil {
+		return false, nil
+	}
+	settings, _, err := v.MaintenanceSettings()
+	if err != nil {
+		return false, ledger.Unreadable(err)
+	}
+	if waits, err := purgeWaits(v, rec); err != nil || !waits || settings.DeleteDelayMs != nil {
+		return false, err
+	}
+	b := &h.backups
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	needed := !b.oldest.After(state.Time(rec.DroppedMs))
+	b.wanted = b.wanted || needed
+	return needed, nil
+}
+
+// listBackups advances the horizon if a purge waits for that.
+func (h *History) listBackups(ctx context.Context) error {
+	b, now := &h.backups, state.Time(h.ledger.NowMs())
+	b.mu.Lock()
+	due := b.wanted && now.Sub(b.listedAt).Abs() >= backupListingLasts
+	if due {
+		b.wanted, b.listedAt = false, now
+	}
+	b.mu.Unlock()
+	if !due {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, backupListingLasts/2)
+	defer cancel()
+	oldest, err := h.opts.OldestBackup(ctx)
+	if err != nil {
+		return fmt.Errorf("listing the backups, which may need the files of dropped tables: %w", err)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.oldest = oldest; oldest.IsZero() { // Nothing is cached, so that later purges don't wait.
+		b.oldest, b.listedAt = now, time.Time{}
+	}
+	return nil
+}
