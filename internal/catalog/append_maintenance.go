@@ -19,6 +19,11 @@ import (
 //
 // This is a part of the commit's own change, because that change would store the conflict under the Idempotency-Key.
 func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableEntry, t *iceberg.Table) ([]iceberg.Requirement, []iceberg.Update) {
+	if a, late := iceberg.LateReplacement(t, req.Updates); late && req.Rebase != RebaseNever {
+		if ups, err := p.renumberReplacement(ctx, a, e, t); err == nil {
+			return req.Requirements, ups
+		}
+	}
 	appends := iceberg.SplitAppends(req.Requirements, req.Updates)
 	if len(appends) == 0 || req.Rebase == RebaseNever {
 		return req.Requirements, req.Updates
@@ -79,11 +84,8 @@ type lateLists struct{ current, parent, own []manifest.Listed }
 
 // writeList writes a manifest list that makes the snapshot's change to the branch's current manifests. parent is the
 // snapshot that the writer has built on.
-func (a *lateAppend) writeList(ctx context.Context, e *tableEntry, parent iceberg.Snapshot) (err error) {
-	if a.files, err = snapshotFilesOf(a.plan, e, a.table); err != nil {
-		return err
-	}
-	if a.files.store, err = a.plan.core.files.Store(ctx, a.plan.wh.Name); err != nil {
+func (a *lateAppend) writeList(ctx context.Context, e *tableEntry, parent iceberg.Snapshot) error {
+	if err := a.openFiles(ctx, e); err != nil {
 		return err
 	}
 	h := manifest.ListHeader{Version: a.files.version, SnapshotID: a.ID, ParentID: a.Head(a.table)}
@@ -105,6 +107,19 @@ func (a *lateAppend) writeList(ctx context.Context, e *tableEntry, parent iceber
 	if err != nil {
 		return err
 	}
+	return a.storeList(ctx, h, list)
+}
+
+func (a *lateAppend) openFiles(ctx context.Context, e *tableEntry) (err error) {
+	if a.files, err = snapshotFilesOf(a.plan, e, a.table); err != nil {
+		return err
+	}
+	a.files.store, err = a.plan.core.files.Store(ctx, a.plan.wh.Name)
+	return err
+}
+
+// storeList writes the new manifest list, unless it needs more row ids than the snapshot reserves.
+func (a *lateAppend) storeList(ctx context.Context, h manifest.ListHeader, list []manifest.Listed) error {
 	body, rowIDs, err := manifest.ListOf(h, list)
 	if err != nil || rowIDs > 0 && (a.AddedRows == nil || rowIDs > *a.AddedRows) {
 		return errNotRebased

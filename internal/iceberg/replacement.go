@@ -1,0 +1,52 @@
+package iceberg
+
+import "slices"
+
+// LateReplacement returns the snapshot of a commit such as CREATE OR REPLACE TABLE, if only the catalog's maintenance has taken its
+// sequence number or its row ids. Such a snapshot has no parent. Java repeats it unchanged after a conflict, so its retries fail too.
+func LateReplacement(t *Table, ups []Update) (*Append, bool) {
+	adds := func(u Update) bool { return u.snapshot != nil }
+	i := slices.IndexFunc(ups, adds)
+	if i < 0 || ups[i].snapshot.ParentID != nil || slices.ContainsFunc(ups[i+1:], adds) {
+		return nil, false
+	}
+	a := &Append{Snapshot: *ups[i].snapshot, Updates: ups, json: ups[i].json}
+	sameFormat := (a.FirstRowID != nil) == (t.formatVersion > 2)
+	if !sameFormat || a.KeyID != "" || !a.IsLate(t) {
+		return nil, false
+	}
+	id := t.currentSnapshotID
+	for sequence := t.lastSequenceNumber; sequence >= a.SequenceNumber; sequence-- {
+		s, ok := t.Snapshot(id)
+		if !ok || !s.Maintenance || s.SequenceNumber != sequence {
+			return nil, false
+		}
+		id = s.Parent()
+	}
+	return a, true
+}
+
+// Renumber returns the updates of a LateReplacement with the table's next sequence number and row ids, and a new manifest list.
+func (a *Append) Renumber(t *Table, manifestList string) ([]Update, error) {
+	sequence, firstRowID := t.Numbers()
+	current, _ := t.Snapshot(t.currentSnapshotID)
+	dst := []byte{'{'}
+	for c := walkObject(a.json); c.next(); {
+		switch name := string(c.key); name {
+		case "sequence-number":
+			dst = appendIntMember(dst, name, sequence)
+		case "first-row-id":
+			dst = appendIntMember(dst, name, firstRowID)
+		case "timestamp-ms":
+			dst = appendIntMember(dst, name, max(a.TimestampMs, current.TimestampMs))
+		case "manifest-list":
+			dst = appendStringMember(dst, name, manifestList)
+		default:
+			dst = appendRawMember(dst, name, c.val)
+		}
+	}
+	add, err := addSnapshotUpdate(append(dst, '}'))
+	ups := slices.Clone(a.Updates)
+	ups[slices.IndexFunc(ups, func(u Update) bool { return u.snapshot != nil })] = add
+	return ups, err
+}
