@@ -24,6 +24,10 @@ type Expiry struct {
 	// HeldBy has keys of the summaries that hold them. PropIgnoreSummaryKeys frees them.
 	Held   int
 	HeldBy []string
+	// Stalled is true if such a position also holds later snapshots of other writers. Their number grows until that writer commits again.
+	Stalled bool
+	// HeldForBranches counts the others that stay only because they connect main with a branch that is ahead of it.
+	HeldForBranches int
 	// HeldForReaders counts the others that stay only because a streaming reader may have its position there.
 	HeldForReaders int
 	// BlocksUpserts is true if the id of a parent that has expired earlier stops Flink's upserts. Any expiry mends that.
@@ -49,11 +53,12 @@ type expirer struct {
 	kept, onBranch map[int64]bool
 }
 
-// Expiry applies the specification's retention policy, with three additions that keep more:
+// Expiry applies the specification's retention policy, with four additions that keep more:
 //
 //   - A snapshot ages from the moment when its branch moved on or main was removed, because queries may have begun until then.
 //   - The last snapshot in which a writer may have its position stays. See keepPositions.
 //   - An append does not age while only compactions follow it, unless the number of snapshots to keep is set.
+//   - A branch that is ahead of main stays back to it, unless it has retention settings of its own. A fast-forward needs that.
 func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 	maxAge, minKept, maxRefAge, err := t.retention()
 	if err != nil {
@@ -69,7 +74,7 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 	}
 	mainAge := maxAge
 	var branches [][]Snapshot
-	var forReaders []Snapshot
+	var forReaders, forBranches []Snapshot
 	_, hasMinKept := t.properties[propMinSnapshots]
 	for _, ref := range t.allRefs() {
 		head, ok := e.snapshots[ref.SnapshotID]
@@ -90,6 +95,10 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 		}
 		e.keepBranch(line, age, valueOr(ref.MinSnapshotsToKeep, int(min(minKept, math.MaxInt32))))
 		branches = append(branches, line)
+		if ref.MaxSnapshotAgeMs == nil && ref.MinSnapshotsToKeep == nil {
+			toMain := slices.IndexFunc(line, func(s Snapshot) bool { return s.ID == t.currentSnapshotID })
+			forBranches = append(forBranches, line[:toMain+1]...)
+		}
 		if !hasMinKept && ref.MinSnapshotsToKeep == nil {
 			forReaders = append(forReaders, e.backToReaders(line, age)...)
 		}
@@ -106,6 +115,7 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 		}
 	}
 	e.keepPositions(branches, all)
+	e.HeldForBranches = e.keep(forBranches)
 	e.HeldForReaders, e.BlocksUpserts = e.keep(forReaders), len(t.blockingUpserts()) > 0
 	for _, s := range all {
 		if !e.kept[s.ID] {

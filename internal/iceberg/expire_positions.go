@@ -52,6 +52,7 @@ func (e *expirer) keepPositions(branches [][]Snapshot, all []Snapshot) {
 		for i, s := range line {
 			for _, key := range keys[s.ID] {
 				if !seen[key] && (!rowsChanged || namesPosition(key)) {
+					e.Stalled = e.Stalled || slices.ContainsFunc(line[held:i], func(later Snapshot) bool { return !e.kept[later.ID] && later.ChangesRows() })
 					hold(line[held:i+1], key)
 					held = i
 				}
