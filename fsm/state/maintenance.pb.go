@@ -256,9 +256,11 @@ type TableMaintenance struct {
 	// The metadata_version of its latest ExpiredFiles.
 	MetadataVersion int32 `protobuf:"varint,8,opt,name=metadata_version,json=metadataVersion,proto3" json:"metadata_version,omitempty"`
 	// When its last scheduled run was created, and when a change after that was noticed; 0 if there was none.
-	StartedMs uint64      `protobuf:"varint,9,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
-	ChangedMs uint64      `protobuf:"varint,10,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
-	Usage     *TableUsage `protobuf:"bytes,16,opt,name=usage,proto3" json:"usage,omitempty"`
+	StartedMs uint64 `protobuf:"varint,9,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
+	ChangedMs uint64 `protobuf:"varint,10,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
+	// Since when compaction and the merging of manifests wait for a gap between updates; 0 if they don't.
+	PostponedMs uint64      `protobuf:"varint,40,opt,name=postponed_ms,json=postponedMs,proto3" json:"postponed_ms,omitempty"`
+	Usage       *TableUsage `protobuf:"bytes,16,opt,name=usage,proto3" json:"usage,omitempty"`
 	// The tables that have files in this table's folders, and the ids of those in whose folders this table has files.
 	Borrowers     []*Borrower `protobuf:"bytes,20,rep,name=borrowers,proto3" json:"borrowers,omitempty"`
 	Lenders       [][]byte    `protobuf:"bytes,21,rep,name=lenders,proto3" json:"lenders,omitempty"`
@@ -362,6 +364,13 @@ func (x *TableMaintenance) GetStartedMs() uint64 {
 func (x *TableMaintenance) GetChangedMs() uint64 {
 	if x != nil {
 		return x.ChangedMs
+	}
+	return 0
+}
+
+func (x *TableMaintenance) GetPostponedMs() uint64 {
+	if x != nil {
+		return x.PostponedMs
 	}
 	return 0
 }
@@ -747,7 +756,7 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\x04line\x18\x05 \x01(\x04R\x04line\"=\n" +
 	"\tKnownName\x12\x1c\n" +
 	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x12\n" +
-	"\x04path\x18\x02 \x03(\tR\x04path\"\xef\x03\n" +
+	"\x04path\x18\x02 \x03(\tR\x04path\"\x92\x04\n" +
 	"\x10TableMaintenance\x120\n" +
 	"\x04name\x18\x01 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x15\n" +
 	"\x06due_ms\x18\x02 \x01(\x04R\x05dueMs\x12\x17\n" +
@@ -762,7 +771,8 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"started_ms\x18\t \x01(\x04R\tstartedMs\x12\x1d\n" +
 	"\n" +
 	"changed_ms\x18\n" +
-	" \x01(\x04R\tchangedMs\x123\n" +
+	" \x01(\x04R\tchangedMs\x12!\n" +
+	"\fpostponed_ms\x18( \x01(\x04R\vpostponedMs\x123\n" +
 	"\x05usage\x18\x10 \x01(\v2\x1d.floeberg.state.v1.TableUsageR\x05usage\x129\n" +
 	"\tborrowers\x18\x14 \x03(\v2\x1b.floeberg.state.v1.BorrowerR\tborrowers\x12\x18\n" +
 	"\alenders\x18\x15 \x03(\fR\alenders\"k\n" +

@@ -8,11 +8,16 @@ import (
 // Activity is the part of a snapshot that shows how much work it has made for maintenance.
 type Activity struct {
 	// ParentID is negative if the snapshot has no parent.
-	ID, ParentID, TimestampMs int64
-	Maintenance               bool
+	ID, ParentID, SequenceNumber, TimestampMs int64
+	Maintenance                               bool
 	// DeleteFiles and Deletes count the snapshot's new delete files and their rows. A count that the summary lacks is 0.
-	DeleteFiles, Deletes, TotalRecords int64
+	DeleteFiles, Deletes, TotalRecords, AddedBytes int64
+
+	removesRows, ofFlink bool
 }
+
+// IsUpdate reports whether a commit of maintenance could have made the snapshot's job fail. Appends and Flink's upserts are rebased.
+func (a Activity) IsUpdate() bool { return a.removesRows && !a.ofFlink && !a.Maintenance }
 
 // ReadActivity reads a stored snapshot. It checks nothing, which makes it several times as fast as decoding.
 func ReadActivity(part []byte) Activity {
@@ -23,6 +28,8 @@ func ReadActivity(part []byte) Activity {
 			a.ID, _ = decodeInt(c.val, 64)
 		case parentKey:
 			a.ParentID, _ = decodeInt(c.val, 64)
+		case "sequence-number":
+			a.SequenceNumber, _ = decodeInt(c.val, 64)
 		case "timestamp-ms":
 			a.TimestampMs, _ = decodeInt(c.val, 64)
 		case "summary":
@@ -39,6 +46,12 @@ func (a *Activity) readSummary(summary []byte) {
 	}
 	for c := walkObject(summary); c.next(); {
 		switch string(c.key) {
+		case "operation":
+			a.removesRows = string(c.val) == `"overwrite"` || string(c.val) == `"delete"`
+		case flinkJobKey:
+			a.ofFlink = true
+		case "added-files-size":
+			a.AddedBytes = count(c.val)
 		case MaintenanceKey:
 			a.Maintenance = true
 		case "added-delete-files":

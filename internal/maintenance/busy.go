@@ -3,6 +3,7 @@ package maintenance
 import (
 	"cmp"
 	"errors"
+	"iter"
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
@@ -44,29 +45,35 @@ func (s *scheduled) busyDue(v *state.View, settings *clusterSettings, nowMs, due
 	return early, nil
 }
 
-// isBusy reads only the summaries of the snapshots since a time, and decodes no table. It is false for a damaged table, whose
-// regular run reports the damage.
-func isBusy(v *state.View, tableID []byte, sinceMs int64) bool {
-	head, err := metadata.ReadHeadOverview(v, tableID)
-	if err != nil {
-		return false
-	}
-	var commits, deleteFiles, deletes, records int64
-	next := head.CurrentSnapshotID
-	for part, err := range metadata.NewestSnapshots(v, tableID, head.NextSnapshot, busyLookBack) {
+// recentActivity yields the newest snapshots of main, from its head on. It reads only their summaries, and decodes no table. It ends
+// early in a damaged table, whose regular run reports the damage.
+func recentActivity(v *state.View, tableID []byte) iter.Seq[iceberg.Activity] {
+	return func(yield func(iceberg.Activity) bool) {
+		head, err := metadata.ReadHeadOverview(v, tableID)
 		if err != nil {
-			return false
+			return
 		}
-		s := iceberg.ReadActivity(part)
-		if s.ID != next {
-			continue
+		next := head.CurrentSnapshotID
+		for part, err := range metadata.NewestSnapshots(v, tableID, head.NextSnapshot, busyLookBack) {
+			if err != nil {
+				return
+			}
+			if s := iceberg.ReadActivity(part); s.ID == next {
+				if next = s.ParentID; !yield(s) {
+					return
+				}
+			}
 		}
+	}
+}
+
+func isBusy(v *state.View, tableID []byte, sinceMs int64) bool {
+	var commits, deleteFiles, deletes, records int64
+	for s := range recentActivity(v, tableID) {
 		if s.TimestampMs < sinceMs {
 			return false
 		}
-		if next = s.ParentID; s.ID == head.CurrentSnapshotID {
-			records = s.TotalRecords
-		}
+		records = cmp.Or(records, s.TotalRecords)
 		if !s.Maintenance {
 			commits, deleteFiles, deletes = commits+1, deleteFiles+s.DeleteFiles, deletes+s.Deletes
 		}
@@ -77,10 +84,13 @@ func isBusy(v *state.View, tableID []byte, sinceMs int64) bool {
 	return false
 }
 
-// hasten returns the due time of a marked table, which is before dueMs if the table is busy and compacted.
+// hasten returns the due time of a marked table, which is before dueMs if the table is busy and compacted, or waits for a gap.
 func (s *scheduler) hasten(p *ledger.Plan, settings *clusterSettings, table *scheduled, name *state.KnownName, dueMs uint64) (uint64, error) {
 	if running, err := table.running(p.View); err != nil || running != nil {
 		return dueMs, err // The end of the run decides.
+	}
+	if table.schedule.PostponedMs != 0 {
+		return min(dueMs, table.writeGaps(p.View, settings, s.Ledger.NowMs()).next()), nil
 	}
 	early, err := table.busyDue(p.View, settings, s.Ledger.NowMs(), dueMs)
 	if err != nil || early == dueMs || !s.isCompacted(p, table.id, name) {

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// addSummaries commits snapshots without files to a branch of a table, whose last snapshot has the id last. It returns the new last id.
+// addSummaries commits a stream's snapshots without files to a branch of a table, whose last snapshot has the id last. It returns the new last id.
 func (l *lake) addSummaries(name, branch string, last int64, count int, summary string) int64 {
 	l.t.Helper()
 	list := l.write(fmt.Sprintf("%s/ns/%s/metadata/snap-%d.avro", l.root, name, last), manifesttest.List(last, nil))
@@ -25,7 +25,7 @@ func (l *lake) addSummaries(name, branch string, last int64, count int, summary 
 			parent = fmt.Sprint(last - 1)
 		}
 		updates = append(updates, fmt.Sprintf(`{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,"sequence-number":%[1]d,"timestamp-ms":%[3]d,
-			"manifest-list":%[4]q,"summary":{"operation":"overwrite","total-records":"1000"%[5]s}}}`, last, parent, l.log.NowMs(), list, summary))
+			"manifest-list":%[4]q,"summary":{"operation":"overwrite","flink.job-id":"a","total-records":"1000"%[5]s}}}`, last, parent, l.log.NowMs(), list, summary))
 	}
 	l.commit(name, fmt.Sprintf(`[%s,{"action":"set-snapshot-ref","ref-name":%q,"type":"branch","snapshot-id":%d}]`, strings.Join(updates, ","), branch, last))
 	return last
@@ -128,7 +128,7 @@ func TestChangedTablesCostLittle(t *testing.T) {
 		for i := range tables {
 			name := fmt.Sprint("t", i)
 			l.create(name, nil)
-			l.addSummaries(name, "main", 0, 50, `,"flink.job-id":"`+strings.Repeat("x", 300)+`"`)
+			l.addSummaries(name, "main", 0, 50, `,"flink.operator-id":"`+strings.Repeat("x", 300)+`"`)
 		}
 		cpu := process.ProcessorTime(t)
 		l.keepScheduling()

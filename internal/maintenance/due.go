@@ -51,10 +51,15 @@ func expiryDue(t *iceberg.Table, unused *unusedFiles, nowMs uint64) uint64 {
 	} else if err == nil && expiry.NextMs != math.MaxInt64 {
 		due = uint64(expiry.NextMs)
 	}
-	if len(unused.expired) > 0 {
-		due = min(due, unused.dueMs(unused.expired[0].ExpiredMs)+unused.gatherMs())
+	return min(due, unused.deletionDue())
+}
+
+// deletionDue returns when a scheduled run deletes expired files.
+func (u *unusedFiles) deletionDue() uint64 {
+	if len(u.expired) == 0 {
+		return notDue
 	}
-	return due
+	return u.dueMs(u.expired[0].ExpiredMs) + u.gatherMs()
 }
 
 // orphansDue repeats the search until one has come after the files of the last commit were old enough.
@@ -69,7 +74,7 @@ func orphansDue(t *iceberg.Table, unused *unusedFiles, searchedMs uint64) uint64
 }
 
 // nextRun returns the time of a table's next run after one with some results, or 0 if only a change can make it due.
-func (m *maintained) nextRun(results []*state.JobResult, interrupted bool) (uint64, error) {
+func (m *maintained) nextRun(results []*state.JobResult, interrupted, brief bool) (uint64, error) {
 	settings, err := readSettings(m.tx.View)
 	if err != nil {
 		return 0, err
@@ -96,14 +101,19 @@ func (m *maintained) nextRun(results []*state.JobResult, interrupted bool) (uint
 	if interrupted || slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Outcome == worker.Failed }) {
 		return soon, nil
 	}
+	_, compacts := due[worker.Compact]
 	next := notDue
 	if m.schedule.ChangedMs != 0 {
 		next = soon
-		if _, compacts := due[worker.Compact]; compacts {
+		if compacts {
 			if next, err = m.busyDue(m.tx.View, settings, now, soon); err != nil {
 				return 0, err
 			}
 		}
+	}
+	next = min(next, m.gapDue(settings, compacts, soon))
+	if brief {
+		next = min(next, max(m.fullRunDue(settings), soon))
 	}
 	for part, at := range due {
 		held := slices.ContainsFunc(results, func(r *state.JobResult) bool {

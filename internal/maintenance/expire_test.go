@@ -83,8 +83,9 @@ func TestRetention(t *testing.T) {
 	for name, tc := range map[string]struct {
 		summaries map[int]string
 		// change comes after five snapshots have become old.
-		change func(*lake)
-		want   []int64
+		change  func(*lake)
+		want    []int64
+		stalled bool
 	}{
 		"default":         {change: func(*lake) {}, want: []int64{5}},
 		"least":           {change: func(l *lake) { l.set("history.expire.min-snapshots-to-keep", "3") }, want: []int64{3, 4, 5}},
@@ -93,6 +94,15 @@ func TestRetention(t *testing.T) {
 		"old tag":         {change: func(l *lake) { l.commit("t", ref("v", "tag", 2, `,"max-ref-age-ms":1000`)) }, want: []int64{5}},
 		"branch":          {change: func(l *lake) { l.commit("t", ref("b", "branch", 3, `,"min-snapshots-to-keep":2`)) }, want: []int64{2, 3, 5}},
 		"main never ends": {change: func(l *lake) { l.set("history.expire.max-ref-age-ms", "1") }, want: []int64{5}},
+		"branch ahead": {want: []int64{2, 3, 4, 5}, change: func(l *lake) {
+			l.commit("t", ref("b", "branch", 5, ""))
+			l.commit("t", ref("main", "branch", 2, ""))
+			l.expect(worker.Expire, "kept 2 older snapshots so that main can be fast-forwarded")
+		}},
+		"branch ahead with its own retention": {want: []int64{2, 5}, change: func(l *lake) {
+			l.commit("t", ref("b", "branch", 5, `,"max-snapshot-age-ms":1000`))
+			l.commit("t", ref("main", "branch", 2, ""))
+		}},
 		"tag meanwhile": {want: []int64{1, 5}, change: func(l *lake) {
 			l.once(func(c *worker.Call) bool { return c.Op == worker.OpExpire }, func() error { l.commit("t", ref("v", "tag", 1, "")); return nil })
 		}},
@@ -107,7 +117,7 @@ func TestRetention(t *testing.T) {
 			l.expect(worker.Expire, "expired 3 snapshots", "kept 1 older snapshot", "add at to the table property floeberg.maintenance.ignore-summary-keys")
 		}},
 		"one remark": {summaries: map[int]string{2: `,"git-commit":"1"`}, change: func(*lake) {}, want: []int64{2, 5}},
-		"position":   {summaries: map[int]string{2: `,"sink.Frontier":"1"`, 3: `,"sink.Frontier":"2"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"position":   {stalled: true, summaries: map[int]string{2: `,"sink.Frontier":"1"`, 3: `,"sink.Frontier":"2"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
 		"writers are gone": {summaries: map[int]string{2: `,"flink.job-id":"a","flink.operator-id":"b"`, 3: `,"sink.offset":"2"`}, want: []int64{5}, change: func(l *lake) {
 			l.expect(worker.Expire, "kept 3 older snapshots", "add flink.job-id,sink.offset to")
 			l.set("floeberg.maintenance.ignore-summary-keys", "flink.job-id, sink.")
@@ -116,7 +126,7 @@ func TestRetention(t *testing.T) {
 			summaries: map[int]string{2: `,"trino_query_id":"a","trino_user":"b","spark.merge-into.num-target-rows-copied":"0"`, 3: `,"spark.app.id":"a","app-id":"a","engine-name":"spark","partitions.batch=1":""`},
 			change:    func(*lake) {}, want: []int64{5},
 		},
-		"Flink":               {summaries: map[int]string{2: `,"flink.job-id":"a"`, 3: `,"flink.job-id":"b"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
+		"Flink":               {stalled: true, summaries: map[int]string{2: `,"flink.job-id":"a"`, 3: `,"flink.job-id":"b"`}, change: func(*lake) {}, want: []int64{3, 4, 5}},
 		"reader waits":        {summaries: compacted, change: func(*lake) {}, want: []int64{3, 4, 5}},
 		"deletes converted":   {summaries: map[int]string{3: appended, 4: converted, 5: replaced}, change: func(*lake) {}, want: []int64{3, 4, 5}},
 		"key, then converted": {summaries: map[int]string{3: `,"at":"1"`, 4: converted, 5: converted}, change: func(*lake) {}, want: []int64{3, 4, 5}},
@@ -125,10 +135,12 @@ func TestRetention(t *testing.T) {
 		"reader has moved on": {summaries: compacted, change: func(l *lake) { l.overwrite(appended); l.pass(6 * day) }, want: []int64{6}},
 		"no readers":          {summaries: compacted, change: func(l *lake) { l.set("history.expire.min-snapshots-to-keep", "1") }, want: []int64{5}},
 		"Spark": {
+			stalled:   true,
 			summaries: map[int]string{2: `,"spark.sql.streaming.queryId":"a"`, 3: `,"spark.sql.streaming.queryId":"a"`}, change: func(*lake) {}, want: []int64{3, 4, 5},
 		},
 		"older Kafka Connect": {summaries: map[int]string{4: `,"kafka.connect.control.offsets.a.g":"{}"`}, change: func(*lake) {}, want: []int64{4, 5}},
 		"Kafka Connect": {
+			stalled:   true,
 			summaries: map[int]string{2: `,"kafka.connect.offsets.a.g":"{}"`, 4: `,"kafka.connect.offsets.b.g":"{}"`}, change: func(*lake) {}, want: []int64{2, 3, 4, 5},
 		},
 	} {
@@ -144,7 +156,7 @@ func TestRetention(t *testing.T) {
 				earlier := l.files()
 				tc.change(l)
 				kept := slices.DeleteFunc(l.files(), func(location string) bool { return slices.Contains(earlier, location) })
-				l.expect(worker.Expire, "expire done")
+				l.expect(worker.Expire, map[bool]string{false: "expire done", true: "expire partial"}[tc.stalled])
 				l.wantSnapshots(tc.want...)
 				for _, s := range made {
 					if slices.Contains(tc.want, s.id) {

@@ -16,8 +16,6 @@ import (
 )
 
 const (
-	// A scheduled run measures a table of more than manyFiles only if its figure is older than measureEveryMs.
-	manyFiles, measureEveryMs = 10_000, uint64(24 * time.Hour / time.Millisecond)
 	// measureTurn is how long one worker gets further tables. Runs that wait for it come first then.
 	measureTurn = 5 * time.Second
 )
@@ -134,12 +132,6 @@ func (s *measurement) showProgress() {
 	s.attempt.Progress(func(p *state.TaskProgress) {
 		p.Step = fmt.Sprintf("measured %d of %d tables", s.total-len(s.left), s.total)
 	})
-}
-
-// measuresAfterwards reports whether a run refreshes its table's figure. A measurement reads all manifests and lists all files.
-func (r *run) measuresAfterwards(m *maintained) bool {
-	usage := m.schedule.Usage
-	return !r.input.DryRun && (!r.attempt.Task.Scheduled || usage.GetFiles() <= manyFiles || usage.MeasuredMs+measureEveryMs <= m.tx.NowMs())
 }
 
 // saveUsage stores a worker's measurement, also in a warehouse that is read only. A failed one leaves the earlier figures.

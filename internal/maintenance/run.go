@@ -67,6 +67,8 @@ type run struct {
 	results []*state.JobResult
 	// interrupted is true if a pause or a change of the schedule has stopped a part.
 	interrupted bool
+	// postponed is true if a part must wait for a gap between the table's updates.
+	postponed bool
 	// measuresOnly is true for a table of a measurement, which may be dropped.
 	measuresOnly bool
 	// orphansDue is true if the recorded orphan files were due for deletion at the last load.

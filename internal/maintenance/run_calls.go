@@ -48,6 +48,7 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		err = r.delete(ctx, c.Files)
 	case worker.OpCommit:
 		reply.Conflict, err = r.commit(ctx, c.Snapshot)
+		reply.Postponed = reply.Conflict && r.postponed
 	case worker.OpExpire:
 		err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) (err error) {
 			reply.Expired, err = m.expire(ctx, t)

@@ -33,6 +33,9 @@ func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err e
 		if r.seen.mixed || t.RewriteBasis() != r.seen.basis || !r.seen.branchAhead && t.BranchAheadOfMain() != "" {
 			return ledger.Refuse(ledger.KindCommitFailed, "The schema or a branch has changed since the worker has read the table")
 		}
+		if err := r.requireGap(m); err != nil {
+			return err
+		}
 		requirements, updates, err := t.ReplaceCommit(ctx, snapshot)
 		if err != nil {
 			return metadata.Refusal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
@@ -89,7 +90,8 @@ func isUnfinished(result *state.JobResult) bool {
 		return false
 	}
 	deletes := result.Job == string(worker.Expire) || result.Job == string(worker.Orphans)
-	return result.Outcome == worker.Failed || needsOperator(result.Message) || (deletes && namesFile(result.Message))
+	stalled := strings.Contains(result.Message, iceberg.PropIgnoreSummaryKeys)
+	return result.Outcome == worker.Failed || stalled || needsOperator(result.Message) || (deletes && namesFile(result.Message))
 }
 
 func isStuck(p *state.UnfinishedPart) bool {

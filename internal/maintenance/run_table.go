@@ -148,7 +148,6 @@ func (r *run) interruption(m *maintained) (string, error) {
 // prepare sets the parts and the order of the run. A scheduled run searches for orphan files only when that is due.
 func (r *run) prepare(m *maintained) error {
 	r.order = worker.Order{DryRun: r.input.DryRun, Force: r.input.Force, Ignore: r.input.Ignore, Engine: m.tx.Warehouse.MaintenanceEngine}
-	r.order.Measure = r.measuresAfterwards(m)
 	if r.attempt.Task.Scheduled {
 		r.parts = worker.AllParts()
 	}
@@ -172,7 +171,14 @@ func (r *run) prepare(m *maintained) error {
 			at, on := due[part]
 			return !on || part == worker.Orphans && at > m.tx.NowMs() && t.OwnsFiles()
 		})
+		unused, err := readUnused(m.tx.View, m.id)
+		if err != nil {
+			return err
+		}
+		r.avoidJobs(m, unused.clusterSettings)
+		r.order.Brief = r.isBrief(m, unused, due[worker.Expire])
 	}
+	r.order.Measure = !r.input.DryRun && !r.order.Brief
 	_, err = r.admit(m, false)
 	return err
 }
@@ -198,7 +204,8 @@ func (r *run) finish(ctx context.Context) error {
 		if on, err := m.scheduledParts(); err == nil && r.attempt.Task.Scheduled {
 			m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(old *state.JobResult) bool { return !slices.Contains(on, worker.Part(old.Job)) })
 		}
-		next, err := m.nextRun(r.results, r.interrupted)
+		r.recordPostponed(m)
+		next, err := m.nextRun(r.results, r.interrupted, r.order.Brief)
 		return errors.Join(err, m.save(m.tx.Plan, next))
 	})
 	if kind := ledger.KindOf(err); err == nil || kind == ledger.KindNoSuchTable || kind == ledger.KindNoSuchWarehouse {

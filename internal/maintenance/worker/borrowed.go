@@ -5,23 +5,19 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"time"
 
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 )
 
-const (
-	// maxBorrowedFolders bounds the folders that one run reports.
-	maxBorrowedFolders = 10_000
-	// writeTime is how much older than the end of a run a snapshot can be that the run has not seen.
-	writeTime = 24 * time.Hour
-)
+// maxBorrowedFolders bounds the folders that one run reports.
+const maxBorrowedFolders = 10_000
 
 // reportBorrowed reports the table's files outside of its own folders to the node. add_files makes such files. The tables
 // in whose folders they lie then delete nothing. The parts report a damaged table, so this only leaves the records as they are.
 func (w *worker) reportBorrowed(ctx context.Context) {
 	t, err := w.load(ctx, OpLoad)
-	if err == nil && t.Borrows {
+	complete := err == nil && t.Borrows && !w.Brief
+	if complete {
 		t, err = w.load(ctx, OpLoadUnused)
 	}
 	if err != nil {
@@ -32,16 +28,15 @@ func (w *worker) reportBorrowed(ctx context.Context) {
 		return
 	}
 	snapshots = append(snapshots, reach.ExpiredSnapshots(t.Expired)...) // An undo or a restore can bring them back.
-	// Only all snapshots can prove that a file is no longer needed. They are many, so the usual run leaves out those that an earlier one has read,
-	// and those that take no file from elsewhere.
-	if current, _ := t.meta.CurrentSnapshotID(); !t.Borrows {
+	// Only all snapshots can prove that a file is no longer needed. Other runs leave out those that take no file from elsewhere, and
+	// brief ones also those from before the last run.
+	if current, _ := t.meta.CurrentSnapshotID(); !complete {
 		snapshots = slices.DeleteFunc(snapshots, func(s reach.Snapshot) bool {
-			return s.ID != current && (s.TimestampMs < t.RanMs-writeTime.Milliseconds() || t.meta.AddsOnlyNewFiles(s.ID))
+			return s.ID != current && ((w.Brief && s.TimestampMs < t.RanMs) || t.meta.AddsOnlyNewFiles(s.ID))
 		})
 	}
 	byFolder := map[string]string{}
 	walker := reach.Walker{Store: w.store, Folders: t.Folders}
-	complete := t.Borrows
 	err = walker.Snapshots(ctx, snapshots, func(f reach.File) error {
 		complete = complete && f.Damage == nil && !f.Missing && (!f.Outside || f.Height == reach.HeightLeaf)
 		if !f.Outside {

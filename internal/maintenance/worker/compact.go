@@ -72,6 +72,10 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 	if !w.ConvertsDeletes {
 		groups = slices.DeleteFunc(groups, func(g rewrite.Group) bool { return g.KeepsFiles })
 	}
+	all := len(groups)
+	if groups = slices.DeleteFunc(groups, func(g rewrite.Group) bool { return g.CanWait(w.ActiveUpdates) }); len(groups) < all {
+		report(result, "left %s of files that jobs still update", counted(all-len(groups), "group"))
+	}
 	var planned, made progress
 	for _, g := range groups {
 		if g.KeepsFiles {
@@ -157,7 +161,7 @@ func (w *worker) replace(ctx context.Context, done []*rewrite.Compacted, total *
 			return void
 		case errors.As(err, &conflict):
 			void = fmt.Errorf("%w; the next run tries again", err)
-		case errors.Is(err, errOvertaken), isDoubt(refused):
+		case errors.Is(err, errOvertaken), errors.Is(err, errPostponed), isDoubt(refused):
 			void = err
 		default:
 			return err

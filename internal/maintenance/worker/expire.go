@@ -51,7 +51,8 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 		return doubtf("%v", err)
 	}
 	expired := len(expiry.Snapshots)
-	if expiry.HasWork() || t.meta.OldestMetadataVersion(t.MetadataLocation) > t.MetadataVersion {
+	recordsMetadata := !w.Brief && t.meta.OldestMetadataVersion(t.MetadataLocation) > t.MetadataVersion
+	if expiry.HasWork() || recordsMetadata {
 		w.step(ctx, "expire: checking the table")
 		if err := w.requireSound(ctx, t); err != nil {
 			return err
@@ -79,6 +80,12 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 	if expiry.Held > 0 { // The next result names further keys. A cut one would free more than was meant.
 		report(result, "kept %s because a writer may look for its last commit there (if none does, add %s to the table property %s)",
 			counted(expiry.Held, "older snapshot"), strings.Join(expiry.HeldBy[:min(len(expiry.HeldBy), 4)], ","), iceberg.PropIgnoreSummaryKeys)
+	}
+	if expiry.Stalled {
+		result.Outcome = Partial
+	}
+	if expiry.HeldForBranches > 0 {
+		report(result, "kept %s so that main can be fast-forwarded to a branch (publish or drop that branch)", counted(expiry.HeldForBranches, "older snapshot"))
 	}
 	if expiry.HeldForReaders > 0 {
 		report(result, "kept %s for streaming readers (if there are none, set history.expire.min-snapshots-to-keep=1)", counted(expiry.HeldForReaders, "older snapshot"))

@@ -71,6 +71,8 @@ type Reply struct {
 	Expired  int    `json:",omitempty"`
 	Order    *Order `json:",omitempty"`
 	Table    *Table `json:",omitempty"`
+	// Postponed comes with Conflict if the commit must wait for a later run.
+	Postponed bool `json:",omitempty"`
 }
 
 // PropAllowFilterChanges is the property of a table or namespace that sets Order.AllowFilterChanges or Order.KeepFilters.
@@ -91,6 +93,10 @@ type Order struct {
 	ConvertsDeletes bool `json:",omitempty"`
 	// Measure has the table measured after the parts. Forecast adds dry runs of the deleting parts. Older workers ignore both.
 	Measure, Forecast bool `json:",omitempty"`
+	// Brief leaves all work that grows with the number of snapshots to a later run.
+	Brief bool `json:",omitempty"`
+	// ActiveUpdates are the sequence numbers of recent updates, whose partitions are compacted only if that is urgent.
+	ActiveUpdates []int64 `json:",omitempty"`
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string
 	// Root and Storage open the warehouse's store.

@@ -16,6 +16,9 @@ const maxCommits = 30
 // errOvertaken is returned if each attempt at a commit came too late.
 var errOvertaken = errors.New("other commits came first too often; the next run tries again")
 
+// errPostponed is returned if a scheduled run has outlasted the gap between two jobs.
+var errPostponed = doubtf("a job may be updating the table now; the next run follows its commit")
+
 // isDoubt reports whether an error is a reason to skip a part, and no failure.
 func isDoubt(err error) bool {
 	var d *doubt
@@ -81,6 +84,9 @@ func (w *worker) commit(ctx context.Context, change func(*iceberg.Table) (*rewri
 		}
 		if err := w.discard(ctx, made.Written); err != nil {
 			return nil, err
+		}
+		if reply.Postponed {
+			return nil, errPostponed
 		}
 	}
 	return nil, errOvertaken

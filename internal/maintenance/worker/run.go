@@ -50,6 +50,9 @@ func Run(ctx context.Context, node Node) error {
 	if err != nil {
 		return err
 	}
+	if begun.Order.Brief {
+		store = &manifestCache{Store: store, bodies: map[string][]byte{}}
+	}
 	w := &worker{Order: begun.Order, node: node, store: &ownStore{store: store}}
 	if !w.DryRun {
 		w.reportBorrowed(ctx)

@@ -1,0 +1,82 @@
+package maintenance
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+const (
+	// Updates that pause for less than this part of the interval have no gap that the scheduler could meet.
+	shortestPauseShare = 15
+	// After a pause of so many intervals, earlier updates predict nothing.
+	longestPauseIntervals = 48
+	// A job has stopped if it has missed so many turns.
+	missedTurns = 2
+)
+
+// cadence predicts a table's next update from the times of its last ones. Times are in milliseconds.
+type cadence struct {
+	// pause is the usual time between two jobs. It is 0 if there is no gap to wait for.
+	pause uint64
+	// The gap after the last update is from opens to closes. It is early in the pause, because the next job reads for an unknown
+	// time before it commits.
+	opens, closes uint64
+	// midJob is true if the last job has made fewer updates than usual, so that no gap follows yet.
+	midJob bool
+}
+
+// stops returns the time from which no further update is expected.
+func (c cadence) stops() uint64 { return c.opens + missedTurns*c.pause }
+
+// cadenceOf gets updates with the newest first.
+func cadenceOf(updates []iceberg.Activity, intervalMs uint64) cadence {
+	if len(updates) == 0 {
+		return cadence{}
+	}
+	var pauses []uint64
+	var span uint64
+	for i, earlier := range updates[1:] {
+		pause := uint64(max(updates[i].TimestampMs-earlier.TimestampMs, 0))
+		if pause > longestPauseIntervals*intervalMs {
+			break
+		}
+		pauses, span = append(pauses, pause), span+pause
+	}
+	c := cadence{pause: usualPause(pauses, span)}
+	if c.pause <= intervalMs/shortestPauseShare {
+		if isStream := span > intervalMs/4 || len(pauses) >= busyCommits; isStream {
+			return cadence{}
+		}
+		c.pause = intervalMs // Only one job is known. With this period, the run that it causes would meet the next one.
+	}
+	// Short pauses within a job are waited out. Waiting for longer ones would use up the gap, so they are counted for each job.
+	wait, steps := c.pause/32, []int{0}
+	for _, pause := range pauses {
+		switch {
+		case pause < c.pause/4:
+			wait = max(wait, pause+pause/4)
+		case pause < c.pause*2/3:
+			steps[len(steps)-1]++
+		default:
+			steps = append(steps, 0)
+		}
+	}
+	if earlier := slices.Sorted(slices.Values(steps[1:])); len(earlier) > 0 {
+		c.midJob = steps[0] < earlier[len(earlier)/2]
+	}
+	last := uint64(updates[0].TimestampMs)
+	c.opens, c.closes = last+wait, last+max(c.pause*2/5, wait+c.pause/8)
+	return c
+}
+
+// usualPause returns the median of pauses by their share of the time, so that many commits of one job don't count.
+func usualPause(pauses []uint64, span uint64) uint64 {
+	var sum uint64
+	for _, pause := range slices.Sorted(slices.Values(pauses)) {
+		if sum += pause; sum > span/2 {
+			return pause
+		}
+	}
+	return 0
+}

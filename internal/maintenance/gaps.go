@@ -1,0 +1,107 @@
+package maintenance
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+// A gap grows by one part in gapGrowthShare of the time that a table has waited for it. After maxMissedGaps, any time will do.
+const gapGrowthShare, maxMissedGaps = 20, 12
+
+// movesMain reports whether a part commits snapshots, which make a running update fail.
+func movesMain(part worker.Part) bool { return part == worker.Compact || part == worker.Manifests }
+
+// writeGaps decides when a scheduled run may move main.
+type writeGaps struct {
+	cadence
+	updates []iceberg.Activity
+	nowMs   uint64
+	// waitedMs and commits count from the first run that was postponed.
+	waitedMs uint64
+	commits  int
+}
+
+func (s *scheduled) writeGaps(v *state.View, settings *clusterSettings, nowMs uint64) writeGaps {
+	sinceMs := min(cmp.Or(s.schedule.PostponedMs, nowMs), nowMs)
+	g := writeGaps{nowMs: nowMs, waitedMs: nowMs - sinceMs}
+	for a := range recentActivity(v, s.id) {
+		if a.TimestampMs > int64(sinceMs) {
+			g.commits++
+		}
+		if a.IsUpdate() {
+			g.updates = append(g.updates, a)
+		}
+	}
+	g.cadence = cadenceOf(g.updates, settings.intervalMs)
+	return g
+}
+
+// next returns the first time from now on at which main may move, unless another update comes.
+func (g writeGaps) next() uint64 {
+	switch overdue := g.waitedMs >= maxMissedGaps*g.pause || g.commits >= busyCommits; {
+	case overdue:
+		return g.nowMs
+	case g.midJob || g.nowMs > g.closes+g.waitedMs/gapGrowthShare:
+		return max(g.nowMs, g.stops())
+	}
+	return max(g.nowMs, g.opens)
+}
+
+func (g writeGaps) isOpen() bool { return g.next() == g.nowMs }
+
+// activeUpdates returns the sequence numbers of the last jobs' updates, or nil if no further one is expected.
+func (g writeGaps) activeUpdates() (sequences []int64) {
+	for _, a := range g.updates {
+		if g.pause > 0 && uint64(a.TimestampMs)+missedTurns*g.pause > g.nowMs {
+			sequences = append(sequences, a.SequenceNumber)
+		}
+	}
+	return sequences
+}
+
+// avoidJobs takes the parts that move main out of a scheduled run that begins outside of a gap.
+func (r *run) avoidJobs(m *maintained, settings *clusterSettings) {
+	gaps := m.writeGaps(m.tx.View, settings, m.tx.NowMs())
+	r.postponed = !gaps.isOpen() && slices.ContainsFunc(r.parts, movesMain)
+	if r.postponed {
+		r.parts = slices.DeleteFunc(r.parts, movesMain)
+	}
+	r.order.ActiveUpdates = gaps.activeUpdates()
+}
+
+// requireGap refuses a commit of a scheduled run that might now make a job fail.
+func (r *run) requireGap(m *maintained) error {
+	settings, err := readSettings(m.tx.View)
+	if err != nil || !r.attempt.Task.Scheduled || m.writeGaps(m.tx.View, settings, m.tx.NowMs()).isOpen() {
+		return err
+	}
+	r.postponed = true
+	return ledger.Refuse(ledger.KindCommitFailed, "A job may be updating the table")
+}
+
+// recordPostponed notes at the end of a scheduled run whether the table waits for a gap.
+func (r *run) recordPostponed(m *maintained) {
+	switch {
+	case r.postponed:
+		m.schedule.PostponedMs = cmp.Or(m.schedule.PostponedMs, m.tx.NowMs())
+	case r.attempt.Task.Scheduled:
+		m.schedule.PostponedMs = 0
+	}
+}
+
+// gapDue returns when the work is due that runs have left for the sake of jobs.
+func (m *maintained) gapDue(settings *clusterSettings, compacts bool, soonMs uint64) uint64 {
+	gaps := m.writeGaps(m.tx.View, settings, m.tx.NowMs())
+	switch {
+	case m.schedule.PostponedMs != 0:
+		return gaps.next()
+	case compacts && gaps.stops() > m.schedule.StartedMs: // The run may have left partitions that were being updated.
+		return max(gaps.stops(), soonMs)
+	}
+	return notDue
+}

@@ -1,0 +1,39 @@
+package maintenance
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+const (
+	// fullRunIntervals is the age of a changed table's usage at which a run reads all snapshots again.
+	fullRunIntervals = 24
+	// A table is measured sooner once it has grown by one part in growthShare, and by minGrowthBytes.
+	growthShare, minGrowthBytes = 20, 1 << 20
+)
+
+// fullRunDue returns the time from which a scheduled run is not brief.
+func (m *maintained) fullRunDue(settings *clusterSettings) uint64 {
+	return m.schedule.Usage.GetMeasuredMs() + fullRunIntervals*settings.intervalMs
+}
+
+// isBrief reports whether a scheduled run reads only new snapshots. One that deletes files must read all of them anyway.
+func (r *run) isBrief(m *maintained, unused *unusedFiles, expiryDueMs uint64) bool {
+	now := m.tx.NowMs()
+	deletesAtOnce := unused.delayMs == 0 && expiryDueMs <= now
+	deletesExpired := slices.Contains(r.parts, worker.Expire) && (deletesAtOnce || unused.deletionDue() <= now)
+	return !deletesExpired && !slices.Contains(r.parts, worker.Orphans) && now < m.fullRunDue(unused.clusterSettings) && !m.hasGrown()
+}
+
+// hasGrown reports whether the summaries of new snapshots show that the stored usage is much too low.
+func (m *maintained) hasGrown() bool {
+	usage, added := m.schedule.Usage, int64(0)
+	for a := range recentActivity(m.tx.View, m.id) {
+		if a.TimestampMs < int64(usage.GetMeasuredMs()) {
+			break
+		}
+		added += a.AddedBytes
+	}
+	return added >= max(minGrowthBytes, (usage.GetLiveBytes()+usage.GetHeldBytes()+usage.GetWaitingBytes())/growthShare)
+}
