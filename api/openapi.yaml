@@ -168,6 +168,12 @@ operations:
     summary: List the views of a namespace with their ages and labels
     description: Those that the caller may load, sorted by name. A page has at most 100.
     answer: { schema: OverviewList, description: One page of views. }
+  GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/properties:
+    id: showEffectiveProperties
+    tag: tables
+    summary: Show the inherited properties of a table
+    description: The values that the catalog acts on in maintenance, drops and metadata files, each with its origin.
+    answer: { schema: EffectiveProperties, description: The properties. }
   GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/reports:
     id: listReports
     tag: tables

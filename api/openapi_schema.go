@@ -29,7 +29,7 @@ func namedTypes() map[string]reflect.Type {
 		management.PolicyChange{}, management.PolicyDiff{}, management.PolicyExplanation{}, management.PolicyHistory{},
 		management.PolicyProblem{}, management.PolicyRef{}, management.PolicyRestriction{}, management.PolicySets{}, management.PolicyTrial{},
 		management.PolicyVerdict{}, management.PolicyVersion{}, management.PurgeNow{}, management.PutPolicies{}, management.Report{},
-		management.Reports{}, management.Restore{}, management.RestoreRequest{}, management.RollbackPolicies{}, management.RotateKey{},
+		management.EffectiveProperties{}, management.Reports{}, management.Restore{}, management.RestoreRequest{}, management.RollbackPolicies{}, management.RotateKey{},
 		management.SearchResult{}, management.SecretRotation{}, management.SecretStatus{}, management.SetHistory{}, management.SetMaintenance{}, management.TimeChange{},
 		management.SupportBundle{}, management.Task{}, management.Traffic{}, management.TryPolicies{}, management.UndoPreview{},
 		management.UndoRequest{}, management.UndoResult{}, management.UndoStep{}, management.Undrop{}, management.UpdateKey{}, management.UpdatedKey{}, management.UpdateWarehouse{},

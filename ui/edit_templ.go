@@ -536,7 +536,7 @@ var dropConsequences = map[client.Kind][]string{
 	},
 	client.KindTable: {
 		"Queries, jobs and views that use the table fail from now on.",
-		"Its files stay, unless you delete them below. If they stay, an owner or an administrator can bring the table back under “Recently dropped”.",
+		"Its files stay, unless you delete them below, or purge on drop does so after a delay. While they stay, an owner or an administrator can bring the table back under “Recently dropped”.",
 		"Its grants stay, and apply to a later table or view with the same name.",
 	},
 	client.KindView: {

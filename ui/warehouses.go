@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -111,6 +113,22 @@ func (r *request) purgeDelay() (jsonbody.Integer, error) {
 	return jsonbody.Integer(delay / time.Second), nil
 }
 
+// newPurgeDelay returns the value of that field for a new warehouse.
+func (r *request) newPurgeDelay() string {
+	if r.Method == http.MethodGet {
+		return timetext.FormatDuration(management.RecommendedPurgeDelay)
+	}
+	return r.PostFormValue("purge_delay")
+}
+
+func propertiesText(w *management.Warehouse) string {
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(w.Properties)) {
+		pairs = append(pairs, name+"="+w.Properties[name])
+	}
+	return strings.Join(pairs, ", ")
+}
+
 func (c *console) newWarehouse(r *request) (templ.Component, error) {
 	if r.Method == http.MethodGet {
 		return newWarehousePage(r, ""), nil
@@ -125,8 +143,8 @@ func (c *console) newWarehouse(r *request) (templ.Component, error) {
 	if id, secret := value("access_key_id"), value("secret_access_key"); id != "" || secret != "" {
 		body.Credentials = &management.WarehouseCredentials{AccessKeyID: id, SecretAccessKey: secret}
 	}
-	if value("maintenance") != "" {
-		body.Maintenance = new("all")
+	if value("recommended") != "" {
+		body.Maintenance, body.Properties = new(management.RecommendedMaintenance), management.RecommendedProperties()
 	}
 	var err error
 	if body.PurgeDelaySeconds, err = r.purgeDelay(); err == nil {

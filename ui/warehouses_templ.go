@@ -324,7 +324,7 @@ func warehousePage(r *request, w *management.Warehouse, status *management.Wareh
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = facts("Location", w.Root, "Store", w.Access(), "Clients get", orNone(w.ClientsGet()), "Endpoint", orNone(valueOf(w.Endpoint)), "Region", orNone(valueOf(w.Region)), "Purge delay", w.PurgeDelayText(), "Maintenance", w.MaintenanceText(), "Changed", timeOr(w.ChangedAt, "never")).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = facts("Location", w.Root, "Store", w.Access(), "Clients get", orNone(w.ClientsGet()), "Endpoint", orNone(valueOf(w.Endpoint)), "Region", orNone(valueOf(w.Region)), "Purge delay", w.PurgeDelayText(), "Maintenance", w.MaintenanceText(), "Properties", orNone(propertiesText(w)), "Changed", timeOr(w.ChangedAt, "never")).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -583,11 +583,11 @@ func newWarehousePage(r *request, refusal string) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = purgeDelayField(r.FormValue("purge_delay")).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = check("recommended", "Recommended settings", "compacts small files, expires snapshots after five days, deletes unused files and those of dropped tables after a delay, and compresses metadata", refusal == "" || r.FormValue("recommended") != "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = check("maintenance", "Maintenance", "compacts small files, expires snapshots after five days, and deletes unused files", r.FormValue("maintenance") != "").Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = purgeDelayField(r.newPurgeDelay()).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

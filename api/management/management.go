@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -54,6 +55,8 @@ type Catalog interface {
 	AddFolders(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, locations []string) (uint64, error)
 	// ReleaseFolder takes an earlier or added folder from a table.
 	ReleaseFolder(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, folder string) (uint64, error)
+	// EffectiveProperties returns a table's properties after inheritance, and the log index.
+	EffectiveProperties(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) ([]inherit.Setting, uint64, error)
 	// TableReports returns the last reports about a table that this node received.
 	TableReports(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) ([]*catalog.Report, error)
 	// Labels returns the labels of a table, or of a view.
@@ -119,6 +122,7 @@ func declare(opts Options) []serve.Route {
 			// Another table can claim a released folder and read its files, as after a drop.
 			{Method: http.MethodDelete, Path: pathTable + "/folders", Action: authz.ActionDropTable, Resource: onTable, Query: []string{"location"}, Needs: authz.OpDrop, Handle: a.releaseFolder, Change: true, Operation: "ReleaseFolder"},
 			{Method: http.MethodGet, Path: pathTable + "/reports", Action: authz.ActionListReports, Resource: onTable, Handle: a.listReports},
+			{Method: http.MethodGet, Path: pathTable + "/properties", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.showEffectiveProperties},
 
 			a.trafficRoute(),
 			{Method: http.MethodGet, Path: pathSupport, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Sensitive: true, Handle: a.gatherSupport},

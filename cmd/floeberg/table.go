@@ -17,7 +17,7 @@ func tableCommand() *cobra.Command {
 		entryListCommand(connect, client.KindTable),
 		entryShowCommand(connect, "show NAMESPACE.TABLE", "Show a table: rows, size, columns, partitioning, properties", "a table", loadShownTable, writeTableInfo),
 		tableSnapshotsCommand(connect), propertiesCommand(connect, client.KindTable, "NAMESPACE.TABLE", "sales.orders"),
-		tableRegisterCommand(connect), renameCommand(connect, client.KindTable), labelCommand(connect, client.KindTable), dropCommand(connect, client.KindTable, "drop NAMESPACE.TABLE", "Drop a table; without --purge its files stay"),
+		tableRegisterCommand(connect), renameCommand(connect, client.KindTable), labelCommand(connect, client.KindTable), dropCommand(connect, client.KindTable, "drop NAMESPACE.TABLE", "Drop a table; --purge or floeberg.purge-on-drop deletes its files"),
 		undropCommand(connect, client.KindTable, "undrop NAMESPACE.TABLE"), tableHistoryCommand(connect), tableWaitCommand(connect),
 		tableMaintainCommand(connect), tableVerifyCommand(connect), tableRebuildCommand(connect), tableReportsCommand(connect), tableFoldersCommand(connect),
 	)
@@ -57,7 +57,10 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 	if err := writeLabels(w, &t.Labels); err != nil {
 		return err
 	}
-	return writeSection(w, propertyHeader, propertyRows(t.Properties))
+	if err := writeSection(w, propertyHeader, propertyRows(t.Properties)); err != nil {
+		return err
+	}
+	return writeEffectiveProperties(w, t.Effective)
 }
 
 func partitionText(spec []client.PartitionField) string {

@@ -127,6 +127,9 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 			} else if kept.ID != "" {
 				fmt.Fprintf(r.err, "until %s it comes back with: floeberg %s undrop %s\n", timeText(kept.Until), kind, shellWord(name.String()))
 			}
+			if !purge && kept.Purge == "waiting" {
+				fmt.Fprintln(r.err, "then its files are deleted, because of the property floeberg.purge-on-drop")
+			}
 			return err
 		})
 	})

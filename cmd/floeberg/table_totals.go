@@ -51,6 +51,7 @@ func currentTotals(summary map[string]string) totals {
 type shownTable struct {
 	*client.Table
 	totals
+	Effective []management.EffectiveProperty `json:"effective_properties,omitempty"`
 }
 
 func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*shownTable, error) {
@@ -58,10 +59,12 @@ func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*s
 	if err != nil {
 		return nil, err
 	}
-	if t.CurrentSnapshot == nil {
-		return &shownTable{t, currentTotals(nil)}, nil
+	shown := &shownTable{Table: t, totals: currentTotals(nil)}
+	if t.CurrentSnapshot != nil {
+		shown.totals = currentTotals(t.CurrentSnapshot.Summary)
 	}
-	return &shownTable{t, currentTotals(t.CurrentSnapshot.Summary)}, nil
+	shown.Effective, err = effectiveProperties(ctx, c, name)
+	return shown, err
 }
 
 // listedTable is a table in a listing, in the form of --output json.

@@ -3,6 +3,9 @@ package main
 import (
 	"net/url"
 	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
@@ -43,11 +46,69 @@ func TestUpkeepOfANewWarehouse(t *testing.T) {
 	n.says(t, exitFailed, create("wrong")+" --purge-delay -1d", "0 or more")
 	n.says(t, exitFailed, "warehouse show wrong")
 
-	form := url.Values{"name": {"team"}, "root": {filepath.Join(place, "team")}, "maintenance": {"yes"}, "purge_delay": {"a week"}}
+	n.says(t, exitDone, create("good")+" --recommended --property floeberg.purge-on-drop=false", "purge-on-drop=false", "codec=gzip")
+	n.wantUpkeep(t, "good", week, "all")
+
+	n.consolePage(t, "/ui/warehouses/new", nil, " checked", `value="7d"`)
+	form := url.Values{"name": {"team"}, "root": {filepath.Join(place, "team")}, "recommended": {"yes"}, "purge_delay": {"a week"}}
 	n.consolePage(t, "/ui/warehouses/new", form, "purge delay: expected a duration", `value="a week"`)
 	form.Set("purge_delay", "7d")
-	n.consolePage(t, "/ui/warehouses/new", form, `value="7d"`)
+	n.consolePage(t, "/ui/warehouses/new", form, `value="7d"`, "floeberg.purge-on-drop=true")
 	n.wantUpkeep(t, "team", week, "all")
 	n.consolePage(t, "/ui/warehouses/settings?name=team", url.Values{"purge_delay_shown": {"7d"}, "purge_delay": {""}}, "can't be undone")
 	n.wantUpkeep(t, "team", 0, "all")
+}
+
+func TestRecommendedSettings(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t, "warehouse-purge-delay", "14d")
+	const update = "warehouse update default --recommended"
+	n.says(t, exitDone, update+" --dry-run", "floeberg.purge-on-drop", "nothing was changed")
+	n.says(t, exitUsage, update, "--yes")
+	n.wantUpkeep(t, "default", 2*week, "off")
+	n.says(t, exitDone, update+" --yes")
+	n.wantUpkeep(t, "default", 2*week, "all")
+	n.says(t, exitDone, "namespace create a")
+	n.newTable(t, "a", "t")
+	n.says(t, exitDone, "table show a.t", ".gz.metadata.json")
+	n.says(t, exitDone, "table drop a.t --yes", "then its files are deleted")
+	n.says(t, exitDone, "table undrop a.t")
+	n.says(t, exitDone, "table verify a.t")
+}
+
+func TestPropertiesAreInherited(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.says(t, exitDone, "namespace create a")
+	n.says(t, exitDone, "namespace create a.b")
+	n.newTable(t, "a", "t")
+	n.says(t, exitDone, "table rename a.t a.b.t")
+	const name = "write.metadata.previous-versions-max"
+	want := func(value int, origin string) {
+		t.Helper()
+		var shown struct {
+			Properties []management.EffectiveProperty `json:"effective_properties"`
+		}
+		n.asJSON(t, &shown, "table", "show", "a.b.t")
+		if !slices.ContainsFunc(shown.Properties, func(p management.EffectiveProperty) bool {
+			return p.Name == name && p.Value == strconv.Itoa(value) && strings.HasPrefix(origin, p.Origin)
+		}) {
+			t.Errorf("want %d from %s, got %v", value, origin, shown.Properties)
+		}
+	}
+	levels := []string{"warehouse update default", "namespace update a", "namespace update a.b", "table update a.b.t"}
+	for i, update := range levels {
+		n.says(t, exitFailed, update+" --property "+name+"=many", name, "expected a whole number")
+		n.says(t, exitDone, update+" --property "+name+"="+strconv.Itoa(i))
+		want(i, update)
+	}
+	for i, update := range slices.Backward(levels) {
+		want(i, update)
+		n.says(t, exitDone, update+" --property "+name+"-")
+	}
+	want(100, "default")
+	n.says(t, exitFailed, "namespace create c --property gc.enabled=no", "true or false")
+	n.says(t, exitFailed, levels[0]+" --property owner=me", "don't inherit", name)
+	n.says(t, exitDone, levels[0]+" --property floeberg.maintenance=compact")
+	n.wantUpkeep(t, "default", 0, "compact")
 }

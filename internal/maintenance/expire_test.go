@@ -409,7 +409,7 @@ func TestDamagedExpiredFileNamesItsMend(t *testing.T) {
 func TestInvalidRetentionIsNoDefault(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
-		l.set("history.expire.max-snapshot-age-ms", "30d")
+		l.storeOnTable("history.expire.max-snapshot-age-ms", "30d")
 		l.twoOldSnapshots()
 		l.expect(worker.Expire, "expire skipped", "history.expire.max-snapshot-age-ms", "30d")
 		l.wantSnapshots(1, 2)

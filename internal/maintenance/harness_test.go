@@ -133,8 +133,8 @@ func newSite(t *testing.T) *site {
 	s.queue = tasks.NewQueue(l, "")
 	s.queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind(), maintenance.Maintain{}.MeasureKind())
 	s.cat, err = catalog.New(catalog.Options{
-		DefaultPermissions: permit.Writer{Shares: true},
-		Ledger:             l, Tasks: s.queue, Stores: func(context.Context, string) (metadata.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" },
+		DefaultPermissions: permit.Writer{Shares: true}, OldestBackup: s.listBackups,
+		Ledger: l, Tasks: s.queue, Stores: func(context.Context, string) (metadata.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -166,12 +166,7 @@ func (s *site) start(n *node) *tasks.Runner {
 	n.workers = maintenance.NewWorkers(n.work, func() bool { return false })
 	maintain := maintenance.Maintain{
 		Catalog: s.cat, Ledger: s.schedule.Ledger, Workers: n.workers,
-		OldestBackup: func(context.Context) (time.Time, error) {
-			if s.backupsFail.Load() {
-				return time.Time{}, storage.ErrUnavailable
-			}
-			return state.Time(s.oldestBackup.Load()), nil
-		},
+		OldestBackup: s.listBackups,
 		Stores: func(context.Context, string) (*maintenance.Access, error) {
 			return &maintenance.Access{Store: n, Root: s.root, Config: storage.Config{S3: storage.S3Config{AccessKeyID: "id", SecretAccessKey: "secret"}}}, nil
 		},
@@ -191,6 +186,13 @@ func (s *site) start(n *node) *tasks.Runner {
 }
 
 // path is where a file at a location is.
+func (s *site) listBackups(context.Context) (time.Time, error) {
+	if s.backupsFail.Load() {
+		return time.Time{}, storage.ErrUnavailable
+	}
+	return state.Time(s.oldestBackup.Load()), nil
+}
+
 func path(location string) string { return strings.TrimPrefix(location, "file://") }
 
 // write makes a file, as an engine does.

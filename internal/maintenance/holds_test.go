@@ -99,6 +99,15 @@ var waysToDelete = map[string]struct{ prepare, attempt func(*heldLake) }{
 		},
 		func(*heldLake) {},
 	},
+	"purge on drop": {
+		func(l *heldLake) {
+			l.changeWarehouse(func(w *state.Warehouse) { w.PurgeDelayMs = 1000 })
+			l.setOnWarehouse("floeberg.purge-on-drop", "true")
+			l.doomAll()
+			l.dropPlainly()
+		},
+		func(*heldLake) {},
+	},
 	"purge of a dropped table": {
 		func(l *heldLake) {
 			l.doomAll()
@@ -205,7 +214,8 @@ func TestEachHoldStopsEachDeletion(t *testing.T) {
 						t.Fatalf("%d of %d held files are left", left, len(l.doomed))
 					}
 					_, err := l.cat.TableExists(t.Context(), ledger.Read{}, "", ident("t"))
-					if isDropped := err != nil; isDropped && how != "purge of a dropped table" {
+					noPurgeWaits := how == "purge of a dropped table" || (how == "purge on drop" && why == "import")
+					if isDropped := err != nil; isDropped && !noPurgeWaits {
 						l.contains(strings.Join(l.cat.History.HeldPurges(t.Context()), "\n"), `"ns.t"`, hold.warning)
 					}
 					hold.release(l)

@@ -150,7 +150,7 @@ func TestForecastHasTheReasonsOfARun(t *testing.T) {
 		want(1, "")
 		l.setNamespace("compact")
 		want(0, "")
-		l.setNamespace("vacuum")
+		l.storeOnNamespace("floeberg.maintenance", "vacuum")
 		want(0, "is invalid")
 		l.setNamespace("all")
 		foreign := l.write(l.location+"/metadata/00009-other.metadata.json", []byte("{"))

@@ -14,7 +14,7 @@ import (
 // tables. The job must not fail, and Flink and DuckDB must read the rows of the model.
 func TestFlink(t *testing.T) {
 	t.Parallel()
-	c := cluster.Start(t, onMinIO(t, 1))
+	c := withGzip(t, cluster.Start(t, onMinIO(t, 1)))
 	proxy := observe(t, c.Nodes[0].URL)
 	catalog := flinkCatalog(t, proxy.URL)
 	// The copy is written with rebased appends and signed requests.

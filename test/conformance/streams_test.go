@@ -57,6 +57,13 @@ func mustCommand(t *testing.T, c *cluster.Cluster, args ...string) string {
 	return printed
 }
 
+// withGzip makes a cluster compress its metadata files, as the recommended settings do.
+func withGzip(t *testing.T, c *cluster.Cluster) *cluster.Cluster {
+	t.Helper()
+	mustCommand(t, c, "warehouse", "update", "default", "--property", "write.metadata.compression-codec=gzip")
+	return c
+}
+
 // javaCommand returns a JVM that writes only into the test's folders, and does not search for credentials of AWS.
 func javaCommand(t *testing.T, classPath []string, args ...string) *exec.Cmd {
 	t.Helper()

@@ -21,11 +21,11 @@ func TestVendedCredentials(t *testing.T) {
 	pyiceberg, duckdb, clickhouse := environment(t, "pyiceberg"), environment(t, "duckdb"), environment(t, "clickhouse")
 	spark, trino := newSparkTools(t), newTrinoTools(t)
 	server := minioserver.Start(t, "lake")
-	jobs := newJobs(t, cluster.Start(t, cluster.Options{
+	jobs := newJobs(t, withGzip(t, cluster.Start(t, cluster.Options{
 		Warehouse: "s3://lake/warehouse",
 		S3:        &cluster.S3{Endpoint: server.Endpoint, Region: server.Region, AccessKey: server.AccessKey, SecretKey: server.SecretKey},
 		Args:      []string{"--s3-sts-endpoint", server.Endpoint},
-	}))
+	})))
 	t.Run("PyIceberg", func(t *testing.T) { jobs.pyiceberg(t, pyiceberg) })
 	t.Run("DuckDB", func(t *testing.T) { jobs.duckdb(t, duckdb) })
 	t.Run("ClickHouse", func(t *testing.T) { jobs.clickhouse(t, clickhouse, pyiceberg) })

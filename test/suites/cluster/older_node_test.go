@@ -23,6 +23,7 @@ func TestOlderNodesIgnoreNoInput(t *testing.T) {
 		{"warehouse update default --read-only", "read_only", 2},
 		{"warehouse update default --read-only=false --max-format-version 2", "max_format_version", 2},
 		{"warehouse update default --purge-delay 7d", "purge_delay_seconds", 4},
+		{"warehouse update default --property gc.enabled=false", "properties", 6},
 		{"key create reader --group reader", "", 1},
 		{"key list --created-by reader", "created_by", 4},
 		{"audit list --changes", "changes", 4},
