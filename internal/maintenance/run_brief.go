@@ -10,7 +10,7 @@ const (
 	// fullRunIntervals is the age of a changed table's usage at which a run reads all snapshots again.
 	fullRunIntervals = 24
 	// A table is measured sooner once it has grown by one part in growthShare, and by minGrowthBytes.
-	growthShare, minGrowthBytes = 20, 1 << 20
+	growthShare, minGrowthBytes = 20, 64 << 20
 )
 
 // fullRunDue returns the time from which a scheduled run is not brief.

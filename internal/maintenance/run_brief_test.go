@@ -46,7 +46,7 @@ func TestRunWithNothingToDoMakesFewRequests(t *testing.T) {
 		l.wantRunsAfter(day, 3)
 		wantMeasured()
 
-		l.overwrite(appended + `,"added-files-size":"2000000"`)
+		l.overwrite(appended + `,"added-files-size":"100000000"`)
 		l.wantRunsAfter(time.Hour, 4)
 		wantMeasured()
 	})
