@@ -64,6 +64,27 @@ func TestOrphansInPartitionsWithAnUnderscore(t *testing.T) {
 	})
 }
 
+func TestOrphansAreOnlyWhereIcebergWrites(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.withoutDelay()
+		s := l.overwrite("")
+		l.set("write.data.path", l.location+"/rows/")
+		for _, directory := range []string{"/data", "/metadata", "/rows"} {
+			l.write(l.location+directory+"/orphan", nil)
+		}
+		var others []string
+		for _, name := range []string{"/checkpoint/metadata", "/checkpoint/data/0", "/data-export/a", "/README"} {
+			others = append(others, l.write(l.location+name, nil))
+		}
+		l.pass(4 * day)
+		for range 2 {
+			l.expect(worker.Orphans, "orphans done")
+		}
+		l.wantData(s.files(), others)
+	})
+}
+
 func TestOrphansByTheStoresClock(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
@@ -99,6 +120,9 @@ func TestDoubtsAboutOrphans(t *testing.T) {
 		}},
 		"dynamic sink of Flink": {reason: "--ignore flink-checkpoint", forced: true, harm: func(l *lake, _ snapshot) {
 			l.write(l.location+"/metadata/"+strings.Repeat("a", 32)+"-"+strings.Repeat("b", 32)+"-00000-0-7-00001-"+uuid.NewString()+".avro", nil)
+		}},
+		"manifests of Flink elsewhere": {reason: "flink.manifests.location", forced: true, harm: func(l *lake, _ snapshot) {
+			l.set("flink.manifests.location", l.root+"/flink")
 		}},
 		"most files": {reason: "most files", forced: true, harm: func(l *lake, _ snapshot) {
 			for i := range 100 {

@@ -68,7 +68,7 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 		return err
 	}
 	known := recordOf(t)
-	if err := w.requireNoCheckpoint(known.guardedBy(GuardFlinkCheckpoint, orphans)); err != nil {
+	if err := w.requireNoCheckpoint(t.meta, known.guardedBy(GuardFlinkCheckpoint, orphans)); err != nil {
 		return err
 	}
 	created := time.UnixMilli(t.CreatedMs).Add(max(0, s.ahead))
@@ -120,7 +120,7 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 	}
 	w.step(ctx, "orphans: listing the files")
 	current, _ := storage.CanonicalObject(t.MetadataLocation) // addTable has checked it
-	s, partitions := &survey{}, partitionNames(t.meta)
+	s, partitions, searched := &survey{}, partitionNames(t.meta), writtenDirectories(t)
 	for o, err := range w.store.store.List(ctx, location[0]) {
 		if err != nil {
 			return nil, err
@@ -137,7 +137,7 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 		}
 		if name := subject(o.Location); live.has(name) {
 			s.used++
-		} else if !isHidden(strings.TrimPrefix(name, location[0]), partitions) {
+		} else if reach.Inside(searched, name) && !isHidden(strings.TrimPrefix(name, location[0]), partitions) {
 			s.unused = append(s.unused, o)
 		}
 	}
@@ -152,6 +152,17 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 		}
 	})
 	return nil, cmp.Or(err, doubtf("the store does not list %s of the table, such as %s", counted(len(expected), "file"), example))
+}
+
+// writtenDirectories returns the directories in which Iceberg writes a table's files: the defaults, and those of its properties.
+func writtenDirectories(t *table) []string {
+	all := []string{t.Folders[0] + "/data", t.Folders[0] + "/metadata"}
+	for _, named := range []string{dataFolder(t.meta), metadataFolder(t.meta)} {
+		if directory, err := storage.CanonicalFile(named); err == nil {
+			all = append(all, directory)
+		}
+	}
+	return all
 }
 
 // subject returns the file that a checksum file of Hadoop belongs to, or else the file itself.
@@ -185,8 +196,12 @@ func isHidden(relative string, partitions []string) bool {
 	})
 }
 
-// requireNoCheckpoint returns a doubt if an orphan is the manifest of a Flink checkpoint.
-func (w *worker) requireNoCheckpoint(orphans []storage.Object) error {
+// requireNoCheckpoint returns a doubt if an orphan is the manifest of a Flink checkpoint, or if Flink keeps those elsewhere.
+func (w *worker) requireNoCheckpoint(t *iceberg.Table, orphans []storage.Object) error {
+	if elsewhere, _ := t.Property("flink.manifests.location"); elsewhere != "" && len(orphans) > 0 {
+		return w.guarded(GuardFlinkCheckpoint, "flink.manifests.location hides which files the checkpoints of Flink still need; "+
+			"if no Flink job will be restored from a checkpoint older than three days,")
+	}
 	i := slices.IndexFunc(orphans, func(o storage.Object) bool { return flinkManifest.MatchString(path.Base(o.Location)) })
 	if i < 0 {
 		return nil

@@ -57,7 +57,7 @@ def delete_unused(lake: Lake) -> str:
     if lake.backed_up or metadata.current is None:
         raise Unfit
     stale.give_up(lake, all_writers=True)  # No commit takes days.
-    orphan = Path(metadata.folder, f"orphan{next(lake.numbers)}.parquet")
+    orphan = Path(metadata.folder, "metadata", f"orphan{next(lake.numbers)}.parquet")
     orphan.touch()
     for file in Path(metadata.folder).rglob("*"):
         try:
