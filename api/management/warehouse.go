@@ -35,6 +35,7 @@ type Warehouse struct {
 	// Lists have no ClientAccess and no note, because the node must open the store to know them.
 	ClientAccess     warehouse.ClientAccess `json:"client_access,omitempty" schema:"enum: [temporary-credentials, store-credentials, signed-requests, none]" doc:"What this node gives to a client that requests no particular access to files. Lists leave it out."`
 	ClientAccessNote string                 `json:"client_access_note,omitempty" doc:"The cause of that access and how to change it, for people."`
+	StoreWarning     string                 `json:"store_warning,omitempty" doc:"Set if a versioned bucket keeps deleted files forever. Only for callers who may manage the warehouse, and not in lists."`
 	ShareCredentials bool                   `json:"share_credentials" doc:"Clients may get the store's own credentials if it can't make temporary ones."`
 	// ClientDefaults and ClientOverrides are settings for clients.
 	ClientDefaults    map[string]string `json:"client_defaults" ref:"ClientSettings"`
@@ -203,6 +204,9 @@ func (a *api) showWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, e
 func (a *api) warehouseReply(ctx context.Context, wh *warehouse.Info, manages bool) (*serve.Reply, error) {
 	out := warehouseOf(wh, manages)
 	out.ClientAccess, out.ClientAccessNote = a.Warehouses.ClientAccess(ctx, wh)
+	if manages {
+		out.StoreWarning = a.Warehouses.StoreWarning(ctx, wh.Name)
+	}
 	return serve.JSON(wh.Index, out)
 }
 

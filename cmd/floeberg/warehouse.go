@@ -56,7 +56,7 @@ func writeWarehouse(w io.Writer, wh *management.Warehouse) error {
 	return writeFields(w, []field{
 		{"warehouse", wh.Name}, {"root", wh.Root}, {"allowed roots", strings.Join(wh.AllowedRoots, ", ")},
 		{"generation", strconv.FormatUint(wh.Generation, 10)}, {"endpoint", text(wh.Endpoint)}, {"region", text(wh.Region)},
-		{"path style", yes(wh.PathStyle)}, {"host style", yes(wh.HostStyle)}, {"store", wh.Access()},
+		{"path style", yes(wh.PathStyle)}, {"host style", yes(wh.HostStyle)}, {"store", wh.Access()}, {"warning", wh.StoreWarning},
 		{"sts endpoint", text(wh.STSEndpoint)}, {"sts role", text(wh.STSRole)}, {"clients get", wh.ClientsGet()},
 		{"client defaults", settingsText(wh.ClientDefaults)}, {"client overrides", settingsText(wh.ClientOverrides)},
 		{"server planning", yes(wh.ServerPlanning)}, {"read only", yes(wh.ReadOnly)}, {"max format version", maxFormatText(wh.MaxFormatVersion)},
