@@ -36,7 +36,7 @@ func namedTypes() map[string]reflect.Type {
 		management.ValidatePolicies{}, management.Verification{}, management.Warehouse{}, management.WarehouseCredentials{},
 		management.WarehouseStatus{},
 		management.AdoptTable{}, management.Adoption{}, management.Forecast{}, management.MeasureUsage{}, management.TableForecast{},
-		management.Usage{}, management.UsageEntry{},
+		management.Usage{}, management.UsageEntry{}, management.UnownedFiles{}, management.UnownedPrefix{},
 		management.ChangeGrant{}, management.Grant{}, management.GrantChange{}, management.GrantHolder{}, management.GrantList{}, management.GrantPlace{},
 		management.RenamePreview{}, management.HolderAccess{}, management.AccessList{},
 		management.AddFolders{}, management.OutsideFolder{}, management.RegisterPreview{}, management.RegisterTable{},

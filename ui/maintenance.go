@@ -73,6 +73,9 @@ func tableOf(run *management.MaintenanceRun) string {
 
 // amountOf returns a number of files with their size.
 func amountOf(files, bytes int64) string {
+	if files == 0 && bytes > 0 { // the estimate of a dry run
+		return "about " + sizeOf(bytes)
+	}
 	if files == 0 {
 		return "–"
 	}

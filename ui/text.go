@@ -57,11 +57,7 @@ func bytesOf(n *uint64) string {
 	if n == nil {
 		return none
 	}
-	size, units := float64(*n), []string{"B", "kB", "MB", "GB", "TB", "PB"}
-	for ; size >= 999.5 && len(units) > 1; units = units[1:] {
-		size /= 1000
-	}
-	return fmt.Sprintf("%.0f %s", size, units[0])
+	return asBytes.text(float64(*n))
 }
 
 func ageOf(seconds *float64) string {

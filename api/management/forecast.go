@@ -29,17 +29,18 @@ type Forecast struct {
 	MeasuredAt *time.Time `json:"measured_at" doc:"The time of the oldest figure. Null if there is none."`
 	Measuring  bool       `json:"measuring" doc:"True while the warehouse has an unfinished measurement."`
 
-	Affected      []TableForecast `json:"affected" doc:"Tables that lose snapshots or files: the 1,000 with the most bytes."`
+	Affected      []TableForecast `json:"affected" doc:"Tables that are compacted, or lose snapshots or files: the 1,000 with the most bytes."`
 	AffectedCount int             `json:"affected_count"`
 	Skipped       []TableForecast `json:"skipped" doc:"Tables with a deleting part that would be skipped: the first 1,000."`
 	SkippedCount  int             `json:"skipped_count"`
 }
 
-// Removal is what runs would remove.
+// Removal is what runs would remove, and what they would write.
 type Removal struct {
 	Snapshots    int64 `json:"snapshots"`
 	ExpiredBytes int64 `json:"expired_bytes" doc:"The files that only these snapshots need, and metadata files that have left the metadata log."`
 	OrphanBytes  int64 `json:"orphan_bytes"`
+	WrittenBytes int64 `json:"written_bytes" doc:"An estimate of the files that compaction would add. The replaced files stay until their snapshots expire."`
 }
 
 // Bytes returns the size of all files that would be deleted.
@@ -75,7 +76,7 @@ func (a *api) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	for _, t := range tables {
 		out.add(t, parts)
 	}
-	slices.SortStableFunc(out.Affected, func(a, b TableForecast) int { return cmp.Compare(b.Bytes(), a.Bytes()) })
+	slices.SortStableFunc(out.Affected, func(a, b TableForecast) int { return cmp.Compare(b.Bytes()+b.WrittenBytes, a.Bytes()+a.WrittenBytes) })
 	out.Hidden, out.AffectedCount, out.SkippedCount = out.Tables-len(tables), len(out.Affected), len(out.Skipped)
 	out.Affected, out.Skipped = out.Affected[:min(out.AffectedCount, maxForecastTables)], out.Skipped[:min(out.SkippedCount, maxForecastTables)]
 	return serve.JSON(usage.Index, out)
@@ -93,8 +94,9 @@ func (f *Forecast) add(t maintenance.TableUsage, parts []worker.Part) {
 	f.Snapshots += r.Snapshots
 	f.ExpiredBytes += r.ExpiredBytes
 	f.OrphanBytes += r.OrphanBytes
+	f.WrittenBytes += r.WrittenBytes
 	f.WaitingBytes += t.Figures.WaitingBytes
-	table := TableForecast{Path: t.Name.Path(), Removal: Removal{r.Snapshots, r.ExpiredBytes, r.OrphanBytes}, Reason: r.Skipped}
+	table := TableForecast{Path: t.Name.Path(), Removal: Removal{r.Snapshots, r.ExpiredBytes, r.OrphanBytes, r.WrittenBytes}, Reason: r.Skipped}
 	if table.Removal != (Removal{}) {
 		f.Affected = append(f.Affected, table)
 	}

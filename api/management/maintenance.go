@@ -65,7 +65,7 @@ type MaintenanceResult struct {
 	FilesBefore int64  `json:"files_before" doc:"Files that were replaced or deleted."`
 	BytesBefore int64  `json:"bytes_before"`
 	FilesAfter  int64  `json:"files_after" doc:"Files that were written for them."`
-	BytesAfter  int64  `json:"bytes_after"`
+	BytesAfter  int64  `json:"bytes_after" doc:"An estimate in the dry run of a compaction."`
 }
 
 // Maintenance is the status of maintenance in the cluster.

@@ -23,7 +23,7 @@ type Usage struct {
 	Total         UsageFigures `json:"total"`
 	Warehouses    []UsageEntry `json:"warehouses"`
 	Namespaces    []UsageEntry `json:"namespaces" doc:"Those of the next level, each with all tables below it."`
-	Tables        []UsageEntry `json:"tables" doc:"Those of all levels, and the dropped ones that wait for their purge."`
+	Tables        []UsageEntry `json:"tables" doc:"Those of all levels, and the dropped ones that the catalog still knows."`
 	Measuring     bool         `json:"measuring" doc:"True while one of the warehouses has an unfinished measurement."`
 	NextPageToken string       `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
@@ -38,7 +38,7 @@ type UsageFigures struct {
 	LiveBytes         int64      `json:"live_bytes" doc:"The current snapshot with its manifests, and the current metadata file."`
 	HeldBytes         int64      `json:"held_bytes" doc:"Files that only old snapshots, tags, other branches or the metadata log need."`
 	WaitingBytes      int64      `json:"waiting_bytes" doc:"Files of expired snapshots, recorded orphan files, and dropped tables that wait for their purge."`
-	UnreferencedBytes int64      `json:"unreferenced_bytes" doc:"All other files in the tables' folders."`
+	UnreferencedBytes int64      `json:"unreferenced_bytes" doc:"All other files in the tables' directories, tables that were dropped without a purge, and a warehouse's unowned files."`
 	ForReadersBytes   int64      `json:"for_readers_bytes" doc:"The part of held_bytes that only the last append holds, for streaming readers."`
 }
 
@@ -47,8 +47,24 @@ type UsageEntry struct {
 	Warehouse string   `json:"warehouse"`
 	Path      []string `json:"path" doc:"Empty for a warehouse."`
 	UsageFigures
-	Dropped bool   `json:"dropped,omitempty"`
-	Problem string `json:"problem,omitempty" doc:"Why the last measurement of the table has failed."`
+	Dropped bool          `json:"dropped,omitempty"`
+	Problem string        `json:"problem,omitempty" doc:"Why the last measurement of the table has failed."`
+	Unowned *UnownedFiles `json:"unowned,omitempty" doc:"Only for a warehouse, and only if the caller may manage it and read all its tables in full."`
+}
+
+// UnownedFiles are the files below a warehouse's root that are in no directory of a table or a view.
+type UnownedFiles struct {
+	Files    int64           `json:"files"`
+	Bytes    int64           `json:"bytes"`
+	Prefixes []UnownedPrefix `json:"prefixes" doc:"The 100 largest."`
+	Problem  string          `json:"problem,omitempty" doc:"Why the last listing of the root has failed."`
+}
+
+// UnownedPrefix is a part of UnownedFiles.
+type UnownedPrefix struct {
+	Location string `json:"location" doc:"A directory, with a slash at its end, or a single file."`
+	Files    int64  `json:"files"`
+	Bytes    int64  `json:"bytes"`
 }
 
 // MeasureUsage is a request for a measurement.
@@ -85,6 +101,10 @@ func (f *UsageFigures) add(u *state.TableUsage) {
 		f.Unmeasured++
 		return
 	}
+	f.addSizes(u)
+}
+
+func (f *UsageFigures) addSizes(u *state.TableUsage) {
 	if at := state.Time(u.MeasuredMs); f.MeasuredAt == nil || at.Before(*f.MeasuredAt) {
 		f.MeasuredAt = &at
 	}
@@ -160,13 +180,19 @@ func (a *api) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	out, index, may := &Usage{}, uint64(0), c.Permissions()
 	for _, warehouse := range warehouses {
 		usage, err := a.Maintenance.Usage(ctx, c.Read, warehouse, below)
-		if err == nil {
-			usage.Tables, err = visibleTables(ctx, c, may, warehouse, usage.Tables)
-		}
 		if err != nil {
 			return nil, err
 		}
-		out.add(warehouse, len(below), usage.Tables)
+		visible, err := visibleTables(ctx, c, may, warehouse, usage.Tables)
+		if err != nil {
+			return nil, err
+		}
+		out.add(warehouse, len(below), visible)
+		// The prefixes have the names and sizes of former tables, about which no policy can decide any more.
+		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
+		if hasUnowned && len(visible) == len(usage.Tables) && c.Sees(ctx, authz.ActionManageWarehouse, warehouseNamed(warehouse)) {
+			out.addUnowned(usage.Unowned)
+		}
 		out.Measuring, index = out.Measuring || usage.Measuring, usage.Index
 	}
 	out.cut(order, int(from), min(cmp.Or(p.Size, usagePageSize), maxUsagePageSize))
@@ -204,7 +230,7 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 		var sees bool
 		var err error
 		if t.Dropped != nil {
-			sees, err = may.Sees(*t.Dropped)
+			sees, err = may.Sees(t.Dropped.Sighting)
 		} else {
 			// There may be thousands, and the evidence for the warehouse has the policies.
 			var load authz.Ruling
@@ -244,6 +270,18 @@ func (u *Usage) add(warehouse string, depth int, tables []maintenance.TableUsage
 	if depth == 0 {
 		u.Warehouses = append(u.Warehouses, whole)
 	}
+}
+
+// addUnowned adds files to the last warehouse.
+func (u *Usage) addUnowned(rec *state.UnownedFiles) {
+	whole := &u.Warehouses[len(u.Warehouses)-1]
+	whole.Unowned = &UnownedFiles{Files: rec.Files, Bytes: rec.Bytes, Problem: rec.Problem, Prefixes: []UnownedPrefix{}}
+	for _, p := range rec.Prefixes {
+		whole.Unowned.Prefixes = append(whole.Unowned.Prefixes, UnownedPrefix{p.Location, p.Files, p.Bytes})
+	}
+	sizes := &state.TableUsage{MeasuredMs: rec.MeasuredMs, Files: rec.Files, UnreferencedBytes: rec.Bytes}
+	whole.addSizes(sizes)
+	u.Total.addSizes(sizes)
 }
 
 // cut sorts the lists, and keeps one page of each.

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
@@ -65,4 +67,24 @@ func TestUsageRequests(t *testing.T) {
 	apitest.Ask{Method: "POST", Path: measure, Body: `{"namespace":["nothing"]}`}.Want(t, h, 404)
 	run := apitest.Decode[management.Task](t, apitest.Ask{Method: "POST", Path: tables + "/t/maintain", Body: `{}`}.Want(t, h, 200))
 	apitest.Ask{Method: "GET", Path: measure + "/" + run.ID}.Want(t, h, 404)
+}
+
+func TestUnownedFilesAreForManagersWhoReadAllTables(t *testing.T) {
+	t.Parallel()
+	s, h := newNode(t)
+	makeTable(t, h, "t")
+	data, err := state.Encode(&state.UnownedFiles{MeasuredMs: 1, Files: 1, Bytes: 7})
+	if err == nil {
+		_, err = s.Log.Propose(t.Context(), &command.Transaction{Writes: []*command.Write{command.PutValue(state.UnownedFilesKey("default"), data)}})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for lacking, want := range map[string]int64{"ManageWarehouse": 0, "LoadTable": 0, "DropTable": 7} {
+		s.PutPolicies("", `permit (principal, action, resource) unless { action == Floeberg::Action::"`+lacking+`" };`)
+		u := apitest.Decode[management.Usage](t, apitest.Ask{Method: "GET", Path: usage, As: "reader"}.Want(t, h, 200))
+		if u.Total.TotalBytes != want || (u.Warehouses[0].Unowned != nil) != (want > 0) {
+			t.Errorf("without %s: %+v", lacking, u)
+		}
+	}
 }

@@ -131,6 +131,9 @@ func resultRows(results []management.MaintenanceResult) [][]string {
 	amount := func(files, bytes int64) string {
 		switch files {
 		case 0:
+			if bytes > 0 { // the estimate of a dry run
+				return "about " + sizeText(bytes)
+			}
 			return "-"
 		case 1:
 			return "1 file, " + sizeText(bytes)

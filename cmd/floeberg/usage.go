@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/url"
@@ -29,11 +30,12 @@ func usageCommand() *cobra.Command {
   LIVE          the current snapshot
   HELD          old snapshots, tags, other branches and the metadata log
   WAITING       expired files, recorded orphan files, dropped tables before their purge
-  UNREFERENCED  all other files in the tables' folders
+  UNREFERENCED  all other files, also those of tables that were dropped without a purge
 
 A worker measures a table after its maintenance, and with --refresh, also if maintenance is off.
-You see only the tables that you may read in full. Files of tables that were dropped without a
-purge are not counted, unless another table has their folder now.`)
+You see only the tables that you may read in full. If you may read all of them and manage the
+warehouse, you also see the prefixes below its root that belong to no table. --refresh without
+NAMESPACE finds them, and deletes nothing.`)
 	cmd.Args = atMostOneArg
 	cmd.PersistentFlags().Lookup("warehouse").Usage = "name of the warehouse (default all; with NAMESPACE the cluster's default warehouse)"
 	order := cmd.Flags().String("sort", management.UsageOrders[0], "order of the rows: "+strings.Join(management.UsageOrders, ", "))
@@ -99,6 +101,11 @@ func (r *remote) usage(ctx context.Context, at usageScope, order string, limit i
 	}
 	if limit > 0 {
 		all.Tables = all.Tables[:min(limit, len(all.Tables))]
+		for _, wh := range all.Warehouses {
+			if wh.Unowned != nil {
+				wh.Unowned.Prefixes = wh.Unowned.Prefixes[:min(limit, len(wh.Unowned.Prefixes))]
+			}
+		}
 	}
 	if len(all.Tables) < all.Total.Tables {
 		fmt.Fprintf(r.err, "showing %d of %d tables; --limit 0 shows all\n", len(all.Tables), all.Total.Tables)
@@ -118,9 +125,6 @@ func (r *remote) refreshUsage(ctx context.Context, at usageScope) error {
 	}
 	measured := false
 	for _, wh := range before.Warehouses {
-		if wh.Tables == 0 {
-			continue
-		}
 		switch err = r.measure(ctx, usageScope{warehouse: wh.Warehouse}); {
 		case err == nil:
 			measured = true
@@ -166,7 +170,7 @@ func writeUsage(w io.Writer, at usageScope, u *management.Usage) error {
 	add("warehouse", u.Warehouses...)
 	add("namespace", u.Namespaces...)
 	add("table", u.Tables...)
-	if err := writeRows(w, rows); err != nil {
+	if err := errors.Join(writeRows(w, rows), writeSection(w, []string{"PREFIX WITHOUT A TABLE", "SIZE", "FILES"}, unownedRows(u))); err != nil {
 		return err
 	}
 	for _, note := range usageNotes(u) {
@@ -175,9 +179,21 @@ func writeUsage(w io.Writer, at usageScope, u *management.Usage) error {
 	return nil
 }
 
+func unownedRows(u *management.Usage) (rows [][]string) {
+	for _, wh := range u.Warehouses {
+		if wh.Unowned == nil {
+			continue
+		}
+		for _, p := range wh.Unowned.Prefixes {
+			rows = append(rows, []string{p.Location, sizeText(p.Bytes), strconv.FormatInt(p.Files, 10)})
+		}
+	}
+	return rows
+}
+
 func figureCells(f *management.UsageFigures) []string {
 	switch {
-	case f.Tables == 0:
+	case f.Tables == 0 && f.Files == 0:
 		return []string{"-", "-", "-", "-", "-", "no tables"}
 	case f.MeasuredAt == nil:
 		return []string{"-", "-", "-", "-", "-", "never"}
@@ -203,6 +219,16 @@ func ageText(age time.Duration) string {
 
 // usageNotes explains missing figures, and files that stay until the user acts.
 func usageNotes(u *management.Usage) (notes []string) {
+	for _, wh := range u.Warehouses {
+		switch {
+		case wh.Unowned == nil:
+		case wh.Unowned.Problem != "":
+			notes = append(notes, fmt.Sprintf("The last listing of warehouse %s has failed, so only its tables are counted: %s", wh.Warehouse, wh.Unowned.Problem))
+		default:
+			notes = append(notes, fmt.Sprintf("Warehouse %s has %s outside of its tables' directories; the largest prefixes are above. Maintenance never deletes them. "+
+				"Before you do, check that no running job, other catalog or table with added files uses them.", wh.Warehouse, sizeText(wh.Unowned.Bytes)))
+		}
+	}
 	for _, t := range u.Tables {
 		name := client.Name(t.Path).String()
 		if t.Problem != "" {

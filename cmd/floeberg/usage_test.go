@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -73,4 +74,40 @@ func TestDryRunOfAWarehouse(t *testing.T) {
 	}
 	n.says(t, exitDone, "warehouse update default --maintenance all", "maintenance expires 1 snapshot; it deletes "+sizeText(info.Size())+", not before")
 	n.says(t, exitDone, "table maintain a.t --only expire", "expired 1 snapshot")
+}
+
+func TestUsageCountsEachFileOfTheWarehouseOnce(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.says(t, exitDone, "namespace create a")
+	createAt := func(directory string) {
+		n.post(t, "/v1/default/namespaces/a/tables", `{"name":"t","location":"file://`+n.root+directory+`","schema":`+ordersSchema+`}`)
+	}
+	for _, directory := range []string{"/a/t", "/a/t", "/a/b/t"} {
+		createAt(directory)
+		n.says(t, exitDone, "table drop a.t --yes")
+	}
+	for i, name := range []string{"a/loose", "a/b/gone/data/1", "c/gone/data/1", "a/t2/data/1", "a/t2/metadata/1"} {
+		file := filepath.Join(n.root, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, make([]byte, i+1), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	check := func(total int64, prefixes string, args ...string) {
+		t.Helper()
+		var u management.Usage
+		n.asJSON(t, &u, args...)
+		var got []string
+		for _, row := range unownedRows(&u) {
+			got = append(got, strings.TrimPrefix(row[0], "file://"+n.root))
+		}
+		if u.Total.TotalBytes != total || u.Warehouses[0].UnreferencedBytes != total || strings.Join(got, " ") != prefixes {
+			t.Errorf("got %+v and %v, want %d bytes and %s", u.Total, got, total, prefixes)
+		}
+	}
+	whole := bytesBelow(t, n.root)
+	check(whole, "/a/t2/ /c/gone/ /a/b/gone/ /a/loose", "usage", "--refresh")
+	n.says(t, exitDone, "usage", "a.t (dropped)", "/c/gone/", "15 B outside")
+	createAt("/a/t2")
+	check(whole-9, "/c/gone/ /a/b/gone/ /a/loose", "usage")
 }

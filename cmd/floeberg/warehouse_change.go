@@ -138,7 +138,7 @@ be dropped afterwards.
 		cmd.Flag(name).Usage += ", and replaces all earlier ones; KEY- alone removes one"
 	}
 	readOnly := cmd.Flags().Bool("read-only", false, "refuse changes of namespaces, tables and views; --read-only=false allows them again")
-	dryRun := cmd.Flags().Bool("dry-run", false, "change nothing, and show what the first runs with --maintenance or --recommended would expire and delete")
+	dryRun := cmd.Flags().Bool("dry-run", false, "change nothing, and show what the first runs with --maintenance or --recommended would write, expire and delete")
 	engine := cmd.Flags().String("maintenance-engine", "", "Spark (sc://HOST) or Trino (trino+https://HOST/CATALOG) that compacts what a worker can't; empty removes it")
 	nodes := cmd.Flags().Bool("node-credentials", false, "delete the warehouse's own credentials and endpoint, and use the nodes'")
 	expect := cmd.Flags().Uint64("expect", 0, "only if the warehouse has this generation (default any)")

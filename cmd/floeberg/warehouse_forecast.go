@@ -70,6 +70,9 @@ func (r *remote) announceMaintenance(ctx context.Context, wh *management.Warehou
 		counts = "; some of these figures are from an earlier measurement"
 	}
 	line := fmt.Sprintf("From %s on, maintenance expires %s; it deletes %s, not before %s%s", timeText(f.FirstRunAt), snapshots, size, timeText(f.FirstDeletionAt), counts)
+	if f.WrittenBytes > 0 {
+		line += "; compaction first adds about " + sizeText(f.WrittenBytes)
+	}
 	if f.SkippedCount > 0 {
 		line += "; it skips " + counted(f.SkippedCount, "table")
 	}
@@ -79,6 +82,13 @@ func (r *remote) announceMaintenance(ctx context.Context, wh *management.Warehou
 	fmt.Fprintln(w, printable(line)+" (--dry-run has the details)")
 }
 
+func writtenText(bytes int64) string {
+	if bytes == 0 {
+		return "no data files"
+	}
+	return "about " + sizeText(bytes) + " of compacted files; the old ones stay until their snapshots expire, and the last append of a table does not expire by default"
+}
+
 func writeForecast(w io.Writer, f *management.Forecast) error {
 	deletion := timeText(f.FirstDeletionAt)
 	if f.DefaultDelay {
@@ -86,11 +96,12 @@ func writeForecast(w io.Writer, f *management.Forecast) error {
 	}
 	fields := []field{
 		{"maintenance", f.Maintenance + " (dry run: nothing was changed)"},
+		{"would write", writtenText(f.WrittenBytes)},
 		{"would expire", counted(f.Snapshots, "snapshot")},
 		{"expires from", timeText(f.FirstRunAt)},
 		{"would delete", fmt.Sprintf("%s (expired %s, orphan files %s)", sizeText(f.Bytes()), sizeText(f.ExpiredBytes), sizeText(f.OrphanBytes))},
 		{"deletes from", deletion},
-		{"tables", fmt.Sprintf("%d, of which %d would lose snapshots or files, and %d would be skipped", f.Tables, f.AffectedCount, f.SkippedCount)},
+		{"tables", fmt.Sprintf("%d, of which %d would change, and %d would be skipped", f.Tables, f.AffectedCount, f.SkippedCount)},
 		{"paused", text(f.Paused)},
 	}
 	if f.WaitingBytes > 0 {
@@ -103,12 +114,12 @@ func writeForecast(w io.Writer, f *management.Forecast) error {
 		fields = append(fields, field{"not counted", counted(f.Hidden, "table") + " that you may not read in full"})
 	}
 	affected := rowsOf(f.Affected[:min(len(f.Affected), forecastRows)], func(t *management.TableForecast) []string {
-		return []string{client.Name(t.Path).String(), strconv.FormatInt(t.Snapshots, 10), sizeText(t.ExpiredBytes), sizeText(t.OrphanBytes)}
+		return []string{client.Name(t.Path).String(), strconv.FormatInt(t.Snapshots, 10), sizeText(t.ExpiredBytes), sizeText(t.OrphanBytes), sizeText(t.WrittenBytes)}
 	})
 	skipped := rowsOf(f.Skipped[:min(len(f.Skipped), forecastRows)], func(t *management.TableForecast) []string {
 		return []string{client.Name(t.Path).String(), t.Reason}
 	})
-	err := errors.Join(writeFields(w, fields), writeSection(w, []string{"TABLE", "SNAPSHOTS", "EXPIRED", "ORPHANS"}, affected), writeSection(w, []string{"SKIPPED TABLE", "REASON"}, skipped))
+	err := errors.Join(writeFields(w, fields), writeSection(w, []string{"TABLE", "SNAPSHOTS", "EXPIRED", "ORPHANS", "WRITTEN"}, affected), writeSection(w, []string{"SKIPPED TABLE", "REASON"}, skipped))
 	if max(f.AffectedCount, f.SkippedCount) > forecastRows {
 		fmt.Fprintf(w, "\nEach list has at most %d tables; -o json has more.\n", forecastRows)
 	}

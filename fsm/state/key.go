@@ -113,6 +113,8 @@ const (
 	SpaceAddedFolders Space = 0x52
 	// SpaceTableProblem has the damaged tables, and those with unfinished maintenance, by kind and id.
 	SpaceTableProblem Space = 0x58
+	// SpaceUnownedFiles has the files that belong to no table, by warehouse.
+	SpaceUnownedFiles Space = 0x60
 )
 
 // TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.

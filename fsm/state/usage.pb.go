@@ -153,7 +153,9 @@ type Forecast struct {
 	ExpireSkipped  string `protobuf:"bytes,5,opt,name=expire_skipped,json=expireSkipped,proto3" json:"expire_skipped,omitempty"`
 	OrphansSkipped string `protobuf:"bytes,6,opt,name=orphans_skipped,json=orphansSkipped,proto3" json:"orphans_skipped,omitempty"`
 	// The property of the table or of a namespace that overrides the warehouse's setting.
-	Setting       string `protobuf:"bytes,7,opt,name=setting,proto3" json:"setting,omitempty"`
+	Setting string `protobuf:"bytes,7,opt,name=setting,proto3" json:"setting,omitempty"`
+	// The size of the data files that a compaction would rewrite.
+	WrittenBytes  int64 `protobuf:"varint,60,opt,name=written_bytes,json=writtenBytes,proto3" json:"written_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -237,6 +239,153 @@ func (x *Forecast) GetSetting() string {
 	return ""
 }
 
+func (x *Forecast) GetWrittenBytes() int64 {
+	if x != nil {
+		return x.WrittenBytes
+	}
+	return 0
+}
+
+// UnownedFiles are the files below a warehouse's root that are in no directory of a table or a view, by the last listing.
+type UnownedFiles struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	MeasuredMs uint64                 `protobuf:"varint,1,opt,name=measured_ms,json=measuredMs,proto3" json:"measured_ms,omitempty"`
+	// Why the listing has failed. There are no figures then.
+	Problem string `protobuf:"bytes,2,opt,name=problem,proto3" json:"problem,omitempty"`
+	Files   int64  `protobuf:"varint,3,opt,name=files,proto3" json:"files,omitempty"`
+	Bytes   int64  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// The largest prefixes, in descending order. The sums also count the others.
+	Prefixes      []*UnownedPrefix `protobuf:"bytes,5,rep,name=prefixes,proto3" json:"prefixes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnownedFiles) Reset() {
+	*x = UnownedFiles{}
+	mi := &file_fsm_state_usage_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnownedFiles) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnownedFiles) ProtoMessage() {}
+
+func (x *UnownedFiles) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_usage_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnownedFiles.ProtoReflect.Descriptor instead.
+func (*UnownedFiles) Descriptor() ([]byte, []int) {
+	return file_fsm_state_usage_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *UnownedFiles) GetMeasuredMs() uint64 {
+	if x != nil {
+		return x.MeasuredMs
+	}
+	return 0
+}
+
+func (x *UnownedFiles) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *UnownedFiles) GetFiles() int64 {
+	if x != nil {
+		return x.Files
+	}
+	return 0
+}
+
+func (x *UnownedFiles) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *UnownedFiles) GetPrefixes() []*UnownedPrefix {
+	if x != nil {
+		return x.Prefixes
+	}
+	return nil
+}
+
+// UnownedPrefix is a directory, whose location ends in a slash, or a single file.
+type UnownedPrefix struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	Files         int64                  `protobuf:"varint,2,opt,name=files,proto3" json:"files,omitempty"`
+	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnownedPrefix) Reset() {
+	*x = UnownedPrefix{}
+	mi := &file_fsm_state_usage_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnownedPrefix) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnownedPrefix) ProtoMessage() {}
+
+func (x *UnownedPrefix) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_usage_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnownedPrefix.ProtoReflect.Descriptor instead.
+func (*UnownedPrefix) Descriptor() ([]byte, []int) {
+	return file_fsm_state_usage_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *UnownedPrefix) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *UnownedPrefix) GetFiles() int64 {
+	if x != nil {
+		return x.Files
+	}
+	return 0
+}
+
+func (x *UnownedPrefix) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 var File_fsm_state_usage_proto protoreflect.FileDescriptor
 
 const file_fsm_state_usage_proto_rawDesc = "" +
@@ -255,7 +404,7 @@ const file_fsm_state_usage_proto_rawDesc = "" +
 	"\rwaiting_bytes\x18\x06 \x01(\x03R\fwaitingBytes\x12-\n" +
 	"\x12unreferenced_bytes\x18\a \x01(\x03R\x11unreferencedBytes\x12*\n" +
 	"\x11for_readers_bytes\x18\b \x01(\x03R\x0fforReadersBytes\x127\n" +
-	"\bforecast\x18\t \x01(\v2\x1b.floeberg.state.v1.ForecastR\bforecast\"\x81\x02\n" +
+	"\bforecast\x18\t \x01(\v2\x1b.floeberg.state.v1.ForecastR\bforecast\"\xa6\x02\n" +
 	"\bForecast\x12\x1c\n" +
 	"\tsnapshots\x18\x01 \x01(\x03R\tsnapshots\x12#\n" +
 	"\rexpired_bytes\x18\x02 \x01(\x03R\fexpiredBytes\x12%\n" +
@@ -263,7 +412,19 @@ const file_fsm_state_usage_proto_rawDesc = "" +
 	"\forphan_bytes\x18\x04 \x01(\x03R\vorphanBytes\x12%\n" +
 	"\x0eexpire_skipped\x18\x05 \x01(\tR\rexpireSkipped\x12'\n" +
 	"\x0forphans_skipped\x18\x06 \x01(\tR\x0eorphansSkipped\x12\x18\n" +
-	"\asetting\x18\a \x01(\tR\asettingB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\asetting\x18\a \x01(\tR\asetting\x12#\n" +
+	"\rwritten_bytes\x18< \x01(\x03R\fwrittenBytes\"\xb3\x01\n" +
+	"\fUnownedFiles\x12\x1f\n" +
+	"\vmeasured_ms\x18\x01 \x01(\x04R\n" +
+	"measuredMs\x12\x18\n" +
+	"\aproblem\x18\x02 \x01(\tR\aproblem\x12\x14\n" +
+	"\x05files\x18\x03 \x01(\x03R\x05files\x12\x14\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12<\n" +
+	"\bprefixes\x18\x05 \x03(\v2 .floeberg.state.v1.UnownedPrefixR\bprefixes\"W\n" +
+	"\rUnownedPrefix\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x14\n" +
+	"\x05files\x18\x02 \x01(\x03R\x05files\x12\x14\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytesB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_usage_proto_rawDescOnce sync.Once
@@ -277,18 +438,21 @@ func file_fsm_state_usage_proto_rawDescGZIP() []byte {
 	return file_fsm_state_usage_proto_rawDescData
 }
 
-var file_fsm_state_usage_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_fsm_state_usage_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_fsm_state_usage_proto_goTypes = []any{
-	(*TableUsage)(nil), // 0: floeberg.state.v1.TableUsage
-	(*Forecast)(nil),   // 1: floeberg.state.v1.Forecast
+	(*TableUsage)(nil),    // 0: floeberg.state.v1.TableUsage
+	(*Forecast)(nil),      // 1: floeberg.state.v1.Forecast
+	(*UnownedFiles)(nil),  // 2: floeberg.state.v1.UnownedFiles
+	(*UnownedPrefix)(nil), // 3: floeberg.state.v1.UnownedPrefix
 }
 var file_fsm_state_usage_proto_depIdxs = []int32{
 	1, // 0: floeberg.state.v1.TableUsage.forecast:type_name -> floeberg.state.v1.Forecast
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	3, // 1: floeberg.state.v1.UnownedFiles.prefixes:type_name -> floeberg.state.v1.UnownedPrefix
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_usage_proto_init() }
@@ -302,7 +466,7 @@ func file_fsm_state_usage_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_usage_proto_rawDesc), len(file_fsm_state_usage_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

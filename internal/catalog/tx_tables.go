@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
@@ -19,9 +20,9 @@ func (tx *Tx) CheckNamespace(path Namespace) error {
 	return err
 }
 
-// EachTable visits the tables in a namespace and in all below it. Then it visits the dropped ones that wait for their purge,
-// each with its sighting.
-func (tx *Tx) EachTable(below Namespace, visit func(t *StoredTable, dropped *Sighting) error) error {
+// EachTable visits the tables in a namespace and in all below it. Then it visits the dropped ones whose location no later table
+// has taken.
+func (tx *Tx) EachTable(below Namespace, visit func(t *StoredTable, dropped *Dropped) error) error {
 	for e, err := range state.All[state.Table](tx.View, state.TablesIn(tx.Warehouse.Name)) {
 		if err != nil {
 			return ledger.Unreadable(err)
@@ -37,14 +38,15 @@ func (tx *Tx) EachTable(below Namespace, visit func(t *StoredTable, dropped *Sig
 			return err
 		}
 	}
-	return tx.eachWaitingPurge(below, visit)
+	return tx.eachDropped(below, visit)
 }
 
-func (tx *Tx) eachWaitingPurge(below Namespace, visit func(*StoredTable, *Sighting) error) error {
+func (tx *Tx) eachDropped(below Namespace, visit func(*StoredTable, *Dropped) error) error {
 	created, err := createdAt(tx.View, tx.Warehouse.Name)
 	if err != nil {
 		return err
 	}
+	last := map[string]*object{} // by location
 	for e, err := range state.All[state.Dropped](tx.View, state.DroppedBelow(tx.Warehouse.Name, state.SpaceTable, below)) {
 		if err != nil {
 			return ledger.Unreadable(err)
@@ -52,17 +54,19 @@ func (tx *Tx) eachWaitingPurge(below Namespace, visit func(*StoredTable, *Sighti
 		if e.Revision < created || len(e.Record.Path) == len(below) {
 			continue
 		}
-		d, err := describeDropped(tx.View, droppedObject(e.Key, e.Revision, e.Record))
+		if location := e.Record.GetTable().GetLocation(); last[location] == nil || last[location].revision < e.Revision {
+			last[location] = droppedObject(e.Key, e.Revision, e.Record)
+		}
+	}
+	for _, location := range slices.Sorted(maps.Keys(last)) {
+		o := last[location]
+		d, err := describeDropped(tx.View, o)
 		if err != nil {
 			return err
 		}
-		if !d.Purge {
-			continue
-		}
-		// A table that has taken the location ends the purge.
 		taken, err := tx.Folders.IsShared(d.Location, nil)
 		if err == nil && !taken {
-			err = visit(&StoredTable{Name: Path(e.Record.Path).Identifier(), Record: e.Record.GetTable(), Key: e.Key, Revision: e.Revision, Dropped: true}, &d.Sighting)
+			err = visit(&StoredTable{Name: o.path.Identifier(), Record: o.dropped.GetTable(), Key: o.key, Revision: o.revision, Dropped: true}, d)
 		}
 		if err != nil {
 			return err

@@ -145,7 +145,7 @@ func TestFileThatCannotBeCompactedKeepsOnlyItself(t *testing.T) {
 		"the format orc":     func(_ *lake, r *manifest.Record) { r.Format = "ORC" },
 		"more than once":     func(l *lake, r *manifest.Record) { l.add(r) },
 		"bytes, but":         func(_ *lake, r *manifest.Record) { r.Size *= 2 },
-		"another size":       func(_ *lake, r *manifest.Record) { r.Size = 100 << 20 },
+		"another size":       func(_ *lake, r *manifest.Record) { r.Size = 50 << 20 },
 		"restore the file":   func(l *lake, r *manifest.Record) { l.check(os.Remove(path(r.Path))) },
 		"has a null":         func(l *lake, r *manifest.Record) { *r = *l.dataFile(nil) },
 		"table has alone":    func(l *lake, r *manifest.Record) { r.Path = l.location + "_2/" + uuid.NewString() },

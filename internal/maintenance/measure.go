@@ -30,9 +30,15 @@ type measurement struct {
 	attempt *tasks.Attempt
 	access  *Access
 	// left are the tables without a result, of total. A worker has the first one if begun is set.
-	left  []*run
+	left  []measured
 	total int
 	begun time.Time
+}
+
+// measured is a table of a measurement.
+type measured struct {
+	*run
+	dropped bool
 }
 
 func (m Maintain) measure(ctx context.Context, attempt *tasks.Attempt) error {
@@ -41,18 +47,21 @@ func (m Maintain) measure(ctx context.Context, attempt *tasks.Attempt) error {
 	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
 		return nil
 	}
-	if err == nil && len(s.left) > 0 {
+	if err == nil {
 		s.access, err = m.Stores(ctx, attempt.Task.Warehouse)
 	}
 	for err == nil && len(s.left) > 0 {
 		err = s.startWorker(ctx, m.Workers)
+	}
+	if err == nil && len(attempt.Task.Namespace) == 0 {
+		return m.measureUnowned(ctx, attempt, s.access)
 	}
 	return err
 }
 
 // findTables leaves out the tables that an earlier attempt has measured.
 func (s *measurement) findTables(m Maintain, tx *catalog.Tx) error {
-	return tx.EachTable(s.attempt.Task.Namespace, func(t *catalog.StoredTable, _ *catalog.Sighting) error {
+	return tx.EachTable(s.attempt.Task.Namespace, func(t *catalog.StoredTable, _ *catalog.Dropped) error {
 		table, err := readScheduled(tx.View, t.Record.Id)
 		if err != nil {
 			return err
@@ -60,7 +69,7 @@ func (s *measurement) findTables(m Maintain, tx *catalog.Tx) error {
 		s.total++
 		if usage := table.schedule.Usage; usage.GetForecast() == nil || usage.MeasuredMs <= s.attempt.Task.CreatedMs {
 			input := &state.MaintenanceInput{TableId: t.Record.Id, DryRun: true}
-			s.left = append(s.left, &run{Maintain: m, attempt: s.attempt, input: input, name: t.Name, measuresOnly: true})
+			s.left = append(s.left, measured{&run{Maintain: m, attempt: s.attempt, input: input, name: t.Name, measuresOnly: true}, t.Dropped})
 		}
 		return nil
 	})
@@ -115,7 +124,11 @@ func (s *measurement) do(ctx context.Context, c *worker.Call) (*worker.Reply, er
 		return &worker.Reply{More: !s.begun.IsZero()}, err
 	}
 	s.left[0].access = s.access
-	return s.left[0].do(ctx, c)
+	reply, err := s.left[0].do(ctx, c)
+	if err == nil && reply.Table != nil {
+		reply.Table.Dropped = s.left[0].dropped
+	}
+	return reply, err
 }
 
 // accept stores the result of the next table.
@@ -184,6 +197,9 @@ func (m *maintained) completeForecast(f *state.Forecast) error {
 		setting = "off"
 	}
 	exemption := m.exemption(t)
+	if exemption != "" {
+		f.WrittenBytes = 0
+	}
 	f.Setting = tasks.Shorten(setting, maxMessageBytes)
 	f.ExpireSkipped = tasks.Shorten(cmp.Or(exemption, f.ExpireSkipped), maxMessageBytes)
 	f.OrphansSkipped = tasks.Shorten(cmp.Or(exemption, f.OrphansSkipped), maxMessageBytes)

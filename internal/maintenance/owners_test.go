@@ -47,7 +47,7 @@ func TestFilesFromBeforeTheTableAreNoOrphans(t *testing.T) {
 		l := &lake{site: s}
 		var earlier []string
 		for i := range 150 {
-			earlier = append(earlier, l.write(fmt.Sprintf("%s/ns/t/day-%d.parquet", s.root, i), nil))
+			earlier = append(earlier, l.write(fmt.Sprintf("%s/ns/t/data/day-%d.parquet", s.root, i), nil))
 		}
 		l.pass(time.Hour)
 		l.location, l.node = s.create("t", nil), &node{name: "a", work: l.work}

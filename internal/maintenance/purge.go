@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -20,6 +21,8 @@ const maxKeptLogged = 10
 // Store is the part of an object store that a purge uses.
 type Store interface {
 	reach.Store
+	// List yields the objects below a location.
+	List(ctx context.Context, location string) iter.Seq2[storage.Object, error]
 	// DeleteMany deletes objects. Missing ones are no error.
 	DeleteMany(ctx context.Context, locations []string) error
 	// RemoveEmptyFolders is described at storage.Store.

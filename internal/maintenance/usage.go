@@ -18,6 +18,8 @@ import (
 // Usage has the stored figures of the tables in a warehouse or below a namespace.
 type Usage struct {
 	Tables []TableUsage
+	// Unowned is nil for a namespace.
+	Unowned *state.UnownedFiles
 	// Measuring is true while the warehouse has an unfinished measurement.
 	Measuring bool
 	// FirstRun is when runs would begin if maintenance were switched on now, and FirstDeletion when their delay would end.
@@ -31,8 +33,8 @@ type Usage struct {
 // TableUsage is the last measurement of a table.
 type TableUsage struct {
 	Name catalog.Identifier
-	// Dropped is nil unless the table waits for its purge.
-	Dropped *catalog.Sighting
+	// Dropped is nil unless the table was dropped.
+	Dropped *catalog.Dropped
 	// Figures are empty if the table has never been measured.
 	Figures *state.TableUsage
 }
@@ -57,7 +59,12 @@ func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string
 			Measuring: len(unfinished) > 0, FirstRun: state.Time(firstMs), FirstDeletion: state.Time(firstMs + settings.delayMs),
 			Paused: settings.paused, FixedDelay: settings.fixedDelay, Index: tx.View.Index,
 		}
-		return tx.EachTable(below, func(t *catalog.StoredTable, dropped *catalog.Sighting) error {
+		if len(below) == 0 {
+			if out.Unowned, err = readUnowned(tx); err != nil {
+				return err
+			}
+		}
+		return tx.EachTable(below, func(t *catalog.StoredTable, dropped *catalog.Dropped) error {
 			table, err := readScheduled(tx.View, t.Record.Id)
 			if err != nil {
 				return err
@@ -65,6 +72,9 @@ func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string
 			u := cmp.Or(table.schedule.Usage, &state.TableUsage{})
 			if dropped != nil {
 				u.LiveBytes, u.HeldBytes, u.ForReadersBytes, u.WaitingBytes = 0, 0, 0, u.LiveBytes+u.HeldBytes+u.WaitingBytes
+				if !dropped.Purge {
+					u.WaitingBytes, u.UnreferencedBytes = 0, u.UnreferencedBytes+u.WaitingBytes
+				}
 			}
 			out.Tables = append(out.Tables, TableUsage{t.Name, dropped, u})
 			return ctx.Err()
@@ -75,6 +85,8 @@ func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string
 // Removal counts the snapshots and bytes that a table's next run would remove, beside the files that already wait.
 type Removal struct {
 	Snapshots, ExpiredBytes, OrphanBytes int64
+	// WrittenBytes estimates the files that its compaction would add.
+	WrittenBytes int64
 	// Skipped is the first reason why a part would not run.
 	Skipped string
 }
@@ -90,6 +102,9 @@ func (t TableUsage) Removal(parts []worker.Part) (r Removal, ok bool) {
 		if parts, err = worker.ParseParts(f.Setting); err != nil {
 			return Removal{Skipped: fmt.Sprintf("the property %s is invalid: %v", catalog.PropMaintenance, err)}, true
 		}
+	}
+	if slices.Contains(parts, worker.Compact) {
+		r.WrittenBytes = f.WrittenBytes
 	}
 	metadata := f.MetadataBytes
 	if slices.Contains(parts, worker.Expire) {

@@ -184,12 +184,32 @@ func TestUsageOfADroppedTable(t *testing.T) {
 			t.Fatalf("the dropped table has %+v", u)
 		}
 		l.wantUsage(u.Figures, 0, 0, l.sizeOf(l.files()), 0)
+	})
+}
 
-		l.create("kept", nil)
-		_, err = l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("kept"), false)
+func TestUsageAfterAPlainDrop(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		s := l.overwrite("")
+		l.measure()
+		_, err := l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("t"), false)
 		l.check(err)
-		if all := l.stored(); len(all) != 1 {
-			t.Errorf("with a table that was dropped without a purge, the tables are %v", all)
+		l.wantUsage(l.stored()["t"].Figures, 0, 0, 0, l.sizeOf(l.files()))
+		l.check(os.Remove(path(s.list)))
+		l.wantUsage(l.measure()["t"].Figures, 0, 0, 0, l.sizeOf(l.files()))
+	})
+}
+
+func TestForecastHasTheBytesOfACompaction(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		files := l.dataFiles(1, 2, 3, 4, 5)
+		l.add(files...)
+		u := l.measure()["t"]
+		for part, want := range map[worker.Part]int64{worker.Compact: 5 * files[0].Size, worker.Expire: 0} {
+			if got, _ := u.Removal([]worker.Part{part}); got.WrittenBytes != want {
+				t.Errorf("%s would write %d bytes, want %d", part, got.WrittenBytes, want)
+			}
 		}
 	})
 }

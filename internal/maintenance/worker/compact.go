@@ -81,7 +81,7 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 		if g.KeepsFiles {
 			planned.keeping = append(planned.keeping, g)
 		} else {
-			planned.data.add(g.Before, rewrite.Count{})
+			planned.data.add(g.Before, rewrite.Count{Bytes: g.Before.Bytes})
 		}
 	}
 	switch {

@@ -108,6 +108,8 @@ type Order struct {
 type Table struct {
 	Metadata         json.RawMessage
 	MetadataLocation string
+	// Dropped is set only in a measurement.
+	Dropped bool `json:",omitempty"`
 	// Own is empty from an older node.
 	Own lineage.Own
 	// Folders are the canonical folders that the table has alone, first its location.

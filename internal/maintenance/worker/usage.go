@@ -7,6 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
 // holder is the reason why a file is stored. A file with several has the first.
@@ -59,7 +60,7 @@ func (w *worker) measure(ctx context.Context) (*state.TableUsage, error) {
 		return nil, err
 	}
 	y := &tally{table: t, holders: map[reach.Digest]holder{}, oldestLogged: t.meta.OldestMetadataVersion(t.MetadataLocation)}
-	if err := w.findHolders(ctx, y); err != nil {
+	if err := w.findHolders(ctx, y); err != nil && !t.Dropped { // Some clients delete the files of a dropped table themselves.
 		return nil, err
 	}
 	for _, folder := range t.Folders {
@@ -78,7 +79,7 @@ func (w *worker) measure(ctx context.Context) (*state.TableUsage, error) {
 		HeldBytes:    y.bytes[byKept] + y.bytes[byReaders] + y.bytes[byExpiring],
 		WaitingBytes: y.bytes[byRecords], UnreferencedBytes: y.bytes[byOldLog] + y.bytes[byNothing],
 	}
-	if w.Forecast && w.DryRun {
+	if w.Forecast && w.DryRun && !t.Dropped {
 		w.orphans = nil
 		usage.Forecast = w.forecast(ctx, y)
 	}
@@ -208,6 +209,7 @@ func (y *tally) holderOf(location string) holder {
 // forecast makes a dry run of each deleting part that may have work, so that it has the doubts of a real run.
 func (w *worker) forecast(ctx context.Context, y *tally) *state.Forecast {
 	f := &state.Forecast{Snapshots: int64(y.expiring), ExpiredBytes: y.bytes[byExpiring], MetadataBytes: y.bytes[byOldLog]}
+	f.WrittenBytes, _ = rewrite.EstimateCompaction(ctx, w.inputs(), y.meta) // After an error, a run would write nothing either.
 	if y.expiring > 0 || f.MetadataBytes > 0 || !y.meta.OwnsFiles() {
 		if err := w.expire(ctx, &state.JobResult{}); err != nil {
 			f.ExpireSkipped = err.Error()
