@@ -119,6 +119,7 @@ var (
 var (
 	DamagedTables        = newSeries("damaged_tables", "Tables in which table verify or maintenance has found a missing or damaged file, up to 1000.")
 	MaintenanceStuck     = newSeries("maintenance_stuck_tables", "Tables whose maintenance keeps failing or is stopped by a safety check, up to 1000.")
+	ErasureOverdue       = newSeries("erasure_overdue_tables", "Tables that have missed the deadline of floeberg.erase-within, up to 1000.")
 	StoresFailing        = newSeries("warehouse_stores_failing", "Warehouses whose object store has failed this node's last check.")
 	ProvidersUnreachable = newSeries("identity_providers_unreachable", "Identity providers whose keys this node can't fetch.")
 )

@@ -33,6 +33,8 @@ type Maintainer interface {
 	Measurement(ctx context.Context, read ledger.Read, warehouse, task string) (*tasks.Info, error)
 	// VerifyFiles checks that the store has the files of a table.
 	VerifyFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, compared *metadata.Verification) (*maintenance.FileReport, error)
+	// Erasure returns which deletes of a table have left the store, or nil.
+	Erasure(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*maintenance.Erasure, error)
 	// Status and Configure show and change the schedule of the cluster.
 	Status(ctx context.Context, read ledger.Read) (*maintenance.Status, error)
 	Configure(ctx context.Context, change ledger.Change, req maintenance.SettingsChange) (uint64, error)
@@ -42,11 +44,12 @@ type Maintainer interface {
 
 // MaintainTable is a request for a run.
 type MaintainTable struct {
-	Only   []string `json:"only,omitempty" nullable:"true" schema:"items: {$ref: '#/components/schemas/MaintenancePart'}" doc:"Default is all."`
-	DryRun bool     `json:"dry_run,omitempty" nullable:"true"`
-	Force  bool     `json:"force,omitempty" nullable:"true" doc:"Ignore all guards but other-table. Prefer ignore."`
-	Ignore []string `json:"ignore,omitempty" nullable:"true" doc:"The guards to ignore. The message of a skipped part names its guard."`
-	Adopt  bool     `json:"adopt,omitempty" nullable:"true" doc:"Confirm for good that no other catalog uses a registered table."`
+	Only    []string `json:"only,omitempty" nullable:"true" schema:"items: {$ref: '#/components/schemas/MaintenancePart'}" doc:"Default is all."`
+	DryRun  bool     `json:"dry_run,omitempty" nullable:"true"`
+	Force   bool     `json:"force,omitempty" nullable:"true" doc:"Ignore all guards but other-table. Prefer ignore."`
+	Ignore  []string `json:"ignore,omitempty" nullable:"true" doc:"The guards to ignore. The message of a skipped part names its guard."`
+	Adopt   bool     `json:"adopt,omitempty" nullable:"true" doc:"Confirm for good that no other catalog uses a registered table."`
+	Rewrite bool     `json:"rewrite,omitempty" nullable:"true" doc:"Rewrite every file with deleted rows or dropped columns."`
 }
 
 // MaintenanceGuards returns the names that MaintainTable.Ignore takes.
@@ -142,7 +145,7 @@ func (a *api) maintainTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 			return nil, jsonbody.Fault("ignore", "must have some of %s, not %.60q", strings.Join(guards, ", "), name)
 		}
 	}
-	req := maintenance.Request{Identifier: c.Identifier(), DryRun: body.DryRun, Force: body.Force, Ignore: body.Ignore, Adopt: body.Adopt}
+	req := maintenance.Request{Identifier: c.Identifier(), DryRun: body.DryRun, Force: body.Force, Ignore: body.Ignore, Adopt: body.Adopt, Rewrite: body.Rewrite}
 	if len(body.Only) > 0 {
 		var err error
 		if req.Parts, err = worker.ParseParts(strings.Join(body.Only, ",")); err != nil || req.Parts == nil {

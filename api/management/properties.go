@@ -9,6 +9,7 @@ import (
 // EffectiveProperties has the properties that the catalog acts on for a table.
 type EffectiveProperties struct {
 	Properties []EffectiveProperty `json:"properties"`
+	Erasure    *Erasure            `json:"erasure,omitempty" doc:"Absent if the table has neither floeberg.erase-within nor had a rewrite."`
 }
 
 // EffectiveProperty is a property of a table after inheritance.
@@ -28,7 +29,11 @@ func (a *api) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serv
 	if err != nil {
 		return nil, err
 	}
-	var out EffectiveProperties
+	erasure, err := a.Maintenance.Erasure(ctx, c.Read, c.Param("warehouse"), c.Identifier())
+	if err != nil {
+		return nil, err
+	}
+	out := EffectiveProperties{Erasure: erasureOf(erasure)}
 	for _, s := range settings {
 		out.Properties = append(out.Properties, EffectiveProperty{s.Name, s.Value, string(s.Origin), s.Namespace, s.Ignored})
 	}

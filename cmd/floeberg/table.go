@@ -29,7 +29,7 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 	if s := t.CurrentSnapshot; s != nil {
 		current = fmt.Sprintf("%d (%s, %s)", s.ID, s.Operation, timeText(s.CreatedAt))
 	}
-	if err := writeFields(w, []field{
+	fields := []field{
 		{"table", name.String()},
 		{"uuid", t.UUID},
 		{"location", t.Location},
@@ -42,7 +42,11 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 		{"sorted by", sortText(t.SortOrder)},
 		{"snapshots", strconv.Itoa(t.SnapshotCount)},
 		{"current snapshot", current},
-	}); err != nil {
+	}
+	if t.Erasure != nil {
+		fields = append(fields, field{"erasure", t.Erasure.Summary()})
+	}
+	if err := writeFields(w, fields); err != nil {
 		return err
 	}
 	if err := writeColumns(w, t.Columns); err != nil {

@@ -39,6 +39,7 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 	flags.StringSliceVar(&body.Only, "only", nil, "some of compact, manifests, expire and orphans, comma-separated")
 	completeFlag(cmd, "only", fixed("compact", "manifests", "expire", "orphans"))
 	flags.BoolVar(&body.DryRun, "dry-run", false, "change nothing, and show what each part would do to the table as it is")
+	flags.BoolVar(&body.Rewrite, "rewrite", false, "rewrite every file with deleted rows or dropped columns, so that expiry erases them")
 	flags.BoolVar(&body.Adopt, "adopt", false, "confirm for good that no other catalog uses this registered or imported table")
 	flags.BoolVar(&body.Force, "force", false, "skip all safety checks but other-table; prefer --ignore")
 	flags.StringSliceVar(&body.Ignore, "ignore", nil, "skip the safety check that a message has named: "+strings.Join(management.MaintenanceGuards(), ", "))
@@ -57,8 +58,8 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 			switch top, many, err := r.adoptionScope(cmd.Context(), args); {
 			case err != nil:
 				return err
-			case many && (flags.Changed("only") || flags.Changed("ignore") || body.Force):
-				return &usageError{errors.New("--adopt starts no run for a namespace or a warehouse: remove --only, --ignore and --force")}
+			case many && (flags.Changed("only") || flags.Changed("ignore") || body.Force || body.Rewrite):
+				return &usageError{errors.New("--adopt starts no run for a namespace or a warehouse: remove --only, --ignore, --rewrite and --force")}
 			case many:
 				return r.adoptBelow(cmd.Context(), top, body.DryRun)
 			}

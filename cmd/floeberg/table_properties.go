@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// effectiveProperties returns nil for other catalogs, older nodes and past points in time.
-func effectiveProperties(ctx context.Context, c *client.Client, name client.Name) ([]management.EffectiveProperty, error) {
+// effectiveProperties returns nothing for other catalogs, older nodes and past points in time.
+func effectiveProperties(ctx context.Context, c *client.Client, name client.Name) (management.EffectiveProperties, error) {
 	namespace, table := name.Split()
 	var found management.EffectiveProperties
 	path, err := c.WarehousePath(ctx, "/namespaces/"+client.NamespaceSegment(namespace)+"/tables/"+client.Segment(table)+"/properties")
@@ -17,9 +17,9 @@ func effectiveProperties(ctx context.Context, c *client.Client, name client.Name
 		err = c.Get(ctx, path, nil, &found)
 	}
 	if client.IsUnsupported(err) || client.IsForbidden(err) {
-		return nil, nil
+		return found, nil
 	}
-	return found.Properties, err
+	return found, err
 }
 
 func writeEffectiveProperties(w io.Writer, properties []management.EffectiveProperty) error {

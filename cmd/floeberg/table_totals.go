@@ -52,6 +52,7 @@ type shownTable struct {
 	*client.Table
 	totals
 	Effective []management.EffectiveProperty `json:"effective_properties,omitempty"`
+	Erasure   *management.Erasure            `json:"erasure,omitempty"`
 }
 
 func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*shownTable, error) {
@@ -63,7 +64,8 @@ func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*s
 	if t.CurrentSnapshot != nil {
 		shown.totals = currentTotals(t.CurrentSnapshot.Summary)
 	}
-	shown.Effective, err = effectiveProperties(ctx, c, name)
+	effective, err := effectiveProperties(ctx, c, name)
+	shown.Effective, shown.Erasure = effective.Properties, effective.Erasure
 	return shown, err
 }
 

@@ -199,6 +199,12 @@ groups:
         annotations:
           summary: "Tables of {{ $labels.job }} whose maintenance keeps failing or is stopped by a safety check: {{ $value }}."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#maintenance-is-stuck
+      - alert: FloebergErasureOverdue
+        expr: max by (job) (floeberg_erasure_overdue_tables) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Tables of {{ $labels.job }} that may store deleted data beyond their deadline: {{ $value }}."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/erasure.md#blockers
       - alert: FloebergMaintenanceBacklog
         expr: |
           max by (job) (floeberg_maintenance_backlog_tables) > 0

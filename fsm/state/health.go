@@ -11,6 +11,8 @@ const (
 	ProblemStuck ProblemKind = 2
 	// ProblemRetrying is unfinished maintenance that is not reported yet.
 	ProblemRetrying ProblemKind = 3
+	// ProblemErasure is a missed deadline of floeberg.erase-within.
+	ProblemErasure ProblemKind = 4
 )
 
 // TableProblemKey returns the key of a TableProblem.

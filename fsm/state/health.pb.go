@@ -28,10 +28,12 @@ type TableProblem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  *KnownName             `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// A missing or damaged file, for people. Only a damaged table has it.
-	Damage        string            `protobuf:"bytes,2,opt,name=damage,proto3" json:"damage,omitempty"`
-	Parts         []*UnfinishedPart `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Damage string            `protobuf:"bytes,2,opt,name=damage,proto3" json:"damage,omitempty"`
+	Parts  []*UnfinishedPart `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`
+	// Why the deadline of erasure is missed. Only that kind has it.
+	ErasureBlocker string `protobuf:"bytes,50,opt,name=erasure_blocker,json=erasureBlocker,proto3" json:"erasure_blocker,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TableProblem) Reset() {
@@ -83,6 +85,13 @@ func (x *TableProblem) GetParts() []*UnfinishedPart {
 		return x.Parts
 	}
 	return nil
+}
+
+func (x *TableProblem) GetErasureBlocker() string {
+	if x != nil {
+		return x.ErasureBlocker
+	}
+	return ""
 }
 
 // UnfinishedPart is a part of maintenance that its last runs did not complete.
@@ -159,11 +168,12 @@ var File_fsm_state_health_proto protoreflect.FileDescriptor
 
 const file_fsm_state_health_proto_rawDesc = "" +
 	"\n" +
-	"\x16fsm/state/health.proto\x12\x11floeberg.state.v1\x1a\x1bfsm/state/maintenance.proto\"\x91\x01\n" +
+	"\x16fsm/state/health.proto\x12\x11floeberg.state.v1\x1a\x1bfsm/state/maintenance.proto\"\xba\x01\n" +
 	"\fTableProblem\x120\n" +
 	"\x04name\x18\x01 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x16\n" +
 	"\x06damage\x18\x02 \x01(\tR\x06damage\x127\n" +
-	"\x05parts\x18\x03 \x03(\v2!.floeberg.state.v1.UnfinishedPartR\x05parts\"j\n" +
+	"\x05parts\x18\x03 \x03(\v2!.floeberg.state.v1.UnfinishedPartR\x05parts\x12'\n" +
+	"\x0ferasure_blocker\x182 \x01(\tR\x0eerasureBlocker\"j\n" +
 	"\x0eUnfinishedPart\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04runs\x18\x02 \x01(\rR\x04runs\x12\x18\n" +

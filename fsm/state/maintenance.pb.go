@@ -262,8 +262,11 @@ type TableMaintenance struct {
 	PostponedMs uint64      `protobuf:"varint,40,opt,name=postponed_ms,json=postponedMs,proto3" json:"postponed_ms,omitempty"`
 	Usage       *TableUsage `protobuf:"bytes,16,opt,name=usage,proto3" json:"usage,omitempty"`
 	// The tables that have files in this table's folders, and the ids of those in whose folders this table has files.
-	Borrowers     []*Borrower `protobuf:"bytes,20,rep,name=borrowers,proto3" json:"borrowers,omitempty"`
-	Lenders       [][]byte    `protobuf:"bytes,21,rep,name=lenders,proto3" json:"lenders,omitempty"`
+	Borrowers []*Borrower `protobuf:"bytes,20,rep,name=borrowers,proto3" json:"borrowers,omitempty"`
+	Lenders   [][]byte    `protobuf:"bytes,21,rep,name=lenders,proto3" json:"lenders,omitempty"`
+	Erasure   *Erasure    `protobuf:"bytes,50,opt,name=erasure,proto3" json:"erasure,omitempty"`
+	// A file outside of its own directories that the table has used at some time. Maintenance deletes no such file.
+	OutsideFile   string `protobuf:"bytes,51,opt,name=outside_file,json=outsideFile,proto3" json:"outside_file,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -396,6 +399,20 @@ func (x *TableMaintenance) GetLenders() [][]byte {
 	return nil
 }
 
+func (x *TableMaintenance) GetErasure() *Erasure {
+	if x != nil {
+		return x.Erasure
+	}
+	return nil
+}
+
+func (x *TableMaintenance) GetOutsideFile() string {
+	if x != nil {
+		return x.OutsideFile
+	}
+	return ""
+}
+
 // Borrower is a table whose run has found one of its files in another table's folder.
 type Borrower struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -512,7 +529,9 @@ type MaintenanceInput struct {
 	DryRun bool     `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	Force  bool     `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
 	// The guards that the run ignores. An older program obeys them all.
-	Ignore        []string `protobuf:"bytes,5,rep,name=ignore,proto3" json:"ignore,omitempty"`
+	Ignore []string `protobuf:"bytes,5,rep,name=ignore,proto3" json:"ignore,omitempty"`
+	// The run rewrites all files with deleted rows or dropped columns.
+	Rewrite       bool `protobuf:"varint,50,opt,name=rewrite,proto3" json:"rewrite,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -580,6 +599,13 @@ func (x *MaintenanceInput) GetIgnore() []string {
 		return x.Ignore
 	}
 	return nil
+}
+
+func (x *MaintenanceInput) GetRewrite() bool {
+	if x != nil {
+		return x.Rewrite
+	}
+	return false
 }
 
 // ExpiredFiles leads to the files that one expiry or undo took from a table. They wait for their deletion.
@@ -737,7 +763,7 @@ var File_fsm_state_maintenance_proto protoreflect.FileDescriptor
 
 const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\n" +
-	"\x1bfsm/state/maintenance.proto\x12\x11floeberg.state.v1\x1a\x16fsm/state/record.proto\x1a\x15fsm/state/usage.proto\"\xdc\x01\n" +
+	"\x1bfsm/state/maintenance.proto\x12\x11floeberg.state.v1\x1a\x17fsm/state/erasure.proto\x1a\x16fsm/state/record.proto\x1a\x15fsm/state/usage.proto\"\xdc\x01\n" +
 	"\x13MaintenanceSettings\x12\x16\n" +
 	"\x06paused\x18\x01 \x01(\bR\x06paused\x12\x18\n" +
 	"\aresumed\x18\x02 \x01(\x04R\aresumed\x12+\n" +
@@ -756,7 +782,7 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\x04line\x18\x05 \x01(\x04R\x04line\"=\n" +
 	"\tKnownName\x12\x1c\n" +
 	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x12\n" +
-	"\x04path\x18\x02 \x03(\tR\x04path\"\x92\x04\n" +
+	"\x04path\x18\x02 \x03(\tR\x04path\"\xeb\x04\n" +
 	"\x10TableMaintenance\x120\n" +
 	"\x04name\x18\x01 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x15\n" +
 	"\x06due_ms\x18\x02 \x01(\x04R\x05dueMs\x12\x17\n" +
@@ -775,19 +801,22 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\fpostponed_ms\x18( \x01(\x04R\vpostponedMs\x123\n" +
 	"\x05usage\x18\x10 \x01(\v2\x1d.floeberg.state.v1.TableUsageR\x05usage\x129\n" +
 	"\tborrowers\x18\x14 \x03(\v2\x1b.floeberg.state.v1.BorrowerR\tborrowers\x12\x18\n" +
-	"\alenders\x18\x15 \x03(\fR\alenders\"k\n" +
+	"\alenders\x18\x15 \x03(\fR\alenders\x124\n" +
+	"\aerasure\x182 \x01(\v2\x1a.floeberg.state.v1.ErasureR\aerasure\x12!\n" +
+	"\foutside_file\x183 \x01(\tR\voutsideFile\"k\n" +
 	"\bBorrower\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x120\n" +
 	"\x04name\x18\x02 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x12\n" +
 	"\x04file\x18\x03 \x01(\tR\x04file\"&\n" +
 	"\x10MaintenanceSweep\x12\x12\n" +
-	"\x04next\x18\x01 \x01(\fR\x04next\"\x88\x01\n" +
+	"\x04next\x18\x01 \x01(\fR\x04next\"\xa2\x01\n" +
 	"\x10MaintenanceInput\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12\x12\n" +
 	"\x04jobs\x18\x02 \x03(\tR\x04jobs\x12\x17\n" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x14\n" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
-	"\x06ignore\x18\x05 \x03(\tR\x06ignore\"\xd9\x01\n" +
+	"\x06ignore\x18\x05 \x03(\tR\x06ignore\x12\x18\n" +
+	"\arewrite\x182 \x01(\bR\arewrite\"\xd9\x01\n" +
 	"\fExpiredFiles\x12\x1d\n" +
 	"\n" +
 	"expired_ms\x18\x01 \x01(\x04R\texpiredMs\x12%\n" +
@@ -828,6 +857,7 @@ var file_fsm_state_maintenance_proto_goTypes = []any{
 	(*OrphanFiles)(nil),         // 8: floeberg.state.v1.OrphanFiles
 	(*JobResult)(nil),           // 9: floeberg.state.v1.JobResult
 	(*TableUsage)(nil),          // 10: floeberg.state.v1.TableUsage
+	(*Erasure)(nil),             // 11: floeberg.state.v1.Erasure
 }
 var file_fsm_state_maintenance_proto_depIdxs = []int32{
 	1,  // 0: floeberg.state.v1.MaintenanceSettings.revert:type_name -> floeberg.state.v1.Revert
@@ -835,12 +865,13 @@ var file_fsm_state_maintenance_proto_depIdxs = []int32{
 	9,  // 2: floeberg.state.v1.TableMaintenance.results:type_name -> floeberg.state.v1.JobResult
 	10, // 3: floeberg.state.v1.TableMaintenance.usage:type_name -> floeberg.state.v1.TableUsage
 	4,  // 4: floeberg.state.v1.TableMaintenance.borrowers:type_name -> floeberg.state.v1.Borrower
-	2,  // 5: floeberg.state.v1.Borrower.name:type_name -> floeberg.state.v1.KnownName
-	6,  // [6:6] is the sub-list for method output_type
-	6,  // [6:6] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	11, // 5: floeberg.state.v1.TableMaintenance.erasure:type_name -> floeberg.state.v1.Erasure
+	2,  // 6: floeberg.state.v1.Borrower.name:type_name -> floeberg.state.v1.KnownName
+	7,  // [7:7] is the sub-list for method output_type
+	7,  // [7:7] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_maintenance_proto_init() }
@@ -848,6 +879,7 @@ func file_fsm_state_maintenance_proto_init() {
 	if File_fsm_state_maintenance_proto != nil {
 		return
 	}
+	file_fsm_state_erasure_proto_init()
 	file_fsm_state_record_proto_init()
 	file_fsm_state_usage_proto_init()
 	file_fsm_state_maintenance_proto_msgTypes[0].OneofWrappers = []any{}

@@ -51,8 +51,8 @@ func (a *App) healthFigures() func() ops.Figures {
 			out[ops.ProvidersUnreachable] = float64(len(a.tokens.Unreachable()))
 		}
 		counts, err := tables.Get(time.Second, func() (ops.Figures, error) {
-			damaged, stuck, err := a.schedule.CountProblems()
-			return ops.Figures{ops.DamagedTables: float64(damaged), ops.MaintenanceStuck: float64(stuck)}, err
+			damaged, stuck, overdue, err := a.schedule.CountProblems()
+			return ops.Figures{ops.DamagedTables: float64(damaged), ops.MaintenanceStuck: float64(stuck), ops.ErasureOverdue: float64(overdue)}, err
 		})
 		if err == nil {
 			maps.Copy(out, counts)

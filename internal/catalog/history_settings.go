@@ -7,13 +7,13 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // The default limits of history. Each snapshot and backup reads all of it, so a small node must bear them.
 const (
-	defaultHistoryAge   = 7 * timetext.Day
+	defaultHistoryAge   = inherit.DefaultHistoryAge
 	defaultHistoryBytes = 256 << 20
 )
 

@@ -19,13 +19,14 @@ const PropMaintenance = inherit.Maintenance
 // MaintenancePrincipal is the author of scheduled runs and of their commits.
 const MaintenancePrincipal = "maintenance"
 
-// isMaintained reports whether a table is scheduled. One with an invalid setting is, so that its runs report that.
+// isMaintained reports whether a table is scheduled. One with an invalid setting or a deadline is, so that its runs report that.
 func (p *plan) isMaintained(namespace Namespace, t *iceberg.Table) (bool, error) {
 	if !p.keepsHistory() || t.NextSnapshotOrdinal() == 0 {
 		return false, nil
 	}
-	text, err := p.nearestProperty(namespace, t, PropMaintenance, p.wh.Maintenance)
-	return err == nil && !strings.EqualFold(strings.TrimSpace(text), "off"), err
+	c, err := p.chain(namespace, t)
+	isOff := strings.EqualFold(strings.TrimSpace(c.Parts(p.wh.Maintenance)), "off")
+	return err == nil && (!isOff || c.Get(inherit.EraseWithin).Value != ""), err
 }
 
 // markChanged has a table scheduled if it is maintained. The write has no precondition, so it makes no commit fail.

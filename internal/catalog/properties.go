@@ -110,7 +110,7 @@ func (c *Catalog) EffectiveProperties(ctx context.Context, read ledger.Read, war
 	for _, name := range inherit.Names() {
 		s := chain.Get(name)
 		if name == PropMaintenance && s.Origin == inherit.FromDefault { // The warehouse has a field for it.
-			s.Value, s.Origin = wh.Maintenance, inherit.FromWarehouse
+			s.Value, s.Origin = chain.Parts(wh.Maintenance), inherit.FromWarehouse
 		}
 		if s.Value != "" || s.Origin != inherit.FromDefault || s.Ignored != nil {
 			settings = append(settings, s)

@@ -99,6 +99,12 @@ func (tx *Tx) Commit(ctx context.Context, req CommitTable) (*iceberg.Table, erro
 	return d.table, err
 }
 
+// ScheduledParts returns the effective value of PropMaintenance.
+func (tx *Tx) ScheduledParts(namespace Namespace, t *iceberg.Table) (string, error) {
+	c, err := tx.plan.chain(namespace, t)
+	return c.Parts(tx.Warehouse.Maintenance), err
+}
+
 // NearestProperty returns a property of a table, or else of the nearest namespace that has it, or else of the warehouse.
 func (tx *Tx) NearestProperty(namespace Namespace, t *iceberg.Table, name, byDefault string) (string, error) {
 	return tx.plan.nearestProperty(namespace, t, name, byDefault)

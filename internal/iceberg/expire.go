@@ -15,6 +15,9 @@ const (
 	defaultMaxSnapshotAgeMs = 5 * 24 * 60 * 60 * 1000
 )
 
+// PropEraseWithin is the time within which deleted data must leave the store.
+const PropEraseWithin = "floeberg.erase-within"
+
 // Expiry lists the snapshots and references that a table's retention settings remove at a given time.
 type Expiry struct {
 	// Snapshots are in the order of the document. Refs are names of branches and tags.
@@ -57,7 +60,7 @@ type expirer struct {
 //
 //   - A snapshot ages from the moment when its branch moved on or main was removed, because queries may have begun until then.
 //   - The last snapshot in which a writer may have its position stays. See keepPositions.
-//   - An append does not age while only compactions follow it, unless the number of snapshots to keep is set.
+//   - An append does not age while only compactions follow it, unless the number of snapshots to keep or PropEraseWithin is set.
 //   - A branch that is ahead of main stays back to it, unless it has retention settings of its own. A fast-forward needs that.
 func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 	maxAge, minKept, maxRefAge, err := t.retention()
@@ -99,7 +102,7 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 			toMain := slices.IndexFunc(line, func(s Snapshot) bool { return s.ID == t.currentSnapshotID })
 			forBranches = append(forBranches, line[:toMain+1]...)
 		}
-		if !hasMinKept && ref.MinSnapshotsToKeep == nil {
+		if !hasMinKept && t.properties[PropEraseWithin] == "" && ref.MinSnapshotsToKeep == nil {
 			forReaders = append(forReaders, e.backToReaders(line, age)...)
 		}
 	}

@@ -11,12 +11,6 @@ import (
 // HasSmallHead reports whether schemas and other members that rarely change are parts.
 func (t *Table) HasSmallHead() bool { return t.small }
 
-// LastSequenceNumber is the highest sequence number given out.
-func (t *Table) LastSequenceNumber() int64 { return t.lastSequenceNumber }
-
-// LastColumnID is the highest column id given out.
-func (t *Table) LastColumnID() int { return t.lastColumnID }
-
 // NextRowID is the row id that the next snapshot begins with, in version 3.
 func (t *Table) NextRowID() int64 { return t.nextRowID }
 

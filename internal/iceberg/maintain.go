@@ -141,3 +141,9 @@ func (t *Table) OldestMetadataVersion(current string) int {
 	}
 	return oldest
 }
+
+// LastSequenceNumber returns the highest sequence number that a snapshot has had.
+func (t *Table) LastSequenceNumber() int64 { return t.lastSequenceNumber }
+
+// LastColumnID returns the highest id that a field has had.
+func (t *Table) LastColumnID() int { return t.lastColumnID }

@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
 )
 
 // recordBorrowed plans the records of the tables in whose folders a table has files. If the files stand for all such ones,
@@ -40,7 +41,11 @@ func (m *maintained) recordBorrowed(files []string, complete bool) error {
 			return err
 		}
 	}
-	if m.tx.Nothing = len(m.tx.Writes) == 0 && len(m.schedule.Lenders) == lenders; m.tx.Nothing {
+	isFirst := m.schedule.OutsideFile == "" && len(files) > 0
+	if isFirst {
+		m.schedule.OutsideFile = tasks.Shorten(files[0], maxMessageBytes)
+	}
+	if m.tx.Nothing = !isFirst && len(m.tx.Writes) == 0 && len(m.schedule.Lenders) == lenders; m.tx.Nothing {
 		return nil
 	}
 	return m.save(m.tx.Plan, m.schedule.DueMs)

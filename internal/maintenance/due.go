@@ -35,6 +35,8 @@ func (m *maintained) dueTimes(t *iceberg.Table) (map[worker.Part]uint64, error) 
 	for _, part := range parts {
 		switch due[part] = notDue; {
 		case !t.OwnsFiles():
+		case part == worker.Compact:
+			due[part] = m.rewriteDue(t)
 		case part == worker.Expire:
 			due[part] = expiryDue(t, unused, m.tx.NowMs())
 		case part == worker.Orphans:

@@ -13,16 +13,17 @@ import (
 // maxCounted and maxNamed bound the cost of a status, even if all tables have a problem.
 const maxCounted, maxNamed = 1000, 5
 
-// CountProblems returns the number of damaged tables and of those with stuck maintenance in this node's state, each up to 1,000.
-func (s *Schedule) CountProblems() (damaged, stuck int, err error) {
+// CountProblems returns the number of tables that are damaged, have stuck maintenance, or have missed their erasure deadline, each up to 1,000.
+func (s *Schedule) CountProblems() (damaged, stuck, overdue int, err error) {
 	v, err := s.Ledger.Local()
 	if err != nil {
-		return 0, 0, err
+		return 0, 0, 0, err
 	}
 	defer v.Close()
 	damaged, errDamaged := countProblems(v, state.ProblemDamaged)
-	stuck, err = countProblems(v, state.ProblemStuck)
-	return damaged, stuck, cmp.Or(errDamaged, err)
+	stuck, errStuck := countProblems(v, state.ProblemStuck)
+	overdue, err = countProblems(v, state.ProblemErasure)
+	return damaged, stuck, overdue, cmp.Or(errDamaged, errStuck, err)
 }
 
 func countProblems(v *state.View, kind state.ProblemKind) (n int, err error) {
@@ -30,7 +31,7 @@ func countProblems(v *state.View, kind state.ProblemKind) (n int, err error) {
 	return n, err
 }
 
-// TableProblems returns warnings about damaged tables and stuck maintenance, by this node's state.
+// TableProblems returns warnings about damaged tables, missed deadlines and stuck maintenance, by this node's state.
 func (s *Schedule) TableProblems(context.Context) []string {
 	v, err := s.Ledger.Local()
 	if err != nil {
@@ -40,10 +41,13 @@ func (s *Schedule) TableProblems(context.Context) []string {
 	damaged := describeProblems(v, state.ProblemDamaged, "tables are damaged: floeberg table verify --all lists them", func(table string, p *state.TableProblem) string {
 		return fmt.Sprintf("%s is damaged: %s; floeberg table verify shows the repair", table, p.Damage)
 	})
-	return append(damaged, describeProblems(v, state.ProblemStuck, "tables have stuck maintenance: floeberg maintenance status lists them", func(table string, p *state.TableProblem) string {
+	overdue := describeProblems(v, state.ProblemErasure, "tables have missed their erasure deadline", func(table string, p *state.TableProblem) string {
+		return fmt.Sprintf("%s has missed its erasure deadline: %s", table, p.ErasureBlocker)
+	})
+	return slices.Concat(damaged, overdue, describeProblems(v, state.ProblemStuck, "tables have stuck maintenance: floeberg maintenance status lists them", func(table string, p *state.TableProblem) string {
 		part := p.Parts[max(0, slices.IndexFunc(p.Parts, isStuck))]
 		return fmt.Sprintf("maintenance of %s is stuck (%s %s): %s", table, part.Job, part.Outcome, part.Message)
-	})...)
+	}))
 }
 
 // describeProblems returns a line for each of the first problems of a kind, and their number with a summary if there are more.

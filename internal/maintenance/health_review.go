@@ -32,6 +32,8 @@ type reviewer struct {
 	next  time.Time
 	// checked has, by key, the newer one of the revisions of a damaged table and of its problem at the last check.
 	checked map[string]uint64
+	// deadlinesMs is the time of the last search for missed deadlines.
+	deadlinesMs uint64
 }
 
 func (r *reviewer) poll(ctx context.Context) (failed error) {
@@ -40,6 +42,9 @@ func (r *reviewer) poll(ctx context.Context) (failed error) {
 		return err
 	}
 	defer v.Close()
+	if err := r.reviewDeadlines(ctx, v); err != nil {
+		return err
+	}
 	begun := time.Now()
 	if v.Index == r.index || begun.Before(r.next) {
 		return nil
@@ -72,6 +77,9 @@ func (r *reviewer) review(ctx context.Context, p *ledger.Plan, e state.Entry[*st
 		p.Require(command.KeyUnchanged(e.Key, e.Revision))
 		p.Write(command.DeleteKey(e.Key))
 		return applyProblems(ctx, r.Ledger, p)
+	}
+	if e.Record.ErasureBlocker != "" {
+		return r.reviewDeadline(ctx, p, e.Key, name)
 	}
 	tx, err := r.Catalog.Begin(p, name.Warehouse)
 	if err != nil {

@@ -50,7 +50,7 @@ func (l *lake) wantProblems(damaged, stuck int, texts ...string) {
 	l.t.Helper()
 	<-time.After(2 * time.Second)
 	warnings := l.schedule.TableProblems(l.t.Context())
-	if d, s, err := l.schedule.CountProblems(); err != nil || d != damaged || s != stuck {
+	if d, s, _, err := l.schedule.CountProblems(); err != nil || d != damaged || s != stuck {
 		l.t.Fatalf("%d damaged and %d stuck, want %d and %d: %q, %v", d, s, damaged, stuck, warnings, err)
 	}
 	l.contains(strings.Join(warnings, "\n"), texts...)

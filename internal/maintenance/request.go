@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -23,6 +24,8 @@ type Request struct {
 	Ignore        []string
 	// Adopt confirms that no other catalog uses a registered table.
 	Adopt bool
+	// Rewrite has all files with deleted rows or dropped columns rewritten.
+	Rewrite bool
 }
 
 // Start creates the task of a run, whatever the schedule is.
@@ -52,7 +55,15 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) er
 	if err != nil {
 		return err
 	}
-	input := &state.MaintenanceInput{DryRun: req.DryRun, Force: req.Force, Ignore: slices.Compact(slices.Sorted(slices.Values(req.Ignore)))}
+	if req.Rewrite {
+		if !slices.Contains(req.Parts, worker.Compact) {
+			return ledger.Refuse(ledger.KindInvalid, "A rewrite needs the part compact; add it to the parts")
+		}
+		if err := ledger.RequireRelease(tx.View, command.HoldsVersion, "A rewrite"); err != nil {
+			return err
+		}
+	}
+	input := &state.MaintenanceInput{DryRun: req.DryRun, Force: req.Force, Rewrite: req.Rewrite, Ignore: slices.Compact(slices.Sorted(slices.Values(req.Ignore)))}
 	for _, part := range req.Parts {
 		input.Jobs = append(input.Jobs, string(part))
 	}

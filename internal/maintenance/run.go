@@ -83,6 +83,8 @@ type run struct {
 	forEngine *state.JobResult
 	// fitForEngine is true if the engine may get the table of a worker that runs out of memory.
 	fitForEngine bool
+	// rewritten is true if the run has begun a round of erasure.
+	rewritten bool
 	// announced gets the result of the next part. It is nil until that part is announced.
 	announced func(*state.JobResult)
 }

@@ -60,6 +60,8 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, r.orphansDue, &r.order) })
 	case worker.OpBorrowed:
 		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordBorrowed(c.Files, c.Complete) })
+	case worker.OpRewritten, worker.OpRounds, worker.OpErased:
+		err = r.doErasure(ctx, c, reply)
 	case worker.OpUsage:
 		err = r.saveUsage(ctx, c.Usage)
 	default:
@@ -83,6 +85,10 @@ func (r *run) accept(c *worker.Call) error {
 	case c.HandOver:
 		c.Result.Message += "; warehouse update --maintenance-engine lets Spark or Trino compact it"
 	}
+	if c.Result.Job == string(worker.Compact) && c.Result.Outcome == worker.Done && r.order.Rewrite && !r.rewritten && !r.order.DryRun {
+		c.Result.Outcome = worker.Partial
+		c.Result.Message += "; this worker can't erase deleted data: upgrade it"
+	}
 	if r.unadopted && c.Result.Outcome != worker.Failed {
 		c.Result.Message += "; a real run needs --adopt, because the table was registered or imported"
 	}
@@ -92,6 +98,7 @@ func (r *run) accept(c *worker.Call) error {
 
 func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err error) {
 	var unused *unusedFiles
+	readMs := int64(r.Ledger.NowMs())
 	err = r.read(ctx, func(m *maintained) error {
 		t, err := r.admit(m, false)
 		if err != nil {
@@ -100,7 +107,7 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		r.see(t)
 		out = &worker.Table{
 			Metadata: t.Document(), MetadataLocation: m.Record.MetadataLocation, NowMs: int64(m.tx.NowMs()), MetadataVersion: int(m.schedule.MetadataVersion),
-			Gaps: m.tx.View.Calendar.Gaps, CreatedMs: int64(m.Record.CreatedMs), RanMs: int64(m.schedule.RanMs), Borrows: len(m.schedule.Lenders) > 0,
+			Gaps: m.tx.View.Calendar.Gaps, CreatedMs: int64(m.Record.CreatedMs), RanMs: int64(m.schedule.RanMs), Borrows: len(m.schedule.Lenders) > 0, ReadMs: readMs,
 		}
 		if out.Own, err = lineage.OwnOf(m.tx.View, m.Record); err != nil {
 			return err

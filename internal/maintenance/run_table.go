@@ -178,6 +178,7 @@ func (r *run) prepare(m *maintained) error {
 		r.avoidJobs(m, unused.clusterSettings)
 		r.order.Brief = r.isBrief(m, unused, due[worker.Expire])
 	}
+	r.prepareErasure(m, t)
 	r.order.Measure = !r.input.DryRun && !r.order.Brief
 	_, err = r.admit(m, false)
 	return err
@@ -205,6 +206,7 @@ func (r *run) finish(ctx context.Context) error {
 			m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(old *state.JobResult) bool { return !slices.Contains(on, worker.Part(old.Job)) })
 		}
 		r.recordPostponed(m)
+		r.finishErasure(m)
 		next, err := m.nextRun(r.results, r.interrupted, r.order.Brief)
 		return errors.Join(err, m.save(m.tx.Plan, next))
 	})

@@ -8,12 +8,10 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
-
-// defaultInterval is the time from a commit to the run that follows it.
-const defaultInterval = time.Hour
 
 // clusterSettings are the settings of the cluster with their defaults.
 type clusterSettings struct {
@@ -34,7 +32,7 @@ func readSettings(v *state.View) (*clusterSettings, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &clusterSettings{intervalMs: cmp.Or(rec.IntervalMs, uint64(defaultInterval.Milliseconds())), delayMs: history.MaxAgeMs}
+	s := &clusterSettings{intervalMs: cmp.Or(rec.IntervalMs, uint64(inherit.DefaultInterval.Milliseconds())), delayMs: history.MaxAgeMs}
 	if s.fixedDelay = rec.DeleteDelayMs != nil; s.fixedDelay {
 		s.delayMs = *rec.DeleteDelayMs
 	}

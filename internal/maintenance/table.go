@@ -72,7 +72,7 @@ func (m *maintained) scheduledParts() ([]worker.Part, error) {
 }
 
 func partsOf(tx *catalog.Tx, namespace catalog.Namespace, t *iceberg.Table) ([]worker.Part, error) {
-	text, err := tx.NearestProperty(namespace, t, catalog.PropMaintenance, tx.Warehouse.Maintenance)
+	text, err := tx.ScheduledParts(namespace, t)
 	if err != nil {
 		return nil, err
 	}

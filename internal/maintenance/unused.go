@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -33,7 +34,14 @@ func (m *maintained) expire(ctx context.Context, t *iceberg.Table) (int, error) 
 	snapshots := expiry.Snapshots[:min(len(expiry.Snapshots), maxExpired)]
 	rec := catalog.FilesOf(snapshots, m.tx.NowMs())
 	rec.MetadataVersion = int32(t.OldestMetadataVersion(m.Record.MetadataLocation))
-	updates, err := t.Removals(ctx, snapshots, expiry.Refs[:min(len(expiry.Refs), maxExpiredRefs)])
+	if err := m.reviewRounds(t); err != nil {
+		return 0, metadata.Refusal(err)
+	}
+	removals := t.Removals
+	if len(m.rounds()) > 0 {
+		removals = t.ErasingRemovals
+	}
+	updates, err := removals(ctx, snapshots, expiry.Refs[:min(len(expiry.Refs), maxExpiredRefs)])
 	if err != nil {
 		return 0, metadata.Refusal(err)
 	}
@@ -135,7 +143,7 @@ func readUnused(v *state.View, tableID []byte) (u *unusedFiles, err error) {
 }
 
 // gatherMs is how long a scheduled run lets due files gather, because each deletion reads all manifests of the table.
-func (s *clusterSettings) gatherMs() uint64 { return s.delayMs / 7 }
+func (s *clusterSettings) gatherMs() uint64 { return s.delayMs / inherit.GatherShare }
 
 // horizon is the time up to which unused files may be deleted.
 type horizon struct {

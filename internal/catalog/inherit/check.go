@@ -1,6 +1,8 @@
 package inherit
 
 import (
+	"slices"
+
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -9,7 +11,7 @@ import (
 
 // Check is the validation for tables, namespaces and warehouses. The chain is that after a request, which has set the named
 // properties at its lowest level. Values that were stored before never make a request fail.
-func (c Chain) Check(_ *state.View, set []string) error {
+func (c Chain) Check(v *state.View, set []string) error {
 	for _, name := range set {
 		check := find(name).check
 		if check == nil {
@@ -19,6 +21,10 @@ func (c Chain) Check(_ *state.View, set []string) error {
 		if err := check(value); err != nil {
 			return ledger.Refuse(ledger.KindInvalid, "Invalid %s %q: %v", name, usertext.Excerpt(value), err)
 		}
+	}
+	if slices.Contains(set, EraseWithin) || slices.Contains(set, MaxSnapshotAge) {
+		_, err := c.Deadline(v)
+		return err
 	}
 	return nil
 }

@@ -8,13 +8,15 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
 // The properties that other packages read by name.
 const (
 	Maintenance       = "floeberg.maintenance"
 	PurgeOnDrop       = "floeberg.purge-on-drop"
-	EraseWithin       = "floeberg.erase-within"
+	EraseWithin       = iceberg.PropEraseWithin
 	GCEnabled         = "gc.enabled"
 	MaxSnapshotAge    = "history.expire.max-snapshot-age-ms"
 	MetadataCodec     = "write.metadata.compression-codec"

@@ -31,7 +31,7 @@ func (in Input) weight() (*scan.File, bool)     { return &in.File, in.ManyDelete
 // choose returns the groups of a partition's files that are worth rewriting.
 func (p *planner) choose(files []*candidate) (groups [][]*candidate) {
 	for _, f := range files {
-		f.manyDeletes = p.deletedShare(f) >= minDeletedShare
+		f.manyDeletes = p.deletedShare(f) >= minDeletedShare || (p.erases && f.hasDeletedData())
 	}
 	files = slices.DeleteFunc(files, func(f *candidate) bool { return !p.isSmall(&f.File) && !f.manyDeletes })
 	// The order of arrival keeps the ranges of time columns narrow.

@@ -27,6 +27,8 @@ type draft struct {
 	unique string // in the names of the new files
 	target int64  // size of a manifest
 	dryRun bool
+	// narrowsSummaries computes the summaries of null partitions anew, because the old ones can have deleted values.
+	narrowsSummaries bool
 
 	open     map[manifestKind]*manifest.Writer
 	opened   []manifestKind                    // in order
@@ -106,7 +108,8 @@ func (d *draft) endManifest(ctx context.Context, kind manifestKind) error {
 	if err != nil {
 		return err
 	}
-	if origin := d.origins[kind]; origin != nil && kind.apart != "" && d.needsSummaries(l.SpecID, l.MayHaveNull) {
+	narrows := d.narrowsSummaries && !d.hasDisputedOrder(l.SpecID)
+	if origin := d.origins[kind]; origin != nil && !narrows && kind.apart != "" && d.needsSummaries(l.SpecID, l.MayHaveNull) {
 		l.CopySummaries(origin)
 	}
 	d.created = append(d.created, l)

@@ -30,6 +30,11 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqual
 	}); err != nil {
 		return nil, err
 	}
+	return p.groups(ctx, uses)
+}
+
+// groups plans all partitions, after the walk.
+func (p *planner) groups(ctx context.Context, uses *deleteUses) ([]Group, error) {
 	if err := p.checkVectors(); err != nil {
 		return nil, err
 	}
@@ -94,6 +99,8 @@ type candidate struct {
 	hasEquality bool
 	keys        []int64
 	matched     *rows.Positions
+	// hasDropped is true if the file stores a dropped column. Only PlanErasure sets it.
+	hasDropped bool
 	// refused is the reason to leave the file as it is, once it is inspected.
 	refused   error
 	inspected bool
@@ -116,6 +123,8 @@ type planner struct {
 	repeated map[uint64]bool
 	seed     maphash.Seed
 
+	// erases has each file with deleted data rewritten.
+	erases  bool
 	puffins puffins
 	basis   string
 	// rewriting and keeping have the groups so far, and matchedBytes the memory of their matches.

@@ -24,8 +24,9 @@ type source struct {
 	store    Store
 	table    *iceberg.Table
 	snapshot iceberg.Snapshot
-	// manifests leaves out those that only record removed files.
+	// manifests leaves out those that only record removed files, and emptied counts those.
 	manifests []*manifest.Listed
+	emptied   int
 	layouts   map[int]*manifest.Layout
 	// withNaN has the specs with the partition NaN. withEquality has those with equality deletes, from the walk on.
 	withNaN, withEquality map[int]bool
@@ -72,6 +73,7 @@ func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) 
 			emptied = append(emptied, l)
 		}
 	}
+	s.emptied = len(emptied)
 	// Wrong counts in the list must not remove files from the table.
 	return s, s.fetch(ctx, emptied, func(l *manifest.Listed, body []byte) error {
 		_, err := readManifest(l, body)

@@ -45,7 +45,7 @@ func (w *worker) compact(ctx context.Context, result *state.JobResult) error {
 			return err
 		}
 	}
-	switch err = w.planAndCompact(ctx, t.meta, fitForEngine, result); {
+	switch err = w.rewriteAndCompact(ctx, t, fitForEngine, result); {
 	case errors.Is(err, rewrite.ErrEqualityKey):
 		return w.guarded(GuardEqualityDeletes, "%v; to apply them by the specification for all clients,", err)
 	case needsEngine(err): // Without an engine, the result recommends one.

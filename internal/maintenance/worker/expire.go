@@ -52,7 +52,11 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 	}
 	expired := len(expiry.Snapshots)
 	recordsMetadata := !w.Brief && t.meta.OldestMetadataVersion(t.MetadataLocation) > t.MetadataVersion
-	if expiry.HasWork() || recordsMetadata {
+	oldStatistics, err := t.meta.StatisticsOfExpired(nil)
+	if err != nil {
+		return err
+	}
+	if expiry.HasWork() || (w.Erases && len(oldStatistics) > 0) || recordsMetadata {
 		w.step(ctx, "expire: checking the table")
 		if err := w.requireSound(ctx, t); err != nil {
 			return err

@@ -26,6 +26,8 @@ const (
 	GuardOtherCatalog Guard = "other-catalog"
 	// GuardOtherTable keeps the files that another table may need. Order.Force does not include it.
 	GuardOtherTable Guard = "other-table"
+	// GuardOutsideFiles proves no erasure for a table that has used files outside of its directories. Order.Force does not include it.
+	GuardOutsideFiles Guard = "outside-files"
 	// GuardSummaryCounts stops at a manifest list that has fewer files than its snapshot's summary.
 	GuardSummaryCounts Guard = "summary-counts"
 )
@@ -34,7 +36,7 @@ const (
 func AllGuards() []Guard {
 	return []Guard{
 		GuardBranchAhead, GuardEqualityDeletes, GuardFilterChanges, GuardFlinkCheckpoint, GuardMostFilesUnused,
-		GuardOlderThanTable, GuardOtherCatalog, GuardOtherTable, GuardSummaryCounts,
+		GuardOlderThanTable, GuardOtherCatalog, GuardOtherTable, GuardOutsideFiles, GuardSummaryCounts,
 	}
 }
 

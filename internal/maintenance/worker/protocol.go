@@ -44,6 +44,11 @@ const (
 	OpResult Op = "result"
 	// OpUsage stores Usage. The reply has More if loads return another table from now on, which is to be measured too.
 	OpUsage Op = "usage"
+	// OpRewritten records a new Round of erasure. OpRounds returns the Rounds that only a listing has still to prove.
+	OpRewritten Op = "rewritten"
+	OpRounds    Op = "rounds"
+	// OpErased records the newest Round that is proven, if any, and the Blocker of the next one.
+	OpErased Op = "erased"
 )
 
 // Call is a request of a worker to its node.
@@ -60,6 +65,9 @@ type Call struct {
 
 	FitForEngine bool              `json:",omitempty"`
 	Usage        *state.TableUsage `json:",omitempty"`
+
+	Round   *state.ErasureRound `json:",omitempty"`
+	Blocker string              `json:",omitempty"`
 }
 
 // Reply is the answer to a Call.
@@ -73,6 +81,8 @@ type Reply struct {
 	Table    *Table `json:",omitempty"`
 	// Postponed comes with Conflict if the commit must wait for a later run.
 	Postponed bool `json:",omitempty"`
+
+	Rounds []*state.ErasureRound `json:",omitempty"`
 }
 
 // PropAllowFilterChanges is the property of a table or namespace that sets Order.AllowFilterChanges or Order.KeepFilters.
@@ -99,6 +109,8 @@ type Order struct {
 	ActiveUpdates []int64 `json:",omitempty"`
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
 	Engine string
+	// Rewrite begins a round of erasure before the compaction. Erases is set while any round is open. Older workers ignore both.
+	Rewrite, Erases bool `json:",omitempty"`
 	// Root and Storage open the warehouse's store.
 	Root    string
 	Storage storage.Config
@@ -118,6 +130,8 @@ type Table struct {
 	AddedFolders []string `json:",omitempty"`
 	// NowMs is the replicated time, and CreatedMs the time when the table was created or registered.
 	NowMs, CreatedMs int64
+	// ReadMs is from before the read, so the table has all commits that had ended by then.
+	ReadMs int64
 	// Gaps count toward no age.
 	Gaps calendar.Gaps `json:",omitempty"`
 	// RanMs is the end of the table's last run, or 0.

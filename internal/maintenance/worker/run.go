@@ -62,6 +62,7 @@ func Run(ctx context.Context, node Node) error {
 			return errors.Join(err, store.Close())
 		}
 	}
+	w.proveErasure(ctx)
 	return errors.Join(w.measureTables(ctx), store.Close())
 }
 

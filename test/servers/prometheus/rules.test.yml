@@ -404,3 +404,16 @@ tests:
               summary: "Tables of floeberg whose maintenance keeps failing or is stopped by a safety check: 2."
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#maintenance-is-stuck
       - {alertname: FloebergMaintenanceStuck, eval_time: 25m}
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_erasure_overdue_tables{job="floeberg",instance="n1"}', values: '0x4 2x19 0x4'}
+    alert_rule_test:
+      - {alertname: FloebergErasureOverdue, eval_time: 4m}
+      - alertname: FloebergErasureOverdue
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: floeberg}
+            exp_annotations:
+              summary: "Tables of floeberg that may store deleted data beyond their deadline: 2."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/erasure.md#blockers
+      - {alertname: FloebergErasureOverdue, eval_time: 25m}

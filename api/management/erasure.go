@@ -1,0 +1,38 @@
+package management
+
+import (
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/maintenance"
+)
+
+// Erasure says which deletes of a table have left the store.
+type Erasure struct {
+	WithinSeconds int64      `json:"within_seconds" doc:"The value of floeberg.erase-within, or 0."`
+	ErasedThrough *time.Time `json:"erased_through" doc:"Rows and columns that were deleted before this time are in no file. Null if nothing is proven."`
+	BlockedBy     *string    `json:"blocked_by" doc:"What keeps that time from advancing, for people. Null if only time has to pass."`
+	Overdue       bool       `json:"overdue" doc:"The deadline is missed."`
+}
+
+func erasureOf(e *maintenance.Erasure) *Erasure {
+	if e == nil {
+		return nil
+	}
+	return &Erasure{WithinSeconds: int64(e.Within / time.Second), ErasedThrough: optionalTime(e.Through), BlockedBy: optionalText(e.BlockedBy), Overdue: e.Overdue}
+}
+
+// Summary returns the status in one line.
+func (e *Erasure) Summary() string {
+	text := "not proven yet"
+	if e.ErasedThrough != nil {
+		text = "deletes before " + e.ErasedThrough.UTC().Format(time.RFC3339) + " are erased"
+	}
+	if e.Overdue {
+		text += "; the deadline of " + timetext.FormatDuration(time.Duration(e.WithinSeconds)*time.Second) + " is missed"
+	}
+	if e.BlockedBy != nil {
+		text += "; blocked: " + *e.BlockedBy
+	}
+	return text
+}

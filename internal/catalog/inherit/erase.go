@@ -1,0 +1,90 @@
+package inherit
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// The cluster's defaults on which a deadline depends.
+const (
+	// DefaultHistoryAge is also the delay before unused files are deleted.
+	DefaultHistoryAge = 7 * timetext.Day
+	// DefaultInterval is the time from a commit to the run that follows it.
+	DefaultInterval = time.Hour
+	// GatherShare is the part of that delay for which due files gather.
+	GatherShare = 7
+)
+
+// maxRewrites bounds the rewrites within one deadline, and maxAgeMs keeps sums within a time.Duration.
+const maxRewrites, maxAgeMs = 30, 1 << 43
+
+// Deadline is the value of EraseWithin, with the time between two rewrites. Both are 0 without a deadline.
+type Deadline struct{ WithinMs, PeriodMs uint64 }
+
+// Deadline returns a deadline that the retention settings can't meet together with an error.
+func (c Chain) Deadline(v *state.View) (Deadline, error) {
+	text := c.Get(EraseWithin).Value
+	if text == "" {
+		return Deadline{}, nil
+	}
+	within, err := timetext.ParseDuration(text)
+	if err != nil || within < time.Second {
+		return Deadline{}, ledger.Refuse(ledger.KindInvalid, "Invalid %s %q: expected a duration such as 30d", EraseWithin, usertext.Excerpt(text))
+	}
+	if err := ledger.RequireRelease(v, command.HoldsVersion, "The property "+EraseWithin); err != nil {
+		return Deadline{}, err
+	}
+	settings, _, errSettings := v.MaintenanceSettings()
+	history, _, err := v.HistorySettings()
+	if err = cmp.Or(err, errSettings); err != nil {
+		return Deadline{}, ledger.Unreadable(err)
+	}
+	delay := cmp.Or(history.MaxAgeMs, uint64(DefaultHistoryAge.Milliseconds()))
+	if settings.DeleteDelayMs != nil {
+		delay = *settings.DeleteDelayMs
+	}
+	age, _ := strconv.ParseUint(c.Get(MaxSnapshotAge).Value, 10, 64) // Expiry reports an invalid value.
+	// The rewrite, the expiry and the deletion can each wait for one interval.
+	needed := min(age, maxAgeMs) + delay + delay/GatherShare + 3*cmp.Or(settings.IntervalMs, uint64(DefaultInterval.Milliseconds()))
+	d := Deadline{WithinMs: uint64(within.Milliseconds())}
+	// Two thirds of the spare time are left for retries, gaps between jobs, and orphan files.
+	d.PeriodMs = max(d.WithinMs/maxRewrites, (d.WithinMs-min(needed, d.WithinMs))/3)
+	if least := needed + needed/(maxRewrites-1); d.WithinMs < least {
+		return d, ledger.Refuse(ledger.KindInvalid, "The deadline %s=%s can't be met: snapshots stay for %s, and their files for another %s. "+
+			"Set at least %s, or lower %s or the delay (floeberg maintenance update --delete-delay)",
+			EraseWithin, usertext.Excerpt(text), roundedUp(age), roundedUp(delay), roundedUp(least), MaxSnapshotAge)
+	}
+	return d, nil
+}
+
+func roundedUp(ms uint64) string {
+	d, unit := time.Duration(min(ms, maxAgeMs))*time.Millisecond, time.Second
+	if d > 2*timetext.Day {
+		unit = timetext.Day
+	}
+	return timetext.FormatDuration((d + unit - 1).Truncate(unit))
+}
+
+// Parts returns the scheduled parts of maintenance. A deadline adds those that it needs to the warehouse's setting, but not to a property.
+func (c Chain) Parts(ofWarehouse string) string {
+	switch s := c.Get(Maintenance); {
+	case s.Origin != FromDefault:
+		return s.Value
+	case c.Get(EraseWithin).Value == "" || c.Mixed || ofWarehouse == "all":
+		return ofWarehouse
+	case ofWarehouse == "off":
+		return "compact,expire"
+	}
+	parts := append(strings.Split(ofWarehouse, ","), "compact", "expire")
+	slices.Sort(parts)
+	return strings.Join(slices.Compact(parts), ",")
+}

@@ -1,0 +1,40 @@
+package manifest
+
+import (
+	"bytes"
+	"io"
+	"slices"
+)
+
+// Removed describes the values of removed files that a manifest still has.
+type Removed struct {
+	// Entries is true if the manifest has entries with the status deleted. They keep their bounds.
+	Entries bool
+	// InSummaries is true if a bound in the manifest list is the partition of no remaining file.
+	InSummaries bool
+}
+
+// FindRemoved reads all entries, because writers miscount the removed ones.
+func (l *Layout) FindRemoved(r io.Reader, listed *Listed) (found Removed, err error) {
+	unmatched := make([][][]byte, min(len(listed.summaries), len(l.types)))
+	for i := range unmatched {
+		s := listed.summaries[i]
+		unmatched[i] = slices.DeleteFunc([][]byte{s.lower, s.upper}, func(bound []byte) bool { return len(bound) == 0 })
+	}
+	for e, err := range l.StoredRecords(r) {
+		if err != nil {
+			return found, err
+		}
+		if e.Status == FileDeleted {
+			found.Entries = true
+			continue
+		}
+		for i := range unmatched {
+			if v := e.Partition[i]; v.Valid {
+				unmatched[i] = slices.DeleteFunc(unmatched[i], func(bound []byte) bool { return bytes.Equal(bound, l.types[i].Bound(v.Value)) })
+			}
+		}
+	}
+	found.InSummaries = len(slices.Concat(unmatched...)) > 0
+	return found, nil
+}

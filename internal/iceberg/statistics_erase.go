@@ -1,0 +1,45 @@
+package iceberg
+
+import (
+	"context"
+	"slices"
+)
+
+// StatisticsOfExpired returns the snapshots whose statistics were computed from a snapshot that is gone, or among some that are
+// being removed. Such a file can have hashes of deleted values.
+func (t *Table) StatisticsOfExpired(removed []Snapshot) (holders []int64, err error) {
+	statistics, err := t.statisticsBySnapshot()
+	for holder, raw := range statistics {
+		for _, blob := range readObject(raw, "statistics file").array("blob-metadata") {
+			source, unknown := storedLong(blob, "snapshot-id")
+			_, present := t.Snapshot(source)
+			if unknown != nil || !present || slices.ContainsFunc(removed, func(s Snapshot) bool { return s.ID == source }) {
+				holders = append(holders, holder)
+				break
+			}
+		}
+	}
+	slices.Sort(holders)
+	return holders, err
+}
+
+// ErasingRemovals is Removals for a table whose statistics must not outlive the snapshot that they were computed from.
+func (t *Table) ErasingRemovals(ctx context.Context, snapshots []Snapshot, refs []string) ([]Update, error) {
+	holders, err := t.StatisticsOfExpired(snapshots)
+	if err != nil {
+		return nil, err
+	}
+	updates, err := t.Removals(ctx, snapshots, refs)
+	if err != nil {
+		return nil, err
+	}
+	updates = slices.DeleteFunc(updates, func(u Update) bool { return u.action == "set-statistics" })
+	for _, id := range holders {
+		removal, err := OwnUpdates(ctx, map[string]any{"action": "remove-statistics", "snapshot-id": id})
+		if err != nil {
+			return nil, err
+		}
+		updates = append(removal, updates...)
+	}
+	return updates, nil
+}

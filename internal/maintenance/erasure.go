@@ -1,0 +1,175 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// maxRounds and maxForks bound a table's record of erasure.
+const maxRounds, maxForks = 32, 200
+
+// erasure returns the table's record of erasure for a change.
+func (m *maintained) erasure() *state.Erasure {
+	m.schedule.Erasure = cmp.Or(m.schedule.Erasure, &state.Erasure{})
+	return m.schedule.Erasure
+}
+
+func (m *maintained) rounds() []*state.ErasureRound { return m.schedule.Erasure.GetRounds() }
+
+func covers(b *state.SnapshotBound, s iceberg.Snapshot) bool {
+	if s.SequenceNumber > 0 {
+		return s.SequenceNumber <= b.GetSequenceNumber()
+	}
+	return s.TimestampMs <= b.GetTimestampMs()
+}
+
+// isStale reports whether a snapshot may have data that was deleted before a round.
+func isStale(round *state.ErasureRound, s iceberg.Snapshot) bool {
+	return s.ID != round.SnapshotId && (covers(round.Stale, s) || slices.Contains(round.Forks, s.ID))
+}
+
+// isFork reports whether a snapshot that came after a round may have files of a stale one.
+func isFork(round *state.ErasureRound, t *iceberg.Table, s iceberg.Snapshot) bool {
+	if parent, ok := t.Snapshot(s.Parent()); ok {
+		return isStale(round, parent)
+	}
+	if s.Parent() == round.SnapshotId || covers(round.Checked, s) || round.ExpiredMs != 0 {
+		return false
+	}
+	// A client has expired the parent since the last check, or has replaced the table.
+	summary := t.SnapshotSummary(s.ID)
+	replacesTable := s.ParentID == nil && s.ChangesRows() && cmp.Or(summary["added-data-files"], "0") == summary["total-data-files"]
+	return !replacesTable
+}
+
+// reviewRounds updates the rounds for a version of the table. It must precede each expiry, which hides the ancestors of snapshots.
+// It drops a round if main has gone back behind it.
+func (m *maintained) reviewRounds(t *iceberg.Table) error {
+	if len(m.rounds()) == 0 {
+		return nil
+	}
+	snapshots, errSnapshots := reach.AllSnapshots(t)
+	statistics, errStatistics := t.StatisticsOfExpired(nil)
+	bound, err := worker.BoundOf(t)
+	if err = cmp.Or(err, errSnapshots, errStatistics); err != nil {
+		return err
+	}
+	main, _ := t.CurrentSnapshotID()
+	m.erasure().Rounds = slices.DeleteFunc(m.rounds(), func(round *state.ErasureRound) bool {
+		hasStale := len(statistics) > 0
+		for _, s := range snapshots {
+			stale := isStale(round, s.Snapshot)
+			if !stale && s.ID != round.SnapshotId && isFork(round, t, s.Snapshot) {
+				stale, round.Forks = true, append(round.Forks, s.ID)
+			}
+			if (stale && s.ID == main) || len(round.Forks) > maxForks {
+				return true
+			}
+			hasStale = hasStale || stale
+		}
+		round.Checked, round.ExpiredMs = bound, cmp.Or(round.ExpiredMs, m.tx.NowMs())
+		if hasStale {
+			round.ExpiredMs = 0
+		}
+		return false
+	})
+	return nil
+}
+
+// prepareErasure completes the order of a run. A rewrite reads all snapshots, and so finds each file outside of the table's directories.
+func (r *run) prepareErasure(m *maintained, t *iceberg.Table) {
+	isDue := t.OwnsFiles() && m.rewriteDue(t) <= m.tx.NowMs()
+	r.order.Rewrite = (r.input.Rewrite || isDue) && slices.Contains(r.parts, worker.Compact)
+	r.order.Erases = r.order.Rewrite || len(m.rounds()) > 0
+	r.order.Brief = r.order.Brief && !r.order.Rewrite
+}
+
+// doErasure carries out a worker's call about erasure.
+func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply) error {
+	if !r.order.Erases || (c.Op == worker.OpRewritten && c.Round == nil) {
+		return skip("the call about erasure does not fit the run")
+	}
+	err := r.changeRecords(ctx, func(m *maintained) error {
+		t, err := m.metadata()
+		if err != nil {
+			return err
+		}
+		e := m.erasure()
+		if c.Op == worker.OpRewritten {
+			e.Rounds, e.RewriteBlocker = append(e.Rounds[:min(len(e.Rounds), maxRounds-1)], proto.CloneOf(c.Round)), ""
+			if slices.Contains(r.order.Ignore, string(worker.GuardOutsideFiles)) {
+				m.schedule.OutsideFile = ""
+			}
+		}
+		if err := m.reviewRounds(t); err != nil {
+			return err
+		}
+		// A listing that has found a blocker is repeated only once for each round, or after orphan removal.
+		lists := e.StoreBlocker == "" || r.order.Rewrite || !r.attempt.Task.Scheduled || slices.Contains(r.parts, worker.Orphans)
+		switch {
+		case c.Op == worker.OpErased:
+			m.recordProof(c.Round, c.Blocker)
+		case c.Op == worker.OpRounds && lists:
+			reply.Rounds, err = m.provableRounds(t)
+		}
+		return cmp.Or(err, m.save(m.tx.Plan, m.schedule.DueMs))
+	})
+	r.rewritten = r.rewritten || (err == nil && c.Op == worker.OpRewritten)
+	return err
+}
+
+// provableRounds returns the rounds whose stale snapshots have expired, and whose expired files are deleted.
+func (m *maintained) provableRounds(t *iceberg.Table) ([]*state.ErasureRound, error) {
+	unused, err := readUnused(m.tx.View, m.id)
+	if err != nil || m.beyondReach(t) != "" {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(m.rounds()), func(round *state.ErasureRound) bool {
+		return round.ExpiredMs == 0 || unused.waitsFor(round)
+	}), nil
+}
+
+// waitsFor reports whether files wait for their deletion that a stale snapshot of a round may have had.
+func (u *unusedFiles) waitsFor(round *state.ErasureRound) bool {
+	return slices.ContainsFunc(u.expired, func(e *state.ExpiredFiles) bool {
+		return e.ExpiredMs <= round.ExpiredMs && len(e.ManifestLists)+len(e.Manifests)+len(e.Statistics) > 0
+	})
+}
+
+// recordProof advances the date, unless the table has got a stale snapshot back during the listing. proven may be nil.
+func (m *maintained) recordProof(proven *state.ErasureRound, blocker string) {
+	e := m.erasure()
+	e.StoreBlocker = tasks.Shorten(blocker, maxMessageBytes)
+	for i, round := range slices.Backward(e.Rounds) {
+		if proven != nil && round.ThroughMs == proven.ThroughMs && round.ExpiredMs == proven.ExpiredMs {
+			e.ThroughMs, e.Rounds = max(e.ThroughMs, round.ThroughMs), e.Rounds[i+1:]
+			return
+		}
+	}
+}
+
+// finishErasure records when a deadline began to count, and why the run's rewrite has led to no round.
+func (r *run) finishErasure(m *maintained) {
+	if t, err := m.metadata(); err == nil {
+		if deadline, _ := m.erasureDeadline(t); deadline.WithinMs != 0 {
+			e := m.erasure()
+			e.SinceMs, e.WithinMs = cmp.Or(e.SinceMs, m.tx.NowMs()), deadline.WithinMs
+		} else if m.schedule.Erasure != nil {
+			m.erasure().SinceMs = 0
+		}
+	}
+	for _, result := range r.results {
+		if result.Job == string(worker.Compact) && r.order.Rewrite && !r.rewritten && !r.postponed && !r.interrupted {
+			m.erasure().RewriteBlocker = "the last rewrite was incomplete: " + result.Message
+		}
+	}
+}

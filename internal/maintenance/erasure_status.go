@@ -1,0 +1,198 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+// Erasure says which deletes of a table have left the store.
+type Erasure struct {
+	// Within is the deadline, or 0. Overdue is true if it is missed.
+	Within  time.Duration
+	Overdue bool
+	// Through is the time before which all deletes are erased. It is zero if nothing is proven.
+	Through time.Time
+	// BlockedBy is "" if only time has to pass.
+	BlockedBy string
+}
+
+// Erasure reads no file. It returns nil for a table that has neither a deadline nor had a rewrite.
+func (s *Schedule) Erasure(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (status *Erasure, err error) {
+	err = readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) (err error) {
+		m := &maintained{tx: tx}
+		if m.StoredTable, err = tx.Table(id); err != nil {
+			return err
+		}
+		if m.scheduled, err = readScheduled(tx.View, m.Record.Id); err != nil {
+			return err
+		}
+		outline, err := metadata.ReadOutline(tx.View, m.id, nil)
+		if err != nil {
+			return err
+		}
+		if within, err := tx.NearestProperty(id.Namespace, outline, inherit.EraseWithin, ""); err != nil || (within == "" && m.schedule.Erasure == nil) {
+			return err
+		}
+		status, err = m.erasureStatus()
+		return err
+	})
+	return status, err
+}
+
+func (m *maintained) erasureStatus() (*Erasure, error) {
+	t, err := m.metadata()
+	if err != nil {
+		return nil, err
+	}
+	e := m.schedule.Erasure
+	deadline, invalid := m.erasureDeadline(t)
+	status := &Erasure{Within: time.Duration(deadline.WithinMs) * time.Millisecond, Through: state.Time(e.GetThroughMs())}
+	status.Overdue = isOverdue(e, deadline.WithinMs, m.tx.NowMs())
+	if status.BlockedBy, err = m.erasureBlocker(t, status); invalid != nil {
+		status.BlockedBy = cmp.Or(status.BlockedBy, ledger.MessageOf(invalid))
+	}
+	return status, err
+}
+
+func isOverdue(e *state.Erasure, withinMs, nowMs uint64) bool {
+	return withinMs != 0 && e.GetSinceMs() != 0 && max(e.SinceMs, e.ThroughMs)+withinMs < nowMs
+}
+
+// erasureDeadline returns a deadline that can't be met together with an error.
+func (m *maintained) erasureDeadline(t *iceberg.Table) (inherit.Deadline, error) {
+	return inherit.Chain{Table: t}.Deadline(m.tx.View)
+}
+
+// rewriteDue returns when the next round of erasure begins.
+func (m *maintained) rewriteDue(t *iceberg.Table) uint64 {
+	deadline, _ := m.erasureDeadline(t) // The table's status has the error.
+	if deadline.WithinMs == 0 {
+		return notDue
+	}
+	lastMs := m.schedule.Erasure.GetThroughMs()
+	for _, round := range m.rounds() {
+		lastMs = round.ThroughMs
+	}
+	return lastMs + deadline.PeriodMs
+}
+
+// beyondReach returns why deleted values may be in files that maintenance never deletes, or "".
+func (m *maintained) beyondReach(t *iceberg.Table) string {
+	switch limit, _ := t.Property("write.summary.partition-limit"); {
+	case !t.OwnsFiles():
+		return "the property gc.enabled is not true, so no file is deleted"
+	case m.schedule.OutsideFile != "":
+		return fmt.Sprintf("the table has used files outside of its own directories, such as %s; once it needs none, delete them and run table maintain --rewrite --ignore %s",
+			m.schedule.OutsideFile, worker.GuardOutsideFiles)
+	case limit != "" && limit != "0":
+		return "the property write.summary.partition-limit puts partition values into metadata files"
+	}
+	return ""
+}
+
+func (m *maintained) erasureBlocker(t *iceberg.Table, status *Erasure) (string, error) {
+	unused, err := readUnused(m.tx.View, m.id)
+	if err != nil {
+		return "", err
+	}
+	var off string
+	parts, _ := m.scheduledParts() // An invalid value switches all parts off.
+	if status.Within > 0 && (!slices.Contains(parts, worker.Compact) || !slices.Contains(parts, worker.Expire)) {
+		off = "the property " + catalog.PropMaintenance + " switches compact or expire off"
+	}
+	e := m.schedule.Erasure
+	reason := cmp.Or(unused.paused, m.exemption(t), m.beyondReach(t), off, e.GetRewriteBlocker(), e.GetStoreBlocker())
+	if reason != "" || len(m.rounds()) == 0 {
+		return reason, nil
+	}
+	if !slices.Contains(parts, worker.Expire) {
+		off = "expiry is not scheduled; run table maintain again after the snapshot retention, and after the delete delay"
+	}
+	return cmp.Or(m.roundBlocker(t, unused, status.Overdue), off), nil
+}
+
+// roundBlocker returns what keeps the old files of the rounds beyond their usual time, or "".
+func (m *maintained) roundBlocker(t *iceberg.Table, unused *unusedFiles, overdue bool) string {
+	round, refs := m.rounds()[0], t.Refs()
+	for _, name := range slices.Sorted(maps.Keys(refs)) {
+		if s, ok := t.Snapshot(refs[name].SnapshotID); ok && name != iceberg.MainBranch && isStale(round, s) {
+			return fmt.Sprintf("the %s %.200q keeps an older snapshot; drop it if nobody needs it", refs[name].Type, name)
+		}
+	}
+	now := m.tx.NowMs()
+	expiry, err := t.Expiry(int64(now), unused.gaps.End)
+	heldSnapshots := round.ExpiredMs == 0 && err == nil && expiry.Held+expiry.HeldForReaders > 0
+	for _, r := range m.schedule.Results {
+		if r.Job == string(worker.Expire) && (r.Outcome != worker.Done || heldSnapshots || strings.Contains(r.Message, "backups")) {
+			return "expiry is incomplete: " + r.Message
+		}
+	}
+	if keepsForever := err == nil && expiry.NextMs == math.MaxInt64 && !expiry.HasWork(); round.ExpiredMs == 0 && (overdue || keepsForever) {
+		return "older snapshots have not expired; check the properties history.expire.* and the retention of the branches"
+	}
+	return ""
+}
+
+// reviewDeadlines records the tables that have missed their deadline. The leader does that, because a run may never come.
+func (r *reviewer) reviewDeadlines(ctx context.Context, v *state.View) (failed error) {
+	settings, err := readSettings(v)
+	now := r.Ledger.NowMs()
+	if err != nil || now-r.deadlinesMs < min(settings.intervalMs, uint64(time.Hour.Milliseconds())) {
+		return err
+	}
+	r.deadlinesMs = now
+	for e, err := range state.All[state.TableMaintenance](v, state.MaintainedTables()) {
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		if rec := e.Record; isOverdue(rec.Erasure, rec.Erasure.GetWithinMs(), now) {
+			key := state.TableProblemKey(state.ProblemErasure, state.TableIDIn(e.Key))
+			failed = cmp.Or(failed, r.reviewDeadline(ctx, &ledger.Plan{View: v}, key, rec.Name))
+		}
+	}
+	return failed
+}
+
+// reviewDeadline writes or deletes the problem of one table.
+func (r *reviewer) reviewDeadline(ctx context.Context, p *ledger.Plan, key []byte, name *state.KnownName) (err error) {
+	id, m := state.TableIDInProblem(key), &maintained{}
+	if m.StoredTable, err = catalog.LocateTable(p.View, name.Warehouse, id, name.Path); err != nil || m.StoredTable == nil || m.Dropped {
+		return err
+	}
+	if m.tx, err = r.Catalog.Begin(p, name.Warehouse); err != nil {
+		return err
+	}
+	if m.scheduled, err = readScheduled(p.View, id); err != nil {
+		return err
+	}
+	status, errStatus := m.erasureStatus()
+	old, revision, err := p.View.TableProblem(state.ProblemErasure, id)
+	if err = cmp.Or(err, errStatus); err != nil {
+		return err
+	}
+	p.Require(command.KeyUnchanged(key, revision))
+	switch reason := cmp.Or(status.BlockedBy, "maintenance is behind; see floeberg maintenance status"); {
+	case status.Overdue && reason != old.ErasureBlocker:
+		if err := p.Put(key, &state.TableProblem{Name: name, ErasureBlocker: reason}); err != nil {
+			return err
+		}
+	case !status.Overdue && revision != 0:
+		p.Write(command.DeleteKey(key))
+	}
+	return applyProblems(ctx, r.Ledger, p)
+}

@@ -1,0 +1,241 @@
+package maintenance_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/parquet-go/parquet-go"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/inherit"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+func parquetOf[Row any](l *lake, rows ...Row) *manifest.Record {
+	var body bytes.Buffer
+	l.check(parquet.Write(&body, rows))
+	r := manifest.NewRecord()
+	r.Path, r.Format = l.write(l.location+"/data/"+uuid.NewString()+".parquet", body.Bytes()), "PARQUET"
+	r.Records, r.Size = int64(len(rows)), int64(body.Len())
+	return r
+}
+
+// deleteOneRow commits a file with five rows, and then a delete that no ordinary compaction applies. It returns both files.
+func (l *lake) deleteOneRow(byEquality bool) []string {
+	type position struct {
+		Path string `parquet:"file_path,id(2147483546)"`
+		Pos  int64  `parquet:"pos,id(2147483545)"`
+	}
+	var rows []idRow
+	for id := range int64(5) {
+		rows = append(rows, idRow{&id})
+	}
+	data := parquetOf(l, rows...)
+	l.add(data)
+	var deletes *manifest.Record
+	if byEquality {
+		deletes = parquetOf(l, rows[4])
+		deletes.Content, deletes.EqualityIDs = 2, []int64{1}
+	} else {
+		deletes = parquetOf(l, position{data.Path, 4})
+		deletes.Content = 1
+	}
+	l.add(deletes)
+	return []string{data.Path, deletes.Path}
+}
+
+func (l *lake) erasure() *maintenance.Erasure {
+	l.t.Helper()
+	e, err := l.schedule.Erasure(l.t.Context(), ledger.Read{}, "", ident("t"))
+	l.check(err)
+	return e
+}
+
+// traces returns those of some files that exist, and the manifests that have any entry for one.
+func (l *lake) traces(files []string) (found []string) {
+	_, t := l.load()
+	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[0])
+	l.check(err)
+	for _, f := range l.files() {
+		if slices.Contains(files, f) {
+			found = append(found, f)
+		} else if strings.HasSuffix(f, ".avro") && !strings.Contains(f, "/snap-") {
+			for r, err := range layout.StoredRecords(l.read(f)) {
+				if l.check(err); slices.Contains(files, r.Path) {
+					found = append(found, f)
+				}
+			}
+		}
+	}
+	return found
+}
+
+// erasedAfter runs maintenance for some days, and reports whether the date has passed their start. It must not while the files have traces.
+func (l *lake) erasedAfter(days int, run func(), files []string) bool {
+	l.t.Helper()
+	start := state.Time(l.log.NowMs())
+	for range days / 2 {
+		l.pass(2 * day)
+		run()
+		if e, traces := l.erasure(), l.traces(files); !e.Through.IsZero() && len(traces) > 0 {
+			l.t.Fatalf("erased through %v, but the store has %q", e.Through, traces)
+		}
+	}
+	return l.erasure().Through.After(start)
+}
+
+func (l *lake) compactAndExpire() { l.maintain(only(worker.Compact, worker.Expire)) }
+
+func TestErasureOfQuietTable(t *testing.T) {
+	t.Parallel()
+	for name, remove := range map[string]func(*lake) []string{
+		"position": func(l *lake) []string { return l.deleteOneRow(false) },
+		"equality": func(l *lake) []string { return l.deleteOneRow(true) },
+		"statistics": func(l *lake) []string {
+			files, statistics := l.deleteOneRow(false), l.write(l.location+"/metadata/1.stats", []byte("hashes"))
+			l.commit("t", fmt.Sprintf(`[{"action":"set-statistics","statistics":{"snapshot-id":2,"statistics-path":%q,"file-size-in-bytes":6,"file-footer-size-in-bytes":1,
+				"blob-metadata":[{"type":"apache-datasketches-theta-v1","snapshot-id":1,"sequence-number":1,"fields":[1]}]}}]`, statistics))
+			return append(files, statistics)
+		},
+		"column": func(l *lake) []string {
+			type row struct {
+				ID    int64 `parquet:"id,id(1)"`
+				Added int64 `parquet:"added,id(3)"`
+			}
+			l.addColumn("long")
+			data := parquetOf(l, row{0, 9}, row{1, 9}, row{2, 9}, row{3, 9})
+			l.add(data)
+			l.commit("t", `[{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"id","required":true,"type":"long"}]}},{"action":"set-current-schema","schema-id":-1}]`)
+			return []string{data.Path}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inLakeWith(t, map[string]string{inherit.EraseWithin: "30d"}, func(t *testing.T, l *lake) {
+				files := remove(l)
+				l.keepScheduling()
+				if !l.erasedAfter(24, settle, files) {
+					t.Fatalf("not erased: %+v, %v", l.erasure(), l.status().Recent)
+				}
+				var ids []int64
+				for _, f := range l.files() {
+					if strings.HasSuffix(f, ".parquet") {
+						rows, err := parquet.ReadFile[idRow](path(f))
+						l.check(err)
+						for _, r := range rows {
+							ids = append(ids, *r.ID)
+						}
+					}
+				}
+				if !slices.Equal(ids, []int64{0, 1, 2, 3}) {
+					t.Errorf("the store has the rows %v", ids)
+				}
+			})
+		})
+	}
+}
+
+func TestErasureReportsBlockerUntilItEnds(t *testing.T) {
+	t.Parallel()
+	for reason, block := range map[string]func(*lake) (end func()){
+		`the tag "audit"`: func(l *lake) func() {
+			l.setRef("audit", "tag", 1)
+			return func() { l.commit("t", `[{"action":"remove-snapshot-ref","ref-name":"audit"}]`) }
+		},
+		"the orphan file": func(l *lake) func() {
+			orphan := l.dataFile(new(int64(4))).Path
+			return func() { l.check(os.Remove(path(orphan))) }
+		},
+		"gc.enabled": func(l *lake) func() {
+			l.set("gc.enabled", "false")
+			return func() { l.set("gc.enabled", "true") }
+		},
+		"history.expire": func(l *lake) func() {
+			l.set("history.expire.min-snapshots-to-keep", "10")
+			return func() { l.set("history.expire.min-snapshots-to-keep", "1") }
+		},
+		"not Parquet": func(l *lake) func() {
+			r := l.dataFile(new(int64(7)))
+			l.deleteFrom(r, "AVRO")
+			l.add(r)
+			return func() { l.commit("t", `[{"action":"remove-snapshot-ref","ref-name":"main"}]`) }
+		},
+		"outside of its own directories": func(l *lake) func() {
+			r := manifest.NewRecord()
+			r.Path, r.Format, r.Records, r.Size = l.location+"_2/a.parquet", "PARQUET", 1, 100
+			l.add(r)
+			l.setRef("main", "branch", 2)
+			return func() { l.maintain(maintenance.Request{Rewrite: true, Ignore: []string{"outside-files"}}) }
+		},
+	} {
+		t.Run(reason, func(t *testing.T) {
+			t.Parallel()
+			inReviewedLake(t, func(t *testing.T, l *lake) {
+				l.set(inherit.EraseWithin, "20d")
+				files := l.deleteOneRow(false)
+				end := block(l)
+				if l.erasedAfter(24, l.compactAndExpire, files) {
+					t.Fatal("erased in spite of the blocker")
+				}
+				l.contains(l.erasure().BlockedBy, reason)
+				l.wantProblems(0, 0, "missed its erasure deadline", reason)
+				end()
+				if !l.erasedAfter(20, l.compactAndExpire, files) {
+					t.Fatalf("not erased: %+v", l.erasure())
+				}
+				<-time.After(2 * time.Second)
+				if _, _, overdue, err := l.schedule.CountProblems(); overdue != 0 || err != nil || l.erasure().BlockedBy != "" {
+					t.Errorf("%d overdue, %v, %+v", overdue, err, l.erasure())
+				}
+			})
+		})
+	}
+}
+
+func TestErasureBeginsAgainAfterRollback(t *testing.T) {
+	t.Parallel()
+	for _, clientExpires := range []bool{false, true} {
+		inLake(t, func(t *testing.T, l *lake) {
+			files := l.deleteOneRow(false)
+			l.contains(l.maintain(maintenance.Request{Rewrite: true}), "rewrote 1 data file")
+			l.setRef("main", "branch", 2)
+			l.add(l.dataFiles(7)...)
+			if clientExpires {
+				l.commit("t", `[{"action":"remove-snapshots","snapshot-ids":[1,2]}]`)
+			}
+			run := func() { l.maintain(maintenance.Request{}) }
+			l.erasedAfter(20, run, files)
+			l.set(inherit.EraseWithin, "30d")
+			if !l.erasedAfter(20, run, files) {
+				t.Fatalf("not erased: %+v", l.erasure())
+			}
+		})
+	}
+}
+
+func TestErasureRefusesImpossibleDeadline(t *testing.T) {
+	t.Parallel()
+	inLakeWith(t, map[string]string{inherit.EraseWithin: "14d"}, func(t *testing.T, l *lake) {
+		for reason, properties := range map[string]map[string]string{
+			"at least 14d": {inherit.EraseWithin: "13d"},
+			"such as 30d":  {inherit.EraseWithin: "soon"},
+			"can't be met": {inherit.MaxSnapshotAge: "9223372036854775807"},
+		} {
+			updates, err := iceberg.OwnUpdates(t.Context(), map[string]any{"action": "set-properties", "updates": properties})
+			l.check(err)
+			_, err = l.cat.CommitTable(t.Context(), ledger.Change{}, "", catalog.CommitTable{Identifier: ident("t"), Updates: updates})
+			l.contains(fmt.Sprint(err), reason)
+		}
+	})
+}

@@ -1,0 +1,221 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// maxCleanings bounds the checks of main while writers keep removing files.
+const maxCleanings = 4
+
+// rewriteAndCompact also compacts a table in which some deleted data must stay.
+func (w *worker) rewriteAndCompact(ctx context.Context, t *table, fitForEngine bool, result *state.JobResult) (err error) {
+	var incomplete error
+	if w.Rewrite {
+		if incomplete = w.rewriteDeleted(ctx, t, result); incomplete != nil && !errors.Is(incomplete, rewrite.ErrRefused) {
+			return incomplete
+		}
+		if t, err = w.load(ctx, OpLoad); err != nil {
+			return err
+		}
+	}
+	return rewrite.Gravest(incomplete, w.planAndCompact(ctx, t.meta, fitForEngine, result))
+}
+
+// rewriteDeleted takes the deleted rows and dropped columns out of main, and has the node record a round of erasure.
+func (w *worker) rewriteDeleted(ctx context.Context, t *table, result *state.JobResult) error {
+	plan, err := rewrite.PlanErasure(ctx, w.inputs(), t.meta, w.ignores(GuardEqualityDeletes))
+	var made progress
+	if w.DryRun {
+		for _, g := range plan.Groups {
+			if !g.KeepsFiles {
+				made.data.add(g.Before, rewrite.Count{})
+			}
+		}
+	} else {
+		err = rewrite.Gravest(w.compactGroups(ctx, t.meta, plan.Groups, &made), err)
+	}
+	addCounts(result, made.data.before, made.data.after)
+	report(result, "%s %s with deleted rows or dropped columns", w.did("rewrote", "rewrite"), counted(made.data.before.Files, "data file"))
+	if err != nil || w.DryRun {
+		return err
+	}
+	for range maxCleanings {
+		var checked *iceberg.Table
+		change, err := w.commit(ctx, func(current *iceberg.Table) (*rewrite.Change, error) {
+			if err := w.requireNoBranchAhead(current); err != nil {
+				return nil, err
+			}
+			checked = current
+			return plan.CleanManifests(ctx, w.store, current, metadataFolder(current))
+		})
+		if err != nil {
+			return err
+		}
+		if change == nil {
+			return w.recordRound(ctx, checked, t.ReadMs)
+		}
+	}
+	return errOvertaken
+}
+
+func (w *worker) recordRound(ctx context.Context, clean *iceberg.Table, throughMs int64) error {
+	bound, err := BoundOf(clean)
+	if err != nil {
+		return err
+	}
+	id, _ := clean.CurrentSnapshotID()
+	head, _ := clean.Snapshot(id)
+	_, err = w.call(ctx, &Call{Op: OpRewritten, Round: &state.ErasureRound{ThroughMs: uint64(throughMs), SnapshotId: id, ManifestList: head.ManifestList, Stale: bound}})
+	return err
+}
+
+// BoundOf returns a bound that covers all snapshots that a table has had.
+func BoundOf(t *iceberg.Table) (*state.SnapshotBound, error) {
+	bound := &state.SnapshotBound{SequenceNumber: t.LastSequenceNumber(), TimestampMs: t.LastUpdatedMs()}
+	for s, err := range t.AllSnapshots() {
+		if err != nil {
+			return nil, err
+		}
+		bound.TimestampMs = max(bound.TimestampMs, s.TimestampMs)
+	}
+	return bound, nil
+}
+
+// proveErasure checks by a listing that the old files of some rounds are gone, and reports the newest such round. A failed call
+// only leaves the date as it is.
+func (w *worker) proveErasure(ctx context.Context) {
+	if !w.Erases || w.DryRun {
+		return
+	}
+	reply, err := w.call(ctx, &Call{Op: OpRounds})
+	if err != nil || len(reply.Rounds) == 0 {
+		return
+	}
+	proof := &Call{Op: OpErased}
+	left, err := w.findLeftovers(ctx)
+	for i := 0; i < len(reply.Rounds) && err == nil; i++ {
+		if err = left.requireNoneOf(reply.Rounds[i]); err == nil {
+			proof.Round = reply.Rounds[i]
+		}
+	}
+	if err != nil {
+		proof.Blocker = err.Error()
+	}
+	_, _ = w.call(ctx, proof)
+}
+
+// leftovers are files in a table's directories that none of its snapshots has.
+type leftovers struct {
+	// orphan is the oldest file that no expired snapshot has either, or nil. lists are the manifest lists of those snapshots.
+	orphan *storage.Object
+	lists  []storage.Object
+	// versions has the oldest noncurrent object of each directory.
+	versions []storage.Object
+	// ahead is how far the store's clock is ahead of the catalog's, or 0.
+	ahead time.Duration
+}
+
+func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
+	t, err := w.loadOwner(ctx)
+	if err != nil {
+		return nil, err
+	}
+	live, left, outside := w.newLiveFiles(), &leftovers{}, ""
+	if err := live.addTable(ctx, t, func(f reach.File) {
+		if !reach.Inside(t.Folders, f.Location) {
+			outside = f.Location
+		}
+	}); err != nil {
+		return nil, err
+	}
+	if outside != "" {
+		return nil, doubtOutside(outside)
+	}
+	current, _ := storage.CanonicalObject(t.MetadataLocation) // addTable has checked it
+	var unused []storage.Object
+	listsCurrent := false
+	for _, folder := range w.store.readable {
+		for o, err := range w.store.store.List(ctx, folder) {
+			switch {
+			case err != nil:
+				return nil, err
+			case o.Location == current:
+				listsCurrent, left.ahead = true, max(0, o.Modified.Sub(time.UnixMilli(t.meta.LastUpdatedMs())))
+			case mayHaveValues(o) && !live.has(o.Location):
+				unused = append(unused, o)
+			}
+		}
+		switch version, err := w.store.store.OldestNoncurrent(ctx, folder); {
+		case err != nil:
+			return nil, fmt.Errorf("the old object versions can't be listed: %w", err)
+		case version != nil:
+			left.versions = append(left.versions, *version)
+		}
+	}
+	if !listsCurrent {
+		return nil, fmt.Errorf("the listing of the table's directories lacks %s", current)
+	}
+	// The listing may have files of later commits.
+	if t, err = w.loadOwner(ctx); err != nil {
+		return nil, err
+	}
+	if err := live.addTable(ctx, t, ignore); err != nil {
+		return nil, err
+	}
+	isList := map[string]bool{}
+	err = w.walkExpired(ctx, t.Expired, live.known, func(f reach.File) {
+		if live.add(f); f.Height == reach.HeightList {
+			isList[f.Location] = true
+		}
+	})
+	if err == nil && len(live.names) > 0 {
+		err = doubtf("statistics, old metadata or expired snapshots have files outside of the table's directories")
+	}
+	for _, o := range unused {
+		if isList[o.Location] {
+			left.lists = append(left.lists, o)
+		} else if !live.has(o.Location) && (left.orphan == nil || o.Modified.Before(left.orphan.Modified)) {
+			left.orphan = &o
+		}
+	}
+	return left, err
+}
+
+// mayHaveValues is false for the files that are known to have no values of rows.
+func mayHaveValues(o storage.Object) bool {
+	return o.Size > 0 && !lineage.IsMetadataFile(o.Location) && !strings.HasSuffix(o.Location, ".crc") && path.Base(o.Location) != "version-hint.text"
+}
+
+// requireNoneOf returns an error if a file may have data that was deleted before a round.
+func (l *leftovers) requireNoneOf(round *state.ErasureRound) error {
+	// A job can have copied such data for as long as the table had a stale snapshot.
+	isOld := func(o storage.Object) bool { return !o.Modified.After(state.Time(round.ExpiredMs).Add(l.ahead)) }
+	if i := slices.IndexFunc(l.versions, isOld); i >= 0 {
+		return fmt.Errorf("the bucket keeps an old version of %s; a lifecycle rule must expire noncurrent versions", l.versions[i].Location)
+	}
+	if l.orphan != nil && isOld(*l.orphan) {
+		return fmt.Errorf("the orphan file %s may have deleted values; wait for orphan removal, or delete it if no job needs it", l.orphan.Location)
+	}
+	// Two undos between two runs can move a stale snapshot to a later record. Stores round times down to seconds.
+	own, _ := storage.CanonicalObject(round.ManifestList)
+	before := time.UnixMilli(round.Stale.GetTimestampMs()).Add(l.ahead).Truncate(time.Second)
+	for _, o := range l.lists {
+		if o.Location != own && o.Modified.Before(before) {
+			return fmt.Errorf("the files of the expired snapshot %s wait for their deletion", o.Location)
+		}
+	}
+	return nil
+}
