@@ -28,7 +28,7 @@ func TestWarehouses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range want {
-		want[i].Maintenance = "off"
+		want[i].Maintenance, want[i].Properties = "off", map[string]string{}
 		want[i].Delegation, want[i].ClientDefaults, want[i].ClientOverrides = "vended-credentials", map[string]string{}, map[string]string{}
 		if _, want[i].Generation, _, err = v.Warehouse(want[i].Name); err != nil {
 			t.Fatal(err)

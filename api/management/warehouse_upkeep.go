@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/timetext"
-	"github.com/floeberg/floeberg/internal/catalog/inherit"
+	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 

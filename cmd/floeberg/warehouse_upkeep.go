@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/base/timetext"
-	"github.com/floeberg/floeberg/internal/catalog/inherit"
+	"github.com/floeberg/floeberg/internal/inherit"
 )
 
 // setUpkeep adds the flags for purges, maintenance and properties to a request.

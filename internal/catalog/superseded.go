@@ -4,8 +4,8 @@ import (
 	"context"
 	"strconv"
 
-	"github.com/floeberg/floeberg/internal/catalog/inherit"
 	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
