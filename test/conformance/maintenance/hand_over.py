@@ -14,18 +14,15 @@ import sys
 from typing import Any
 
 import pyarrow as pa
-import pyarrow.parquet as pq
-from delete_manifests import DeleteManifestWriter
+from delete_manifests import delete_equal
 from pyarrow import orc
 from pyiceberg import manifest
 from pyiceberg.catalog import load_catalog
 from pyiceberg.schema import Schema
 from pyiceberg.table import Table
-from pyiceberg.table.snapshots import Operation, Snapshot, Summary
 from pyiceberg.table.sorting import SortField, SortOrder
-from pyiceberg.table.update import AddSnapshotUpdate, SetSnapshotRefUpdate, UpgradeFormatVersionUpdate
+from pyiceberg.table.update import UpgradeFormatVersionUpdate
 from pyiceberg.transforms import IdentityTransform
-from pyiceberg.typedef import Record
 from pyiceberg.types import LongType, NestedField
 
 with open(sys.argv[1]) as f:
@@ -71,29 +68,7 @@ def stored(table: Table) -> list[int]:
 
 
 def delete_below(table: Table, limit: int) -> None:
-    """Commits equality deletes, which PyIceberg has no method for."""
-    (parent,) = table.snapshots()
-    snapshot, sequence = 1, table.metadata.next_sequence_number()
-    rows, entries, listed = (table.io.new_output(f"{table.location()}/{name}") for name in ("data/d.parquet", "metadata/d.avro", "metadata/l.avro"))
-    with rows.create() as out:
-        pq.write_table(pa.table([list(range(limit))], schema=table.schema().as_arrow()), out)
-    file = manifest.DataFile.from_args(
-        content=manifest.DataFileContent.EQUALITY_DELETES,
-        equality_ids=[1],
-        file_path=rows.location,
-        file_format=manifest.FileFormat.PARQUET,
-        file_size_in_bytes=len(rows),
-        partition=Record(),
-        record_count=limit,
-    )
-    with DeleteManifestWriter(table.spec(), table.schema(), entries, snapshot, "null") as deletes:
-        deletes.add(manifest.ManifestEntry.from_args(status=manifest.ManifestEntryStatus.ADDED, snapshot_id=snapshot, data_file=file))
-    with manifest.write_manifest_list(2, listed, snapshot, parent.snapshot_id, sequence, "null") as manifests:
-        manifests.add_manifests([*parent.manifests(table.io), deletes.to_manifest_file()])
-    added = Snapshot(
-        snapshot_id=snapshot, parent_snapshot_id=parent.snapshot_id, sequence_number=sequence, manifest_list=listed.location, summary=Summary(Operation.DELETE)
-    )
-    catalog.commit_table(table, (), (AddSnapshotUpdate(snapshot=added), SetSnapshotRefUpdate(ref_name="main", type="branch", snapshot_id=snapshot)))
+    delete_equal(table, pa.table([list(range(limit))], schema=table.schema().as_arrow()), 1)
 
 
 def check_errors_and_order() -> None:
