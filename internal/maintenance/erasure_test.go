@@ -157,6 +157,10 @@ func TestErasureReportsBlockerUntilItEnds(t *testing.T) {
 			orphan := l.dataFile(new(int64(4))).Path
 			return func() { l.check(os.Remove(path(orphan))) }
 		},
+		"while backups need them": func(l *lake) func() {
+			l.oldestBackup.Store(l.log.NowMs())
+			return func() { l.oldestBackup.Store(0) }
+		},
 		"gc.enabled": func(l *lake) func() {
 			l.set("gc.enabled", "false")
 			return func() { l.set("gc.enabled", "true") }
@@ -222,6 +226,26 @@ func TestErasureBeginsAgainAfterRollback(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestErasureBeginsAgainAfterUndoOfExpiry(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		files, before := l.deleteOneRow(false), l.moment()
+		l.maintain(maintenance.Request{Rewrite: true})
+		l.add(l.dataFiles(7)...)
+		l.pass(6 * day)
+		l.expect(worker.Expire, "files wait")
+		l.check(l.undo(before))
+		l.add(l.dataFiles(8)...) // The worker's clock has not skipped the days, so it needs a parent with the present time.
+		if l.erasedAfter(20, l.compactAndExpire, files); len(l.traces(files)) == 0 {
+			t.Fatal("the undo has not brought the files back")
+		}
+		l.set(inherit.EraseWithin, "30d")
+		if !l.erasedAfter(20, l.compactAndExpire, files) {
+			t.Fatalf("not erased: %+v", l.erasure())
+		}
+	})
 }
 
 func TestErasureRefusesImpossibleDeadline(t *testing.T) {
