@@ -483,7 +483,7 @@ func TestTenantsManageTheirOwn(t *testing.T) {
 func TestTenantsListTheirOwn(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
-	const rest = `,"generation":0,"from_settings":true,"endpoint":null,"region":null,"path_style":false,"host_style":false,"sts_endpoint":null,"sts_role":null,"sts_external_id":null,"delegation":"vended-credentials","share_credentials":false,"client_defaults":{},"client_overrides":{},"server_planning":false,"read_only":false,"max_format_version":0,"purge_delay_seconds":0,"maintenance":"off","maintenance_engine":null,"own_credentials":false,"credentials":null,"created_at":null,"changed_at":null}`
+	const rest = `,"generation":0,"from_settings":true,"endpoint":null,"region":null,"path_style":false,"host_style":false,"sts_endpoint":null,"sts_role":null,"sts_external_id":null,"delegation":"vended-credentials","share_credentials":false,"client_defaults":{},"client_overrides":{},"server_planning":false,"read_only":false,"max_format_version":0,"purge_delay_seconds":0,"maintenance":"off","maintenance_engine":null,"properties":{},"own_credentials":false,"credentials":null,"created_at":null,"changed_at":null}`
 	generation := regexp.MustCompile(`"generation":\d+`)
 	shared := `{"name":"default","root":"` + s.Root + `/default","allowed_roots":[]` + rest
 	for _, me := range []string{"acme", "beta"} {

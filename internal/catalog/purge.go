@@ -148,8 +148,7 @@ func (p *plan) inheritsKeptData(o *object) (bool, error) {
 		return false, err
 	}
 	c, err = p.storedChain(o)
-	damaged := err != nil // Such a table can still be dropped.
-	return damaged || !c.Get(inherit.GCEnabled).IsTrue(), nil
+	return err != nil || !c.Get(inherit.GCEnabled).IsTrue(), nil //nolint:nilerr // a damaged table can still be dropped
 }
 
 // ReleasePurge implements tasks.Kind.Release. It removes the records that keep tables from being registered in the folders of a purge, and those of the

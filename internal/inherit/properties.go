@@ -54,6 +54,7 @@ var properties = []property{
 	{MetadataLogSize, "100", atLeast(0)},
 	{"commit.manifest.target-size-bytes", "8388608", atLeast(1)},
 	{"write.target-file-size-bytes", "536870912", atLeast(1)},
+	{"write.parquet.row-group-limit", "", atLeast(1)},
 	{"write.parquet.row-group-size-bytes", "", atLeast(1)},
 	{"write.parquet.page-size-bytes", "", atLeast(1)},
 	{"write.parquet.page-row-limit", "", atLeast(1)},

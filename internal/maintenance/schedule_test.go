@@ -140,7 +140,8 @@ func TestPausedScheduleHasABacklog(t *testing.T) {
 	inLake(t, func(t *testing.T, l *lake) {
 		l.keepScheduling()
 		l.configure(maintenance.SettingsChange{Paused: new(true)})
-		l.set("floeberg.maintenance", "expire,compaction")
+		// Only an older version stores an invalid value.
+		l.log.Put(t, state.NamespaceKey("default", []string{"ns"}), &state.Namespace{Path: []string{"ns"}, Properties: map[string]string{"floeberg.maintenance": "expire,compaction"}})
 		l.overwrite("")
 		l.live(1)
 		if s := l.status(); s.Backlog != 1 || s.Running != 0 || s.Recent != nil {
