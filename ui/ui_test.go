@@ -203,7 +203,7 @@ func TestClusterPage(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
 	w := visit{path: "/ui/cluster", key: key, header: map[string]string{"X-Forwarded-For": "198.51.100.1"}}.of(t, a, withKeys)
-	wantText(t, w, http.StatusOK, "one more voter may fail", "disk of &lt;i&gt;n2&lt;/i&gt; is slow", "40 GB", ">none</th>", "2026-01-02 03:04:04", `href="http://10.0.0.1:8181/ui/cluster"`,
+	wantText(t, w, http.StatusOK, "one more voter may fail", "disk of &lt;i&gt;n2&lt;/i&gt; is slow", "40.2 GB", ">none</th>", "2026-01-02 03:04:04", `href="http://10.0.0.1:8181/ui/cluster"`,
 		"n2&#34;&gt;&lt;script&gt;", "id=n2%22%3E%3Cscript%3E")
 	if strings.Contains(w.Body.String(), "<script>") {
 		t.Error("a name is not escaped")
