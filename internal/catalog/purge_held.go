@@ -36,6 +36,9 @@ func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, _
 	}
 	if len(entry.Data) == 0 {
 		hold, err = deletion.Check(v, deletion.Request{Warehouse: o.dropped.Warehouse})
+		if hold == nil && err == nil && o.dropped.PurgeImplied { // Only runs of maintenance find the tables that use its files.
+			hold, err = deletion.ClusterHold(v, true)
+		}
 		return hold, untilMs, err
 	}
 	limits, _, err := HistoryLimits(v)

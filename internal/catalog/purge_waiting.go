@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -52,14 +53,9 @@ func waitingPurgeOf(v *state.View, tableID []byte) (*state.Dropped, error) {
 // requireNotPurged refuses to register a table that waits for a requested purge: a loader that finds its metadata files would bring the
 // dropped rows back. An import may replace an earlier import, whose rows belong to the source.
 func (p *plan) requireNotPurged(rec *state.Table, isImport bool) error {
-	var ids [][]byte
-	err := p.View.Scan(state.WaitingPurges(state.PurgesAt(rec.Location)), func(key []byte, _ state.Value) bool {
-		id, _ := state.PurgeTaskID(key) // a waiting purge has the table's id there
-		ids = append(ids, bytes.Clone(id))
-		return true
-	})
+	ids, err := folders.WaitingAbove(p.View, rec.Location+"/")
 	if err != nil {
-		return ledger.Unreadable(err)
+		return err
 	}
 	for _, id := range ids {
 		dropped, err := waitingPurgeOf(p.View, id)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -29,7 +30,11 @@ func (m *maintained) recordBorrowed(files []string, complete bool) error {
 		if err != nil {
 			return err
 		}
-		for _, id := range owners {
+		dropped, err := folders.WaitingAbove(m.tx.View, file)
+		if err != nil {
+			return err
+		}
+		for _, id := range append(owners, dropped...) {
 			if !bytes.Equal(id, m.id) {
 				examples[string(id)] = file
 			}

@@ -221,6 +221,37 @@ func TestPurgeKeepsTheFilesOfABorrower(t *testing.T) {
 	})
 }
 
+func TestPurgeOnDropKeepsTheFilesOfABorrower(t *testing.T) {
+	t.Parallel()
+	for _, runsBeforeDrop := range []bool{false, true} {
+		inLake(t, func(t *testing.T, l *lake) {
+			l.setOnWarehouse("floeberg.purge-on-drop", "true")
+			lent := l.overwrite("")
+			l.rename("t", "staging")
+			l.location = l.create("copy", nil)
+			l.rename("copy", "t")
+			if l.overwrite("", lent.data); runsBeforeDrop {
+				l.maintain(only(worker.Manifests))
+			}
+			l.configure(maintenance.SettingsChange{Paused: new(true)})
+			l.try(l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("staging"), false))
+			trim := func() {
+				for range 2 {
+					l.check(l.cat.History.Trim(t.Context()))
+					settle()
+				}
+			}
+			l.pass(8 * day)
+			trim()
+			l.configure(maintenance.SettingsChange{Paused: new(false)})
+			l.maintain(only(worker.Manifests))
+			if trim(); !l.exists(lent.data) || l.exists(lent.list) {
+				t.Errorf("the purge has left %v", l.files())
+			}
+		})
+	}
+}
+
 func TestOlderWorkerDeletesNoFileOfABorrower(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -3,6 +3,7 @@ package folders
 import (
 	"bytes"
 	"cmp"
+	"strings"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -93,4 +94,22 @@ func (x *Index) RequireUnguarded(file string) error {
 func awaitsPurge(location string) error {
 	return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: a dropped table has files at it, below it or around it, and waits for its purge; "+
 		"choose another location, or ask an administrator to end that table (floeberg table drop --purge --now)", usertext.Excerpt(location))
+}
+
+// WaitingAbove returns the ids of the dropped tables, in any warehouse, whose purge waits in a folder above a canonical location.
+func WaitingAbove(v *state.View, location string) (ids [][]byte, _ error) {
+	for end := strings.Index(location, "://") + len("://") + 1; end < len(location); end++ {
+		if location[end] != '/' {
+			continue
+		}
+		err := v.Scan(state.WaitingPurges(state.PurgesAt(location[:end])), func(key []byte, _ state.Value) bool {
+			id, _ := state.PurgeTaskID(key) // a waiting purge has the table's id there
+			ids = append(ids, bytes.Clone(id))
+			return true
+		})
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+	}
+	return ids, nil
 }

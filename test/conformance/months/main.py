@@ -109,8 +109,9 @@ with ThreadPoolExecutor(4) as pool:
 
 until("the erasure of each kind of delete", lambda: check_erasure() >= set(DELETES))
 work.check_rows(work.model)
-floeberg("maintenance pause")
 until("the purges of the nightly drops", lambda: len({path.split("/")[3] for path in bucket.sizes() if "/nightly" in path}) == 1)
+floeberg("maintenance pause")
+until("the last runs", lambda: not floeberg("maintenance status -o json")["running"])
 usage, listed = floeberg("usage --refresh -o json")["total"]["total_bytes"], sum(bucket.sizes().values())
 print(f"usage {usage}, listing {listed}; {len(work.failures)} of {2 * DAYS} jobs failed: {work.failures}")
 assert abs(usage - listed) <= listed / 20
