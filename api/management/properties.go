@@ -33,6 +33,9 @@ func (a *api) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serv
 	if err != nil {
 		return nil, err
 	}
+	if erasure != nil && erasure.BlockedBy != "" && c.Restricted(ctx, onTable(c)) { // Paths have partition values.
+		erasure.BlockedBy = "the reason is shown only to those who may read the whole table"
+	}
 	out := EffectiveProperties{Erasure: erasureOf(erasure)}
 	for _, s := range settings {
 		out.Properties = append(out.Properties, EffectiveProperty{s.Name, s.Value, string(s.Origin), s.Namespace, s.Ignored})

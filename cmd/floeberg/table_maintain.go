@@ -82,7 +82,12 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 		if task, err = r.awaitRun(cmd.Context(), path+"/maintain/"+client.Segment(task.ID), task); err != nil {
 			return err
 		}
-		if err := r.print(task, func(w io.Writer) error { return writeTable(w, resultHeader, resultRows(task.Results)) }); err != nil {
+		if err := r.print(task, func(w io.Writer) error {
+			if err := writeTable(w, resultHeader, resultRows(task.Results)); err != nil || !body.Rewrite {
+				return err
+			}
+			return r.writeErasure(cmd.Context(), w, name)
+		}); err != nil {
 			return err
 		}
 		if task.Status != "done" {
@@ -94,6 +99,15 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 		return nil
 	})
 	return cmd
+}
+
+// writeErasure writes a table's status of erasure, if it has one.
+func (r *remote) writeErasure(ctx context.Context, w io.Writer, name client.Name) error {
+	found, err := effectiveProperties(ctx, r.Client, name)
+	if err == nil && found.Erasure != nil {
+		_, err = fmt.Fprintln(w, "\nerasure: "+printable(found.Erasure.Summary()))
+	}
+	return err
 }
 
 // awaitRun shows the steps of a task until it has ended. It survives broken connections.

@@ -28,7 +28,7 @@ type Erasure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// No file has a row or a column that was deleted before this time. 0 if nothing is proven.
 	ThroughMs uint64 `protobuf:"varint,1,opt,name=through_ms,json=throughMs,proto3" json:"through_ms,omitempty"`
-	// When a run first saw floeberg.erase-within. 0 without that property.
+	// When maintenance first saw floeberg.erase-within. 0 without that property.
 	SinceMs uint64 `protobuf:"varint,2,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// Its value at the last run, so that the search for missed deadlines reads no table.
 	WithinMs uint64 `protobuf:"varint,6,opt,name=within_ms,json=withinMs,proto3" json:"within_ms,omitempty"`

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -125,8 +126,25 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 	if !removed {
 		return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: it is none of the earlier folders of table %s; floeberg table folders lists them", usertext.Excerpt(location), id)
 	}
+	if err := p.recordOutside(d.record.Id, location); err != nil {
+		return err
+	}
 	_, err = p.storeOne(ctx, d)
 	return err
+}
+
+// recordOutside blocks the proof of erasure, because deleted rows may stay in a directory that maintenance no longer lists.
+func (p *plan) recordOutside(tableID []byte, directory string) error {
+	rec, revision, err := p.View.TableMaintenance(tableID)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if p.View.CommandVersion < command.HoldsVersion {
+		return nil
+	}
+	rec.OutsideFile = cmp.Or(rec.OutsideFile, directory)
+	p.Require(command.KeyUnchanged(state.MaintenanceKey(tableID), revision))
+	return p.Put(state.MaintenanceKey(tableID), rec)
 }
 
 func (p *plan) foldersOf(table Identifier, rec *state.Table) *folders.Set {

@@ -25,28 +25,35 @@ func BorrowerOf(v *state.View, lender *state.TableMaintenance) (*state.Borrower,
 	return nil, Identifier{}, nil
 }
 
-// inheritLoans gives a table the loans of the one that it replaces. They mostly share their files, and a borrower's next run
-// may come after its lender's.
-func (p *plan) inheritLoans(name Identifier, oldID, newID []byte) error {
-	old, revision, err := p.View.TableMaintenance(oldID)
+// inheritMaintenance gives a registered table the outside file of a replaced or dropped predecessor with its UUID, and the loans
+// of a replaced one. They mostly share their files, and a borrower's next run may come after its lender's.
+func (p *plan) inheritMaintenance(name Identifier, predecessor, table *state.Table, replaces bool) error {
+	old, revision, err := p.View.TableMaintenance(predecessor.Id)
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	partners := slices.Clone(old.Lenders)
-	for _, b := range old.Borrowers {
+	rec := &state.TableMaintenance{}
+	if predecessor.Uuid == table.Uuid {
+		rec.OutsideFile = old.OutsideFile
+	}
+	if replaces {
+		rec.Borrowers, rec.Lenders = old.Borrowers, old.Lenders
+	}
+	partners := slices.Clone(rec.Lenders)
+	for _, b := range rec.Borrowers {
 		partners = append(partners, b.TableId)
 	}
-	if len(partners) == 0 {
+	if len(partners) == 0 && rec.OutsideFile == "" {
 		return nil
 	}
 	slices.SortFunc(partners, bytes.Compare)
 	for _, id := range slices.CompactFunc(partners, bytes.Equal) {
-		if err := p.replaceInLoans(id, name, oldID, newID); err != nil {
+		if err := p.replaceInLoans(id, name, predecessor.Id, table.Id); err != nil {
 			return err
 		}
 	}
-	p.Require(command.KeyUnchanged(state.MaintenanceKey(oldID), revision))
-	return p.Put(state.MaintenanceKey(newID), &state.TableMaintenance{Borrowers: old.Borrowers, Lenders: old.Lenders})
+	p.Require(command.KeyUnchanged(state.MaintenanceKey(predecessor.Id), revision))
+	return p.Put(state.MaintenanceKey(table.Id), rec)
 }
 
 // replaceInLoans replaces a table in the record of its borrower or lender, unless that one has ended.

@@ -128,20 +128,26 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		}
 	}
 	rec := &state.Table{Id: id, MetadataLocation: r.req.MetadataLocation, Uuid: r.table.UUID(), CreatedMs: p.nowMs(), Origin: state.TableOrigin_TABLE_ORIGIN_REGISTERED}
-	imported, err := r.isImport(p, oldRecord)
+	predecessor, err := r.predecessor(p, oldRecord)
 	if err != nil {
 		return nil, err
 	}
-	rec.Imported = &imported
+	continuesImport, err := deletion.NeedsAdoption(p.View, predecessor, false)
+	if err != nil {
+		return nil, err
+	}
+	rec.Imported = new(r.req.Imported || continuesImport)
 	if old != nil {
 		rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, lineage.Overwritten(old.record, rec)
 		if err := p.removeTable(r.req.Identifier, old); err != nil {
 			return nil, err
 		}
-		if err := p.inheritLoans(r.req.Identifier, old.record.Id, id); err != nil {
+		p.Event(eventOf("table.unregister", p.wh, r.req.Identifier, old.record))
+	}
+	if predecessor != nil {
+		if err := p.inheritMaintenance(r.req.Identifier, predecessor, rec, old != nil); err != nil {
 			return nil, err
 		}
-		p.Event(eventOf("table.unregister", p.wh, r.req.Identifier, old.record))
 	}
 	if err := r.claimFolders(ctx, p, rec, oldRecord); err != nil {
 		return nil, err
@@ -156,21 +162,20 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	return &plannedTable{record: rec, parts: parts, old: old}, nil
 }
 
-// isImport reports whether the request is an import, or continues one that it overwrites or that was dropped under its name.
-func (r *registration) isImport(p *plan, old *state.Table) (bool, error) {
+// predecessor returns the table that the request overwrites, or else the last dropped one with its name and UUID, or nil.
+func (r *registration) predecessor(p *plan, old *state.Table) (*state.Table, error) {
 	var newest uint64
 	if old == nil {
 		for e, err := range state.All[state.Dropped](p.View, state.DroppedAt(p.wh.Name, state.SpaceTable, r.req.Path())) {
 			if err != nil {
-				return false, ledger.Unreadable(err)
+				return nil, ledger.Unreadable(err)
 			}
 			if dropped := e.Record.GetTable(); dropped.GetUuid() == r.table.UUID() && e.Revision > newest {
 				old, newest = dropped, e.Revision
 			}
 		}
 	}
-	continues, err := deletion.NeedsAdoption(p.View, old, false)
-	return r.req.Imported || continues, err
+	return old, nil
 }
 
 // claimFolders gives the table its folders, also those that it had before its current ones.

@@ -8,7 +8,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/inherit"
+	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -17,10 +21,12 @@ import (
 // maxRounds and maxForks bound a table's record of erasure.
 const maxRounds, maxForks = 32, 200
 
+const propMinSnapshots = "history.expire.min-snapshots-to-keep"
+
 // erasure returns the table's record of erasure for a change.
-func (m *maintained) erasure() *state.Erasure {
-	m.schedule.Erasure = cmp.Or(m.schedule.Erasure, &state.Erasure{})
-	return m.schedule.Erasure
+func (s *scheduled) erasure() *state.Erasure {
+	s.schedule.Erasure = cmp.Or(s.schedule.Erasure, &state.Erasure{})
+	return s.schedule.Erasure
 }
 
 func (m *maintained) rounds() []*state.ErasureRound { return m.schedule.Erasure.GetRounds() }
@@ -157,15 +163,45 @@ func (m *maintained) recordProof(proven *state.ErasureRound, blocker string) {
 	}
 }
 
+// setDeadline records a deadline, or 0 for none, and reports whether that is a change.
+func (s *scheduled) setDeadline(withinMs, nowMs uint64) bool {
+	if s.schedule.Erasure.GetWithinMs() == withinMs {
+		return false
+	}
+	e := s.erasure()
+	e.SinceMs, e.WithinMs = cmp.Or(e.SinceMs, nowMs), withinMs
+	if withinMs == 0 {
+		e.SinceMs = 0
+	}
+	return true
+}
+
+// noticeDeadline is setDeadline for a marked table, whose run may never come. It leaves errors to that run and to the table's status.
+func (s *scheduler) noticeDeadline(p *ledger.Plan, table *scheduled, name *state.KnownName) bool {
+	tx, errBegin := s.Catalog.Begin(p, name.Warehouse)
+	t, err := metadata.ReadOutline(p.View, table.id, nil)
+	if cmp.Or(errBegin, err) != nil {
+		return false
+	}
+	within, err := tx.NearestProperty(catalog.Path(name.Path).Identifier().Namespace, t, inherit.EraseWithin, "")
+	deadline, _ := inherit.Chain{Table: t, Warehouse: map[string]string{inherit.EraseWithin: within}}.Deadline(p.View)
+	return err == nil && table.setDeadline(deadline.WithinMs, s.Ledger.NowMs())
+}
+
+// withoutReaderHold keeps no snapshot for streaming readers while a round waits for expiry. It sets a property, so that workers agree.
+func (m *maintained) withoutReaderHold(t *iceberg.Table) *iceberg.Table {
+	waits := m.scheduled != nil && slices.ContainsFunc(m.rounds(), func(round *state.ErasureRound) bool { return round.ExpiredMs == 0 })
+	if _, isSet := t.Property(propMinSnapshots); isSet || !waits {
+		return t
+	}
+	return t.WithProperties(map[string]string{propMinSnapshots: "1"})
+}
+
 // finishErasure records when a deadline began to count, and why the run's rewrite has led to no round.
 func (r *run) finishErasure(m *maintained) {
 	if t, err := m.metadata(); err == nil {
-		if deadline, _ := m.erasureDeadline(t); deadline.WithinMs != 0 {
-			e := m.erasure()
-			e.SinceMs, e.WithinMs = cmp.Or(e.SinceMs, m.tx.NowMs()), deadline.WithinMs
-		} else if m.schedule.Erasure != nil {
-			m.erasure().SinceMs = 0
-		}
+		deadline, _ := m.erasureDeadline(t) // The table's status has the error.
+		m.setDeadline(deadline.WithinMs, m.tx.NowMs())
 	}
 	for _, result := range r.results {
 		if result.Job == string(worker.Compact) && r.order.Rewrite && !r.rewritten && !r.postponed && !r.interrupted {

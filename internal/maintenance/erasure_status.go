@@ -136,7 +136,7 @@ func (m *maintained) roundBlocker(t *iceberg.Table, unused *unusedFiles, overdue
 	}
 	now := m.tx.NowMs()
 	expiry, err := t.Expiry(int64(now), unused.gaps.End)
-	heldSnapshots := round.ExpiredMs == 0 && err == nil && expiry.Held+expiry.HeldForReaders > 0
+	heldSnapshots := round.ExpiredMs == 0 && err == nil && expiry.Held > 0
 	for _, r := range m.schedule.Results {
 		if r.Job == string(worker.Expire) && (r.Outcome != worker.Done || heldSnapshots || strings.Contains(r.Message, "backups")) {
 			return "expiry is incomplete: " + r.Message

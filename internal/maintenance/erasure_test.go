@@ -55,6 +55,19 @@ func (l *lake) deleteOneRow(byEquality bool) []string {
 	return []string{data.Path, deletes.Path}
 }
 
+// dropFilledColumn appends a file, drops one of its columns, and returns the file.
+func (l *lake) dropFilledColumn() []string {
+	type row struct {
+		ID    int64 `parquet:"id,id(1)"`
+		Added int64 `parquet:"added,id(3)"`
+	}
+	l.addColumn("long")
+	data := parquetOf(l, row{0, 9}, row{1, 9}, row{2, 9}, row{3, 9})
+	l.add(data)
+	l.commit("t", `[{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"id","required":true,"type":"long"}]}},{"action":"set-current-schema","schema-id":-1}]`)
+	return []string{data.Path}
+}
+
 func (l *lake) erasure() *maintenance.Erasure {
 	l.t.Helper()
 	e, err := l.schedule.Erasure(l.t.Context(), ledger.Read{}, "", ident("t"))
@@ -108,17 +121,7 @@ func TestErasureOfQuietTable(t *testing.T) {
 				"blob-metadata":[{"type":"apache-datasketches-theta-v1","snapshot-id":1,"sequence-number":1,"fields":[1]}]}}]`, statistics))
 			return append(files, statistics)
 		},
-		"column": func(l *lake) []string {
-			type row struct {
-				ID    int64 `parquet:"id,id(1)"`
-				Added int64 `parquet:"added,id(3)"`
-			}
-			l.addColumn("long")
-			data := parquetOf(l, row{0, 9}, row{1, 9}, row{2, 9}, row{3, 9})
-			l.add(data)
-			l.commit("t", `[{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"id","required":true,"type":"long"}]}},{"action":"set-current-schema","schema-id":-1}]`)
-			return []string{data.Path}
-		},
+		"column": (*lake).dropFilledColumn,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -260,6 +263,41 @@ func TestErasureRefusesImpossibleDeadline(t *testing.T) {
 			l.check(err)
 			_, err = l.cat.CommitTable(t.Context(), ledger.Change{}, "", catalog.CommitTable{Identifier: ident("t"), Updates: updates})
 			l.contains(fmt.Sprint(err), reason)
+		}
+	})
+}
+
+func TestErasureRemembersReleasedDirectory(t *testing.T) {
+	t.Parallel()
+	inLakeWith(t, map[string]string{inherit.EraseWithin: "30d"}, func(t *testing.T, l *lake) {
+		old := l.root + "/old"
+		l.set("write.data.path", old)
+		l.overwrite("")
+		l.set("write.data.path", l.location+"/data")
+		_, err := l.cat.ReleaseFolder(t.Context(), ledger.Change{}, "", ident("t"), old)
+		l.check(err)
+		l.contains(l.erasure().BlockedBy, old)
+		last, _ := l.load()
+		l.set("comment", "later")
+		for _, overwrite := range []bool{true, false} {
+			if !overwrite {
+				l.dropPlainly()
+			}
+			_, err = l.cat.RegisterTable(t.Context(), ledger.Change{}, "", catalog.RegisterTable{Identifier: ident("t"), MetadataLocation: last.MetadataLocation, Overwrite: overwrite})
+			l.check(err)
+			l.maintain(maintenance.Request{Adopt: true})
+			l.contains(l.erasure().BlockedBy, old)
+		}
+	})
+}
+
+func TestErasureWithoutDeadlineExpiresTheLastAppend(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		files := l.dropFilledColumn()
+		l.maintain(maintenance.Request{Rewrite: true})
+		if l.erasedAfter(20, l.compactAndExpire, files); l.erasure().Through.IsZero() {
+			t.Fatalf("not erased: %+v", l.erasure())
 		}
 	})
 }

@@ -150,7 +150,8 @@ func (s *scheduler) takeMarks(p *ledger.Plan, settings *clusterSettings) (bool, 
 		if err != nil {
 			return false, err
 		}
-		if due == table.schedule.DueMs && table.schedule.ChangedMs != 0 {
+		newDeadline := s.noticeDeadline(p, table, e.Record)
+		if !newDeadline && due == table.schedule.DueMs && table.schedule.ChangedMs != 0 {
 			p.Require(command.KeyUnchanged(state.MaintenanceKey(table.id), table.revision))
 			continue
 		}

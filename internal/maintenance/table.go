@@ -19,7 +19,13 @@ type maintained struct {
 	*scheduled
 }
 
-func (m *maintained) metadata() (*iceberg.Table, error) { return m.tx.EffectiveMetadata(m.StoredTable) }
+func (m *maintained) metadata() (*iceberg.Table, error) {
+	t, err := m.tx.EffectiveMetadata(m.StoredTable)
+	if err != nil {
+		return nil, err
+	}
+	return m.withoutReaderHold(t), nil
+}
 
 // scheduled is a table's maintenance record in one state. Its revision is 0 if the table has none yet.
 type scheduled struct {
