@@ -14,6 +14,9 @@ const (
 	OpCreate   Operation = "create"
 	OpRegister Operation = "register"
 	OpUpdate   Operation = "update"
+	// OpChangeInherited is part of an update of a namespace. A retention or purge on drop deletes the files of all tables below it,
+	// also of hidden ones, so it needs the same permission as OpPurge.
+	OpChangeInherited Operation = "change inherited properties of"
 	// OpRemoveSchemas is part of a commit. Old schemas keep a renamed column masked.
 	OpRemoveSchemas Operation = "remove schemas of"
 	OpRename        Operation = "rename"
@@ -72,11 +75,12 @@ var permissions = map[Kind]map[Operation]needs{
 		OpCreate: {{ActionCreateWarehouse, onParent}, {ActionShowWarehouse, onName}},
 	},
 	KindNamespace: {
-		OpCreate:    {{ActionCreateNamespace, onParent}, {ActionLoadNamespace, onName}},
-		OpUpdate:    {{ActionUpdateNamespace, onObject}},
-		OpDrop:      {{ActionDropNamespace, onObject}},
-		OpRestore:   restoreNamespace,
-		opRestoreAs: slices.Concat(restoreNamespace, keepOwners),
+		OpCreate:          {{ActionCreateNamespace, onParent}, {ActionLoadNamespace, onName}},
+		OpUpdate:          {{ActionUpdateNamespace, onObject}},
+		OpChangeInherited: {{ActionLoadDropped, onObject}},
+		OpDrop:            {{ActionDropNamespace, onObject}},
+		OpRestore:         restoreNamespace,
+		opRestoreAs:       slices.Concat(restoreNamespace, keepOwners),
 	},
 	KindTable: {
 		OpCreate:        createTable,

@@ -188,10 +188,10 @@ func (c *console) drop(r *request) (templ.Component, error) {
 			return "", fmt.Errorf("Nothing was dropped. Type “%s” to confirm.", typedName(s.place)) //nolint:staticcheck // shown as a sentence
 		}
 		done, purge := "drop-"+string(r.kind()), s.table != nil && r.PostFormValue("purge") != ""
-		switch {
-		case purge && purgeKeepsData(s.table) != (r.PostFormValue("keeps_data") != ""):
+		switch keepsData := purge && purgeKeepsData(r, s); {
+		case purge && keepsData != (r.PostFormValue("keeps_data") != ""):
 			return "", errors.New("Nothing was dropped. The property gc.enabled has changed since you opened the form. Check which files would be deleted.") //nolint:staticcheck // shown as a sentence
-		case purge && purgeKeepsData(s.table):
+		case keepsData:
 			done = "purge-metadata"
 		case purge:
 			done = "purge"
@@ -201,8 +201,14 @@ func (c *console) drop(r *request) (templ.Component, error) {
 }
 
 // purgeKeepsData reports whether a purge of a table deletes only its metadata files.
-func purgeKeepsData(t *client.Table) bool {
-	gc, given := t.Properties["gc.enabled"]
+func purgeKeepsData(r *request, s *subject) bool {
+	gc, given := s.table.Properties["gc.enabled"]
+	found, _ := effectiveProperties(r, s.place) // Without them, the form warns of the larger deletion.
+	for _, p := range found.Properties {
+		if p.Name == "gc.enabled" {
+			gc, given = p.Value, true
+		}
+	}
 	return given && !strings.EqualFold(gc, "true")
 }
 

@@ -18,3 +18,11 @@ func TestTableShowsErasure(t *testing.T) {
 	}})
 	wantText(t, n.open("ann", page), http.StatusOK, "<dt>Erasure", "not proven yet; blocked: the property gc.enabled")
 }
+
+func TestPurgeFormKnowsInheritedGCEnabled(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.grant("own", "group:analysts", "payroll")
+	n.send("/v1/default/namespaces/payroll/properties", client.Object{"updates": client.Object{"gc.enabled": "false"}})
+	wantText(t, n.open("ann", "/ui/catalog/table/drop?in=payroll&in=salaries"), http.StatusOK, "Its data files stay")
+}

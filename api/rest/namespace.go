@@ -2,12 +2,17 @@ package rest
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/inherit"
 )
 
 func (a *api) listNamespaces(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -88,6 +93,14 @@ func (a *api) updateProperties(ctx context.Context, c *serve.Call) (*serve.Reply
 	req, err := wire.ParseUpdateProperties(c.Body)
 	if err != nil {
 		return nil, err
+	}
+	if slices.ContainsFunc(append(slices.Collect(maps.Keys(req.Updates)), req.Removals...), inherit.IsNew) {
+		if err = c.Require(ctx, authz.OpChangeInherited.On(onNamespace(c))); errors.Is(err, authz.ErrDenied) {
+			err = fmt.Errorf("%w: to change a property that its tables inherit, ask an owner, or for the grant own", err)
+		}
+		if err != nil {
+			return nil, err
+		}
 	}
 	done, err := a.Catalog.UpdateNamespaceProperties(ctx, c.Change(), c.Warehouse, c.Namespace, req.Removals, req.Updates)
 	if err != nil {

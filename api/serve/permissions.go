@@ -88,6 +88,9 @@ func (p permissions) UndoDenial(s *catalog.UndoStep) (_ string, err error) {
 	if err == nil && s.Reverts {
 		err = p.c.Preview(ctx, authz.OpUpdate.On(today))
 	}
+	if err == nil && s.ChangesInherited {
+		err = p.c.Preview(ctx, authz.OpChangeInherited.On(today))
+	}
 	switch {
 	case errors.Is(err, authz.ErrDenied):
 		return strings.Replace(err.Error(), "Forbidden: missing", "You lack", 1), nil

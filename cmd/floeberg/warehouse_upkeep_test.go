@@ -112,3 +112,33 @@ func TestPropertiesAreInherited(t *testing.T) {
 	n.says(t, exitDone, levels[0]+" --property floeberg.maintenance=compact")
 	n.wantUpkeep(t, "default", 0, "compact")
 }
+
+func TestMoveKeepsInheritedGCEnabled(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	for _, namespace := range []string{"a --property gc.enabled=false", "a.b", "c"} {
+		n.says(t, exitDone, "namespace create "+namespace)
+	}
+	n.newTable(t, "a", "t")
+	n.says(t, exitDone, "table rename a.t a.b.t")
+	n.says(t, exitFailed, "table rename a.b.t c.t", "--property gc.enabled=false")
+	n.says(t, exitDone, "table drop a.b.t --yes")
+	n.says(t, exitFailed, "table undrop a.b.t --as c.t", "gc.enabled=false")
+	n.says(t, exitDone, "table undrop a.b.t")
+	n.says(t, exitDone, "table update a.b.t --property gc.enabled=false")
+	n.says(t, exitDone, "table rename a.b.t c.t")
+}
+
+func TestImportOmitsInheritedProperties(t *testing.T) {
+	t.Parallel()
+	const age = "history.expire.max-snapshot-age-ms"
+	old := serveInProcess(t)
+	old.says(t, exitDone, "namespace create a --property gc.enabled=false --property "+age+"=1")
+	target := serveInProcess(t, "allow-locations", "file://"+old.root)
+	old.newTable(t, "a", "t")
+	_, warnings := target.run(t, exitDone, "import", old.url, "--source-token", testKey)
+	shown, _ := target.run(t, exitDone, "namespace", "show", "a")
+	if !strings.Contains(warnings, age) || strings.Contains(shown, age) || !strings.Contains(shown, "gc.enabled") {
+		t.Errorf("the warnings are %q, and the namespace is %s", warnings, shown)
+	}
+}

@@ -253,6 +253,9 @@ func (p *plan) settle(o *object, name Identifier) error {
 	if err := p.checkStoredOwner(o); err != nil {
 		return err
 	}
+	if err := p.checkStaysProtected(o, name.Namespace); err != nil {
+		return err
+	}
 	if len(o.labels.GetObject())+len(o.labels.GetFields()) > 0 {
 		if err := p.Put(state.LabelsKey(p.wh.Name, name.Namespace, name.Name), o.labels); err != nil {
 			return err

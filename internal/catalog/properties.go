@@ -88,6 +88,23 @@ func (p *plan) storedChain(o *object) (inherit.Chain, error) {
 	return c, cmp.Or(err, errChain)
 }
 
+// checkStaysProtected refuses a move by which a table would lose an inherited gc.enabled=false.
+func (p *plan) checkStaysProtected(o *object, to Namespace) error {
+	if o.kind != TableObject || slices.Equal(o.path.Identifier().Namespace, to) {
+		return nil
+	}
+	if protected, err := p.inheritsKeptData(o); err != nil || !protected {
+		return err
+	}
+	t, _ := p.core.cache.Outline(p.View, o.record.GetId(), o.revision) // A damaged table counts as one without properties.
+	after, err := p.chain(to, t)
+	if err != nil || !after.Get(inherit.GCEnabled).IsTrue() {
+		return err
+	}
+	return ledger.Refuse(ledger.KindInvalid, "Table %s inherits gc.enabled=false, and would lose this protection in the other namespace. "+
+		"First set it on that namespace, or set false or true on the table: floeberg table update --property gc.enabled=false", o.path)
+}
+
 // EffectiveProperties returns the values of a table's inherited properties, and the log index that they reflect. It leaves out
 // those that are not set and have no default.
 func (c *Catalog) EffectiveProperties(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (settings []inherit.Setting, index uint64, _ error) {

@@ -155,8 +155,7 @@ func (u *undoing) undoNamespace(s *UndoStep) error {
 		}
 		return u.restoreNamespace(s.Then, s.then.namespace)
 	}
-	rec := proto.CloneOf(s.today.namespace)
-	rec.Location, rec.Properties, rec.Inherited = s.then.namespace.Location, s.then.namespace.Properties, s.then.namespace.Inherited
+	rec, _ := s.revertedNamespace()
 	u.Require(command.KeyUnchanged(s.today.key, s.today.revision))
 	u.sweepIfChanged(s.today.namespace, rec)
 	u.Event(&state.Event{Kind: "namespace.undo", Warehouse: u.wh.Name, Namespace: s.Then})

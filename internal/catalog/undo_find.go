@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -185,7 +185,11 @@ func (f *finder) compare(s *UndoStep) (err error) {
 	u := f.history.tryUndo(f.v, f.wh)
 	switch s.Kind {
 	case NamespaceObject:
-		s.Reverts = s.then.namespace.Location != s.today.namespace.Location || !maps.Equal(s.then.namespace.Properties, s.today.namespace.Properties)
+		rec, kept := s.revertedNamespace()
+		set, removed := iceberg.ChangedProperties(s.today.namespace.Properties, rec.Properties)
+		changed := append(set, removed...)
+		s.Kept, s.Reverts = kept, rec.Location != s.today.namespace.Location || len(changed) > 0
+		s.ChangesInherited = slices.ContainsFunc(changed, inherit.IsNew)
 	case ViewObject:
 		var view *iceberg.View
 		_, view, err = u.revertedView(s)

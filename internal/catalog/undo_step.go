@@ -1,8 +1,12 @@
 package catalog
 
 import (
+	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
@@ -14,6 +18,8 @@ type UndoStep struct {
 	Sighting
 	// Reverts is true if its metadata or its properties change.
 	Reverts bool
+	// ChangesInherited is true if a namespace gets another value of a property for which inherit.IsNew holds.
+	ChangesInherited bool
 	// Kept lists the settings that stay, such as "format version 3". Warnings are consequences that users may not expect.
 	Kept, Warnings []string
 	// RowsThen and RowsToday are nil unless the object is a table at that time, with a count. Only a preview has them.
@@ -59,3 +65,22 @@ func (s *UndoStep) LeftOut() bool { return s.Differs() && !s.Possible() }
 
 // vacates reports whether a table or a view leaves the name that it has today.
 func (s *UndoStep) vacates() bool { return s.Kind != NamespaceObject && (s.Drops() || s.Renames()) }
+
+// revertedNamespace returns the record of a namespace after the undo, and the settings that stay.
+func (s *UndoStep) revertedNamespace() (rec *state.Namespace, kept []string) {
+	then, today := s.then.namespace, s.today.namespace
+	rec = proto.CloneOf(today)
+	rec.Location, rec.Properties, rec.Inherited = then.Location, map[string]string{}, nil
+	maps.Copy(rec.Properties, then.Properties)
+	kept = iceberg.KeepSafeguards(rec.Properties, today.Properties)
+	for _, name := range slices.Sorted(maps.Keys(rec.Properties)) {
+		source := then
+		if value, isSet := today.Properties[name]; isSet && value == rec.Properties[name] {
+			source = today
+		}
+		if slices.Contains(source.Inherited, name) {
+			rec.Inherited = append(rec.Inherited, name)
+		}
+	}
+	return rec, kept
+}

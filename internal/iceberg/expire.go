@@ -79,6 +79,7 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 	var branches [][]Snapshot
 	var forReaders, forBranches []Snapshot
 	_, hasMinKept := t.properties[propMinSnapshots]
+	addsToReaders := minKept > 1 && t.properties[PropKeepForReaders] != ""
 	for _, ref := range t.allRefs() {
 		head, ok := e.snapshots[ref.SnapshotID]
 		if !ok {
@@ -102,7 +103,7 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 			toMain := slices.IndexFunc(line, func(s Snapshot) bool { return s.ID == t.currentSnapshotID })
 			forBranches = append(forBranches, line[:toMain+1]...)
 		}
-		if !hasMinKept && t.properties[PropEraseWithin] == "" && ref.MinSnapshotsToKeep == nil {
+		if (!hasMinKept || addsToReaders) && t.properties[PropEraseWithin] == "" && ref.MinSnapshotsToKeep == nil {
 			forReaders = append(forReaders, e.backToReaders(line, age)...)
 		}
 	}
@@ -224,3 +225,7 @@ func (e *expirer) backToReaders(line []Snapshot, maxAgeMs int64) []Snapshot {
 	}
 	return line[:last+1]
 }
+
+// PropKeepForReaders is set only among effective properties. With it, a minimum number of snapshots adds to those that streams and
+// incremental readers need, instead of replacing them.
+const PropKeepForReaders = "floeberg.keep-for-readers"

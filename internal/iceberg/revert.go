@@ -85,11 +85,25 @@ func (b *reverter) revertProperties() {
 			properties[name] = value
 		}
 	}
-	if !b.base.OwnsFiles() && b.Earlier.OwnsFiles() { // Another table may have taken some of the files since.
-		properties[propGCEnabled] = b.base.properties[propGCEnabled]
-		b.keep("%s=false", propGCEnabled)
-	}
+	b.Kept = append(b.Kept, KeepSafeguards(properties, b.base.properties)...)
 	if !maps.Equal(properties, b.base.properties) {
 		b.properties, b.changed = properties, true
 	}
+}
+
+// PropPurgeOnDrop makes a drop without a purge delete the files after a delay.
+const PropPurgeOnDrop = "floeberg.purge-on-drop"
+
+// KeepSafeguards copies the current properties that an undo must not change into the earlier ones, and returns those that differed as
+// name=value. Another table or catalog may have taken some of the files since, and a deadline for erasure still holds.
+func KeepSafeguards(earlier, current map[string]string) (kept []string) {
+	for _, name := range []string{propGCEnabled, PropPurgeOnDrop, PropEraseWithin} {
+		value, isSet := current[name]
+		old, wasSet := earlier[name]
+		if differs := !wasSet || old != value; isSet && differs && !strings.EqualFold(value, "true") {
+			earlier[name] = value
+			kept = append(kept, name+"="+value)
+		}
+	}
+	return kept
 }

@@ -38,6 +38,8 @@ type Setting struct {
 	Namespace []string
 	// Ignored is a nearer namespace whose value has no effect until it is set again, or nil.
 	Ignored []string
+	// byUpgrade is true for a value that an older release has stored and ignored.
+	byUpgrade bool
 }
 
 // IsTrue reports whether a boolean property is true.
@@ -57,8 +59,10 @@ func (c Chain) Get(name string) Setting {
 	for _, ns := range c.Namespaces {
 		switch value, given := ns.GetProperties()[name]; {
 		case !given:
-		case !IsNew(name), slices.Contains(ns.Inherited, name), !c.Mixed && retainsLonger(value, s):
+		case !IsNew(name), slices.Contains(ns.Inherited, name):
 			s = Setting{Name: name, Value: value, Origin: FromNamespace, Namespace: ns.Path}
+		case !c.Mixed && keepsMore(value, s):
+			s = Setting{Name: name, Value: value, Origin: FromNamespace, Namespace: ns.Path, byUpgrade: true}
 		default:
 			s.Ignored = ns.Path
 		}
@@ -66,12 +70,18 @@ func (c Chain) Get(name string) Setting {
 	return s
 }
 
-// retainsLonger reports whether a value keeps snapshots longer than a setting. Of the values that an older release has stored and
+// keepsMore reports whether a value keeps more snapshots or files than a setting. Of the values that an older release has stored and
 // ignored, only such a one takes effect by an upgrade.
-func retainsLonger(value string, than Setting) bool {
-	age, err := strconv.ParseInt(value, 10, 64)
+func keepsMore(value string, than Setting) bool {
+	n, err := strconv.ParseInt(value, 10, 64)
 	otherwise, _ := strconv.ParseInt(than.Value, 10, 64)
-	return than.Name == MaxSnapshotAge && err == nil && age > otherwise
+	switch than.Name {
+	case GCEnabled, PurgeOnDrop:
+		return strings.EqualFold(value, "false")
+	case MaxSnapshotAge, MinSnapshots:
+		return err == nil && n > max(otherwise, 1)
+	}
+	return false
 }
 
 // Effective returns the table with the inherited values among its properties. It must not be stored.
@@ -81,6 +91,9 @@ func (c Chain) Effective() *iceberg.Table {
 		if s := c.Get(p.name); s.Origin == FromWarehouse || s.Origin == FromNamespace {
 			inherited[p.name] = s.Value
 		}
+	}
+	if c.Get(MinSnapshots).byUpgrade {
+		inherited[iceberg.PropKeepForReaders] = "true"
 	}
 	return c.Table.WithProperties(inherited)
 }

@@ -15,10 +15,11 @@ import (
 // The properties that other packages read by name.
 const (
 	Maintenance       = "floeberg.maintenance"
-	PurgeOnDrop       = "floeberg.purge-on-drop"
+	PurgeOnDrop       = iceberg.PropPurgeOnDrop
 	EraseWithin       = iceberg.PropEraseWithin
 	GCEnabled         = "gc.enabled"
 	MaxSnapshotAge    = "history.expire.max-snapshot-age-ms"
+	MinSnapshots      = "history.expire.min-snapshots-to-keep"
 	MetadataCodec     = "write.metadata.compression-codec"
 	DeleteOldMetadata = "write.metadata.delete-after-commit.enabled"
 	MetadataLogSize   = "write.metadata.previous-versions-max"
@@ -47,7 +48,7 @@ var properties = []property{
 	{EraseWithin, "", nil},
 	{GCEnabled, "true", boolean},
 	{MaxSnapshotAge, "432000000", atLeast(0)},
-	{"history.expire.min-snapshots-to-keep", "", atLeast(1)},
+	{MinSnapshots, "", atLeast(1)},
 	{"history.expire.max-ref-age-ms", "", atLeast(0)},
 	{MetadataCodec, "none", matching("none|gzip", "none or gzip")},
 	{DeleteOldMetadata, "false", boolean},

@@ -134,6 +134,9 @@ func TestRetention(t *testing.T) {
 		"reader may pause":    {summaries: compacted, change: func(l *lake) { l.overwrite(appended) }, want: []int64{3, 4, 5, 6}},
 		"reader has moved on": {summaries: compacted, change: func(l *lake) { l.overwrite(appended); l.pass(6 * day) }, want: []int64{6}},
 		"no readers":          {summaries: compacted, change: func(l *lake) { l.set("history.expire.min-snapshots-to-keep", "1") }, want: []int64{5}},
+
+		"minimum of release 0.4": {summaries: compacted, change: func(l *lake) { l.storeOnNamespace("history.expire.min-snapshots-to-keep", "2") }, want: []int64{3, 4, 5}},
+
 		"Spark": {
 			stalled:   true,
 			summaries: map[int]string{2: `,"spark.sql.streaming.queryId":"a"`, 3: `,"spark.sql.streaming.queryId":"a"`}, change: func(*lake) {}, want: []int64{3, 4, 5},

@@ -147,3 +147,17 @@ func TestPurgeObeysInheritedGCEnabled(t *testing.T) {
 		l.wantFiles([]string{s.data})
 	})
 }
+
+func TestOldValuesThatKeepMoreApply(t *testing.T) {
+	t.Parallel()
+	for name, value := range map[string]string{inherit.GCEnabled: "false", inherit.MinSnapshots: "2"} {
+		inLake(t, func(_ *testing.T, l *lake) {
+			l.storeOnNamespace(name, value)
+			l.overwrite("")
+			l.overwrite("")
+			l.pass(30 * day)
+			l.maintain(only(worker.Expire))
+			l.wantSnapshots(1, 2)
+		})
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/inherit"
 )
 
 // tablesAtOnce is the number of tables that are imported at the same time.
@@ -284,7 +286,20 @@ func (i *Import) createNamespace(ctx context.Context, name client.Name) error {
 	if i.checkLocation(properties["location"]) != nil {
 		delete(properties, "location") // the default is below the parent's
 	}
+	i.omitInherited(name, properties)
 	return ensure(exists, func() error {
 		return i.Target.PostCatalog(ctx, map[string]any{"namespace": name, "properties": properties}, nil)
 	})
+}
+
+// omitInherited removes the properties of a namespace that other catalogs ignore, and that would apply to its tables here.
+func (i *Import) omitInherited(namespace client.Name, properties map[string]string) {
+	for _, name := range slices.Sorted(maps.Keys(properties)) {
+		value := properties[name]
+		if keepsFiles := name == inherit.GCEnabled && strings.EqualFold(value, "false"); inherit.IsNew(name) && !keepsFiles {
+			delete(properties, name)
+			i.warn(fmt.Sprintf("namespace %s: %s=%q is not imported, because its tables would inherit it. "+
+				"To set it, use floeberg namespace update --property", namespace, name, value))
+		}
+	}
 }
