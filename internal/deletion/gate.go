@@ -29,7 +29,7 @@ type Request struct {
 	Files, Directories []string
 }
 
-// Scope says what a hold applies to, and so how it ends.
+// Scope is the extent of a hold. It decides how the hold ends.
 type Scope int
 
 // The scopes.
@@ -94,7 +94,7 @@ func (req Request) owns(file string) bool {
 }
 
 // NeedsAdoption reports whether a table was imported, and nobody has confirmed that its source no longer uses it. registered is
-// that of a Request.
+// Request.Registered.
 func NeedsAdoption(v *state.View, table *state.Table, registered bool) (bool, error) {
 	// Older versions don't say whether an import or a client has registered a table.
 	mayBeImported := table.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_REGISTERED && table.Imported == nil

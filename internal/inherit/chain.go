@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// Chain has the levels at which a property can be set. That of a namespace or a warehouse lacks the levels below it.
+// Chain has the levels at which a property can be set. The chain of a namespace or a warehouse lacks the levels below it.
 type Chain struct {
 	Warehouse map[string]string
 	// Namespaces begin at the top level.

@@ -1,4 +1,4 @@
-// Package lineage tells from a table's metadata files whether another catalog has committed to it.
+// Package lineage finds the commits of other catalogs among a table's metadata files.
 package lineage
 
 import (
