@@ -61,6 +61,7 @@ var causes = map[string]cause{
 	"FloebergHistoryShort":         never,
 	"FloebergTablesDamaged":        never,
 	"FloebergMaintenanceStuck":     never,
+	"FloebergErasureOverdue":       never,
 	"FloebergIdentityProviderDown": never,
 	// A new leader counts the entries as not archived until it has read the archive.
 	"FloebergLogNotArchived":  election,
