@@ -162,7 +162,7 @@ func (b *browser) findAndChangeTable(all *client.Client, tables int) {
 	b.follow("Drop")
 	b.fill("#confirm", "returns")
 	b.follow("Drop table")
-	b.read("The table was dropped. Its files stay.")
+	b.read("The table was dropped. Its files stay, unless purge on drop applies to it.")
 	must.Do(b.t, all, http.StatusNotFound, client.Get(all.TablePath("sales", "returns")))
 	b.look("tables")
 	b.undropAndUndo(all)
