@@ -58,8 +58,9 @@ const NotAdopted = "the table was registered or imported, so another catalog may
 
 // Check returns nil if the files may be deleted now, or else the hold on them. All code that deletes committed files asks it.
 func Check(v *state.View, req Request) (*Hold, error) {
+	current, _ := storage.CanonicalObject(req.Table.GetMetadataLocation())
 	for _, file := range req.Files {
-		if !req.owns(file) {
+		if !req.owns(file) || file == current {
 			return holdf(FileScope, "%q is not a file of the table that may be deleted", usertext.Excerpt(file))
 		}
 	}
@@ -87,10 +88,9 @@ func Check(v *state.View, req Request) (*Hold, error) {
 }
 
 func (req Request) owns(file string) bool {
-	current, _ := storage.CanonicalObject(req.Table.GetMetadataLocation())
 	canonical, _ := storage.CanonicalObject(file)
 	isInside := slices.ContainsFunc(req.Directories, func(dir string) bool { return strings.HasPrefix(file, dir+"/") })
-	return canonical == file && isInside && file != current
+	return canonical == file && isInside
 }
 
 // NeedsAdoption reports whether a table was imported, and nobody has confirmed that its source no longer uses it. registered is
