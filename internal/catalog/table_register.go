@@ -163,19 +163,20 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 }
 
 // predecessor returns the table that the request overwrites, or else the last dropped one with its name and UUID, or nil.
-func (r *registration) predecessor(p *plan, old *state.Table) (*state.Table, error) {
+func (r *registration) predecessor(p *plan, old *state.Table) (last *state.Table, _ error) {
+	if old != nil {
+		return old, nil
+	}
 	var newest uint64
-	if old == nil {
-		for e, err := range state.All[state.Dropped](p.View, state.DroppedAt(p.wh.Name, state.SpaceTable, r.req.Path())) {
-			if err != nil {
-				return nil, ledger.Unreadable(err)
-			}
-			if dropped := e.Record.GetTable(); dropped.GetUuid() == r.table.UUID() && e.Revision > newest {
-				old, newest = dropped, e.Revision
-			}
+	for e, err := range state.All[state.Dropped](p.View, state.DroppedAt(p.wh.Name, state.SpaceTable, r.req.Path())) {
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		if dropped := e.Record.GetTable(); dropped.GetUuid() == r.table.UUID() && e.Revision > newest {
+			last, newest = dropped, e.Revision
 		}
 	}
-	return old, nil
+	return last, nil
 }
 
 // claimFolders gives the table its folders, also those that it had before its current ones.

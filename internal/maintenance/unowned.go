@@ -118,7 +118,7 @@ func (tree ownedTree) listUnowned(ctx context.Context, access *Access) *state.Un
 	return found
 }
 
-// readUnowned leaves out the prefixes in which a table has appeared since the listing began, because users delete what is reported.
+// readUnowned leaves out the prefixes in which a table has appeared since the listing began, because users delete the reported prefixes.
 func readUnowned(tx *catalog.Tx) (*state.UnownedFiles, error) {
 	rec, err := tx.View.UnownedFiles(tx.Warehouse.Name)
 	if err != nil {

@@ -84,7 +84,7 @@ type Store interface {
 	List(ctx context.Context, location string) iter.Seq2[Object, error]
 
 	// KeepsOldVersions reports whether deleted objects below location take space forever: the bucket is versioned, and no
-	// lifecycle rule expires their noncurrent versions. It asks only S3, and returns false if the store does not tell.
+	// lifecycle rule expires their noncurrent versions. It asks only S3, and returns false if the store does not report its configuration.
 	KeepsOldVersions(ctx context.Context, location string) bool
 
 	// Close releases idle connections. It does not disturb calls in progress.
