@@ -52,3 +52,16 @@ func TestImportFromAnObjectStoreIntoAFolder(t *testing.T) {
 		t.Errorf("with a table in S3: %s", stderr)
 	}
 }
+
+func TestImportWarnsOnceOfOmittedRetention(t *testing.T) {
+	t.Parallel()
+	old, target := serveInProcess(t), serveInProcess(t)
+	old.says(t, exitDone, "namespace create a --property history.expire.max-snapshot-age-ms=9000000000")
+	old.says(t, exitDone, "namespace create a.b")
+	for _, flag := range []string{"--dry-run", "--dry-run=false"} {
+		target.says(t, exitFailed, "namespace show a")
+		if _, stderr := target.run(t, exitDone, "import", old.url, "--source-token", testKey, flag); strings.Count(stderr, "is not imported") != 1 {
+			t.Errorf("%s: %s", flag, stderr)
+		}
+	}
+}

@@ -94,6 +94,7 @@ type Import struct {
 
 	mu      sync.Mutex
 	items   []*Item
+	warned  []string
 	needed  map[string]bool // locations that the warehouse lacks
 	oldNode sync.Once
 	// dropped has the dropped tables of the warehouse, from when they were first needed.
@@ -200,7 +201,10 @@ func (i *Import) add(it *Item) *Item {
 func (i *Import) warn(text string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.Warn(text)
+	if !slices.Contains(i.warned, text) { // Each child of a missing namespace comes across it.
+		i.warned = append(i.warned, text)
+		i.Warn(text)
+	}
 }
 
 // exclude leaves out the items that the user has named. A misspelled name would let its table in, so it is an error.
@@ -264,9 +268,9 @@ func (i *Item) remark(text string) {
 	i.Reason = strings.Trim(i.Reason+"; "+text, "; ")
 }
 
-// createNamespace creates a missing namespace and its parents, with the source's properties.
+// createNamespace creates a missing namespace and its parents, with the source's properties. A dry run only warns.
 func (i *Import) createNamespace(ctx context.Context, name client.Name) error {
-	if i.DryRun || i.Unfence || len(name) == 0 {
+	if i.Unfence || len(name) == 0 {
 		return nil
 	}
 	exists := func() error {
@@ -287,6 +291,9 @@ func (i *Import) createNamespace(ctx context.Context, name client.Name) error {
 		delete(properties, "location") // the default is below the parent's
 	}
 	i.omitInherited(name, properties)
+	if i.DryRun {
+		return nil
+	}
 	return ensure(exists, func() error {
 		return i.Target.PostCatalog(ctx, map[string]any{"namespace": name, "properties": properties}, nil)
 	})
