@@ -310,3 +310,19 @@ func TestFormat1IsMaintainedBesideOtherCommits(t *testing.T) {
 		}
 	}
 }
+
+func TestDryRunOfRewriteCountsEachFileOnce(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		l.deleteOneRow(false)
+		for id := range int64(6) {
+			l.add(parquetOf(l, idRow{&id}))
+		}
+		request := maintenance.Request{DryRun: true, Parts: []worker.Part{worker.Compact}}
+		l.contains(l.maintain(request), "would compact 7 data files")
+		request.Rewrite = true
+		got := l.maintain(request)
+		l.contains(got, "would rewrite 1 data file")
+		l.contains(got, "would compact 6 data files")
+	})
+}

@@ -67,7 +67,7 @@ func (w *worker) requireStableFilters(t *iceberg.Table) error {
 		PropAllowFilterChanges, column.Type, column.Name)
 }
 
-func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEngine bool, result *state.JobResult) error {
+func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEngine bool, alreadyCounted map[string]bool, result *state.JobResult) error {
 	groups, err := rewrite.PlanCompaction(ctx, w.inputs(), t, w.ignores(GuardEqualityDeletes))
 	if !w.ConvertsDeletes {
 		groups = slices.DeleteFunc(groups, func(g rewrite.Group) bool { return g.KeepsFiles })
@@ -80,8 +80,12 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 	for _, g := range groups {
 		if g.KeepsFiles {
 			planned.keeping = append(planned.keeping, g)
-		} else {
-			planned.data.add(g.Before, rewrite.Count{Bytes: g.Before.Bytes})
+			continue
+		}
+		for _, in := range g.Inputs {
+			if !alreadyCounted[in.File.Path] {
+				planned.data.add(rewrite.Count{Files: 1, Bytes: in.File.Size}, rewrite.Count{Bytes: in.File.Size})
+			}
 		}
 	}
 	switch {

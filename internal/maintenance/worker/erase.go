@@ -23,25 +23,30 @@ const maxCleanings = 4
 // rewriteAndCompact also compacts a table in which some deleted data must stay.
 func (w *worker) rewriteAndCompact(ctx context.Context, t *table, fitForEngine bool, result *state.JobResult) (err error) {
 	var incomplete error
+	alreadyCounted := map[string]bool{}
 	if w.Rewrite {
-		if incomplete = w.rewriteDeleted(ctx, t, result); incomplete != nil && !errors.Is(incomplete, rewrite.ErrRefused) {
+		if incomplete = w.rewriteDeleted(ctx, t, alreadyCounted, result); incomplete != nil && !errors.Is(incomplete, rewrite.ErrRefused) {
 			return incomplete
 		}
 		if t, err = w.load(ctx, OpLoad); err != nil {
 			return err
 		}
 	}
-	return rewrite.Gravest(incomplete, w.planAndCompact(ctx, t.meta, fitForEngine, result))
+	return rewrite.Gravest(incomplete, w.planAndCompact(ctx, t.meta, fitForEngine, alreadyCounted, result))
 }
 
 // rewriteDeleted takes the deleted rows and dropped columns out of main, and has the node record a round of erasure.
-func (w *worker) rewriteDeleted(ctx context.Context, t *table, result *state.JobResult) error {
+// A dry run adds the files that it would replace to replaced.
+func (w *worker) rewriteDeleted(ctx context.Context, t *table, replaced map[string]bool, result *state.JobResult) error {
 	plan, err := rewrite.PlanErasure(ctx, w.inputs(), t.meta, w.ignores(GuardEqualityDeletes))
 	var made progress
 	if w.DryRun {
 		for _, g := range plan.Groups {
 			if !g.KeepsFiles {
-				made.data.add(g.Before, rewrite.Count{})
+				made.data.add(g.Before, rewrite.Count{Bytes: g.Before.Bytes})
+				for _, in := range g.Inputs {
+					replaced[in.File.Path] = true
+				}
 			}
 		}
 	} else {
