@@ -10,6 +10,7 @@ settings:
   # Required: a bucket that all nodes reach, such as s3://lake/warehouse.
   warehouse: ""
   # Recommended: drops can be undone, and tables are maintained. Only a new cluster reads these two.
+  # After the install, "floeberg warehouse update default --recommended" sets them and more.
   # Maintenance needs workers.count, or a memory limit of 512Mi or more.
   # warehouse-purge-delay: 7d
   # warehouse-maintenance: all
