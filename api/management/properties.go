@@ -19,6 +19,7 @@ type EffectiveProperty struct {
 	Origin    string   `json:"origin" schema:"enum: [table, namespace, warehouse, default]"`
 	Namespace []string `json:"namespace,omitempty" doc:"The namespace that is the origin."`
 	Ignored   []string `json:"ignored_namespace,omitempty" doc:"A namespace whose value was set before release 0.5, and has no effect until it is set again."`
+	Exemption string   `json:"exemption,omitempty" doc:"Why the value is false although the origin sets it to true."`
 }
 
 func (a *api) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -38,7 +39,7 @@ func (a *api) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serv
 	}
 	out := EffectiveProperties{Erasure: erasureOf(erasure)}
 	for _, s := range settings {
-		out.Properties = append(out.Properties, EffectiveProperty{s.Name, s.Value, string(s.Origin), s.Namespace, s.Ignored})
+		out.Properties = append(out.Properties, EffectiveProperty{s.Name, s.Value, string(s.Origin), s.Namespace, s.Ignored, s.Exemption})
 	}
 	return serve.JSON(index, out)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/inherit"
 )
 
 // entryInfo is a table or a view in a listing, in the form of --output json.
@@ -129,6 +130,9 @@ func entryShowCommand[T any](
 			entry, err := load(r.Client, cmd.Context(), name)
 			if err != nil {
 				return err
+			}
+			if t, isTable := any(entry).(*shownTable); isTable {
+				r.warn(inherit.UnknownWarnings(t.Properties))
 			}
 			return r.print(entry, func(w io.Writer) error { return write(w, name, entry) })
 		}),

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/inherit"
 )
 
 // namespaceInfo is a namespace in --output json.
@@ -82,6 +83,7 @@ func (r *remote) showNamespace(ctx context.Context, name client.Name) error {
 	if err != nil {
 		return err
 	}
+	r.warn(inherit.UnknownWarnings(properties))
 	return r.print(namespaceInfo{Namespace: name, Properties: properties}, func(w io.Writer) error {
 		if err := writeFields(w, []field{{"namespace", name.String()}}); err != nil {
 			return err

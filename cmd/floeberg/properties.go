@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/inherit"
 )
 
 // propertiesCommand returns the command that changes the properties of a namespace or a table.
@@ -38,6 +39,7 @@ func propertiesCommand(connect connect, kind client.Kind, argument, example stri
 		if err != nil {
 			return fmt.Errorf("the properties were changed, but can't be shown: %w", err)
 		}
+		r.warn(inherit.UnknownWarnings(properties))
 		return r.print(map[string]any{"properties": properties}, func(w io.Writer) error {
 			return writeTable(w, propertyHeader, propertyRows(properties))
 		})

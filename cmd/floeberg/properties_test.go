@@ -65,3 +65,23 @@ func TestClientSettingsAreRemoved(t *testing.T) {
 		}
 	}
 }
+
+func TestTableShowExplainsProperties(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	const hint = `did you mean "floeberg.erase-within"?`
+	n.says(t, exitDone, "namespace create a --property floeberg.purge-on-drop=true --property floeberg.erase_within=30d", hint)
+	n.newTable(t, "a", "t")
+	n.says(t, exitDone, "table update a.t --property floeberg.erase_within=30d --property gc.enabled=false", hint)
+	n.says(t, exitDone, "table show a.t", hint, "namespace a sets true, but gc.enabled is not true")
+	n.says(t, exitDone, "table update a.t --property floeberg.erase_within- --property gc.enabled- --property floeberg.maintenance=off")
+	n.says(t, exitDone, "namespace update a --property floeberg.erase-within=30d")
+	n.says(t, exitDone, "table show a.t", "but floeberg.maintenance is off", "erasure")
+	n.says(t, exitDone, "table update a.t --property floeberg.maintenance- --property floeberg.erase-within=off")
+	stdout, stderr := n.run(t, exitDone, "table", "show", "a.t")
+	for _, text := range []string{"erasure", "compact,expire", "sets true", "unknown and"} {
+		if strings.Contains(stdout+stderr, text) {
+			t.Errorf("%q in\n%s%s", text, stdout, stderr)
+		}
+	}
+}

@@ -28,6 +28,9 @@ func writeEffectiveProperties(w io.Writer, properties []management.EffectiveProp
 		if p.Namespace != nil {
 			from += " " + client.Name(p.Namespace).String()
 		}
+		if p.Exemption != "" {
+			from += " sets true, but " + p.Exemption
+		}
 		if p.Ignored != nil {
 			from += " (namespace " + client.Name(p.Ignored).String() + " has a value from before 0.5; set it again to apply it)"
 		}

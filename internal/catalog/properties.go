@@ -129,6 +129,11 @@ func (c *Catalog) EffectiveProperties(ctx context.Context, read ledger.Read, war
 		if name == PropMaintenance && s.Origin == inherit.FromDefault { // The warehouse has a field for it.
 			s.Value, s.Origin = chain.Parts(wh.Maintenance), inherit.FromWarehouse
 		}
+		if name == inherit.PurgeOnDrop && s.IsTrue() {
+			if s.Exemption = purgeExemption(e.record, chain); s.Exemption != "" {
+				s.Value = "false"
+			}
+		}
 		if s.Value != "" || s.Origin != inherit.FromDefault || s.Ignored != nil {
 			settings = append(settings, s)
 		}

@@ -16,13 +16,11 @@ import (
 // purgeOnDrop returns the purge that follows the plain drop of an object, and its delay. The delay is 0 if the files stay, as they
 // do in any doubt: the drop itself must not fail.
 func (p *plan) purgeOnDrop(o *object) (_ waitingPurge, delayMs uint64) {
-	if o.kind != TableObject || o.asTable().record.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED {
+	if o.kind != TableObject {
 		return waitingPurge{}, 0
 	}
 	c, err := p.storedChain(o)
-	maintenance := c.Get(PropMaintenance)
-	optedOut := maintenance.Origin != inherit.FromDefault && strings.EqualFold(strings.TrimSpace(maintenance.Value), "off")
-	if err != nil || c.Mixed || optedOut || !c.Get(inherit.PurgeOnDrop).IsTrue() || !c.Get(inherit.GCEnabled).IsTrue() {
+	if err != nil || !c.Get(inherit.PurgeOnDrop).IsTrue() || purgeExemption(o.asTable().record, c) != "" {
 		return waitingPurge{}, 0
 	}
 	own, err := p.purgedFolders(o.path.Identifier(), o.asTable().record)
@@ -34,6 +32,23 @@ func (p *plan) purgeOnDrop(o *object) (_ waitingPurge, delayMs uint64) {
 	// The files wait at least as long as those of expired snapshots.
 	expiredMs := *cmp.Or(settings.DeleteDelayMs, &history.MaxAgeMs)
 	return waitingPurge{folders: own.Locations(), implied: true}, max(expiredMs, cmp.Or(p.wh.PurgeDelayMs, history.MaxAgeMs))
+}
+
+// purgeExemption returns the reason why purge on drop does not apply to a table, or "".
+func purgeExemption(rec *state.Table, c inherit.Chain) string {
+	switch maintenance := c.Get(PropMaintenance); {
+	case rec.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED:
+		return "the table was registered or imported"
+	case rec.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED:
+		return "the table is from a release without maintenance"
+	case maintenance.Origin != inherit.FromDefault && strings.EqualFold(strings.TrimSpace(maintenance.Value), "off"):
+		return PropMaintenance + " is off"
+	case !c.Get(inherit.GCEnabled).IsTrue():
+		return inherit.GCEnabled + " is not true"
+	case c.Mixed:
+		return "the upgrade to 0.5 is not final"
+	}
+	return ""
 }
 
 // backupListingLasts is how long the time of the oldest backup is cached.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // The properties that decide which snapshots expire. The defaults are those of the reference implementation.
@@ -17,6 +18,9 @@ const (
 
 // PropEraseWithin is the time within which deleted data must leave the store.
 const PropEraseWithin = "floeberg.erase-within"
+
+// IsDeadline reports whether a value of PropEraseWithin asks for erasure. "off" overrides an inherited deadline.
+func IsDeadline(value string) bool { return value != "" && !strings.EqualFold(value, "off") }
 
 // Expiry lists the snapshots and references that a table's retention settings remove at a given time.
 type Expiry struct {
@@ -103,7 +107,7 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 			toMain := slices.IndexFunc(line, func(s Snapshot) bool { return s.ID == t.currentSnapshotID })
 			forBranches = append(forBranches, line[:toMain+1]...)
 		}
-		if (!hasMinKept || addsToReaders) && t.properties[PropEraseWithin] == "" && ref.MinSnapshotsToKeep == nil {
+		if (!hasMinKept || addsToReaders) && !IsDeadline(t.properties[PropEraseWithin]) && ref.MinSnapshotsToKeep == nil {
 			forReaders = append(forReaders, e.backToReaders(line, age)...)
 		}
 	}

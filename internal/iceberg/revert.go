@@ -100,7 +100,11 @@ func KeepSafeguards(earlier, current map[string]string) (kept []string) {
 	for _, name := range []string{propGCEnabled, PropPurgeOnDrop, PropEraseWithin} {
 		value, isSet := current[name]
 		old, wasSet := earlier[name]
-		if differs := !wasSet || old != value; isSet && differs && !strings.EqualFold(value, "true") {
+		protects := isSet && !strings.EqualFold(value, "true")
+		if name == PropEraseWithin {
+			protects = IsDeadline(value)
+		}
+		if differs := !wasSet || old != value; protects && differs {
 			earlier[name] = value
 			kept = append(kept, name+"="+value)
 		}

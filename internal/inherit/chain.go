@@ -38,6 +38,8 @@ type Setting struct {
 	Namespace []string
 	// Ignored is a nearer namespace whose value has no effect until it is set again, or nil.
 	Ignored []string
+	// Exemption says why the value has no effect on a table. Get leaves it empty.
+	Exemption string
 	// byUpgrade is true for a value that an older release has stored and ignored.
 	byUpgrade bool
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/timetext"
 	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -33,12 +34,12 @@ type Deadline struct{ WithinMs, PeriodMs uint64 }
 // Deadline returns a deadline that the retention settings can't meet together with an error.
 func (c Chain) Deadline(v *state.View) (Deadline, error) {
 	text := c.Get(EraseWithin).Value
-	if text == "" {
+	if !iceberg.IsDeadline(text) {
 		return Deadline{}, nil
 	}
 	within, err := timetext.ParseDuration(text)
 	if err != nil || within < time.Second {
-		return Deadline{}, ledger.Refuse(ledger.KindInvalid, "Invalid %s %q: expected a duration such as 30d", EraseWithin, usertext.Excerpt(text))
+		return Deadline{}, ledger.Refuse(ledger.KindInvalid, "Invalid %s %q: expected a duration such as 30d, or off", EraseWithin, usertext.Excerpt(text))
 	}
 	if err := ledger.RequireRelease(v, command.HoldsVersion, "The property "+EraseWithin); err != nil {
 		return Deadline{}, err
@@ -79,7 +80,7 @@ func (c Chain) Parts(ofWarehouse string) string {
 	switch s := c.Get(Maintenance); {
 	case s.Origin != FromDefault:
 		return s.Value
-	case c.Get(EraseWithin).Value == "" || c.Mixed || ofWarehouse == "all":
+	case !iceberg.IsDeadline(c.Get(EraseWithin).Value) || c.Mixed || ofWarehouse == "all":
 		return ofWarehouse
 	case ofWarehouse == "off":
 		return "compact,expire"

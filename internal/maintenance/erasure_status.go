@@ -45,7 +45,7 @@ func (s *Schedule) Erasure(ctx context.Context, read ledger.Read, warehouse stri
 		if err != nil {
 			return err
 		}
-		if within, err := tx.NearestProperty(id.Namespace, outline, inherit.EraseWithin, ""); err != nil || (within == "" && m.schedule.Erasure == nil) {
+		if within, err := tx.NearestProperty(id.Namespace, outline, inherit.EraseWithin, ""); err != nil || (!iceberg.IsDeadline(within) && m.schedule.Erasure == nil) {
 			return err
 		}
 		status, err = m.erasureStatus()

@@ -161,3 +161,13 @@ func TestOldValuesThatKeepMoreApply(t *testing.T) {
 		})
 	}
 }
+
+func TestDeadlineOffStartsNoErasure(t *testing.T) {
+	t.Parallel()
+	inLakeWith(t, map[string]string{inherit.EraseWithin: "off"}, func(t *testing.T, l *lake) {
+		l.deleteOneRow(false)
+		if got := l.maintain(only(worker.Compact)); strings.Contains(got, "rewrote") || l.erasure() != nil {
+			t.Errorf("%s; %+v", got, l.erasure())
+		}
+	})
+}
