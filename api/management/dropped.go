@@ -36,6 +36,8 @@ type Dropped struct {
 	Until     time.Time         `json:"until" doc:"It can come back until then."`
 	Purge     string            `json:"purge" schema:"enum: [none, waiting, held]" doc:"Whether its files are deleted then."`
 	Hold      string            `json:"hold,omitempty" doc:"Why its purge is held, and how to release it."`
+
+	WaitsForBackups bool `json:"waits_for_backups,omitempty" doc:"Its purge also waits until no backup from before the drop is left."`
 }
 
 // NewestDropped returns the last dropped object of a list that has a name, or nil.
@@ -137,7 +139,7 @@ func (a *api) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		if d.Hold != "" {
 			one.Purge, one.Hold = "held", d.Hold
 		} else if d.Purge {
-			one.Purge = "waiting"
+			one.Purge, one.WaitsForBackups = "waiting", d.WaitsForBackups
 		}
 		out.Dropped = append(out.Dropped, one)
 	}

@@ -52,6 +52,9 @@ func (r *remote) listDropped(ctx context.Context, kind client.Kind, below client
 	})
 	rows := rowsOf(list, func(d *management.Dropped) []string {
 		until := timeText(d.Until) + map[string]string{"waiting": ", then purged", "held": ", purge on hold"}[d.Purge]
+		if d.WaitsForBackups {
+			until += " once no backup needs it"
+		}
 		return []string{client.Name(d.Path).String(), timeText(d.DroppedAt), d.By.String(), until, d.ID}
 	})
 	return r.print(list, func(w io.Writer) error {

@@ -243,7 +243,8 @@ func usageNotes(u *management.Usage) (notes []string) {
 	case u.Measuring:
 		notes = append(notes, "A measurement is under way, and replaces these figures.")
 	case u.Total.Unmeasured > 0:
-		notes = append(notes, fmt.Sprintf("No figure for %d of %s. To measure them, run floeberg usage --refresh; it changes no table.", u.Total.Unmeasured, counted(u.Total.Tables, "table")))
+		notes = append(notes, fmt.Sprintf("No figure for %d of %s. A manager of the warehouse can measure them with floeberg usage --refresh; it changes no table.",
+			u.Total.Unmeasured, counted(u.Total.Tables, "table")))
 	}
 	return notes
 }

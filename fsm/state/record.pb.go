@@ -2464,7 +2464,9 @@ type Purge struct {
 	// Another table uses some of its files, so its data files stay. An older program deletes them.
 	Lent bool `protobuf:"varint,5,opt,name=lent,proto3" json:"lent,omitempty"`
 	// The table has inherited gc.enabled=false, so its data files stay. From command version 6 on.
-	KeepsData     bool `protobuf:"varint,30,opt,name=keeps_data,json=keepsData,proto3" json:"keeps_data,omitempty"`
+	KeepsData bool `protobuf:"varint,30,opt,name=keeps_data,json=keepsData,proto3" json:"keeps_data,omitempty"`
+	// No client has requested the purge, so it first searches for tables that use its files. From command version 6 on.
+	Implied       bool `protobuf:"varint,70,opt,name=implied,proto3" json:"implied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2537,6 +2539,13 @@ func (x *Purge) GetLent() bool {
 func (x *Purge) GetKeepsData() bool {
 	if x != nil {
 		return x.KeepsData
+	}
+	return false
+}
+
+func (x *Purge) GetImplied() bool {
+	if x != nil {
+		return x.Implied
 	}
 	return false
 }
@@ -2929,7 +2938,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\vfiles_after\x18\x06 \x01(\x03R\n" +
 	"filesAfter\x12\x1f\n" +
 	"\vbytes_after\x18\a \x01(\x03R\n" +
-	"bytesAfter\"\xb8\x01\n" +
+	"bytesAfter\"\xd2\x01\n" +
 	"\x05Purge\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -2937,7 +2946,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\afolders\x18\x04 \x03(\tR\afolders\x12\x12\n" +
 	"\x04lent\x18\x05 \x01(\bR\x04lent\x12\x1d\n" +
 	"\n" +
-	"keeps_data\x18\x1e \x01(\bR\tkeepsData\"\xb6\x03\n" +
+	"keeps_data\x18\x1e \x01(\bR\tkeepsData\x12\x18\n" +
+	"\aimplied\x18F \x01(\bR\aimplied\"\xb6\x03\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1c\n" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x1c\n" +

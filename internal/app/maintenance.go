@@ -23,6 +23,7 @@ import (
 // startMaintenance registers the kinds of tasks, and starts the schedule.
 func (a *App) startMaintenance(context.Context) error {
 	purge := maintenance.Purge{
+		Catalog: a.catalog, Ledger: a.ledger,
 		Stores: func(ctx context.Context, warehouse string) (maintenance.Store, error) {
 			return a.stores.Of(ctx, warehouse)
 		},

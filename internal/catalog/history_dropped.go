@@ -24,6 +24,8 @@ type Dropped struct {
 	// Purge is true if its files are deleted at Until. They stay if Hold has a reason.
 	Purge bool
 	Hold  string
+	// WaitsForBackups is true if the purge also waits for the end of all backups from before the drop.
+	WaitsForBackups bool
 	// Several is set by FindDropped if it has found older ones too.
 	Several bool
 
@@ -43,6 +45,9 @@ func describeDropped(v *state.View, o *object) (*Dropped, error) {
 	var err error
 	if d.Purge, err = purgeWaits(v, rec); err != nil || !d.Purge {
 		return d, err
+	}
+	if d.WaitsForBackups, err = waitsForBackups(v, rec); err != nil {
+		return nil, err
 	}
 	hold, untilMs, err := purgeHold(v, o)
 	if hold != nil {

@@ -25,8 +25,8 @@ func BorrowerOf(v *state.View, lender *state.TableMaintenance) (*state.Borrower,
 	return nil, Identifier{}, nil
 }
 
-// inheritMaintenance gives a registered table the outside file of a replaced or dropped predecessor with its UUID, and the loans
-// of a replaced one. They mostly share their files, and a borrower's next run may come after its lender's.
+// inheritMaintenance gives a registered table the outside file and the loans of a predecessor with its UUID, and the loans
+// of any table that it replaces. They mostly share their files, and a borrower's next run may come after its lender's.
 func (p *plan) inheritMaintenance(name Identifier, predecessor, table *state.Table, replaces bool) error {
 	old, revision, err := p.View.TableMaintenance(predecessor.Id)
 	if err != nil {
@@ -36,7 +36,7 @@ func (p *plan) inheritMaintenance(name Identifier, predecessor, table *state.Tab
 	if predecessor.Uuid == table.Uuid {
 		rec.OutsideFile = old.OutsideFile
 	}
-	if replaces {
+	if replaces || predecessor.Uuid == table.Uuid {
 		rec.Borrowers, rec.Lenders = old.Borrowers, old.Lenders
 	}
 	partners := slices.Clone(rec.Lenders)
@@ -48,7 +48,7 @@ func (p *plan) inheritMaintenance(name Identifier, predecessor, table *state.Tab
 	}
 	slices.SortFunc(partners, bytes.Compare)
 	for _, id := range slices.CompactFunc(partners, bytes.Equal) {
-		if err := p.replaceInLoans(id, name, predecessor.Id, table.Id); err != nil {
+		if err := p.succeedInLoans(id, name, predecessor.Id, table.Id, replaces); err != nil {
 			return err
 		}
 	}
@@ -56,8 +56,9 @@ func (p *plan) inheritMaintenance(name Identifier, predecessor, table *state.Tab
 	return p.Put(state.MaintenanceKey(table.Id), rec)
 }
 
-// replaceInLoans replaces a table in the record of its borrower or lender, unless that one has ended.
-func (p *plan) replaceInLoans(partnerID []byte, name Identifier, oldID, newID []byte) error {
+// succeedInLoans adds a table's successor to the record of its borrower or lender, unless that one has ended. A dropped table stays
+// in the record, because it can come back.
+func (p *plan) succeedInLoans(partnerID []byte, name Identifier, oldID, newID []byte, replaces bool) error {
 	partner, revision, err := p.View.TableMaintenance(partnerID)
 	if err != nil {
 		return ledger.Unreadable(err)
@@ -65,15 +66,17 @@ func (p *plan) replaceInLoans(partnerID []byte, name Identifier, oldID, newID []
 	if revision == 0 {
 		return nil
 	}
-	for n, id := range partner.Lenders {
-		if bytes.Equal(id, oldID) {
-			partner.Lenders[n] = newID
-		}
+	isLender := func(id []byte) bool { return bytes.Equal(id, oldID) }
+	isBorrower := func(b *state.Borrower) bool { return bytes.Equal(b.TableId, oldID) }
+	if slices.ContainsFunc(partner.Lenders, isLender) {
+		partner.Lenders = append(partner.Lenders, newID)
 	}
-	for _, b := range partner.Borrowers {
-		if bytes.Equal(b.TableId, oldID) {
-			b.TableId, b.Name = newID, &state.KnownName{Warehouse: p.wh.Name, Path: name.Path()}
-		}
+	if n := slices.IndexFunc(partner.Borrowers, isBorrower); n >= 0 {
+		known := &state.KnownName{Warehouse: p.wh.Name, Path: name.Path()}
+		partner.Borrowers = append(partner.Borrowers, &state.Borrower{TableId: newID, Name: known, File: partner.Borrowers[n].File})
+	}
+	if replaces {
+		partner.Lenders, partner.Borrowers = slices.DeleteFunc(partner.Lenders, isLender), slices.DeleteFunc(partner.Borrowers, isBorrower)
 	}
 	p.Require(command.KeyUnchanged(state.MaintenanceKey(partnerID), revision))
 	return p.Put(state.MaintenanceKey(partnerID), partner)

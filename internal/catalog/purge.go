@@ -125,7 +125,7 @@ func (p *plan) beginPurge(principal string, o *object) error {
 		Kind: state.TaskKindPurge, Principal: principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name,
 		Work: &state.Task_Purge{Purge: &state.Purge{
 			TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: own[1:].Locations(), Lent: borrower != nil,
-			KeepsData: keepsData || o.dropped.GetKeepsData(),
+			KeepsData: keepsData || o.dropped.GetKeepsData(), Implied: o.dropped.GetPurgeImplied(),
 		}},
 	}
 	if err := p.core.opts.Tasks.Add(p.Plan, task); err != nil {

@@ -36,7 +36,7 @@ func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, _
 	}
 	if len(entry.Data) == 0 {
 		hold, err = deletion.Check(v, deletion.Request{Warehouse: o.dropped.Warehouse})
-		if hold == nil && err == nil && o.dropped.PurgeImplied { // Only runs of maintenance find the tables that use its files.
+		if hold == nil && err == nil && o.dropped.PurgeImplied { // A pause stops each deletion that no client has requested.
 			hold, err = deletion.ClusterHold(v, true)
 		}
 		return hold, untilMs, err
@@ -96,7 +96,7 @@ func (h *History) HeldPurges(context.Context) (warnings []string) {
 		case err != nil || !d.Purge:
 		case d.Hold != "":
 			warnings = append(warnings, subject+" is on hold: "+d.Hold)
-		case now.Sub(d.Until) > searchTimeout && !o.dropped.PurgeImplied: // which may wait for backups
+		case now.Sub(d.Until) > searchTimeout && !d.WaitsForBackups:
 			warnings = append(warnings, subject+" is overdue; if that lasts, see the leader's log for errors of the object store")
 		}
 		return len(warnings) <= maxHeldShown

@@ -61,17 +61,22 @@ type backupHorizon struct {
 	oldest, listedAt time.Time
 }
 
-// backupsNeed reports whether a backup may have a table whose purge no client has requested. As for expired files, a fixed
-// delay overrules the backups.
-func (h *History) backupsNeed(v *state.View, rec *state.Dropped) (bool, error) {
-	if !rec.PurgeImplied || h.opts.OldestBackup == nil {
+// waitsForBackups reports whether backups delay a purge. As for expired files, a fixed delay overrules them.
+func waitsForBackups(v *state.View, rec *state.Dropped) (bool, error) {
+	if !rec.PurgeImplied {
 		return false, nil
 	}
 	settings, _, err := v.MaintenanceSettings()
 	if err != nil {
 		return false, ledger.Unreadable(err)
 	}
-	if waits, err := purgeWaits(v, rec); err != nil || !waits || settings.DeleteDelayMs != nil {
+	waits, err := purgeWaits(v, rec)
+	return waits && settings.DeleteDelayMs == nil, err
+}
+
+// backupsNeed reports whether a backup may have a table whose purge no client has requested.
+func (h *History) backupsNeed(v *state.View, rec *state.Dropped) (bool, error) {
+	if waits, err := waitsForBackups(v, rec); err != nil || !waits || h.opts.OldestBackup == nil {
 		return false, err
 	}
 	b := &h.backups

@@ -17,11 +17,7 @@ import (
 // it also removes the table from the records of the others.
 func (m *maintained) recordBorrowed(files []string, complete bool) error {
 	examples := map[string]string{} // by the lender's id; "" ends the loan
-	if complete {
-		for _, id := range m.schedule.Lenders {
-			examples[string(id)] = ""
-		}
-	}
+	ownerless := false
 	for _, file := range files {
 		if canonical, err := storage.CanonicalObject(file); err != nil || canonical != file {
 			continue
@@ -34,10 +30,23 @@ func (m *maintained) recordBorrowed(files []string, complete bool) error {
 		if err != nil {
 			return err
 		}
+		ownerless = ownerless || len(owners)+len(dropped) == 0
 		for _, id := range append(owners, dropped...) {
 			if !bytes.Equal(id, m.id) {
 				examples[string(id)] = file
 			}
+		}
+	}
+	for _, id := range m.schedule.Lenders {
+		if !complete || examples[string(id)] != "" {
+			continue
+		}
+		// A dropped lender owns no folder, but can come back. Any file without an owner may be one of its files.
+		switch dropped, err := m.isDroppedLender(id); {
+		case err != nil:
+			return err
+		case !dropped || !ownerless:
+			examples[string(id)] = ""
 		}
 	}
 	lenders := len(m.schedule.Lenders)
@@ -54,6 +63,21 @@ func (m *maintained) recordBorrowed(files []string, complete bool) error {
 		return nil
 	}
 	return m.save(m.tx.Plan, m.schedule.DueMs)
+}
+
+// isDroppedLender reports whether a lender still has the record of its loan to this table, but no longer owns the file in it.
+func (m *maintained) isDroppedLender(id []byte) (bool, error) {
+	lender, err := readScheduled(m.tx.View, id)
+	if err != nil {
+		return false, err
+	}
+	for _, b := range lender.schedule.Borrowers {
+		if bytes.Equal(b.TableId, m.id) {
+			owners, err := m.tx.Folders.OwnersOf(b.File)
+			return len(owners) == 0, err
+		}
+	}
+	return false, nil
 }
 
 // recordLoan plans that the table is a borrower of another one, or with an empty example that it is none.

@@ -163,6 +163,7 @@ func (s *site) start(n *node) *tasks.Runner {
 	s.t.Helper()
 	n.sharedLog, n.Store = s.log, s.store
 	purge := maintenance.Purge{Stores: func(context.Context, string) (maintenance.Store, error) { return n, nil }, Batch: n.batch}
+	purge.Catalog, purge.Ledger = s.cat, s.schedule.Ledger
 	n.workers = maintenance.NewWorkers(n.work, func() bool { return false })
 	maintain := maintenance.Maintain{
 		Catalog: s.cat, Ledger: s.schedule.Ledger, Workers: n.workers,

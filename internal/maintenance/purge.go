@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -34,16 +36,22 @@ type Store interface {
 // A file is deleted after all files that it refers to, and the metadata file last. So an
 // interrupted purge finds the remaining files, and a missing file needs no more work.
 type Purge struct {
+	// Catalog and Ledger are required to run a purge.
+	Catalog *catalog.Catalog
+	Ledger  *ledger.Ledger
 	// Stores returns the store of a warehouse. Required to run a purge.
 	Stores func(ctx context.Context, warehouse string) (Store, error)
 	// Batch is how many files are deleted between two checks of the lease, at most. Default 4,000.
 	Batch int
 	// Deleted is called with the number of files after each deletion. Optional.
 	Deleted func(n int)
+
+	outside *outsideSearch
 }
 
 // Kind returns the kind of task that a drop with purge creates.
 func (p Purge) Kind() tasks.Kind {
+	p.outside = newOutsideSearch(p.Catalog, p.Ledger)
 	return tasks.Kind{Name: state.TaskKindPurge, Run: p.run, Release: catalog.ReleasePurge}
 }
 
@@ -81,6 +89,10 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 	if err != nil {
 		return err
 	}
+	lent, err := p.isLent(ctx, attempt, store)
+	if err != nil {
+		return err
+	}
 	// Like the reference implementation, keep data files that other tables may share.
 	walker := reach.Walker{Store: store, Folders: work.AllFolders(), SkipData: work.KeepsData || !t.OwnsFiles()}
 	files := &deleter{attempt: attempt, store: store, allow: allow, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
@@ -96,7 +108,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 			return nil
 		case f.Missing:
 			return nil
-		case !f.Outside && (!work.Lent || f.Height != reach.HeightLeaf):
+		case !f.Outside && (!lent || f.Height != reach.HeightLeaf):
 			return files.add(ctx, f)
 		}
 		kept++
@@ -121,6 +133,18 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 		removeEmptyFolders(ctx, attempt, store)
 	}
 	return err
+}
+
+// isLent reports whether another table uses files in the purged directories. Only maintenance runs record that, so a purge that no
+// client has requested also searches the warehouse.
+func (p Purge) isLent(ctx context.Context, attempt *tasks.Attempt, store Store) (bool, error) {
+	work := attempt.Task.GetPurge()
+	if work.Lent || !work.Implied {
+		return work.Lent, nil
+	}
+	used, err := p.outside.directories(ctx, attempt, store)
+	own := work.AllFolders()
+	return slices.ContainsFunc(used, func(directory string) bool { return reach.Inside(own, directory+"/") }), err
 }
 
 // expiredFiles returns the files of a table's expired snapshots that have not been deleted yet.

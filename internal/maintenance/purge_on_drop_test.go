@@ -94,6 +94,9 @@ func TestPurgeOnDropWaitsForBackups(t *testing.T) {
 		l.oldestBackup.Store(l.log.NowMs())
 		l.dropPlainly()
 		l.trimAfter(20 * day)
+		if d, err := l.cat.History.FindDropped(t.Context(), "", catalog.TableObject, ident("t").Path(), "", seesAll{}); d == nil || !d.WaitsForBackups {
+			t.Errorf("the reason is missing: %+v, %v", d, err)
+		}
 		l.oldestBackup.Store(l.log.NowMs())
 		l.backupsFail.Store(true)
 		for range 2 {

@@ -78,8 +78,7 @@ func (m Maintain) measureUnowned(ctx context.Context, attempt *tasks.Attempt, ac
 	if err != nil || tree == nil {
 		return err
 	}
-	attempt.Progress(func(p *state.TaskProgress) { p.Step = "listing the files that belong to no table" })
-	found := tree.listUnowned(ctx, access)
+	found := m.listUnowned(ctx, attempt, access, tree)
 	return attempt.Guard(ctx, func(ctx context.Context) error {
 		key := state.UnownedFilesKey(warehouse)
 		_, err := m.Ledger.Transact(ctx, ledger.Change{}.On(key), func(_ context.Context, p *ledger.Plan) error {
@@ -95,7 +94,16 @@ func (m Maintain) measureUnowned(ctx context.Context, attempt *tasks.Attempt, ac
 	})
 }
 
-func (tree ownedTree) listUnowned(ctx context.Context, access *Access) *state.UnownedFiles {
+// listUnowned also leaves out the directories from which tables have added files.
+func (m Maintain) listUnowned(ctx context.Context, attempt *tasks.Attempt, access *Access, tree ownedTree) *state.UnownedFiles {
+	used, err := newOutsideSearch(m.Catalog, m.Ledger).directories(ctx, attempt, access.Store)
+	if err != nil {
+		return &state.UnownedFiles{Problem: tasks.Shorten(err.Error(), maxMessageBytes)}
+	}
+	for _, directory := range used {
+		tree.add(directory)
+	}
+	attempt.Progress(func(p *state.TaskProgress) { p.Step = "listing the files that belong to no table" })
 	found, prefixes, probes := &state.UnownedFiles{}, map[string]*state.UnownedPrefix{}, access.Root+"/.floeberg-"
 	for o, err := range access.Store.List(ctx, access.Root) {
 		if err != nil {

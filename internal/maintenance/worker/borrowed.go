@@ -29,10 +29,14 @@ func (w *worker) reportBorrowed(ctx context.Context) {
 	}
 	snapshots = append(snapshots, reach.ExpiredSnapshots(t.Expired)...) // An undo or a restore can bring them back.
 	// Only all snapshots can prove that a file is no longer needed. Other runs leave out those that take no file from elsewhere, and
-	// brief ones also those from before the last run.
-	if current, _ := t.meta.CurrentSnapshotID(); !complete {
+	// brief ones also those from before the last run. All runs read the heads of branches and tags.
+	if !complete {
+		isHead := map[int64]bool{}
+		for _, head := range t.meta.Heads() {
+			isHead[head.ID] = true
+		}
 		snapshots = slices.DeleteFunc(snapshots, func(s reach.Snapshot) bool {
-			return s.ID != current && ((w.Brief && s.TimestampMs < t.RanMs) || t.meta.AddsOnlyNewFiles(s.ID))
+			return !isHead[s.ID] && ((w.Brief && s.TimestampMs < t.RanMs) || t.meta.AddsOnlyNewFiles(s.ID))
 		})
 	}
 	byFolder := map[string]string{}
