@@ -103,6 +103,7 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 		}
 		ctx := cmd.Context()
 		before, errBefore := r.dropped(ctx, kind, name)
+		endsDeadline := kind == client.KindTable && !now && errBefore == nil && r.hasErasureDeadline(ctx, name)
 		if now {
 			err = r.purgeNow(ctx, management.PurgeNow{Path: name, ID: id, Force: force})
 		} else {
@@ -114,6 +115,9 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 		var kept management.Dropped
 		if errBefore == nil { // other catalogs have no such list
 			kept = r.newlyDropped(ctx, kind, name, before)
+		}
+		if endsDeadline && kept.ID != "" {
+			fmt.Fprintf(r.err, "the erasure deadline no longer applies; to delete the files now: floeberg table drop %s --purge --now --id %s\n", shellWord(name.String()), kept.ID)
 		}
 		return r.print(struct {
 			Dropped client.Name `json:"dropped"`
@@ -134,6 +138,11 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 		})
 	})
 	return cmd
+}
+
+func (r *remote) hasErasureDeadline(ctx context.Context, name client.Name) bool {
+	found, _ := effectiveProperties(ctx, r.Client, name) // A damaged table can still be dropped.
+	return found.Erasure != nil && found.Erasure.WithinSeconds > 0
 }
 
 func (r *remote) purgeNow(ctx context.Context, req management.PurgeNow) error {

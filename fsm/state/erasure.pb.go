@@ -28,7 +28,7 @@ type Erasure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// No file has a row or a column that was deleted before this time. 0 if nothing is proven.
 	ThroughMs uint64 `protobuf:"varint,1,opt,name=through_ms,json=throughMs,proto3" json:"through_ms,omitempty"`
-	// When maintenance first saw floeberg.erase-within. 0 without that property.
+	// When maintenance first saw floeberg.erase-within, or last saw that no delete waits for erasure. 0 without that property.
 	SinceMs uint64 `protobuf:"varint,2,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// Its value at the last run, so that the search for missed deadlines reads no table.
 	WithinMs uint64 `protobuf:"varint,6,opt,name=within_ms,json=withinMs,proto3" json:"within_ms,omitempty"`
@@ -37,8 +37,13 @@ type Erasure struct {
 	// Why the last rewrite was incomplete, and why the last listing did not prove a round.
 	RewriteBlocker string `protobuf:"bytes,4,opt,name=rewrite_blocker,json=rewriteBlocker,proto3" json:"rewrite_blocker,omitempty"`
 	StoreBlocker   string `protobuf:"bytes,5,opt,name=store_blocker,json=storeBlocker,proto3" json:"store_blocker,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// What the listing that has proven through_ms could not rule out.
+	Caveats []string `protobuf:"bytes,75,rep,name=caveats,proto3" json:"caveats,omitempty"`
+	// The table at the last check for deletes, and the last time at which a check could not rule one out.
+	Checked       *ErasureCheck `protobuf:"bytes,76,opt,name=checked,proto3" json:"checked,omitempty"`
+	DeletedMs     uint64        `protobuf:"varint,77,opt,name=deleted_ms,json=deletedMs,proto3" json:"deleted_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Erasure) Reset() {
@@ -113,6 +118,96 @@ func (x *Erasure) GetStoreBlocker() string {
 	return ""
 }
 
+func (x *Erasure) GetCaveats() []string {
+	if x != nil {
+		return x.Caveats
+	}
+	return nil
+}
+
+func (x *Erasure) GetChecked() *ErasureCheck {
+	if x != nil {
+		return x.Checked
+	}
+	return nil
+}
+
+func (x *Erasure) GetDeletedMs() uint64 {
+	if x != nil {
+		return x.DeletedMs
+	}
+	return 0
+}
+
+// ErasureCheck identifies the rows and columns of a table. The zero value is a new table.
+type ErasureCheck struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	SnapshotId     int64                  `protobuf:"varint,1,opt,name=snapshot_id,json=snapshotId,proto3" json:"snapshot_id,omitempty"`
+	SequenceNumber int64                  `protobuf:"varint,2,opt,name=sequence_number,json=sequenceNumber,proto3" json:"sequence_number,omitempty"`
+	SchemaId       int64                  `protobuf:"varint,3,opt,name=schema_id,json=schemaId,proto3" json:"schema_id,omitempty"`
+	DroppedFields  int64                  `protobuf:"varint,4,opt,name=dropped_fields,json=droppedFields,proto3" json:"dropped_fields,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ErasureCheck) Reset() {
+	*x = ErasureCheck{}
+	mi := &file_fsm_state_erasure_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ErasureCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ErasureCheck) ProtoMessage() {}
+
+func (x *ErasureCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_erasure_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ErasureCheck.ProtoReflect.Descriptor instead.
+func (*ErasureCheck) Descriptor() ([]byte, []int) {
+	return file_fsm_state_erasure_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ErasureCheck) GetSnapshotId() int64 {
+	if x != nil {
+		return x.SnapshotId
+	}
+	return 0
+}
+
+func (x *ErasureCheck) GetSequenceNumber() int64 {
+	if x != nil {
+		return x.SequenceNumber
+	}
+	return 0
+}
+
+func (x *ErasureCheck) GetSchemaId() int64 {
+	if x != nil {
+		return x.SchemaId
+	}
+	return 0
+}
+
+func (x *ErasureCheck) GetDroppedFields() int64 {
+	if x != nil {
+		return x.DroppedFields
+	}
+	return 0
+}
+
 // ErasureRound is a snapshot of main whose files have nothing that was deleted before a time.
 type ErasureRound struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -132,7 +227,7 @@ type ErasureRound struct {
 
 func (x *ErasureRound) Reset() {
 	*x = ErasureRound{}
-	mi := &file_fsm_state_erasure_proto_msgTypes[1]
+	mi := &file_fsm_state_erasure_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -144,7 +239,7 @@ func (x *ErasureRound) String() string {
 func (*ErasureRound) ProtoMessage() {}
 
 func (x *ErasureRound) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_erasure_proto_msgTypes[1]
+	mi := &file_fsm_state_erasure_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -157,7 +252,7 @@ func (x *ErasureRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureRound.ProtoReflect.Descriptor instead.
 func (*ErasureRound) Descriptor() ([]byte, []int) {
-	return file_fsm_state_erasure_proto_rawDescGZIP(), []int{1}
+	return file_fsm_state_erasure_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ErasureRound) GetThroughMs() uint64 {
@@ -220,7 +315,7 @@ type SnapshotBound struct {
 
 func (x *SnapshotBound) Reset() {
 	*x = SnapshotBound{}
-	mi := &file_fsm_state_erasure_proto_msgTypes[2]
+	mi := &file_fsm_state_erasure_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -232,7 +327,7 @@ func (x *SnapshotBound) String() string {
 func (*SnapshotBound) ProtoMessage() {}
 
 func (x *SnapshotBound) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_erasure_proto_msgTypes[2]
+	mi := &file_fsm_state_erasure_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -245,7 +340,7 @@ func (x *SnapshotBound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotBound.ProtoReflect.Descriptor instead.
 func (*SnapshotBound) Descriptor() ([]byte, []int) {
-	return file_fsm_state_erasure_proto_rawDescGZIP(), []int{2}
+	return file_fsm_state_erasure_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SnapshotBound) GetSequenceNumber() int64 {
@@ -266,7 +361,7 @@ var File_fsm_state_erasure_proto protoreflect.FileDescriptor
 
 const file_fsm_state_erasure_proto_rawDesc = "" +
 	"\n" +
-	"\x17fsm/state/erasure.proto\x12\x11floeberg.state.v1\"\xe7\x01\n" +
+	"\x17fsm/state/erasure.proto\x12\x11floeberg.state.v1\"\xdb\x02\n" +
 	"\aErasure\x12\x1d\n" +
 	"\n" +
 	"through_ms\x18\x01 \x01(\x04R\tthroughMs\x12\x19\n" +
@@ -274,7 +369,17 @@ const file_fsm_state_erasure_proto_rawDesc = "" +
 	"\twithin_ms\x18\x06 \x01(\x04R\bwithinMs\x127\n" +
 	"\x06rounds\x18\x03 \x03(\v2\x1f.floeberg.state.v1.ErasureRoundR\x06rounds\x12'\n" +
 	"\x0frewrite_blocker\x18\x04 \x01(\tR\x0erewriteBlocker\x12#\n" +
-	"\rstore_blocker\x18\x05 \x01(\tR\fstoreBlocker\"\x9c\x02\n" +
+	"\rstore_blocker\x18\x05 \x01(\tR\fstoreBlocker\x12\x18\n" +
+	"\acaveats\x18K \x03(\tR\acaveats\x129\n" +
+	"\achecked\x18L \x01(\v2\x1f.floeberg.state.v1.ErasureCheckR\achecked\x12\x1d\n" +
+	"\n" +
+	"deleted_ms\x18M \x01(\x04R\tdeletedMs\"\x9c\x01\n" +
+	"\fErasureCheck\x12\x1f\n" +
+	"\vsnapshot_id\x18\x01 \x01(\x03R\n" +
+	"snapshotId\x12'\n" +
+	"\x0fsequence_number\x18\x02 \x01(\x03R\x0esequenceNumber\x12\x1b\n" +
+	"\tschema_id\x18\x03 \x01(\x03R\bschemaId\x12%\n" +
+	"\x0edropped_fields\x18\x04 \x01(\x03R\rdroppedFields\"\x9c\x02\n" +
 	"\fErasureRound\x12\x1d\n" +
 	"\n" +
 	"through_ms\x18\x01 \x01(\x04R\tthroughMs\x12\x1f\n" +
@@ -302,21 +407,23 @@ func file_fsm_state_erasure_proto_rawDescGZIP() []byte {
 	return file_fsm_state_erasure_proto_rawDescData
 }
 
-var file_fsm_state_erasure_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_fsm_state_erasure_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_fsm_state_erasure_proto_goTypes = []any{
 	(*Erasure)(nil),       // 0: floeberg.state.v1.Erasure
-	(*ErasureRound)(nil),  // 1: floeberg.state.v1.ErasureRound
-	(*SnapshotBound)(nil), // 2: floeberg.state.v1.SnapshotBound
+	(*ErasureCheck)(nil),  // 1: floeberg.state.v1.ErasureCheck
+	(*ErasureRound)(nil),  // 2: floeberg.state.v1.ErasureRound
+	(*SnapshotBound)(nil), // 3: floeberg.state.v1.SnapshotBound
 }
 var file_fsm_state_erasure_proto_depIdxs = []int32{
-	1, // 0: floeberg.state.v1.Erasure.rounds:type_name -> floeberg.state.v1.ErasureRound
-	2, // 1: floeberg.state.v1.ErasureRound.stale:type_name -> floeberg.state.v1.SnapshotBound
-	2, // 2: floeberg.state.v1.ErasureRound.checked:type_name -> floeberg.state.v1.SnapshotBound
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	2, // 0: floeberg.state.v1.Erasure.rounds:type_name -> floeberg.state.v1.ErasureRound
+	1, // 1: floeberg.state.v1.Erasure.checked:type_name -> floeberg.state.v1.ErasureCheck
+	3, // 2: floeberg.state.v1.ErasureRound.stale:type_name -> floeberg.state.v1.SnapshotBound
+	3, // 3: floeberg.state.v1.ErasureRound.checked:type_name -> floeberg.state.v1.SnapshotBound
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_erasure_proto_init() }
@@ -330,7 +437,7 @@ func file_fsm_state_erasure_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_erasure_proto_rawDesc), len(file_fsm_state_erasure_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

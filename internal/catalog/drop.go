@@ -106,6 +106,7 @@ func (p *plan) keepDropped(o *object, forMs uint64, purge waitingPurge) (err err
 	switch o.kind {
 	case TableObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_Table{Table: o.asTable().record}
+		p.warnOfDeadline(rec, forMs)
 		if rec.KeepsData, err = p.inheritsKeptData(o); err != nil {
 			return err
 		}
@@ -127,6 +128,17 @@ func (p *plan) keepDropped(o *object, forMs uint64, purge waitingPurge) (err err
 	key := state.DroppedKey(p.wh.Name, o.kind.space(), o.path, rec.Id)
 	p.Write(dueEntry(key, rec, purge.hold))
 	return p.Put(key, rec)
+}
+
+// warnOfDeadline logs that the files of a dropped table outlast its erasure deadline. An engine's drop has no response that could say so.
+func (p *plan) warnOfDeadline(rec *state.Dropped, forMs uint64) {
+	schedule, _, _ := p.View.TableMaintenance(rec.Id) // The drop must not fail.
+	if withinMs := schedule.GetErasure().GetWithinMs(); withinMs != 0 && (len(rec.PurgeFolders) == 0 || forMs > withinMs) {
+		p.OnApplied(func(ledger.Result) {
+			p.core.opts.Logger.Warn("the files of a dropped table stay beyond its erasure deadline; delete them with floeberg table drop --purge --now",
+				"warehouse", rec.Warehouse, "table", Path(rec.Path).String())
+		})
+	}
 }
 
 // keptUntil returns when the record of a dropped object ends. Gaps in the time move this end beyond UntilMs.

@@ -63,7 +63,9 @@ func (l *lake) manifests() []manifest.Listed {
 }
 
 // add commits a snapshot that adds data files or delete files.
-func (l *lake) add(files ...*manifest.Record) {
+func (l *lake) add(files ...*manifest.Record) { l.addAs("overwrite", files...) }
+
+func (l *lake) addAs(operation string, files ...*manifest.Record) {
 	l.t.Helper()
 	l.lastID++
 	_, t := l.load()
@@ -84,8 +86,8 @@ func (l *lake) add(files ...*manifest.Record) {
 	body, _, err = manifest.ListOf(h, append(l.manifests(), listed))
 	l.check(err)
 	l.commit("t", fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,"sequence-number":%d,"timestamp-ms":%d,
-		"manifest-list":%q,"summary":{"operation":"overwrite"}}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`,
-		h.SnapshotID, parent, h.SequenceNumber, l.log.NowMs(), l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, h.SnapshotID), body)))
+		"manifest-list":%q,"summary":{"operation":%q}}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`,
+		h.SnapshotID, parent, h.SequenceNumber, l.log.NowMs(), l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, h.SnapshotID), body), operation))
 }
 
 // newIDs returns the sorted rows of the files that the last snapshot has added, and the number of all data files.

@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// maxRounds and maxForks bound a table's record of erasure.
-const maxRounds, maxForks = 32, 200
+// maxRounds, maxForks and maxCaveats bound a table's record of erasure.
+const maxRounds, maxForks, maxCaveats = 32, 200, 4
 
 const propMinSnapshots = "history.expire.min-snapshots-to-keep"
 
@@ -60,6 +60,7 @@ func isFork(round *state.ErasureRound, t *iceberg.Table, s iceberg.Snapshot) boo
 // reviewRounds updates the rounds for a version of the table. It must precede each expiry, which hides the ancestors of snapshots.
 // It drops a round if main has gone back behind it.
 func (m *maintained) reviewRounds(t *iceberg.Table) error {
+	m.noticeDeletes(t)
 	if len(m.rounds()) == 0 {
 		return nil
 	}
@@ -123,7 +124,7 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 		lists := e.StoreBlocker == "" || r.order.Rewrite || !r.attempt.Task.Scheduled || slices.Contains(r.parts, worker.Orphans)
 		switch {
 		case c.Op == worker.OpErased:
-			m.recordProof(c.Round, c.Blocker)
+			m.recordProof(c.Round, c.Caveats, c.Blocker)
 		case c.Op == worker.OpRounds && lists:
 			reply.Rounds, err = m.provableRounds(t)
 		}
@@ -152,12 +153,16 @@ func (u *unusedFiles) waitsFor(round *state.ErasureRound) bool {
 }
 
 // recordProof advances the date, unless the table has got a stale snapshot back during the listing. proven may be nil.
-func (m *maintained) recordProof(proven *state.ErasureRound, blocker string) {
+func (m *maintained) recordProof(proven *state.ErasureRound, caveats []string, blocker string) {
 	e := m.erasure()
 	e.StoreBlocker = tasks.Shorten(blocker, maxMessageBytes)
 	for i, round := range slices.Backward(e.Rounds) {
 		if proven != nil && round.ThroughMs == proven.ThroughMs && round.ExpiredMs == proven.ExpiredMs {
 			e.ThroughMs, e.Rounds = max(e.ThroughMs, round.ThroughMs), e.Rounds[i+1:]
+			e.Caveats = nil
+			for _, caveat := range caveats[:min(len(caveats), maxCaveats)] {
+				e.Caveats = append(e.Caveats, tasks.Shorten(caveat, maxMessageBytes))
+			}
 			return
 		}
 	}

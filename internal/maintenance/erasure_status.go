@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/timetext"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -29,6 +30,8 @@ type Erasure struct {
 	Through time.Time
 	// BlockedBy is "" if only time has to pass.
 	BlockedBy string
+	// Caveats say what Through or Within does not cover. They name no file.
+	Caveats []string
 }
 
 // Erasure reads no file. It returns nil for a table that has neither a deadline nor had a rewrite.
@@ -63,10 +66,31 @@ func (m *maintained) erasureStatus() (*Erasure, error) {
 	deadline, invalid := m.erasureDeadline(t)
 	status := &Erasure{Within: time.Duration(deadline.WithinMs) * time.Millisecond, Through: state.Time(e.GetThroughMs())}
 	status.Overdue = isOverdue(e, deadline.WithinMs, m.tx.NowMs())
-	if status.BlockedBy, err = m.erasureBlocker(t, status); invalid != nil {
-		status.BlockedBy = cmp.Or(status.BlockedBy, ledger.MessageOf(invalid))
+	status.Caveats = m.erasureCaveats(status)
+	if status.BlockedBy, err = m.erasureBlocker(t, status); err != nil || invalid == nil {
+		return status, err
 	}
-	return status, err
+	reason := ledger.MessageOf(invalid)
+	settings, _, err := m.tx.View.MaintenanceSettings()
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if deadline.WithinMs != 0 && settings.DeleteDelayMs == nil {
+		reason += ", which now follows floeberg history update --max-age"
+	}
+	status.BlockedBy = strings.TrimSuffix(reason+"; "+status.BlockedBy, "; ")
+	return status, nil
+}
+
+func (m *maintained) erasureCaveats(status *Erasure) []string {
+	caveats := slices.Clone(m.schedule.Erasure.GetCaveats())
+	if m.Record.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED {
+		caveats = append(caveats, "files that the table may have had elsewhere before it was registered are not checked")
+	}
+	if delay := time.Duration(m.tx.Warehouse.PurgeDelayMs) * time.Millisecond; status.Within > 0 && delay > status.Within {
+		caveats = append(caveats, "after a drop, the warehouse's purge delay of "+timetext.FormatDuration(delay)+" keeps the files beyond the deadline")
+	}
+	return caveats
 }
 
 func isOverdue(e *state.Erasure, withinMs, nowMs uint64) bool {

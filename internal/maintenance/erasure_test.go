@@ -301,3 +301,75 @@ func TestErasureWithoutDeadlineExpiresTheLastAppend(t *testing.T) {
 		}
 	})
 }
+
+func TestErasureQualifiesDate(t *testing.T) {
+	t.Parallel()
+	for caveat, prepare := range map[string]func(*lake){
+		"": func(*lake) {},
+		"partition values": func(l *lake) {
+			l.overwrite(`,"partitions.name=ann":"added-records=1"`)
+			l.commit("t", `[{"action":"remove-snapshot-ref","ref-name":"main"},{"action":"remove-snapshots","snapshot-ids":[1]}]`)
+			for _, f := range l.files() {
+				if !strings.HasSuffix(f, ".json") {
+					l.check(os.Remove(path(f)))
+				}
+			}
+		},
+		"before it was registered": func(l *lake) {
+			l.reregister(false)
+			l.maintain(maintenance.Request{Adopt: true})
+		},
+		"purge delay of 40d": func(l *lake) {
+			l.changeWarehouse(func(w *state.Warehouse) { w.PurgeDelayMs = uint64((40 * day).Milliseconds()) })
+		},
+	} {
+		inLakeWith(t, map[string]string{inherit.EraseWithin: "30d"}, func(t *testing.T, l *lake) {
+			prepare(l)
+			l.deleteOneRow(false)
+			erased := l.erasedAfter(24, l.compactAndExpire, nil)
+			if got := strings.Join(l.erasure().Caveats, ";"); !erased || !strings.Contains(got, caveat) || (got == "") != (caveat == "") {
+				t.Errorf("got %+v, want the caveat %q", l.erasure(), caveat)
+			}
+		})
+	}
+}
+
+func TestErasureNamesRaisedRetentionBesideOtherBlocker(t *testing.T) {
+	t.Parallel()
+	inLakeWith(t, map[string]string{inherit.EraseWithin: "30d", "gc.enabled": "false"}, func(t *testing.T, l *lake) {
+		l.setOnNamespace(inherit.MaxSnapshotAge, fmt.Sprint((50 * day).Milliseconds()))
+		l.contains(l.erasure().BlockedBy, "can't be met", "50d", inherit.MaxSnapshotAge, "gc.enabled")
+		l.setOnNamespace(inherit.MaxSnapshotAge, "1000")
+		_, err := l.cat.History.Configure(t.Context(), ledger.Change{}, catalog.SetHistory{MaxAge: 60 * day})
+		l.check(err)
+		l.contains(l.erasure().BlockedBy, "60d", "history update --max-age")
+	})
+}
+
+func TestOldTagMissesDeadlineOnlyAfterDelete(t *testing.T) {
+	t.Parallel()
+	appendRow := func(l *lake) { l.addAs("append", l.dataFiles(7)...) }
+	for name, remove := range map[string]func(*lake){
+		"row":      func(l *lake) { l.deleteOneRow(false) },
+		"rollback": func(l *lake) { l.setRef("main", "branch", 1); appendRow(l) },
+		"column": func(l *lake) {
+			l.commit("t", `[{"action":"set-current-schema","schema-id":0}]`)
+		},
+	} {
+		inLakeWith(t, map[string]string{inherit.EraseWithin: "14d"}, func(t *testing.T, l *lake) {
+			l.commit("t", `[{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"id","required":true,"type":"long"},
+				{"id":2,"name":"data","required":false,"type":"string"},{"id":3,"name":"added","required":false,"type":"long"}]}},{"action":"set-current-schema","schema-id":-1}]`)
+			for range 3 {
+				appendRow(l)
+			}
+			l.setRef("audit", "tag", 1)
+			if l.erasedAfter(18, l.compactAndExpire, nil); l.erasure().Overdue {
+				t.Fatalf("overdue without a delete: %+v", l.erasure())
+			}
+			remove(l)
+			if l.erasedAfter(16, l.compactAndExpire, nil); !l.erasure().Overdue {
+				t.Errorf("%s: not overdue: %+v", name, l.erasure())
+			}
+		})
+	}
+}

@@ -3,9 +3,14 @@ package storage
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/minio/minio-go/v7"
 )
+
+// ErrVersionsUnknown means that a store may keep deleted objects.
+var ErrVersionsUnknown = errors.New("old object versions and soft delete are not checked")
 
 // OldestNoncurrent implements Store. Its errors are not observed, because nodes need no permission for these requests.
 func (f *router) OldestNoncurrent(ctx context.Context, location string) (*Object, error) {
@@ -13,19 +18,29 @@ func (f *router) OldestNoncurrent(ctx context.Context, location string) (*Object
 	if err != nil {
 		return nil, err
 	}
-	s, ok := m.backend.(*s3Store)
-	if !ok {
+	if strings.HasPrefix(canonical, schemeFile+":") {
 		return nil, nil
 	}
-	return runAttempt(ctx, s.bucketStore, 0, func(ctx context.Context, b *budget) (*Object, error) {
+	s, ok := m.backend.(*s3Store)
+	if !ok {
+		return nil, fmt.Errorf("%w in this kind of store", ErrVersionsUnknown)
+	}
+	oldest, err := runAttempt(ctx, s.bucketStore, 0, func(ctx context.Context, b *budget) (*Object, error) {
 		return s.dialect.oldestNoncurrent(ctx, b, canonical)
 	})
+	if errors.Is(err, ErrVersionsUnknown) {
+		return nil, fmt.Errorf("%w without the permission s3:GetBucketVersioning", ErrVersionsUnknown)
+	}
+	return oldest, err
 }
 
 func (d *s3Dialect) oldestNoncurrent(ctx context.Context, b *budget, location string) (oldest *Object, _ error) {
 	bucket, key := splitBucket(location)
 	versioning, err := d.core.GetBucketVersioning(ctx, bucket)
-	if err != nil && minio.ToErrorResponse(err).Code != "NotImplemented" && !errors.Is(classifyS3(err), ErrDenied) {
+	if err != nil && minio.ToErrorResponse(err).Code != "NotImplemented" {
+		if errors.Is(classifyS3(err), ErrDenied) {
+			return nil, ErrVersionsUnknown
+		}
 		return nil, classifyS3(err)
 	}
 	if !versioning.Enabled() && !versioning.Suspended() {

@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -11,7 +12,7 @@ import (
 
 func TestOldestNoncurrent(t *testing.T) {
 	t.Parallel()
-	for status, versioned := range map[string]bool{"": false, "Enabled": true, "Suspended": true} {
+	for status, versioned := range map[string]bool{"": false, "denied": false, "Enabled": true, "Suspended": true} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body := "<VersioningConfiguration><Status>" + status + "</Status></VersioningConfiguration>"
 			if r.URL.Query().Has("versions") {
@@ -20,6 +21,10 @@ func TestOldestNoncurrent(t *testing.T) {
 					<DeleteMarker><Key>a/marker</Key><IsLatest>false</IsLatest><LastModified>2020-01-01T00:00:00Z</LastModified></DeleteMarker>
 					<Version><Key>a/new</Key><IsLatest>false</IsLatest><LastModified>2022-01-01T00:00:00Z</LastModified></Version>
 					<Version><Key>a/old</Key><IsLatest>false</IsLatest><LastModified>2021-01-01T00:00:00Z</LastModified></Version></ListVersionsResult>`
+			}
+			if status == "denied" {
+				w.WriteHeader(http.StatusForbidden)
+				body = "<Error><Code>AccessDenied</Code></Error>"
 			}
 			_, _ = io.WriteString(w, body)
 		}))
@@ -31,7 +36,11 @@ func TestOldestNoncurrent(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = store.Close() })
-		if got, err := store.OldestNoncurrent(t.Context(), "s3://bucket/a"); err != nil || (got != nil) != versioned || (versioned && got.Location != "s3://bucket/a/old") {
+		var want error
+		if status == "denied" {
+			want = storage.ErrVersionsUnknown
+		}
+		if got, err := store.OldestNoncurrent(t.Context(), "s3://bucket/a"); !errors.Is(err, want) || (got != nil) != versioned || (versioned && got.Location != "s3://bucket/a/old") {
 			t.Errorf("%q: got %v, %v", status, got, err)
 		}
 	}

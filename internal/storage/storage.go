@@ -42,7 +42,7 @@ type Store interface {
 	Upload(ctx context.Context, location string, body io.Reader) (size int64, err error)
 
 	// OldestNoncurrent returns the first written of the deleted or replaced objects that a versioned S3 bucket keeps below location.
-	// It returns nil if there is none, or if the store does not say whether it has versions.
+	// It returns nil if there is none, and ErrVersionsUnknown if the store may keep some and does not say so.
 	OldestNoncurrent(ctx context.Context, location string) (*Object, error)
 	// AbortUploads aborts the unfinished uploads below location that began before the given time of the store's
 	// clock, and returns their number. It does nothing for files, and for object stores that remove such uploads

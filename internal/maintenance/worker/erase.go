@@ -1,9 +1,12 @@
 package worker
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path"
 	"slices"
 	"strings"
@@ -19,6 +22,9 @@ import (
 
 // maxCleanings bounds the checks of main while writers keep removing files.
 const maxCleanings = 4
+
+// maxSearchedBytes bounds the old metadata that one proof reads.
+const maxSearchedBytes = 256 << 20
 
 // rewriteAndCompact also compacts a table in which some deleted data must stay.
 func (w *worker) rewriteAndCompact(ctx context.Context, t *table, fitForEngine bool, result *state.JobResult) (err error) {
@@ -119,7 +125,31 @@ func (w *worker) proveErasure(ctx context.Context) {
 	if err != nil {
 		proof.Blocker = err.Error()
 	}
+	if proof.Round != nil {
+		proof.Caveats = slices.DeleteFunc([]string{left.versionsCaveat, w.metadataCaveat(ctx, left, proof.Round)}, func(c string) bool { return c == "" })
+	}
 	_, _ = w.call(ctx, proof)
+}
+
+// metadataCaveat returns "" if no metadata file with a stale snapshot has partition values in its summaries.
+func (w *worker) metadataCaveat(ctx context.Context, left *leftovers, round *state.ErasureRound) string {
+	budget := int64(maxSearchedBytes)
+	for _, o := range left.metadata {
+		if !left.isOld(o, round) {
+			continue
+		}
+		body, err := w.store.store.Get(ctx, o.Location, budget)
+		if zipped, errZip := gzip.NewReader(bytes.NewReader(body)); errZip == nil {
+			body, err = io.ReadAll(io.LimitReader(zipped, budget))
+		}
+		if budget -= int64(len(body)); err != nil || budget <= 0 {
+			return "not all old metadata files were checked for partition values"
+		}
+		if bytes.Contains(body, []byte(`"partitions.`)) {
+			return "old metadata files keep partition values from write.summary.partition-limit"
+		}
+	}
+	return ""
 }
 
 // leftovers are files in a table's directories that none of its snapshots has.
@@ -129,6 +159,10 @@ type leftovers struct {
 	lists  []storage.Object
 	// versions has the oldest noncurrent object of each directory.
 	versions []storage.Object
+	// versionsCaveat says why there may be others, or is "".
+	versionsCaveat string
+	// metadata has the earlier metadata files.
+	metadata []storage.Object
 	// ahead is how far the store's clock is ahead of the catalog's, or 0.
 	ahead time.Duration
 }
@@ -159,11 +193,15 @@ func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
 				return nil, err
 			case o.Location == current:
 				listsCurrent, left.ahead = true, max(0, o.Modified.Sub(time.UnixMilli(t.meta.LastUpdatedMs())))
+			case lineage.IsMetadataFile(o.Location):
+				left.metadata = append(left.metadata, o)
 			case mayHaveValues(o) && !live.has(o.Location):
 				unused = append(unused, o)
 			}
 		}
 		switch version, err := w.store.store.OldestNoncurrent(ctx, folder); {
+		case errors.Is(err, storage.ErrVersionsUnknown):
+			left.versionsCaveat = err.Error()
 		case err != nil:
 			return nil, fmt.Errorf("the old object versions can't be listed: %w", err)
 		case version != nil:
@@ -201,13 +239,17 @@ func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
 
 // mayHaveValues is false for the files that are known to have no values of rows.
 func mayHaveValues(o storage.Object) bool {
-	return o.Size > 0 && !lineage.IsMetadataFile(o.Location) && !strings.HasSuffix(o.Location, ".crc") && path.Base(o.Location) != "version-hint.text"
+	return o.Size > 0 && !strings.HasSuffix(o.Location, ".crc") && path.Base(o.Location) != "version-hint.text"
+}
+
+// isOld reports whether a file was written while the table had a stale snapshot, from which a job can have copied data.
+func (l *leftovers) isOld(o storage.Object, round *state.ErasureRound) bool {
+	return !o.Modified.After(state.Time(round.ExpiredMs).Add(l.ahead))
 }
 
 // requireNoneOf returns an error if a file may have data that was deleted before a round.
 func (l *leftovers) requireNoneOf(round *state.ErasureRound) error {
-	// A job can have copied such data for as long as the table had a stale snapshot.
-	isOld := func(o storage.Object) bool { return !o.Modified.After(state.Time(round.ExpiredMs).Add(l.ahead)) }
+	isOld := func(o storage.Object) bool { return l.isOld(o, round) }
 	if i := slices.IndexFunc(l.versions, isOld); i >= 0 {
 		return fmt.Errorf("the bucket keeps an old version of %s; a lifecycle rule must expire noncurrent versions", l.versions[i].Location)
 	}

@@ -47,7 +47,7 @@ const (
 	// OpRewritten records a new Round of erasure. OpRounds returns the Rounds that only a listing has still to prove.
 	OpRewritten Op = "rewritten"
 	OpRounds    Op = "rounds"
-	// OpErased records the newest Round that is proven, if any, and the Blocker of the next one.
+	// OpErased records the newest Round that is proven, if any, with its Caveats, and the Blocker of the next one.
 	OpErased Op = "erased"
 )
 
@@ -67,6 +67,7 @@ type Call struct {
 	Usage        *state.TableUsage `json:",omitempty"`
 
 	Round   *state.ErasureRound `json:",omitempty"`
+	Caveats []string            `json:",omitempty"`
 	Blocker string              `json:",omitempty"`
 }
 
