@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/floeberg/floeberg/cmd/floeberg/certs"
+	"github.com/floeberg/floeberg/internal/base/certs"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 

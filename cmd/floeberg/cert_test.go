@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/cmd/floeberg/certs"
+	"github.com/floeberg/floeberg/internal/base/certs"
 )
 
 func TestCertCommands(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/cmd/floeberg/certs"
+	"github.com/floeberg/floeberg/internal/base/certs"
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 

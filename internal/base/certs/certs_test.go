@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/floeberg/floeberg/cmd/floeberg/certs"
+	"github.com/floeberg/floeberg/internal/base/certs"
 )
 
 var now = time.Date(2031, 5, 7, 12, 0, 0, 0, time.UTC)
