@@ -115,6 +115,10 @@ type Config struct {
 	Trino Trino
 	// ClusterTLS is the certificate of the cluster listener.
 	ClusterTLS tlsfiles.Files
+	// ClusterCAKey is the key file of the cluster's CA, or "" if that key is kept off the nodes.
+	ClusterCAKey string
+	// Proxy describes HAProxy and keepalived on this machine.
+	Proxy Proxy
 	// GossipKey encrypts gossip: 16, 24 or 32 bytes. It is ignored if the data folder
 	// has a keyring.
 	GossipKey []byte

@@ -72,7 +72,7 @@ func (s Setting) Key() string {
 // sections are the sections of the file. "warehouse" can't be one, because it is
 // also the name of a setting.
 var sections = map[string]bool{
-	"http": true, "cluster": true, "gossip": true, "s3": true, "gcs": true, "azure": true, "oidc": true, "tls": true, "log": true, "audit": true, "tracing": true, "trino": true,
+	"http": true, "cluster": true, "gossip": true, "s3": true, "gcs": true, "azure": true, "oidc": true, "tls": true, "log": true, "audit": true, "tracing": true, "trino": true, "proxy": true,
 }
 
 // Group is the settings of one topic.
@@ -96,6 +96,7 @@ func Groups() []Group {
 		{"Client certificates", clientSettings()},
 		{"Trino", trinoSettings()},
 		{"Limits, proxies and browsers", limitSettings()},
+		{"HAProxy and keepalived", proxySettings()},
 		{"Audit log", auditSettings()},
 		{"Tracing", tracingSettings()},
 	}
@@ -288,6 +289,10 @@ func tlsSettings() []Setting {
 		{
 			Name: "cluster-key", Usage: "file with the node's TLS key, which belongs to --cluster-cert", File: true,
 			parse: parsePath(func(c *Config) *string { return &c.ClusterTLS.Key }),
+		},
+		{
+			Name: "cluster-ca-key", Usage: "key file of --cluster-ca; with it, the node renews its own certificate and admits machines that run floeberg join", File: true,
+			parse: parsePath(func(c *Config) *string { return &c.ClusterCAKey }),
 		},
 		{
 			Name: "gossip-key", Usage: "the gossip key, in base64 of 16, 24 or 32 bytes; only the first start reads it, later ones use the keyring in the data folder", Secret: true,
