@@ -32,21 +32,25 @@ func parseCredentials(raw []byte) (*management.WarehouseCredentials, error) {
 type awsKey struct{ AccessKeyID, SecretAccessKey, SessionToken string }
 
 func credentialsOfJSON(raw []byte) (*management.WarehouseCredentials, error) {
+	if !json.Valid(raw) {
+		if err := usertext.Lookalike(string(raw)); err != nil {
+			return nil, fmt.Errorf("the JSON %w", err)
+		}
+		return nil, errors.New("expected one JSON object, such as one with access_key_id and secret_access_key (see --help)")
+	}
 	var file struct {
 		Type                   string // of Google's key files
 		AccessKey, Credentials awsKey
 		awsKey
 	}
-	if err := json.Unmarshal(raw, &file); err != nil {
-		if err := usertext.Lookalike(string(raw)); err != nil {
-			return nil, fmt.Errorf("the JSON %w", err)
-		}
-		return nil, errors.New("expected one JSON object (see --help)")
-	}
+	var minio struct{ AccessKey, SecretKey, SessionToken string }
+	// AccessKey is an object for AWS and a string for MinIO. A field of the wrong type stays empty.
+	_ = json.Unmarshal(raw, &file)
+	_ = json.Unmarshal(raw, &minio)
 	if file.Type != "" {
 		return &management.WarehouseCredentials{ServiceAccountKey: raw}, nil
 	}
-	for _, key := range []awsKey{file.AccessKey, file.Credentials, file.awsKey} {
+	for _, key := range []awsKey{file.AccessKey, file.Credentials, file.awsKey, {minio.AccessKey, minio.SecretKey, minio.SessionToken}} {
 		switch {
 		case key.SessionToken != "":
 			return nil, errTemporaryKey
@@ -84,7 +88,7 @@ func credentialsOfCSV(raw []byte) (*management.WarehouseCredentials, error) {
 			}
 		}
 	}
-	return nil, errors.New(`expected one JSON object, or AWS's CSV file with "Access key ID" and "Secret access key" (see --help)`)
+	return nil, errors.New(`expected one JSON object with access_key_id and secret_access_key, or AWS's CSV file with "Access key ID" and "Secret access key" (see --help)`)
 }
 
 // csvRows returns the rows that are not empty, without spaces around their cells.

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestKeyFilesOfAWS(t *testing.T) {
+func TestKeyFilesOfAWSAndMinIO(t *testing.T) {
 	t.Parallel()
 	const id, secret = "AKIAEXAMPLE", "+hush/hush"
 	file := strings.NewReplacer("$I", id, "$S", secret).Replace
@@ -15,6 +15,7 @@ func TestKeyFilesOfAWS(t *testing.T) {
 		"\n\"User Name\";\"Access Key Id\";\"Secret Access Key\"\n;;\n\"etl\";\"$I\";\"$S\"\n;;\n",
 		"sep=;\rAccess key ID\tSecret access key\r $I \t $S\r",
 		`{"AccessKey": {"UserName": "etl", "AccessKeyId": "$I", "Status": "Active", "SecretAccessKey": "$S", "CreateDate": "2026-01-31T12:00:00+00:00"}}`,
+		`{"url": "http://127.0.0.1", "accessKey": "$I", "secretKey": "$S", "api": "s3v4", "path": "auto"}`,
 		`{"Version": 1, "AccessKeyId": "$I", "SecretAccessKey": "$S"}`,
 	} {
 		if c, err := parseCredentials([]byte(file(text))); err != nil || c.AccessKeyID != id || c.SecretAccessKey != secret {
@@ -29,6 +30,8 @@ func TestKeyFilesOfAWS(t *testing.T) {
 		"Access key ID,Secret access key\n$I,=$S\n":                                            "spreadsheet",
 		"User name,Password,Console sign-in URL\netl,$S,https://example.com\n":                 "Access key ID",
 		`{"Credentials": {"AccessKeyId": "$I", "SecretAccessKey": "$S", "SessionToken": "t"}}`: "expires",
+		`{"accessKey": "$I", "secretKey": "$S", "sessionToken": "t"}`:                          "expires",
+		`{"accessKey": 7, "secretKey": "$S"}`:                                                  "access_key_id",
 	} {
 		if _, err := parseCredentials([]byte(file(text))); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush") {
 			t.Errorf("%q: %v", text, err)
