@@ -59,6 +59,8 @@ type Config struct {
 	WarehouseLocations []string
 	// S3 is the access to s3:// locations.
 	S3 storage.S3Config
+	// S3CA is the file with private CAs of S3 stores. Load reads it into s3Certificates.
+	S3CA, s3Certificates string
 	// GCS is the access to gs:// locations.
 	GCS storage.GCSConfig
 	// Azure is the access to abfss:// locations.
@@ -199,7 +201,7 @@ func (e Endpoint) unspecified() bool {
 
 // Storage returns the access to object stores.
 func (c *Config) Storage() storage.Config {
-	return storage.Config{S3: c.S3, GCS: c.GCS, Azure: c.Azure}
+	return storage.Config{S3: c.S3, S3CA: c.s3Certificates, GCS: c.GCS, Azure: c.Azure}
 }
 
 // LogFormat is the name of a log format.

@@ -89,6 +89,7 @@ func Load(from Sources) (*Config, error) {
 	}
 	cfg.Tracing.readOpenTelemetry(from.Environ)
 	cfg.fitMemory(from.MemoryLimitMB)
+	l.problems = append(l.problems, readStoreCA(cfg)...)
 	if complete {
 		l.problems = append(l.problems, slices.DeleteFunc(cfg.validate(), l.follows)...)
 	}

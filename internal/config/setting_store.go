@@ -38,6 +38,10 @@ func storeSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.S3.Endpoint }, httpURL),
 		},
 		{
+			Name: "s3-ca", Usage: "file with the private CA of S3 stores and their STS, trusted in addition to the system's CAs", File: true,
+			parse: parsePath(func(c *Config) *string { return &c.S3CA }),
+		},
+		{
 			Name: "s3-region", Note: "AWS chain", Usage: "region of the S3 store", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.Region }, oneWord, usertext.Lookalike),
 		},

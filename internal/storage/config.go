@@ -14,6 +14,9 @@ type Config struct {
 	// S3 configures access to the s3:// roots.
 	S3 S3Config
 
+	// S3CA has CA certificates in PEM, which are trusted for every S3 endpoint and STS in addition to the system's.
+	S3CA string `json:",omitempty"`
+
 	// GCS configures access to the gs:// roots.
 	GCS GCSConfig
 
@@ -160,6 +163,7 @@ func (c Config) WithoutCredentials() Config {
 	s3 := c.S3
 	return Config{
 		S3:    S3Config{Endpoint: s3.Endpoint, Region: s3.Region, PathStyle: s3.PathStyle, HostStyle: s3.HostStyle, Encryption: s3.Encryption, KMSKeyID: s3.KMSKeyID},
+		S3CA:  c.S3CA,
 		GCS:   GCSConfig{Endpoint: c.GCS.Endpoint, NoAuth: c.GCS.NoAuth},
 		Azure: AzureConfig{Endpoint: c.Azure.Endpoint}, AllowLocations: c.AllowLocations, InPlace: c.InPlace, Timeouts: c.Timeouts,
 	}

@@ -45,6 +45,9 @@ var (
 	// ErrNotIssued is returned when the store makes no credentials for clients, so that they need their own.
 	ErrNotIssued = errors.New("no credentials for clients")
 
+	// ErrNoSTS is part of the error if an endpoint responds, but not as an STS that limits credentials.
+	ErrNoSTS = errors.New("the endpoint seems to have no STS")
+
 	// ErrCorrupt is returned when compressed content can't be decompressed.
 	ErrCorrupt = errors.New("compressed content is damaged")
 

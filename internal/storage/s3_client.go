@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -38,7 +39,7 @@ func openS3Store(cfg Config) (*s3Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	client := newHTTPClient(cfg, cfg.S3.Transport)
+	client := newS3Client(cfg)
 	core, err := minio.NewCore(endpoint, &minio.Options{
 		Creds:        creds,
 		Secure:       secure,
@@ -57,6 +58,21 @@ func openS3Store(cfg Config) (*s3Store, error) {
 	core.SetS3EnableDualstack(cfg.S3.Endpoint == "" || strings.Contains(endpoint, ".dualstack."))
 	d := &s3Dialect{core: core, creds: creds, encryption: encryption{cfg.S3.Encryption, cfg.S3.KMSKeyID}}
 	return &s3Store{bucketStore: newBucketStore(cfg, d, client), dialect: d}, nil
+}
+
+// newS3Client returns the HTTP client for an S3 endpoint or its STS.
+func newS3Client(cfg Config) *http.Client {
+	if cfg.S3CA == "" || cfg.S3.Transport != nil {
+		return newHTTPClient(cfg, cfg.S3.Transport)
+	}
+	trusted, err := x509.SystemCertPool()
+	if err != nil {
+		trusted = x509.NewCertPool()
+	}
+	trusted.AppendCertsFromPEM([]byte(cfg.S3CA))
+	transport := newTransport(cfg)
+	transport.TLSClientConfig.RootCAs = trusted
+	return newHTTPClient(cfg, transport)
 }
 
 // bucketLookup returns where requests to an endpoint name their bucket.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -18,7 +19,7 @@ func classifyS3(err error) error {
 	}
 	var response minio.ErrorResponse
 	if !errors.As(err, &response) {
-		return classifyTransport(err)
+		return classifyTransport(cmp.Or(explainTLS(err), err))
 	}
 	answer := errorAnswer{status: response.StatusCode, code: response.Code, message: response.Message}
 	cause := answer.cause()
@@ -26,7 +27,13 @@ func classifyS3(err error) error {
 	case "NoSuchKey", "NoSuchVersion":
 		return ErrNotFound
 	case "NoSuchBucket":
-		return &failure{kind: ErrDenied, cause: errors.New("the bucket does not exist")}
+		return &failure{kind: ErrDenied, cause: &mistake{errors.New("the bucket does not exist"), "create it, or correct its name"}}
+	case "SignatureDoesNotMatch":
+		return &failure{kind: ErrDenied, cause: &mistake{cause, "correct the secret access key (s3-secret-access-key, or the warehouse's credentials)"}}
+	case "InvalidAccessKeyId":
+		return &failure{kind: ErrDenied, cause: &mistake{cause, "correct the access key id (s3-access-key-id, or the warehouse's credentials)"}}
+	case "RequestTimeTooSkewed":
+		return &failure{kind: ErrDenied, cause: &mistake{cause, "synchronize the clocks of this machine and the store"}}
 	case "PreconditionFailed":
 		return &failure{kind: ErrExists, cause: errTaken}
 	case "KeyTooLongError", "KeyTooLong", "InvalidURI", "XMinioInvalidObjectName":
@@ -43,7 +50,7 @@ func classifyS3(err error) error {
 		return &failure{kind: ErrUnavailable, cause: fmt.Errorf("%w: %w", ErrConflict, cause), retry: true}
 	case "AuthorizationHeaderMalformed", "InvalidRegion":
 		// With the bucket's region in the answer, the library corrects the next request.
-		return &failure{kind: ErrDenied, cause: cause, retry: response.Region != ""}
+		return &failure{kind: ErrDenied, cause: &mistake{cause, "set the bucket's region (s3-region)"}, retry: response.Region != ""}
 	case "MethodNotAllowed":
 		return &failure{kind: ErrDenied, cause: cause}
 	case "NotImplemented":

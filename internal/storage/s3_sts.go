@@ -69,7 +69,7 @@ func newSTSIssuer(cfg Config) (*stsIssuer, error) {
 	cfg.Timeouts.Total = min(cfg.Timeouts.Total, issueTime)
 	s := &stsIssuer{
 		endpoint: endpointURL(host, secure), region: region, partition: partition, ofAWS: ofAWS, cfg: cfg.S3.STS, own: own,
-		client: newHTTPClient(cfg, cfg.S3.Transport), observe: cfg.Observe,
+		client: newS3Client(cfg), observe: cfg.Observe,
 		runner: &runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger},
 	}
 	s.lifetime.Store(int64(usualLifetime))
@@ -144,7 +144,7 @@ func (s *stsIssuer) assumeRole(ctx context.Context, policy, session string) (cre
 	case err != nil:
 		return value, classifySTS(err)
 	case value.AccessKeyID == "" || value.SessionToken == "" || value.Expiration.IsZero():
-		return value, &failure{kind: ErrDenied, cause: errors.New("its answer has no temporary credentials: check the STS endpoint")}
+		return value, &failure{kind: ErrDenied, cause: fmt.Errorf("%w; its answer has no temporary credentials: check the STS endpoint", ErrNoSTS)}
 	}
 	return value, nil
 }
@@ -175,13 +175,14 @@ func classifySTS(err error) error {
 	var unanswered *url.Error
 	switch {
 	case errors.As(err, &unanswered):
-		return classifyTransport(fmt.Errorf("%w; check the STS endpoint and the way to it", err))
+		return classifyTransport(cmp.Or(explainTLS(err), fmt.Errorf("%w; check the STS endpoint and the way to it", err)))
 	case !errors.As(err, &answer):
-		return &failure{kind: ErrUnavailable, cause: errors.New("its answer is not that of an STS: check the STS endpoint"), retry: true}
+		return &failure{kind: ErrUnavailable, cause: fmt.Errorf("%w: check the STS endpoint", ErrNoSTS), retry: true}
 	}
 	code, message := answer.STSError.Code, answer.STSError.Message
+	said := strings.TrimSuffix(describeAnswer(0, code, message), ".")
 	refused := func(remedy string) error {
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("it answered %s; %s", strings.TrimSuffix(describeAnswer(0, code, message), "."), remedy)}
+		return &failure{kind: ErrDenied, cause: fmt.Errorf("it answered %s; %s", said, remedy)}
 	}
 	switch code {
 	case "AccessDenied", "AccessDeniedException":
@@ -196,8 +197,8 @@ func classifySTS(err error) error {
 		return refused("correct the catalog's access key id and secret access key")
 	case "PackedPolicyTooLarge", "PackedPolicyTooLargeException":
 		return refused("shorten the location of the table, or let clients sign their requests (remote-signing)")
-	case "MethodNotAllowed", "NotImplemented", "InvalidAction", "InvalidRequest":
-		return refused("the endpoint seems to have no STS: correct the STS endpoint, or let clients sign their requests (remote-signing)")
+	case "MethodNotAllowed", "NotImplemented", "InvalidAction", "InvalidRequest", "AuthorizationHeaderMalformed", "InvalidBucketName", "NoSuchBucket":
+		return &failure{kind: ErrDenied, cause: fmt.Errorf("it answered %s; %w: correct the STS endpoint, or let clients sign their requests (remote-signing)", said, ErrNoSTS)}
 	case "ExpiredToken", "ExpiredTokenException":
 		return &failure{kind: ErrDenied, cause: fmt.Errorf("%w: %s", errExpired, describeAnswer(0, code, message)), retry: true}
 	case "Throttling", "ThrottlingException", "RequestThrottled", "RequestLimitExceeded", "SlowDown",

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm/state"
@@ -31,6 +32,42 @@ type storeCheck struct {
 
 	tried *state.Warehouse // the fields that the result depends on
 	err   error
+}
+
+func randomID() [16]byte { return uuid.New() }
+
+// CheckStore checks without a cluster that objects below a canonical root can be listed and, unless cfg is read-only,
+// written, read and deleted.
+func CheckStore(ctx context.Context, root string, cfg storage.Config) error {
+	store, err := storage.Open(root, cfg)
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	t := &storeCheck{newID: randomID}
+	for _, err := range store.List(ctx, t.probeName(root)) {
+		if err != nil {
+			return err
+		}
+	}
+	if cfg.IsReadOnly() {
+		return nil
+	}
+	return t.probe(ctx, store, root, false)
+}
+
+// CheckVending checks without a cluster the vended credentials for a canonical root in S3, if cfg has an STS.
+func CheckVending(ctx context.Context, root string, cfg storage.Config) error {
+	stores := &Stores{opts: StoresOptions{Config: cfg}}
+	store, err := stores.openWith(&state.Warehouse{Root: root}, nil, cfg.Timeouts)
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	if store.Issuer == nil {
+		return nil
+	}
+	return (&storeCheck{newID: randomID}).probeIssued(ctx, store, root)
 }
 
 // run checks the store of a record. It repeats the check only if the record has changed. own
@@ -106,8 +143,8 @@ func (t *storeCheck) probeIssued(ctx context.Context, store *Store, root string)
 	switch err := client.Put(ctx, beside, slices.Clone(probeContent)); {
 	case err == nil:
 		t.cleanUp(ctx, store, beside)
-		return errors.New("temporary credentials for one folder can write to others: the store ignores the policy of the session. " +
-			"Remove the STS settings, and let clients sign their requests (remote-signing)")
+		return fmt.Errorf("temporary credentials for one folder can write to others: the store ignores the policy of the session, so %w that is safe. "+
+			"Remove the STS settings, and let clients sign their requests (remote-signing)", storage.ErrNoSTS)
 	case !errors.Is(err, storage.ErrDenied):
 		return fmt.Errorf("whether temporary credentials are limited to their folder can't be checked: %w", err)
 	}

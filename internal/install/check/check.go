@@ -1,0 +1,32 @@
+// Package check finds what would keep a valid configuration from working: on this machine, and in its object stores.
+package check
+
+import "slices"
+
+// Finding is a problem with its fix.
+type Finding struct {
+	// Subject is what was checked, such as a location or an address.
+	Subject string `json:"subject"`
+	Problem string `json:"problem"`
+	// Fix is empty if Problem includes it.
+	Fix string `json:"fix,omitempty"`
+	// Warning is true if a node can work in spite of the problem.
+	Warning bool `json:"warning,omitempty"`
+	// NoSTS is true if the store works, but has no STS that limits credentials to a table.
+	NoSTS bool `json:"-"`
+	// InUse is true if another process listens on the address.
+	InUse bool `json:"-"`
+}
+
+// String returns one line.
+func (f Finding) String() string {
+	if f.Fix == "" {
+		return f.Subject + ": " + f.Problem
+	}
+	return f.Subject + ": " + f.Problem + "; " + f.Fix
+}
+
+// Failed reports whether a finding is more than a warning.
+func Failed(findings []Finding) bool {
+	return slices.ContainsFunc(findings, func(f Finding) bool { return !f.Warning })
+}

@@ -1,0 +1,109 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/warehouse"
+)
+
+// SubjectSTS is the subject of findings about vended credentials.
+const SubjectSTS = "STS"
+
+// S3 refuses requests from a clock that is 15 minutes off.
+const warnSkew, maxSkew = 10 * time.Second, 5 * time.Minute
+
+// Option changes how Online accesses the stores.
+type Option func(*storage.Config)
+
+// ReadOnly is the Option to only list objects. STS is not checked then.
+func ReadOnly(c *storage.Config) { c.ReadOnly = func() bool { return true } }
+
+// Online checks the default warehouse, its STS if one is configured, the backup store, and the clock against S3's.
+// It deletes the test objects that it writes.
+func Online(ctx context.Context, cfg *config.Config, options ...Option) []Finding {
+	access := cfg.Storage()
+	access.Timeouts = storage.Timeouts{Attempt: 4 * time.Second, Total: 3 * time.Second, Attempts: 2} // somebody waits
+	for _, option := range options {
+		option(&access)
+	}
+	var tables, backups, clock []Finding
+	var checks sync.WaitGroup
+	checks.Go(func() {
+		if tables = checkStore(ctx, cfg.Warehouse, access); tables == nil {
+			tables = checkSTS(ctx, cfg.Warehouse, access)
+		}
+	})
+	if cfg.SnapshotStore != "" {
+		checks.Go(func() { backups = checkStore(ctx, cfg.SnapshotStore, access) })
+	}
+	if isS3(cfg.Warehouse) || isS3(cfg.SnapshotStore) {
+		clock = checkClock(ctx, access)
+	}
+	checks.Wait()
+	if tables != nil && backups != nil && tables[0].Problem == backups[0].Problem {
+		tables[0].Subject += " and " + backups[0].Subject
+		backups = nil
+	}
+	return slices.Concat(clock, tables, backups)
+}
+
+func isS3(location string) bool { return strings.HasPrefix(strings.ToLower(location), "s3") }
+
+func checkStore(ctx context.Context, location string, access storage.Config) []Finding {
+	root, err := storage.Canonical(location)
+	if err != nil {
+		return []Finding{{Subject: location, Problem: err.Error()}}
+	}
+	if directory, local := strings.CutPrefix(root, "file://"); local {
+		if _, err := os.Stat(directory); errors.Is(err, fs.ErrNotExist) {
+			return nil // The node creates it, as its own user.
+		}
+	}
+	if err = warehouse.CheckStore(ctx, root, access); err == nil {
+		return nil
+	}
+	found := Finding{Subject: location}
+	if found.Problem, found.Fix = storage.Diagnose(err); found.Fix == "" {
+		found.Problem, found.Fix = err.Error(), "allow the nodes to list, read, write and delete there"
+		if errors.Is(err, storage.ErrUnavailable) {
+			found.Fix = "check the endpoint, and that the store is up"
+		}
+	}
+	return []Finding{found}
+}
+
+func checkSTS(ctx context.Context, location string, access storage.Config) []Finding {
+	if !isS3(location) || access.IsReadOnly() {
+		return nil
+	}
+	root, err := storage.Canonical(location)
+	if err == nil {
+		err = warehouse.CheckVending(ctx, root, access)
+	}
+	if err == nil {
+		return nil
+	}
+	return []Finding{{Subject: SubjectSTS, Problem: err.Error(), NoSTS: errors.Is(err, storage.ErrNoSTS)}}
+}
+
+func checkClock(ctx context.Context, access storage.Config) []Finding {
+	theirs, known := storage.S3Time(ctx, access)
+	skew := time.Since(theirs).Abs().Round(time.Second)
+	if !known || skew < warnSkew {
+		return nil
+	}
+	return []Finding{{
+		Subject: "clock", Problem: fmt.Sprintf("this machine and the store differ by %v", skew),
+		Fix: "synchronize both by NTP, such as with: timedatectl set-ntp true", Warning: skew < maxSkew,
+	}}
+}
