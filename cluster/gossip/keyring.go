@@ -224,3 +224,12 @@ func keyMismatch(err error) string {
 	}
 	return ""
 }
+
+// PrimaryKey returns the key in a keyring file that encrypts, or nil if there is no such file.
+func PrimaryKey(path string) ([]byte, error) {
+	keys, err := readKeyring(path)
+	if len(keys) == 0 {
+		return nil, err
+	}
+	return keys[0], nil
+}

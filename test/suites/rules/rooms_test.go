@@ -19,6 +19,7 @@ type room struct {
 var rooms = []room{
 	{"cmd", "internal/app api internal/config ops authz internal/warehouse internal/inherit internal/secret internal/storage internal/iceberg internal/datadir"},
 	{"internal/app", anyRoom},
+	{"internal/install", anyRoom},
 	{"ui", "api ops authz internal/warehouse"},
 	{"api", "internal/maintenance internal/catalog ops authz internal/tasks internal/warehouse internal/inherit internal/secret internal/ledger cluster fsm internal/storage internal/iceberg"},
 	{"internal/config", "internal/maintenance ops authz internal/secret cluster internal/storage"},

@@ -1,0 +1,23 @@
+package config
+
+import (
+	"encoding/base64"
+
+	"github.com/floeberg/floeberg/cluster/gossip"
+)
+
+// Effective returns the settings that differ from their defaults, by name and with their secrets. The gossip key is
+// the one in use, which a rotation changes only in the keyring.
+func (c *Config) Effective() (map[string]string, error) {
+	out := make(map[string]string)
+	for _, s := range Settings() {
+		if value := c.values[s.Name]; value != "" && value != s.Default {
+			out[s.Name] = value
+		}
+	}
+	key, err := gossip.PrimaryKey(c.KeyringFile())
+	if key != nil {
+		out["gossip-key"] = base64.StdEncoding.EncodeToString(key)
+	}
+	return out, err
+}
