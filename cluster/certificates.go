@@ -19,10 +19,17 @@ const (
 	CertificateNode = port.CertificateNode
 	// CertificateAuthority is the certificate of its authority.
 	CertificateAuthority = port.CertificateAuthority
+	// CertificateProxy is the certificate of the proxy on this node's machine.
+	CertificateProxy = port.CertificateProxy
 )
 
-// Certificates returns the certificates in force between nodes, or none without TLS.
-func (n *Node) Certificates() []Certificate { return n.port.Certificates() }
+// Certificates returns the certificates in force between nodes, and Options.OtherCertificates.
+func (n *Node) Certificates() []Certificate {
+	if n.opts.OtherCertificates == nil {
+		return n.port.Certificates()
+	}
+	return append(n.port.Certificates(), n.opts.OtherCertificates()...)
+}
 
 // ReloadCertificates reads the files now; they may have other names than before. On an error the
 // old certificates stay in force. It does nothing without TLS: switching it on takes a restart.

@@ -35,6 +35,8 @@ type Options struct {
 	HTTPAdvertise string
 	// TLS are the files for mutual TLS on the cluster port. Default: plain TCP.
 	TLS *TLSFiles
+	// OtherCertificates returns more certificates of whose expiry the status warns. It must not block. Optional.
+	OtherCertificates func() []Certificate
 
 	// GossipListen is the address for gossip. Default: no gossip, which only works for a
 	// cluster of one node.

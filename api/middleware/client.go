@@ -22,6 +22,8 @@ const maxHops = 32
 type Proxies struct {
 	// Trusted are their addresses.
 	Trusted []netip.Prefix
+	// AlsoTrusted reports whether another address is that of a proxy now. Optional.
+	AlsoTrusted func(netip.Addr) bool
 	// Header is the one that all of them set; default ForwardedFor. The other one is
 	// ignored: a proxy passes it on unchanged, and the client may have set it.
 	Header string
@@ -73,7 +75,7 @@ func (p Proxies) Trusts(a netip.Addr) bool {
 			return true
 		}
 	}
-	return false
+	return p.AlsoTrusted != nil && p.AlsoTrusted(a)
 }
 
 // peerAddress returns the address at the other end of the connection.

@@ -12,6 +12,8 @@ const (
 	CertificateNode = "cluster_node"
 	// CertificateAuthority is the certificate of its authority.
 	CertificateAuthority = "cluster_ca"
+	// CertificateProxy is the certificate of the proxy on this node's machine.
+	CertificateProxy = "proxy"
 )
 
 const (
@@ -23,7 +25,7 @@ const (
 
 // Certificate is one that this node needs for connections between nodes.
 type Certificate struct {
-	// Use is CertificateNode or CertificateAuthority.
+	// Use is one of the uses above.
 	Use     string
 	Subject string
 	Expires time.Time
@@ -32,7 +34,10 @@ type Certificate struct {
 // Warning returns a warning if the certificate has expired or will soon, else "".
 func (c Certificate) Warning(now time.Time) string {
 	what := "the certificate of this node"
-	if c.Use == CertificateAuthority {
+	switch c.Use {
+	case CertificateProxy:
+		what = "the certificate in --proxy-cert"
+	case CertificateAuthority:
 		what = "the authority of the cluster certificates"
 	}
 	left := c.Expires.Sub(now)

@@ -38,8 +38,8 @@ for platform; do
 	name=floeberg_${PACKAGE_VERSION}_${os}_$ARCH
 	mkdir "dist/$name"
 	deploy/package/manual.sh "dist/$name"
-	cp deploy/systemd/floeberg{,-worker}.service deploy/package/{floeberg.toml,environment} "dist/$name"
-	cp deploy/haproxy/haproxy.cfg deploy/keepalived/keepalived.conf "dist/$name"
+	cp deploy/systemd/floeberg{,-worker,-proxy}.service deploy/systemd/floeberg-proxy.path deploy/package/{floeberg.toml,environment} "dist/$name"
+	cp deploy/haproxy/haproxy.cfg deploy/keepalived/keepalived.conf deploy/prometheus/floeberg.rules.yml deploy/grafana/floeberg.json "dist/$name"
 	cp -r "$work"/{man,completion} "dist/$name"
 	[ ! -e LICENSE ] || cp LICENSE "dist/$name"
 	GOOS=$os GOARCH=$ARCH go build -overlay "$work/overlay.json" -ldflags "$LDFLAGS -buildid=" -o "dist/$name/floeberg" ./cmd/floeberg

@@ -7,10 +7,15 @@ section: database
 maintainer: The floeberg project <https://github.com/floeberg/floeberg>
 homepage: https://github.com/floeberg/floeberg
 description: Highly available Apache Iceberg REST catalog
+recommends: [haproxy, keepalived, curl]
 contents:
   - {src: floeberg, dst: /usr/bin/floeberg}
   - {src: floeberg.service, dst: /usr/lib/systemd/system/floeberg.service}
   - {src: floeberg-worker.service, dst: /usr/lib/systemd/system/floeberg-worker.service}
+  - {src: floeberg-proxy.service, dst: /usr/lib/systemd/system/floeberg-proxy.service}
+  - {src: floeberg-proxy.path, dst: /usr/lib/systemd/system/floeberg-proxy.path}
+  - {src: floeberg.rules.yml, dst: /usr/share/floeberg/floeberg.rules.yml}
+  - {src: floeberg.json, dst: /usr/share/floeberg/floeberg.json}
   - {src: haproxy.cfg, dst: /usr/share/floeberg/haproxy.cfg}
   - {src: keepalived.conf, dst: /usr/share/floeberg/keepalived.conf}
   - {src: README.md, dst: /usr/share/doc/floeberg/README.md}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -68,6 +69,7 @@ type App struct {
 	haltGrace time.Duration // haltGrace, or longer in tests
 	draining  atomic.Bool
 	drill     atomic.Bool // see isDrill
+	members   atomic.Pointer[[]netip.Addr]
 
 	// The parts of the node, set by the steps of Start in this order. Those that may be needed
 	// before their step are atomic.
@@ -150,11 +152,14 @@ func (a *App) Start(ctx context.Context) (err error) {
 		a.openDataDir,
 		// Before all parts that write audit records.
 		a.openAudit,
+		// Before all parts that read TLS files.
+		a.startRenewal,
 		// Before the state: a port that is in use is found early, and probes are answered while
 		// a large state is opened.
 		a.listen,
 		a.openState,
 		a.joinCluster,
+		a.followMembers,
 		a.openSecrets,
 		a.publishAuditHeads,
 		a.openStores,

@@ -62,6 +62,9 @@ func (a *App) proxies() middleware.Proxies {
 	if a.config.Limits.ForwardedHeader == config.Forwarded {
 		p.Header = middleware.Forwarded
 	}
+	if a.config.Limits.TrustMembers {
+		p.AlsoTrusted = a.isMember
+	}
 	return p
 }
 

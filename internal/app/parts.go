@@ -106,7 +106,9 @@ func (a *App) stateReplaced() {
 }
 
 func (a *App) joinCluster(ctx context.Context) error {
-	node, err := cluster.Start(ctx, a.clusterOptions(), a.machine)
+	opts := a.clusterOptions()
+	opts.OtherCertificates = a.watchProxyCertificate()
+	node, err := cluster.Start(ctx, opts, a.machine)
 	if err != nil {
 		return fmt.Errorf("joining the cluster: %w", err)
 	}

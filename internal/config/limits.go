@@ -13,6 +13,8 @@ type Limits struct {
 	// TrustedProxies is the proxies that may state a client's address, in ForwardedHeader.
 	TrustedProxies  []netip.Prefix
 	ForwardedHeader ForwardedHeader
+	// TrustMembers adds the IP addresses of the cluster's members to TrustedProxies.
+	TrustMembers bool
 	// PublicURL is the address at which browsers reach the catalog, without a slash at the end; nil
 	// if each request determines it.
 	PublicURL *url.URL
@@ -58,8 +60,8 @@ const (
 func limitSettings() []Setting {
 	return []Setting{
 		{
-			Name: "http-trusted-proxies", Usage: "addresses or CIDR blocks of proxies whose forwarding headers are trusted, comma-separated", List: true,
-			parse: parseBlocks(func(c *Config) *[]netip.Prefix { return &c.Limits.TrustedProxies }),
+			Name: "http-trusted-proxies", Usage: "addresses or CIDR blocks of proxies whose forwarding headers are trusted, comma-separated; the word members stands for the IP addresses that the cluster's members advertise", List: true,
+			parse: trustedProxies,
 		},
 		{
 			Name: "http-forwarded-header", Default: string(XForwardedFor), Usage: "header in which trusted proxies send the client's address: x-forwarded-for, or forwarded (RFC 7239)",
@@ -102,22 +104,22 @@ func limitSettings() []Setting {
 	}
 }
 
-func parseBlocks(field func(*Config) *[]netip.Prefix) func(*Config, string) error {
-	return func(c *Config, value string) error {
-		var out []netip.Prefix
-		for _, item := range splitList(value) {
-			b, err := block(item)
-			if err != nil {
-				return err
-			}
-			out = append(out, b)
+func trustedProxies(c *Config, value string) error {
+	for _, item := range splitList(value) {
+		if item == "members" {
+			c.Limits.TrustMembers = true
+			continue
 		}
-		*field(c) = out
-		return nil
+		b, err := block(item)
+		if err != nil {
+			return err
+		}
+		c.Limits.TrustedProxies = append(c.Limits.TrustedProxies, b)
 	}
+	return nil
 }
 
-var errNotABlock = errors.New("expected addresses or blocks of them, such as 10.0.0.5,10.1.0.0/16,fd00::/8")
+var errNotABlock = errors.New("expected the word members, addresses or blocks of them, such as 10.0.0.5,10.1.0.0/16,fd00::/8")
 
 // block parses a CIDR block or a single address. IPv4 addresses in IPv6 form become
 // IPv4, as in the addresses of connections.

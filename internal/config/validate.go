@@ -61,6 +61,7 @@ func checkCombinations(c *Config) (found Problems) {
 		{c.Trino.Issuer != "" && c.OIDC.TenantClaim != "", "trino-issuer", "and --oidc-tenant-claim exclude each other, because Trino sends no tenant: remove one"},
 		{c.ClusterCAKey != "" && c.ClusterTLS.CA == "", "cluster-ca", "is required with --cluster-ca-key"},
 		{c.Proxy.Cert != "" && c.Proxy.Key == "", "proxy-key", "is required with --proxy-cert"},
+		{c.Proxy.MembersFile != "" && c.TLS.CA != "" && !c.ClientOptional, "tls-client-optional", "is required with --tls-client-ca and --proxy-members-file, because HAProxy has no client certificate"},
 		{c.Proxy.Key != "" && c.Proxy.Cert == "", "proxy-cert", "is required with --proxy-key"},
 		{c.TLS.Cert != "" && c.TLS.Key == "", "tls-key", "is required with --tls-cert"},
 		{c.TLS.Key != "" && c.TLS.Cert == "", "tls-cert", "is required with --tls-key"},

@@ -39,6 +39,7 @@ var rooms = []room{
 	{"internal/iceberg", ""},
 	{"internal/datadir", ""},
 	{"internal/base", ""},
+	{"deploy", ""},
 }
 
 // TestRooms checks that the imports between rooms are exactly those of the list.

@@ -1,0 +1,14 @@
+// Package deploy embeds the shipped files from which floeberg generates those of a machine.
+package deploy
+
+import _ "embed" // for the files below
+
+// HAProxy is haproxy.cfg with example addresses.
+//
+//go:embed haproxy/haproxy.cfg
+var HAProxy string
+
+// Keepalived is keepalived.conf with example addresses.
+//
+//go:embed keepalived/keepalived.conf
+var Keepalived string

@@ -1,0 +1,53 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/certs"
+)
+
+// startRenewal renews the node's certificates now and while it runs. The listeners notice the new files.
+func (a *App) startRenewal(context.Context) error {
+	c := a.config
+	if c.ClusterCAKey == "" {
+		return nil
+	}
+	for _, path := range slices.Compact([]string{c.ClusterTLS.Cert, c.TLS.Cert}) {
+		if path == "" {
+			continue
+		}
+		a.everySecond("renewing the certificate", func() error {
+			renewed, err := certs.Renew(path, c.ClusterTLS.CA, c.ClusterCAKey, time.Now())
+			if renewed {
+				a.logger.Info("certificate renewed", "file", path)
+			}
+			if errors.Is(err, certs.ErrOtherIssuer) && path != c.ClusterTLS.Cert {
+				return nil // a company's certificate for HTTPS
+			}
+			return err
+		})
+	}
+	return nil
+}
+
+// watchProxyCertificate returns a source of the certificate in proxy-cert that never waits for the disk, or nil.
+func (a *App) watchProxyCertificate() func() []cluster.Certificate {
+	if a.config.Proxy.Cert == "" {
+		return nil
+	}
+	var latest atomic.Pointer[[]cluster.Certificate]
+	latest.Store(new([]cluster.Certificate))
+	a.everySecond("reading proxy-cert", func() error {
+		chain, err := certs.Describe(a.config.Proxy.Cert, time.Now())
+		if err == nil {
+			latest.Store(&[]cluster.Certificate{{Use: cluster.CertificateProxy, Subject: chain[0].Subject, Expires: chain[0].NotAfter}})
+		}
+		return err
+	})
+	return func() []cluster.Certificate { return *latest.Load() }
+}

@@ -1,0 +1,76 @@
+package certs
+
+import (
+	"crypto/rand"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// renewBefore is how long before its expiry a certificate is renewed: well before the warning at 30 days.
+const renewBefore = 90 * 24 * time.Hour
+
+// ErrOtherIssuer is returned if a certificate is due for renewal, but another CA has signed it.
+var ErrOtherIssuer = errors.New("was signed by another CA")
+
+// Renew replaces the certificate at path if it expires soon, has expired or is not valid yet, and reports whether it
+// did. The names and the key stay, so one rename does it. caFile may hold several CAs.
+//
+// The validity only grows, and starts with the CA's. So a renewal by a wrong clock does no harm.
+func Renew(path, caFile, caKeyFile string, now time.Time) (bool, error) {
+	chain, err := readCertificates(path)
+	if err != nil {
+		return false, err
+	}
+	old := chain[0]
+	if !now.Before(old.NotBefore) && old.NotAfter.Sub(now) > renewBefore {
+		return false, nil
+	}
+	ca, err := authorityWithKey(caFile, caKeyFile)
+	if err != nil {
+		return false, err
+	}
+	if old.IsCA || old.CheckSignatureFrom(ca.cert) != nil {
+		return false, fmt.Errorf("%s %w than that of %s: replace it by hand", path, ErrOtherIssuer, caKeyFile)
+	}
+	if now.Before(ca.cert.NotBefore) || !now.Before(ca.cert.NotAfter) {
+		return false, fmt.Errorf("the CA in %s is valid from %s to %s, and today is %s: correct the clock, or replace the CA",
+			caFile, day(ca.cert.NotBefore), day(ca.cert.NotAfter), day(now))
+	}
+	end, err := ca.end(NodeOptions{Now: now})
+	if err != nil {
+		return false, err
+	}
+	next := *old
+	next.SerialNumber, next.NotBefore = nil, ca.cert.NotBefore
+	if end.After(old.NotAfter) {
+		next.NotAfter = end
+	} else if !now.Before(old.NotBefore) {
+		return false, nil // it already ends with the CA
+	}
+	der, err := x509.CreateCertificate(rand.Reader, &next, ca.cert, old.PublicKey, ca.key)
+	if err != nil {
+		return false, fmt.Errorf("renewing %s: %w", path, err)
+	}
+	err = replace(certificateFile(path, der))
+	return err == nil, err
+}
+
+// authorityWithKey returns the CA in a bundle to which a key belongs.
+func authorityWithKey(caFile, keyFile string) (*Authority, error) {
+	key, err := readKey(keyFile)
+	if err != nil {
+		return nil, err
+	}
+	bundle, err := readCertificates(caFile)
+	if err != nil {
+		return nil, err
+	}
+	for _, cert := range bundle {
+		if key.PublicKey.Equal(cert.PublicKey) {
+			return &Authority{cert: cert, key: key, path: caFile}, nil
+		}
+	}
+	return nil, fmt.Errorf("the key %s %w a certificate in %s", keyFile, ErrKeyMismatch, caFile)
+}

@@ -1,0 +1,61 @@
+package proxy
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/config"
+)
+
+// Machine is where the proxies run. The zero value is this machine.
+type Machine struct {
+	// Root is a directory that stands for /. With it, Run is required, and the network is not checked.
+	Root string
+	// Run runs a command and returns its output.
+	Run func(ctx context.Context, name string, args ...string) ([]byte, error)
+}
+
+// service is one of the proxies. Its binary, package and unit have the same name.
+type service struct {
+	name, file string
+	// validate is the flag that only checks a configuration.
+	validate string
+}
+
+var (
+	haproxy    = service{"haproxy", HAProxyFile, "-c"}
+	keepalived = service{"keepalived", KeepalivedFile, "--config-test"}
+)
+
+func services(cfg *config.Config) []service {
+	if cfg.Proxy.VirtualIP == "" {
+		return []service{haproxy}
+	}
+	return []service{haproxy, keepalived}
+}
+
+func (m Machine) path(path string) string { return filepath.Join(m.Root, path) }
+
+func (m Machine) output(ctx context.Context, name string, args ...string) ([]byte, error) {
+	switch {
+	case m.Run != nil:
+		return m.Run(ctx, name, args...)
+	case m.Root != "":
+		return nil, fmt.Errorf("commands can't run below %s", m.Root)
+	}
+	return exec.CommandContext(ctx, name, args...).CombinedOutput()
+}
+
+func (m Machine) run(ctx context.Context, name string, args ...string) error {
+	if out, err := m.output(ctx, name, args...); err != nil {
+		return fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, strings.TrimSpace(string(out)))
+	}
+	return nil
+}
+
+func (m Machine) isActive(ctx context.Context, unit string) bool {
+	return m.run(ctx, "systemctl", "is-active", unit) == nil
+}

@@ -1,0 +1,84 @@
+package proxy
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
+	"github.com/floeberg/floeberg/internal/config"
+)
+
+// changedSuffix turns the name of the members file into that of the file for which floeberg-proxy.path waits.
+const changedSuffix = ".changed"
+
+// ReadMembers reads a members file. A missing file has no members. Root reads what the node's user has written, so
+// only IP addresses pass, and an error quotes nothing.
+func ReadMembers(path string) (members []netip.Addr, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for line := range strings.Lines(string(text)) {
+		ip, err := netip.ParseAddr(strings.TrimSpace(line))
+		if err != nil || ip.Zone() != "" || ip.IsUnspecified() {
+			return nil, fmt.Errorf("%s: line %d is not an IP address: restart the node, which writes the file again", path, len(members)+1)
+		}
+		members = append(members, ip.Unmap())
+	}
+	return members, nil
+}
+
+// Notifier runs in the node, which has no permission to change the proxies, and asks systemd for their update.
+type Notifier struct {
+	// Config must have a members file.
+	Config *config.Config
+
+	notified string // the members and versions of files at the last request
+}
+
+// Notify writes the members file and requests an update: the first time, and if the members or TLS files have changed.
+// Without members, as before a join, it keeps the file.
+func (n *Notifier) Notify(members []netip.Addr) error {
+	list := ""
+	for _, ip := range sorted(members) {
+		list += ip.String() + "\n"
+	}
+	state, pair := list, frontendPair(n.Config)
+	for _, path := range []string{pair.Cert, pair.Key, n.Config.ClusterTLS.CA} {
+		if info, err := os.Stat(path); err == nil {
+			state += fmt.Sprintln(info.ModTime().UnixNano(), info.Size())
+		}
+	}
+	if state == n.notified {
+		return nil
+	}
+	path := n.Config.Proxy.MembersFile
+	if list != "" {
+		if err := disk.Replace(path, list); err != nil {
+			return err
+		}
+	}
+	if err := os.WriteFile(path+changedSuffix, nil, 0o600); err != nil {
+		return err
+	}
+	n.notified = state
+	return nil
+}
+
+// frontendPair returns the files of the certificate that clients see on port 443.
+func frontendPair(cfg *config.Config) tlsfiles.Files {
+	if cfg.Proxy.Cert != "" {
+		return tlsfiles.Files{Cert: cfg.Proxy.Cert, Key: cfg.Proxy.Key}
+	}
+	return cfg.TLS
+}
+
+func sorted(members []netip.Addr) []netip.Addr {
+	return slices.Compact(slices.SortedFunc(slices.Values(members), netip.Addr.Compare))
+}
