@@ -74,7 +74,7 @@ faults: faults-tools build ## Test with partitions, failing disks and wrong cloc
 
 # The console's tests use the processor that the first test of test/conformance leaves idle.
 .PHONY: engines
-engines: scripts engines-tools build ## Test with query engines, cloud emulators and a browser; needs Java, Python, Node.js, Chromium
+engines: scripts engines-tools build ## Test with query engines, cloud emulators and a browser; needs root, Java, Python, Node.js, Chromium
 	tests=$$(test/tools/tagged.sh engines $(ENGINES)); $(PROCESS_TEST) -p 4 -tags engines $$tests
 	$(PROCESS_TEST) -p 2 -parallel 4 -tags engines $(ENGINES)
 
@@ -144,8 +144,10 @@ engines-tools: test-tools
 	@test/tools/seaweedfs.sh
 	@test/tools/gcsserver.sh
 	@test/tools/azurite.sh
-	@for tool in curl jq; do command -v $$tool || test/tools/apt.sh $$tool; done
+	@for tool in curl jq openssl; do command -v $$tool || test/tools/apt.sh $$tool; done
 	@test/tools/haproxy.sh
+	@test/tools/debian.sh
+	@test/tools/nfpm.sh
 	@test/tools/prometheus.sh
 	@test/tools/chromium.sh
 	@test/tools/axe.sh
@@ -169,7 +171,6 @@ engines-tools: test-tools
 .PHONY: long-tools
 long-tools: engines-tools
 	@test/tools/trino.sh
-	@test/tools/keepalived.sh
 	@test/tools/rclone.sh
 	@test/tools/maven.sh test/conformance/kafka/pom.xml
 	@test/tools/maven.sh test/conformance/kafka/iceberg.xml

@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// pki is a folder of certificates that `floeberg cert` made, as in docs/install.md.
+// pki is a folder of certificates that `floeberg cert` made, as in docs/install-manual.md.
 type pki struct {
 	t   *testing.T
 	dir string

@@ -104,7 +104,7 @@ func TestPastedPages(t *testing.T) {
 			setup: "floeberg cert ca --out ca && floeberg cert node --ca ca --id floeberg --host localhost --out node",
 			words: []string{"spark.example.com", "localhost", "trino.example.com", "localhost"},
 		},
-		{name: "nodes.md", except: []string{"scp "}, words: []string{"NEW-ID", `"$(cat new.key)"`, "OLD-ID", gossipKey}},
+		{name: "nodes.md", except: []string{"cluster token"}, words: []string{"NEW-ID", `"$(cat new.key)"`, "OLD-ID", gossipKey}},
 		{
 			name:   "troubleshooting.md",
 			setup:  "floeberg config check --data-dir data --config " + settingsFile(t, "troubleshooting.md"),
@@ -163,13 +163,14 @@ func TestStoragePage(t *testing.T) {
 	}.paste(t, address)
 }
 
-// TestBackupPage follows docs/backup.md to a moment before a drop. The loss of all machines is in test/suites/runbook.
+// TestBackupPage follows docs/backup.md to a moment before a drop. The loss of all machines is in test/suites/runbook,
+// and the recovery file in test/conformance.
 func TestBackupPage(t *testing.T) {
 	t.Parallel()
 	store := t.TempDir()
 	o := cluster.Options{Nodes: 1, Args: []string{"--snapshot-store", store, "--log-archive-interval", "100ms"}}
 	old := startWithOrders(t, o)
-	pastedPage{name: "backup.md", except: []string{"OLD-ID", "systemctl ", "table verify"}}.paste(t, old.URL)
+	pastedPage{name: "backup.md", except: []string{"recovery.json", "OLD-ID", "systemctl ", "table verify"}}.paste(t, old.URL)
 	moment := time.Now().UTC().Format(time.RFC3339Nano)
 	if code, _, stderr := floeberg(t, old.URL, "table", "drop", "sales.orders", "--yes"); code != 0 {
 		t.Fatal(stderr)
@@ -186,7 +187,7 @@ func TestBackupPage(t *testing.T) {
 	restored := start(t, o).Nodes[0].URL
 	pastedPage{
 		name:   "backup.md",
-		except: []string{"backup create", "backup verify", "--to-index", "systemctl ", "table verify"},
+		except: []string{"recovery.json", "backup create", "backup verify", "--to-index", "systemctl ", "table verify"},
 		words:  []string{"OLD-ID", ids[0].Name(), "2026-05-04T11:59:00Z", moment},
 	}.paste(t, restored)
 	if code, _, stderr := floeberg(t, restored, "table", "show", "sales.orders"); code != 0 {
@@ -197,7 +198,7 @@ func TestBackupPage(t *testing.T) {
 	outputOf(t, old, "backup create")
 	pastedPage{
 		name:   "backup.md",
-		except: []string{"backup create", "backup verify", "restore --cluster-id", "systemctl ", "cluster status &&"},
+		except: []string{"recovery.json", "backup create", "backup verify", "restore --cluster-id", "systemctl ", "cluster status &&"},
 		words:  []string{"OLD-ID", ids[0].Name(), "s3://lake-snapshots/floeberg", store},
 	}.paste(t, start(t, cluster.Options{Nodes: 1}).Nodes[0].URL)
 }

@@ -40,7 +40,7 @@ func TestFirstRow(t *testing.T) {
 	}
 
 	var shown, trust, write string
-	for _, b := range manual.Blocks(t, "install.md", "## Write and read a row") {
+	for _, b := range manual.Blocks(t, "install-manual.md", "## Write and read a row") {
 		if strings.Contains(b.Text, "ca.crt") {
 			trust = b.Text
 			continue
@@ -54,7 +54,7 @@ func TestFirstRow(t *testing.T) {
 
 	followImport(t, m, store)
 
-	m.paste(manual.Blocks(t, "install.md", "## A cluster of three machines")[0].Text)
+	m.paste(manual.Blocks(t, "install-manual.md", "## A cluster of three machines")[0].Text)
 	m.paste(`printf 'FLOEBERG_TLS_CERT=%s\nFLOEBERG_TLS_KEY=%s\n' $PWD/node1/node.crt $PWD/node1/node.key >>/etc/floeberg/environment
 export SSL_CERT_FILE=$PWD/ca/ca.crt FLOEBERG_ADDR=https://10.0.0.1:8181`)
 	m.start("https")

@@ -158,7 +158,7 @@ func TestPackagesWithDNF(t *testing.T) {
 	run(t, s.root, "rpm", "--root", s.root, "--install", "base.rpm")
 
 	const inSystem = `dnf() { command dnf --installroot "$0" --releasever 1 --disablerepo '*' --assumeyes "$@"; }`
-	_, install, _ := strings.Cut(manual.Blocks(t, "install.md", "# Install")[0].Text, "\n")
+	_, install, _ := strings.Cut(manual.Blocks(t, "install-manual.md", "# Manual installation")[0].Text, "\n")
 	run(t, *dist, "sh", "-ec", inSystem+"\n"+install, s.root)
 	s.checkRights()
 	s.serve()

@@ -18,12 +18,13 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/load"
+	"github.com/floeberg/floeberg/test/helpers/machine"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 	"github.com/floeberg/floeberg/test/helpers/network"
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// TestRunbook follows the manual from three empty Debian servers to a cluster with TLS. Then it replaces one of them by an
+// TestRunbook follows the manual setup from three empty Debian servers to a cluster with TLS. Then it replaces one of them by an
 // empty one, while clients write.
 func TestRunbook(t *testing.T) {
 	o := newOperator(t, built(t, *dist, ".deb"))
@@ -32,13 +33,13 @@ func TestRunbook(t *testing.T) {
 	}
 
 	began := time.Now()
-	install, _, _ := strings.Cut(manual.Blocks(t, "install.md", "# Install")[0].Text, "\n")
+	install, _, _ := strings.Cut(manual.Blocks(t, "install-manual.md", "# Manual installation")[0].Text, "\n")
 	o.paste(install)
 	for i := range o.machines {
 		o.pasteOn(i, install)
 	}
 	var start, printed string
-	for _, b := range manual.Blocks(t, "install.md", "## A cluster of three machines") {
+	for _, b := range manual.Blocks(t, "install-manual.md", "## A cluster of three machines") {
 		switch {
 		case b.Language == "toml":
 			o.write("/root/floeberg.toml", strings.Replace(b.Text, "\nsts-role", "\n#sts-role", 1)) // this store has no STS
@@ -56,7 +57,20 @@ func TestRunbook(t *testing.T) {
 			o.paste(b.Text)
 		}
 	}
-	for _, b := range manual.Blocks(t, "install.md", "## Write and read a row") {
+	for _, b := range manual.Blocks(t, "install-manual.md", "## Virtual IP") {
+		switch {
+		case strings.Contains(b.Intro, "On each machine"):
+			for i := range o.machines {
+				o.machines[i].Run("sed -i s/eth0/" + network.Interface + "/ /etc/floeberg/keepalived.conf\n" + b.Text)
+			}
+		case strings.Contains(b.Text, "cluster ready"):
+			o.write("/etc/hosts", "10.0.0.10 catalog.example.com\n")
+			o.await("the virtual IP", func() error { return says(o.try(b.Text)) })
+		default:
+			o.paste(b.Text)
+		}
+	}
+	for _, b := range manual.Blocks(t, "install-manual.md", "## Write and read a row") {
 		if strings.HasPrefix(b.Text, "floeberg ") { // TestFirstRow runs the client
 			printed = o.paste(b.Text)
 		}
@@ -81,13 +95,13 @@ func TestRunbook(t *testing.T) {
 		}
 	}
 	await()
-	o.machines[2].destroy()
+	o.machines[2].PowerOff()
 	await()
 
 	o.startMachine(2)
 	began, o.steps = time.Now(), 0
 	o.pasteOn(2, install)
-	o.paste(manual.Blocks(t, "nodes.md", "## Replace a machine")[0].Text)
+	o.paste(manual.Blocks(t, "install-manual.md", "## Replace a machine")[0].Text)
 	o.pasteOn(2, start)
 	o.awaitHealth()
 	t.Logf("a new node after %d steps in %s", o.steps, time.Since(began).Round(time.Second))
@@ -112,21 +126,12 @@ type operator struct {
 	network  *network.Network
 	deb      string
 	steps    int
-	machines [3]*machine
-}
-
-// machine is a Debian server that runs systemd.
-type machine struct {
-	*system
-	cmd *exec.Cmd
+	machines [3]*machine.Machine
 }
 
 func newOperator(t *testing.T, deb string) *operator {
 	t.Helper()
-	o := &operator{system: debian(t), deb: deb, network: network.Start(t, 5)}
-	if _, err := exec.LookPath("systemd-nspawn"); err != nil {
-		run(t, moduleRoot(t), "test/tools/apt.sh", "systemd-container")
-	}
+	o := &operator{system: debian(t), deb: deb, network: network.StartEthernet(t, 5)}
 	run(t, "", "cp", deb, filepath.Join(o.root, "root"))
 	o.paste(`mkdir -p -m 0700 .ssh
 ssh-keygen -q -N '' -f .ssh/id_ed25519
@@ -138,36 +143,9 @@ printf 'StrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel ERROR\n
 // startMachine starts an empty server on a host.
 func (o *operator) startMachine(i int) {
 	o.t.Helper()
-	m := &machine{system: debian(o.t)}
-	o.machines[i] = m
-	run(o.t, "", "cp", "-r", filepath.Join(o.root, "root/.ssh"), o.deb, filepath.Join(m.root, "root"))
-	m.write("/etc/machine-id", fmt.Sprintf("%032x\n", i+1))
-	// The outer process namespace ends everything on the server when its first process is killed.
-	m.cmd = exec.Command("unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "systemd-nspawn", "--quiet", "--directory", m.root,
-		"--boot", "--keep-unit", "--register=no", "--console=pipe", "--resolv-conf=off", "--timezone=off")
-	if err := o.network.Host(i).Start(m.cmd); err != nil {
-		o.t.Fatal(err)
-	}
-	o.t.Cleanup(func() {
-		if m.cmd.ProcessState != nil {
-			return
-		}
-		if o.t.Failed() {
-			out, err := o.try(o.ssh(i, "journalctl --no-pager --lines 60 --unit 'floeberg*'"))
-			o.t.Logf("log of %s: %v\n%s", o.network.Host(i).Address(), err, out)
-		}
-		m.destroy()
-	})
+	o.machines[i] = machine.Start(o.t, o.network.Host(i), fmt.Sprint("node", i+1))
+	o.machines[i].Upload(filepath.Join(o.root, "root/.ssh"), o.deb)
 	o.await("SSH", func() error { return says(o.try(o.ssh(i, "true"))) })
-}
-
-// destroy ends a server at once, as a power cut would.
-func (m *machine) destroy() {
-	m.t.Helper()
-	if err := m.cmd.Process.Kill(); err != nil {
-		m.t.Error(err)
-	}
-	_ = m.cmd.Wait() // returns that it was killed
 }
 
 // ssh returns a command that runs a script as root on a server.

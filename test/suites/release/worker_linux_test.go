@@ -41,7 +41,7 @@ export SSL_CERT_FILE=$PWD/ca/ca.crt FLOEBERG_ADDR=https://10.0.0.1:8181 FLOEBERG
 				"FLOEBERG_BOOTSTRAP_KEY=" + cluster.Key + "\n"
 			worker := "FLOEBERG_ADDR=https://10.0.0.1:8181\nSSL_CERT_FILE=/etc/floeberg-ca.crt\nFLOEBERG_KEY=" + cluster.Key + "\n"
 			put := func(location string, content []byte) error {
-				return os.WriteFile(m.root+strings.TrimPrefix(location, "file://"), content, 0o644)
+				return os.WriteFile(m.Path(strings.TrimPrefix(location, "file://")), content, 0o644)
 			}
 			if warehouse == "bucket" {
 				host := o.network.Host(len(o.machines) + 1)
@@ -61,12 +61,12 @@ systemctl daemon-reload`)
 				checkMerged(t, o.paste("timeout 60 floeberg table maintain --only manifests "+table+".t"))
 			}
 
-			m.write(environment, node)
+			m.Write(environment, node)
 			o.pasteOn(0, "chown floeberg /etc/floeberg/*.key\nsystemctl start floeberg")
 			maintain("own")
 
-			m.write(environment, node+"FLOEBERG_WORKER_MEMORY_MB=0\n")
-			m.write("/etc/floeberg/worker-environment", worker)
+			m.Write(environment, node+"FLOEBERG_WORKER_MEMORY_MB=0\n")
+			m.Write("/etc/floeberg/worker-environment", worker)
 			o.pasteOn(0, "install -m 0644 /etc/floeberg/ca.crt /etc/floeberg-ca.crt\nsystemctl restart floeberg\nsystemctl enable --now floeberg-worker")
 			maintain("remote")
 			o.await("the worker's log", func() error { return says(o.try(o.ssh(0, "journalctl --unit floeberg-worker | grep '"+merged+"'"))) })

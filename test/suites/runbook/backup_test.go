@@ -49,7 +49,7 @@ func (m *machines) loseAllAndRestore() {
 	replaced, reused := m.Nodes[:2], m.Nodes[2]
 	m.replace(replaced...)
 
-	s := m.open("backup.md", "After the loss of all machines")
+	s := m.open("backup.md", "Restore without a recovery file")
 	m.start(replaced...)
 	s.asRoot(reused)
 	check(m.t, m.AwaitReady(trial.Context(m.t)))

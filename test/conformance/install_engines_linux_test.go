@@ -10,30 +10,48 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/engines"
+	trinoapi "github.com/floeberg/floeberg/api/trino"
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // appender adds a row to an engine's table, and returns all rows of it.
 type appender func(t *testing.T, row string) []string
 
+// writeRow lets each engine append a row, and compares its table with the model. No engine repeats a statement.
+func (s *installation) writeRow(row string) {
+	s.t.Helper()
+	s.rows = append(s.rows, row)
+	subtests := map[string]func(*testing.T){}
+	for engine, add := range s.writers {
+		subtests[row+"/"+engine] = func(t *testing.T) { expectRows(t, engine, add(t, row), s.rows) }
+	}
+	if together(s.t, subtests); s.t.Failed() {
+		s.t.FailNow()
+	}
+}
+
 // connect returns the output of floeberg connect for the page's key, after it has run the commands in its notes.
 func (s *installation) connect(engine string) (snippet engines.Snippet) {
 	s.t.Helper()
-	s.check(json.Unmarshal([]byte(s.paste(clientHost, "FLOEBERG_KEY="+s.key+" floeberg connect "+engine+" --with-key --output json")), &snippet))
+	s.check(json.Unmarshal([]byte(s.paste("FLOEBERG_KEY="+s.key+" floeberg connect "+engine+" --with-key --output json")), &snippet))
 	for _, note := range snippet.Notes {
 		if note.Shell && !strings.HasPrefix(note.Code, "pip ") {
-			s.paste(clientHost, note.Code)
+			s.paste(note.Code)
+		}
+		// The Java of a company has its CA already.
+		if store := regexp.MustCompile(`-keystore .*`).FindString(note.Code); store != "" {
+			s.paste(`keytool -importcert -noprompt -alias company -file "$SITE/company-ca.crt" ` + store)
 		}
 	}
 	return snippet
 }
 
-// startWriter runs address/writer.py.
+// startWriter runs install/writer.py.
 func (s *installation) startWriter(engine, python, settings string) appender {
 	s.t.Helper()
 	here, err := filepath.Abs(".")
 	s.check(err)
-	cmd := s.command(clientHost, `unset SSL_CERT_FILE REQUESTS_CA_BUNDLE FLOEBERG_KEY; exec "$@"`, python, here+"/address/writer.py", engine, settings)
+	cmd := s.command(`unset SSL_CERT_FILE REQUESTS_CA_BUNDLE FLOEBERG_KEY; exec "$@"`, python, here+"/install/writer.py", engine, settings)
 	cmd.Env = append(cmd.Env, "PYTHONPATH="+here+"/duckdb:"+here+"/steps", "SPARK_CONF_DIR="+s.at("spark"), "SPARK_LOCAL_IP=127.0.0.1")
 	writer := startCoprocess(s.t, engine, cmd)
 	return func(t *testing.T, row string) []string { t.Helper(); return writer.ask(t, row) }
@@ -49,12 +67,42 @@ func (s *installation) startSpark() appender {
 	return s.startWriter("spark", tools.python, "")
 }
 
-// startTrino runs Trino's distribution, and creates its table.
+// shareTrino follows docs/trino.md, and returns Trino's key. The user root may write, and ann may read.
+func (s *installation) shareTrino(storeSettings string) (key string) {
+	s.t.Helper()
+	command, _, _ := strings.Cut(s.step("trino.md", "floeberg trino config").Text, "\n")
+	var steps []trinoapi.Step
+	s.check(json.Unmarshal([]byte(s.paste(command+" --output json")), &steps))
+	s.paste(steps[0].Text)
+	for _, m := range s.machines {
+		m.Upload(s.at("home/trino-ca/ca.crt"))
+		m.Run("install -m 0644 ca.crt /etc/floeberg/trino-ca.crt\ncat >>/etc/floeberg/environment <<EOF\n" + steps[1].Text + "EOF\nsystemctl restart floeberg")
+		s.poll("the restarted node", func() error {
+			_, err := m.Try("SSL_CERT_FILE=/etc/floeberg/ca.crt floeberg cluster ready --addr https://127.0.0.1:8181")
+			return err
+		})
+		s.awaitNodes()
+	}
+	for _, step := range steps[3:] {
+		if strings.HasPrefix(step.File, "etc/catalog/") {
+			step.Text += storeSettings
+		}
+		s.write("trino/"+step.File, step.Text)
+	}
+	s.write("trino/etc/groups.txt", "analysts:ann\n")
+	s.paste(`cp floeberg-client.pem "$SITE/trino/etc"
+cp ca.crt "$SITE/trino/etc/floeberg-ca.crt"
+floeberg grant read first --to group:analysts
+floeberg grant write first --to user:trino:root`)
+	return apiKey.FindString(s.paste(steps[2].Text))
+}
+
+// startTrino runs Trino's distribution as a shared Trino, and creates its table.
 func (s *installation) startTrino() trinoClient {
 	s.t.Helper()
 	const port = 8080
 	java, home, snippet := tool(s.t, "java25.sh"), tool(s.t, "trino.sh"), s.connect("trino")
-	s.write("trino/etc/catalog/lake.properties", snippet.Text)
+	key := s.shareTrino(snippet.Text[strings.Index(snippet.Text, "\nfs."):])
 	s.write("trino/config.properties", trinoConfig(port)+"plugin.dir="+filepath.Join(home, "plugin")+"\n")
 	args := javaFlags("-Xmx2g", "-Dconfig=config.properties", "-Djdk.attach.allowAttachSelf=true")
 	for _, note := range snippet.Notes {
@@ -62,8 +110,9 @@ func (s *installation) startTrino() trinoClient {
 			args = append(args, strings.Fields(note.Code)...)
 		}
 	}
-	s.start(clientHost, "Trino", `cd "$SITE/trino"; exec "$@"`, append(append([]string{java}, args...), "--class-path", home+"/lib/*", "io.trino.server.TrinoServer")...)
-	trino := trinoClient{t: s.t, url: fmt.Sprint("http://127.0.0.1:", port), http: &http.Client{Transport: &http.Transport{DialContext: s.network.Host(clientHost).Dial}}}
+	startProgram(s.t, "Trino", s.command(`cd "$SITE/trino"; FLOEBERG_KEY=`+key+` exec "$@"`,
+		append(append([]string{java}, args...), "--class-path", home+"/lib/*", "io.trino.server.TrinoServer")...))
+	trino := trinoClient{t: s.t, url: fmt.Sprint("http://127.0.0.1:", port), http: &http.Client{Transport: &http.Transport{DialContext: s.network.Host(workstation).Dial}}}
 	await.Success(s.t, "Trino to create a table", func() error {
 		_, err := trino.query("root", "CREATE TABLE IF NOT EXISTS first.trino (name varchar)")
 		return err

@@ -18,68 +18,62 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/network"
 )
 
-// TestOneAddress follows docs/install.md with real HAProxy and keepalived, connects four engines by floeberg connect, and
-// lets each machine fail. No engine repeats a statement. It needs root.
-func TestOneAddress(t *testing.T) {
+// TestInstallFailover connects four engines to an installation, and lets each machine fail. The engines start their
+// statements before the failover. Trino asks the catalog about each user.
+func TestInstallFailover(t *testing.T) {
 	long.Only(t)
-	s := install(t)
-	s.checkAuditedAddress()
+	s := newInstallation(t)
+	s.install()
 	s.checkKeptConnections()
-	writers := map[string]appender{
-		"pyiceberg": s.startWriter("pyiceberg", environment(t, "pyiceberg"), s.connect("pyiceberg").Text),
-		"duckdb":    s.startWriter("duckdb", environment(t, "duckdb"), s.connect("duckdb").Text),
-		"spark":     s.startSpark(),
-	}
-	var rows []string
-	write := func(row string) {
-		t.Helper()
-		rows = append(rows, row)
-		subtests := map[string]func(*testing.T){}
-		for engine, add := range writers {
-			subtests[row+"/"+engine] = func(t *testing.T) { expectRows(t, engine, add(t, row), rows) }
-		}
-		if together(t, subtests); t.Failed() {
-			t.FailNow()
-		}
-	}
+	s.writers["duckdb"] = s.startWriter("duckdb", environment(t, "duckdb"), s.connect("duckdb").Text)
 	trino := s.startTrino()
-	writers["trino"] = trino.appendName
-	write("all machines run")
+	s.writers["trino"] = trino.appendName
+	s.writers["spark"] = s.startSpark()
+	s.writeRow("all machines run")
 
 	checkCommits := s.commitMeanwhile()
-	for machine := range machineCount {
-		t.Logf("cutting off machine %d; machine %d has the address", machine, s.awaitHolder(nobody))
-		s.network.Isolate(machine)
-		write(fmt.Sprintf("machine %d is cut off", machine))
-		holder := s.awaitHolder(machine)
+	for _, host := range s.hosts() {
+		t.Logf("cutting off host %d; host %d has the virtual IP", host, s.awaitHolder(nobody))
+		s.network.Isolate(host)
+		s.writeRow(fmt.Sprintf("host %d is cut off", host))
+		trino.want("ann", "SELECT count(*) FROM first.spark", fmt.Sprintf("[%d]", len(s.rows)))
+		trino.want("ann", "INSERT INTO first.spark VALUES ('denied')", trinoDenies)
+		holder := s.awaitHolder(host)
 		s.network.Heal()
 		s.awaitNodes()
 		if now := s.awaitHolder(nobody); now != holder {
-			t.Errorf("the address moved from machine %d to %d when machine %d returned", holder, now, machine)
+			t.Errorf("the virtual IP moved from host %d to %d when host %d returned", holder, now, host)
 		}
 	}
 	checkCommits()
 
 	holder := s.awaitHolder(nobody)
-	s.check(s.haproxy[holder].Process.Kill())
-	s.awaitHolder(holder)
-	write("HAProxy is dead")
-	s.startHAProxy(holder)
+	for _, service := range []string{"haproxy", "floeberg"} {
+		s.machines[holder].Run("systemctl stop " + service)
+		next := s.awaitHolder(holder)
+		s.writeRow(service + " is stopped")
+		s.machines[holder].Run("systemctl start " + service)
+		s.awaitNodes()
+		holder = next
+	}
 
-	holder = s.awaitHolder(nobody)
-	for peer := range machineCount {
+	for peer := range s.machines {
 		s.network.Between(holder, peer, network.Link{Down: true})
 	}
 	s.awaitHolder(holder)
-	write("a machine reaches only clients")
+	s.writeRow("a machine reaches only clients")
 	s.network.Heal()
 	s.awaitNodes()
 
+	// The new machine must get the settings for Trino, which were added after init.
+	s.replaceFirstMachine()
+	s.writeRow("the new machine serves")
+
 	trino.want("root", "DROP TABLE first.trino", trinoAccepts)
 	trino.want("root", "SELECT * FROM first.trino", "error: does not exist")
-	s.paste(clientHost, "floeberg table undrop first.trino")
-	for engine := range writers {
-		expectRows(t, "Trino reads the table of "+engine, trino.names(t, "first."+engine), rows)
+	s.paste("floeberg table undrop first.trino")
+	for engine := range s.writers {
+		expectRows(t, "Trino reads the table of "+engine, trino.names(t, "first."+engine), s.rows)
 	}
 }
 
@@ -90,9 +84,9 @@ func (s *installation) checkAuditedAddress() {
 	request := client.NamespaceRequest(c, nil, "second")
 	request.Header = http.Header{"X-Forwarded-For": {"192.0.2.1"}}
 	must.Do(s.t, c, http.StatusOK, request)
-	records := s.paste(clientHost, "floeberg audit list --action CreateNamespace --output json")
+	records := s.paste("floeberg audit list --action CreateNamespace --output json")
 	sources := regexp.MustCompile(`"source": ?"[\d.]+`).FindAllString(records, -1)
-	if len(sources) < 2 || len(slices.Compact(sources)) != 1 || !strings.HasSuffix(sources[0], `"`+s.network.Host(clientHost).Address()) {
+	if len(sources) < 2 || len(slices.Compact(sources)) != 1 || !strings.HasSuffix(sources[0], `"`+s.network.Host(workstation).Address()) {
 		s.t.Errorf("the audit log has other addresses than the client's:\n%s", records)
 	}
 }
@@ -101,9 +95,9 @@ func (s *installation) checkAuditedAddress() {
 // reset, and must go to another node.
 func (s *installation) checkKeptConnections() {
 	s.t.Helper()
-	c, other := s.client(), (s.awaitHolder(nobody)+1)%machineCount
+	c, other := s.client(), (s.awaitHolder(nobody)+1)%len(s.machines)
 	askEachNode := func() {
-		for range machineCount {
+		for range len(s.machines) {
 			must.Do(s.t, c, http.StatusOK, client.Get(c.NamespacePath("first")))
 		}
 	}

@@ -1,0 +1,267 @@
+package conformance_test
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/machine"
+	"github.com/floeberg/floeberg/test/helpers/manual"
+	"github.com/floeberg/floeberg/test/helpers/network"
+	"github.com/floeberg/floeberg/test/helpers/output"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
+)
+
+// The hosts of an installation. Those before the workstation are for machines.
+const (
+	workstation = 7
+	storeHost   = 8
+	nobody      = -1
+)
+
+// The examples of docs/install.md.
+const catalogName, virtualIP, recoveryFile = "catalog.example.com", "10.0.0.10", "floeberg-recovery.json"
+
+// companyCertificates creates a company's CA, and certificates for its store and its catalog.
+const companyCertificates = `cd "$SITE"
+new() { openssl req -x509 -newkey rsa:2048 -nodes -days 90 -keyout "$1.key" -out "$1.crt" -subj "/CN=$1" "${@:2}"; }
+new company-ca -addext keyUsage=keyCertSign
+for name in s3 catalog; do
+	new $name -CA company-ca.crt -CAkey company-ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:$name.example.com
+done
+cat company-ca.crt >system.crt`
+
+// enterWorkstation gives a shell the company's names and CA, and the variables that earlier scripts have exported.
+const enterWorkstation = `mount --bind "$SITE/hosts" /etc/hosts
+mount --bind "$SITE/system.crt" /etc/ssl/certs/ca-certificates.crt
+[ ! -e .exported ] || . ./.exported
+`
+
+// installation is a company's network with machines, MinIO and a workstation.
+type installation struct {
+	t        *testing.T
+	dir, deb string
+	network  *network.Network
+	// machines has the machines that are not lost, by host.
+	machines map[int]*machine.Machine
+	// key is the one that the page creates for a client. It is no admin key.
+	key string
+	// Each writer has its own table, which must have exactly the rows.
+	writers map[string]appender
+	rows    []string
+}
+
+// newInstallation returns a site with three machines that have only the package.
+func newInstallation(t *testing.T) *installation {
+	t.Helper()
+	s := &installation{t: t, dir: t.TempDir(), machines: map[int]*machine.Machine{}, writers: map[string]appender{}}
+	python := environment(t, "pyiceberg")
+	s.network = network.StartEthernet(t, storeHost+1)
+	binary, errBinary := cluster.Binary()
+	name, errName := os.Hostname()
+	s.check(errBinary, errName, os.Mkdir(s.at("bin"), 0o700), os.Mkdir(s.at("home"), 0o700),
+		os.Symlink(binary, s.at("bin/floeberg")), os.Symlink(filepath.Dir(filepath.Dir(python)), s.at("home/client")))
+	s.deb = tool(t, "deb.sh", binary, s.dir)
+	s.write("hosts", fmt.Sprintf("127.0.0.1 localhost %s\n%s %s\n%s s3.example.com\n", name, virtualIP, catalogName, s.network.Host(storeHost).Address()))
+	s.write("system.crt", "")
+	s.paste(companyCertificates)
+	s.startStore()
+	for host := range 3 {
+		s.startMachine(host)
+	}
+	return s
+}
+
+func (s *installation) check(errs ...error) {
+	s.t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *installation) at(name string) string { return filepath.Join(s.dir, name) }
+
+func (s *installation) write(name, text string) {
+	s.t.Helper()
+	s.check(os.MkdirAll(filepath.Dir(s.at(name)), 0o755), os.WriteFile(s.at(name), []byte(text), 0o644))
+}
+
+func (s *installation) read(path string) string {
+	s.t.Helper()
+	text, err := os.ReadFile(path)
+	s.check(err)
+	return string(text)
+}
+
+// startStore starts MinIO with the buckets of the page, behind the company's certificate.
+func (s *installation) startStore() {
+	s.t.Helper()
+	store := minioserver.Start(s.t, "lake", "lake-backups")
+	s.write("key.json", fmt.Sprintf(`{"access_key_id": %q, "secret_access_key": %q}`, store.AccessKey, store.SecretKey))
+	listener, errListen := s.network.Host(storeHost).Listen(443)
+	target, errURL := url.Parse(store.Endpoint)
+	s.check(errListen, errURL)
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.ErrorLog = log.New(io.Discard, "", 0)
+	server := &http.Server{Handler: proxy, ReadHeaderTimeout: time.Minute, ErrorLog: proxy.ErrorLog, Protocols: new(http.Protocols)}
+	server.Protocols.SetHTTP1(true)
+	go func() { _ = server.ServeTLS(listener, s.at("s3.crt"), s.at("s3.key")) }() // returns when the server is closed
+	s.t.Cleanup(func() { _ = server.Close() })
+}
+
+// startMachine boots a new machine, and installs the package. The machine does not trust the company's CA.
+func (s *installation) startMachine(host int) *machine.Machine {
+	s.t.Helper()
+	m := machine.Start(s.t, s.network.Host(host), fmt.Sprint("node", host+1))
+	s.machines[host] = m
+	m.Upload(s.deb, s.at("hosts"))
+	m.Run("install -m 0644 hosts /etc\n" + s.step("install.md", "apt install").Text + "rm hosts *.deb")
+	return m
+}
+
+// uploadInput gives a machine the files that the flags of init name.
+func (s *installation) uploadInput(m *machine.Machine) {
+	s.t.Helper()
+	m.Upload(s.at("key.json"), s.at("company-ca.crt"), s.at("catalog.crt"), s.at("catalog.key"))
+}
+
+// lose turns machines off for good.
+func (s *installation) lose(hosts ...int) {
+	s.t.Helper()
+	for _, host := range hosts {
+		s.machines[host].PowerOff()
+		delete(s.machines, host)
+	}
+}
+
+func (s *installation) hosts() []int { return slices.Sorted(maps.Keys(s.machines)) }
+
+// step returns the first block of a page that contains a text.
+func (s *installation) step(page, text string) manual.Block {
+	s.t.Helper()
+	blocks := manual.Blocks(s.t, page, "")
+	i := slices.IndexFunc(blocks, func(b manual.Block) bool { return strings.Contains(b.Text, text) })
+	if i < 0 {
+		s.t.Fatalf("docs/%s has no block with %q", page, text)
+	}
+	return blocks[i]
+}
+
+// follow runs a block in a shell, and checks the output that its page shows.
+func (s *installation) follow(shell func(string) string, b manual.Block) string {
+	s.t.Helper()
+	began := time.Now()
+	printed := shell(b.Text)
+	s.t.Logf("%s: %s\n%s", time.Since(began).Round(time.Millisecond), b.Text, printed)
+	if line := b.Missing(printed); line != "" {
+		s.t.Fatalf("the output lacks %q", line)
+	}
+	return printed
+}
+
+// command returns a script that runs on the workstation.
+func (s *installation) command(script string, args ...string) *exec.Cmd {
+	cmd := exec.Command("nsenter", append([]string{
+		"--net=" + s.network.Host(workstation).Namespace(), "unshare", "--mount", "bash", "-euc", enterWorkstation + script, "bash",
+	}, args...)...)
+	cmd.Dir = s.at("home")
+	cmd.Env = []string{
+		"HOME=" + cmd.Dir, "TMPDIR=" + cmd.Dir, "SITE=" + s.dir, "PATH=" + s.at("bin") + ":" + os.Getenv("PATH"),
+		"AWS_EC2_METADATA_DISABLED=true", "PIP_NO_INDEX=1", "PYTHONDONTWRITEBYTECODE=1",
+	}
+	return cmd
+}
+
+// try runs a script on the workstation, and returns its standard output.
+func (s *installation) try(script string) (string, error) {
+	var stderr output.Buffer
+	cmd := s.command(script + "\nexport -p >~/.exporting; mv ~/.exporting ~/.exported")
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("%s\n%w\n%s%s", script, err, out, stderr.String())
+	}
+	return string(out), err
+}
+
+func (s *installation) paste(script string) string {
+	s.t.Helper()
+	out, err := s.try(script)
+	s.check(err)
+	return out
+}
+
+// poll is like await.Success for checks that start processes. It leaves the CPU to other tests between them.
+func (s *installation) poll(what string, holds func() error) {
+	s.t.Helper()
+	pace := time.Tick(500 * time.Millisecond)
+	await.Success(s.t, what, func() error {
+		err := holds()
+		if err != nil {
+			<-pace
+		}
+		return err
+	})
+}
+
+// awaitNodes waits until the cluster can lose a node.
+func (s *installation) awaitNodes() {
+	s.t.Helper()
+	s.poll("three healthy nodes", func() error {
+		out, err := s.try("floeberg cluster status --output json")
+		if err == nil && (strings.Count(out, `"health": "healthy"`) != 3 || !strings.Contains(out, `"failure_tolerance": 1`)) {
+			err = errors.New(out)
+		}
+		return err
+	})
+}
+
+// awaitHolder returns the host with the virtual IP, once there is exactly one and it is not the excluded one.
+func (s *installation) awaitHolder(excluded int) (holder int) {
+	s.t.Helper()
+	await.Success(s.t, "one machine to hold the virtual IP", func() error {
+		var holders []int
+		for host, m := range s.machines {
+			if strings.Contains(s.read(m.Path("/proc/1/net/fib_trie")), " "+virtualIP+"\n") {
+				holders, holder = append(holders, host), host
+			}
+		}
+		if len(holders) != 1 || holder == excluded {
+			return fmt.Errorf("the hosts %v hold it", holders)
+		}
+		return nil
+	})
+	return holder
+}
+
+// client returns a client of the virtual IP, on the workstation.
+func (s *installation) client() *client.Client {
+	s.t.Helper()
+	trusted := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
+	trusted.RootCAs.AppendCertsFromPEM([]byte(s.read(s.at("home/ca.crt"))))
+	dial := func(ctx context.Context, kind, _ string) (net.Conn, error) {
+		return s.network.Host(workstation).Dial(ctx, kind, virtualIP+":443")
+	}
+	return client.New(client.Options{
+		URLs: []string{"https://" + catalogName}, Token: s.key, HTTP: &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: trusted}},
+	})
+}
