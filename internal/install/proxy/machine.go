@@ -19,15 +19,11 @@ type Machine struct {
 }
 
 // service is one of the proxies. Its binary, package and unit have the same name.
-type service struct {
-	name, file string
-	// validate is the flag that only checks a configuration.
-	validate string
-}
+type service struct{ name, file string }
 
 var (
-	haproxy    = service{"haproxy", HAProxyFile, "-c"}
-	keepalived = service{"keepalived", KeepalivedFile, "--config-test"}
+	haproxy    = service{"haproxy", HAProxyFile}
+	keepalived = service{"keepalived", KeepalivedFile}
 )
 
 func services(cfg *config.Config) []service {

@@ -124,7 +124,7 @@ func (m Machine) updateService(ctx context.Context, s service, content, otherInp
 	return true, disk.Replace(path+loadedSuffix, sum)
 }
 
-// writeValid replaces the configuration file if the service accepts the new one.
+// writeValid replaces the configuration file unless HAProxy refuses the new one.
 func (m Machine) writeValid(ctx context.Context, s service, content []byte) error {
 	path := m.path(s.file)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -134,8 +134,11 @@ func (m Machine) writeValid(ctx context.Context, s service, content []byte) erro
 	if err := disk.Write(next, string(content)); err != nil {
 		return err
 	}
-	if err := m.run(ctx, s.name, s.validate, "-f", next); err != nil {
-		return errors.Join(err, os.Remove(next))
+	// keepalived 2.2.7 ends its own --config-test with SIGTERM if the file has a script_user.
+	if s == haproxy {
+		if err := m.run(ctx, s.name, "-c", "-f", next); err != nil {
+			return errors.Join(err, os.Remove(next))
+		}
 	}
 	return disk.Rename(next, path)
 }
