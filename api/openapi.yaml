@@ -781,6 +781,23 @@ operations:
     summary: List the ids of every node's gossip keys
     description: Returns the ids of keys, never the keys. Works without a leader. A node that does not answer is listed with the reason.
     answer: { schema: KeyringState, description: The keys. }
+  GET /management/v1/cluster/join-tokens:
+    id: listJoinTokens
+    tag: cluster
+    summary: List the valid join tokens
+    answer: { schema: JoinTokenList, description: The tokens without their secrets. }
+  POST /management/v1/cluster/join-tokens:
+    id: createJoinToken
+    tag: cluster
+    summary: Create a token for floeberg join
+    description: A token yields all secrets of the cluster. Only members of the group admin without a tenant manage tokens.
+    body: CreateJoinToken
+    answer: { schema: NewJoinToken, description: The token. No other response has its secret. }
+  DELETE /management/v1/cluster/join-tokens/{token}:
+    id: revokeJoinToken
+    tag: cluster
+    summary: Revoke a join token
+    answer: { description: The token is revoked. }
   POST /management/v1/cluster/keyring/install:
     id: installGossipKey
     tag: cluster
@@ -1033,6 +1050,13 @@ components:
       description: A table's name.
       example: orders
       schema: { type: string, minLength: 1, maxLength: 128, pattern: '^[^\u0000-\u001F\u007F\uFFFD]+$' }
+    token:
+      name: token
+      in: path
+      required: true
+      description: A join token's id.
+      example: 3f9a1c07be42
+      schema: { type: string, minLength: 1 }
     task:
       name: task
       in: path

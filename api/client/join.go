@@ -12,7 +12,7 @@ const JoinTokensPath = "/management/v1/cluster/join-tokens"
 type JoinToken struct {
 	ID      string    `json:"id"`
 	Token   string    `json:"token"`
-	Expires time.Time `json:"expires"`
+	Expires time.Time `json:"expires_at"`
 	// Warnings name the files and variables that a join does not copy.
 	Warnings []string `json:"warnings"`
 }

@@ -85,6 +85,8 @@ type Options struct {
 	Audit Audit
 	// Secrets is nil if the cluster stores no secrets.
 	Secrets Secrets
+	// JoinTokens may be nil.
+	JoinTokens JoinTokens
 	// Workers answers the messages of remote workers. It is nil if this node has no work for them.
 	Workers func(context.Context, *worker.Message) (*worker.Answer, error)
 	// Traffic reaches traffic.Service on the members. It may be nil.
@@ -111,7 +113,7 @@ func Declared() []serve.Route {
 
 func declare(opts Options) []serve.Route {
 	a := &api{opts}
-	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.grantRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
+	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.joinTokenRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.grantRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
 		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), a.usageRoutes(), a.registerRoutes(), []serve.Route{
 			a.searchRoute(), a.callerRoute(), a.accessRoute(),
 			{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Query: []string{"files"}, Handle: a.verifyTable, Store: true, Timeout: verifyTimeout},

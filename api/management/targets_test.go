@@ -112,6 +112,8 @@ var recordedChanges = []struct {
 	{"POST /management/v1/cluster/keyring/install", "", `{"key":"` + gossipSecret + `"}`, 200, "InstallGossipKey gossip key " + gossipID},
 	{"POST /management/v1/cluster/keyring/use", "", `{"key":"` + gossipID + `"}`, 200, "UseGossipKey gossip key " + gossipID},
 	{"POST /management/v1/cluster/keyring/remove", "", `{"key":"` + gossipSecret[1:] + `"}`, 200, "RemoveGossipKey gossip key"},
+	{"POST /management/v1/cluster/join-tokens", "", `{}`, 406, "CreateJoinToken join token"},
+	{"DELETE /management/v1/cluster/join-tokens/{token}", "", "", 406, "RevokeJoinToken join token 3f9a1c07be42"},
 	{"POST /management/v1/secrets/rotate", "?force=x", "", 400, "RotateSecrets data key"},
 	{"POST /management/v1/backups", "", "", 202, "CreateBackup backup[ op@n1]"},
 	{"POST /management/v1/backups/{backup}/verify", "", "", 202, "VerifyBackup backup b1[ (op@n1)]"},
@@ -121,7 +123,7 @@ var recordedChanges = []struct {
 
 // fillPath leaves out the prefix: such paths must name the default warehouse, too.
 var fillPath = strings.NewReplacer("/{prefix}", "", "{warehouse}", "default", "{namespace}", "a", "{table}", "t", "{view}", "v",
-	"{key}", "id-writer", "{node}", "n2", "{backup}", "b1", "{task}", "7")
+	"{key}", "id-writer", "{node}", "n2", "{backup}", "b1", "{task}", "7", "{token}", "3f9a1c07be42")
 
 func renaming(from, to string) string {
 	return fmt.Sprintf(`{"source":{"namespace":["a"],"name":%q},"destination":{"namespace":["a"],"name":%q}}`, from, to)

@@ -39,6 +39,9 @@ var (
 	errNotReady = errors.New("not ready")
 )
 
+// ErrJoinToken is the failed authentication of a new machine.
+var ErrJoinToken error = &authn.TokenError{Word: "join_token", Err: errors.New("unknown, expired or revoked")}
+
 // requestError is a bad request whose text is sent to the client.
 type requestError struct{ text string }
 
@@ -136,6 +139,7 @@ var otherErrors = []struct {
 	err error
 	errorResponse
 }{
+	{ErrJoinToken, errorResponse{status: http.StatusUnauthorized, errorType: "NotAuthorizedException", message: "Not authorized: the join token is wrong, expired or revoked; create a new one with floeberg cluster token"}},
 	{authn.ErrMissing, errorResponse{status: http.StatusUnauthorized, errorType: "NotAuthorizedException", message: "Not authorized: the request has no API key; send one as Authorization: Bearer <key> or X-API-Key"}},
 	{authn.ErrUnauthenticated, errorResponse{status: http.StatusUnauthorized, errorType: "NotAuthorizedException", message: "Not authorized: the API key or token is wrong, expired or revoked; send a valid one as Authorization: Bearer <key> or X-API-Key"}},
 	{authn.ErrUnavailable, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "Credentials can't be verified now; try again", retryAfter: retryUnavailable}},

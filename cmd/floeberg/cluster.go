@@ -30,7 +30,7 @@ answer was lost.`)
 		clusterMemberCommand(connect, "remove", "Remove a node from the cluster permanently, dead or alive", "Remove the node %s from the cluster permanently?"),
 		clusterMemberCommand(connect, "promote", "Give a node a vote", ""),
 		clusterMemberCommand(connect, "demote", "Remove a node's vote; it becomes a read replica", "Remove the vote of the node %s?"),
-		clusterTransferCommand(connect), clusterUpgradeCommand(connect), clusterTimeCommand(connect), clusterKeepCommand(connect), clusterActivateCommand(connect),
+		clusterTransferCommand(connect), clusterUpgradeCommand(connect), clusterTimeCommand(connect), clusterKeepCommand(connect), clusterTokenCommand(connect), clusterActivateCommand(connect),
 		clusterRecoverCommand(), clusterResetCommand(), clusterKeyringCommand(connect),
 	)
 	return cmd

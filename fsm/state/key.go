@@ -115,6 +115,8 @@ const (
 	SpaceTableProblem Space = 0x58
 	// SpaceUnownedFiles has the files that belong to no table, by warehouse.
 	SpaceUnownedFiles Space = 0x60
+	// SpaceJoinToken has the join tokens by id.
+	SpaceJoinToken Space = 0x61
 )
 
 // TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.

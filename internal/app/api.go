@@ -26,6 +26,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/planner"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/install/join"
 	"github.com/floeberg/floeberg/internal/ledger/timerepair"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
@@ -67,7 +68,8 @@ func (a *App) serveAPI(context.Context) error {
 	if err != nil {
 		return err
 	}
-	managed, err := a.managementRoutes(cat, plans)
+	joins := &join.Server{Config: a.config, Ledger: a.ledger, Peers: func() []cluster.Peer { return a.node.Status().Peers }}
+	managed, err := a.managementRoutes(cat, plans, joins)
 	if err != nil {
 		return err
 	}
@@ -77,6 +79,7 @@ func (a *App) serveAPI(context.Context) error {
 	if grants != nil {
 		open.Tokens = grants
 	}
+	admission := management.Admission{Admitter: joins, Rates: rates, Audit: a.audit, AuthFailed: a.metrics.AuthFailure}
 	handler, err := serve.New(serve.Options{
 		Proxies:          a.proxies(),
 		Origins:          a.config.Limits.CORSOrigins,
@@ -96,7 +99,7 @@ func (a *App) serveAPI(context.Context) error {
 		Warnings:         a.warnings,
 		Metrics:          a.metrics.Handler(),
 		Console:          ui.New(a.consoleOptions()),
-		Open:             append(rest.Open(open), api.Open()...),
+		Open:             slices.Concat(rest.Open(open), api.Open(), admission.Routes()),
 		Consistency:      a.config.ReadConsistency,
 		MaxStaleness:     a.config.MaxStaleness,
 		PackedBytes:      a.config.MemoryShare(32),
@@ -124,7 +127,7 @@ func (a *App) consoleOptions() ui.Options {
 
 // managementRoutes returns the routes of the management API. It also registers the
 // services and metrics behind them.
-func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]serve.Route, error) {
+func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joins *join.Server) ([]serve.Route, error) {
 	keys, err := identity.NewKeys(a.ledger, authn.MintKey)
 	if err != nil {
 		return nil, err
@@ -175,7 +178,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner) ([]
 		Grants: &grant.Grants{
 			Ledger: a.ledger, Issuers: a.config.OIDC.Issuers, OtherMembers: len(a.config.OIDC.Issuers) > 0 || a.config.ClientName != "" || a.config.Trino.AccessControl,
 		},
-		Tasks: a.tasks, Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
+		Tasks: a.tasks, JoinTokens: joins, Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	requests := traffic.NewHistory(a.metrics.ClientRequests)
 	a.node.HandleService(traffic.Service, requests.Answer)

@@ -37,7 +37,7 @@ func Operations() []string {
 		CreateKey UpdateKey RotateKey RevokeKey
 		PutPolicies RollbackPolicies Grant RevokeGrant
 		JoinCluster LeaveCluster RemoveMember PromoteMember DemoteMember TransferLeadership FinishUpgrade SetTime KeepCluster ActivateCluster SetLogLevel
-		InstallGossipKey UseGossipKey RemoveGossipKey RotateSecrets
+		InstallGossipKey UseGossipKey RemoveGossipKey RotateSecrets CreateJoinToken RevokeJoinToken
 		CreateBackup VerifyBackup RestoreBackup
 		CancelTask`)
 }

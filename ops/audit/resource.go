@@ -8,7 +8,7 @@ import (
 
 // Resource is the resource of an action or the object of a change, with its names kept separate.
 type Resource struct {
-	Kind      string   `json:"kind" doc:"Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, DataKey, Backup or Task; for the holder of a grant Group, Key or User."`
+	Kind      string   `json:"kind" doc:"Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, JoinToken, DataKey, Backup or Task; for the holder of a grant Group, Key or User."`
 	Warehouse string   `json:"warehouse,omitempty"`
 	Namespace []string `json:"namespace,omitempty"`
 	Name      string   `json:"name,omitempty"`
@@ -21,6 +21,7 @@ const (
 	KindKey       = "Key"
 	KindNode      = "Node"
 	KindGossipKey = "GossipKey"
+	KindJoinToken = "JoinToken"
 	KindDataKey   = "DataKey"
 	KindBackup    = "Backup"
 	KindTask      = "Task"
@@ -52,7 +53,7 @@ func (r *Resource) Describe(path string) string {
 	return strings.TrimSpace(kind + " " + cmp.Or(name, r.ID))
 }
 
-var kindWords = map[string]string{"PolicySet": "policies", KindGossipKey: "gossip key", KindDataKey: "data key"}
+var kindWords = map[string]string{"PolicySet": "policies", KindGossipKey: "gossip key", KindJoinToken: "join token", KindDataKey: "data key"}
 
 // isWithin reports whether the resource is at or below the given levels, or has them as its id.
 func (r *Resource) isWithin(levels []string) bool {

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/api/client"
@@ -26,6 +27,9 @@ const (
 	maxClockOffset = 5 * time.Second
 	maxResponse    = 16 << 20
 )
+
+// finalStatuses are the refusals that all members would repeat.
+var finalStatuses = []int{http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusConflict}
 
 // Request describes the machine that joins.
 type Request struct {
@@ -54,7 +58,7 @@ func Fetch(ctx context.Context, t Token, q Request) (*bundle.Bundle, error) {
 			return b, nil
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
-		case responded && refusal.Status < http.StatusTooManyRequests: // all members would refuse
+		case responded && slices.Contains(finalStatuses, refusal.Status):
 			return nil, errors.New(refusal.Message)
 		case responded:
 			err = errors.New(refusal.Message)

@@ -17,7 +17,7 @@ type room struct {
 
 // rooms is the order of the rooms, from the top. A room imports only rooms below it, so there is no circle.
 var rooms = []room{
-	{"cmd", "internal/app api internal/config ops authz internal/warehouse internal/inherit internal/secret internal/storage internal/iceberg internal/datadir"},
+	{"cmd", "internal/app internal/install api internal/config ops authz internal/warehouse internal/inherit internal/secret internal/storage internal/iceberg internal/datadir"},
 	{"internal/app", anyRoom},
 	{"internal/install", anyRoom},
 	{"ui", "api ops authz internal/warehouse"},
