@@ -2,6 +2,7 @@ package trino
 
 import (
 	"fmt"
+	"net/url"
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
@@ -19,13 +20,13 @@ type Step struct {
 // Setup returns the commands and files that connect a Trino to the nodes at an address with https.
 func Setup(address string, m Mapping) []Step {
 	address = strings.TrimRight(address, "/")
-	uri := func(path string) string { return address + path + "?" + m.query() }
+	uri := func(path string) string { return nodeAddress(address) + path + "?" + m.query() }
 	steps := []Step{
-		{Title: "Commands that make Trino's certificate. Don't use the cluster's authority", Text: `floeberg cert ca --out trino-ca --name trino-ca
-floeberg cert node --ca trino-ca --id trino --host trino --out trino-cert
+		{Title: "Commands that make Trino's certificate. Don't use the cluster's CA", Text: `floeberg cert ca --out trino-ca --name trino-ca
+floeberg cert node --ca trino-ca --id trino --host trino --days 3600 --out trino-cert
 (umask 077; cat trino-cert/node.crt trino-cert/node.key > floeberg-client.pem)
 `},
-		{Title: "Environment of all nodes, which must serve HTTPS. Copy trino-ca/ca.crt to that path, and restart them. If they demand client certificates already, add it to that file instead, and leave out OPTIONAL", Text: `FLOEBERG_TRINO_ACCESS_CONTROL=on
+		{Title: "Lines for /etc/floeberg/environment on all nodes, which must serve HTTPS. Copy trino-ca/ca.crt to that path with mode 0644, and restart one node at a time. If they demand client certificates already, add it to that file instead, and leave out OPTIONAL", Text: `FLOEBERG_TRINO_ACCESS_CONTROL=on
 FLOEBERG_TLS_CLIENT_CA=/etc/floeberg/trino-ca.crt
 FLOEBERG_TLS_CLIENT_OPTIONAL=on
 FLOEBERG_TLS_CLIENT_NAME=cn
@@ -36,7 +37,9 @@ opa.policy.uri=%s
 opa.policy.batched-uri=%s
 opa.policy.row-filters-uri=%s
 opa.policy.batch-column-masking-uri=%s
-# Copy floeberg-client.pem here, and the authority of the nodes' HTTPS certificate.
+# These addresses must reach a node directly: a proxy that terminates TLS drops Trino's certificate.
+# Copy floeberg-client.pem here, and the CA of the nodes' own HTTPS certificate as floeberg-ca.crt.
+# After floeberg init, that is /etc/floeberg/ca.crt, also if port 443 has a company certificate.
 opa.http-client.key-store-path=etc/floeberg-client.pem
 opa.http-client.trust-store-path=etc/floeberg-ca.crt
 `, uri(pathAllow), uri(pathBatch), uri(pathRows), uri(pathMasks))),
@@ -62,6 +65,16 @@ iceberg.rest-catalog.vended-credentials-enabled=true
 `, address, m.Warehouses[catalog])))
 	}
 	return steps
+}
+
+// nodeAddress returns where Trino's client certificate reaches a node. An address without a port is that of a proxy,
+// which terminates TLS.
+func nodeAddress(address string) string {
+	u, err := url.Parse(address)
+	if err != nil || u.Port() != "" {
+		return address
+	}
+	return "https://" + u.Host + ":8181"
 }
 
 func file(path, text string) Step { return Step{File: path, Title: "Trino's " + path, Text: text} }

@@ -28,7 +28,10 @@ func trinoConfigCommand() *cobra.Command {
 		Long: `Print the commands and files that make Trino ask floeberg about its users. Grants, policies,
 row filters and column masks then hold for each user. The command calls no node.
 
-  floeberg trino config --addr https://catalog.example.com:8181 --catalog lake=default`,
+If the address has no port, access control uses port 8181, because HAProxy on port 443 drops
+Trino's client certificate.
+
+  floeberg trino config --addr https://catalog.example.com --catalog lake=default`,
 		Args: noArgs,
 	}
 	flags := cmd.Flags()
@@ -40,7 +43,7 @@ row filters and column masks then hold for each user. The command calls no node.
 		source, address := flagOrEnv(cmd, "addr", addrEnv)
 		address = strings.TrimSpace(cmp.Or(address, defaultAddr))
 		if u, err := url.Parse(address); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(address, ",?#") {
-			return &usageError{fmt.Errorf("%s: Trino's certificate needs one address with https, such as --addr https://catalog.example.com:8181", source)}
+			return &usageError{fmt.Errorf("%s: Trino's certificate needs one address with https, such as --addr https://catalog.example.com", source)}
 		}
 		mapping, err := trino.ParseMapping(*catalogs, *others)
 		if err != nil {
