@@ -141,12 +141,18 @@ func (p past) Scan(r KeyRange, fn func(key []byte, v Value) bool) error {
 // seekAfter is the number of old values of one key after which a new search is faster than reading on.
 const seekAfter = 16
 
+// OldValuesOf returns the range of the old values of the keys in a range.
+func OldValuesOf(r KeyRange) KeyRange {
+	bound := func(key []byte) []byte { return appendEscaped([]byte{byte(SpaceOldValue)}, string(key)) }
+	return KeyRange{Start: bound(r.Start), End: bound(r.End)}
+}
+
 // scanOld calls fn for the old values that the keys of a range had at the revision.
 func (p past) scanOld(r KeyRange, fn func(key []byte, v Value) bool) error {
-	bound := func(key []byte) []byte { return appendEscaped([]byte{byte(SpaceOldValue)}, string(key)) }
+	all := OldValuesOf(r)
 	var failed error
-	for from := bound(r.Start); from != nil && failed == nil; {
-		rows := KeyRange{Start: from, End: bound(r.End)}
+	for from := all.Start; from != nil && failed == nil; {
+		rows := KeyRange{Start: from, End: all.End}
 		from = nil
 		last, repeats := "", 0
 		err := p.present.Scan(rows, func(row []byte, v Value) bool {

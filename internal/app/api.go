@@ -154,6 +154,11 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 	if err != nil {
 		return nil, err
 	}
+	a.watch = &bootstrap.Watch{
+		Setup: a.setup.Load(), Warehouses: warehouses, Peers: cluster.ServicePeers{Node: a.node, Service: bootstrap.WatchService, MembersOnly: true},
+	}
+	a.node.HandleService(bootstrap.WatchService, a.watch.Answer)
+	a.cleanup.background("following the warehouse setting", a.logger, a.watch.Run)
 	audited := operator.NewAudit(a.node, a.ledger)
 	support := &operator.Support{Node: a.node, Config: a.config, Version: a.opts.Version, Metrics: a.metrics.Handler(), Log: a.tail.Bytes}
 	a.node.HandleService(operator.AuditService, a.audit.Answer)
@@ -170,7 +175,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 	a.cleanup.background("repairing times", a.logger, func(ctx context.Context) { repair.KeepRunning(ctx, a.node.Leads) })
 	operated := &operator.Cluster{
 		Support: support, Drill: a.drill.Load, TimeRepair: repair, LogLevel: a.level, Logger: a.logger,
-		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, cat.SharedFolders, cat.History.HeldPurges, a.schedule.Problems},
+		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, a.watch.Problems, cat.SharedFolders, cat.History.HeldPurges, a.schedule.Problems},
 	}
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := management.Options{
@@ -231,6 +236,9 @@ func (a *App) warnings() []string {
 		if hint != "" {
 			out = append(out, hint)
 		}
+	}
+	if a.watch.Misplaced() != "" {
+		out = append(out, "the default warehouse is not at --warehouse: floeberg cluster status says why")
 	}
 	if a.settings.Differ.Load() {
 		out = append(out, "settings differ between nodes: floeberg cluster status names them")

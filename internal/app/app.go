@@ -83,6 +83,7 @@ type App struct {
 	stores   *warehouse.Stores
 	monitor  *warehouse.Monitor
 	setup    atomic.Pointer[bootstrap.Setup]
+	watch    *bootstrap.Watch
 	settings *operator.Settings
 	backups  *backups.Store // nil without a snapshot store
 	restorer *restore.Restorer

@@ -211,7 +211,7 @@ func TestWarehouseSettings(t *testing.T) {
 		t.Error(got)
 	}
 	moved.must(t, 200, "POST", "/v1/north/namespaces/a/tables/floes", property("k", "v"))
-	if !strings.Contains(moved.log.String(), "differ from the cluster's") {
+	if !strings.Contains(moved.log.String(), "does not follow --warehouse") {
 		t.Error("nobody is told that the setting has no effect")
 	}
 	moved.stop(t)

@@ -45,6 +45,7 @@ var tested = map[string]string{
 	"maintenance-engine-secret": "cmd/floeberg TestEngineSecret",
 	"read-restrictions":         "internal/app TestReadRestrictions",
 	"s3-endpoint":               "test/suites/cluster TestStoreAway",
+	"s3-ca":                     "cmd/floeberg TestStoreWithPrivateCA",
 	"s3-region":                 "test/suites/cluster TestStoreAway",
 	"s3-access-key-id":          "test/suites/cluster TestStoreAway",
 	"s3-secret-access-key":      "test/suites/cluster TestStoreAway",

@@ -165,6 +165,9 @@ type Config struct {
 	values map[string]string // the values as given, by setting name
 }
 
+// HasWarehouse reports whether Warehouse was set, and is not just the default.
+func (c *Config) HasWarehouse() bool { return c.values["warehouse"] != "" }
+
 // KeyringFile returns the file with the gossip keys.
 func (c *Config) KeyringFile() string { return filepath.Join(c.DataDir, "gossip.keyring") }
 

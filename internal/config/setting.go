@@ -295,7 +295,7 @@ func tlsSettings() []Setting {
 			parse: parsePath(func(c *Config) *string { return &c.ClusterCAKey }),
 		},
 		{
-			Name: "gossip-key", Usage: "the gossip key, in base64 of 16, 24 or 32 bytes; only the first start reads it, later ones use the keyring in the data folder", Secret: true,
+			Name: "gossip-key", Usage: "the gossip key, in base64 of 16, 24 or 32 bytes; a node that has joined a cluster uses the keyring in its data directory instead", Secret: true,
 			parse: gossipKey,
 		},
 		{

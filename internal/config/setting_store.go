@@ -11,7 +11,7 @@ import (
 func storeSettings() []Setting {
 	return []Setting{
 		{
-			Name: "warehouse", Note: "file://<data-dir>/warehouse", Usage: "root of the default warehouse: a folder, s3://, gs:// or abfss://",
+			Name: "warehouse", Note: "file://<data-dir>/warehouse", Usage: "root of the default warehouse: a folder, s3://, gs:// or abfss://; it can be corrected until the first table is created",
 			parse: parseURL(func(c *Config) *string { return &c.Warehouse }, location),
 		},
 		{

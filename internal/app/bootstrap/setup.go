@@ -60,6 +60,7 @@ type Setup struct {
 
 	done   atomic.Bool            // the default warehouse exists and its store is open
 	name   atomic.Pointer[string] // of the cluster's default warehouse; nil until this node knows it
+	moving atomic.Bool            // Watch has yet to try to move it; a table created before that would pin it
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
 }
@@ -88,7 +89,7 @@ func New(opts Options) (*Setup, error) {
 // Ready returns an error until tables can be served from the default warehouse. Anybody can
 // read it through /ready, so it names no path and no bucket.
 func (s *Setup) Ready() error {
-	if s.done.Load() {
+	if s.done.Load() && !s.moving.Load() {
 		return nil
 	}
 	return errNoWarehouse
@@ -139,7 +140,11 @@ func (s *Setup) OpenWarehouse() error {
 	if err != nil || rec == nil {
 		return err
 	}
-	return s.openStore(context.Background(), rec)
+	s.moving.Store(s.misplaced(rec))
+	if err := s.openStore(context.Background(), rec); !s.misplaced(rec) {
+		return err
+	}
+	return nil // A mistyped root must not prevent its correction. Start retries.
 }
 
 func (s *Setup) openStore(ctx context.Context, rec *state.Warehouse) error {
@@ -155,7 +160,8 @@ func (s *Setup) openStore(ctx context.Context, rec *state.Warehouse) error {
 		s.Logger.Warn("the default warehouse lacks the purge delay or the maintenance of this node's settings, which only a new cluster reads; "+
 			"set them with floeberg warehouse update", "warehouse", name)
 	}
-	if name != s.Config.WarehouseName || rec.Root != s.root || !slices.Equal(rec.AllowedRoots, s.allowed) {
+	lacksRoot := !s.Config.HasWarehouse() && rec.Root != s.root // Watch reports another root
+	if name != s.Config.WarehouseName || lacksRoot || !slices.Equal(rec.AllowedRoots, s.allowed) {
 		s.Logger.Warn("this node's settings of the default warehouse differ from the cluster's and have no effect",
 			"warehouse", rec.Name, "root", rec.Root, "allowed", rec.AllowedRoots,
 			"set_warehouse", s.Config.WarehouseName, "set_root", s.root, "set_allowed", s.allowed)

@@ -1,0 +1,128 @@
+package bootstrap
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/install/check"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/warehouse"
+)
+
+// WatchService is the name of the service that responds with Watch.Answer.
+const WatchService = "setup"
+
+const (
+	watchInterval = 2 * time.Second
+	moveTimeout   = 3 * time.Second
+	askTimeout    = 500 * time.Millisecond
+)
+
+// Watch reports settings that don't have the intended effect, and moves an empty default warehouse to a corrected
+// --warehouse. All members must have that setting, so that nodes which differ can't move it back and forth.
+type Watch struct {
+	Setup      *Setup
+	Warehouses *warehouse.Warehouses
+	Peers      peers.Peers
+
+	misplaced atomic.Value // why the default warehouse is not at --warehouse, a string
+}
+
+type watchAnswer struct {
+	// Root is empty if the node has no --warehouse.
+	Root     string
+	Problems []string
+}
+
+// misplaced reports whether --warehouse is set, and is not the root of rec.
+func (s *Setup) misplaced(rec *state.Warehouse) bool {
+	return s.Config.HasWarehouse() && rec.GetRoot() != s.root
+}
+
+// Run compares the setting with the state until ctx ends. A restore can change the state at any time.
+func (w *Watch) Run(ctx context.Context) {
+	for before := ""; ; {
+		problem := w.follow(ctx)
+		if problem != "" && problem != before && ctx.Err() == nil {
+			w.Setup.Logger.Warn("the default warehouse does not follow --warehouse", "problem", problem)
+		}
+		before = problem
+		w.misplaced.Store(problem)
+		w.Setup.moving.Store(false)
+		if !backoff.Sleep(ctx, watchInterval) {
+			return
+		}
+	}
+}
+
+// follow moves the warehouse if it is misplaced. It returns the problem that remains.
+func (w *Watch) follow(ctx context.Context) string {
+	s := w.Setup
+	v, err := s.Ledger.Local()
+	if err != nil {
+		return ""
+	}
+	rec, _ := s.findWarehouse(v) // Setup reports an unreadable state.
+	drill, _ := v.IsDrill()
+	v.Close()
+	if rec == nil || drill || !s.misplaced(rec) {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, moveTimeout)
+	defer cancel()
+	if err := w.Warehouses.MoveEmpty(ctx, rec.Name, s.root, w.agreed); err != nil {
+		return fmt.Sprintf("--warehouse is %s, but warehouse %s keeps its tables in %s: %s", s.root, rec.Name, rec.Root, ledger.MessageOf(err))
+	}
+	s.Logger.Info("the empty default warehouse follows --warehouse", "warehouse", rec.Name, "from", rec.Root, "root", s.root)
+	return ""
+}
+
+func (w *Watch) agreed(ctx context.Context) error {
+	members := w.Peers.Nodes()
+	if len(members) == 0 {
+		return ledger.Refuse(ledger.KindWarehouseRefused, "this node does not know the members yet")
+	}
+	for _, reply := range peers.Ask[watchAnswer](ctx, moveTimeout/2, w.Peers, members, nil) {
+		if reply.Answer.Root != w.Setup.root {
+			return ledger.Refuse(ledger.KindWarehouseRefused, "it moves when all members agree; start node %s with this --warehouse and this version", reply.Node)
+		}
+	}
+	return nil
+}
+
+// Misplaced returns why the default warehouse is not at this node's --warehouse, or "".
+func (w *Watch) Misplaced() string {
+	problem, _ := w.misplaced.Load().(string)
+	return problem
+}
+
+// Answer responds to the Watch of a node.
+func (w *Watch) Answer(context.Context, []byte) ([]byte, error) {
+	var answer watchAnswer
+	if w.Setup.Config.HasWarehouse() {
+		answer.Root = w.Setup.root
+	}
+	if problem := w.Misplaced(); problem != "" {
+		answer.Problems = append(answer.Problems, problem)
+	}
+	if found := check.Certificate(w.Setup.Config, check.HAProxyFile); check.Failed(found) {
+		answer.Problems = append(answer.Problems, found[0].String())
+	}
+	return json.Marshal(answer)
+}
+
+// Problems returns a line for each problem of each member that responds.
+func (w *Watch) Problems(ctx context.Context) (out []string) {
+	for _, reply := range peers.Ask[watchAnswer](ctx, askTimeout, w.Peers, w.Peers.Nodes(), nil) {
+		for _, problem := range reply.Answer.Problems {
+			out = append(out, reply.Node+": "+problem)
+		}
+	}
+	return out
+}
