@@ -271,6 +271,9 @@ func (n *Node) warnings(o Overview, members []memberStatus, voters, answering in
 	if !n.InCluster() {
 		warn("this node belongs to no cluster yet: %s", n.joining.why())
 	}
+	if problem := n.startedAlone(); problem != "" {
+		warn("%s", problem)
+	}
 	if voters > 2 && voters%2 == 0 {
 		warn("%d voters tolerate the loss of %d, as %d do: use an odd number", voters, voters-quorum(voters), voters-1)
 	}

@@ -54,6 +54,9 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if err := n.startRaft(streams, logger); err != nil {
 		return err
 	}
+	if err := n.followGossipKey(); err != nil {
+		return err
+	}
 	n.gossip, err = gossip.Start(ctx, gossip.Options{
 		ID: n.opts.ID, ClusterName: n.opts.ClusterName, Listen: n.opts.GossipListen, Advertise: n.opts.GossipAdvertise,
 		Key: n.opts.GossipKey, KeyringFile: n.opts.KeyringFile, Join: n.opts.Join, Expect: n.opts.BootstrapExpect,
@@ -64,6 +67,9 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	found.Store(n.gossip)
 	n.makeParts(streams)
+	if problem := n.startedAlone(); problem != "" {
+		n.logger.Warn("this node does not join the others", "problem", problem)
+	}
 	n.calls = n.serveCalls()
 	n.runParts()
 	return nil

@@ -1,6 +1,9 @@
 package gossip
 
 import (
+	"fmt"
+	"time"
+
 	"github.com/hashicorp/memberlist"
 	"google.golang.org/protobuf/proto"
 )
@@ -79,6 +82,10 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 // NotifyConflict implements memberlist.ConflictDelegate. Memberlist keeps the old address of a node
 // that has moved until it finds nobody there.
 func (d delegate) NotifyConflict(existing, other *memberlist.Node) {
+	if existing.Name == d.gossip.opts.ID {
+		d.gossip.obstacle.Store(&obstacle{fmt.Sprintf("another node has the same --node-id %s: give each new node its own id, "+
+			"with a certificate for it and an empty data directory", other.Name), time.Now()})
+	}
 	meta := &NodeMeta{}
 	if existing.Name == d.gossip.opts.ID || proto.Unmarshal(other.Meta, meta) != nil {
 		return // others remember where this node was

@@ -94,6 +94,24 @@ type Gossip struct {
 	wg        sync.WaitGroup
 	abandoned atomic.Bool
 	searched  atomic.Bool
+	obstacle  atomic.Pointer[obstacle]
+}
+
+// obstacle is a wrong setting that keeps new nodes apart, and when it was last noticed.
+type obstacle struct {
+	text string
+	at   time.Time
+}
+
+// Obstacle returns why a node that is in no cluster yet does not see others, with the fix; "" if nothing is known.
+func (g *Gossip) Obstacle() string {
+	if g == nil {
+		return ""
+	}
+	if o := g.obstacle.Load(); o != nil && time.Since(o.at) < foreignMemory {
+		return o.text
+	}
+	return ""
 }
 
 // CheckAddress returns an error if an address is malformed or does not resolve.
@@ -276,6 +294,7 @@ func (g *Gossip) join(ctx context.Context, list *memberlist.Memberlist) {
 			case err != nil:
 				g.logger.Debug("no other node reached by gossip", "addresses", missing, "error", err)
 				if why := keyMismatch(err); why != "" {
+					g.obstacle.Store(&obstacle{"the gossip keys differ: give all nodes the same --gossip-key, and restart them", time.Now()})
 					if _, ok := g.warnings.Pass(why); ok {
 						g.logger.Warn(why, "addresses", missing, "keys", g.ring.IDs())
 					}

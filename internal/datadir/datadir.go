@@ -228,7 +228,8 @@ func (d *Dir) Claim(nodeID string) error {
 		return nil
 	}
 	if owner != "" {
-		return fmt.Errorf("node-id: %w: %s belongs to %q, not to %q; use that node's --node-id, or this node's --data-dir",
+		return fmt.Errorf("node-id: %w: %s belongs to %q, not to %q; if the node was started before it was configured and has no tables, "+
+			"move that directory away; otherwise correct --node-id or --data-dir",
 			ErrOtherNode, d.path, owner, nodeID)
 	}
 	if err := disk.Replace(d.Join(nodeIDFile), nodeID+"\n"); err != nil {

@@ -1,0 +1,42 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/floeberg/floeberg/cluster/gossip"
+)
+
+// gossipKeyNote is the note with the id of the configured gossip key at the last start outside a cluster.
+const gossipKeyNote = "configured-gossip-key"
+
+// followGossipKey discards the keyring if the configured key was changed before this node has joined a cluster. A key
+// that only differs from the keyring proves nothing: a node that was reset keeps its rotated keys.
+func (n *Node) followGossipKey() error {
+	if len(n.opts.GossipKey) == 0 || n.consensus.inCluster() {
+		return nil
+	}
+	id := gossip.KeyID(n.opts.GossipKey)
+	before, err := n.store.Note(gossipKeyNote)
+	if err != nil || string(before) == id {
+		return err
+	}
+	if len(before) > 0 {
+		if err := os.Remove(n.opts.KeyringFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("cluster: replacing the gossip key: %w", err)
+		}
+	}
+	return n.store.SetNote(gossipKeyNote, []byte(id))
+}
+
+// startedAlone returns a warning if this node is configured for several, but is the only member of its cluster.
+func (n *Node) startedAlone() string {
+	servers, err := n.consensus.servers()
+	if err != nil || len(servers) != 1 || n.opts.BootstrapExpect < 2 || n.joining.wasRecovered() {
+		return ""
+	}
+	return fmt.Sprintf("--bootstrap-expect is %d, but this node is a cluster of its own and joins no other: if it was started before it was configured "+
+		"and has no tables, stop it, move its data directory away, and start it again", n.opts.BootstrapExpect)
+}
