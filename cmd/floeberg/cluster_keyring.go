@@ -29,7 +29,7 @@ all nodes must complete a step before the next one:
   floeberg cluster keyring use ID
   floeberg cluster keyring remove OLD-ID
 
-Each node stores the keys in its data folder; --gossip-key is only for its first start.`,
+Each node stores the keys in its data folder; --gossip-key counts only until it has joined.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}

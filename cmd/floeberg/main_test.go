@@ -133,7 +133,7 @@ func TestConfigCommands(t *testing.T) {
 		t.Errorf("the example is refused: %s", stderr)
 	}
 	code, stdout, _ := command(t, "config", "check", "--output", "json")
-	if diff := cmp.Diff("{\n  \"valid\": true\n}\n", stdout); code != exitDone || diff != "" {
+	if diff := cmp.Diff("{\n  \"valid\": true,\n  \"files\": []\n}\n", stdout); code != exitDone || diff != "" {
 		t.Errorf("exit code %d, %s", code, diff)
 	}
 }
