@@ -270,7 +270,6 @@ func (s *installation) restoreOn(hosts ...int) {
 	s.awaitNodes()
 	s.awaitHolder(nobody)
 	s.follow(first.Run, steps[1])
-	s.write(recoveryFile, s.read(first.Path("/root/"+recoveryFile)))
 }
 
 // checkCompanyCertificate checks that each machine serves clients that trust only the company's CA.

@@ -25,5 +25,5 @@ done
 sed -i 's/^deb:$/&\n  compression: none/' nfpm.yaml
 arch=$(go env GOARCH)
 deb=$to/floeberg_0.0.0_linux_$arch.deb
-ARCH=$arch PACKAGE_VERSION=0.0.0 "$nfpm" package --target "$deb" >&2
+ARCH=$arch PACKAGE_VERSION=0.0.0 "$nfpm" package --target "$deb" >/dev/null
 echo "$deb"
