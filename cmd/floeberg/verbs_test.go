@@ -12,7 +12,7 @@ import (
 var ownVerbs = map[string][]string{
 	"status": {"cluster", "maintenance", "secret"}, // the health of something that runs
 	"remove": {"cluster", "keyring"},               // takes a member out
-	"revoke": {"floeberg", "key"},                  // ends a right
+	"revoke": {"floeberg", "key", "token"},         // ends a right
 	"cancel": {"task"},                             // stops work
 }
 

@@ -263,6 +263,7 @@ func TestGoldenKeys(t *testing.T) {
 	id := []byte("0123456789abcdef")
 	want := map[string]string{
 		"cluster":   "\x10",
+		"token":     "\x61id\x00\x01",
 		"warehouse": "\x11w\x00\x01",
 		"namespace": "\x12w\x00\x01\x00\x02a\x00\x01b\x00\xffc\x00\x01",
 		"table":     "\x13w\x00\x01\x00\x02a\x00\x01t\x00\x01",
@@ -281,6 +282,7 @@ func TestGoldenKeys(t *testing.T) {
 	}
 	got := map[string]string{
 		"cluster":   string(state.ClusterKey()),
+		"token":     string(state.JoinTokenKey("id")),
 		"warehouse": string(state.WarehouseKey("w")),
 		"namespace": string(state.NamespaceKey("w", []string{"a", "b\x00c"})),
 		"table":     string(state.TableKey("w", []string{"a"}, "t")),

@@ -54,7 +54,7 @@ var perMachine = []string{
 }
 
 // generated has the entries of Dir that each machine writes for itself.
-var generated = []string{"node", "floeberg.toml", "environment", "admin.env"}
+var generated = []string{"node", "floeberg.toml", "environment", "admin.env", "install.json"}
 
 // shared reports whether a bundle may contain a file.
 func shared(file string) bool {
