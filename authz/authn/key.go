@@ -23,11 +23,18 @@ const (
 // ErrBadKey is returned when text can't be used as an API key.
 var ErrBadKey = errors.New("authn: invalid API key")
 
+const mintedBytes = 32
+
 // MintKey generates an API key from 256 random bits.
 func MintKey() string {
-	var secret [32]byte
+	var secret [mintedBytes]byte
 	_, _ = rand.Read(secret[:]) // never fails
 	return KeyPrefix + base64.RawURLEncoding.EncodeToString(secret[:])
+}
+
+// LooksMinted reports whether a key has the form that MintKey gives it in all releases.
+func LooksMinted(key string) bool {
+	return strings.HasPrefix(key, KeyPrefix) && len(key) == len(KeyPrefix)+base64.RawURLEncoding.EncodedLen(mintedBytes)
 }
 
 // CheckKey returns an error if text can't be used as an API key. A key must fit into a header

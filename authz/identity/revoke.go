@@ -115,9 +115,3 @@ func lastAdminEnd(v *state.View, nowMs uint64, except ...*stored) (last uint64, 
 	}
 	return last, nil
 }
-
-// HasAdmin reports whether any admin key is valid at a time.
-func HasAdmin(v *state.View, nowMs uint64) (bool, error) {
-	last, err := lastAdminEnd(v, max(nowMs, v.TimeMs))
-	return last != 0, err
-}

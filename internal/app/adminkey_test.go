@@ -88,7 +88,12 @@ func TestBootstrapKey(t *testing.T) {
 	n.stop(t)
 
 	other := startReady(t, dir, flags{"bootstrap-key": "fb_another_0123456789abcdef"})
-	other.must(t, 401, "GET", namespaces, "")
+	// A changed value replaces a lost key, which works until it is revoked.
+	await.True(t, "the new key", func() bool { code, _ := other.try(t, "GET", keysPath, ""); return code == 200 })
+	await.True(t, "its audit record", func() bool {
+		return strings.Contains(other.must(t, 200, "GET", "/management/v1/audit?action=CreateKey&event=outcome&principal=bootstrap-key", ""), authn.KeyID(other.key))
+	})
+	other.must(t, 200, "POST", keysPath, `{"name":"ops","groups":["admin"]}`)
 	other.key = adminKey
 	other.must(t, 200, "GET", namespaces, "")
 }
@@ -284,9 +289,28 @@ func TestNewBootstrapKeyAfterLockout(t *testing.T) {
 	const mend = "fb_another_0123456789abcdef"
 	other := startReady(t, dir, flags{"bootstrap-key": mend})
 	await.True(t, "the new key", func() bool { code, _ := other.try(t, "GET", keysPath, ""); return code == 200 })
-	other.stop(t)
-	// The new key is an admin key like others, so a third one is not created.
-	third := startReady(t, dir, flags{"bootstrap-key": "fb_third_0123456789abcdef"})
-	await.True(t, "a word on the third key", func() bool { return strings.Contains(third.log.String(), "is not used") })
-	third.must(t, 401, "GET", keysPath, "")
+}
+
+func TestOldBootstrapKeysStayUnused(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := startReady(t, dir, flags{"bootstrap-key": adminKey})
+	n.must(t, 200, "POST", keysPath+"/bootstrap/revoke?force=true", "")
+	n.stop(t)
+	// Releases up to 0.4 did not write this file.
+	if err := os.Remove(filepath.Join(dir, "bootstrap-key-ids")); err != nil {
+		t.Fatal(err)
+	}
+	const ignored = "fb_ignored_0123456789abcdef"
+	for _, step := range []struct{ name, key, reason string }{
+		{"an upgrade", ignored, "has not seen"},
+		{"a revoked key whose record is gone", authn.MintKey(), "may be a revoked key"},
+		{"a revoked bootstrap key", adminKey, "it was revoked"},
+		{"a return to the ignored key", ignored, "has not seen"},
+	} {
+		n := startReady(t, dir, flags{"bootstrap-key": step.key})
+		await.True(t, "the warning after "+step.name, func() bool { return strings.Contains(n.log.String(), step.reason) })
+		n.must(t, 401, "GET", keysPath, "")
+		n.stop(t)
+	}
 }

@@ -239,6 +239,7 @@ func (a *App) openStores(ctx context.Context) (err error) {
 	a.cleanup.add("closing the object stores", func(context.Context) error { return a.stores.Close() })
 	setup, err := bootstrap.New(bootstrap.Options{
 		Config: a.config, Ledger: a.ledger, Stores: a.stores,
+		Audit: a.audit, SeenKeysFile: a.dir.Join(datadir.SeenKeys),
 		KeyFile: a.dir.Join(datadir.AdminKey), Logger: a.logger, Out: a.opts.Out, Terminal: a.opts.Terminal,
 	})
 	if err != nil {

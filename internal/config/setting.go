@@ -250,7 +250,7 @@ func authSettings() []Setting {
 			parse: parseBool(func(c *Config) *bool { return &c.InsecureNoAuth }),
 		},
 		{
-			Name: "bootstrap-key", Note: "generated", Usage: "first admin key of a new cluster; safer in the environment than as a flag", Secret: true,
+			Name: "bootstrap-key", Note: "generated", Usage: "first admin key; a changed value becomes another admin key. Safer in the environment than as a flag", Secret: true,
 			parse: parseText(func(c *Config) *string { return &c.BootstrapKey }, authn.CheckKey),
 		},
 		{

@@ -24,6 +24,8 @@ const (
 	Scratch = "scratch"
 	// AdminKey is the file of the first admin key, if this node created it.
 	AdminKey = "admin.key"
+	// SeenKeys lists the ids of the bootstrap keys with which this node has run.
+	SeenKeys = "bootstrap-key-ids"
 	// PendingSuffix ends the name of a file whose content is not in force yet.
 	PendingSuffix = ".pending"
 	// Recovering holds the new log and state while a recovery writes them.

@@ -81,7 +81,7 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 		return "", err
 	}
 	// The log is first: also an older program refuses a state without its log.
-	names := []string{Raft, State, Recovering, nodeIDFile, formatFile, AdminKey + PendingSuffix}
+	names := []string{Raft, State, Recovering, nodeIDFile, formatFile, SeenKeys, AdminKey + PendingSuffix}
 	if mayBootstrap {
 		names = append(names, AdminKey) // a new cluster would overwrite it
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
+	"github.com/floeberg/floeberg/ops/audit"
 )
 
 // Each attempt may take attemptTimeout. The pause between attempts doubles from minPause to
@@ -44,7 +45,10 @@ type Options struct {
 	Stores *warehouse.Stores
 	// KeyFile gets the first admin key, if this node generates it.
 	KeyFile string
-	Logger  *slog.Logger
+	// SeenKeysFile lists the ids of the bootstrap keys with which this node has run.
+	SeenKeysFile string
+	Audit        *audit.Log
+	Logger       *slog.Logger
 	// Out receives the generated key if Terminal is true, and otherwise the name of its file.
 	Out      io.Writer
 	Terminal bool
@@ -205,6 +209,9 @@ func (s *Setup) attempt(ctx context.Context) error {
 	if err := s.createKey(ctx); err != nil {
 		return err
 	}
+	if err := s.recoverAccess(ctx); err != nil {
+		return err
+	}
 	if err := s.indexKeys(ctx); err != nil {
 		return err
 	}
@@ -269,7 +276,7 @@ func (s *Setup) createWarehouse(ctx context.Context) error {
 	}
 }
 
-// createKey creates the first admin key if the cluster needs one.
+// createKey creates the first admin key if the cluster has no key.
 func (s *Setup) createKey(ctx context.Context) error {
 	if err := s.settlePendingKey(ctx); err != nil {
 		return err
@@ -279,8 +286,13 @@ func (s *Setup) createKey(ctx context.Context) error {
 		// The key is generated when authentication is switched on.
 		return nil
 	}
-	preconditions, err := s.needsKey(ctx, given)
-	if err != nil || preconditions == nil {
+	all := state.SpaceRange(state.SpaceAPIKey)
+	var empty bool
+	err := s.read(ctx, func(v *state.View) (err error) {
+		empty, err = v.Empty(all)
+		return err
+	})
+	if err != nil || !empty {
 		return err
 	}
 	key := given
@@ -293,7 +305,7 @@ func (s *Setup) createKey(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	revision, err := s.Ledger.Apply(ctx, &command.Transaction{Preconditions: preconditions, Writes: writes})
+	revision, err := s.Ledger.Apply(ctx, &command.Transaction{Preconditions: []*command.Precondition{command.RangeEmpty(all.Start, all.End)}, Writes: writes})
 	if err != nil {
 		return err
 	}
@@ -304,51 +316,6 @@ func (s *Setup) createKey(ctx context.Context) error {
 		return nil
 	}
 	return s.settlePendingKey(ctx)
-}
-
-// needsKey returns the preconditions for creating an admin key, or nil if the cluster needs
-// none. A cluster that never had a key needs one. A cluster whose admins have no valid key left
-// accepts a new --bootstrap-key, but never a revoked one.
-func (s *Setup) needsKey(ctx context.Context, given string) (preconditions []*command.Precondition, err error) {
-	err = s.read(ctx, func(v *state.View) error {
-		all := state.SpaceRange(state.SpaceAPIKey)
-		empty, err := v.Empty(all)
-		if err != nil {
-			return err
-		}
-		if empty {
-			preconditions = []*command.Precondition{command.RangeEmpty(all.Start, all.End)}
-			return nil
-		}
-		if given == "" {
-			return nil
-		}
-		rec, _, known, err := v.APIKey(authn.HashKey(given))
-		if err != nil {
-			return err
-		}
-		hasAdmin, err := identity.HasAdmin(v, s.Ledger.NowMs())
-		switch {
-		case err != nil:
-			return err
-		case known && rec.EndedMs() != 0:
-			s.Logger.WarnContext(ctx, "--bootstrap-key is not used: it was revoked or rotated", "key", rec.Id)
-		case known:
-		case hasAdmin:
-			s.Logger.InfoContext(ctx, "--bootstrap-key is not used: the cluster has an admin key already")
-		default:
-			s.Logger.WarnContext(ctx, "no admin has a valid key left; making --bootstrap-key an admin key")
-			changed, _, err := v.Get(state.KeysChangedKey())
-			if err != nil {
-				return err
-			}
-			preconditions = []*command.Precondition{
-				command.KeyAbsent(state.APIKeyKey(authn.HashKey(given))), command.KeyUnchanged(state.KeysChangedKey(), changed.Revision),
-			}
-		}
-		return nil
-	})
-	return preconditions, err
 }
 
 // indexKeys adds missing entries to the index from ids to keys: old programs did not write it.
