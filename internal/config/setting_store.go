@@ -62,7 +62,7 @@ func storeSettings() []Setting {
 			},
 		},
 		{
-			Name: "s3-encryption", Note: "the bucket's", Usage: "encryption that the S3 store applies to new files: AES256, aws:kms or aws:kms:dsse", Shared: true,
+			Name: "s3-encryption", Note: "the bucket's", Usage: "encryption that nodes and clients request for new files: AES256, aws:kms or aws:kms:dsse. Trino, DuckDB, ClickHouse and PyIceberg with PyArrow ignore it", Shared: true,
 			parse: func(c *Config, value string) error {
 				return oneOf(&c.S3.Encryption, value, "AES256", "aws:kms", "aws:kms:dsse")
 			},

@@ -6,6 +6,9 @@ import (
 	"github.com/minio/minio-go/v7"
 )
 
+// javaEncryption has the names of Iceberg's Java library for the values of S3Config.Encryption.
+var javaEncryption = map[string]string{"AES256": "s3", "aws:kms": "kms", "aws:kms:dsse": "dsse-kms"}
+
 // ClientSettings returns the settings with which Iceberg clients find the store of a location. None of them is
 // secret.
 func ClientSettings(location string, cfg Config) (map[string]string, error) {
@@ -34,6 +37,10 @@ func ClientSettings(location string, cfg Config) (map[string]string, error) {
 		region := s3Region(cfg.S3, host)
 		set("s3.region", region)
 		set("client.region", region)
+		set("s3.sse.type", javaEncryption[cfg.S3.Encryption])
+		set("s3.sse.key", cfg.S3.KMSKeyID)
+		set("s3.server-side-encryption", cfg.S3.Encryption) // PyIceberg's names
+		set("s3.sse-kms-key-id", cfg.S3.KMSKeyID)
 	case schemeGCS:
 		set("gcs.service.host", cfg.GCS.Endpoint)
 	}
