@@ -2,11 +2,19 @@ package engines
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
 const delegationHeader = "header.X-Iceberg-Access-Delegation"
+
+// The ways to trust the private CA of a store. The files that the later notes make for the catalog's CA inherit it.
+const (
+	pythonStoreCA = "set SSL_CERT_FILE and REQUESTS_CA_BUNDLE to a file with that CA and the public ones."
+	systemStoreCA = "add that CA to the system's, with update-ca-certificates or update-ca-trust."
+	javaStoreCA   = "run: keytool -importcert -cacerts -storepass changeit -alias store -file store-ca.crt"
+)
 
 // delegation returns the way in which the engine gets access to the files, or "" for a folder.
 func (e Engine) delegation(t *Target) (warehouse.Delegation, error) {
@@ -48,6 +56,13 @@ func (d *draft) noteStore() {
 	}
 	if endpoint, set := d.Settings[s3Endpoint]; set && endpoint == "" {
 		d.note("The warehouse leaves the store's address to its clients: add it to the settings of %s.", d.engine.Name)
+	}
+	if endpoint := d.Settings[s3Endpoint]; strings.HasPrefix(endpoint, "https:") && !strings.Contains(endpoint, ".amazonaws.com") {
+		d.note("If the store's certificate is from a private CA, on each machine of %s first %s", d.engine.Name, d.engine.storeCA)
+	}
+	// With remote signing, PyIceberg uses s3fs, which reads the setting.
+	if encrypts := d.engine.java || d.way == warehouse.DelegateSigning; !encrypts && d.Settings[s3Encryption] != "" {
+		d.note("%s ignores the catalog's --s3-encryption: set the bucket's default encryption too.", d.engine.Name)
 	}
 	if d.Settings[s3Region] == "" {
 		d.note("The warehouse names no region: set AWS_REGION in the environment of %s.", d.engine.Name)

@@ -41,6 +41,23 @@ func (d *draft) noteCommands(text string, commands ...string) {
 	d.out.Notes = append(d.out.Notes, Note{Text: text, Code: strings.Join(commands, "\n") + "\n", Shell: true})
 }
 
+// chooseVersion replaces the target's version by the one in the names of the engine's jars.
+func (d *draft) chooseVersion() error {
+	for _, version := range d.engine.versions {
+		if d.Version == "" || strings.HasPrefix(d.Version+".", version+".") {
+			d.Version = version
+			return nil
+		}
+	}
+	if len(d.engine.versions) > 0 {
+		return fmt.Errorf("no settings for %s %q: use the nearest --version of %s, and change the versions of the jars", d.engine.Name, d.Version, strings.Join(d.engine.versions, ", "))
+	}
+	if d.Version != "" {
+		d.note("--version has no effect on the settings of %s.", d.engine.Name)
+	}
+	return nil
+}
+
 // key returns the target's key. Without one, it returns the engine's expression for keyVariable, or
 // KeyPlaceholder if that is empty, and adds a note.
 func (d *draft) key(variable string) string {

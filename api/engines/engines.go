@@ -18,19 +18,25 @@ type Engine struct {
 	signs bool
 	// sessionOnly is true if the engine ignores credentials for S3 that have no session token.
 	sessionOnly bool
-	write       func(*draft)
+	// java is true if the engine uses the S3 client of Iceberg's Java library.
+	java bool
+	// storeCA says how the engine trusts the private CA of a store.
+	storeCA string
+	// versions have their own jars. The first is the default.
+	versions []string
+	write    func(*draft)
 }
 
 // All returns the engines.
 func All() []Engine {
 	return []Engine{
-		{ID: "pyiceberg", Name: "PyIceberg", Place: "the beginning of a Python program", signs: true, write: pyiceberg},
-		{ID: "duckdb", Name: "DuckDB", Place: "a DuckDB session", write: duckdb},
-		{ID: "spark", Name: "Spark", Place: "conf/spark-defaults.conf", signs: true, write: spark},
-		{ID: "trino", Name: "Trino", Place: "etc/catalog/floeberg.properties", sessionOnly: true, write: trino},
-		{ID: "flink", Name: "Flink", Place: "Flink's SQL client", signs: true, write: flink},
-		{ID: "kafka-connect", Name: "Kafka Connect", Place: "the properties file of a connector", signs: true, write: kafkaConnect},
-		{ID: "clickhouse", Name: "ClickHouse", Place: "a ClickHouse session", write: clickhouse},
+		{ID: "pyiceberg", Name: "PyIceberg", Place: "the beginning of a Python program", signs: true, storeCA: pythonStoreCA, write: pyiceberg},
+		{ID: "duckdb", Name: "DuckDB", Place: "a DuckDB session", storeCA: systemStoreCA, write: duckdb},
+		{ID: "spark", Name: "Spark", Place: "conf/spark-defaults.conf", signs: true, java: true, storeCA: javaStoreCA, versions: []string{"4.1", "4.0", "3.5"}, write: spark},
+		{ID: "trino", Name: "Trino", Place: "etc/catalog/floeberg.properties", sessionOnly: true, storeCA: javaStoreCA, write: trino},
+		{ID: "flink", Name: "Flink", Place: "Flink's SQL client", signs: true, java: true, storeCA: javaStoreCA, versions: []string{"2.1", "2.2", "1.20"}, write: flink},
+		{ID: "kafka-connect", Name: "Kafka Connect", Place: "the properties file of a connector", signs: true, java: true, storeCA: javaStoreCA, write: kafkaConnect},
+		{ID: "clickhouse", Name: "ClickHouse", Place: "a ClickHouse session", storeCA: systemStoreCA, write: clickhouse},
 	}
 }
 
@@ -80,6 +86,9 @@ func (e Engine) Snippet(t Target) (*Snippet, error) {
 		return nil, err
 	}
 	d := &draft{Target: t, engine: e, way: way, out: Snippet{Notes: []Note{}}}
+	if err := d.chooseVersion(); err != nil {
+		return nil, err
+	}
 	d.noteStore()
 	e.write(d)
 	if t.secure() && t.Authority == "" {

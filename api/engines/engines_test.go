@@ -137,3 +137,25 @@ func TestOddCharactersStayText(t *testing.T) {
 	want(t, printed(t, "clickhouse", path), "/ann&#39;s &lt;pki&gt;/ca.crt")
 	want(t, printed(t, "spark", authority(`/a"b/ca.crt`)), "error: ", "move the file")
 }
+
+func TestVersions(t *testing.T) {
+	t.Parallel()
+	version := func(v string) change { return func(t *engines.Target) { t.Version = v } }
+	want(t, printed(t, "spark"), "runtime-4.1_2.13:", "token=env:FLOEBERG_KEY\n")
+	want(t, printed(t, "spark", version("3.5.10")), "runtime-3.5_2.12:", "can't be undone")
+	want(t, printed(t, "spark", version("3.50")), "error: ", "4.1, 4.0, 3.5")
+	want(t, printed(t, "flink", version("1.20")), "flink-runtime-1.20:")
+	want(t, printed(t, "trino", version("481")), "--version has no effect", "!error")
+}
+
+func TestNotesOnTheStore(t *testing.T) {
+	t.Parallel()
+	for id, way := range map[string]string{"pyiceberg": "SSL_CERT_FILE", "duckdb": "update-ca", "clickhouse": "update-ca", "spark": "keytool", "trino": "keytool"} {
+		want(t, printed(t, id, setting("s3.endpoint", "https://store.test/")), "private CA", way)
+		want(t, printed(t, id, setting("s3.endpoint", "https://s3.amazonaws.com/")), "!private CA", "!--s3-encryption")
+	}
+	encrypted := setting("s3.sse.type", "kms")
+	want(t, printed(t, "pyiceberg", encrypted), "ignores")
+	want(t, printed(t, "pyiceberg", encrypted, withoutSTS), "!ignores")
+	want(t, printed(t, "spark", encrypted), "!ignores")
+}

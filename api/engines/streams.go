@@ -1,7 +1,7 @@
 package engines
 
 func flink(d *draft) {
-	d.noteJars("Put these jars from Maven Central into the lib folder of Flink 2.1:", d.withBundle(icebergJar("flink-runtime-2.1")))
+	d.noteJars("Put these jars from Maven Central into the lib folder of Flink "+d.Version+":", d.withBundle(icebergJar("flink-runtime-"+d.Version)))
 	options := "  'type' = 'iceberg',\n  'catalog-type' = 'rest'"
 	for _, s := range d.javaCatalog("") {
 		options += ",\n  " + sqlText(s.key) + " = " + sqlText(s.value)

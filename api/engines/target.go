@@ -23,6 +23,8 @@ type Target struct {
 	// Authority is the absolute path of the catalog's private certificate authority on the engine's
 	// machines, or "". Files that are made from it lie beside it.
 	Authority string
+	// Version is the engine's, such as 3.5 or 3.5.1, or "" for the default.
+	Version string
 	// OwnCredentials is true if the engine has credentials for the store.
 	OwnCredentials bool
 }
@@ -48,10 +50,11 @@ const (
 
 // The settings of a store that some engines don't take from the catalog.
 const (
-	s3Endpoint  = "s3.endpoint"
-	s3Region    = "s3.region"
-	s3PathStyle = "s3.path-style-access"
-	gcsEndpoint = "gcs.service.host"
+	s3Endpoint   = "s3.endpoint"
+	s3Region     = "s3.region"
+	s3PathStyle  = "s3.path-style-access"
+	s3Encryption = "s3.sse.type"
+	gcsEndpoint  = "gcs.service.host"
 )
 
 func (t *Target) secure() bool { return strings.HasPrefix(t.Address, "https:") }

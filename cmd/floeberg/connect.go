@@ -6,11 +6,14 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/engines"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
 )
 
 func connectCommand() *cobra.Command {
@@ -24,6 +27,7 @@ error says what else to do. Every key that may connect to the warehouse can run 
 	cmd.Args, cmd.ValidArgs = oneArg("an engine ("+strings.Join(engines.IDs(), ", ")+")"), engines.IDs()
 	flags := cmd.Flags()
 	withKey := flags.Bool("with-key", false, "write the key of this command into the settings")
+	version := flags.String("version", "", "version of Spark or Flink, such as 3.5, which selects the jars")
 	own := flags.Bool("own-credentials", false, "the engine has its own credentials for the store")
 	flags.String("engine-ca", "", "path of the catalog's private certificate authority on the engine's machines (default $"+authorityEnv+", if it has one certificate)")
 	cmd.RunE = connected(open, func(cmd *cobra.Command, r *remote, args []string) error {
@@ -36,7 +40,7 @@ error says what else to do. Every key that may connect to the warehouse can run 
 		if err != nil {
 			return err
 		}
-		target.OwnCredentials = *own
+		target.OwnCredentials, target.Version = *own, *version
 		if *withKey {
 			_, key := flagOrEnv(cmd, "key", keyEnv)
 			target.Key = strings.TrimSpace(key)
@@ -47,6 +51,16 @@ error says what else to do. Every key that may connect to the warehouse can run 
 		snippet, err := engine.Snippet(target)
 		if err != nil {
 			return err
+		}
+		if *withKey && target.NeedsKey {
+			var me management.Caller
+			if err := r.Get(cmd.Context(), whoamiPath, nil, &me); err != nil {
+				return err
+			}
+			if slices.Contains(me.Groups, authz.GroupAdmin) {
+				r.warn([]string{fmt.Sprintf("these settings contain an admin key, so anybody who reads them controls the cluster. "+
+					"Run floeberg key create %s --group writer, and repeat this command with that key in %s", engine.ID, keyEnv)})
+			}
 		}
 		if len(addresses) > 1 {
 			r.warn([]string{fmt.Sprintf("%s takes only one address, and fails while %s is down. Give --addr the address of a load balancer", engine.Name, addresses[0])})

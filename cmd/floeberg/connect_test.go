@@ -30,9 +30,12 @@ func TestConnectNeedsOnlyAGrant(t *testing.T) {
 		if strings.Contains(stdout, "is a folder") || !strings.Contains(stderr, "is a folder") || strings.Contains(stderr, "warning") {
 			t.Errorf("%s has its notes in the wrong place: %q %q", id, stdout, stderr)
 		}
-		if _, stdout, stderr = asAnna(id, "--with-key"); !strings.Contains(stdout, key.Key) || strings.Contains(stderr, key.Key) {
+		if _, stdout, stderr = asAnna(id, "--with-key"); !strings.Contains(stdout, key.Key) || strings.Contains(stderr, key.Key) || strings.Contains(stderr, "admin key") {
 			t.Errorf("%s with the key: %q %q", id, stdout, stderr)
 		}
+	}
+	if stdout, stderr := n.run(t, exitDone, "connect", "spark", "--version", "3.5", "--with-key"); !strings.Contains(stdout, "runtime-3.5") || !strings.Contains(stderr, "contain an admin key") {
+		t.Errorf("with an admin key: %q %q", stdout, stderr)
 	}
 	_, stdout, stderr := asAnna("Trino", "--addr", n.url+","+n.url+"/other")
 	if !strings.Contains(stdout, "uri="+n.url+"\n") || !strings.Contains(stderr, "Trino takes only one address") {

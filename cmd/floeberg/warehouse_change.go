@@ -23,7 +23,7 @@ import (
 const credentialsHelp = `--credentials takes a file with the warehouse's own credentials, or - for standard input:
 
   s3://     the CSV file of AWS's console, the JSON of "aws iam create-access-key",
-            or {"access_key_id": "…", "secret_access_key": "…"}
+            MinIO's credentials.json, or {"access_key_id": "…", "secret_access_key": "…"}
   gs://     the key file of a service account
   abfss://  {"account_key": "…"} or {"sas_token": "…"}
 
