@@ -2,6 +2,7 @@ package ui_test
 
 import (
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 )
@@ -18,7 +19,7 @@ func TestConnectPageFitsTheStore(t *testing.T) {
 	a := newAPI()
 	page := visit{path: "https://example.com/ui/connect", key: key}
 	w := page.of(t, a, withKeys)
-	wantText(t, w, http.StatusOK, "iceberg-aws-bundle", "keytool -importcert", "authority=public", "IcebergSinkConnector")
+	wantText(t, w, http.StatusOK, "iceberg-aws-bundle", "-trust.jks", "authority=public", "IcebergSinkConnector")
 	if n := strings.Count(w.Body.String(), "\ns3.endpoint=https://store.test:9000\ns3.region=north\n"); n != 2 {
 		t.Errorf("%d catalogs of Trino name the store, want the plain and the shared one", n)
 	}
@@ -27,7 +28,25 @@ func TestConnectPageFitsTheStore(t *testing.T) {
 	a.answers[connection("default")] = strings.Replace(onMinIO, "temporary-credentials", "none", 1)
 	w = page.of(t, a, withKeys)
 	wantText(t, w, http.StatusOK, "Delegation=remote-signing", "floeberg connect trino --own-credentials")
-	if strings.Contains(w.Body.String(), "keytool") {
+	if strings.Contains(w.Body.String(), "-trust.jks") {
 		t.Error("a public authority needs a trust store")
+	}
+}
+
+func TestNewWarehouseVendsCredentials(t *testing.T) {
+	t.Parallel()
+	const own = `"credentials":{"access_key_id":"AK","secret_access_key":"s"},`
+	for _, c := range []struct{ endpoint, role, sent string }{
+		{"https://store.test", "", `"endpoint":"https://store.test",` + own + `"sts_endpoint":"https://store.test"`},
+		{"", "arn:lake", own + `"sts_role":"arn:lake"`},
+	} {
+		a := newAPI()
+		a.answers["POST /management/v1/warehouses"] = `{}`
+		form := url.Values{"name": {"team"}, "root": {"s3://x"}, "access_key_id": {"AK"}, "secret_access_key": {"s"}, "sts": {"yes"}}
+		wantText(t, post(t, a, "/ui/warehouses/new", form), http.StatusOK, "need an STS role")
+		form.Set("endpoint", c.endpoint)
+		form.Set("sts_role", c.role)
+		wantSeeOther(t, post(t, a, "/ui/warehouses/new", form), "/ui/warehouses/settings?name=team")
+		wantSent(t, a, "POST", `{"name":"team","root":"s3://x",`+c.sent+`}`)
 	}
 }

@@ -143,6 +143,15 @@ func (c *console) newWarehouse(r *request) (templ.Component, error) {
 	if id, secret := value("access_key_id"), value("secret_access_key"); id != "" || secret != "" {
 		body.Credentials = &management.WarehouseCredentials{AccessKeyID: id, SecretAccessKey: secret}
 	}
+	if value("sts") != "" {
+		body.STSRole = value("sts_role")
+		// A role implies the address of the STS. Without an access key, the nodes' STS applies.
+		if body.STSRole == "" && body.Credentials != nil {
+			if body.STSEndpoint = body.Endpoint; body.Endpoint == "" {
+				return newWarehousePage(r, "Vended credentials need an STS role on AWS, or the endpoint of another store. Enter one, or clear Vended credentials."), nil
+			}
+		}
+	}
 	if value("recommended") != "" {
 		body.Maintenance, body.Properties = new(management.RecommendedMaintenance), management.RecommendedProperties()
 	}

@@ -606,6 +606,14 @@ func newWarehousePage(r *request, refusal string) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
+			templ_7745c5c3_Err = check("sts", "Vended credentials", "for Trino, DuckDB and ClickHouse, from the STS of the access key's store. Clear this if the store has no STS", refusal == "" || r.FormValue("sts") != "").Render(ctx, templ_7745c5c3_Buffer)
+			if templ_7745c5c3_Err != nil {
+				return templ_7745c5c3_Err
+			}
+			templ_7745c5c3_Err = field("text", "sts_role", "STS role", "ARN of the role for vended credentials. AWS and Ceph need one; MinIO does not.", r.FormValue("sts_role")).Render(ctx, templ_7745c5c3_Buffer)
+			if templ_7745c5c3_Err != nil {
+				return templ_7745c5c3_Err
+			}
 			templ_7745c5c3_Err = check("recommended", "Recommended settings", "compacts small files, expires snapshots after five days, deletes unused files and those of dropped tables after a delay, and compresses metadata", refusal == "" || r.FormValue("recommended") != "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
