@@ -34,7 +34,7 @@ func All() []Engine {
 		{ID: "duckdb", Name: "DuckDB", Place: "a DuckDB session", storeCA: systemStoreCA, write: duckdb},
 		{ID: "spark", Name: "Spark", Place: "conf/spark-defaults.conf", signs: true, java: true, storeCA: javaStoreCA, versions: []string{"4.1", "4.0", "3.5"}, write: spark},
 		{ID: "trino", Name: "Trino", Place: "etc/catalog/floeberg.properties", sessionOnly: true, storeCA: javaStoreCA, write: trino},
-		{ID: "flink", Name: "Flink", Place: "Flink's SQL client", signs: true, java: true, storeCA: javaStoreCA, versions: []string{"2.1", "2.2", "1.20"}, write: flink},
+		{ID: "flink", Name: "Flink", Place: "Flink's SQL client", signs: true, java: true, storeCA: javaStoreCA, versions: []string{"2.1"}, write: flink},
 		{ID: "kafka-connect", Name: "Kafka Connect", Place: "the properties file of a connector", signs: true, java: true, storeCA: javaStoreCA, write: kafkaConnect},
 		{ID: "clickhouse", Name: "ClickHouse", Place: "a ClickHouse session", storeCA: systemStoreCA, write: clickhouse},
 	}

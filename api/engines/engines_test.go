@@ -144,7 +144,7 @@ func TestVersions(t *testing.T) {
 	want(t, printed(t, "spark"), "runtime-4.1_2.13:", "token=env:FLOEBERG_KEY\n")
 	want(t, printed(t, "spark", version("3.5.10")), "runtime-3.5_2.12:", "can't be undone")
 	want(t, printed(t, "spark", version("3.50")), "error: ", "4.1, 4.0, 3.5")
-	want(t, printed(t, "flink", version("1.20")), "flink-runtime-1.20:")
+	want(t, printed(t, "flink", version("1.20")), "error: ", "of 2.1")
 	want(t, printed(t, "trino", version("481")), "--version has no effect", "!error")
 }
 

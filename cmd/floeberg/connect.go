@@ -27,7 +27,7 @@ error says what else to do. Every key that may connect to the warehouse can run 
 	cmd.Args, cmd.ValidArgs = oneArg("an engine ("+strings.Join(engines.IDs(), ", ")+")"), engines.IDs()
 	flags := cmd.Flags()
 	withKey := flags.Bool("with-key", false, "write the key of this command into the settings")
-	version := flags.String("version", "", "version of Spark or Flink, such as 3.5, which selects the jars")
+	version := flags.String("version", "", "version of the engine, such as 3.5 for Spark, which selects the jars")
 	own := flags.Bool("own-credentials", false, "the engine has its own credentials for the store")
 	flags.String("engine-ca", "", "path of the catalog's private certificate authority on the engine's machines (default $"+authorityEnv+", if it has one certificate)")
 	cmd.RunE = connected(open, func(cmd *cobra.Command, r *remote, args []string) error {
