@@ -172,6 +172,7 @@ engines-tools: test-tools
 long-tools: engines-tools
 	@test/tools/trino.sh
 	@test/tools/rclone.sh
+	@test/tools/python.sh test/conformance/spark/spark3.txt
 	@test/tools/maven.sh test/conformance/kafka/pom.xml
 	@test/tools/maven.sh test/conformance/kafka/iceberg.xml
 	@test/tools/maven.sh test/hiveserver/hive3.xml
