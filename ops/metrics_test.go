@@ -115,7 +115,7 @@ func TestEverySeriesMoves(t *testing.T) {
 	left = -time.Minute
 	raft = ops.RaftFigures{State: "Leader", Term: 3, CommitIndex: 12, AppliedIndex: 11, LastContact: 2 * time.Second}
 	entities = ops.EntityFigures{Namespaces: 4, Tables: 5, Views: 6, Tasks: map[string]int{"waiting": 2}}
-	cluster = ops.ClusterFigures{FailureTolerance: 1, Warnings: 2, Members: map[string]int{"healthy": 3}}
+	cluster = ops.ClusterFigures{Voter: 1, FailureTolerance: 1, Warnings: 2, Members: map[string]int{"healthy": 3}}
 	flushes = 77
 
 	after := scrape(t, m)
@@ -147,6 +147,7 @@ func TestEverySeriesMoves(t *testing.T) {
 		`floeberg_raft_commit_index`:                                               12,
 		`floeberg_raft_applied_index`:                                              11,
 		`floeberg_raft_last_contact_seconds`:                                       2,
+		`floeberg_cluster_voter`:                                                   1,
 		`floeberg_cluster_failure_tolerance`:                                       1,
 		`floeberg_cluster_warnings`:                                                2,
 		`floeberg_cluster_members{health="healthy"}`:                               3,

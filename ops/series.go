@@ -46,6 +46,7 @@ var (
 
 // The cluster as "floeberg cluster status" shows it.
 var (
+	clusterVoter            = newSeries("cluster_voter", "1 if this node is a voter.")
 	clusterFailureTolerance = newSeries("cluster_failure_tolerance", "Voters that can still fail before writes stop.")
 	clusterMembers          = newSeries("cluster_members", "Members of the cluster.", "health")
 	clusterWarnings         = newSeries("cluster_warnings", "Warnings of \"floeberg cluster status\".")

@@ -41,6 +41,8 @@ type RaftFigures struct {
 // ClusterFigures is a summary of the cluster's status.
 type ClusterFigures struct {
 	FailureTolerance, Warnings int
+	// Voter is 1 if this node is a voter.
+	Voter int
 	// Members is the number of members by health.
 	Members map[string]int
 }
@@ -113,6 +115,7 @@ func collectRaft(out chan<- prometheus.Metric, f RaftFigures) {
 }
 
 func collectCluster(out chan<- prometheus.Metric, f ClusterFigures) {
+	out <- clusterVoter.value(float64(f.Voter))
 	out <- clusterFailureTolerance.value(float64(f.FailureTolerance))
 	out <- clusterWarnings.value(float64(f.Warnings))
 	for health, n := range f.Members {

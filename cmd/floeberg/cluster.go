@@ -31,7 +31,7 @@ answer was lost.`)
 		clusterMemberCommand(connect, "promote", "Give a node a vote", ""),
 		clusterMemberCommand(connect, "demote", "Remove a node's vote; it becomes a read replica", "Remove the vote of the node %s?"),
 		clusterTransferCommand(connect), clusterUpgradeCommand(connect), clusterTimeCommand(connect), clusterKeepCommand(connect), clusterTokenCommand(connect), clusterActivateCommand(connect),
-		clusterRecoverCommand(), clusterResetCommand(), clusterKeyringCommand(connect),
+		clusterRecoverCommand(), clusterRecoveryFileCommand(), clusterResetCommand(), clusterKeyringCommand(connect),
 	)
 	return cmd
 }

@@ -88,7 +88,7 @@ func rootCommand() *cobra.Command {
 		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetFlagErrorFunc(flagError)
-	addGroup(root, "Run nodes", devCommand(), serveCommand(), workerCommand(), configCommand(), certCommand(), proxyCommand())
+	addGroup(root, "Run nodes", devCommand(), initCommand(), joinCommand(), serveCommand(), workerCommand(), configCommand(), certCommand(), proxyCommand())
 	addGroup(root, "Work with the catalog", connectCommand(), searchCommand(), namespaceCommand(), tableCommand(), viewCommand(), undoCommand(), eventsCommand(), warehouseCommand(), usageCommand(), importCommand())
 	addGroup(root, "Control access", whoamiCommand(), keyCommand(), grantCommand(), revokeCommand(), grantsCommand(), policyCommand(), trinoCommand(), auditCommand(), secretCommand())
 	addGroup(root, "Operate a cluster", clusterCommand(), backupCommand(), historyCommand(), maintenanceCommand(), taskCommand(), logLevelCommand(), debugCommand(), benchCommand())

@@ -196,7 +196,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 		operated.Warnings = append(operated.Warnings, a.backups.RevertProblems)
 		figures = append(figures, a.backups.Figures)
 	}
-	status := metrics.NewClusterStatus(operated.Status)
+	status := metrics.NewClusterStatus(a.config.NodeID, operated.Status)
 	a.cleanup.background("reading the cluster's status for metrics", a.logger, status.Run)
 	a.metrics.Watch((&metrics.Node{
 		Cluster: a.node, Machine: a.machine, HTTP: a.http, Secrets: a.secrets, Planner: plans, Status: status, DataDir: a.config.DataDir, Tracer: a.tracer,

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -30,6 +31,23 @@ func (a *App) followMembers(context.Context) error {
 		return notifier.Notify(members)
 	})
 	return nil
+}
+
+// gossipSeeds returns the addresses to join, and the last known members. floeberg init and join can't know the machines
+// that are added later, and those that they knew may be replaced.
+func (a *App) gossipSeeds() []string {
+	seeds := slices.Clone(a.config.Join)
+	own, err := netip.ParseAddrPort(cmp.Or(a.config.Gossip.Advertise, a.config.Gossip.Listen))
+	if err != nil {
+		return seeds
+	}
+	members, _ := proxy.ReadMembers(a.config.Proxy.MembersFile) // followMembers replaces a damaged file
+	for _, ip := range members {
+		if seed := netip.AddrPortFrom(ip, own.Port()); seed != own && !slices.Contains(seeds, seed.String()) {
+			seeds = append(seeds, seed.String())
+		}
+	}
+	return seeds
 }
 
 func (a *App) isMember(ip netip.Addr) bool {

@@ -148,7 +148,7 @@ func (a *App) clusterOptions() cluster.Options {
 		GossipAdvertise: c.Gossip.Advertise,
 		GossipKey:       c.GossipKey,
 		KeyringFile:     c.KeyringFile(),
-		Join:            c.Join,
+		Join:            a.gossipSeeds(),
 		BootstrapExpect: c.BootstrapExpect,
 		Nonvoter:        c.Nonvoter,
 		StabilizeAfter:  c.StabilizeAfter,

@@ -17,8 +17,8 @@ const (
 	// A reset collects the data in resetFolder, and then gives that folder a name that begins with resetPrefix.
 	resetFolder = "resetting"
 	resetPrefix = "before-reset-"
-	// noBootstrapFile keeps the node from bootstrapping a cluster.
-	noBootstrapFile = "no-bootstrap"
+	// NoBootstrap keeps the node from bootstrapping a cluster.
+	NoBootstrap     = "no-bootstrap"
 	noBootstrapText = "This folder was reset, so its node only joins a cluster. See floeberg cluster reset --help.\n"
 )
 
@@ -62,7 +62,7 @@ func (r *Reset) Close() error { return r.dir.Close() }
 // files stay, such as the audit log, the gossip keys and a warehouse. Unless mayBootstrap is set, the node only joins a
 // cluster afterwards. After an interruption, Open refuses the folder until another Run has completed.
 func (r *Reset) Run(mayBootstrap bool, now time.Time) (kept string, err error) {
-	marker := r.dir.Join(noBootstrapFile)
+	marker := r.dir.Join(NoBootstrap)
 	if err := disk.Write(marker, noBootstrapText); err != nil {
 		return "", fmt.Errorf("data-dir: %w; nothing was moved", err)
 	}
@@ -139,7 +139,7 @@ func CheckReset(path string) error {
 }
 
 // MayBootstrap reports whether the node may bootstrap a cluster. After a reset, that would be a second one.
-func (d *Dir) MayBootstrap() bool { return !exists(d.Join(noBootstrapFile)) }
+func (d *Dir) MayBootstrap() bool { return !exists(d.Join(NoBootstrap)) }
 
 func exists(path string) bool {
 	_, err := os.Lstat(path)

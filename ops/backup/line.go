@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -172,4 +173,17 @@ func (v *Repository) Archive(line uint64) (*archive.Archive, error) {
 		opts.Keys = v.opts.Keys
 	}
 	return archive.Open(opts)
+}
+
+// LastWrite returns when the cluster last stored a snapshot or a log segment, by the store's clock.
+func (v *Repository) LastWrite(ctx context.Context) (last time.Time, _ error) {
+	for object, err := range v.opts.Store.List(ctx, v.marksFolder()) {
+		if err != nil {
+			return last, err
+		}
+		if object.Modified.After(last) {
+			last = object.Modified
+		}
+	}
+	return last, nil
 }

@@ -16,15 +16,16 @@ const statusPause = 2 * time.Second
 // ClusterStatus summarizes the status of the cluster for scrapes. To read the status, a node asks all members, which
 // takes seconds if one does not answer. So a scrape gets the last summary and starts the next read.
 type ClusterStatus struct {
+	self   string
 	read   func(context.Context) (*management.ClusterStatus, error)
 	wanted chan struct{}
 	last   atomic.Pointer[ops.ClusterFigures]
 }
 
-// NewClusterStatus returns a summary of what read returns.
-func NewClusterStatus(read func(context.Context) (*management.ClusterStatus, error)) *ClusterStatus {
-	s := &ClusterStatus{read: read, wanted: make(chan struct{}, 1)}
-	s.last.Store(summarize(&management.ClusterStatus{}))
+// NewClusterStatus returns a summary of what read returns, for the node with the id self.
+func NewClusterStatus(self string, read func(context.Context) (*management.ClusterStatus, error)) *ClusterStatus {
+	s := &ClusterStatus{self: self, read: read, wanted: make(chan struct{}, 1)}
+	s.last.Store(summarize(self, &management.ClusterStatus{}))
 	return s
 }
 
@@ -40,7 +41,7 @@ func (s *ClusterStatus) Run(ctx context.Context) {
 		if err != nil {
 			status = &management.ClusterStatus{} // such as on a node that was removed
 		}
-		s.last.Store(summarize(status))
+		s.last.Store(summarize(s.self, status))
 		select {
 		case <-time.After(statusPause):
 		case <-ctx.Done():
@@ -57,13 +58,16 @@ func (s *ClusterStatus) figures() ops.ClusterFigures {
 	return *s.last.Load()
 }
 
-func summarize(s *management.ClusterStatus) *ops.ClusterFigures {
+func summarize(self string, s *management.ClusterStatus) *ops.ClusterFigures {
 	out := &ops.ClusterFigures{
 		FailureTolerance: s.FailureTolerance, Warnings: len(s.Warnings),
 		Members: map[string]int{cluster.HealthHealthy: 0, cluster.HealthUnhealthy: 0, cluster.HealthUnreachable: 0},
 	}
 	for i := range s.Members {
 		out.Members[s.Members[i].Health]++
+		if s.Members[i].ID == self && s.Members[i].Role != "nonvoter" {
+			out.Voter = 1
+		}
 	}
 	return out
 }

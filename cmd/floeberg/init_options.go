@@ -1,0 +1,108 @@
+package main
+
+import (
+	"bufio"
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/floeberg/floeberg/internal/install"
+)
+
+// clusterFlags are the flags of init that describe a new cluster.
+var clusterFlags = []struct {
+	name, setting, usage string
+	required, file       bool
+	// empty is the meaning of an empty response. The dialog skips an optional flag without it.
+	empty string
+}{
+	{name: "name", setting: "proxy-name", required: true, usage: "DNS name at which clients reach the catalog"},
+	{name: "virtual-ip", setting: "proxy-virtual-ip", empty: "your own load balancer", usage: "free IP address for that name, which moves between the machines"},
+	{name: "warehouse", setting: "warehouse", required: true, usage: "location of the tables, such as s3://lake/warehouse"},
+	{name: "backups", setting: "snapshot-store", required: true, usage: "location of the backups, such as s3://lake-backups"},
+	{name: "endpoint", setting: "s3-endpoint", empty: "a cloud's own store", usage: "URL of the S3 store"},
+	{name: "region", setting: "s3-region", usage: "region of the S3 store"},
+	{name: "sts-role", setting: "s3-sts-role", usage: "ARN of the role for vended credentials; MinIO needs none"},
+	{name: "credentials", usage: "key file of the store, in JSON or CSV; - reads standard input (default the machine's role)"},
+	{name: "store-ca", setting: "s3-ca", file: true, empty: "a public CA", usage: "file with the private CA of the S3 store"},
+	{name: "tls-cert", setting: "proxy-cert", file: true, usage: "certificate file that clients see (default one from the cluster's CA)"},
+	{name: "tls-key", setting: "proxy-key", file: true, usage: "key file of --tls-cert"},
+}
+
+// describeCluster reads clusterFlags. If a required one is missing, it asks on a terminal.
+func describeCluster(cmd *cobra.Command) (c install.Cluster, err error) {
+	c = install.Cluster{Settings: map[string]string{}, Files: map[string][]byte{}}
+	var missing []string
+	for _, f := range clusterFlags {
+		if f.required && cmd.Flag(f.name).Value.String() == "" {
+			missing = append(missing, "--"+f.name)
+		}
+	}
+	terminal := isTerminal(cmd.InOrStdin())
+	if len(missing) > 0 && !terminal {
+		return c, fmt.Errorf("missing %s (see %s --help)", strings.Join(missing, ", "), cmd.CommandPath())
+	}
+	for _, f := range clusterFlags {
+		value := cmd.Flag(f.name).Value.String()
+		for value == "" && f.required && err == nil {
+			value, err = prompt(cmd, f.usage)
+		}
+		if value == "" && f.empty != "" && len(missing) > 0 {
+			value, err = prompt(cmd, f.usage+" (empty for "+f.empty+")")
+		}
+		switch {
+		case err != nil, value == "", f.setting == "":
+		case f.file:
+			c.Files[f.setting], err = readText(cmd, value)
+		default:
+			c.Settings[f.setting] = value
+		}
+		if err != nil {
+			return c, fmt.Errorf("--%s: %w", f.name, err)
+		}
+	}
+	mayNeedKey := strings.HasPrefix(c.Settings["warehouse"], "s3") && (len(missing) > 0 || c.Settings["s3-endpoint"] != "")
+	if terminal && mayNeedKey && !cmd.Flags().Changed("credentials") {
+		return c, promptAccessKey(cmd, c)
+	}
+	return c, addCredentials(cmd, c)
+}
+
+// prompt reads a line from the terminal, which delivers one line for each read.
+func prompt(cmd *cobra.Command, question string) (string, error) {
+	fmt.Fprint(cmd.ErrOrStderr(), question+": ")
+	line, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+	return strings.TrimSpace(line), err
+}
+
+func promptAccessKey(cmd *cobra.Command, c install.Cluster) error {
+	id, err := prompt(cmd, "access key id of the store (empty for the machine's role)")
+	if err != nil || id == "" {
+		return err
+	}
+	fmt.Fprint(cmd.ErrOrStderr(), "secret access key (not shown): ")
+	secret, err := term.ReadPassword(int(os.Stdin.Fd()))
+	fmt.Fprintln(cmd.ErrOrStderr())
+	c.Settings["s3-access-key-id"], c.Settings["s3-secret-access-key"] = id, strings.TrimSpace(string(secret))
+	return err
+}
+
+func addCredentials(cmd *cobra.Command, c install.Cluster) error {
+	given, err := (&warehouseFlags{credentials: new(cmd.Flag("credentials").Value.String())}).read(cmd)
+	if given == nil {
+		return err
+	}
+	maps.Copy(c.Settings, map[string]string{
+		"s3-access-key-id": given.AccessKeyID, "s3-secret-access-key": given.SecretAccessKey,
+		"azure-account-key": given.AccountKey, "azure-sas-token": given.SASToken,
+	})
+	maps.DeleteFunc(c.Settings, func(_, value string) bool { return value == "" })
+	if given.ServiceAccountKey != nil {
+		c.Files["gcs-credentials-file"] = given.ServiceAccountKey
+	}
+	return nil
+}

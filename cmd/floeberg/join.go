@@ -1,0 +1,51 @@
+package main
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/internal/install"
+	"github.com/floeberg/floeberg/internal/install/join"
+)
+
+func joinCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "join TOKEN",
+		Short: "Install this machine as a further node of a cluster",
+		Long: `Install this machine as a further node of a cluster. Run it as root, after installing the
+package. "floeberg init" and "floeberg cluster token" print the token; - reads it from standard
+input. The command fetches the cluster's configuration and keys, checks the machine, starts the
+services, and waits until the node is a voter. It is safe to run again.`,
+		Args: oneArg("a join token, or - for standard input"),
+	}
+	request := install.Request{Kind: install.Join}
+	machineFlags(cmd, &request)
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		token := []byte(args[0])
+		if args[0] == "-" {
+			if token, err = readText(cmd, "-"); err != nil {
+				return err
+			}
+		}
+		if request.Token, err = join.Parse(strings.TrimSpace(string(token))); err != nil {
+			return &usageError{err}
+		}
+		return runInstallation(cmd, request, func(ctx context.Context, in *install.Installation) error {
+			if err := in.Finish(ctx); err != nil {
+				return err
+			}
+			tolerance, err := in.AwaitVote(ctx)
+			if err != nil {
+				return err
+			}
+			next := "connect your engines: see floeberg connect --help"
+			if tolerance == 0 {
+				next = "the loss of one machine still stops the catalog: join a third machine, or remove a lost one with floeberg cluster remove"
+			}
+			return writeInstalled(cmd.OutOrStdout(), in, tolerance, field{"node", in.Node.ID + " is a voter"}, field{"next", next})
+		})
+	}
+	return cmd
+}

@@ -1,0 +1,175 @@
+package install
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/ops/backup"
+)
+
+const splitBrain = "two clusters on one warehouse destroy each other's tables: stop the old nodes first, or rehearse with --drill"
+
+// storedCluster is a cluster in the backup store, with its newest backup.
+type storedCluster struct {
+	*backup.Manifest
+	repository *backup.Repository
+	lastWrite  time.Time
+}
+
+func (c storedCluster) descendsFrom(other storedCluster) bool {
+	return c.RestoredFrom == other.ClusterID || slices.Contains(c.Predecessors, other.ClusterID)
+}
+
+// checkBackups refuses a new cluster over an old one's backups. For a restore, it selects the cluster.
+func (in *Installation) checkBackups(ctx context.Context) error {
+	root, err := storage.Canonical(in.Config.SnapshotStore)
+	if err != nil {
+		return err
+	}
+	store, err := storage.Open(root, in.Config.Storage())
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	clusters, err := storedClusters(ctx, store, root)
+	if err != nil {
+		return fmt.Errorf("listing the backups in %s: %w", root, err)
+	}
+	if in.Kind == Init {
+		if len(clusters) == 0 {
+			return nil
+		}
+		return fmt.Errorf("%s has the backups of cluster %s: rebuild that cluster with floeberg init --restore FILE, or add this machine with floeberg join; "+
+			"a separate catalog needs its own --warehouse and --backups", root, clusters[0].ClusterID)
+	}
+	keys, err := backup.ReadKeys(in.Config.SnapshotKey)
+	if err != nil {
+		return err
+	}
+	chosen := cmp.Or(in.Source, in.request.ClusterID)
+	related := relatives(clusters, []string{in.Bundle.ClusterID, chosen}, keys.Recipients())
+	source, err := selectSource(related, chosen)
+	if err != nil {
+		return fmt.Errorf("%s: %w", root, err)
+	}
+	if source.Encryption != nil && !source.encryptedFor(keys.Recipients()) {
+		return fmt.Errorf("the recovery file lacks the backup key of cluster %s: use the file that was written after the key's rotation", source.ClusterID)
+	}
+	in.Source = source.ClusterID
+	in.machine.logf("the source is cluster %s%s, last archived at %s", in.Source, source.Origin(), source.lastWrite.UTC().Format(time.RFC3339))
+	if in.Kind == Drill {
+		return nil
+	}
+	return in.checkStopped(ctx, related)
+}
+
+func storedClusters(ctx context.Context, store backup.Store, root string) (all []storedCluster, _ error) {
+	ids, err := backup.Clusters(ctx, store, root)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		repository, err := backup.Open(backup.Options{Store: store, Root: root, ClusterID: id})
+		if err != nil {
+			return nil, err
+		}
+		listing, err := repository.List(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if len(listing.Snapshots) == 0 {
+			if len(listing.Damaged) > 0 { // it may be the latest cluster
+				return nil, fmt.Errorf("cluster %s has no usable backup (%w): move its prefix away to go on without it", id, listing.Damaged[0].Err)
+			}
+			continue
+		}
+		last, err := repository.LastWrite(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, storedCluster{listing.Snapshots[0], repository, last})
+	}
+	return all, nil
+}
+
+func (c storedCluster) encryptedFor(recipients []string) bool {
+	return c.Encryption != nil && slices.ContainsFunc(c.Encryption.Recipients, func(r string) bool { return slices.Contains(recipients, r) })
+}
+
+// relatives returns the clusters with one of the ids, and all that were restored or recovered from them. The backup key
+// identifies those whose ancestors' backups were deleted. The empty cluster of a failed restore is no relative.
+func relatives(all []storedCluster, ids, recipients []string) (found []storedCluster) {
+	known := func(id string) bool { return id != "" && slices.Contains(ids, id) }
+	for i, c := range all {
+		sameKey := c.encryptedFor(recipients) && (c.Origin() != "" || ids[0] == "")
+		if sameKey || known(c.ClusterID) || known(c.RestoredFrom) || slices.ContainsFunc(c.Predecessors, known) {
+			return append(relatives(slices.Concat(all[:i], all[i+1:]), append(ids, c.ClusterID), recipients), c)
+		}
+	}
+	return nil
+}
+
+// selectSource returns the cluster with an id. Without an id, it returns the last in the chain of restores and
+// recoveries, if that one also wrote last.
+func selectSource(related []storedCluster, id string) (storedCluster, error) {
+	if len(related) == 0 {
+		return storedCluster{}, errors.New("there is no backup of the recovery file's cluster: check that the file is the right one")
+	}
+	var last []storedCluster
+	var choices []string
+	for _, c := range related {
+		if c.ClusterID == id {
+			return c, nil
+		}
+		if !slices.ContainsFunc(related, func(other storedCluster) bool { return other.ClusterID != c.ClusterID && other.descendsFrom(c) }) {
+			last = append(last, c)
+		}
+		choices = append(choices, fmt.Sprintf("--cluster-id %s (last archived at %s%s)", c.ClusterID, c.lastWrite.UTC().Format(time.RFC3339), c.Origin()))
+	}
+	if id == "" && len(last) == 1 && !slices.ContainsFunc(related, func(c storedCluster) bool { return c.lastWrite.After(last[0].lastWrite) }) {
+		return last[0], nil
+	}
+	return storedCluster{}, fmt.Errorf("name the cluster that was in production: %s", strings.Join(choices, " or "))
+}
+
+// checkStopped refuses a restore while one of the clusters answers or archives.
+func (in *Installation) checkStopped(ctx context.Context, clusters []storedCluster) error {
+	addresses := []string{net.JoinHostPort(in.Config.Proxy.Name, proxyPort)}
+	for _, c := range clusters {
+		for _, m := range c.Members {
+			host, _, _ := net.SplitHostPort(m.Address)
+			addresses = append(addresses, net.JoinHostPort(host, httpPort))
+		}
+	}
+	if in.Step >= written { // the new node may answer, also at the catalog's name
+		addresses = slices.DeleteFunc(addresses[1:], func(a string) bool { return "https://"+a == in.NodeURL() })
+		clusters = slices.DeleteFunc(clusters, func(c storedCluster) bool { return c.RestoredFrom == in.Source && c.Node == in.Node.ID })
+	}
+	slices.Sort(addresses)
+	for _, address := range slices.Compact(addresses) {
+		if _, err := in.get(ctx, address, in.Config.Proxy.Name, "/health"); err == nil {
+			return fmt.Errorf("the old cluster still answers at %s; %s", address, splitBrain)
+		}
+	}
+	quiet := min(3*in.Config.LogArchiveInterval, time.Minute)
+	for _, c := range clusters {
+		if err := sleep(ctx, min(quiet, time.Until(c.lastWrite.Add(quiet)))); err != nil {
+			return err
+		}
+		last, err := c.repository.LastWrite(ctx)
+		if err != nil {
+			return err
+		}
+		if last.After(c.lastWrite) {
+			return fmt.Errorf("the old cluster %s still writes to the backup store; %s", c.ClusterID, splitBrain)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,153 @@
+package install
+
+import (
+	"crypto/rand"
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/internal/base/certs"
+	"github.com/floeberg/floeberg/internal/install/bundle"
+	"github.com/floeberg/floeberg/internal/secret"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/ops/backup"
+)
+
+// Cluster describes a new cluster. Both maps are by the name of the setting.
+type Cluster struct {
+	Settings map[string]string
+	// Files has the contents for the settings in givenFiles.
+	Files map[string][]byte
+}
+
+// givenFiles has the paths to which the operator's files are copied.
+var givenFiles = map[string]string{
+	"s3-ca": configDir + "/store-ca.crt", "proxy-cert": configDir + "/proxy.crt", "proxy-key": configDir + "/proxy.key",
+	"gcs-credentials-file": configDir + "/gcs.json",
+}
+
+// flagOf has the flag of init that determines a setting.
+var flagOf = map[string]string{
+	"proxy-name": "--name", "proxy-virtual-ip": "--virtual-ip", "proxy-interface": "--interface", "proxy-cert": "--tls-cert", "proxy-key": "--tls-key",
+	"warehouse": "--warehouse", "snapshot-store": "--backups", "s3-endpoint": "--endpoint", "s3-sts-endpoint": "--endpoint", "s3-region": "--region",
+	"s3-sts-role": "--sts-role", "s3-ca": "--store-ca", "s3-access-key-id": "--credentials", "s3-secret-access-key": "--credentials",
+	"gcs-credentials-file": "--credentials", "azure-account-key": "--credentials", "azure-sas-token": "--credentials",
+}
+
+var (
+	settingName = regexp.MustCompile(`[\w/-]+(\.\w+)*`)
+	initHint    = regexp.MustCompile(` \(floeberg init: [^)]*\)`)
+	dnsName     = regexp.MustCompile(`^(?i)[a-z0-9-]+(\.[a-z0-9-]+)*$`)
+)
+
+// inFlags replaces the names of settings in a message with the flags of init.
+func inFlags(message string) string {
+	message = settingName.ReplaceAllStringFunc(initHint.ReplaceAllString(message, ""), func(name string) string {
+		if flag, ok := flagOf[strings.TrimPrefix(name, "--")]; ok && name != "warehouse" {
+			return flag
+		}
+		return name
+	})
+	return strings.NewReplacer("--credentials and --credentials", "--credentials", "--endpoint, --endpoint", "--endpoint").Replace(message)
+}
+
+// checksums identify the options without keeping their secrets.
+func (c Cluster) checksums() map[string]string {
+	sums := map[string]string{}
+	for name, value := range c.Settings {
+		sums[name] = checksum([]byte(value))
+	}
+	for name, data := range c.Files {
+		sums[name] = checksum(data)
+	}
+	return sums
+}
+
+func (c Cluster) validate() error {
+	name := c.Settings["proxy-name"]
+	if !dnsName.MatchString(name) && net.ParseIP(name) == nil {
+		return fmt.Errorf("--name: expected a DNS name such as catalog.example.com, without https:// and a port, not %q", name)
+	}
+	var roots []string
+	for _, setting := range []string{"warehouse", "snapshot-store"} {
+		location := c.Settings[setting]
+		if !strings.Contains(location, "://") || strings.HasPrefix(strings.ToLower(location), "file:") {
+			return fmt.Errorf("%s: %s is a local directory, which other machines can't reach: use an object store, as in s3://BUCKET/PATH", flagOf[setting], location)
+		}
+		root, err := storage.Canonical(location)
+		if err != nil {
+			return fmt.Errorf("%s: %w", flagOf[setting], err)
+		}
+		roots = append(roots, strings.TrimSuffix(root, "/")+"/")
+	}
+	if strings.HasPrefix(roots[0], roots[1]) || strings.HasPrefix(roots[1], roots[0]) {
+		return errors.New("--warehouse and --backups overlap, so clients and maintenance could delete backups: give the backups their own bucket")
+	}
+	cert, key := c.Files["proxy-cert"], c.Files["proxy-key"]
+	if cert == nil && key == nil {
+		return nil
+	}
+	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil {
+		return fmt.Errorf("--tls-cert and --tls-key: expected a certificate and its unencrypted key, both in PEM: %w", err)
+	}
+	if time.Now().After(pair.Leaf.NotAfter) {
+		return fmt.Errorf("--tls-cert expired on %s: use a valid certificate", pair.Leaf.NotAfter.Format(time.DateOnly))
+	}
+	if err := pair.Leaf.VerifyHostname(name); err != nil {
+		return fmt.Errorf("--tls-cert does not match --name: %w", err)
+	}
+	return nil
+}
+
+// AddTo copies the settings and files into a bundle.
+func (c Cluster) AddTo(b *bundle.Bundle) {
+	maps.Copy(b.Settings, c.Settings)
+	for setting, data := range c.Files {
+		b.Settings[setting], b.Files[givenFiles[setting]] = givenFiles[setting], data
+	}
+}
+
+// newBundle generates the keys of a new cluster.
+func (c Cluster) newBundle(scratch string) (*bundle.Bundle, error) {
+	b := &bundle.Bundle{Format: bundle.Format, Settings: map[string]string{}, Files: map[string][]byte{}, AdminKey: authn.MintKey()}
+	add := func(setting, path string, data []byte) { b.Settings[setting], b.Files[path] = path, data }
+	c.AddTo(b)
+	if _, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: scratch, Now: time.Now()}); err != nil {
+		return nil, err
+	}
+	for setting, path := range map[string]string{"cluster-ca": CAFile, "cluster-ca-key": caKeyFile} {
+		data, err := os.ReadFile(filepath.Join(scratch, filepath.Base(path)))
+		if err != nil {
+			return nil, err
+		}
+		add(setting, path, data)
+	}
+	backupKey, _, err := backup.NewKey()
+	if err != nil {
+		return nil, err
+	}
+	secretKey, _ := secret.NewKey()
+	add("snapshot-key", configDir+"/snapshot.key", []byte(backupKey))
+	add("secret-key", configDir+"/secret.key", []byte(secretKey))
+	b.Settings["gossip-key"], b.Settings["http-trusted-proxies"] = newGossipKey(), "members"
+	if endpoint := b.Settings["s3-endpoint"]; endpoint != "" && b.Settings["s3-sts-role"] == "" {
+		b.Settings["s3-sts-endpoint"] = endpoint // checkStore removes it if the store has no STS
+	}
+	return b, nil
+}
+
+func newGossipKey() string {
+	key := make([]byte, 32)
+	_, _ = rand.Read(key) // never fails
+	return base64.StdEncoding.EncodeToString(key)
+}

@@ -1,0 +1,77 @@
+package install
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/datadir"
+)
+
+// RemoveDrill is the command that removes a drill, with its copies of production's keys.
+const RemoveDrill = "systemctl stop floeberg && rm -rf " + dataDir + "/* " + configDir + "/*"
+
+var startOver = "to discard this machine's node and start over, run: systemctl stop haproxy keepalived; " + resetCommand(Init) +
+	" && mv -T --backup=numbered " + configDir + " " + configDir + ".old"
+
+func resetCommand(kind Kind) string {
+	command := "systemctl stop floeberg && floeberg cluster reset --data-dir " + dataDir
+	if kind != Join {
+		command += " --allow-bootstrap"
+	}
+	return command + " --yes"
+}
+
+func (m *Machine) hasData() bool {
+	return m.exists(dataDir+"/"+datadir.Raft) || m.exists(dataDir+"/"+datadir.State)
+}
+
+func (m *Machine) checkNoData(kind Kind) error {
+	switch {
+	case m.hasData() && m.exists(recordFile):
+		return fmt.Errorf("this machine is a node already; if the node was removed or its cluster is lost, move its data aside, and try again: %s", resetCommand(kind))
+	case m.hasData():
+		return fmt.Errorf("%s has the data of a cluster, because the service was started before floeberg %s; unless that cluster is in use, move its data aside, and try again: %s",
+			dataDir, kind, resetCommand(kind))
+	case kind != Join && m.exists(dataDir+"/"+datadir.NoBootstrap):
+		return fmt.Errorf("%s was reset to join a cluster; to begin a new one, run: %s", dataDir, resetCommand(kind))
+	}
+	return datadir.CheckReset(m.Root + dataDir)
+}
+
+// checkOverwrites refuses to replace a key, or a file that somebody has edited.
+func (in *Installation) checkOverwrites() error {
+	var kept []string
+	for _, path := range slices.Sorted(maps.Keys(in.files)) {
+		old, err := os.ReadFile(in.machine.Root + path)
+		switch {
+		case errors.Is(err, fs.ErrNotExist), filepath.Dir(path) == nodeDir:
+		case err != nil:
+			return err
+		case bytes.Equal(old, in.files[path]), isPackageDefault(old), slices.Contains(in.Generated, checksum(withoutBootstrap(old))):
+		default:
+			kept = append(kept, path)
+		}
+	}
+	if len(kept) > 0 {
+		return fmt.Errorf("these files were edited or have other keys, and are not overwritten: %s; move them away, and try again", strings.Join(kept, " "))
+	}
+	return nil
+}
+
+// isPackageDefault reports whether a file has no settings besides those that the package ships.
+func isPackageDefault(data []byte) bool {
+	shipped := []string{"", "[s3]", "[http]", `warehouse-purge-delay = "7d"`, `warehouse-maintenance = "all"`}
+	for line := range strings.Lines(string(data)) {
+		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "#") && !slices.Contains(shipped, line) {
+			return false
+		}
+	}
+	return true
+}

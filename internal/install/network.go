@@ -1,0 +1,119 @@
+package install
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+)
+
+const (
+	proxyPort, httpPort, clusterPort, gossipPort = "443", "8181", "8182", "8183"
+
+	dialTimeout = 2 * time.Second
+	openPorts   = "open TCP 8181 to 8183 and UDP 8183 between the machines, in both directions"
+)
+
+// Node has what differs between the machines. Empty fields get defaults.
+type Node struct {
+	ID        string `json:"id"`
+	Address   string `json:"address"`
+	Interface string `json:"interface"`
+}
+
+// complete fills in the host name, and the address and the interface of the route to a host. Without a host, it
+// uses the default route.
+func (n Node) complete(host string) (_ Node, err error) {
+	if n.ID == "" {
+		if n.ID, err = os.Hostname(); err != nil {
+			return n, fmt.Errorf("this machine has no host name (%w): set --node-id", err)
+		}
+	}
+	if n.Address == "" {
+		// Connecting a UDP socket selects a route and sends nothing. 203.0.113.1 is reserved for documentation.
+		route, err := net.Dial("udp", net.JoinHostPort(cmp.Or(host, "203.0.113.1"), httpPort))
+		if err != nil {
+			return n, fmt.Errorf("there is no route to %s: name this machine's IP address with --address", cmp.Or(host, "other networks"))
+		}
+		defer route.Close()
+		n.Address = route.LocalAddr().(*net.UDPAddr).IP.String()
+	}
+	name := interfaceOf(n.Address)
+	if name == "" {
+		return n, fmt.Errorf("--address: %s is no IP address of this machine: choose one from \"ip address\"", n.Address)
+	}
+	n.Interface = cmp.Or(n.Interface, name)
+	if _, err := net.InterfaceByName(n.Interface); err != nil {
+		return n, fmt.Errorf("--interface: this machine has no interface %s: choose one from \"ip link\"", n.Interface)
+	}
+	return n, nil
+}
+
+// interfaceOf returns the interface of an address, or "" if it is not this machine's.
+func interfaceOf(address string) string {
+	interfaces, _ := net.Interfaces() // an error counts as not found
+	for _, i := range interfaces {
+		addresses, _ := i.Addrs()
+		for _, a := range addresses {
+			if subnet, ok := a.(*net.IPNet); ok && subnet.IP.Equal(net.ParseIP(address)) {
+				return i.Name
+			}
+		}
+	}
+	return ""
+}
+
+func dial(ctx context.Context, host, port string) error {
+	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", net.JoinHostPort(host, port))
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// checkName checks the catalog's name and its virtual IP, which must be free on the first machine.
+func (in *Installation) checkName(ctx context.Context) error {
+	name, virtual := in.Config.Proxy.Name, in.Config.Proxy.VirtualIP
+	if in.Kind == Join || in.Kind == Drill {
+		return nil
+	}
+	if virtual != "" {
+		if err := dial(ctx, virtual, proxyPort); err == nil || errors.Is(err, syscall.ECONNREFUSED) {
+			if in.Kind == Restore {
+				return fmt.Errorf("the virtual IP %s is in use: stop keepalived on the old machines, or turn them off", virtual)
+			}
+			return fmt.Errorf("--virtual-ip %s is in use: choose a free address of the subnet; to add this machine to a cluster, use floeberg join", virtual)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	found, _ := net.DefaultResolver.LookupHost(ctx, name) // an error leaves the list empty
+	if len(found) == 0 || (virtual != "" && !slices.Contains(found, virtual)) {
+		in.machine.logf("warning: %s does not resolve to %s: add that DNS record before clients connect", name, cmp.Or(virtual, "the machines or their load balancer"))
+	}
+	return nil
+}
+
+// checkMembers names a closed port. A member that is down prevents no join.
+func (in *Installation) checkMembers(ctx context.Context) error {
+	for _, member := range in.otherMembers() {
+		var closed []string
+		ports := []string{httpPort, clusterPort, gossipPort}
+		for _, port := range ports {
+			if dial(ctx, member.IP, port) != nil {
+				closed = append(closed, port)
+			}
+		}
+		if len(closed) == len(ports) {
+			in.machine.logf("warning: node %s does not answer at %s; if it is gone for good, run: floeberg cluster remove %[1]s", member.ID, member.IP)
+		} else if len(closed) > 0 {
+			return fmt.Errorf("this machine can't reach TCP port %s of node %s (%s): %s", closed[0], member.ID, member.IP, openPorts)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,227 @@
+package install
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"slices"
+
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/install/bundle"
+	"github.com/floeberg/floeberg/internal/install/join"
+)
+
+// Request describes an installation.
+type Request struct {
+	Kind Kind
+	Node Node
+	// Cluster is for Init.
+	Cluster Cluster
+	// Token is for Join. DryRun tells the cluster that the machine won't join.
+	Token  join.Token
+	DryRun bool
+	// Recovery is the recovery file for Restore and Drill. ClusterID selects the backups, if it is set.
+	Recovery  *bundle.Bundle
+	ClusterID string
+	// RecoveryFile is written for the new cluster, if it is set.
+	RecoveryFile string
+}
+
+// Installation is a new or an interrupted installation. Call Check, Write, Start and Finish in this order, and Close.
+type Installation struct {
+	record
+	// Config is the planned configuration. Its files are temporary copies. A drill's also names production's locations.
+	Config *config.Config
+
+	machine *Machine
+	request Request
+	files   map[string][]byte
+	scratch string
+}
+
+// Plan computes the files of an installation, and refuses a machine whose data or files would be lost. It changes nothing.
+func (m *Machine) Plan(ctx context.Context, r Request) (_ *Installation, err error) {
+	in := &Installation{machine: m, request: r}
+	if in.scratch, err = os.MkdirTemp("", "floeberg-install-"); err != nil {
+		return nil, err
+	}
+	if err := in.plan(ctx); err != nil {
+		in.Close()
+		return nil, in.explain(err)
+	}
+	m.logf("node %s, address %s, interface %s", in.Node.ID, in.Node.Address, in.Node.Interface)
+	return in, nil
+}
+
+// Close deletes the temporary files.
+func (in *Installation) Close() { os.RemoveAll(in.scratch) }
+
+// Finished reports whether an earlier run has completed the installation.
+func (in *Installation) Finished() bool { return in.Step == finished }
+
+// explain words an error of a new cluster's settings with the flags of init.
+func (in *Installation) explain(err error) error {
+	if err == nil || in.request.Kind != Init {
+		return err
+	}
+	return errors.New(inFlags(err.Error()))
+}
+
+func (in *Installation) plan(ctx context.Context) error {
+	earlier, err := in.machine.readRecord()
+	if err != nil {
+		return err
+	}
+	resumes, err := in.resumes(earlier)
+	if err != nil {
+		return err
+	}
+	if resumes {
+		in.record = *earlier
+		err = in.resume(ctx)
+	} else {
+		if earlier != nil {
+			in.Generated = earlier.Generated
+		}
+		err = in.begin(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if in.Finished() {
+		in.machine.logf("this machine is installed already; its files stay as they are")
+		in.Config, err = in.machine.config()
+		return err
+	}
+	for _, warning := range in.Bundle.Warnings {
+		in.machine.logf("warning: %s", warning)
+	}
+	if err := in.render(); err != nil {
+		return err
+	}
+	if in.Step < written {
+		if err := in.checkOverwrites(); err != nil {
+			return err
+		}
+	}
+	if in.request.RecoveryFile == "" {
+		return nil
+	}
+	if err := checkRecoveryFile(in.request.RecoveryFile, in.Bundle); err != nil {
+		return fmt.Errorf("--recovery-file: %w", err)
+	}
+	return nil
+}
+
+// resumes reports whether the request continues an earlier installation. Otherwise the machine must be free for a new one.
+func (in *Installation) resumes(earlier *record) (bool, error) {
+	m, kind := in.machine, in.request.Kind
+	production := m.exists(caKeyFile) || (earlier != nil && earlier.Kind != Drill)
+	switch {
+	case kind == Drill && production:
+		return false, errors.New("this machine belongs to a production cluster: run the drill on another machine")
+	case earlier == nil:
+	case earlier.Kind == kind && earlier.Step >= written && m.hasData():
+		return true, nil
+	case earlier.Kind == Init && kind == Init && earlier.Step < started:
+		return true, m.checkNoData(kind)
+	case earlier.Kind == Drill && kind != Drill:
+		return false, errors.New("this machine has a restore drill; remove it first: " + RemoveDrill)
+	case kind == Init:
+		return false, fmt.Errorf("this machine has the keys of a cluster already: use floeberg join if that cluster runs, or floeberg init --restore if it is lost; %s", startOver)
+	}
+	return false, m.checkNoData(kind)
+}
+
+func (in *Installation) begin(ctx context.Context) (err error) {
+	r := in.request
+	in.Kind = r.Kind
+	switch r.Kind {
+	case Join:
+		host, _, _ := net.SplitHostPort(r.Token.Addresses[0])
+		if in.Node, err = r.Node.complete(host); err != nil {
+			return err
+		}
+		if in.Bundle, err = in.fetch(ctx); err == nil {
+			in.Source = in.Bundle.ClusterID
+		}
+		return err
+	case Init:
+		if err := r.Cluster.validate(); err != nil {
+			return err
+		}
+		in.Options = r.Cluster.checksums()
+		if in.Bundle, err = r.Cluster.newBundle(in.scratch); err != nil {
+			return err
+		}
+	default:
+		// A restore keeps the new cluster's keys, so reusing the file's admin key would undo its revocation.
+		in.Bundle = new(*r.Recovery)
+		in.Bundle.AdminKey = authn.MintKey()
+	}
+	virtual := in.Bundle.Settings["proxy-virtual-ip"]
+	if virtual != "" && net.ParseIP(virtual) == nil {
+		return fmt.Errorf("--virtual-ip: expected an IP address such as 10.0.0.10, not %q", virtual)
+	}
+	in.Node, err = r.Node.complete(virtual)
+	return err
+}
+
+func (in *Installation) fetch(ctx context.Context) (*bundle.Bundle, error) {
+	return join.Fetch(ctx, in.request.Token, join.Request{NodeID: in.Node.ID, IP: in.Node.Address, DryRun: in.request.DryRun})
+}
+
+// resume checks that the request means the same as the earlier one.
+func (in *Installation) resume(ctx context.Context) (err error) {
+	if in.Finished() {
+		if in.Bundle, err = in.machine.Bundle(); err != nil {
+			return err
+		}
+	}
+	if flag := in.changedFlag(); flag != "" {
+		return fmt.Errorf("floeberg %s has already run here with a different %s: repeat the first options, and change settings in %s; %s", in.Kind, flag, configFile, startOver)
+	}
+	if in.Kind != Join {
+		return nil
+	}
+	now, err := in.fetch(ctx)
+	if err != nil {
+		return err
+	}
+	member := slices.ContainsFunc(now.Members, func(m bundle.Member) bool { return m.ID == in.Node.ID })
+	stillJoining := in.Step < started && now.ClusterID == in.Source
+	if !sameCA(now, in.Bundle) || (!member && !stillJoining) {
+		return fmt.Errorf("%s has the data of a removed node, or of another cluster; move it aside, and join again: %s", dataDir, resetCommand(Join))
+	}
+	return nil
+}
+
+// changedFlag returns a flag whose value differs from the earlier run's, or "".
+func (in *Installation) changedFlag() string {
+	r := in.request
+	differs := func(given, earlier string) bool { return cmp.Or(given, earlier) != earlier }
+	switch {
+	case differs(r.Node.ID, in.Node.ID):
+		return "--node-id"
+	case differs(r.Node.Address, in.Node.Address):
+		return "--address"
+	case differs(r.Node.Interface, in.Node.Interface):
+		return "--interface"
+	case differs(r.ClusterID, in.Source):
+		return "--cluster-id"
+	case r.Recovery != nil && !sameCA(r.Recovery, in.Bundle):
+		return "recovery file"
+	}
+	given := r.Cluster.checksums()
+	for _, setting := range slices.Sorted(maps.Keys(flagOf)) {
+		if given[setting] != in.Options[setting] {
+			return flagOf[setting]
+		}
+	}
+	return ""
+}

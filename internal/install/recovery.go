@@ -1,0 +1,94 @@
+package install
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/install/bundle"
+)
+
+var adminKeyLine = regexp.MustCompile(`(?m)^export FLOEBERG_KEY=["']?([^"'\s]+)`)
+
+func (m *Machine) config() (*config.Config, error) {
+	sources, err := config.Installed(m.Root)
+	if err != nil {
+		return nil, err
+	}
+	return config.Load(sources)
+}
+
+// Bundle returns the settings and keys that the machine has now, with the admin key if it has an AdminFile.
+func (m *Machine) Bundle() (*bundle.Bundle, error) {
+	cfg, err := m.config()
+	if err != nil {
+		return nil, err
+	}
+	b, err := bundle.Of(cfg)
+	if err != nil {
+		return nil, err
+	}
+	admin, _ := os.ReadFile(m.Root + AdminFile) // only the first machine has it
+	if match := adminKeyLine.FindSubmatch(admin); match != nil {
+		b.AdminKey = string(match[1])
+	}
+	return b, nil
+}
+
+// CheckRecoverable returns an error unless a restore could rebuild a cluster from a bundle.
+func CheckRecoverable(b *bundle.Bundle) error {
+	for _, setting := range []string{"cluster-ca", "cluster-ca-key", "snapshot-key"} {
+		if len(b.Files[b.Settings[setting]]) == 0 || b.Settings["snapshot-store"] == "" {
+			return fmt.Errorf("a recovery file needs snapshot-store, and the file of %s in %s; for a manual setup, see docs/backup.md", setting, configDir)
+		}
+	}
+	return nil
+}
+
+func sameCA(a, b *bundle.Bundle) bool {
+	return bytes.Equal(a.Files[a.Settings["cluster-ca"]], b.Files[b.Settings["cluster-ca"]])
+}
+
+// checkRecoveryFile checks that a file can be written, and is missing or the same cluster's.
+func checkRecoveryFile(path string, b *bundle.Bundle) error {
+	if err := unix.Access(filepath.Dir(path), unix.W_OK); err != nil {
+		return fmt.Errorf("can't write to %s (%w): name a file in another directory", filepath.Dir(path), err)
+	}
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if old, err := bundle.Decode(data); err != nil || !sameCA(old, b) {
+		return fmt.Errorf("%s exists, and is not this cluster's recovery file: move it away, or name another file", path)
+	}
+	return nil
+}
+
+// WriteRecoveryFile writes a recovery file durably. It replaces only one of the same cluster.
+func WriteRecoveryFile(path string, b *bundle.Bundle) error {
+	if err := checkRecoveryFile(path, b); err != nil {
+		return err
+	}
+	data, err := b.Encode()
+	if err != nil {
+		return err
+	}
+	return replaceFile(path, data, nil)
+}
+
+// SaveRecoveryFile writes the requested recovery file, if there is one. The id is "" before the cluster exists.
+func (in *Installation) SaveRecoveryFile(clusterID string) error {
+	if in.request.RecoveryFile == "" {
+		return nil
+	}
+	b := *in.Bundle
+	b.ClusterID = clusterID
+	return WriteRecoveryFile(in.request.RecoveryFile, &b)
+}

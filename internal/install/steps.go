@@ -1,0 +1,178 @@
+package install
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/google/uuid"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/install/check"
+)
+
+const bootstrapVariables = "FLOEBERG_BOOTSTRAP_"
+
+func (in *Installation) hasProxy() bool { return in.Kind != Drill }
+
+// Check tests the machine, the network and the stores. It leaves nothing behind.
+func (in *Installation) Check(ctx context.Context) error {
+	if in.Step >= written {
+		if in.Kind == Restore && !in.Configured() { // the old cluster may have come back
+			return in.checkBackups(ctx)
+		}
+		return nil
+	}
+	in.machine.logf("checking this machine, the network and the object store")
+	problems := []error{in.report(check.Ports(in.Config)), in.checkName(ctx), in.checkMembers(ctx)}
+	if in.hasProxy() {
+		problems = append(problems, in.machine.Proxy.Check(ctx, in.Config))
+	}
+	err := in.checkStore(ctx)
+	if err == nil && in.Kind != Join {
+		err = in.checkBackups(ctx)
+	}
+	return in.explain(errors.Join(err, errors.Join(problems...)))
+}
+
+func (in *Installation) checkStore(ctx context.Context) error {
+	if in.Kind == Drill {
+		return in.report(check.Online(ctx, in.Config, check.ReadOnly))
+	}
+	found := check.Online(ctx, in.Config)
+	for i, f := range found {
+		switch {
+		case f.Subject != check.SubjectSTS:
+		case in.Kind != Init: // the cluster has these settings anyway
+			found[i].Warning = true
+		case f.NoSTS && in.Config.S3.STS.Role == "":
+			delete(in.Bundle.Settings, "s3-sts-endpoint")
+			return errors.Join(in.render(), in.report(slices.Delete(found, i, i+1)))
+		}
+	}
+	return in.report(found)
+}
+
+// report logs the warnings, and returns the other findings.
+func (in *Installation) report(found []check.Finding) (err error) {
+	for _, f := range found {
+		if f.Warning {
+			in.machine.logf("warning: %s", f)
+		} else {
+			err = errors.Join(err, errors.New(f.String()))
+		}
+	}
+	return err
+}
+
+// Write writes the files, unless an earlier run has. The recovery file exists before the node can encrypt anything.
+func (in *Installation) Write() error {
+	if in.Step >= written {
+		return nil
+	}
+	m := in.machine
+	for _, path := range []string{configFile, environmentFile, AdminFile} {
+		in.Generated = append(in.Generated, checksum(in.files[path]))
+	}
+	if err := in.reach(planned); err != nil {
+		return err
+	}
+	if err := in.SaveRecoveryFile(in.Source); err != nil {
+		return err
+	}
+	// A reset keeps the keyring, which would override the gossip key.
+	if keyring := m.Root + in.Config.KeyringFile(); m.exists(in.Config.KeyringFile()) {
+		if err := disk.Rename(keyring, keyring+".old"); err != nil {
+			return err
+		}
+	}
+	for path, data := range in.files {
+		if err := m.write(path, data); err != nil {
+			return err
+		}
+	}
+	m.logf("wrote the configuration and the keys to %s", configDir)
+	return in.reach(written)
+}
+
+// Start starts the node, and waits until it is ready.
+func (in *Installation) Start(ctx context.Context) error {
+	in.machine.logf("starting the node")
+	if in.Configured() {
+		return in.startNode(ctx, "start")
+	}
+	if in.Kind != Join && in.Step < started {
+		// Only this start may bootstrap. Otherwise a lost data directory would become a second cluster.
+		if err := in.restartWith(ctx, fmt.Sprintf("%sEXPECT=1\n%[1]sKEY=%s\n", bootstrapVariables, in.Bundle.AdminKey)); err != nil {
+			return err
+		}
+	}
+	if err := in.restartWith(ctx, ""); err != nil || in.Kind == Drill {
+		return err
+	}
+	return in.machine.Systemctl(ctx, "enable", "floeberg")
+}
+
+// restartWith restarts the node with other bootstrap variables.
+func (in *Installation) restartWith(ctx context.Context, variables string) error {
+	environment, err := os.ReadFile(in.machine.Root + environmentFile)
+	if err != nil {
+		return err
+	}
+	if err := in.machine.write(environmentFile, append([]byte(variables), withoutBootstrap(environment)...)); err != nil {
+		return err
+	}
+	if err := in.startNode(ctx, "restart"); err != nil {
+		return err
+	}
+	return in.reach(started)
+}
+
+func (in *Installation) startNode(ctx context.Context, verb string) error {
+	if err := in.machine.Systemctl(ctx, verb, "floeberg"); err != nil {
+		return err
+	}
+	return in.awaitNode(ctx)
+}
+
+func withoutBootstrap(environment []byte) (rest []byte) {
+	for line := range bytes.Lines(environment) {
+		if !bytes.HasPrefix(line, []byte(bootstrapVariables)) {
+			rest = append(rest, line...)
+		}
+	}
+	return rest
+}
+
+// NewRestoreID replaces RestoreID durably.
+func (in *Installation) NewRestoreID() error {
+	in.RestoreID = uuid.NewString()
+	return in.reach(started)
+}
+
+// Configured reports whether an earlier run has called Finish, so that clients may have used the catalog.
+func (in *Installation) Configured() bool { return in.Step >= configured }
+
+// Finish starts the proxies, which lets clients in.
+func (in *Installation) Finish(ctx context.Context) error {
+	if err := in.reach(configured); err != nil || in.Finished() {
+		return err
+	}
+	if in.hasProxy() {
+		in.machine.logf("starting the proxy")
+		cfg, err := in.machine.config()
+		if err != nil {
+			return err
+		}
+		if _, err := in.machine.Proxy.Update(ctx, cfg); err != nil {
+			return err
+		}
+		if err := in.awaitProxy(ctx); err != nil {
+			return err
+		}
+	}
+	return in.reach(finished)
+}
