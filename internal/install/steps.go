@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/google/uuid"
 
@@ -92,6 +93,12 @@ func (in *Installation) Write() error {
 	for path, data := range in.files {
 		if err := m.write(path, data); err != nil {
 			return err
+		}
+		// A node accepts a secret key only if no other user can read it.
+		if strings.Contains(in.Bundle.Settings["secret-key"]+in.Bundle.Settings["secret-key-previous"], path) {
+			if err := errors.Join(os.Chown(m.Root+path, m.UID, m.GID), os.Chmod(m.Root+path, 0o600)); err != nil {
+				return err
+			}
 		}
 	}
 	m.logf("wrote the configuration and the keys to %s", configDir)
