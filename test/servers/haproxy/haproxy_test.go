@@ -310,3 +310,13 @@ func icebergError(t *testing.T, body []byte, code int, kind string) {
 		t.Errorf("%s, want code %d and type %s", body, code, kind)
 	}
 }
+
+func TestMetricsAreHidden(t *testing.T) {
+	t.Parallel()
+	proxy := haproxy.Start(t, startLostNodes(t, reset).addresses)
+	for path, want := range map[string]int{"/metrics": 404, "/%6detrics?a": 404, "/v1/w/namespaces/n/tables/t/metrics": 200} {
+		if status, _, _ := send(t, once, proxy, http.MethodGet, path, nil, false); status != want {
+			t.Errorf("%s: %d, want %d", path, status, want)
+		}
+	}
+}

@@ -1,0 +1,52 @@
+//go:build engines
+
+package haproxy_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/servers/haproxy"
+)
+
+// TestHungNode stops a node's process, whose kernel still accepts requests. Other nodes must carry them out.
+func TestHungNode(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	c := cluster.Start(t, cluster.Options{Nodes: 3})
+	var nodes [3]string
+	for i, url := range c.URLs() {
+		nodes[i] = strings.TrimPrefix(url, "http://")
+	}
+	proxy := haproxy.Start(t, nodes)
+	if err := c.Nodes[2].Pause(); err != nil {
+		t.Fatal(err)
+	}
+	client := &http.Client{Transport: once.Transport, Timeout: time.Minute}
+	var group sync.WaitGroup
+	for i := range nodes { // round robin sends one to each node
+		req := request(t, proxy, http.MethodPost, "/v1/default/namespaces", fmt.Appendf(nil, `{"namespace":["n%d"]}`, i), false)
+		req.Header = http.Header{"X-Api-Key": {cluster.Key}, "Content-Type": {"application/json"}}
+		group.Go(func() {
+			res, err := client.Do(req)
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			res.Body.Close()
+			if res.StatusCode != http.StatusOK {
+				t.Error(res.Status)
+			}
+		})
+	}
+	group.Wait()
+	if err := c.Nodes[2].Resume(); err != nil {
+		t.Fatal(err)
+	}
+}
