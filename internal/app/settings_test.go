@@ -138,6 +138,14 @@ var tested = map[string]string{
 	"audit-file-mb":    "internal/app TestAuditLogRotation",
 	"audit-file-age":   "internal/app TestAuditLogRotation",
 	"audit-files":      "internal/app TestAuditLogRotation",
+
+	"cluster-ca-key":     "internal/app TestNodeRenewsItsCertificate",
+	"proxy-members-file": "internal/app TestMembersAreListedAndTrusted",
+	"proxy-name":         "cmd/floeberg TestInstallationMistakes",
+	"proxy-cert":         "internal/install/proxy TestUpdate",
+	"proxy-key":          "internal/install/proxy TestUpdate",
+	"proxy-virtual-ip":   "internal/install/proxy TestUpdate",
+	"proxy-interface":    "internal/install/proxy TestUpdate",
 }
 
 // Every setting must have an effect: a test that sets it and checks the node's behaviour.

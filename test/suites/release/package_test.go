@@ -219,6 +219,7 @@ func (s *system) checkRights() {
 		"/usr/lib/systemd/system/floeberg.service", "/usr/lib/systemd/system/floeberg-worker.service"); got != want {
 		s.t.Errorf("installed:\n%s\nwant:\n%s", got, want)
 	}
+	s.run("ls", "/usr/share/floeberg/floeberg.rules.yml", "/usr/share/floeberg/floeberg.json", "/usr/lib/systemd/system/floeberg-proxy.path")
 }
 
 // serve starts a node as the unit does, with the settings that the manual names, until it is ready.
