@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/install"
 )
 
-const renewRecoveryFile = "If the cluster has a recovery file, renew it once the new key is in use. As root on a node, run: floeberg cluster recovery-file --out FILE"
+const renewRecoveryFile = "if a recovery file has the old key, renew it after the change, as root on a node: floeberg cluster recovery-file --out FILE"
 
 func clusterRecoveryFileCommand() *cobra.Command {
 	cmd := &cobra.Command{

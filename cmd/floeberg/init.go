@@ -76,10 +76,17 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 	return cmd
 }
 
-// readRecoveryFile reads the file of --restore. Only the credentials can be replaced: they may have been rotated.
-func readRecoveryFile(cmd *cobra.Command, path string) (*bundle.Bundle, error) {
+// readRecoveryFile reads the file of --restore. Flags can replace its credentials and certificates, which may have expired.
+func readRecoveryFile(cmd *cobra.Command, path string) (_ *bundle.Bundle, err error) {
+	given := install.Cluster{Settings: map[string]string{}, Files: map[string][]byte{}}
 	for _, f := range clusterFlags {
-		if cmd.Flags().Changed(f.name) && f.name != "credentials" {
+		switch flag := cmd.Flag(f.name); {
+		case !flag.Changed, f.name == "credentials":
+		case f.file:
+			if given.Files[f.setting], err = readText(cmd, flag.Value.String()); err != nil {
+				return nil, fmt.Errorf("--%s: %w", f.name, err)
+			}
+		default:
 			return nil, fmt.Errorf("--restore takes --%s from the recovery file: remove the flag, and edit %s in that file if it has changed", f.name, f.setting)
 		}
 	}
@@ -94,7 +101,6 @@ func readRecoveryFile(cmd *cobra.Command, path string) (*bundle.Bundle, error) {
 	if err := install.CheckRecoverable(b); err != nil {
 		return nil, fmt.Errorf("--restore: %w", err)
 	}
-	given := install.Cluster{Settings: map[string]string{}, Files: map[string][]byte{}}
 	if err := addCredentials(cmd, given); err != nil {
 		return nil, err
 	}
@@ -120,6 +126,11 @@ func runInstallation(cmd *cobra.Command, r install.Request, complete func(contex
 		return err
 	}
 	defer lock.Close()
+	if r.Kind == install.Init {
+		if err := install.UseServiceEnvironment(); err != nil {
+			return err
+		}
+	}
 	in, err := machine.Plan(ctx, r)
 	if err != nil {
 		return err

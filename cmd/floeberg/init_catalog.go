@@ -120,6 +120,8 @@ func (r *remote) reportInit(ctx context.Context, in *install.Installation, toler
 	}
 	if recoveryFile != "" {
 		recoveryFile += " has all keys: move it to a safe place off the machines"
+	} else if in.Kind == install.Restore {
+		recoveryFile = "keep it: it also restores this cluster"
 	}
 	err = writeInstalled(r.out, in, tolerance, field{"warehouse", wh.Root}, field{"clients get", access}, field{"backups", in.Config.SnapshotStore},
 		field{"admin key", "to use it here, run: . " + install.AdminFile}, field{"recovery file", recoveryFile})

@@ -117,6 +117,9 @@ func showNewKey(cmd *cobra.Command, r *remote, path string, body any) error {
 		}
 		if k.Replaces != nil {
 			fields = append(fields, field{"replaces", k.Replaces.ID + ", " + oldKeyText(k.Replaces)})
+			if slices.Contains(k.Groups, "admin") {
+				fields = append(fields, field{"next", renewRecoveryFile})
+			}
 		}
 		if err := writeFields(w, fields); err != nil {
 			return err

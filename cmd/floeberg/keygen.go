@@ -41,7 +41,7 @@ func keygenCommand(k keygen) *cobra.Command {
 			return err
 		}
 		return p.print(map[string]string{"file": *out, k.idField: id}, func(w io.Writer) error {
-			return writeFields(w, []field{{"file", *out}, {k.idField, id}})
+			return writeFields(w, []field{{"file", *out}, {k.idField, id}, {"next", renewRecoveryFile}})
 		})
 	})
 	return cmd

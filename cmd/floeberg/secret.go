@@ -82,6 +82,7 @@ some secrets can't be decrypted. An interrupted rotation continues by itself.`,
 			return writeFields(w, []field{
 				{"data key", out.DataKey}, {"secret key", out.ClusterKey}, {"secrets", strconv.Itoa(out.Secrets)},
 				{"not decrypted", strconv.Itoa(out.Left)}, {"deleted data keys", orDash(strings.Join(out.Forgotten, " "))},
+				{"next", renewRecoveryFile},
 			})
 		})
 	})

@@ -47,7 +47,7 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 			return nil
 		}
 		return fmt.Errorf("%s has the backups of cluster %s: rebuild that cluster with floeberg init --restore FILE, or add this machine with floeberg join; "+
-			"a separate catalog needs its own --warehouse and --backups", root, clusters[0].ClusterID)
+			"a separate catalog needs its own --warehouse and --backups, also after a trial", root, clusters[0].ClusterID)
 	}
 	keys, err := backup.ReadKeys(in.Config.SnapshotKey)
 	if err != nil {

@@ -92,7 +92,10 @@ func (c Cluster) validate() error {
 	if strings.HasPrefix(roots[0], roots[1]) || strings.HasPrefix(roots[1], roots[0]) {
 		return errors.New("--warehouse and --backups overlap, so clients and maintenance could delete backups: give the backups their own bucket")
 	}
-	cert, key := c.Files["proxy-cert"], c.Files["proxy-key"]
+	return checkCompanyCertificate(name, c.Files["proxy-cert"], c.Files["proxy-key"])
+}
+
+func checkCompanyCertificate(name string, cert, key []byte) error {
 	if cert == nil && key == nil {
 		return nil
 	}
@@ -101,7 +104,7 @@ func (c Cluster) validate() error {
 		return fmt.Errorf("--tls-cert and --tls-key: expected a certificate and its unencrypted key, both in PEM: %w", err)
 	}
 	if time.Now().After(pair.Leaf.NotAfter) {
-		return fmt.Errorf("--tls-cert expired on %s: use a valid certificate", pair.Leaf.NotAfter.Format(time.DateOnly))
+		return fmt.Errorf("the certificate for clients expired on %s: name a valid one with --tls-cert and --tls-key", pair.Leaf.NotAfter.Format(time.DateOnly))
 	}
 	if err := pair.Leaf.VerifyHostname(name); err != nil {
 		return fmt.Errorf("--tls-cert does not match --name: %w", err)

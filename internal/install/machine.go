@@ -70,17 +70,14 @@ func Local(log io.Writer) (m *Machine, _ io.Closer, err error) {
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return nil, nil, errors.Join(errors.New("another floeberg init or join is running on this machine: wait for its end"), lock.Close())
 	}
-	if err := useServiceEnvironment(); err != nil {
-		return nil, nil, errors.Join(err, lock.Close())
-	}
 	m = &Machine{Log: log, Systemctl: systemctl}
 	m.UID, _ = strconv.Atoi(service.Uid) // ids are numbers on Unix
 	m.GID, _ = strconv.Atoi(service.Gid)
 	return m, lock, nil
 }
 
-// useServiceEnvironment keeps the checks from passing with credentials or CAs that only the operator's shell has.
-func useServiceEnvironment() (err error) {
+// UseServiceEnvironment keeps the checks of a new cluster from passing with credentials or CAs that only the operator's shell has.
+func UseServiceEnvironment() (err error) {
 	ofShell := regexp.MustCompile(`^(AWS_|AZURE_|GOOGLE_|MINIO_|SSL_CERT_|(?i:https?_proxy=))`)
 	for _, pair := range os.Environ() {
 		if name, _, _ := strings.Cut(pair, "="); ofShell.MatchString(pair) && name != "AWS_EC2_METADATA_DISABLED" {

@@ -163,6 +163,10 @@ func (in *Installation) begin(ctx context.Context) (err error) {
 		// A restore keeps the new cluster's keys, so reusing the file's admin key would undo its revocation.
 		in.Bundle = new(*r.Recovery)
 		in.Bundle.AdminKey = authn.MintKey()
+		s, files := in.Bundle.Settings, in.Bundle.Files
+		if err := checkCompanyCertificate(s["proxy-name"], files[s["proxy-cert"]], files[s["proxy-key"]]); err != nil && in.hasProxy() {
+			return err
+		}
 	}
 	virtual := in.Bundle.Settings["proxy-virtual-ip"]
 	if virtual != "" && net.ParseIP(virtual) == nil {

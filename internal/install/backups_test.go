@@ -1,0 +1,45 @@
+package install
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/ops/backup"
+)
+
+func TestRestoreSelectsTheLatestCluster(t *testing.T) {
+	t.Parallel()
+	stored := func(id, restoredFrom, key string, wrote int64, predecessors ...string) storedCluster {
+		return storedCluster{lastWrite: time.Unix(wrote, 0), Manifest: &backup.Manifest{
+			ClusterID: id, RestoredFrom: restoredFrom, Predecessors: predecessors, Encryption: &backup.Encryption{Recipients: []string{key}},
+		}}
+	}
+	a, b := stored("A", "", "ours", 10), stored("B", "A", "ours", 20)
+	for name, c := range map[string]struct {
+		clusters         []storedCluster
+		file, flag, want string
+	}{
+		"beside another catalog": {[]storedCluster{a, stored("X", "Y", "theirs", 99)}, "A", "", "A"},
+		"after a failed restore": {[]storedCluster{a, stored("E", "", "ours", 99)}, "A", "", "A"},
+		"file without an id":     {[]storedCluster{a}, "", "", "A"},
+		"second disaster":        {[]storedCluster{a, b}, "A", "", "B"},
+		"recovered, new key":     {[]storedCluster{stored("C", "", "new", 30, "B"), b, a}, "A", "", "C"},
+		"ancestors deleted":      {[]storedCluster{stored("C", "B", "ours", 30)}, "A", "", "C"},
+		"two successors":         {[]storedCluster{a, b, stored("C", "A", "ours", 30)}, "A", "", "name the cluster"},
+		"ancestor wrote later":   {[]storedCluster{a, stored("B", "A", "ours", 5)}, "A", "", "name the cluster"},
+		"named":                  {[]storedCluster{a, b}, "A", "A", "A"},
+		"unknown name":           {[]storedCluster{a}, "A", "Z", "name the cluster"},
+		"wrong file":             {[]storedCluster{stored("X", "", "theirs", 1)}, "A", "", "there is no backup"},
+	} {
+		var got string
+		if source, err := selectSource(relatives(c.clusters, []string{c.file, c.flag}, []string{"ours"}), c.flag); err != nil {
+			got = err.Error()
+		} else {
+			got = source.ClusterID
+		}
+		if !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
