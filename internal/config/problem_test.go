@@ -132,6 +132,7 @@ func TestPathsAndFileURLs(t *testing.T) {
 			flags[s.Name] = "file://" + path
 		}
 	}
+	flags["s3-ca"] = "file://" + file(t, certificate())
 	c, err := load(t, config.Sources{Flags: flags})
 	if err != nil {
 		t.Fatal(err)
