@@ -178,6 +178,6 @@ func configure(address netip.Prefix) error {
 }
 
 func up(r *unix.Ifreq) error {
-	r.SetUint16(unix.IFF_UP | unix.IFF_RUNNING)
+	r.SetUint16(unix.IFF_UP | unix.IFF_RUNNING | unix.IFF_MULTICAST)
 	return nil
 }
