@@ -35,9 +35,9 @@ func (m *Machine) hasData() bool {
 func (m *Machine) checkNoData(kind Kind) error {
 	switch {
 	case m.hasData() && m.exists(recordFile):
-		return fmt.Errorf("this machine is a node already; if the node was removed or its cluster is lost, move its data aside, and try again: %s", resetCommand(kind))
+		return fmt.Errorf("this machine is a node already; if the node was removed or its cluster is lost, move its data aside, and try again without starting the service: %s", resetCommand(kind))
 	case m.hasData():
-		return fmt.Errorf("%s has the data of a cluster, because the service was started before floeberg %s; unless that cluster is in use, move its data aside, and try again: %s",
+		return fmt.Errorf("%s has the data of a cluster, because the service was started before floeberg %s; unless that cluster is in use, move its data aside, and try again without starting the service: %s",
 			dataDir, kind, resetCommand(kind))
 	case kind != Join && m.exists(dataDir+"/"+datadir.NoBootstrap):
 		return fmt.Errorf("%s was reset to join a cluster; to begin a new one, run: %s", dataDir, resetCommand(kind))

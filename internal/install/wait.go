@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/floeberg/floeberg/internal/install/bundle"
@@ -83,16 +84,27 @@ func poll(ctx context.Context, timeout time.Duration, try func() error) error {
 	}
 }
 
-func (in *Installation) awaitReady(ctx context.Context, host, port, name string) error {
+func (in *Installation) awaitReady(ctx context.Context, host string) error {
 	return poll(ctx, waitTimeout, func() error {
-		_, err := in.get(ctx, net.JoinHostPort(host, port), name, "/ready")
+		_, err := in.get(ctx, net.JoinHostPort(host, proxyPort), in.Config.Proxy.Name, "/ready")
 		return err
 	})
 }
 
 func (in *Installation) awaitNode(ctx context.Context) error {
-	err := in.awaitReady(ctx, in.Node.Address, httpPort, "")
+	var exited bool
+	err := poll(ctx, waitTimeout, func() error {
+		_, err := in.get(ctx, net.JoinHostPort(in.Node.Address, httpPort), "", "/ready")
+		if exited = errors.Is(err, syscall.ECONNREFUSED) && in.machine.Systemctl(ctx, "is-active", "floeberg") != nil; exited {
+			return nil
+		}
+		return err
+	})
 	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case exited:
+		return errors.New("the node has exited: fix the cause that journalctl -u floeberg shows")
 	case err == nil:
 		return nil
 	case in.Kind == Join:
@@ -104,13 +116,13 @@ func (in *Installation) awaitNode(ctx context.Context) error {
 // awaitProxy waits for this machine's HAProxy and for the virtual IP.
 func (in *Installation) awaitProxy(ctx context.Context) error {
 	p := in.Config.Proxy
-	if err := in.awaitReady(ctx, in.Node.Address, proxyPort, p.Name); err != nil {
+	if err := in.awaitReady(ctx, in.Node.Address); err != nil {
 		return fmt.Errorf("HAProxy does not answer: %w; see journalctl -u haproxy", err)
 	}
 	if p.VirtualIP == "" {
 		return nil
 	}
-	if err := in.awaitReady(ctx, p.VirtualIP, proxyPort, p.Name); err != nil {
+	if err := in.awaitReady(ctx, p.VirtualIP); err != nil {
 		return fmt.Errorf("the virtual IP does not answer: %w; open TCP 443, and see journalctl -u keepalived", err)
 	}
 	return nil
