@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -100,7 +101,11 @@ func (r *remote) restoreLatest(ctx context.Context, in *install.Installation) er
 	if err != nil {
 		return err
 	}
-	return errors.Join(writeRestore(r.out, done), writeLeftToDo(r.out, done.LeftToDo))
+	// init writes the backup itself, and its admin key is new.
+	left := slices.DeleteFunc(done.LeftToDo, func(step string) bool {
+		return strings.Contains(step, "floeberg backup create") || strings.Contains(step, "first admin key")
+	})
+	return errors.Join(writeRestore(r.out, done), writeLeftToDo(r.out, left))
 }
 
 func (r *remote) reportInit(ctx context.Context, in *install.Installation, tolerance int, recoveryFile string) error {

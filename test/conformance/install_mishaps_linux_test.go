@@ -1,13 +1,19 @@
 package conformance_test
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/machine"
 	"github.com/floeberg/floeberg/test/helpers/manual"
+	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
 // TestInstallAfterMishaps interrupts init, loses and removes nodes, and runs the fixes that the refusals name.
@@ -71,4 +77,26 @@ kill -9 $!`)
 	run(first, join)
 	s.expectRefusal(first, admin+"namespace show kept", "key")
 	run(first, "floeberg cluster recovery-file --out "+recoveryFile+" --key "+key)
+}
+
+// TestInstallByDialog answers the questions of init on a terminal, with no virtual IP and a store without STS.
+func TestInstallByDialog(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	s := newInstallation(t)
+	store := minioserver.Start(t, "lake", "lake-backups")
+	listener, errListen := s.network.Host(storeHost).Listen(9000)
+	target, errURL := url.Parse(store.Endpoint)
+	s.check(errListen, errURL)
+	routes := http.NewServeMux()
+	routes.Handle("/", httputil.NewSingleHostReverseProxy(target))
+	routes.HandleFunc("POST /{$}", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotImplemented) })
+	server := &http.Server{Handler: routes, ReadHeaderTimeout: time.Minute}
+	go func() { _ = server.Serve(listener) }() // returns when the server is closed
+	t.Cleanup(func() { _ = server.Close() })
+
+	printed := s.follow(s.machines[0].Run, manual.Block{Text: fmt.Sprintf(
+		`printf '%%s\n' %s '' s3://lake/warehouse s3://lake-backups http://s3.example.com:9000 '' '%s' '%s' | script -qec 'floeberg init --address 10.0.0.1' /dev/null | tr -d '\r'`,
+		catalogName, store.AccessKey, store.SecretKey), Prints: "clients get remote signing…\n"})
+	s.follow(s.machines[1].Run, manual.Block{Text: strings.Replace(strings.TrimSpace(s.joinCommand(printed)), "join", "join - <<<", 1), Prints: "failure tolerance 0\n"})
 }
