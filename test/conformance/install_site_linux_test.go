@@ -54,6 +54,7 @@ cat company-ca.crt >system.crt`
 const enterWorkstation = `mount --bind "$SITE/hosts" /etc/hosts
 mount --bind "$SITE/system.crt" /etc/ssl/certs/ca-certificates.crt
 [ ! -e .exported ] || . ./.exported
+cd ~
 `
 
 // installation is a company's network with machines, MinIO and a workstation.
