@@ -187,7 +187,7 @@ func (s *installation) command(script string, args ...string) *exec.Cmd {
 	cmd.Dir = s.at("home")
 	cmd.Env = []string{
 		"HOME=" + cmd.Dir, "TMPDIR=" + cmd.Dir, "SITE=" + s.dir, "PATH=" + s.at("bin") + ":" + os.Getenv("PATH"),
-		"AWS_EC2_METADATA_DISABLED=true", "PIP_NO_INDEX=1", "PYTHONDONTWRITEBYTECODE=1",
+		"AWS_EC2_METADATA_DISABLED=true", "PIP_NO_INDEX=1", "PIP_QUIET=1", "PYTHONDONTWRITEBYTECODE=1",
 	}
 	return cmd
 }
