@@ -95,6 +95,10 @@ func clientsOf(rec *state.WarehouseClients) Clients {
 // override replaces the settings of a store that have an override, or removes them if that
 // is empty. Clients get the other overrides with the warehouse's configuration.
 func (c *Clients) override(ofStore map[string]string) {
+	// A table's settings beat the warehouse's in a client, which would then encrypt with the nodes' key.
+	if own := slices.AppendSeq(slices.Collect(maps.Keys(c.Defaults)), maps.Keys(c.Overrides)); slices.ContainsFunc(own, isEncryption) {
+		maps.DeleteFunc(ofStore, func(key, _ string) bool { return isEncryption(key) })
+	}
 	for key := range ofStore {
 		switch value, ok := c.Overrides[key]; {
 		case ok && value == "":
@@ -103,4 +107,9 @@ func (c *Clients) override(ofStore map[string]string) {
 			ofStore[key] = value
 		}
 	}
+}
+
+// isEncryption reports whether a client's setting is about server-side encryption.
+func isEncryption(key string) bool {
+	return strings.HasPrefix(key, "s3.sse") || key == "s3.server-side-encryption"
 }
