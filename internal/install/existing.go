@@ -17,6 +17,8 @@ import (
 // RemoveDrill is the command that removes a drill, with its copies of production's keys.
 const RemoveDrill = "systemctl stop floeberg && rm -rf " + dataDir + "/* " + configDir + "/*"
 
+const preferRecovery = "a node's data may have commits that the backups lack, so prefer floeberg cluster recover (docs/operations.md)"
+
 var startOver = "to discard this machine's node and start over, run: systemctl stop haproxy keepalived; " + resetCommand(Init) +
 	" && mv -T --backup=numbered " + configDir + " " + configDir + ".old"
 
@@ -34,6 +36,8 @@ func (m *Machine) hasData() bool {
 
 func (m *Machine) checkNoData(kind Kind) error {
 	switch {
+	case m.hasData() && m.exists(recordFile) && kind == Restore:
+		return fmt.Errorf("this machine is a node already; %s; to restore anyway, move its data aside, and try again without starting the service: %s", preferRecovery, resetCommand(kind))
 	case m.hasData() && m.exists(recordFile):
 		return fmt.Errorf("this machine is a node already; if the node was removed or its cluster is lost, move its data aside, and try again without starting the service: %s", resetCommand(kind))
 	case m.hasData():

@@ -189,3 +189,44 @@ func TestDrillIsIsolated(t *testing.T) {
 	drill.request.Kind = install.Restore
 	drill.expectRefusal(install.RemoveDrill)
 }
+
+// newRestore returns a machine whose restore or drill was interrupted after the node's first start.
+func newRestore(t *testing.T, kind install.Kind) *site {
+	s := newSite(t)
+	s.request = install.Request{Kind: kind, Node: s.request.Node, Recovery: newSite(t).plan().Bundle}
+	s.must(s.plan().Write())
+	s.write(raftFile, "")
+	return s
+}
+
+func TestRerunRefusesARenewedRecoveryFile(t *testing.T) {
+	t.Parallel()
+	for _, renewed := range []func(*bundle.Bundle){
+		func(b *bundle.Bundle) { b.Files[b.Settings["secret-key"]] = []byte("rotated") },
+		func(b *bundle.Bundle) { b.Settings["snapshot-store"] = "s3://moved" },
+	} {
+		s := newRestore(t, install.Restore)
+		s.plan()
+		renewed(s.request.Recovery)
+		s.expectRefusal("different recovery file")
+	}
+}
+
+func TestSecondDrillIsRefused(t *testing.T) {
+	t.Parallel()
+	s := newRestore(t, install.Drill)
+	offline, cancel := context.WithCancel(t.Context())
+	cancel() // no node runs
+	s.must(s.plan().Finish(offline))
+	s.expectRefusal(install.RemoveDrill)
+}
+
+func TestRestoreOverDataNamesTheRecovery(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	in := s.plan()
+	s.must(in.Write())
+	s.write(raftFile, "")
+	s.request = install.Request{Kind: install.Restore, Node: s.request.Node, Recovery: in.Bundle}
+	s.expectRefusal("floeberg cluster recover")
+}

@@ -1,6 +1,7 @@
 package install
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -126,12 +127,12 @@ func (in *Installation) resumes(earlier *record) (bool, error) {
 	case kind == Drill && production:
 		return false, errors.New("this machine belongs to a production cluster: run the drill on another machine")
 	case earlier == nil:
+	case earlier.Kind == Drill && (kind != Drill || earlier.Step == finished): // a second drill would succeed without reading a backup
+		return false, errors.New("this machine has a restore drill; remove it first: " + RemoveDrill)
 	case earlier.Kind == kind && earlier.Step >= written && m.hasData():
 		return true, nil
 	case earlier.Kind == Init && kind == Init && earlier.Step < started:
 		return true, m.checkNoData(kind)
-	case earlier.Kind == Drill && kind != Drill:
-		return false, errors.New("this machine has a restore drill; remove it first: " + RemoveDrill)
 	case kind == Init:
 		return false, fmt.Errorf("this machine has the keys of a cluster already: use floeberg join if that cluster runs, or floeberg init --restore if it is lost; %s", startOver)
 	}
@@ -220,6 +221,8 @@ func (in *Installation) changedFlag() string {
 		return "--cluster-id"
 	case r.Recovery != nil && !sameCA(r.Recovery, in.Bundle):
 		return "recovery file"
+	case r.Recovery != nil && !in.Finished() && !sameContent(r.Recovery, in.Bundle):
+		return "recovery file, certificate or --credentials"
 	}
 	given := r.Cluster.checksums()
 	for _, setting := range slices.Sorted(maps.Keys(flagOf)) {
@@ -228,4 +231,8 @@ func (in *Installation) changedFlag() string {
 		}
 	}
 	return ""
+}
+
+func sameContent(a, b *bundle.Bundle) bool {
+	return maps.Equal(a.Settings, b.Settings) && maps.EqualFunc(a.Files, b.Files, bytes.Equal)
 }

@@ -181,5 +181,8 @@ func (in *Installation) Finish(ctx context.Context) error {
 			return err
 		}
 	}
+	if in.request.Recovery != nil {
+		in.reportSecretKey(ctx)
+	}
 	return in.reach(finished)
 }
