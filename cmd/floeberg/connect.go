@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/api/engines"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/install"
 )
 
 func connectCommand() *cobra.Command {
@@ -36,7 +38,13 @@ error says what else to do. Every key that may connect to the warehouse can run 
 			return &usageError{err}
 		}
 		addresses := r.Addresses()
-		target, err := engines.Load(cmd.Context(), r.Client, addresses[0])
+		// admin.env names this machine's node, but an engine must survive its loss.
+		var proxy string
+		var companyCertificate bool
+		if len(addresses) == 1 && !cmd.Flags().Changed("addr") {
+			proxy, companyCertificate = new(install.Machine).ProxyOf(addresses[0])
+		}
+		target, err := engines.Load(cmd.Context(), r.Client, cmp.Or(proxy, addresses[0]))
 		if err != nil {
 			return err
 		}
@@ -47,6 +55,9 @@ error says what else to do. Every key that may connect to the warehouse can run 
 		}
 		if target.Authority, err = engineAuthority(cmd); err != nil {
 			return err
+		}
+		if companyCertificate && !cmd.Flags().Changed("engine-ca") {
+			target.Authority = ""
 		}
 		snippet, err := engine.Snippet(target)
 		if err != nil {

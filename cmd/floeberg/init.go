@@ -137,7 +137,7 @@ func runInstallation(cmd *cobra.Command, r install.Request, complete func(contex
 	}
 	defer in.Close()
 	if err := in.Check(ctx); err != nil || ctx.Err() != nil {
-		return fmt.Errorf("%w; nothing was changed", cmp.Or(ctx.Err(), err))
+		return fmt.Errorf("%w; nothing was changed", cmp.Or(context.Cause(ctx), err))
 	}
 	if r.DryRun {
 		return in.Print(cmd.OutOrStdout())
@@ -149,7 +149,7 @@ func runInstallation(cmd *cobra.Command, r install.Request, complete func(contex
 		err = complete(ctx, in)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; to continue, run this command again", err)
+		return fmt.Errorf("%w; to continue, run this command again", cmp.Or(context.Cause(ctx), err))
 	}
 	return nil
 }

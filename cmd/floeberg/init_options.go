@@ -76,6 +76,9 @@ func describeCluster(cmd *cobra.Command) (c install.Cluster, err error) {
 func prompt(cmd *cobra.Command, question string) (string, error) {
 	fmt.Fprint(cmd.ErrOrStderr(), question+": ")
 	line, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+	if home, _ := os.UserHomeDir(); home != "" && strings.HasPrefix(line, "~/") {
+		line = home + line[1:]
+	}
 	return strings.TrimSpace(line), err
 }
 

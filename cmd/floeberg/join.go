@@ -18,12 +18,14 @@ func joinCommand() *cobra.Command {
 package. "floeberg init" and "floeberg cluster token" print the token; - reads it from standard
 input. The command fetches the cluster's configuration and keys, checks the machine, starts the
 services, and waits until the node is a voter. It is safe to run again.`,
-		Args: oneArg("a join token, or - for standard input"),
+		Args: func(cmd *cobra.Command, args []string) error { // a pasted token may contain spaces
+			return oneArg("a join token, or - for standard input")(cmd, args[:min(1, len(args))])
+		},
 	}
 	request := install.Request{Kind: install.Join}
 	machineFlags(cmd, &request)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		token := []byte(args[0])
+		token := []byte(strings.Join(args, ""))
 		if args[0] == "-" {
 			if token, err = readText(cmd, "-"); err != nil {
 				return err
@@ -42,7 +44,7 @@ services, and waits until the node is a voter. It is safe to run again.`,
 			}
 			next := "connect your engines: see floeberg connect --help"
 			if tolerance == 0 {
-				next = "the loss of one machine still stops the catalog: join a third machine, or remove a lost one with floeberg cluster remove"
+				next = "the loss of one machine stops the catalog until three have joined: join a third machine unless it is joining now, or remove a lost one with floeberg cluster remove"
 			}
 			return writeInstalled(cmd.OutOrStdout(), in, tolerance, field{"node", in.Node.ID + " is a voter"}, field{"next", next})
 		})

@@ -46,7 +46,7 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 		if len(clusters) == 0 {
 			return nil
 		}
-		return fmt.Errorf("%s has the backups of cluster %s: rebuild that cluster with floeberg init --restore FILE, or add this machine with floeberg join; "+
+		return fmt.Errorf("%s has the backups of cluster %s: if it runs, add this machine with floeberg join; if it is lost, rebuild it with floeberg init --restore FILE; "+
 			"a separate catalog needs its own --warehouse and --backups, also after a trial", root, clusters[0].ClusterID)
 	}
 	keys, err := backup.ReadKeys(in.Config.SnapshotKey)

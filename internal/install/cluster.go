@@ -143,7 +143,7 @@ func (c Cluster) newBundle(scratch string) (*bundle.Bundle, error) {
 	add("snapshot-key", configDir+"/snapshot.key", []byte(backupKey))
 	add("secret-key", configDir+"/secret.key", []byte(secretKey))
 	b.Settings["gossip-key"], b.Settings["http-trusted-proxies"] = newGossipKey(), "members"
-	if endpoint := b.Settings["s3-endpoint"]; endpoint != "" && b.Settings["s3-sts-role"] == "" {
+	if endpoint := b.Settings["s3-endpoint"]; strings.Contains(endpoint, "://") && b.Settings["s3-sts-role"] == "" {
 		b.Settings["s3-sts-endpoint"] = endpoint // checkStore removes it if the store has no STS
 	}
 	return b, nil

@@ -39,7 +39,7 @@ func (m *Machine) checkNoData(kind Kind) error {
 	case m.hasData() && m.exists(recordFile) && kind == Restore:
 		return fmt.Errorf("this machine is a node already; %s; to restore anyway, move its data aside, and try again without starting the service: %s", preferRecovery, resetCommand(kind))
 	case m.hasData() && m.exists(recordFile):
-		return fmt.Errorf("this machine is a node already; if the node was removed or its cluster is lost, move its data aside, and try again without starting the service: %s", resetCommand(kind))
+		return fmt.Errorf("this machine is a node already, so run the command on a new machine; only if the node was removed or its cluster is lost, move its data aside, and try again without starting the service: %s", resetCommand(kind))
 	case m.hasData():
 		return fmt.Errorf("%s has the data of a cluster, because the service was started before floeberg %s; unless that cluster is in use, move its data aside, and try again without starting the service: %s",
 			dataDir, kind, resetCommand(kind))

@@ -78,9 +78,12 @@ func (in *Installation) render() (err error) {
 		}
 	}
 	in.files[configFile], in.files[environmentFile] = renderSettings(below(in.machine.Root, settings))
+	// The node's own address works before DNS does, and presents the cluster's CA also with a company certificate.
+	admin := fmt.Appendf(nil, "export FLOEBERG_ADDR=%s\nexport SSL_CERT_FILE=%s\n", in.NodeURL(), CAFile)
 	if in.Kind != Join {
-		// The node's own address works before DNS does, and presents the cluster's CA also with a company certificate.
-		in.files[AdminFile] = fmt.Appendf(nil, "export FLOEBERG_ADDR=%s\nexport FLOEBERG_KEY=%s\nexport SSL_CERT_FILE=%s\n", in.NodeURL(), in.Bundle.AdminKey, CAFile)
+		in.files[AdminFile] = fmt.Appendf(admin, "export FLOEBERG_KEY=%s\n", in.Bundle.AdminKey)
+	} else if !in.machine.exists(AdminFile) { // a first machine that rejoins keeps its key
+		in.files[AdminFile] = fmt.Appendf(admin, "[ -n \"${FLOEBERG_KEY-}\" ] || echo 'Also export FLOEBERG_KEY. The admin key is in this file on the first machine, and is admin_key in the recovery file.' >&2\n")
 	}
 	for path, data := range in.files {
 		if err := os.MkdirAll(filepath.Dir(in.scratch+path), 0o700); err != nil {

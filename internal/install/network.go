@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -117,3 +118,18 @@ func (in *Installation) checkMembers(ctx context.Context) error {
 	}
 	return nil
 }
+
+// ProxyOf returns the catalog's URL for clients if nodeURL is the node that init or join has installed here, or else "".
+func (m *Machine) ProxyOf(nodeURL string) (url string, companyCertificate bool) {
+	installed, err := m.readRecord()
+	if err != nil || installed == nil || nodeURL != installed.Node.url() {
+		return "", false
+	}
+	cfg, err := m.config()
+	if err != nil || cfg.Proxy.Name == "" {
+		return "", false
+	}
+	return "https://" + strings.TrimSuffix(net.JoinHostPort(cfg.Proxy.Name, ""), ":"), cfg.Proxy.Cert != ""
+}
+
+func (n Node) url() string { return "https://" + net.JoinHostPort(n.Address, httpPort) }

@@ -28,7 +28,7 @@ func (m *Machine) config() (*config.Config, error) {
 	return config.Load(sources)
 }
 
-// Bundle returns the settings and keys that the machine has now, with the admin key if it has an AdminFile.
+// Bundle returns the settings and keys that the machine has now, with the admin key if its AdminFile has one.
 func (m *Machine) Bundle() (*bundle.Bundle, error) {
 	cfg, err := m.config()
 	if err != nil {
@@ -38,7 +38,7 @@ func (m *Machine) Bundle() (*bundle.Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	admin, _ := os.ReadFile(m.Root + AdminFile) // only the first machine has it
+	admin, _ := os.ReadFile(m.Root + AdminFile) // only the first machine's has a key
 	if match := adminKeyLine.FindSubmatch(admin); match != nil {
 		b.AdminKey = string(match[1])
 	}

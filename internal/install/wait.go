@@ -28,9 +28,7 @@ const (
 )
 
 // NodeURL returns the URL of this machine's node.
-func (in *Installation) NodeURL() string {
-	return "https://" + net.JoinHostPort(in.Node.Address, httpPort)
-}
+func (in *Installation) NodeURL() string { return in.Node.url() }
 
 // Transport trusts only the cluster's CA and the company's certificate, and uses no HTTP proxy.
 func Transport(b *bundle.Bundle) *http.Transport {

@@ -134,9 +134,13 @@ func (s *installation) install(flags ...string) (join string) {
 	s.uploadInput(first)
 	join = s.joinCommand(s.follow(first.Run, manual.Block{Text: s.initCommand(append(flags, storeCAFlag)...)}))
 	s.follow(s.machines[1].Run, manual.Block{Text: join})
-	s.follow(s.machines[2].Run, manual.Block{Text: join})
+	s.follow(s.machines[2].Run, manual.Block{Text: join[:60] + " " + join[60:]}) // as pasted from a wrapped line
 	s.write(recoveryFile, s.read(first.Path("/root/"+recoveryFile)))
 	s.key = apiKey.FindString(s.follow(first.Run, s.step("install.md", "key create")))
+	s.follow(s.machines[1].Run, manual.Block{
+		Text:   "export FLOEBERG_KEY=" + s.key + "; . /etc/floeberg/admin.env; floeberg connect duckdb",
+		Prints: "…ENDPOINT 'https://" + catalogName + "'…\n",
+	})
 
 	// The workstation has PyIceberg already, and no SSH client.
 	own := strings.NewReplacer("python3 -m venv", "test -d", "scp root@10.0.0.1:", "cp "+first.Path(""), "fb_…", s.key)
