@@ -11,7 +11,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/engines"
 	trinoapi "github.com/floeberg/floeberg/api/trino"
-	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // appender adds a row to an engine's table, and returns all rows of it.
@@ -114,7 +113,7 @@ func (s *installation) startTrino() trinoClient {
 	startProgram(s.t, "Trino", s.command(`cd "$SITE/trino"; FLOEBERG_KEY=`+key+` exec "$@"`,
 		append(append([]string{java}, args...), "--class-path", home+"/lib/*", "io.trino.server.TrinoServer")...))
 	trino := trinoClient{t: s.t, url: fmt.Sprint("http://127.0.0.1:", port), http: &http.Client{Transport: &http.Transport{DialContext: s.network.Host(workstation).Dial}}}
-	await.Success(s.t, "Trino to create a table", func() error {
+	s.poll("Trino to create a table", func() error {
 		_, err := trino.query("root", "CREATE TABLE IF NOT EXISTS first.trino (name varchar)")
 		return err
 	})
