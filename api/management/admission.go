@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// PathAdmission is where a new machine gets the cluster's CA, and then exchanges its join token.
+// PathAdmission serves the cluster's CA to a new machine, and accepts its join token.
 const PathAdmission = pathCluster + "/admission"
 
 // AdmissionHello lets a new machine verify the node before it sends its token.

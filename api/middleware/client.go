@@ -22,7 +22,7 @@ const maxHops = 32
 type Proxies struct {
 	// Trusted are their addresses.
 	Trusted []netip.Prefix
-	// AlsoTrusted reports whether another address is that of a proxy now. Optional.
+	// AlsoTrusted reports whether a further address currently belongs to a proxy. Optional.
 	AlsoTrusted func(netip.Addr) bool
 	// Header is the one that all of them set; default ForwardedFor. The other one is
 	// ignored: a proxy passes it on unchanged, and the client may have set it.

@@ -67,7 +67,7 @@ iceberg.rest-catalog.vended-credentials-enabled=true
 	return steps
 }
 
-// nodeAddress returns where Trino's client certificate reaches a node. An address without a port is that of a proxy,
+// nodeAddress returns where Trino's client certificate reaches a node. An address without a port belongs to a proxy,
 // which terminates TLS.
 func nodeAddress(address string) string {
 	u, err := url.Parse(address)

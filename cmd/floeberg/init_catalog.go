@@ -59,7 +59,7 @@ func (r *remote) fillCatalog(ctx context.Context, in *install.Installation, clus
 	if err != nil || in.Kind == install.Drill {
 		return err
 	}
-	// After a restore, this backup also tells the next restore that the old cluster has a successor.
+	// After a restore, this backup also records that the old cluster has a successor.
 	if _, err := r.backupWork(ctx, backupsPath, func(string, int64, int64) {}); err != nil {
 		return fmt.Errorf("writing the first backup: %w", err)
 	}

@@ -15,7 +15,7 @@ type Proxy struct {
 	Interface string
 	// Cert and Key are the files of the certificate that clients see, if it is not the node's.
 	Cert, Key string
-	// MembersFile is where the node lists the addresses of the cluster's members.
+	// MembersFile is the file in which the node lists the addresses of the cluster's members.
 	MembersFile string
 }
 

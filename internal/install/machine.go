@@ -40,7 +40,7 @@ const (
 	AdminFile = configDir + "/admin.env"
 )
 
-// Machine is where a node is installed.
+// Machine is the host of a node.
 type Machine struct {
 	// Root is the prefix of all its paths; "" outside of tests.
 	Root string

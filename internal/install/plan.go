@@ -23,7 +23,7 @@ type Request struct {
 	Node Node
 	// Cluster is for Init.
 	Cluster Cluster
-	// Token is for Join. DryRun tells the cluster that the machine won't join.
+	// Token is for Join. DryRun marks the join request as a dry run.
 	Token  join.Token
 	DryRun bool
 	// Recovery is the recovery file for Restore and Drill. ClusterID selects the backups, if it is set.

@@ -5,7 +5,7 @@ import "slices"
 
 // Finding is a problem with its fix.
 type Finding struct {
-	// Subject is what was checked, such as a location or an address.
+	// Subject names the checked item, such as a location or an address.
 	Subject string `json:"subject"`
 	Problem string `json:"problem"`
 	// Fix is empty if Problem includes it.

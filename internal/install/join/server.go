@@ -173,7 +173,7 @@ func (s *Server) bundleFor(v *state.View, q management.AdmissionRequest) ([]byte
 	return b.Encode()
 }
 
-// checkUnique refuses the id or the address of another member. A machine with both is that member, and repeats its join.
+// checkUnique refuses the id or the address of another member. A request with a member's id and address is a repeated join.
 func (s *Server) checkUnique(members []bundle.Member, id, ip string) error {
 	if slices.ContainsFunc(members, func(m bundle.Member) bool { return m.ID == id && sameIP(m.IP, ip) }) {
 		return nil

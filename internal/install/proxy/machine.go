@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// Machine is where the proxies run. The zero value is this machine.
+// Machine is the host of the proxies. The zero value is this machine.
 type Machine struct {
 	// Root is a directory that stands for /. With it, Run is required, and the network is not checked.
 	Root string
