@@ -30,9 +30,12 @@ const (
 
 // Holders returns the holders whose grants the principal has.
 func (p *Principal) Holders() []string {
-	out := make([]string, 0, len(p.Groups)+1)
+	out := make([]string, 0, len(p.Groups)+2)
 	for _, group := range p.Groups {
 		out = append(out, HolderGroup+group)
+	}
+	if id := p.NameID(); id != "" {
+		out = append(out, HolderUser+id)
 	}
 	return append(out, HolderUser+p.ID)
 }

@@ -8,6 +8,8 @@ type Principal struct {
 	ID string
 	// Name is for display.
 	Name string
+	// VerifiedName is the name that the issuer in ID vouches for, after FoldName; "" is none. Grants can name it.
+	VerifiedName string
 	// Tenant is the tenant that it belongs to; "" is none.
 	Tenant string
 	// Groups are the groups that it belongs to.

@@ -36,8 +36,9 @@ type GrantChange struct {
 // GrantHolder is a group, an API key or a user.
 type GrantHolder struct {
 	Kind    string `json:"kind" schema:"enum: [group, key, user]"`
-	ID      string `json:"id" doc:"The name of a group, or the id of a principal."`
+	ID      string `json:"id" doc:"The name of a group, the id of a principal, or name:ISSUER#NAME for whoever has that verified name."`
 	KeyName string `json:"key_name,omitempty"`
+	Name    string `json:"name,omitempty" doc:"The verified name of a user. Missing if the cluster has several identity providers."`
 }
 
 // String returns the holder as people write it.

@@ -171,10 +171,10 @@ func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit fu
 			return ledger.NoSuchWarehouse(ledger.Brief(warehouse))
 		}
 		r := &record{}
-		if r.holder, err = g.findHolder(v, q.By, q.Holder); err != nil {
+		if r.holder, err = g.FindHolder(v, q.By, q.Holder); err != nil {
 			return err
 		}
-		r.name = q.On.GrantName(r.holder.stored())
+		r.name = q.On.GrantName(r.holder.Stored())
 		var revision uint64
 		if r.Grants, revision, err = v.Grants(r.name); err != nil {
 			return ledger.Unreadable(err)

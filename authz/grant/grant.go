@@ -86,13 +86,13 @@ func (g *Grants) Readings(ctx context.Context, read ledger.Read, by authz.Princi
 	if last := len(path) - 1; last > 0 {
 		names = append(names, state.GrantName{Warehouse: warehouse, Namespace: path[:last], Entry: path[last]})
 	}
-	h, unknown := g.findHolder(v, by, holder)
+	h, unknown := g.FindHolder(v, by, holder)
 	out := make([]Reading, len(names))
 	for i, n := range names {
 		if out[i].Place, err = locate(v, authz.GrantedOn(n)); err != nil {
 			return nil, err
 		}
-		if n.Holder = h.stored(); unknown == nil {
+		if n.Holder = h.Stored(); unknown == nil {
 			if _, out[i].Held, err = v.Get(n.Key()); err != nil {
 				return nil, ledger.Unreadable(err)
 			}
@@ -107,7 +107,7 @@ func describe(v *state.View, n state.GrantName, rec *state.Grants) ([]Grant, err
 	var out []Grant
 	for _, one := range rec.GetGrants() {
 		out = append(out, Grant{
-			Level: authz.Level(one.GetLevel()), Holder: holderOf(n, rec), On: place, Tenant: one.GetTenant(),
+			Level: authz.Level(one.GetLevel()), Holder: holderOf(n.Holder, rec.GetKeyName()), On: place, Tenant: one.GetTenant(),
 			Created: state.Time(one.GetCreatedMs()), AuthorID: one.GetAuthorId(), AuthorName: one.GetAuthorName(),
 		})
 	}

@@ -27,37 +27,52 @@ const maxUserBytes = 1024
 // Holder is a group, an API key or a user.
 type Holder struct {
 	Kind string
-	// ID is the name of a group, or the id of a principal. Rotation keeps that of a key.
+	// ID is the name of a group, the id of a principal, or an authz.NameID. Rotation keeps that of a key.
 	ID string
 	// KeyName is the name of a key.
 	KeyName string
+	// Name is the verified name of a user, if that alone identifies the user.
+	Name string
 }
 
 // String returns the holder as people write it.
-func (h Holder) String() string { return h.Kind + ":" + cmp.Or(h.KeyName, h.ID) }
+func (h Holder) String() string { return h.Kind + ":" + cmp.Or(h.KeyName, h.Name, h.ID) }
 
-// stored returns the holder as the keys of records have it.
-func (h Holder) stored() string {
+// Stored returns the holder as the keys of records have it.
+func (h Holder) Stored() string {
 	if h.Kind == KindGroup {
 		return authz.HolderGroup + h.ID
 	}
 	return authz.HolderUser + h.ID
 }
 
-func holderOf(n state.GrantName, rec *state.Grants) Holder {
-	kind, id, _ := strings.Cut(n.Holder, ":")
-	if rec.GetKeyName() != "" {
+// HolderOf reverses Holder.Stored, for display. Records keep the name of a key beside its stored holder.
+func (g *Grants) HolderOf(v *state.View, stored, keyName string) Holder {
+	return g.Named(v, holderOf(stored, keyName))
+}
+
+// Named adds the name of a user to a holder.
+func (g *Grants) Named(_ *state.View, h Holder) Holder {
+	if issuer, name, ok := authz.SplitID(h.ID, authz.NamePrefix); ok && h.Kind == KindUser && slices.Equal(g.Issuers, []string{issuer}) {
+		h.Name = name
+	}
+	return h
+}
+
+func holderOf(stored, keyName string) Holder {
+	kind, id, _ := strings.Cut(stored, ":")
+	if keyName != "" || (kind == KindUser && authn.IsKeyID(id)) {
 		kind = KindKey
 	}
-	return Holder{Kind: kind, ID: id, KeyName: rec.GetKeyName()}
+	return Holder{Kind: kind, ID: id, KeyName: keyName}
 }
 
 func invalidHolder(format string, args ...any) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid holder: "+format, args...)
 }
 
-// findHolder returns the holder that a text such as group:analysts means. The id of a key that is gone gives a holder without a name.
-func (g *Grants) findHolder(v *state.View, by authz.Principal, text string) (Holder, error) {
+// FindHolder returns the holder that a text such as group:analysts means. The id of a key that is gone gives a holder without a name.
+func (g *Grants) FindHolder(v *state.View, by authz.Principal, text string) (Holder, error) {
 	kind, name, _ := strings.Cut(text, ":")
 	if kind == KindUser && authn.IsKeyID(name) {
 		kind = KindKey

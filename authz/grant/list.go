@@ -36,11 +36,11 @@ func (g *Grants) List(ctx context.Context, read ledger.Read, q Query, page ledge
 	defer v.Close()
 	keys := state.GrantsOf(q.Warehouse)
 	if q.Holder != "" {
-		h, err := g.findHolder(v, q.By, q.Holder)
+		h, err := g.FindHolder(v, q.By, q.Holder)
 		if err != nil {
 			return nil, err
 		}
-		keys = state.GrantName{Warehouse: q.Warehouse, Holder: h.stored()}.Tree()
+		keys = state.GrantName{Warehouse: q.Warehouse, Holder: h.Stored()}.Tree()
 	}
 	out := &List{Index: v.Index}
 	out.Next, err = ledger.ScanPage(v, keys, page, func(key []byte, value state.Value) (func(), error) {
