@@ -1,0 +1,52 @@
+package client
+
+import (
+	"context"
+	"time"
+)
+
+// The paths of "floeberg login".
+const (
+	LoginCodesPath = "/management/v1/login/codes"
+	LoginPollPath  = "/management/v1/login/poll"
+	LoginTokenPath = "/management/v1/login/token"
+)
+
+// Login is a started login, which a person must confirm in the console.
+type Login struct {
+	// DeviceCode is the secret for PollLogin.
+	DeviceCode string `json:"device_code"`
+	// UserCode is the code that the person confirms.
+	UserCode string `json:"user_code"`
+	// VerificationPath is the console's page, to be appended to the cluster's address.
+	VerificationPath string `json:"verification_path"`
+	// ExpiresIn is the lifetime of the codes, and Interval the pause between polls, in seconds.
+	ExpiresIn int `json:"expires_in"`
+	Interval  int `json:"interval"`
+}
+
+// LoginToken is a person's bearer token.
+type LoginToken struct {
+	Token   string    `json:"token"`
+	User    string    `json:"user"`
+	Expires time.Time `json:"expires_at"`
+}
+
+// StartLogin starts a login. It needs no credentials.
+func (c *Client) StartLogin(ctx context.Context) (Login, error) {
+	var out Login
+	err := c.Post(ctx, LoginCodesPath, nil, &out)
+	return out, err
+}
+
+// PollLogin returns the token of a confirmed login, once. It returns nil while the login is pending.
+func (c *Client) PollLogin(ctx context.Context, deviceCode string) (*LoginToken, error) {
+	var out LoginToken
+	if err := c.Post(ctx, LoginPollPath, map[string]string{"device_code": deviceCode}, &out); err != nil || out.Token == "" {
+		return nil, err
+	}
+	return &out, nil
+}
+
+// Logout revokes the client's login token.
+func (c *Client) Logout(ctx context.Context) error { return c.Delete(ctx, LoginTokenPath) }
