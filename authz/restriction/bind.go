@@ -30,9 +30,9 @@ func NoRows() *Bound { return &Bound{filter: []byte("false")} }
 
 // Bind combines the restrictions for a table. Rows must satisfy all filters. A column gets the
 // strictest of its masks, which also covers its nested fields and all other fields that ever
-// had its name. It returns nil for an empty set.
+// had its name. It returns nil if no restriction applies.
 func (s Set) Bind(l *iceberg.Lineage) (*Bound, error) {
-	if len(s) == 0 {
+	if s, _ = s.Split(l); len(s) == 0 {
 		return nil, nil
 	}
 	out := &Bound{}
@@ -43,23 +43,21 @@ func (s Set) Bind(l *iceberg.Lineage) (*Bound, error) {
 		if r.Unreadable != "" {
 			return nil, r.bindError(errors.New(r.Unreadable))
 		}
-		if r.Filter != nil {
-			bound, err := r.Filter.Bind(l)
-			if err != nil {
-				return nil, r.bindError(err)
-			}
-			if !slices.ContainsFunc(filters, func(f []byte) bool { return string(f) == string(bound) }) {
-				filters = append(filters, bound)
-			}
+		bound, err := r.bindFilter(l)
+		if err != nil {
+			return nil, r.bindError(err)
+		}
+		if bound != nil && !slices.ContainsFunc(filters, func(f []byte) bool { return string(f) == string(bound) }) {
+			filters = append(filters, bound)
 		}
 		for _, m := range r.Masks {
-			columns, err := m.columns(l)
+			columns, err := m.columns(l, r.IfPresent)
 			if err != nil {
 				return nil, r.bindError(err)
 			}
 			for _, c := range columns {
 				action := m.Action
-				if m.Label != "" {
+				if m.Label != "" || r.IfPresent {
 					action = action.fitting(c)
 				}
 				if err := action.checkColumn(c); err != nil {
@@ -87,7 +85,10 @@ func (s Set) Bind(l *iceberg.Lineage) (*Bound, error) {
 }
 
 // columns returns the columns that a mask is for. One with a label may have been dropped.
-func (m *Mask) columns(l *iceberg.Lineage) ([]iceberg.Column, error) {
+func (m *Mask) columns(l *iceberg.Lineage, ifPresent bool) ([]iceberg.Column, error) {
+	if m.Label == "" && ifPresent {
+		return l.ColumnsLike(m.Column)
+	}
 	if m.Label == "" {
 		return l.ColumnsNamed(m.Column)
 	}
@@ -102,6 +103,9 @@ func (m *Mask) columns(l *iceberg.Lineage) ([]iceberg.Column, error) {
 func (r *Restriction) bindError(err error) error {
 	if errors.Is(err, iceberg.ErrCorrupt) || errors.Is(err, iceberg.ErrUnsupported) {
 		return err
+	}
+	if r.IfPresent {
+		return fmt.Errorf("%w: %s: %w", ErrUnfit, r.Policy, err)
 	}
 	return fmt.Errorf("%w: policy %s: %w", ErrUnfit, r.Policy, err)
 }

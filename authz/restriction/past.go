@@ -9,12 +9,12 @@ import (
 
 // BindPast is Bind for an earlier version of a table. A name also stands for the fields that have got it since.
 func (s Set) BindPast(then, today *iceberg.Lineage) (*Bound, error) {
-	if bound, err := s.Bind(then); bound == nil {
+	if _, err := s.Bind(then); err != nil {
 		return nil, err
 	}
 	both := then.WithLater(today)
 	bound, err := s.Bind(both)
-	if err != nil {
+	if bound == nil {
 		return nil, err
 	}
 	for _, c := range bound.columns {

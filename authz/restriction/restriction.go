@@ -29,6 +29,9 @@ type Restriction struct {
 	// Unreadable is the reason if this program can't parse the restriction; nothing of the
 	// table may be read then.
 	Unreadable string
+	// IfPresent limits the restriction to tables and views that have, or had, its columns in any letter case. A mask that does
+	// not fit a column's type then becomes the next stricter one.
+	IfPresent bool
 }
 
 // Mask is how a column is masked.

@@ -117,6 +117,8 @@ const (
 	SpaceUnownedFiles Space = 0x60
 	// SpaceJoinToken has the join tokens by id.
 	SpaceJoinToken Space = 0x61
+	// SpaceRule has column masks and row filters by warehouse and name.
+	SpaceRule Space = 0x62
 )
 
 // TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.
@@ -125,7 +127,7 @@ func TimeRepairKey() []byte { return []byte{byte(SpaceTimeRepair)} }
 // DecidesRights reports whether the rights of principals depend on the record under a key.
 func DecidesRights(key []byte) bool {
 	switch Space(key[0]) {
-	case SpaceMember, SpaceAPIKey, SpaceKeyID, SpaceSigningKey, SpacePolicySet, SpacePolicyVersion, SpaceLabels, SpaceGrant:
+	case SpaceMember, SpaceAPIKey, SpaceKeyID, SpaceSigningKey, SpacePolicySet, SpacePolicyVersion, SpaceLabels, SpaceGrant, SpaceRule:
 		return true
 	}
 	return false

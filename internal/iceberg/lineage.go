@@ -8,6 +8,8 @@ type Lineage struct {
 	schemas []*schemaBody // oldest first
 	current *schemaBody
 	bytes   int
+	// names has the ids of the fields that ever had a path, after FoldName. A column that a view has lost has none.
+	names map[string][]int
 }
 
 // Column combines a field's definitions in all schemas of a table.
@@ -56,12 +58,14 @@ func ReadLineage(pieces ...[]byte) (*Lineage, error) {
 	if items.bad || l.current == nil {
 		return nil, corrupt(invalidf("Document has no schema %d", id))
 	}
+	l.names = foldedIDs(l.schemas...)
 	return l, nil
 }
 
 // WithLater returns a lineage that also has the schemas of a later version of the table. The current schema stays.
 func (l *Lineage) WithLater(later *Lineage) *Lineage {
-	return &Lineage{schemas: slices.Concat(l.schemas, later.schemas), current: l.current, bytes: l.bytes + later.bytes}
+	all := slices.Concat(l.schemas, later.schemas)
+	return &Lineage{schemas: all, current: l.current, bytes: l.bytes + later.bytes, names: foldedIDs(all...)}
 }
 
 // Bytes returns the approximate memory size. A decoded schema takes about six times the

@@ -1,0 +1,73 @@
+package restriction
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// OfRule returns the restriction of a stored mask or filter.
+func OfRule(name string, rule *state.Rule) *Restriction {
+	out, action := &Restriction{Policy: name, IfPresent: true}, Action(rule.GetMask())
+	if action == "" {
+		out.Filter = iceberg.InTexts(rule.GetColumn(), rule.GetValues())
+		return out
+	}
+	out.Masks = []Mask{{Column: rule.GetColumn(), Action: action}}
+	if _, known := nextStricter[action]; !known {
+		out.Unreadable = fmt.Sprintf("this release does not know the mask %q", action)
+	}
+	return out
+}
+
+// Columns returns the names of the masked and filtered columns.
+func (r *Restriction) Columns() (names []string) {
+	if r.Filter != nil {
+		names = r.Filter.Columns()
+	}
+	for _, m := range r.Masks {
+		if m.Column != "" {
+			names = append(names, m.Column)
+		}
+	}
+	return names
+}
+
+// DependsOnColumns reports whether Split can find a restriction that does not apply.
+func (s Set) DependsOnColumns() bool {
+	return slices.ContainsFunc(s, func(r *Restriction) bool { return r.IfPresent })
+}
+
+// Split separates the restrictions that apply to a table or view from those whose columns it never had.
+func (s Set) Split(l *iceberg.Lineage) (applying, dormant Set) {
+	for _, r := range s {
+		labelled := slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Field != 0 })
+		if !r.IfPresent || labelled || slices.ContainsFunc(r.Columns(), l.Had) {
+			applying = append(applying, r)
+		} else {
+			dormant = append(dormant, r)
+		}
+	}
+	return applying, dormant
+}
+
+// FilterFor returns the filter with the names and types of a table or view, or nil if there is none for it.
+func (r *Restriction) FilterFor(l *iceberg.Lineage) (*iceberg.Predicate, error) {
+	switch {
+	case r.Filter == nil || !r.IfPresent:
+		return r.Filter, nil
+	case !slices.ContainsFunc(r.Filter.Columns(), l.Had):
+		return nil, nil
+	}
+	return r.Filter.Adapt(l)
+}
+
+func (r *Restriction) bindFilter(l *iceberg.Lineage) ([]byte, error) {
+	filter, err := r.FilterFor(l)
+	if filter == nil {
+		return nil, err
+	}
+	return filter.Bind(l)
+}

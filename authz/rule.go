@@ -1,0 +1,85 @@
+package authz
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+// Rule is a column mask or a row filter on a name and on all below it. It never gives access.
+type Rule struct {
+	*state.Rule
+	// On is a warehouse, a namespace or a table. KindTable also stands for a view.
+	On Resource
+}
+
+// RuleScope returns the key of the rules on the resource.
+func (r Resource) RuleScope() state.RuleScope {
+	return state.RuleScope{Warehouse: r.Warehouse, Namespace: r.Namespace, Entry: r.Name}
+}
+
+// RuledOn reverses Resource.RuleScope.
+func RuledOn(s state.RuleScope) Resource {
+	return GrantedOn(state.GrantName{Warehouse: s.Warehouse, Namespace: s.Namespace, Entry: s.Entry})
+}
+
+// RulesOver returns the rules on a resource and on all that contains it, and the records that this depends on.
+func RulesOver(v *state.View, r Resource) (rules []Rule, read []Evidence, err error) {
+	mark := state.RulesMarkKey(r.Warehouse)
+	if _, marked, err := v.Get(mark); err != nil || !marked {
+		return nil, []Evidence{Seen(v, mark, 0)}, err
+	}
+	for _, scope := range r.RuleScope().Path() {
+		rec, revision, err := v.Rules(scope)
+		if err != nil {
+			return nil, nil, err
+		}
+		read = append(read, Seen(v, scope.Key(), revision))
+		for _, one := range rec.GetRules() {
+			rules = append(rules, Rule{one, RuledOn(scope)})
+		}
+	}
+	return rules, read, nil
+}
+
+// String returns the rule in the form that messages and the audit log use.
+func (r Rule) String() string {
+	kind := "mask"
+	if r.GetMask() == "" {
+		kind = "filter"
+	}
+	return fmt.Sprintf("%s of column %s on %s", kind, r.GetColumn(), r.On)
+}
+
+// Reaches reports whether the rule restricts a principal. A trusted engine is exempt, because it applies the rules of its users.
+func (r Rule) Reaches(p *Principal) bool {
+	if p.Proof != ProofTrino && slices.Contains(p.Groups, GroupTrustedEngine) {
+		return false
+	}
+	holders, inTenant := p.Holders(), r.GetTenant() == "" || r.GetTenant() == p.Tenant
+	exempts := func(holder string) bool {
+		return slices.Contains(holders, holder) && (inTenant || !strings.HasPrefix(holder, HolderGroup))
+	}
+	names := func(holder string) bool { return slices.Contains(holders, holder) || p.mayHaveName(holder) }
+	return !slices.ContainsFunc(r.GetExcept(), exempts) && (len(r.GetFor()) == 0 || slices.ContainsFunc(r.GetFor(), names))
+}
+
+// mayHaveName reports whether a holder is a name at the principal's issuer, and the principal's token has no name to compare.
+func (p *Principal) mayHaveName(holder string) bool {
+	issuer, _, ok := SplitID(p.ID, SubjectPrefix)
+	return ok && p.VerifiedName == "" && strings.HasPrefix(holder, HolderUser+NameID(issuer, ""))
+}
+
+// Restriction returns the rule's effect on those that it reaches.
+func (r Rule) Restriction() *restriction.Restriction { return restriction.OfRule(r.String(), r.Rule) }
+
+// Covers reports whether a table or view has, or had, the rule's column. It also returns restriction.ErrUnfit if the rule can't
+// be applied, and so denies reading.
+func (r Rule) Covers(l *iceberg.Lineage) (bool, error) {
+	bound, err := restriction.Set{r.Restriction()}.Bind(l)
+	return bound != nil || err != nil, err
+}

@@ -1,0 +1,52 @@
+package state
+
+// RuleScope is the name that masks and filters are on: a warehouse, a namespace, or a table or view.
+type RuleScope struct {
+	Warehouse string
+	Namespace []string
+	Entry     string
+}
+
+// RulesMarkKey returns the key that marks a warehouse that has, or had, rules. Each transaction that puts a record of rules must
+// also put this key, with any value: decisions read no rules without it.
+func RulesMarkKey(warehouse string) []byte {
+	return appendName([]byte{byte(SpaceRule)}, warehouse)
+}
+
+// Key returns the key of the scope's record.
+func (s RuleScope) Key() []byte {
+	key := GrantName{Warehouse: s.Warehouse, Namespace: s.Namespace, Entry: s.Entry}.Key()
+	key[0] = byte(SpaceRule)
+	return key
+}
+
+// Tree returns the range of the records on the scope and on all below it.
+func (s RuleScope) Tree() KeyRange { return prefixRange(s.Key()) }
+
+// Path returns the scopes from the warehouse down to this one.
+func (s RuleScope) Path() []RuleScope {
+	out := make([]RuleScope, 0, len(s.Namespace)+2)
+	for depth := range len(s.Namespace) + 1 {
+		out = append(out, RuleScope{Warehouse: s.Warehouse, Namespace: s.Namespace[:depth]})
+	}
+	if s.Entry != "" {
+		out = append(out, s)
+	}
+	return out
+}
+
+// ParseRuleKey reverses RuleScope.Key.
+func ParseRuleKey(key []byte) (RuleScope, error) {
+	if len(key) == 0 || Space(key[0]) != SpaceRule {
+		return RuleScope{}, ErrBadKey
+	}
+	n, err := ParseGrantKey(append([]byte{byte(SpaceGrant)}, key[1:]...))
+	return RuleScope{n.Warehouse, n.Namespace, n.Entry}, err
+}
+
+// Rules returns the rules on exactly one scope, and their revision, which is 0 if there are none.
+func (v *View) Rules(s RuleScope) (*Rules, uint64, error) {
+	rec := &Rules{}
+	revision, _, err := load(v, s.Key(), rec)
+	return rec, revision, err
+}

@@ -1,0 +1,80 @@
+package iceberg
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// FoldName returns the same text for names that engines take for equal if they ignore case.
+func FoldName(name string) string {
+	// Java's lower case of İ is an i with a combining dot.
+	return strings.ReplaceAll(strings.Map(FoldRune, name), "i\u0307", "i")
+}
+
+// FoldRune is FoldName for one character.
+func FoldRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
+
+// foldedIDs returns the ids of the fields of schemas by their folded paths.
+func foldedIDs(schemas ...*schemaBody) map[string][]int {
+	out := map[string][]int{}
+	for _, b := range schemas {
+		for i := range b.fields {
+			if name, id := FoldName(b.fields[i].path), b.fields[i].ID; !slices.Contains(out[name], id) {
+				out[name] = append(out[name], id)
+			}
+		}
+	}
+	return out
+}
+
+// Lineage returns the view's current schema, with the earlier names of its columns. Engines number the columns of each version
+// anew. So a column counts as renamed only if its name is gone, and a new name has its id.
+func (v *View) Lineage() (*Lineage, error) {
+	schema := v.Schema()
+	if schema == nil {
+		return nil, corrupt(invalidf("View has no schema for its current version"))
+	}
+	current, err := schema.parsed()
+	if err != nil {
+		return nil, err
+	}
+	today := foldedIDs(current)
+	l := &Lineage{schemas: []*schemaBody{current}, current: current, bytes: len(schema.raw), names: foldedIDs(current)}
+	for _, s := range v.schemas {
+		b, err := s.parsed()
+		if err != nil {
+			return nil, err
+		}
+		then := foldedIDs(b)
+		for name, ids := range then {
+			if today[name] != nil {
+				continue
+			}
+			renamed := slices.DeleteFunc(slices.Clone(ids), func(id int) bool {
+				f := current.fieldByID(id)
+				return f == nil || then[FoldName(f.path)] != nil || slices.Contains(l.names[name], id)
+			})
+			l.names[name] = append(l.names[name], renamed...)
+		}
+	}
+	return l, nil
+}
+
+// Had reports whether a column ever had this path, in any letter case.
+func (l *Lineage) Had(path string) bool {
+	_, ok := l.names[FoldName(path)]
+	return ok
+}
+
+// ColumnsLike is ColumnsNamed in any letter case. An unknown name is no error.
+func (l *Lineage) ColumnsLike(path string) (out []Column, _ error) {
+	for _, id := range l.names[FoldName(path)] {
+		c, err := l.ColumnByID(id)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, *c)
+	}
+	return out, nil
+}
