@@ -36,6 +36,8 @@ type Options struct {
 	Key string
 	// Authorize adds other credentials than a key to a request. Optional.
 	Authorize func(*http.Request) error
+	// RootCAs replace the CAs of the system. Optional.
+	RootCAs *x509.CertPool
 	// Header has more fields for each request. Optional.
 	Header http.Header
 	// Warehouse is the warehouse of catalog paths; default is the server's default one.
@@ -53,14 +55,6 @@ type Options struct {
 	// Description returns this program's OpenAPI description as JSON. If it is set, a management request
 	// fails if an older node would ignore a part of it. Optional.
 	Description func() ([]byte, error)
-}
-
-func (o *Options) http(idle int) *http.Client {
-	c := NewHTTP(idle)
-	if o.Transport != nil {
-		c.Transport = o.Transport
-	}
-	return c
 }
 
 const (
@@ -103,7 +97,7 @@ func New(opts Options) (*Client, error) {
 	opts.MaxPause = cmp.Or(opts.MaxPause, defaultMaxPause)
 	c := &Client{opts: opts}
 	for _, address := range opts.Addresses {
-		base, err := parseAddress(address)
+		base, err := ParseAddress(address)
 		if err != nil {
 			return nil, err
 		}
@@ -112,22 +106,23 @@ func New(opts Options) (*Client, error) {
 	if len(c.bases) == 0 {
 		return nil, errors.New("no address is given")
 	}
-	c.reads, c.changes = opts.http(2), opts.http(0)
+	c.reads, c.changes = c.NewHTTP(2), c.NewHTTP(0)
 	return c, nil
 }
 
 // NewHTTP returns an HTTP client for the requests of NewRequest. It keeps a number of idle
 // connections to each node.
-func NewHTTP(idle int) *http.Client {
+func (c *Client) NewHTTP(idle int) *http.Client {
 	return &http.Client{
-		Transport: &http.Transport{
+		Transport: cmp.Or[http.RoundTripper](c.opts.Transport, &http.Transport{
+			TLSClientConfig:     &tls.Config{RootCAs: c.opts.RootCAs},
 			Proxy:               http.ProxyFromEnvironment,
 			DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
 			TLSHandshakeTimeout: dialTimeout,
 			IdleConnTimeout:     30 * time.Second,
 			DisableKeepAlives:   idle == 0,
 			MaxIdleConnsPerHost: idle,
-		},
+		}),
 		// Never send the API key to another address.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
@@ -139,7 +134,7 @@ func (c *Client) Each() map[string]*Client {
 	each := make(map[string]*Client, len(c.bases))
 	for _, base := range c.bases {
 		if _, twice := each[base]; !twice {
-			each[base] = &Client{opts: c.opts, bases: []string{base}, reads: c.opts.http(2), changes: c.opts.http(0)}
+			each[base] = &Client{opts: c.opts, bases: []string{base}, reads: c.NewHTTP(2), changes: c.NewHTTP(0)}
 		}
 	}
 	return each
@@ -151,8 +146,8 @@ func (c *Client) Addresses() []string { return slices.Clone(c.bases) }
 // Close closes idle connections.
 func (c *Client) Close() { c.reads.CloseIdleConnections() }
 
-// parseAddress parses an address; the default scheme is http.
-func parseAddress(address string) (string, error) {
+// ParseAddress parses an address; the default scheme is http.
+func ParseAddress(address string) (string, error) {
 	text := strings.TrimSpace(address)
 	if !strings.Contains(text, "://") {
 		text = "http://" + text

@@ -86,7 +86,7 @@ func (c *Client) FollowConfig(ctx context.Context) (ignored string, err error) {
 		return "", err
 	}
 	from := c.bases[0]
-	to, invalid := parseAddress(cfg.uri)
+	to, invalid := ParseAddress(cfg.uri)
 	anonymous := c.opts.Key == "" && c.opts.Authorize == nil && len(c.opts.Header) == 0
 	downgrade := strings.HasPrefix(from, "https:") && !strings.HasPrefix(to, "https:")
 	if invalid == nil && strings.Contains(cfg.uri, "://") && (sharesCredentials(from, to) || anonymous && !downgrade) {

@@ -37,7 +37,7 @@ func (e *Error) Error() string {
 	text := e.Message
 	switch {
 	case e.Status == http.StatusUnauthorized && e.anonymous:
-		text = "no key is given: set one with --key or FLOEBERG_KEY"
+		text = "no key is given: set one with --key or FLOEBERG_KEY, or run floeberg login"
 	case e.Status == http.StatusUnauthorized:
 		text = "the key is wrong, expired or revoked: set a valid one with --key or FLOEBERG_KEY"
 	case e.Type != "" && e.Status >= http.StatusInternalServerError:
@@ -66,6 +66,12 @@ func (e *Error) retryable(r *request) bool {
 func IsNotFound(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Status == http.StatusNotFound && e.Type != ""
+}
+
+// IsUnauthenticated reports whether a server has refused the credentials.
+func IsUnauthenticated(err error) bool {
+	var e *Error
+	return errors.As(err, &e) && e.Status == http.StatusUnauthorized
 }
 
 // MissingKind returns the kind of object that a server answered not to have, or "".

@@ -24,7 +24,7 @@ func (c *Client) UseOAuth(ctx context.Context, credential, tokenURL, scope strin
 		tokenURL = c.bases[0] + "/v1/oauth/tokens"
 	}
 	cfg := clientcredentials.Config{ClientID: id, ClientSecret: secret, TokenURL: tokenURL, Scopes: strings.Fields(scope), AuthStyle: oauth2.AuthStyleInParams}
-	endpoint := c.opts.http(0)
+	endpoint := c.NewHTTP(0)
 	endpoint.Timeout = c.opts.Timeout
 	if sharesCredentials(c.bases[0], tokenURL) {
 		endpoint.Transport = withHeader{endpoint.Transport, c.opts.Header}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
@@ -64,6 +65,12 @@ func (d *draft) key(variable string) string {
 	switch {
 	case d.Key != "":
 		return d.Key
+	case d.LoggedIn != "" && variable != "":
+		d.noteCommands("Give your token to "+d.engine.Name+", and again after each login:", "export "+keyVariable+"=$(floeberg token --addr "+usertext.ShellWord(d.LoggedIn)+")")
+		return variable
+	case d.LoggedIn != "":
+		d.note("Put the output of floeberg token in place of %s, or add --with-key.", KeyPlaceholder)
+		return KeyPlaceholder
 	case variable != "":
 		d.note("Set %s to an API key in the environment of %s.", keyVariable, d.engine.Name)
 		return variable

@@ -20,6 +20,8 @@ type Target struct {
 	Address string
 	// Key is written into the text. Without it, the text names a variable or has a placeholder.
 	Key string
+	// LoggedIn is the address for which floeberg login has saved the user's token, or "".
+	LoggedIn string
 	// Authority is the absolute path of the catalog's private certificate authority on the engine's
 	// machines, or "". Files that are made from it lie beside it.
 	Authority string

@@ -62,6 +62,8 @@ func argumentSources(path string) []source {
 		return []source{backupIDs}
 	case "task show", "task cancel":
 		return []source{taskIDs}
+	case "context use":
+		return []source{contextNames}
 	case "log-level":
 		return []source{fixed("debug", "info", "warn", "error")}
 	}

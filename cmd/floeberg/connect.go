@@ -49,12 +49,20 @@ error says what else to do. Every key that may connect to the warehouse can run 
 			return err
 		}
 		target.OwnCredentials, target.Version = *own, *version
+		active, err := activeContext(cmd)
+		if err != nil {
+			return err
+		}
 		if *withKey {
-			_, key := flagOrEnv(cmd, "key", keyEnv)
-			target.Key = strings.TrimSpace(key)
+			target.Key = active.Token
+		} else if active.Name != "" {
+			target.LoggedIn = addresses[0]
 		}
 		if target.Authority, err = engineAuthority(cmd); err != nil {
 			return err
+		}
+		if active.CAFile != "" && !cmd.Flags().Changed("engine-ca") {
+			target.Authority = active.CAFile
 		}
 		if companyCertificate && !cmd.Flags().Changed("engine-ca") {
 			target.Authority = ""
@@ -72,6 +80,9 @@ error says what else to do. Every key that may connect to the warehouse can run 
 				r.warn([]string{fmt.Sprintf("these settings contain an admin key, so anybody who reads them controls the cluster. "+
 					"Run floeberg key create %s --group writer, and repeat this command with that key in %s", engine.ID, keyEnv)})
 			}
+		}
+		if *withKey && active.Expires != nil {
+			r.warn([]string{"these settings contain your token, which expires at " + timeText(*active.Expires)})
 		}
 		if len(addresses) > 1 {
 			r.warn([]string{fmt.Sprintf("%s takes only one address, and fails while %s is down. Give --addr the address of a load balancer", engine.Name, addresses[0])})

@@ -69,9 +69,9 @@ To try it, start a temporary cluster on this machine. It prints its addresses an
 
   floeberg dev
 
-To work with a running cluster, set the address of a node and an API key:
+To work with a running cluster, log in, or set ` + addrEnv + ` and ` + keyEnv + `:
 
-  export ` + addrEnv + `=` + defaultAddr + ` ` + keyEnv + `=fb_…
+  floeberg login https://catalog.example.com
   floeberg cluster status
   floeberg table list`
 
@@ -89,6 +89,7 @@ func rootCommand() *cobra.Command {
 	}
 	root.SetFlagErrorFunc(flagError)
 	addGroup(root, "Run nodes", devCommand(), initCommand(), joinCommand(), serveCommand(), workerCommand(), configCommand(), certCommand(), proxyCommand())
+	addGroup(root, "Log in", loginCommand(), logoutCommand(), tokenCommand(), contextCommand())
 	addGroup(root, "Work with the catalog", connectCommand(), searchCommand(), namespaceCommand(), tableCommand(), viewCommand(), undoCommand(), eventsCommand(), warehouseCommand(), usageCommand(), importCommand())
 	addGroup(root, "Control access", whoamiCommand(), keyCommand(), grantCommand(), revokeCommand(), grantsCommand(), policyCommand(), trinoCommand(), auditCommand(), secretCommand())
 	addGroup(root, "Operate a cluster", clusterCommand(), backupCommand(), historyCommand(), maintenanceCommand(), taskCommand(), logLevelCommand(), debugCommand(), benchCommand())

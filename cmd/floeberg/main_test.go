@@ -25,6 +25,10 @@ func TestMain(m *testing.M) {
 		main()
 		return
 	}
+	// The tests must not reach a cluster that their user has logged in to.
+	if err := os.Setenv("XDG_CONFIG_HOME", os.DevNull); err != nil {
+		panic(err)
+	}
 	os.Exit(m.Run())
 }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +15,7 @@ import (
 
 	"github.com/floeberg/floeberg/api"
 	"github.com/floeberg/floeberg/api/client"
-	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/cmd/floeberg/contexts"
 )
 
 // The defaults of --addr and --key.
@@ -53,7 +52,7 @@ func connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run
 		defer c.Close()
 		err = run(cmd, c, args)
 		if r, ok := any(c).(*remote); ok {
-			return r.withWayBack(cmd, args, err)
+			return r.withWayBack(cmd, args, r.withLoginHint(cmd, err))
 		}
 		return err
 	}
@@ -74,8 +73,8 @@ func remoteCommand(use, short, long string, formats ...string) (*cobra.Command, 
 	}
 	flags := cmd.PersistentFlags()
 	flags.SortFlags = false
-	flags.String("addr", "", "nodes to call, comma-separated; if one fails, the next is tried (default $"+addrEnv+", else "+defaultAddr+")")
-	flags.String("key", "", "API key (default $"+keyEnv+")")
+	flags.String("addr", "", "nodes to call, comma-separated; if one fails, the next is tried (default $"+addrEnv+", else the current context, else "+defaultAddr+")")
+	flags.String("key", "", "API key or token (default $"+keyEnv+", else the one that floeberg login saved for the address)")
 	flags.String("warehouse", "", "name of the warehouse (default the cluster's default warehouse)")
 	flags.Lookup("warehouse").Hidden = !slices.Contains(ofWarehouse, cmd.Name())
 	durationFlag(flags, "timeout", 45*time.Second, "time limit for a request, with all its attempts")
@@ -95,30 +94,31 @@ func remoteCommand(use, short, long string, formats ...string) (*cobra.Command, 
 
 // newClient returns a client for the connection flags of a command below a remoteCommand.
 func newClient(cmd *cobra.Command) (*client.Client, error) {
+	c, err := activeContext(cmd)
+	if err != nil {
+		return nil, err
+	}
+	return clientFor(cmd, c)
+}
+
+// clientFor returns a client for a context, with the command's timeout and warehouse.
+func clientFor(cmd *cobra.Command, c contexts.Context) (*client.Client, error) {
 	timeout := timeoutOf(cmd)
 	if timeout <= 0 {
 		return nil, &usageError{fmt.Errorf("--timeout: expected a duration such as 45s, not %s", timeout)}
 	}
-	addrSource, addresses := flagOrEnv(cmd, "addr", addrEnv)
-	if err := usertext.Lookalike(strings.TrimSpace(addresses)); err != nil {
-		return nil, &usageError{fmt.Errorf("%s %w", addrSource, err)}
+	roots, err := trustedCAs(c.CAFile)
+	if err != nil {
+		return nil, err
 	}
-	keySource, key := flagOrEnv(cmd, "key", keyEnv)
-	if err := usertext.Lookalike(strings.TrimSpace(key)); err != nil {
-		return nil, &usageError{fmt.Errorf("%s %w", keySource, err)}
-	}
-	opts := client.Options{
-		Addresses: strings.Split(cmp.Or(addresses, defaultAddr), ","), Key: strings.TrimSpace(key),
-		Warehouse: cmd.Flag("warehouse").Value.String(), Timeout: timeout, Description: api.DescriptionJSON,
+	opts := client.Options{Addresses: c.Addresses, Key: c.Token, RootCAs: roots, Timeout: timeout, Description: api.DescriptionJSON}
+	if warehouse := cmd.Flag("warehouse"); warehouse != nil {
+		opts.Warehouse = warehouse.Value.String()
 	}
 	if cmd.Name() == "worker" { // It runs through upgrades of the nodes, and its protocol allows for their versions.
 		opts.Description = nil
 	}
-	c, err := client.New(opts)
-	if err != nil {
-		return nil, &usageError{fmt.Errorf("%s: %w", addrSource, err)}
-	}
-	return c, nil
+	return client.New(opts)
 }
 
 // flagOrEnv returns the value of a flag, or of a variable if the flag is empty, and the name of that source.

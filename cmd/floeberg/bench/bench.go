@@ -79,7 +79,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		most = max(most, slices.Max(phases[i].connections))
 	}
 	r := &run{
-		Options: o, http: client.NewHTTP(most), addresses: o.Client.Addresses(),
+		Options: o, http: o.Client.NewHTTP(most), addresses: o.Client.Addresses(),
 		namespace: "floeberg_bench_" + strings.ToLower(rand.Text()[:12]),
 	}
 	defer r.http.CloseIdleConnections()

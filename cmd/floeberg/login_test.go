@@ -1,0 +1,92 @@
+package main
+
+import (
+	"encoding/pem"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// The test is not parallel, because it sets the directory of the contexts.
+func TestSavedContexts(t *testing.T) {
+	home := t.TempDir()
+	t.Setenv("XDG_CONFIG_HOME", home)
+	n := serveInProcess(t)
+	var anna management.NewKey
+	n.asJSON(t, &anna, "key", "create", "anna", "--group", "reader")
+	secure := httptest.NewTLSServer(n.forward(t))
+	defer secure.Close()
+	ca := filepath.Join(t.TempDir(), "ca.crt")
+	if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "" {
+			t.Error("a saved key went to another address")
+		}
+		w.WriteHeader(http.StatusUnauthorized)
+	}))
+	defer other.Close()
+	says := func(want int, line, text string) string {
+		t.Helper()
+		code, stdout, stderr := command(t, strings.Fields(line)...)
+		if code != want || !strings.Contains(stdout+stderr, text) {
+			t.Fatalf("%s: want exit code %d and %q, got %d:\n%s%s", line, want, text, code, stdout, stderr)
+		}
+		return stdout
+	}
+
+	says(exitUsage, "login", "URL")
+	says(exitUsage, "login "+n.url+" --name ../x", "invalid context name")
+	says(exitFailed, "login "+secure.URL+" --key "+anna.Key, "--ca FILE")
+	says(exitFailed, "login "+n.url+" --key fb_wrong_0123456789abcdef", "wrong")
+	says(exitFailed, "token", "not logged in")
+
+	says(exitDone, "login "+n.url+" --name admin --key "+testKey, "admin")
+	says(exitDone, "login "+strings.TrimPrefix(secure.URL, "https://")+"/ui/connect --name work --ca "+ca+" --key "+anna.Key, "anna")
+	if err := os.Remove(ca); err != nil {
+		t.Fatal(err)
+	}
+	says(exitDone, "whoami", "key:anna")
+	says(exitDone, "token", anna.Key)
+	says(exitDone, "connect duckdb --with-key", anna.Key)
+	says(exitDone, "connect spark", "floeberg token")
+	says(exitDone, "connect pyiceberg", filepath.Join(home, "floeberg", "contexts", "work", "ca.crt"))
+	if list := says(exitDone, "context list -o json", secure.URL); strings.Contains(list, anna.Key) {
+		t.Errorf("the list has a key:\n%s", list)
+	}
+	err := filepath.Walk(filepath.Join(home, "floeberg"), func(path string, info fs.FileInfo, err error) error {
+		if err == nil && info.Mode().Perm()&0o077 != 0 {
+			t.Errorf("%s has mode %s", path, info.Mode())
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// Flags and variables win, and an address selects only its own key.
+	says(exitDone, "whoami --key "+testKey, "admin")
+	says(exitFailed, "whoami --key=", "no key")
+	says(exitDone, "whoami --addr "+n.url, "admin")
+	says(exitFailed, "table list --addr "+other.URL, "no key")
+	says(exitFailed, "table list --addr "+other.URL+","+secure.URL, "no key")
+	t.Setenv(keyEnv, testKey)
+	says(exitDone, "whoami", "admin")
+	says(exitDone, "context use work", "unset "+keyEnv)
+	t.Setenv(keyEnv, "")
+
+	says(exitDone, "logout", "stays valid")
+	says(exitFailed, "whoami", "floeberg login")
+	says(exitDone, "login --key "+anna.Key, "work")
+	says(exitFailed, "context use nowhere", "context list")
+	says(exitDone, "context use admin", n.url)
+	says(exitDone, "key revoke anna --yes", "")
+	says(exitFailed, "token --addr "+secure.URL, "revoked")
+}
