@@ -53,6 +53,12 @@ func (p permissions) MayOwnViews(inherited bool) (bool, error) {
 	return ruling.Allowed && !inherited, err
 }
 
+func (p permissions) MayManageView(warehouse string, path []string, labels *state.Labels) (bool, error) {
+	on := Resource(catalog.ViewObject, warehouse, catalog.LabelledName{Path: path, Labels: labels})
+	ruling, err := p.c.consult(p.c.Request.Context(), authz.ActionManageGrants, on, authz.AccessNone)
+	return ruling.Allowed, err
+}
+
 // Sees hides a table with read restrictions, because its changes have no place for them.
 func (p permissions) Sees(s catalog.Sighting) (bool, error) {
 	return p.seesAll(p.c.authorizer, s, authz.AccessNone)

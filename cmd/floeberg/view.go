@@ -17,7 +17,7 @@ func viewCommand() *cobra.Command {
 		entryListCommand(connect, client.KindView),
 		entryShowCommand(connect, "show NAMESPACE.VIEW", "Show a view: SQL, columns, versions, properties", "a view", (*client.Client).View, writeViewInfo),
 		renameCommand(connect, client.KindView), labelCommand(connect, client.KindView), dropCommand(connect, client.KindView, "drop NAMESPACE.VIEW", "Drop a view; its metadata files stay"),
-		undropCommand(connect, client.KindView, "undrop NAMESPACE.VIEW"),
+		undropCommand(connect, client.KindView, "undrop NAMESPACE.VIEW"), viewReassignCommand(connect),
 	)
 	return cmd
 }

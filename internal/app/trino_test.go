@@ -148,8 +148,6 @@ func TestOnlyTrustedEnginesWriteViewsWithOwners(t *testing.T) {
 	engine.must(t, 200, "POST", viewsOfA, newView("v", ownedByAnn))
 	refused(403, viewsOfA+"/v", newQuery("SELECT 2", ""))
 	refused(403, "/v1/default/views/rename", rename)
-	// Trino sends no owner for SECURITY INVOKER, and the old one would stay.
-	engine.must(t, 403, "POST", viewsOfA+"/v", newQuery("SELECT 2", ""))
 	engine.must(t, 200, "POST", viewsOfA+"/v", newQuery("SELECT 2", ","+setOwner))
 	var view struct {
 		File string `json:"metadata-location"`
@@ -169,4 +167,41 @@ func TestOnlyTrustedEnginesWriteViewsWithOwners(t *testing.T) {
 	refused(403, warehouse+"/undrop", `{"kind":"view","path":["a","v"]}`)
 	n.must(t, 204, "POST", warehouse+"/undrop", `{"kind":"view","path":["a","v"]}`)
 	engine.must(t, 204, "POST", "/v1/default/views/rename", rename)
+
+	// An owner restores stored views, but writes no query for another user.
+	n.must(t, 200, "POST", warehouse+"/grants", `{"level":"own","holder":"key:spark","path":["a"]}`)
+	writer.must(t, 204, "DELETE", viewsOfA+"/w", "")
+	writer.must(t, 204, "POST", warehouse+"/undrop", `{"kind":"view","path":["a","w"]}`)
+	engine.must(t, 200, "POST", viewsOfA+"/w", newQuery("SELECT 4", ","+setOwner))
+	writer.must(t, 200, "POST", warehouse+"/undo", fmt.Sprintf(`{"path":["a"],"to":"r%d","unchanged_since":%d}`, owned, revision()))
+	refused(403, viewsOfA+"/v", newQuery("SELECT 5", ","+setOwner))
+	writer.must(t, 200, "POST", namespaces, `{"namespace":["b"]}`)
+	refused(403, "/v1/default/views/rename", strings.Replace(rename, `["a"],"name":"w"`, `["b"],"name":"w"`, 1))
+}
+
+func TestReplacedViewRunsAsInvoker(t *testing.T) {
+	t.Parallel()
+	n := startReady(t, t.TempDir(), flags{"bootstrap-key": adminKey, "trino-access-control": "on"})
+	n.must(t, 200, "POST", namespaces, `{"namespace":["a"]}`)
+	for name, c := range map[string]struct {
+		trino, body string
+		status      int
+		runsAsAnn   bool
+	}{
+		"query":     {"476", newQuery("SELECT 2", ""), 200, false},
+		"location":  {"476", `{"updates":[{"action":"set-location","location":"HERE-2"}]}`, 200, false},
+		"comment":   {"482", newQuery("SELECT 1", `,{"action":"set-properties","updates":{"comment":"x"}}`), 200, true},
+		"unchanged": {"476", `{"updates":[]}`, 200, true},
+		"ambiguous": {"482", `{"updates":[]}`, 403, true},
+	} {
+		var view struct{ Metadata struct{ Location string } }
+		created := n.must(t, 200, "POST", viewsOfA, strings.Replace(newView(name, ownedByAnn), `"summary":{}`, `"summary":{"engine-version":"`+c.trino+`"}`, 1))
+		if err := json.Unmarshal([]byte(created), &view); err != nil {
+			t.Fatal(err)
+		}
+		n.must(t, c.status, "POST", viewsOfA+"/"+name, strings.Replace(c.body, "HERE", view.Metadata.Location, 1))
+		if got := n.must(t, 200, "GET", viewsOfA+"/"+name, ""); strings.Contains(got, "run-as-owner") != c.runsAsAnn {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
 }

@@ -250,7 +250,7 @@ func (p *plan) rename(o *object, to Identifier) error {
 
 // settle writes a table or a view with its labels under a free name.
 func (p *plan) settle(o *object, name Identifier) error {
-	if err := p.checkStoredOwner(o); err != nil {
+	if err := p.checkStoredOwner(o, name); err != nil {
 		return err
 	}
 	if err := p.checkStaysProtected(o, name.Namespace); err != nil {

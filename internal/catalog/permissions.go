@@ -32,6 +32,8 @@ func (denied) Sees(Sighting) (bool, error)          { return false, nil }
 func (denied) Loads(Sighting) (bool, error)         { return false, nil }
 func (denied) UndoDenial(*UndoStep) (string, error) { return "You have no permissions", nil }
 
+func (denied) MayManageView(string, []string, *state.Labels) (bool, error) { return false, nil }
+
 // as gives the plan the permissions of its caller.
 func (p *plan) as(may ledger.Permissions) *plan {
 	p.may = cmp.Or[ledger.Permissions](may, p.core.opts.DefaultPermissions, denied{})

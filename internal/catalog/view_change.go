@@ -128,18 +128,15 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		view, changed, err := iceberg.ApplyView(ctx, p.env(e.record.MetadataLocation), base, req.Requirements, req.Updates)
+		view, changed, err := p.applyToView(ctx, p.env(e.record.MetadataLocation), base, req)
 		if err != nil {
-			return nil, metadata.Refusal(err)
+			return nil, err
 		}
 		p.Require(command.KeyUnchanged(e.key, e.revision))
 		if !changed {
 			// The view already is as requested: a repeated request, or the same one of
 			// another client.
 			return p.keepView(e), nil
-		}
-		if err := p.checkReplacedOwner(base, view, req.Updates); err != nil {
-			return nil, err
 		}
 		if cost := iceberg.BodyCost(view.Document()); cost > baseCost {
 			if err := metadata.CheckMemory(ctx, "The view's metadata would be too large; keep fewer versions (version.history.num-entries)", cost); err != nil {

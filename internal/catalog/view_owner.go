@@ -1,6 +1,11 @@
 package catalog
 
 import (
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -21,8 +26,8 @@ func (p *plan) checkOwner(view *iceberg.View) error {
 		"Make the change in Trino, or remove the property %s. Trino's own key needs the group trusted-engine", owner, ViewOwnerProperty)
 }
 
-// checkStoredOwner is checkOwner for a table or a view that gets a name.
-func (p *plan) checkStoredOwner(o *object) error {
+// checkStoredOwner is checkRestoredOwner for a table or a view that gets a name.
+func (p *plan) checkStoredOwner(o *object, name Identifier) error {
 	if o.kind != ViewObject {
 		return nil
 	}
@@ -30,21 +35,65 @@ func (p *plan) checkStoredOwner(o *object) error {
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	return p.checkOwner(view)
+	return p.checkRestoredOwner(view, o, name)
 }
 
-// checkReplacedOwner is checkOwner for a replaced view. It also refuses a new query that inherits its owner: Trino keeps
-// the property when a user replaces a view by one with SECURITY INVOKER.
-func (p *plan) checkReplacedOwner(base, view *iceberg.View, updates []iceberg.Update) error {
-	if err := p.checkOwner(view); err != nil {
+// checkRestoredOwner is checkOwner for a query and a user that the catalog has stored together. The caller chooses neither,
+// so it is enough to own the view under its old and its new name.
+func (p *plan) checkRestoredOwner(view *iceberg.View, o *object, name Identifier) error {
+	if err := p.checkOwner(view); ledger.KindOf(err) != ledger.KindViewOwner {
 		return err
 	}
-	owner, runsAsOwner := view.Property(ViewOwnerProperty)
-	if !runsAsOwner || view.HasQueryOf(base) || iceberg.SetsProperty(updates, ViewOwnerProperty) {
-		return nil
+	for _, path := range []Path{o.path, name.Path()} {
+		owns, err := p.may.MayManageView(p.wh.Name, path, o.labels)
+		if err != nil {
+			return err
+		}
+		if !owns {
+			user, _ := view.Property(ViewOwnerProperty)
+			return ledger.Refuse(ledger.KindViewOwner, "Forbidden: Trino runs this view as %q. "+
+				"Renaming or restoring it needs the grant own on its old and new name, or the permission DecideForUsers", user)
+		}
 	}
-	if allowed, err := p.may.MayOwnViews(true); allowed || err != nil {
-		return err
+	return nil
+}
+
+// lastTrinoThatMovesViews is the newest version that is known to give a replaced view a new location.
+const lastTrinoThatMovesViews = 476
+
+// applyToView applies a request to a view, and checks the user that the result runs as.
+//
+// Trino names that user whenever it replaces a view with SECURITY DEFINER. For SECURITY INVOKER it names none, but does not
+// remove the old one. So a replacement without a user removes the property.
+func (p *plan) applyToView(ctx context.Context, env iceberg.Env, base *iceberg.View, req ReplaceView) (*iceberg.View, bool, error) {
+	view, changed, err := iceberg.ApplyView(ctx, env, base, req.Requirements, req.Updates)
+	if err != nil {
+		return nil, false, metadata.Refusal(err)
 	}
-	return ledger.Refuse(ledger.KindViewOwner, "Forbidden: the new query would run with the rights of %q, who owns the old one. Drop the view and create it again", owner)
+	if changed {
+		if err := p.checkOwner(view); err != nil {
+			return nil, false, err
+		}
+	}
+	user, runsAsOwner := view.Property(ViewOwnerProperty)
+	if !runsAsOwner || iceberg.SetsProperty(req.Updates, ViewOwnerProperty) {
+		return view, changed, nil
+	}
+	if mayInherit, err := p.may.MayOwnViews(true); mayInherit || err != nil {
+		return view, changed, err
+	}
+	// Later versions send no updates for the same query with SECURITY INVOKER, and also none for an unchanged column comment.
+	if version, _ := strconv.Atoi(base.EngineVersion()); len(req.Updates) == 0 && version > lastTrinoThatMovesViews {
+		return nil, false, ledger.Refuse(ledger.KindViewOwner, "Forbidden: the request changes nothing, so the view would still run as %q. "+
+			"For SECURITY INVOKER, drop the view and create it again", user)
+	}
+	if replaced := !view.HasQueryOf(base) || view.Location() != base.Location(); !replaced {
+		return view, changed, nil
+	}
+	removal, err := iceberg.OwnUpdates(ctx, map[string]any{"action": "remove-properties", "removals": []string{ViewOwnerProperty}})
+	if err != nil {
+		return nil, false, err
+	}
+	req.Updates = slices.Concat(req.Updates, removal)
+	return p.applyToView(ctx, env, base, req)
 }

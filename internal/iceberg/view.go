@@ -28,6 +28,7 @@ type viewVersion struct {
 	sql         []sqlRepresentation
 	unknownType string   // type of an unknown representation
 	defaults    []string // the catalog and the namespace of names in the queries
+	engine      string   // the engine-version of the summary
 	equalityKey string   // equal for versions with equal queries and settings
 	raw         []byte
 }
@@ -127,6 +128,7 @@ func parseViewVersion(raw []byte) (viewVersion, error) {
 		return v, r.err
 	}
 	v.defaults = append([]string{*cmp.Or(catalog, new(""))}, namespace...)
+	v.engine = summary["engine-version"]
 	v.equalityKey = viewVersionKey(v, summary, catalog, namespace)
 	v.raw = appendWithoutNulls(nil, raw)
 	return v, nil
@@ -208,6 +210,9 @@ func (v *View) HasQueryOf(other *View) bool {
 	a, b := v.version(v.currentVersionID), other.version(other.currentVersionID)
 	return slices.Equal(a.sql, b.sql) && slices.Equal(a.defaults, b.defaults)
 }
+
+// EngineVersion returns the version of the engine that wrote the current query, or "".
+func (v *View) EngineVersion() string { return v.version(v.currentVersionID).engine }
 
 // UUID returns the view's UUID.
 func (v *View) UUID() string { return v.uuid }

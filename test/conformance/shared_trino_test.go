@@ -184,7 +184,8 @@ func trinoWrites(s *trinoSite, c trinoClient) {
 	// A view of the admin must not lend its rights to a query of bob.
 	c.want("root", "CREATE VIEW marts.of_root AS SELECT id FROM marts.invoker", trinoAccepts)
 	c.want("bob", "SELECT * FROM marts.of_root", trinoDenies)
-	c.want("bob", "CREATE OR REPLACE VIEW marts.of_root SECURITY INVOKER AS SELECT id FROM sales.orders", "error: Failed to create view")
+	c.want("bob", "CREATE OR REPLACE VIEW marts.of_root SECURITY INVOKER AS SELECT id FROM sales.orders", trinoAccepts)
+	c.want("cy", "SELECT * FROM marts.of_root", trinoDenies)
 	c.want("bob", "CREATE OR REPLACE VIEW marts.of_root AS SELECT id FROM sales.orders", trinoAccepts)
 	c.want("cy", "SELECT * FROM marts.of_root", "[1]")
 }

@@ -20,3 +20,6 @@ func (Writer) MayLocateIn([]string) bool { return true }
 
 // MayOwnViews implements ledger.Permissions.
 func (Writer) MayOwnViews(bool) (bool, error) { return true, nil }
+
+// MayManageView implements ledger.Permissions.
+func (Writer) MayManageView(string, []string, *state.Labels) (bool, error) { return false, nil }
