@@ -23,6 +23,8 @@ tags:
     description: Compaction, merging of manifests, expiry of snapshots and removal of orphan files.
   - name: keys
     description: API keys and their principals.
+  - name: login
+    description: Tokens for people who signed in at an identity provider.
   - name: tasks
     description: Background work, such as deleting the files of a dropped table.
   - name: policies
@@ -781,6 +783,33 @@ operations:
     summary: List the ids of every node's gossip keys
     description: Returns the ids of keys, never the keys. Works without a leader. A node that does not answer is listed with the reason.
     answer: { schema: KeyringState, description: The keys. }
+  GET /management/v1/login/codes/{code}:
+    id: showLogin
+    tag: login
+    summary: Show a pending login
+    answer: { schema: PendingLogin, description: The login. }
+  POST /management/v1/login/codes/{code}/confirm:
+    id: confirmLogin
+    tag: login
+    summary: Confirm a login as the caller
+    description: Needs a person's token from the identity provider.
+    answer: { description: The terminal can fetch its token. }
+  POST /management/v1/login/codes/{code}/deny:
+    id: denyLogin
+    tag: login
+    summary: Deny a login
+    answer: { description: The terminal gets no token. }
+  POST /management/v1/login/token:
+    id: createLoginToken
+    tag: login
+    summary: Create a login token for the caller
+    description: Needs a person's token from the identity provider.
+    answer: { schema: LoginToken, description: The token. No other response has its secret. }
+  DELETE /management/v1/login/token:
+    id: logout
+    tag: login
+    summary: Revoke the login token of this request
+    answer: { description: The token is revoked. }
   GET /management/v1/cluster/join-tokens:
     id: listJoinTokens
     tag: cluster
@@ -1050,6 +1079,13 @@ components:
       description: A table's name.
       example: orders
       schema: { type: string, minLength: 1, maxLength: 128, pattern: '^[^\u0000-\u001F\u007F\uFFFD]+$' }
+    code:
+      name: code
+      in: path
+      required: true
+      description: The code that floeberg login shows.
+      example: BCDF-GHJK
+      schema: { type: string, minLength: 1 }
     token:
       name: token
       in: path

@@ -23,6 +23,8 @@ type Principal struct {
 	BreakGlass bool
 	// KeyID is the API key that it authenticated with; "" is none.
 	KeyID string
+	// LoginHash is the hash of the login token that it authenticated with, or nil. Policies don't see it.
+	LoginHash []byte
 	// Evidence is the records that the authentication depends on. A transaction checks that
 	// they have not changed.
 	Evidence []Evidence

@@ -91,6 +91,7 @@ func (n *Node) RightsView() (*state.View, error) {
 	guarded := state.NewView(&guardedReader{view, n.unsettled.rights, refusal}, view.Index, view.TimeMs, view.Close)
 	guarded.Calendar = view.Calendar
 	guarded.CommandVersion = view.CommandVersion
+	guarded.History.Continued = view.History.Continued
 	return guarded, nil
 }
 

@@ -21,7 +21,7 @@ var latencyBuckets = traffic.Buckets[:]
 // The label values that are known in advance.
 var (
 	authReasons = []string{
-		"missing", "malformed", "unknown", "expired", "revoked", "unknown_signer", "bad_token", "expired_token", "others_token", "foreign_token", "join_token",
+		"missing", "malformed", "unknown", "expired", "revoked", "unknown_signer", "bad_token", "expired_token", "others_token", "foreign_token", "join_token", "login_code", "login_token",
 		"unavailable", "other", "denied", "certificate",
 		"token_malformed", "token_issuer", "token_signature", "token_audience", "token_time", "token_claims", "token_groups",
 	}

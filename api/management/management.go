@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/authz/login"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -87,6 +88,8 @@ type Options struct {
 	Secrets Secrets
 	// JoinTokens may be nil.
 	JoinTokens JoinTokens
+	// Logins refuses all logins if it is zero.
+	Logins login.Logins
 	// Workers answers the messages of remote workers. It is nil if this node has no work for them.
 	Workers func(context.Context, *worker.Message) (*worker.Answer, error)
 	// Traffic reaches traffic.Service on the members. It may be nil.
@@ -114,7 +117,7 @@ func Declared() []serve.Route {
 func declare(opts Options) []serve.Route {
 	a := &api{opts}
 	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.joinTokenRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.grantRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
-		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), a.usageRoutes(), a.registerRoutes(), []serve.Route{
+		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), a.usageRoutes(), a.registerRoutes(), a.loginRoutes(), []serve.Route{
 			a.searchRoute(), a.callerRoute(), a.accessRoute(),
 			{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Query: []string{"files"}, Handle: a.verifyTable, Store: true, Timeout: verifyTimeout},
 			{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},

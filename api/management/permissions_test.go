@@ -46,6 +46,9 @@ func TestEveryChangeNeedsItsPermission(t *testing.T) {
 	s := apitest.NewSite(t)
 	h, routes, _ := auditedRoutes(t, s)
 	for _, r := range slices.DeleteFunc(routes, func(r serve.Route) bool { return !r.Change }) {
+		if strings.HasPrefix(r.Path, "/management/v1/login/") {
+			continue // A person needs no permission for her own tokens.
+		}
 		name, action, tried := r.Method+" "+r.Path, actionOfChange(r), false
 		if action != string(r.Action) {
 			t.Errorf("%s declares %s, want %s; add a new route to actionOfChange", name, r.Action, action)

@@ -114,6 +114,10 @@ var recordedChanges = []struct {
 	{"POST /management/v1/cluster/keyring/remove", "", `{"key":"` + gossipSecret[1:] + `"}`, 200, "RemoveGossipKey gossip key"},
 	{"POST /management/v1/cluster/join-tokens", "", `{}`, 406, "CreateJoinToken join token"},
 	{"DELETE /management/v1/cluster/join-tokens/{token}", "", "", 406, "RevokeJoinToken join token 3f9a1c07be42"},
+	{"POST /management/v1/login/codes/{code}/confirm", "", "", 403, "ConfirmLogin login"},
+	{"POST /management/v1/login/codes/{code}/deny", "", "", 403, "DenyLogin login"},
+	{"POST /management/v1/login/token", "", "", 403, "CreateLoginToken login"},
+	{"DELETE /management/v1/login/token", "", "", 403, "Logout login"},
 	{"POST /management/v1/secrets/rotate", "?force=x", "", 400, "RotateSecrets data key"},
 	{"POST /management/v1/backups", "", "", 202, "CreateBackup backup[ op@n1]"},
 	{"POST /management/v1/backups/{backup}/verify", "", "", 202, "VerifyBackup backup b1[ (op@n1)]"},
@@ -123,7 +127,7 @@ var recordedChanges = []struct {
 
 // fillPath leaves out the prefix: such paths must name the default warehouse, too.
 var fillPath = strings.NewReplacer("/{prefix}", "", "{warehouse}", "default", "{namespace}", "a", "{table}", "t", "{view}", "v",
-	"{key}", "id-writer", "{node}", "n2", "{backup}", "b1", "{task}", "7", "{token}", "3f9a1c07be42")
+	"{key}", "id-writer", "{node}", "n2", "{backup}", "b1", "{task}", "7", "{code}", "BCDF-GHJK", "{token}", "3f9a1c07be42")
 
 func renaming(from, to string) string {
 	return fmt.Sprintf(`{"source":{"namespace":["a"],"name":%q},"destination":{"namespace":["a"],"name":%q}}`, from, to)

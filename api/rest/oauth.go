@@ -251,6 +251,8 @@ func (o OpenOptions) writeOAuthError(g *gin.Context, err error) {
 	var refusal *oauthError
 	switch {
 	case errors.As(err, &refusal):
+	case errors.Is(err, authn.ErrLoginToken):
+		refusal = &oauthError{status: http.StatusBadRequest, code: "invalid_grant", description: "A login token can't be exchanged: set it as token, not as credential, and run floeberg login for a new one"}
 	case errors.Is(err, identity.ErrInvalidClient):
 		refusal = invalidClient
 	case errors.Is(err, authn.ErrForeignToken):

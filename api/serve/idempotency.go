@@ -66,6 +66,13 @@ func (c *Call) Change() ledger.Change {
 	return change
 }
 
+// OwnChange is Change for the caller's own credentials. They need no permission, so the audit log gets only the outcome.
+func (c *Call) OwnChange() ledger.Change {
+	c.allowed = true
+	c.findTargets()
+	return c.Change()
+}
+
 // guards returns the records that the authentication and the checks of rights have depended on so far.
 func (c *Call) guards() (all []ledger.Guard) {
 	for _, e := range slices.Concat(c.Principal.Evidence, c.rights.evidence) {

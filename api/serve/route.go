@@ -67,7 +67,7 @@ type Check string
 const (
 	// ChecksHistory means that Call.Permissions decides about each object of the history.
 	ChecksHistory Check = "history"
-	// ChecksNothing is for a response that shows only the connection or the caller.
+	// ChecksNothing is for a response that shows only the connection or the caller, and for Call.OwnChange.
 	ChecksNothing Check = "nothing"
 )
 

@@ -42,6 +42,8 @@ var (
 	ErrOthersToken = fmt.Errorf("%w: another's token", ErrUnauthenticated)
 	// ErrForeignToken is returned when a token to be renewed was not issued by a cluster.
 	ErrForeignToken = fmt.Errorf("%w: foreign token", ErrUnauthenticated)
+	// ErrLoginToken is returned when a login token is to be renewed.
+	ErrLoginToken error = &TokenError{Word: "login_token", Err: errors.New("it can't be exchanged")}
 
 	// ErrChanged is returned when a record that the authentication depends on has changed:
 	// authenticate again.
@@ -120,14 +122,16 @@ type Options struct {
 	CacheBytes int64
 }
 
-// proofSize is the memory of a cached proof.
-const proofSize = 512
+// The memory of a cached proof, and of each of its groups.
+const proofSize, groupSize = 512, 64
 
-// Keys authenticates by API keys in the replicated state, and by tokens issued for them.
+// Keys authenticates by API keys in the replicated state, by tokens issued for them, and by login tokens.
 type Keys struct {
 	opts Options
 	// proofs has the proofs of valid credentials by their hash and the state's Rights.
-	proofs  *newest.Cache[Proof]
+	proofs *newest.Cache[Proof]
+	// cutoffs has the cutoffs by person and the state's Rights.
+	cutoffs *newest.Cache[Cutoff]
 	confirm chan struct{}
 	inQueue atomic.Int64
 }
@@ -147,7 +151,11 @@ func NewKeys(opts Options) (*Keys, error) {
 	if err != nil {
 		return nil, fmt.Errorf("authn: cache of proofs: %w", err)
 	}
-	return &Keys{opts: opts, proofs: proofs, confirm: make(chan struct{}, opts.MaxConfirmations)}, nil
+	cutoffs, err := newest.New[Cutoff](cmp.Or(opts.CacheBytes, 8<<20))
+	if err != nil {
+		return nil, fmt.Errorf("authn: cache of cutoffs: %w", err)
+	}
+	return &Keys{opts: opts, proofs: proofs, cutoffs: cutoffs, confirm: make(chan struct{}, opts.MaxConfirmations)}, nil
 }
 
 // Proof is an authenticated principal and the end of its credentials.
@@ -185,7 +193,7 @@ func (k *Keys) Prove(ctx context.Context, c Credentials) (Proof, error) {
 	if (errors.Is(err, ErrUnknownKey) || errors.Is(err, ErrUnknownSigner)) && !c.Doubtful {
 		p, err = k.lookUpCurrent(ctx, c.Key, hash)
 	}
-	if err == nil && k.opts.Used != nil {
+	if err == nil && k.opts.Used != nil && p.KeyID != "" {
 		k.opts.Used(p.KeyID, k.opts.NowMs())
 	}
 	return p, err
@@ -210,13 +218,16 @@ func (k *Keys) proveIn(v *state.View, text string, hash []byte) (p Proof, err er
 	if ok && max(k.opts.NowMs(), v.TimeMs) < p.validMs {
 		return p, nil
 	}
-	if IsToken(text) {
+	switch {
+	case IsToken(text):
 		p, err = k.proveToken(v, text)
-	} else {
+	case IsLoginToken(text):
+		p, err = k.proveLogin(v, hash)
+	default:
 		p, err = k.proveKey(v, hash)
 	}
 	if err == nil && v.Rights != 0 {
-		k.proofs.Keep(string(hash), v.Rights, p, proofSize)
+		k.proofs.Keep(string(hash), v.Rights, p, proofSize+groupSize*len(p.Groups))
 	}
 	return p, err
 }

@@ -1,6 +1,12 @@
 package authn
 
-import "strings"
+import (
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+)
 
 // loginPrefix starts every login token.
 const loginPrefix = "fbl_"
@@ -12,4 +18,35 @@ func MintLoginToken() string { return loginPrefix + strings.TrimPrefix(MintKey()
 func IsLoginToken(text string) bool {
 	secret, ok := strings.CutPrefix(text, loginPrefix)
 	return ok && LooksMinted(KeyPrefix+secret)
+}
+
+// LoginPrincipal returns the principal that the person's provider token gave.
+func LoginPrincipal(p *state.LoginPerson) authz.Principal {
+	return authz.Principal{
+		ID: p.GetId(), Name: p.GetName(), VerifiedName: p.GetVerifiedName(), Tenant: p.GetTenant(), Groups: p.GetGroups(),
+		Proof: authz.ProofOIDC, Type: authz.TypeUser,
+	}
+}
+
+// proveLogin looks up the principal of a login token in a state.
+func (k *Keys) proveLogin(v *state.View, hash []byte) (Proof, error) {
+	rec, revision, ok, err := v.LoginToken(hash)
+	switch {
+	case err != nil:
+		return Proof{}, unavailable(err)
+	case !ok:
+		return Proof{}, ErrUnknownKey
+	}
+	p := LoginPrincipal(rec.Person)
+	cutoff, err := ReadCutoff(v, p)
+	switch {
+	case err != nil:
+		return Proof{}, unavailable(err)
+	case revision <= cutoff.Revision:
+		return Proof{}, &KeyError{Owner: p, Err: ErrRevokedKey}
+	case max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
+		return Proof{}, &KeyError{Owner: p, Err: ErrExpiredToken}
+	}
+	p.LoginHash, p.Evidence = hash, slices.Clip(append(cutoff.Evidence, authz.Seen(v, state.LoginTokenKey(hash), revision)))
+	return Proof{Principal: p, EndsMs: rec.ExpiresMs, validMs: rec.ExpiresMs}, nil
 }

@@ -44,8 +44,7 @@ type Tokens interface {
 // WithTokens also accepts tokens of identity providers. The form of the credentials decides
 // which authenticator handles them.
 type WithTokens struct {
-	// Authenticator handles all other credentials and rechecks principals. The principal of a
-	// provider's token has no evidence, because it depends on no record.
+	// Authenticator handles all other credentials and rechecks principals.
 	Authenticator
 	Tokens Tokens
 }

@@ -119,6 +119,12 @@ const (
 	SpaceJoinToken Space = 0x61
 	// SpaceRule has column masks and row filters by warehouse and name.
 	SpaceRule Space = 0x62
+	// SpaceLoginCode has the started logins by user code.
+	SpaceLoginCode Space = 0x65
+	// SpaceLoginToken has the login tokens by their hash.
+	SpaceLoginToken Space = 0x66
+	// SpaceLoginCutoff has the revocations of all tokens of a person, by the id of a principal or of a verified name.
+	SpaceLoginCutoff Space = 0x67
 )
 
 // TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.
@@ -127,7 +133,7 @@ func TimeRepairKey() []byte { return []byte{byte(SpaceTimeRepair)} }
 // DecidesRights reports whether the rights of principals depend on the record under a key.
 func DecidesRights(key []byte) bool {
 	switch Space(key[0]) {
-	case SpaceMember, SpaceAPIKey, SpaceKeyID, SpaceSigningKey, SpacePolicySet, SpacePolicyVersion, SpaceLabels, SpaceGrant, SpaceRule:
+	case SpaceMember, SpaceAPIKey, SpaceKeyID, SpaceSigningKey, SpaceLoginToken, SpaceLoginCutoff, SpacePolicySet, SpacePolicyVersion, SpaceLabels, SpaceGrant, SpaceRule:
 		return true
 	}
 	return false

@@ -80,6 +80,7 @@ func (a *App) serveAPI(context.Context) error {
 		open.Tokens = grants
 	}
 	admission := management.Admission{Admitter: joins, Rates: rates, Audit: a.audit, AuthFailed: a.metrics.AuthFailure}
+	devices := management.DeviceLogin{Logins: a.logins(), Rates: rates, Audit: a.audit, AuthFailed: a.metrics.AuthFailure}
 	handler, err := serve.New(serve.Options{
 		Proxies:          a.proxies(),
 		Origins:          a.config.Limits.CORSOrigins,
@@ -99,7 +100,7 @@ func (a *App) serveAPI(context.Context) error {
 		Warnings:         a.warnings,
 		Metrics:          a.metrics.Handler(),
 		Console:          ui.New(a.consoleOptions()),
-		Open:             slices.Concat(rest.Open(open), api.Open(), admission.Routes()),
+		Open:             slices.Concat(rest.Open(open), api.Open(), admission.Routes(), devices.Routes()),
 		Consistency:      a.config.ReadConsistency,
 		MaxStaleness:     a.config.MaxStaleness,
 		PackedBytes:      a.config.MemoryShare(32),
@@ -183,7 +184,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 		Grants: &grant.Grants{
 			Ledger: a.ledger, Issuers: a.config.OIDC.Issuers, OtherMembers: len(a.config.OIDC.Issuers) > 0 || a.config.ClientName != "" || a.config.Trino.AccessControl,
 		},
-		Tasks: a.tasks, JoinTokens: joins, Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
+		Tasks: a.tasks, JoinTokens: joins, Logins: a.logins(), Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	requests := traffic.NewHistory(a.metrics.ClientRequests)
 	a.node.HandleService(traffic.Service, requests.Answer)

@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn/oidc"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/judge"
+	"github.com/floeberg/floeberg/authz/login"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
@@ -44,9 +45,6 @@ func (a *App) newAuthenticator() (out authn.Authenticator, grants *identity.Gran
 	} else {
 		a.logger.Warn("authentication is off: anybody who can reach this node has all rights")
 		out = authn.Off{}
-	}
-	if err == nil && len(a.config.OIDC.Issuers) > 0 {
-		out, err = a.acceptTokens(out)
 	}
 	if a.config.ClientName != "" {
 		out = authn.WithCertificates{
@@ -85,12 +83,20 @@ func (a *App) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
 		return nil, nil, err
 	}
 	grants, err := identity.NewGrants(keys, issuer)
-	return bootstrap.Authenticator{Authenticator: keys, Node: a.node, Key: a.config.BootstrapKey}, grants, err
+	var out authn.Authenticator = bootstrap.Authenticator{Authenticator: keys, Node: a.node, Key: a.config.BootstrapKey}
+	if err == nil && len(a.config.OIDC.Issuers) > 0 {
+		out, err = a.acceptTokens(out, keys)
+	}
+	return out, grants, err
+}
+
+func (a *App) logins() login.Logins {
+	return login.Logins{Ledger: a.ledger, Lifetime: a.config.LoginLifetime, SingleSignOn: a.config.OIDC.ClientID != ""}
 }
 
 // acceptTokens adds the tokens of identity providers. A provider is first called when a token
 // comes, so the node also starts without it.
-func (a *App) acceptTokens(others authn.Authenticator) (authn.Authenticator, error) {
+func (a *App) acceptTokens(others authn.Authenticator, keys *authn.Keys) (authn.Authenticator, error) {
 	c := a.config.OIDC
 	authorities, err := issuerAuthorities(c.CAFile)
 	if err != nil {
@@ -116,7 +122,7 @@ func (a *App) acceptTokens(others authn.Authenticator) (authn.Authenticator, err
 	}
 	a.cleanup.add("closing connections to identity providers", func(context.Context) error { tokens.Close(); return nil })
 	a.watchProviders(tokens)
-	return authn.WithTokens{Authenticator: others, Tokens: tokens}, nil
+	return authn.WithTokens{Authenticator: others, Tokens: authn.WithCutoffs{Tokens: tokens, Keys: keys}}, nil
 }
 
 // issuerAuthorities reads the authorities that sign the certificates of identity providers.

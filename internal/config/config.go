@@ -144,6 +144,8 @@ type Config struct {
 	ReadConsistency cluster.Consistency
 	// TokenLifetime is the lifetime of a token for an API key.
 	TokenLifetime time.Duration
+	// LoginLifetime is the lifetime of a person's login token.
+	LoginLifetime time.Duration
 	// MaxStaleness is the maximum age of the state that a bounded read shows.
 	MaxStaleness time.Duration
 	// VerifyInterval is how often the leader compares the nodes' states; 0 disables this.

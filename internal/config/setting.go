@@ -323,6 +323,10 @@ func operationSettings() []Setting {
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.TokenLifetime }, 2*time.Second, 24*time.Hour),
 		},
 		{
+			Name: "login-lifetime", Default: "12h", Usage: "lifetime of a person's token from floeberg login or the console's Connect page", Shared: true,
+			parse: parseDuration(func(c *Config) *time.Duration { return &c.LoginLifetime }, time.Minute, 7*24*time.Hour),
+		},
+		{
 			Name: "max-staleness", Default: "5s", Usage: "maximum age of the state that a bounded read shows; a replica may have its own",
 			Shared: true, VotersOnly: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.MaxStaleness }, time.Millisecond, time.Hour),

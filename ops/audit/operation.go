@@ -35,6 +35,7 @@ func Operations() []string {
 		MaintainTable SetMaintenance MeasureUsage
 		CreateWarehouse UpdateWarehouse DeleteWarehouse
 		CreateKey UpdateKey RotateKey RevokeKey
+		ConfirmLogin DenyLogin CreateLoginToken Logout
 		PutPolicies RollbackPolicies Grant RevokeGrant
 		JoinCluster LeaveCluster RemoveMember PromoteMember DemoteMember TransferLeadership FinishUpgrade SetTime KeepCluster ActivateCluster SetLogLevel
 		InstallGossipKey UseGossipKey RemoveGossipKey RotateSecrets CreateJoinToken RevokeJoinToken

@@ -8,7 +8,7 @@ import (
 
 // Resource is the resource of an action or the object of a change, with its names kept separate.
 type Resource struct {
-	Kind      string   `json:"kind" doc:"Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, JoinToken, DataKey, Backup or Task; for the holder of a grant Group, Key or User."`
+	Kind      string   `json:"kind" doc:"Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, JoinToken, Login, DataKey, Backup or Task; for the holder of a grant Group, Key or User."`
 	Warehouse string   `json:"warehouse,omitempty"`
 	Namespace []string `json:"namespace,omitempty"`
 	Name      string   `json:"name,omitempty"`
@@ -22,6 +22,7 @@ const (
 	KindNode      = "Node"
 	KindGossipKey = "GossipKey"
 	KindJoinToken = "JoinToken"
+	KindLogin     = "Login"
 	KindDataKey   = "DataKey"
 	KindBackup    = "Backup"
 	KindTask      = "Task"

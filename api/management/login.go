@@ -1,0 +1,95 @@
+package management
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/floeberg/floeberg/api/middleware"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/login"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+const (
+	pathLogin = pathRoot + "/login"
+	// loginReason is the reason in the audit record of a new token.
+	loginReason = "login"
+)
+
+// PendingLogin is a login that waits for its confirmation.
+type PendingLogin struct {
+	UserCode        string    `json:"user_code"`
+	Source          string    `json:"source" doc:"The IP address that started the login."`
+	SameSource      bool      `json:"same_source" doc:"True if the caller has that address."`
+	CreatedAt       time.Time `json:"created_at"`
+	LifetimeSeconds int64     `json:"lifetime_seconds" doc:"The lifetime of the token."`
+}
+
+// LoginToken is the only response with a login token's secret.
+type LoginToken struct {
+	Token     string    `json:"token"`
+	User      string    `json:"user" doc:"The person's name."`
+	ExpiresAt time.Time `json:"expires_at"`
+}
+
+func describeLoginToken(t *login.Token) LoginToken {
+	return LoginToken{Token: t.Text, User: cmp.Or(t.Person.VerifiedName, t.Person.Name), ExpiresAt: t.Expires}
+}
+
+// loginRoutes need no permission, because they concern only the caller's own tokens.
+func (a *api) loginRoutes() []serve.Route {
+	const code, token = pathLogin + "/codes/{code}", pathLogin + "/token"
+	routes := []serve.Route{
+		{Method: http.MethodGet, Path: code, Handle: a.showLogin},
+		{Method: http.MethodPost, Path: code + "/confirm", Change: true, Operation: "ConfirmLogin", Targets: unnamed(audit.KindLogin), Handle: a.decideLogin(true)},
+		{Method: http.MethodPost, Path: code + "/deny", Change: true, Operation: "DenyLogin", Targets: unnamed(audit.KindLogin), Handle: a.decideLogin(false)},
+		{Method: http.MethodPost, Path: token, Change: true, Operation: "CreateLoginToken", Targets: unnamed(audit.KindLogin), Handle: a.createLoginToken},
+		{Method: http.MethodDelete, Path: token, Change: true, Operation: "Logout", Targets: unnamed(audit.KindLogin), Handle: a.logout},
+	}
+	for i := range routes {
+		r := &routes[i]
+		r.Action, r.Resource, r.ByBody, r.Checks = authz.ActionGetConfig, onCluster, true, serve.ChecksNothing
+	}
+	return routes
+}
+
+func (a *api) showLogin(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	code := login.FormatCode(c.Param("code"))
+	rec, err := a.Logins.Pending(ctx, c.Read, c.Principal, code)
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(0, PendingLogin{
+		UserCode: code, Source: rec.Source, SameSource: rec.Source == middleware.Client(ctx).String(),
+		CreatedAt: state.Time(rec.CreatedMs), LifetimeSeconds: int64(a.Logins.Lifetime.Seconds()),
+	})
+}
+
+func (a *api) decideLogin(confirm bool) serve.Handler {
+	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+		return serve.NoContent(a.Logins.Decide(ctx, c.OwnChange(), c.Principal, login.FormatCode(c.Param("code")), confirm))
+	}
+}
+
+func (a *api) createLoginToken(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	token, err := a.Logins.Create(ctx, c.OwnChange(), c.Principal)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Credentials(ctx, loginReason, onCluster(c), map[string]time.Time{"expires_at": token.Expires}); err != nil {
+		return nil, err
+	}
+	reply, err := serve.JSON(0, describeLoginToken(token))
+	if err == nil {
+		reply.Secret = true
+	}
+	return reply, err
+}
+
+func (a *api) logout(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return serve.NoContent(a.Logins.Logout(ctx, c.OwnChange(), c.Principal))
+}

@@ -1,0 +1,145 @@
+// Package login issues and revokes the tokens of people who signed in at an identity provider.
+// A terminal gets one through a code that the person confirms in the console, as in RFC 8628.
+package login
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// maxTokens is the limit for one person. A further token replaces the oldest.
+	maxTokens = 100
+	// cutoffLifetime is longer than the lifetime of any login token.
+	cutoffLifetime = 30 * 24 * time.Hour
+)
+
+// Logins manages codes and tokens.
+type Logins struct {
+	Ledger *ledger.Ledger
+	// Lifetime is the lifetime of new tokens.
+	Lifetime time.Duration
+	// SingleSignOn is true if people can sign in to the console at a provider.
+	SingleSignOn bool
+}
+
+// Token is a new token. Only its hash is stored.
+type Token struct {
+	Text    string
+	Person  authz.Principal
+	Expires time.Time
+}
+
+func (l *Logins) requireSingleSignOn() error {
+	if !l.SingleSignOn {
+		return ledger.Refuse(ledger.KindUnsupported,
+			"This cluster has no single sign-on: use an API key with floeberg login URL --key, or ask an admin to set --oidc-issuer and --oidc-client-id")
+	}
+	return nil
+}
+
+// requireProviderToken keeps a login token from extending itself.
+func (l *Logins) requireProviderToken(by authz.Principal) error {
+	if by.Proof != authz.ProofOIDC || by.Type != authz.TypeUser || by.LoginHash != nil {
+		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: sign in at the identity provider first; an API key, a service or a login token can't get a login token")
+	}
+	return l.requireSingleSignOn()
+}
+
+func requireRelease(v *state.View) error {
+	return ledger.RequireRelease(v, command.HoldsVersion, "A login token")
+}
+
+func personOf(p authz.Principal) *state.LoginPerson {
+	return &state.LoginPerson{Id: p.ID, Name: p.Name, VerifiedName: p.VerifiedName, Tenant: p.Tenant, Groups: p.Groups}
+}
+
+// Create issues a token to the caller.
+func (l *Logins) Create(ctx context.Context, ch ledger.Change, by authz.Principal) (token *Token, err error) {
+	if err := l.requireProviderToken(by); err != nil {
+		return nil, err
+	}
+	_, err = l.Ledger.Transact(ctx, ch.On(state.LoginCutoffKey(by.ID)), func(_ context.Context, p *ledger.Plan) (err error) {
+		p.Answer = &state.Answer{Outcome: &state.Answer_Failure{Failure: &state.Failure{
+			Kind:    string(ledger.KindAlreadyExists),
+			Message: "An earlier request with this Idempotency-Key created a token, and only its response had the secret: create another one",
+		}}}
+		token, err = l.issue(p, personOf(by))
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return token, nil
+}
+
+func (l *Logins) issue(p *ledger.Plan, person *state.LoginPerson) (*Token, error) {
+	older, err := tokensOf(p.View, person.Id)
+	if err := cmp.Or(err, requireRelease(p.View)); err != nil {
+		return nil, err
+	}
+	for ; len(older) >= maxTokens; older = older[1:] {
+		p.Write(command.DeleteKey(older[0].Key))
+	}
+	rec := &state.LoginToken{Person: person, ExpiresMs: l.Ledger.NowIn(p.View) + uint64(l.Lifetime.Milliseconds())}
+	token := &Token{Text: authn.MintLoginToken(), Person: authn.LoginPrincipal(person), Expires: state.Time(rec.ExpiresMs)}
+	return token, p.PutExpiring(state.LoginTokenKey(authn.HashKey(token.Text)), rec, rec.ExpiresMs)
+}
+
+type storedToken = state.Entry[*state.LoginToken]
+
+// tokensOf returns the tokens for ids of principals or verified names, the oldest first.
+func tokensOf(v *state.View, ids ...string) (tokens []storedToken, err error) {
+	for e, err := range state.All[state.LoginToken](v, state.SpaceRange(state.SpaceLoginToken)) {
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		if p := authn.LoginPrincipal(e.Record.Person); slices.Contains(ids, p.ID) || slices.Contains(ids, p.NameID()) {
+			tokens = append(tokens, e)
+		}
+	}
+	slices.SortFunc(tokens, func(a, b storedToken) int { return cmp.Compare(a.Revision, b.Revision) })
+	return tokens, nil
+}
+
+// Logout revokes the token that the caller authenticated with, and returns the log index.
+func (l *Logins) Logout(ctx context.Context, ch ledger.Change, by authz.Principal) (uint64, error) {
+	if by.LoginHash == nil {
+		return 0, ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: the request has no login token; revoke an API key with floeberg key revoke")
+	}
+	key := state.LoginTokenKey(by.LoginHash)
+	res, err := l.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {
+		p.Write(command.DeleteKey(key))
+		return nil
+	})
+	return res.Index, err
+}
+
+// EndTokens plans the revocation of a person's login tokens, confirmed codes, and provider tokens issued until now.
+// An id is that of a principal or an authz.NameID. It returns the number of login tokens. The caller checks the permission.
+func EndTokens(l *ledger.Ledger, p *ledger.Plan, ids ...string) (int, error) {
+	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" })
+	tokens, err := tokensOf(p.View, ids...)
+	if err := cmp.Or(err, ledger.RequireRelease(p.View, command.HoldsVersion, "Revoking a person's tokens")); err != nil {
+		return 0, err
+	}
+	for _, e := range tokens {
+		p.Write(command.DeleteKey(e.Key))
+	}
+	// The cutoff also covers tokens that this view lacks. It has the clocks' time, as the provider's tokens do.
+	now := l.NowIn(p.View)
+	for _, id := range ids {
+		if err := p.PutExpiring(state.LoginCutoffKey(id), &state.LoginCutoff{TimeMs: l.ClocksMs(now)}, now+uint64(cutoffLifetime.Milliseconds())); err != nil {
+			return 0, err
+		}
+	}
+	return len(tokens), nil
+}
