@@ -359,6 +359,30 @@ operations:
     headers: [expectedUuid]
     answer: { description: The labels were removed. }
     errors: { 404: notFound }
+  GET /management/v1/warehouses/{warehouse}/restrictions:
+    id: listRestrictions
+    tag: grants
+    summary: List the masks and row filters on, above and below a name
+    description: It needs the permission ShowGrants on the name, or on theirs. Those on one name count as one entry of a page.
+    query:
+      path: { description: The name. Its levels are separated by `%1F`. Default the whole warehouse. }
+      kind: { description: Default each kind that can have the name., allowEmptyValue: true, schema: { enum: [namespace, table, view] } }
+      type: { description: Default both., allowEmptyValue: true, schema: { enum: [mask, filter] } }
+    answer: { schema: RestrictionList, description: One page. }
+  POST /management/v1/warehouses/{warehouse}/restrictions:
+    id: createRestriction
+    tag: grants
+    summary: Create a mask or a row filter
+    description: The object must exist. The restriction stays with the name, replaces no other one, and never gives access.
+    body: ChangeRestriction
+    answer: { schema: RestrictionChange, description: The restriction and its coverage. }
+  POST /management/v1/warehouses/{warehouse}/restrictions/drop:
+    id: dropRestriction
+    tag: grants
+    summary: Drop a mask or a row filter
+    description: It drops the one that the same body would create, or else the only one that has the given fields.
+    body: ChangeRestriction
+    answer: { schema: RestrictionChange, description: The dropped restriction. }
   GET /management/v1/warehouses/{warehouse}/grants:
     id: listGrants
     tag: grants
@@ -391,6 +415,7 @@ operations:
     query:
       path: { required: true, description: The name of the table or view. Its levels are separated by `%1F`. }
       to: { required: true, description: Its new name. }
+      dropped: { description: The object is dropped and comes back under the new name., schema: { type: boolean } }
     answer: { schema: RenamePreview, description: The changes. }
   GET /management/v1/warehouses/{warehouse}/access:
     id: listAccess

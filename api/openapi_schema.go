@@ -35,6 +35,7 @@ func namedTypes() map[string]reflect.Type {
 		management.UndoRequest{}, management.UndoResult{}, management.UndoStep{}, management.Undrop{}, management.UpdateKey{}, management.UpdatedKey{}, management.UpdateWarehouse{},
 		management.ValidatePolicies{}, management.Verification{}, management.Warehouse{}, management.WarehouseCredentials{},
 		management.WarehouseStatus{},
+		management.ChangeRestriction{}, management.Restriction{}, management.RestrictionChange{}, management.RestrictionList{}, management.NameSample{},
 		management.AdoptTable{}, management.Adoption{}, management.Forecast{}, management.MeasureUsage{}, management.TableForecast{},
 		management.Usage{}, management.UsageEntry{}, management.UnownedFiles{}, management.UnownedPrefix{},
 		management.ChangeGrant{}, management.Grant{}, management.GrantChange{}, management.GrantHolder{}, management.GrantList{}, management.GrantPlace{},

@@ -163,9 +163,9 @@ func (r *request) mayShowPolicy(id string) bool {
 	return r.mayOnPolicies(authz.ActionShowPolicies, warehouse)
 }
 
-// changesGrant reports whether a record belongs to a grant or a revocation. Its field To is then the holder.
+// changesGrant reports whether a record belongs to a grant, a mask or a filter. Its field To is then no new name.
 func changesGrant(a *management.AuditRecord) bool {
-	return a.Operation == "Grant" || a.Operation == "RevokeGrant"
+	return a.Operation == "Grant" || a.Operation == "RevokeGrant" || strings.HasSuffix(a.Operation, "Restriction")
 }
 
 // removes reports whether a record belongs to a change that takes its object out of the catalog, and was not denied.

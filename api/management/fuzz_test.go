@@ -29,6 +29,7 @@ func FuzzRequests(f *testing.F) {
 		{"/warehouses?page_size=0", ""},
 		{"/warehouses/default", ""},
 		{"/warehouses/default/connection", ""},
+		{"/warehouses/default/restrictions?path=a&type=mask", `{"type":"filter","path":["a"],"column":"c","in":["1"],"except":["key:x"]}`},
 		{"/warehouses/default/grants?path=a%1Fb&kind=view&holder=key:x", `{"level":"own","holder":"user:trino:x","path":["a"],"kind":"namespace"}`},
 		{"/warehouses/default/grants/revoke", `{"level":"read","holder":"group:g","path":["a","\u0000"]}`},
 		{"/warehouses/default/access?path=a%1Fb&kind=view&name=x&page_token=MQ", ""},

@@ -60,7 +60,7 @@ func (a *api) grantRoutes() []serve.Route {
 	revoke.Path, revoke.Operation, revoke.Handle = pathGrants+"/revoke", "RevokeGrant", a.revokeGrant
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathGrants, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path", "kind", "holder"}, pageQuery...), Checks: serve.Check(authz.ActionShowGrants), Handle: a.listGrants},
-		{Method: http.MethodGet, Path: pathGrants + "/rename", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to"}, Checks: serve.Check(authz.OpRename), Handle: a.previewRename},
+		{Method: http.MethodGet, Path: pathGrants + "/rename", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to", "dropped"}, Checks: serve.Check(authz.OpRename), Handle: a.previewRename},
 		give, revoke,
 	}
 }

@@ -30,7 +30,7 @@ type GrantList struct {
 	NextPageToken string   `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }
 
-// RenamePreview describes the effect of a rename on access by grants.
+// RenamePreview describes the effect of a rename on grants, masks and filters.
 type RenamePreview struct {
 	Warnings []string `json:"warnings" doc:"Empty if nothing changes, or if the caller may not make this rename."`
 }
@@ -114,9 +114,22 @@ func (a *api) previewRename(ctx context.Context, c *serve.Call) (*serve.Reply, e
 		return nil, err
 	}
 	q, out := grant.Rename{From: from[0].Resource, To: named(c, kind, to)}, RenamePreview{Warnings: []string{}}
-	if allowed := c.Preview(ctx, authz.OpRename.Move(q.From, q.To)) == nil; !allowed || !from[0].Exists {
+	dropped, err := boolParam(c, "dropped")
+	if err != nil {
+		return nil, err
+	}
+	allowed := c.Preview(ctx, authz.OpRename.Move(q.From, q.To)) == nil && from[0].Exists
+	if dropped {
+		allowed = c.May(ctx, authz.ActionLoadDropped, q.From) && c.Preview(ctx, authz.OpRestore.Move(q.From, q.To)) == nil
+	}
+	if !allowed {
 		return serve.JSON(0, out)
 	}
+	lifted, err := a.rules(ctx, c).RenameWarnings(ctx, c.Read, q.From, q.To, dropped)
+	if err != nil {
+		return nil, err
+	}
+	out.Warnings = append(out.Warnings, lifted...)
 	q.ShowsFrom, q.ShowsTo = c.Sees(ctx, authz.ActionShowGrants, q.From), c.Sees(ctx, authz.ActionShowGrants, q.To)
 	warnings, err := a.Grants.RenameWarnings(ctx, c.Read, q)
 	out.Warnings = append(out.Warnings, warnings...)

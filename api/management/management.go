@@ -117,7 +117,7 @@ func Declared() []serve.Route {
 func declare(opts Options) []serve.Route {
 	a := &api{opts}
 	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.joinTokenRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.grantRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
-		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), a.usageRoutes(), a.registerRoutes(), a.loginRoutes(), []serve.Route{
+		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), a.usageRoutes(), a.registerRoutes(), a.loginRoutes(), a.restrictionRoutes(), []serve.Route{
 			a.searchRoute(), a.callerRoute(), a.accessRoute(),
 			{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Query: []string{"files"}, Handle: a.verifyTable, Store: true, Timeout: verifyTimeout},
 			{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},

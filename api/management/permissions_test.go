@@ -22,7 +22,7 @@ func actionOfChange(r serve.Route) string {
 		"DropTable":       "ReleaseFolder",
 		"LoadDropped":     "Undrop",
 		"ManageCluster":   "SetHistory ForgetHistory SetMaintenance",
-		"ManageGrants":    "Grant RevokeGrant",
+		"ManageGrants":    "CreateRestriction DropRestriction Grant RevokeGrant",
 		"ManageKeys":      "CreateKey UpdateKey RotateKey RevokeKey",
 		"ManageLabels":    "ChangeLabels RemoveLabels",
 		"ManagePolicies":  "PutPolicies RollbackPolicies",

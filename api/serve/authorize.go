@@ -110,6 +110,14 @@ func (c *Call) May(ctx context.Context, action authz.Action, resource authz.Reso
 	return err == nil && ruling.Allowed
 }
 
+// OtherMay is May for another principal at the caller's address. The handler decides what the caller may learn from it.
+func (c *Call) OtherMay(ctx context.Context, other authz.Principal, action authz.Action, resource authz.Resource) bool {
+	r := c.AuthzRequest(action, resource)
+	r.Principal = other
+	ruling, err := c.server.opts.Authorizer.Authorize(ctx, r, false)
+	return err == nil && ruling.Allowed
+}
+
 // Recheck returns an error if the principal's credentials or rights have changed
 // since they were checked, by this node's state.
 func (c *Call) Recheck(ctx context.Context) error {

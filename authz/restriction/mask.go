@@ -55,6 +55,14 @@ func Actions() []Action {
 	return out
 }
 
+// ActionNames is Actions as text.
+func ActionNames() (names []string) {
+	for _, a := range Actions() {
+		names = append(names, string(a))
+	}
+	return names
+}
+
 // Strictest returns the least strict action that reveals no more than either of two.
 func Strictest(a, b Action) Action {
 	for ; ; a = nextStricter[a] {

@@ -46,6 +46,8 @@ func argumentSources(path string) []source {
 		return []source{fixed("read", "write", "own"), tables}
 	case "grants":
 		return []source{tables}
+	case "mask create", "mask list", "mask drop", "filter create", "filter list", "filter drop":
+		return []source{names(client.KindNamespace, client.KindTable, client.KindView)}
 	case "table rename":
 		return []source{tables, namespaces}
 	case "view rename":

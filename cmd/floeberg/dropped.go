@@ -136,6 +136,9 @@ func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 	if err == nil {
 		err = u.Post(ctx, path, req, nil)
 	}
+	if err == nil && req.As != nil && req.Kind != string(client.KindNamespace) {
+		u.warn(u.renameWarnings(ctx, req.Path, req.As, true))
+	}
 	if req.As == nil {
 		req.As = req.Path
 	}

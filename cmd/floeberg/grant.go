@@ -160,12 +160,16 @@ func grantRow(g *management.Grant) []string {
 	return []string{holder, g.Level, on, g.By.String(), timeText(g.CreatedAt), id}
 }
 
-// renameWarnings describes the effect of a rename on access by grants. Older nodes and other catalogs have no grants.
-func (r *remote) renameWarnings(ctx context.Context, from, to client.Name) []string {
+// renameWarnings describes the effect of a rename on grants, masks and filters. Older nodes and other catalogs have no grants.
+func (r *remote) renameWarnings(ctx context.Context, from, to client.Name, dropped bool) []string {
 	var preview management.RenamePreview
+	query := url.Values{"path": {pathParam(from)}, "to": {pathParam(to)}}
+	if dropped {
+		query.Set("dropped", "true")
+	}
 	path, err := r.WarehousePath(ctx, "/grants/rename")
 	if err == nil {
-		err = r.Get(ctx, path, url.Values{"path": {pathParam(from)}, "to": {pathParam(to)}}, &preview)
+		err = r.Get(ctx, path, query, &preview)
 	}
 	if err != nil {
 		return nil

@@ -56,7 +56,7 @@ func renameCommand(connect connect, kind client.Kind) *cobra.Command {
 				}
 				ids[i].Namespace, ids[i].Name = names[i].Split()
 			}
-			warnings := r.renameWarnings(cmd.Context(), names[0], names[1])
+			warnings := r.renameWarnings(cmd.Context(), names[0], names[1], false)
 			if err := r.Rename(cmd.Context(), kind, names[0], names[1]); err != nil {
 				return err
 			}

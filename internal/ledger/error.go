@@ -42,7 +42,7 @@ const (
 	KindNoSuchTask Kind = "no-such-task"
 	// KindNoSuchPolicyVersion is returned when the version of a policy set does not exist, or was deleted.
 	KindNoSuchPolicyVersion Kind = "no-such-policy-version"
-	// KindNoSuchGrant is returned when a holder does not have the grant that a request revokes.
+	// KindNoSuchGrant is returned when a holder does not have the grant that a request revokes, or a mask or filter to drop does not exist.
 	KindNoSuchGrant Kind = "no-such-grant"
 	// KindPoliciesChanged is returned when the policy set is at another version than the request expects.
 	KindPoliciesChanged Kind = "policies-changed"

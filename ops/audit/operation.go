@@ -5,7 +5,7 @@ import "strings"
 // Mode distinguishes a change from the plain form of its operation.
 type Mode string
 
-// The modes. A Grant or RevokeGrant has its level as the mode.
+// The modes. A Grant or RevokeGrant has its level as the mode. A restriction has mask or filter.
 const (
 	// Purge is a DropTable that also deletes the table's files.
 	Purge Mode = "purge"
@@ -30,7 +30,7 @@ func Operations() []string {
 		CreateNamespace UpdateNamespace DropNamespace
 		CreateTable RegisterTable CommitTable RenameTable DropTable UnregisterTable RebuildTable AddFolders ReleaseFolder
 		CreateView RegisterView ReplaceView RenameView DropView
-		ChangeLabels RemoveLabels
+		ChangeLabels RemoveLabels CreateRestriction DropRestriction
 		Undrop Undo SetHistory ForgetHistory
 		MaintainTable SetMaintenance MeasureUsage
 		CreateWarehouse UpdateWarehouse DeleteWarehouse
@@ -47,6 +47,9 @@ func Operations() []string {
 func (r *Record) ToWord() string {
 	if r.Operation == "RevokeGrant" {
 		return "from"
+	}
+	if r.To != nil && r.To.Kind == KindColumn {
+		return "on"
 	}
 	return "to"
 }

@@ -74,9 +74,9 @@ type Record struct {
 
 	// Operation is one of Operations. Older programs wrote neither it nor Object and To.
 	Operation string    `json:"operation,omitempty" doc:"The verb of a change, such as CreateKey. Records of older versions have none."`
-	Mode      Mode      `json:"mode,omitempty" schema:"enum: [purge, overwrite, staged, read, write, own]" doc:"The form of a DropTable, RegisterTable or CreateTable, unless it is the plain one. The level of a Grant or RevokeGrant."`
+	Mode      Mode      `json:"mode,omitempty" schema:"enum: [purge, overwrite, staged, read, write, own, mask, filter]" doc:"The form of a DropTable, RegisterTable or CreateTable, unless it is the plain one. The level of a Grant or RevokeGrant. The type of a restriction."`
 	Object    *Resource `json:"object,omitempty" doc:"The object of a change. A transaction has an outcome for each table."`
-	To        *Resource `json:"to,omitempty" doc:"The object after a rename, the key that replaces a rotated one, or the holder of a grant."`
+	To        *Resource `json:"to,omitempty" doc:"The object after a rename, the key that replaces a rotated one, the holder of a grant, or the column and holders of a restriction."`
 
 	Action   string    `json:"action,omitempty" doc:"The action that the policies decide."`
 	Resource *Resource `json:"resource,omitempty" doc:"The resource of the action."`

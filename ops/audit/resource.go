@@ -8,7 +8,7 @@ import (
 
 // Resource is the resource of an action or the object of a change, with its names kept separate.
 type Resource struct {
-	Kind      string   `json:"kind" doc:"Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, JoinToken, Login, DataKey, Backup or Task; for the holder of a grant Group, Key or User."`
+	Kind      string   `json:"kind" doc:"Cluster, Warehouse, Namespace, Table, View or PolicySet; for an object also Key, Node, GossipKey, JoinToken, Login, DataKey, Backup or Task; for the holder of a grant Group, Key or User; for a mask or filter Column."`
 	Warehouse string   `json:"warehouse,omitempty"`
 	Namespace []string `json:"namespace,omitempty"`
 	Name      string   `json:"name,omitempty"`
@@ -28,6 +28,7 @@ const (
 	KindTask      = "Task"
 	KindGroup     = "Group"
 	KindUser      = "User"
+	KindColumn    = "Column"
 )
 
 // Path returns the levels of the namespace and the name.

@@ -96,6 +96,7 @@ func TestPastedPages(t *testing.T) {
 		{name: "keys.md"},
 		{name: "policies.md", words: []string{"--column email", "--column data"}},
 		{name: "trino.md"},
+		{name: "masks.md", words: []string{"email", "data"}},
 		{name: "audit.md"},
 		{name: "planning.md"},
 		{name: "maintenance.md"},

@@ -1,0 +1,252 @@
+package rule
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Decisions read the whole record of each name above a table, so its size is limited.
+const (
+	maxRules       = 200
+	maxRecordBytes = 128 << 10
+	maxHolders     = 50
+	maxValues      = 1000
+	maxColumnBytes = 1024
+)
+
+// Change is a request to create or to drop a rule.
+type Change struct {
+	Type string
+	On   authz.Resource
+	// ID selects the rule to drop.
+	ID           string
+	Column, Mask string
+	Values       []string
+	// For and Except have holders as people write them.
+	For, Except []string
+}
+
+// Result is the outcome of a change.
+type Result struct {
+	Rule Rule
+	// Unchanged is true if the rule existed before.
+	Unchanged bool
+	Warnings  []string
+	Index     uint64
+}
+
+func (q *Change) invalid(format string, args ...any) error {
+	return ledger.Refuse(ledger.KindInvalid, "Invalid %s: %s", q.Type, fmt.Sprintf(format, args...))
+}
+
+func (q *Change) check(creates bool) error {
+	switch {
+	case creates && q.ID != "":
+		return q.invalid("only a drop takes an id")
+	case q.Column == "" && q.ID == "":
+		return q.invalid("the column is missing")
+	case len(q.Column) > maxColumnBytes, strings.ContainsFunc(q.Column, unicode.IsControl):
+		return q.invalid("the column's name must have at most %d bytes, and no control characters", maxColumnBytes)
+	case q.Type == Mask && len(q.Values) > 0, q.Type == Filter && q.Mask != "":
+		return q.invalid(`"with" is for masks, and "in" is for filters`)
+	case q.Mask != "" && !slices.Contains(restriction.ActionNames(), q.Mask):
+		return q.invalid("%q is unknown; use one of %s", ledger.Brief(q.Mask), strings.Join(restriction.ActionNames(), ", "))
+	case creates && q.Type == Filter && len(q.Values) == 0, len(q.Values) > maxValues:
+		return q.invalid("list 1 to %d values of the visible rows", maxValues)
+	case len(q.For)+len(q.Except) > maxHolders:
+		return q.invalid("it names more than %d holders; use groups", maxHolders)
+	}
+	return nil
+}
+
+func sortedSet(texts []string) []string { return slices.Compact(slices.Sorted(slices.Values(texts))) }
+
+// resolve returns the rule that a request describes, with its defaults.
+func (s *Rules) resolve(v *state.View, q *Change) (Rule, error) {
+	r := &state.Rule{
+		Column: q.Column, Values: sortedSet(q.Values), KeyNames: map[string]string{},
+		CreatedMs: max(s.Grants.Ledger.NowMs(), v.TimeMs), AuthorId: s.By.ID, AuthorName: s.By.Name,
+	}
+	if q.Type == Mask {
+		r.Mask = cmp.Or(q.Mask, string(restriction.ReplaceWithNull))
+	}
+	for i, text := range slices.Concat(q.For, q.Except) {
+		h, err := s.Grants.FindHolder(v, s.By, text)
+		if err != nil {
+			return Rule{}, err
+		}
+		if h.KeyName != "" {
+			r.KeyNames[h.Stored()] = h.KeyName
+		}
+		switch {
+		case i < len(q.For):
+			r.For = append(r.For, h.Stored())
+			continue
+		case slices.Contains(r.For, h.Stored()):
+			return Rule{}, q.invalid("%s is both restricted and exempt; name it once", h)
+		case h.Kind == grant.KindGroup: // tenants may have groups of the same name
+			r.Tenant = s.By.Tenant
+		}
+		r.Except = append(r.Except, h.Stored())
+	}
+	r.For, r.Except = sortedSet(r.For), sortedSet(r.Except)
+	on, err := grant.Locate(v, q.On)
+	if err == nil && on.Exists && on.Kind != q.On.Kind { // the caller's permission was checked for another kind
+		err = noSuchPlace(q.On)
+	}
+	return s.describe(v, on, r), err
+}
+
+func noSuchPlace(on authz.Resource) error {
+	return ledger.Refuse(ledger.KindNoSuchNamespace, "No namespace, table or view has the name %s: create it first", ledger.Brief(nameOf(on)))
+}
+
+// Create adds a rule to an object that exists. It never replaces another rule, because that could reveal data.
+func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
+	if err := q.check(true); err != nil {
+		return nil, err
+	}
+	v, err := s.Grants.Ledger.View(ctx, ledger.Read{})
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	wanted, err := s.resolve(v, &q)
+	if err != nil {
+		return nil, err
+	}
+	if !wanted.On.Exists {
+		return nil, noSuchPlace(q.On)
+	}
+	// The report comes first, so that its failure can't hide a successful change.
+	out, survey := &Result{Rule: wanted}, s.newSurvey(v)
+	out.Rule.Coverage = survey.cover(ctx, &wanted, q.On)
+	if out.Warnings, err = s.creationWarnings(v, &out.Rule); err != nil || survey.err != nil {
+		return nil, cmp.Or(err, survey.err)
+	}
+	out.Index, err = s.edit(ctx, ch, q.On, func(_ *state.View, rec *state.Rules) error {
+		i := slices.IndexFunc(rec.Rules, func(r *state.Rule) bool { return idOf(r) == wanted.ID })
+		if out.Unchanged = i >= 0; out.Unchanged {
+			out.Rule.Record = rec.Rules[i]
+			return nil
+		}
+		out.Rule.Record, rec.Rules = wanted.Record, append(rec.Rules, wanted.Record)
+		if len(rec.Rules) > maxRules || proto.Size(rec) > maxRecordBytes {
+			return q.invalid("%s can have at most %d masks and filters, with %d KiB in all; drop some, or put them on names below it", q.On, maxRules, maxRecordBytes>>10)
+		}
+		return nil
+	})
+	return out, err
+}
+
+// Drop removes the one rule that a request describes. Its object need not exist any more.
+func (s *Rules) Drop(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
+	err := q.check(false)
+	if err != nil {
+		return nil, err
+	}
+	// The repeat of a request returns this.
+	out := &Result{Rule: Rule{Record: &state.Rule{Column: q.Column, Mask: q.Mask}, ID: q.ID, Type: q.Type, On: grant.Place{Resource: q.On, Exists: true}}}
+	out.Index, err = s.edit(ctx, ch, q.On, func(v *state.View, rec *state.Rules) error {
+		wanted, err := s.resolve(v, &q)
+		if err != nil {
+			return err
+		}
+		found := q.selected(&wanted, rec.Rules)
+		switch {
+		case len(found) == 0:
+			return ledger.Refuse(ledger.KindNoSuchGrant, "Nothing was dropped: %s has no such %s; floeberg %[2]s list shows the name that each is on", q.On, q.Type)
+		case len(found) > 1:
+			return ledger.Refuse(ledger.KindInvalid, "Nothing was dropped: %d %ss on %s match; choose one with --id from floeberg %[2]s list", len(found), q.Type, q.On)
+		}
+		rec.Rules = slices.DeleteFunc(rec.Rules, func(r *state.Rule) bool { return r == found[0] })
+		out.Rule = s.describe(v, wanted.On, found[0])
+		out.Warnings, err = s.othersOnColumn(v, &out.Rule)
+		return err
+	})
+	return out, err
+}
+
+// selected returns the rule that the same request would create, or else all that agree with the given fields.
+func (q *Change) selected(wanted *Rule, rules []*state.Rule) (found []*state.Rule) {
+	same := func(given, stored string) bool { return given == "" || given == stored }
+	sameList := func(given, stored []string) bool { return len(given) == 0 || slices.Equal(given, stored) }
+	for _, r := range rules {
+		if q.ID == "" && idOf(r) == wanted.ID {
+			return []*state.Rule{r}
+		}
+		if w := wanted.Record; typeOf(r) == q.Type && same(q.ID, idOf(r)) && same(iceberg.FoldName(q.Column), iceberg.FoldName(r.Column)) &&
+			same(q.Mask, r.Mask) && sameList(w.Values, r.Values) && sameList(w.For, r.For) && sameList(w.Except, r.Except) {
+			found = append(found, r)
+		}
+	}
+	return found
+}
+
+// edit writes the record of a name after change has added or removed a rule, and returns the log index.
+func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, change func(*state.View, *state.Rules) error) (uint64, error) {
+	scope := on.RuleScope()
+	res, err := s.Grants.Ledger.Transact(ctx, ch.In(on.Warehouse).On(scope.Key()), func(_ context.Context, p *ledger.Plan) error {
+		if err := ledger.RequireRelease(p.View, command.HoldsVersion, "A mask or filter"); err != nil {
+			return err
+		}
+		generation, err := p.RequireUnchanged(state.WarehouseKey(on.Warehouse))
+		if err != nil {
+			return err
+		}
+		if generation == 0 {
+			return ledger.NoSuchWarehouse(ledger.Brief(on.Warehouse))
+		}
+		rec, revision, err := p.View.Rules(scope)
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		p.Require(command.KeyUnchanged(scope.Key(), revision))
+		before := len(rec.Rules)
+		if err := change(p.View, rec); err != nil {
+			return err
+		}
+		switch len(rec.Rules) {
+		case before:
+			p.Nothing = true
+		case 0:
+			p.Write(command.DeleteKey(scope.Key()))
+		default:
+			return cmp.Or(p.Put(state.RulesMarkKey(on.Warehouse), &state.Rules{}), p.Put(scope.Key(), rec))
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	return res.Index, nil
+}
+
+// MarkHeld marks the meanings of a path that have rules.
+func (s *Rules) MarkHeld(ctx context.Context, read ledger.Read, readings []grant.Reading) error {
+	v, err := s.Grants.Ledger.View(ctx, read)
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	for i := range readings {
+		if _, readings[i].Held, err = v.Get(readings[i].RuleScope().Key()); err != nil {
+			return ledger.Unreadable(err)
+		}
+	}
+	return nil
+}

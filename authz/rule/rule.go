@@ -1,0 +1,194 @@
+// Package rule creates, drops and lists column masks and row filters. Package judge applies them.
+package rule
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// The types of rules.
+const (
+	Mask   = "mask"
+	Filter = "filter"
+)
+
+// maxNamed is the number of objects, keys or values that a report names.
+const maxNamed = 10
+
+// Rules manages the masks and filters of all warehouses for one caller.
+type Rules struct {
+	Grants *grant.Grants
+	By     authz.Principal
+	// May reports whether the caller has a permission.
+	May func(authz.Action, authz.Resource) bool
+	// Loads reports whether the principal of an API key is permitted to load a table or view.
+	Loads func(authz.Principal, authz.Resource) bool
+	// TableLineage returns the schemas of a table.
+	TableLineage func(authz.Resource) (*iceberg.Lineage, error)
+}
+
+// Rule describes a stored mask or filter.
+type Rule struct {
+	Record      *state.Rule
+	ID, Type    string
+	On          grant.Place
+	For, Except []grant.Holder
+	// Coverage is nil for a dropped rule.
+	Coverage *Coverage
+}
+
+// idOf returns the same id for rules with the same effect. Their lists must be sorted.
+func idOf(r *state.Rule) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q", iceberg.FoldName(r.Column), r.Mask, r.Values, r.For, r.Except, r.Tenant))
+	return hex.EncodeToString(sum[:8])
+}
+
+func typeOf(r *state.Rule) string {
+	if r.GetMask() == "" {
+		return Filter
+	}
+	return Mask
+}
+
+func (s *Rules) describe(v *state.View, on grant.Place, r *state.Rule) Rule {
+	holders := func(stored []string) (out []grant.Holder) {
+		for _, one := range stored {
+			out = append(out, s.Grants.HolderOf(v, one, r.KeyNames[one]))
+		}
+		return out
+	}
+	return Rule{Record: r, ID: idOf(r), Type: typeOf(r), On: on, For: holders(r.For), Except: holders(r.Except)}
+}
+
+// Summary returns the rule in the words of its command, such as "email with show-last-4 for everyone".
+func (r *Rule) Summary(withValues bool) string {
+	join := func(holders []grant.Holder) string {
+		var texts []string
+		for _, h := range holders {
+			texts = append(texts, h.String())
+		}
+		return strings.Join(texts, ", ")
+	}
+	text := r.Record.Column
+	if r.Type == Mask {
+		text += " with " + r.Record.Mask
+	} else if withValues {
+		var values Sample
+		for _, value := range r.Record.Values {
+			values.add(fmt.Sprintf("%q", value))
+		}
+		text += " in " + values.String()
+	}
+	if text += " for " + join(r.For); len(r.For) == 0 {
+		text += "everyone"
+	}
+	if len(r.Except) > 0 {
+		text += " except " + join(r.Except)
+	}
+	if r.Record.Tenant != "" {
+		text += " (groups of tenant " + r.Record.Tenant + ")"
+	}
+	return text
+}
+
+// List is a page of rules. The rules on one name count as one entry.
+type List struct {
+	Rules []Rule
+	Next  string // "" on the last page
+	Index uint64
+}
+
+// List returns the rules of a type, or of both for "", that are on, above or below the meanings of a name. The caller sees those
+// on and above the names on which it has ShowGrants.
+func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resource, ofType string, page ledger.Page) (*List, error) {
+	v, err := s.Grants.Ledger.View(ctx, read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	out := &List{Index: v.Index}
+	var surveyed [][]authz.Resource
+	out.Next, err = ledger.ScanPage(v, state.RuleScope{Warehouse: asked[0].Warehouse}.Tree(), page, func(key []byte, value state.Value) (func(), error) {
+		scope, err := state.ParseRuleKey(key)
+		if err != nil {
+			return nil, err
+		}
+		on, err := grant.Locate(v, authz.RuledOn(scope))
+		within := s.shownParts(on.Resource, asked)
+		if err != nil || len(within) == 0 {
+			return nil, err
+		}
+		rec := &state.Rules{}
+		err = state.Decode(value, rec)
+		wanted := slices.DeleteFunc(rec.Rules, func(r *state.Rule) bool { return ofType != "" && typeOf(r) != ofType })
+		if err != nil || len(wanted) == 0 {
+			return nil, err
+		}
+		return func() {
+			for _, r := range wanted {
+				out.Rules, surveyed = append(out.Rules, s.describe(v, on, r)), append(surveyed, within)
+			}
+		}, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	survey := s.newSurvey(v)
+	for i := range out.Rules {
+		out.Rules[i].Coverage = survey.cover(ctx, &out.Rules[i], surveyed[i]...)
+	}
+	return out, survey.err
+}
+
+// shownParts returns the overlaps of a scope with the asked names, if the caller may see their rules.
+func (s *Rules) shownParts(scope authz.Resource, asked []authz.Resource) (parts []authz.Resource) {
+	for _, part := range asked {
+		if part.Covers(scope) {
+			part = scope
+		}
+		if scope.Covers(part) && s.May(authz.ActionShowGrants, part) {
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+// RenameWarnings names the rules that end if a table or view gets another name. The columns of a dropped one are not checked.
+func (s *Rules) RenameWarnings(ctx context.Context, read ledger.Read, from, to authz.Resource, dropped bool) (warnings []string, _ error) {
+	v, err := s.Grants.Ledger.View(ctx, read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	before, _, err := authz.RulesOver(v, from)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	after, _, err := authz.RulesOver(v, to)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	survey := s.newSurvey(v)
+	for _, r := range before {
+		id := idOf(r.Rule)
+		if slices.ContainsFunc(after, func(other authz.Rule) bool { return idOf(other.Rule) == id }) {
+			continue
+		}
+		if l := survey.load(from).lineage; dropped || l == nil || l.Had(r.Column) {
+			warnings = append(warnings, fmt.Sprintf("the %s does not apply to the new name, so readers there see the hidden data; "+
+				"an owner protects it with floeberg %s create", r, typeOf(r.Rule)))
+		}
+	}
+	slices.Sort(warnings)
+	return slices.Compact(warnings), nil
+}

@@ -1,0 +1,61 @@
+package rule
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// creationWarnings returns the likely mistakes and side effects of a new rule. It refuses a holder that can't exist.
+func (s *Rules) creationWarnings(v *state.View, r *Rule) ([]string, error) {
+	warnings, err := s.othersOnColumn(v, r)
+	if err != nil {
+		return nil, err
+	}
+	warnIf := func(applies bool, format string, args ...any) {
+		if applies {
+			warnings = append(warnings, fmt.Sprintf(format, args...))
+		}
+	}
+	for _, h := range slices.Concat(r.For, r.Except) {
+		warning, err := s.Grants.CheckHolder(v, s.By, h, s.listsKeys())
+		if err != nil {
+			return nil, err
+		}
+		warnIf(warning != "", "%s", warning)
+	}
+	c := r.Coverage
+	warnIf(c.Covered.Count+c.Denied.Count == 0 && !c.Incomplete, "no table or view here that you may see has the column %q; check its spelling", r.Record.Column)
+	warnIf(c.Denied.Count > 0, "restricted users can't read the tables and views that the %s does not fit", r.Type)
+	warnIf(c.OwnerViews.Count > 0, "a view that runs as its owner can show the hidden data under other column names: recreate it with SECURITY INVOKER (dbt: view_security: invoker)")
+	warnIf(r.On.Name != "", "a %s on a single %s misses dbt's temporary tables, such as %s__dbt_tmp: with dbt, create it on the namespace", r.Type, kindOf(r.On.Resource), r.On.Name)
+	warnIf(len(r.For)+len(r.Except) == 0, "the %s also restricts you, administrators and writers, whose jobs then fail on the covered tables: exempt writers with --except", r.Type)
+	warnIf(r.Type == Filter, "Trino's table statistics include the hidden rows, so SHOW STATS can reveal their minimum and maximum values; "+
+		"iceberg.table-statistics-enabled=false in Trino's catalog file prevents that, but slows joins for all users")
+	return warnings, nil
+}
+
+func (s *Rules) listsKeys() bool {
+	return s.May(authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster})
+}
+
+// othersOnColumn returns a warning for each of the first other rules of the same type and column, on the same name or above it.
+func (s *Rules) othersOnColumn(v *state.View, r *Rule) (warnings []string, _ error) {
+	all, _, err := authz.RulesOver(v, r.On.Resource)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	for _, one := range all {
+		if typeOf(one.Rule) != r.Type || iceberg.FoldName(one.Column) != iceberg.FoldName(r.Record.Column) || len(warnings) == maxNamed {
+			continue
+		}
+		if other := s.describe(v, r.On, one.Rule); other.ID != r.ID || !r.On.Covers(one.On) {
+			warnings = append(warnings, fmt.Sprintf("%s %s on %s still applies: %s", r.Type, other.ID, nameOf(one.On), other.Summary(true)))
+		}
+	}
+	return warnings, nil
+}

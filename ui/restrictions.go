@@ -1,0 +1,106 @@
+package ui
+
+import (
+	"encoding/csv"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz/restriction"
+)
+
+// shownScopes is the number of names whose masks and filters a page lists.
+const shownScopes = 8
+
+// otherMasks returns the masks besides the default.
+func otherMasks() []string {
+	return slices.DeleteFunc(restriction.ActionNames(), func(name string) bool { return name == string(restriction.ReplaceWithNull) })
+}
+
+// restrictions lists the masks and filters of a place, and takes the form that creates one.
+func (c *console) restrictions(r *request) (templ.Component, error) {
+	at, err := r.place(1)
+	if err != nil {
+		return nil, err
+	}
+	s := &subject{place: at}
+	if r.Method == http.MethodPost {
+		made, err := r.createRestriction(at)
+		switch {
+		case statusOf(err) == http.StatusUnauthorized:
+			return nil, err
+		case err != nil:
+			s.refusal = messageOf(err)
+		default:
+			return restrictionCreatedPage(r, made, r.editLink(at, "restrictions")), nil
+		}
+	}
+	list := &management.RestrictionList{}
+	if err := r.api.Get(r.Context(), warehouseAPI(at, "/restrictions"), r.accessQuery(at, shownScopes), list); err != nil {
+		return nil, err
+	}
+	return restrictionsPage(r, s, list), nil
+}
+
+func (r *request) createRestriction(at place) (*management.RestrictionChange, error) {
+	req := management.ChangeRestriction{
+		Type: r.restrictionType(), Path: at.name, Kind: string(r.kind()), Column: strings.TrimSpace(r.PostFormValue("column")), With: r.PostFormValue("with"),
+		In: commaSeparated(r.PostFormValue("values")), For: commaSeparated(r.PostFormValue("for")), Except: commaSeparated(r.PostFormValue("except")),
+	}
+	made := &management.RestrictionChange{}
+	return made, r.api.Post(r.Context(), warehouseAPI(at, "/restrictions"), req, made)
+}
+
+func (r *request) restrictionType() string {
+	if r.FormValue("type") == management.TypeFilter {
+		return management.TypeFilter
+	}
+	return management.TypeMask
+}
+
+func (r *request) restrictionForms(at place) []tab {
+	link, masks := r.editLink(at, "restrictions"), r.restrictionType() == management.TypeMask
+	return []tab{{"New mask", link, masks}, {"New row filter", link + "&type=filter", !masks}}
+}
+
+// commaSeparated splits a line of CSV.
+func commaSeparated(line string) []string {
+	reader := csv.NewReader(strings.NewReader(strings.TrimSpace(line)))
+	reader.TrimLeadingSpace, reader.LazyQuotes = true, true
+	fields, _ := reader.Read() // with LazyQuotes, only an empty line fails
+	return fields
+}
+
+// dropRestrictionLink returns the address of the question whether to drop a mask or filter.
+func dropRestrictionLink(one *management.Restriction) string {
+	on, kind := placeOf(one.On)
+	return on.link(kinds[kind].path+"/restrictions/drop", on.name) + "&" + url.Values{"type": {one.Type}, "id": {one.ID}, "column": {one.Column}}.Encode()
+}
+
+// dropRestriction asks whether to drop a mask or filter, and drops it. Its object may be gone.
+func (c *console) dropRestriction(r *request) (templ.Component, error) {
+	on, err := r.place(1)
+	if err != nil {
+		return nil, err
+	}
+	req := management.ChangeRestriction{Type: r.restrictionType(), Path: on.name, Kind: string(r.kind()), ID: r.FormValue("id"), Column: r.FormValue("column")}
+	if req.ID == "" {
+		return nil, errNoPage
+	}
+	question, back := "Drop the "+req.Type+" on "+req.Column+" from "+placeText(on, r.kind())+"?", r.editLink(on, "restrictions")
+	if r.Method != http.MethodPost {
+		return dropRestrictionPage(r, question, back, ""), nil
+	}
+	var made management.RestrictionChange
+	switch err := r.api.Post(r.Context(), warehouseAPI(on, "/restrictions/drop"), req, &made); {
+	case statusOf(err) == http.StatusUnauthorized:
+		return nil, err
+	case err != nil:
+		return dropRestrictionPage(r, question, back, messageOf(err)), nil
+	}
+	return warningsPage(r, "The "+req.Type+" was dropped.", made.Warnings, back), nil
+}
