@@ -295,6 +295,13 @@ operations:
     tag: maintenance
     summary: Show the backlog, the last runs and the skipped tables
     answer: { schema: Maintenance, description: The status. }
+  GET /management/v1/warehouses/{warehouse}/maintenance:
+    id: showOwnMaintenance
+    tag: maintenance
+    summary: Show the status of the tables that the caller may maintain
+    query:
+      namespace: { description: Only the tables in and below this namespace. Its levels are separated by `%1F`. }
+    answer: { schema: Maintenance, description: The status. }
   PATCH /management/v1/maintenance:
     id: setMaintenance
     tag: maintenance
@@ -635,7 +642,7 @@ operations:
     description: |
       The principal and the resource need not exist. With `warehouse` the resource must be in that warehouse, and the right to
       show its policies is required instead of the cluster's. Without `groups` the principal has those of its API key; this
-      requires the right to list keys.
+      requires the right to list keys. A caller with ShowGrants on the resource needs neither, and gets only the policies that apply.
     query: { warehouse: *policyWarehouse }
     body: ExplainPolicies
     answer: { schema: PolicyExplanation, description: The decision and the policies that it is based on. }

@@ -54,8 +54,8 @@ func TestAccessShowsLevelsAndOrigins(t *testing.T) {
 	wantWords(t, n.open("admin", salesAccess+"&list=grants"), "cert:cn:carl | user | read | table sales.eu.neighbour Revoke |")
 
 	owner := n.open("olga", ordersAccess)
-	wantWords(t, owner, "Origin | analysts | group | read |", "Zoe id-Zoe | key | write | grant write on this table Revoke |", "you need the right ShowPolicies")
-	wantNoText(t, owner, "id-ann", "intern", "forbidden by", "gus")
+	wantWords(t, owner, "Origin | admin | group | own | policy admin | analysts | group | read |", "cert:gus | user | read", "Zoe id-Zoe | key | write without DropTable |")
+	wantNoText(t, owner, "id-ann", "intern")
 	reader := n.open("ann", ordersAccess)
 	wantWords(t, reader, "may read", "may not grant", "Origin | analysts | group | read | grant read on namespace sales | Only your own grants")
 	wantNoText(t, reader, "olga", "Zoe", "/grant?", "Revoke")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/catalog"
 )
@@ -17,8 +18,17 @@ type AccessList struct {
 	Holders       []HolderAccess `json:"holders"`
 	AllGrants     bool           `json:"all_grants" doc:"The caller has the right ShowGrants. Otherwise only its own grants and those of its groups count."`
 	WithKeys      bool           `json:"with_keys" doc:"The caller has the right ListKeys. Otherwise the groups of keys don't count."`
-	WithPolicies  bool           `json:"with_policies" doc:"The caller has the right ShowPolicies on the warehouse. Otherwise policies don't count."`
+	WithPolicies  bool           `json:"with_policies" doc:"The caller has ShowGrants on the name, or ShowPolicies on the warehouse. Otherwise policies don't count."`
+	Everyone      *CommonAccess  `json:"everyone,omitempty" doc:"The access of a principal without groups and grants, if it has any."`
+	Permits       []PolicyRef    `json:"permits,omitempty" doc:"All policies that can let some principal read, also by its tenant, its attributes or the context."`
 	NextPageToken string         `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
+}
+
+// CommonAccess is the access that policies give to every principal.
+type CommonAccess struct {
+	Level      string      `json:"level" schema:"enum: [read, write, own]"`
+	Restricted bool        `json:"restricted"`
+	Policies   []PolicyRef `json:"policies"`
 }
 
 // HolderAccess has the level of a holder, and its origins.
@@ -69,6 +79,7 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		Holders: []HolderAccess{}, AllGrants: c.Sees(ctx, authz.ActionShowGrants, on), WithKeys: c.Sees(ctx, authz.ActionListKeys, onCluster(c)),
 		WithPolicies: c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet, Warehouse: on.Warehouse}),
 	}
+	out.WithPolicies = out.WithPolicies || out.AllGrants
 	if !out.AllGrants {
 		if err := c.Authorize(ctx, on.Kind.LoadAction(), on); err != nil {
 			return nil, err
@@ -81,7 +92,6 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 			return out.AllGrants || slices.Contains(own, holder) && (tenant == "" || tenant == c.Principal.Tenant)
 		},
 		SeesKeys: out.WithKeys, SeesPolicies: out.WithPolicies,
-		SeesClusterPolicies: c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet}),
 	}, p)
 	if err != nil {
 		return nil, err
@@ -96,6 +106,18 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		}
 		out.Holders = append(out.Holders, shown)
 	}
-	out.NextPageToken = list.Next
+	if all := list.Everyone; all != nil {
+		out.Everyone = &CommonAccess{Level: string(all.Level), Restricted: all.Restricted, Policies: policyRefsOf(all.Policies)}
+	}
+	out.Permits, out.NextPageToken = policyRefsOf(list.Permits), list.Next
 	return serve.JSON(list.Index, out)
+}
+
+// remainingAccess returns the warnings for a revocation. That has succeeded, so an error is a warning too.
+func (a *api) remainingAccess(ctx context.Context, c *serve.Call, on authz.Resource, holder grant.Holder) []string {
+	warnings, err := a.Policies.Remaining(ctx, c.AuthzRequest(authz.ActionShowGrants, on), holder)
+	if err != nil {
+		return []string{"could not check whether " + holder.String() + " keeps access by a policy or a group; run floeberg grants"}
+	}
+	return warnings
 }

@@ -264,7 +264,7 @@ func (a *api) activateCluster(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
-	status, err := a.Maintenance.Status(ctx, ledger.Read{})
+	status, err := a.Maintenance.Status(ctx, ledger.Read{}, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -131,6 +131,9 @@ func (a *api) changeGrant(
 		return nil, err
 	}
 	c.Target().To = auditHolder(res.Holder)
+	if revokes {
+		res.Warnings = append(res.Warnings, a.remainingAccess(ctx, c, q.On, res.Holder)...)
+	}
 	return serve.JSON(res.Index, GrantChange{
 		Level: body.Level, Holder: GrantHolder(res.Holder), On: grantPlace(q.On), Unchanged: res.Unchanged, Warnings: append([]string{}, res.Warnings...),
 	})

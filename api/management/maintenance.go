@@ -36,7 +36,7 @@ type Maintainer interface {
 	// Erasure returns which deletes of a table have left the store, or nil.
 	Erasure(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*maintenance.Erasure, error)
 	// Status and Configure show and change the schedule of the cluster.
-	Status(ctx context.Context, read ledger.Read) (*maintenance.Status, error)
+	Status(ctx context.Context, read ledger.Read, only maintenance.TableFilter) (*maintenance.Status, error)
 	Configure(ctx context.Context, change ledger.Change, req maintenance.SettingsChange) (uint64, error)
 	// Activate releases the holds of a restore, a recovery or a revert.
 	Activate(ctx context.Context, change ledger.Change) (uint64, error)
@@ -129,6 +129,7 @@ func (a *api) maintenanceRoutes() []serve.Route {
 		{Method: http.MethodGet, Path: pathTable + "/maintain/{task}", Action: authz.ActionMaintainTable, Resource: onTable, Handle: a.showMaintenanceTask},
 		{Method: http.MethodPost, Path: pathTable + "/adopt", Action: authz.ActionMaintainTable, Resource: onTable, Body: true, Change: true, Operation: "MaintainTable", Handle: a.adoptTable},
 		{Method: http.MethodGet, Path: pathMaintenance, Action: authz.ActionListTasks, Resource: onCluster, Handle: a.showMaintenance},
+		{Method: http.MethodGet, Path: pathWarehouse + "/maintenance", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"namespace"}, Checks: serve.Check(authz.ActionListTasks), Handle: a.showOwnMaintenance},
 		{Method: http.MethodPatch, Path: pathMaintenance, Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "SetMaintenance", Handle: a.setMaintenance},
 		// The changes of a worker are those of a task, which has its own author.
 		{Method: http.MethodPost, Path: pathMaintenance + "/work", Action: authz.ActionRunWorker, Resource: onCluster, Body: true, Store: true, Handle: a.exchangeWithWorker},
@@ -211,7 +212,29 @@ func runsOf(runs []maintenance.TableRun) []MaintenanceRun {
 }
 
 func (a *api) showMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	s, err := a.Maintenance.Status(ctx, c.Read)
+	return maintenanceReply(a.Maintenance.Status(ctx, c.Read, nil))
+}
+
+// showOwnMaintenance counts and lists only the tables that the caller may maintain, unless it may list all tasks.
+func (a *api) showOwnMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	top := onWarehouse(c)
+	if _, err := a.Catalog.Warehouse(ctx, localState, top.Warehouse); err != nil {
+		return nil, err
+	}
+	if below := serve.SplitNamespace(c.Query.Get("namespace")); len(below) > 0 {
+		if err := authorizeBelow(ctx, c, top.Warehouse, below); err != nil {
+			return nil, err
+		}
+		top = named(c, catalog.NamespaceObject, below)
+	}
+	seesAll := c.Sees(ctx, authz.ActionListTasks, onCluster(c))
+	return maintenanceReply(a.Maintenance.Status(ctx, c.Read, func(warehouse string, id catalog.Identifier) bool {
+		table := authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name}
+		return top.Covers(table) && (seesAll || (c.May(ctx, authz.ActionMaintainTable, table) && c.May(ctx, authz.ActionLoadTable, table)))
+	}))
+}
+
+func maintenanceReply(s *maintenance.Status, err error) (*serve.Reply, error) {
 	if err != nil {
 		return nil, err
 	}

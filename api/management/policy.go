@@ -117,6 +117,7 @@ func (a *api) policyRoutes() []serve.Route {
 	validate, explain, try := ask, ask, ask
 	validate.Path, validate.Handle = pathPolicies+"/validate", a.validatePolicies
 	explain.Path, explain.Handle = pathPolicies+"/explain", a.explainPolicies
+	explain.ByBody, explain.Checks = true, serve.Check(authz.ActionShowPolicies)
 	try.Path, try.Handle = pathPolicies+"/try", a.tryPolicies
 
 	put, rollback := change, change

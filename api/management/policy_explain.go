@@ -188,6 +188,10 @@ func (c *PolicyContext) context() (authz.Context, error) {
 
 func (a *api) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	scope := policyScope(c)
+	asOwner, err := authorizeExplanation(ctx, c)
+	if err != nil {
+		return nil, err
+	}
 	var body ExplainPolicies
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
 		return nil, err
@@ -197,12 +201,15 @@ func (a *api) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply,
 		return nil, err
 	}
 	described := body.Principal.Groups != nil || strings.HasPrefix(body.Principal.ID, authz.TrinoPrefix) // Trino's users have no keys.
-	if q.Principal, err = a.explained(ctx, c, q.Principal, described); err != nil {
+	if q.Principal, err = a.explained(ctx, c, q.Principal, described, asOwner); err != nil {
 		return nil, err
 	}
 	e, err := a.Policies.Explain(ctx, c.Read, q)
 	if err != nil {
 		return nil, err
+	}
+	if asOwner {
+		e.HideUnrelated()
 	}
 	shown := explanationOf(e)
 	if err := a.explainRestrictions(ctx, c, e, &shown); err != nil {
@@ -211,16 +218,31 @@ func (a *api) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply,
 	return serve.JSON(e.Index, shown)
 }
 
+// authorizeExplanation requires the permission to see the policies, or else the grants of the resource in the body.
+func authorizeExplanation(ctx context.Context, c *serve.Call) (asOwner bool, _ error) {
+	if !c.Sees(ctx, authz.ActionShowPolicies, onPolicies(c)) {
+		body := lenientBody[ExplainPolicies](c)
+		on, err := body.Resource.resource()
+		hasGrants := err == nil && on.Kind != authz.KindCluster && on.Kind != authz.KindPolicySet
+		if hasGrants && c.Sees(ctx, authz.ActionShowGrants, on) {
+			return true, c.Authorize(ctx, authz.ActionShowGrants, on)
+		}
+	}
+	return false, c.Authorize(ctx, authz.ActionShowPolicies, onPolicies(c))
+}
+
 // explained completes the principal of an explanation by its API key. A principal that is described with its groups
 // needs no key, and takes only the id and the name from one. A key's groups and ids need the right to list keys.
-func (a *api) explained(ctx context.Context, c *serve.Call, asked authz.Principal, described bool) (authz.Principal, error) {
+// An owner may name a key without it, as in a grant.
+func (a *api) explained(ctx context.Context, c *serve.Call, asked authz.Principal, described, asOwner bool) (authz.Principal, error) {
+	findsKeys := asOwner || c.Sees(ctx, authz.ActionListKeys, onCluster(c))
 	switch {
-	case described && (asked.Type == authz.TypeUser || !c.Sees(ctx, authz.ActionListKeys, onCluster(c))):
+	case described && (asked.Type == authz.TypeUser || !findsKeys):
 		return asked, nil
 	case described:
 	case asked.Name != "" || asked.Tenant != "":
 		return asked, jsonbody.Fault("principal.groups", "is missing: name and tenant are given")
-	default:
+	case !asOwner:
 		if err := c.Authorize(ctx, authz.ActionListKeys, onCluster(c)); err != nil {
 			return asked, err
 		}

@@ -1,6 +1,11 @@
 package cedar
 
-import "github.com/floeberg/floeberg/authz"
+import (
+	"github.com/cedar-policy/cedar-go/types"
+	"github.com/cedar-policy/cedar-go/x/exp/eval"
+
+	"github.com/floeberg/floeberg/authz"
+)
 
 // Holders returns the groups and users that the policies name, as authz.Principal.Holders writes them. It may repeat one.
 func (s *Set) Holders() (holders []string) {
@@ -15,4 +20,36 @@ func (s *Set) Holders() (holders []string) {
 		}
 	}
 	return holders
+}
+
+// PlacesBelow returns the resources below another one that permits name. It may repeat one.
+func (s *Set) PlacesBelow(top authz.Resource) (places []authz.Resource) {
+	for _, p := range s.policies {
+		for _, uid := range entitiesIn(p.syntaxTree()) {
+			if on := resourceOf(uid); !p.Forbid && len(on.Namespace) > 0 && top.Covers(on) && !on.Covers(top) {
+				places = append(places, on)
+			}
+		}
+	}
+	return places
+}
+
+// PossiblePermits returns the policies that can permit an action on a resource to some principal in some context.
+func (s Sets) PossiblePermits(action authz.Action, on authz.Resource) (refs []Ref) {
+	q, err := s.newQuestion(&authz.Request{Action: action, Resource: on}, on)
+	if err != nil {
+		return nil
+	}
+	g := guess{unknown: []types.String{"principal", "context"}, env: eval.Env{Entities: &q.entities, Action: q.request.Action, Resource: q.request.Resource}}
+	for _, set := range q.sets {
+		if set == nil {
+			continue
+		}
+		for _, p := range set.policies {
+			if !p.Forbid && p.actions.has(q.action) && g.mayApply(p) {
+				refs = append(refs, p.Ref)
+			}
+		}
+	}
+	return refs
 }

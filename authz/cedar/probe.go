@@ -15,6 +15,8 @@ type Probe struct {
 	authz.Principal
 	// Partial is true if only its id, groups and tenant are known, and none of its attributes.
 	Partial bool
+	// Unrestricted ignores the permits with a row filter or a mask.
+	Unrestricted bool
 }
 
 // MayPermit reports whether a policy that permits, or a grant, can apply to a request. It ignores policies that forbid.
@@ -31,7 +33,7 @@ func (s Sets) MayPermit(by *Probe, action authz.Action, on authz.Resource, budge
 	candidates := q.candidates(q.request.Resource)
 	*budget -= 1 + len(candidates)/candidatesPerEvaluation
 	for _, p := range candidates {
-		if p.Forbid {
+		if p.Forbid || (by.Unrestricted && p.restriction != nil) {
 			continue
 		}
 		if *budget--; *budget <= 0 || g.mayApply(p) {

@@ -24,6 +24,9 @@ type Permit struct {
 	policy *policy
 }
 
+// Restricts reports whether the policy has a row filter or a mask.
+func (p Permit) Restricts() bool { return p.policy.restriction != nil }
+
 // MayApplyTo reports whether the policy can apply to any request of a principal.
 func (p Permit) MayApplyTo(by *Probe) bool {
 	user := types.NewEntityUID(typeUser, types.String(by.ID))

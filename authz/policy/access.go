@@ -10,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -29,15 +30,17 @@ type AccessQuery struct {
 	SeesGrantsOf func(holder, tenant string) bool
 	// SeesKeys adds API keys with their groups. SeesPolicies lets policies decide too.
 	SeesKeys, SeesPolicies bool
-	// SeesClusterPolicies adds the groups and users that the cluster's policies name.
-	SeesClusterPolicies bool
 }
 
 // AccessList is a page of holders: groups, users and keys, each by name.
 type AccessList struct {
 	Accesses []Access
-	Next     string // "" on the last page
-	Index    uint64
+	// Everyone is the access of a principal without groups and grants; nil if it has none.
+	Everyone *Access
+	// Permits are the policies that can let some principal read, also by its tenant, its attributes or the context.
+	Permits []cedar.Ref
+	Next    string // "" on the last page
+	Index   uint64
 }
 
 // candidate is a holder that may have rights.
@@ -47,6 +50,8 @@ type candidate struct {
 	stored, position string
 	// key is nil unless the caller sees a valid key of the holder.
 	key *state.APIKey
+	// onlyInPolicies is true if no grant or key names the holder.
+	onlyInPolicies bool
 }
 
 // Access returns a page of the holders that have rights on a resource, or a grant that a policy beats.
@@ -71,6 +76,12 @@ func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, 
 		return nil, err
 	}
 	out, last, name := &AccessList{Index: v.Index}, "", strings.ToLower(q.Name)
+	out.Permits = s.sets.PossiblePermits(s.tests[0].action, s.tests[0].on)
+	anybody := s.principalOf(&candidate{Holder: grant.Holder{Kind: grant.KindGroup}})
+	anybody.Groups = nil
+	if everyone, listed := s.decide(anybody); listed {
+		out.Everyone = &everyone
+	}
 	for _, c := range all {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -79,7 +90,9 @@ func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, 
 			continue
 		}
 		one, listed := s.accessOf(c)
-		if !listed {
+		// A permit for everyone must not reveal the names in unrelated policies.
+		asEveryone := out.Everyone != nil && one.Level == out.Everyone.Level && slices.Equal(one.Policies, out.Everyone.Policies)
+		if !listed || (c.onlyInPolicies && asEveryone) {
 			continue
 		}
 		if len(out.Accesses) == min(cmp.Or(page.Size, maxAccesses), maxAccesses) {
@@ -109,9 +122,6 @@ func (s *survey) candidates(v *state.View, nowMs uint64) ([]*candidate, error) {
 			add(stored).Holder = grants[0].Holder
 		}
 	}
-	for _, stored := range s.namedByPolicies() {
-		add(stored)
-	}
 	if s.SeesKeys {
 		for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {
 			if err != nil {
@@ -126,6 +136,11 @@ func (s *survey) candidates(v *state.View, nowMs uint64) ([]*candidate, error) {
 			}
 		}
 	}
+	for _, stored := range s.namedByPolicies() {
+		if found[stored] == nil {
+			add(stored).onlyInPolicies = true
+		}
+	}
 	order := map[string]string{grant.KindGroup: "1", grant.KindUser: "2", grant.KindKey: "3"}
 	for _, c := range found {
 		c.position = order[c.Kind] + strings.ToLower(cmp.Or(c.KeyName, c.ID)) + "\x00" + c.ID
@@ -133,16 +148,10 @@ func (s *survey) candidates(v *state.View, nowMs uint64) ([]*candidate, error) {
 	return slices.SortedFunc(maps.Values(found), func(a, b *candidate) int { return strings.Compare(a.position, b.position) }), nil
 }
 
-// namedByPolicies returns the built-in groups, and the holders in the policies that the caller may read.
-func (s *survey) namedByPolicies() (holders []string) {
+// namedByPolicies returns the holders in the policies, if these count.
+func (s *survey) namedByPolicies() []string {
 	if !s.SeesPolicies {
 		return nil
 	}
-	for _, group := range authz.BuiltInGroups {
-		holders = append(holders, authz.HolderGroup+group)
-	}
-	if s.SeesClusterPolicies {
-		holders = append(holders, s.sets.Cluster.Holders()...)
-	}
-	return append(holders, s.sets.Warehouse.Holders()...)
+	return append(s.sets.Cluster.Holders(), s.sets.Warehouse.Holders()...)
 }

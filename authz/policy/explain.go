@@ -2,6 +2,7 @@ package policy
 
 import (
 	"context"
+	"slices"
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
@@ -19,6 +20,17 @@ type Explanation struct {
 	// HandedOut reports whether this node sends restrictions to clients.
 	HandedOut bool
 	Index     uint64
+}
+
+// HideUnrelated keeps only the policies that apply to the request or decide it, for a caller who may not read policies.
+// The other ones, and the messages of failures, may have the names of other teams.
+func (e *Explanation) HideUnrelated() {
+	e.Considered = slices.DeleteFunc(e.Considered, func(c cedar.Considered) bool {
+		return c.Outcome != cedar.OutcomeApplies && !slices.Contains(e.Policies, c.Ref)
+	})
+	for i := range e.Considered {
+		e.Considered[i].Message = ""
+	}
 }
 
 // Explain evaluates the current policies for a request and returns those that decide. The

@@ -71,6 +71,9 @@ func (l *lookup) reachWarnings(ctx context.Context, set *cedar.Set, text string,
 				said[message] = true
 				out = append(out, problemOf(holder.Problem(message)))
 			}
+			if message := r.checkRestricting(permit, holder); message != "" && len(out) < limit {
+				out = append(out, problemOf(holder.Problem(message)))
+			}
 			l.err = cmp.Or(l.err, r.grants.Err)
 		}
 	}

@@ -36,7 +36,8 @@ with the name when the object is dropped, replaced or renamed. A policy that for
 
 func revokeCommand() *cobra.Command {
 	cmd, connect := remoteCommand("revoke read|write|own [NAME] --from HOLDER", "Take a grant back, on all nodes at once",
-		`It warns if the holder keeps access by another grant. To revoke an API key, use floeberg key revoke.
+		`It warns if the holder keeps access by another grant, a group of its key, or a policy.
+To revoke an API key, use floeberg key revoke.
 
   floeberg revoke read sales.eu --from group:analysts`)
 	return changeGrantCommand(cmd, connect, "from", "/grants/revoke", "revoked")
@@ -110,7 +111,8 @@ func grantPlaceText(p management.GrantPlace) string {
 func grantsCommand() *cobra.Command {
 	cmd, connect := remoteCommand("grants [NAME]", "List the grants that reach a namespace, table or view",
 		`The list has the grants on NAME, above it and below it; without NAME, all of the warehouse.
-If you don't own NAME, it has only your own. Policies can permit and forbid more: see floeberg policy explain.`)
+If you don't own NAME, it has only your own. A second table shows owners who has access,
+also through built-in groups and policies. --output json has only the grants.`)
 	cmd.Args = atMostOneArg
 	holder := cmd.Flags().String("to", "", "only those of this holder: "+holderUsage)
 	kind := cmd.Flags().String("kind", "", kindUsage)
@@ -139,6 +141,8 @@ If you don't own NAME, it has only your own. Policies can permit and forbid more
 		}, []string{"HOLDER", "LEVEL", "ON", "GRANTED BY", "AT", "HOLDER'S ID"}, grantRow)
 		if r.warn(last.Warnings); last.OnlyOwn {
 			fmt.Fprintln(r.err, "these are only your own grants; an owner sees all of them")
+		} else if err == nil && *holder == "" && r.format != outputJSON {
+			return r.printAccess(cmd, args, *kind)
 		}
 		return err
 	})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -28,17 +29,46 @@ namespace or table switches it on.`)
 		})}
 	}
 	cmd.AddCommand(&cobra.Command{
-		Use:   "status",
+		Use:   "status [NAMESPACE]",
 		Short: "Show the backlog, the last runs, and the skipped tables with their reasons",
-		Args:  noArgs,
-		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
-			return getAndPrint(cmd, r, maintenancePath, writeMaintenance)
-		}),
+		Long: `Show the backlog, the last runs, and the skipped tables with their reasons. Admins see the whole
+cluster. Owners see their own tables in the default warehouse, or in that of --warehouse.`,
+		Args: atMostOneArg,
+		RunE: connected(connect, showMaintenance),
 	},
 		pause("pause", "Stop all maintenance; runs end at their next commit or batch of deletions", true),
 		pause("resume", "End a pause, also the one after a restore or a recovery", false),
 		maintenanceUpdateCommand(connect))
 	return cmd
+}
+
+func showMaintenance(cmd *cobra.Command, r *remote, args []string) error {
+	query := url.Values{}
+	var denied error
+	if len(args) == 0 {
+		if denied = getAndPrint(cmd, r, maintenancePath, writeMaintenance); !client.IsForbidden(denied) {
+			return denied
+		}
+	} else {
+		name, err := nameArg(args[0])
+		if err == nil {
+			_, err = r.Namespace(cmd.Context(), name)
+		}
+		if err != nil {
+			return err
+		}
+		query.Set("namespace", pathParam(name))
+	}
+	var status management.Maintenance
+	path, err := r.WarehousePath(cmd.Context(), "/maintenance")
+	if err == nil {
+		err = r.Get(cmd.Context(), path, query, &status)
+	}
+	if err != nil {
+		return errors.Join(denied, err)
+	}
+	fmt.Fprintln(r.err, "only the tables of this warehouse that you may maintain are shown")
+	return r.print(status, func(w io.Writer) error { return writeMaintenance(w, &status) })
 }
 
 func maintenanceUpdateCommand(connect connect) *cobra.Command {

@@ -17,7 +17,7 @@ import (
 var exampleKeys = map[string]string{
 	"reader": "--group reader", "writer": "--group writer", "auditor": "--group auditor", "privacy": "--group reader,privacy",
 	"sales": "--group sales", "sales-etl": "--group sales-etl", "owner": "", "prod-admin": "--group prod-admin",
-	"acme": "--tenant acme", "analyst": "--group analyst",
+	"acme": "--tenant acme", "analyst": "--group analyst", "trino": "--group writer,trusted-engine",
 }
 
 // exampleRights has, for each example by its first id, what keys can do: "KEY VERB PATH RESULT". The result of a
@@ -40,7 +40,7 @@ var exampleRights = map[string][]string{
 	},
 	"office":            {"writer load prod/sales 200", "writer write prod/sales 403"},
 	"no-writes-by-hand": {"writer write prod/sales 200", "writer person prod/sales false", "writer person shared/acme true"},
-	"no-pii":            {"reader load prod/sales 200", "reader load shared/rival 404", "privacy load shared/rival 200"},
+	"no-pii":            {"reader load prod/sales 200", "reader load shared/rival 404", "privacy load shared/rival 200", "trino load shared/rival 200"},
 	"analyst":           {"analyst connect prod 200", "analyst list prod sales", "analyst load prod/sales 403", "analyst load prod/hr 404"},
 }
 
@@ -127,7 +127,8 @@ func TestPolicyExamplesOfTheManual(t *testing.T) {
 			text = cedar.DefaultText + text
 		}
 		var put management.PolicyChange
-		if s.asJSON(t, &put, "policy", "put", writtenPolicies(t, text), "--yes"); len(put.Warnings) > 0 {
+		// A permit with a mask gets the warning that it gives access.
+		if s.asJSON(t, &put, "policy", "put", writtenPolicies(t, text), "--yes"); len(put.Warnings) != strings.Count(text, "@column_mask") {
 			t.Errorf("example %s: %+v", id, put.Warnings)
 		}
 		for _, line := range exampleRights[id] {

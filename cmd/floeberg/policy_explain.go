@@ -19,7 +19,8 @@ func policyExplainCommand(open openPolicies) *cobra.Command {
 		Use:   "explain --principal NAME|ID --action ACTION --resource KIND[:NAME]",
 		Short: "Show whether the policies allow a request, and which of them decide",
 		Long: `Show whether the policies allow a request, and which of them decide. The principal and the
-resource need not exist.
+resource need not exist. Owners can ask about their own namespaces, tables and views, and see
+only the policies that apply.
 
 A resource is cluster, policies, warehouse, namespace:NAME, table:NAME or view:NAME; select
 its warehouse with --warehouse. Actions are those of the schema, such as LoadTable,

@@ -227,7 +227,7 @@ func settle() { <-time.After(70 * time.Second) }
 
 func (l *lake) status() *maintenance.Status {
 	l.t.Helper()
-	s, err := l.schedule.Status(l.t.Context(), ledger.Read{})
+	s, err := l.schedule.Status(l.t.Context(), ledger.Read{}, nil)
 	l.check(err)
 	return s
 }

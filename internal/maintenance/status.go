@@ -39,8 +39,11 @@ type TableRun struct {
 	Results  []*state.JobResult
 }
 
-// Status reads the records of all maintained tables.
-func (s *Schedule) Status(ctx context.Context, read ledger.Read) (*Status, error) {
+// TableFilter selects tables. Nil selects all.
+type TableFilter func(warehouse string, table catalog.Identifier) bool
+
+// Status reads the records of all maintained tables, and describes the selected ones.
+func (s *Schedule) Status(ctx context.Context, read ledger.Read, only TableFilter) (*Status, error) {
 	v, err := s.Ledger.View(ctx, read)
 	if err != nil {
 		return nil, err
@@ -57,7 +60,7 @@ func (s *Schedule) Status(ctx context.Context, read ledger.Read) (*Status, error
 		Paused: settings.paused, Interval: time.Duration(settings.intervalMs) * time.Millisecond,
 		DeleteDelay: time.Duration(settings.delayMs) * time.Millisecond, FixedDelay: settings.fixedDelay, Index: v.Index,
 	}
-	if status.Running, status.Backlog, err = countRuns(v); err != nil {
+	if status.Running, status.Backlog, err = countRuns(v, only); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
 	now := s.Ledger.NowMs()
@@ -65,14 +68,23 @@ func (s *Schedule) Status(ctx context.Context, read ledger.Read) (*Status, error
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		if err := cmp.Or(ctx.Err(), status.add(v, state.TableIDIn(e.Key), e.Record, now)); err != nil {
+		if err := cmp.Or(ctx.Err(), status.add(v, state.TableIDIn(e.Key), e.Record, now, only)); err != nil {
 			return nil, err
 		}
 	}
 	return status, nil
 }
 
-func (s *Status) add(v *state.View, id []byte, rec *state.TableMaintenance, nowMs uint64) error {
+func (s *Status) add(v *state.View, id []byte, rec *state.TableMaintenance, nowMs uint64, only TableFilter) error {
+	if only != nil {
+		if rec.Name == nil {
+			return nil
+		}
+		o, err := catalog.LocateTable(v, rec.Name.Warehouse, id, rec.Name.Path)
+		if err != nil || o == nil || o.Dropped || !only(rec.Name.Warehouse, o.Name) {
+			return err
+		}
+	}
 	if rec.DueMs != 0 {
 		if s.Scheduled++; rec.DueMs <= nowMs {
 			s.Backlog++
@@ -103,16 +115,18 @@ func insertRun(runs []TableRun, run TableRun, most int) []TableRun {
 }
 
 // countRuns counts the unfinished tasks that a node has taken, and the others.
-func countRuns(v *state.View) (running, waiting int, failed error) {
+func countRuns(v *state.View, only TableFilter) (running, waiting int, failed error) {
 	err := v.Scan(state.TasksDue(state.TaskKindMaintain), func(key []byte, _ state.Value) bool {
 		var id []byte
 		var task *state.Task
 		if _, _, id, failed = state.TaskDue(key); failed == nil {
 			task, _, _, failed = v.Task(id)
 		}
-		if task.GetLease() != nil {
+		switch {
+		case only != nil && !only(task.GetWarehouse(), catalog.Identifier{Namespace: task.GetNamespace(), Name: task.GetName()}):
+		case task.GetLease() != nil:
 			running++
-		} else {
+		default:
 			waiting++
 		}
 		return failed == nil
@@ -127,7 +141,7 @@ func (s *Schedule) Backlog(ctx context.Context) (int, error) {
 		return 0, err
 	}
 	defer v.Close()
-	_, waiting, err := countRuns(v)
+	_, waiting, err := countRuns(v, nil)
 	if err != nil {
 		return 0, err
 	}
