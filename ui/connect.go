@@ -1,15 +1,22 @@
 package ui
 
 import (
+	"net/http"
 	"strings"
 
 	"github.com/a-h/templ"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/engines"
 	"github.com/floeberg/floeberg/api/trino"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-const connectPath = "/ui/connect"
+const (
+	connectPath = "/ui/connect"
+	tokenPath   = connectPath + "/token"
+	caPath      = connectPath + "/ca.crt"
+)
 
 // engineAuthority is the path at which the examples expect a private authority.
 const engineAuthority = "/etc/floeberg-ca.crt"
@@ -49,4 +56,37 @@ func (c *console) connect(r *request) (templ.Component, error) {
 		}
 	}
 	return connectPage(r, target, examples, shared), nil
+}
+
+// loginCommand returns the command that logs a terminal in to the target.
+func loginCommand(target engines.Target) string {
+	command := "floeberg login " + usertext.ShellWord(target.Address)
+	if target.Authority != "" {
+		command += " --ca ca.crt"
+	}
+	return command
+}
+
+func (c *console) createToken(r *request) (templ.Component, error) {
+	token := &client.LoginToken{}
+	return tokenPage(r, token), r.api.Post(r.Context(), client.LoginTokenPath, nil, token)
+}
+
+func (c *console) ca() []byte {
+	if c.CA == nil {
+		return nil
+	}
+	return c.CA()
+}
+
+// downloadCA needs no sign-in, because a CA's certificate is public.
+func (c *console) downloadCA(w http.ResponseWriter, r *http.Request) {
+	ca := c.ca()
+	if ca == nil {
+		c.noPage(w, r)
+		return
+	}
+	w.Header().Set("Content-Type", "application/x-pem-file")
+	w.Header().Set("Content-Disposition", `attachment; filename="ca.crt"`)
+	_, _ = w.Write(ca) // the browser may be gone
 }

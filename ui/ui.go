@@ -26,6 +26,8 @@ type Options struct {
 	NodeID string
 	// Provider is the identity provider at which people can sign in; nil if there is none.
 	Provider Provider
+	// CA returns the private CA of the HTTPS certificate as PEM, or nil. Optional.
+	CA func() []byte
 	// Proxies determine the address at which browsers reach the console.
 	Proxies middleware.Proxies
 	Logger  *slog.Logger
@@ -50,6 +52,8 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		if opts.Provider != nil {
 			mux.HandleFunc("GET "+providerPath, c.beginAtProvider)
 			mux.HandleFunc("GET "+returnPath, c.finishAtProvider)
+			mux.HandleFunc(loginPath, c.page(c.login))
+			mux.HandleFunc("POST "+tokenPath, c.page(c.createToken))
 		}
 		mux.HandleFunc("GET "+clusterPath, c.page(c.cluster))
 		mux.HandleFunc("GET "+catalogPath, c.page(c.catalog))
@@ -84,6 +88,7 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		mux.HandleFunc("GET "+auditPath, c.page(c.audit))
 		mux.HandleFunc("GET "+searchPath, c.page(c.search))
 		mux.HandleFunc("GET "+connectPath, c.page(c.connect))
+		mux.HandleFunc("GET "+caPath, c.downloadCA)
 		mux.HandleFunc("GET "+tasksPath, c.page(c.tasks))
 		mux.HandleFunc("GET "+maintenancePath, c.page(c.maintenance))
 		mux.HandleFunc(maintainPath, c.page(c.maintain))

@@ -83,6 +83,7 @@ var tested = map[string]string{
 	"insecure-cluster":    "internal/config TestWhatIsAllowed",
 	"bootstrap-key":       "internal/app TestBootstrapKey",
 	"token-lifetime":      "test/conformance TestPyIcebergWithACredential",
+	"login-lifetime":      "test/suites/console TestLogin",
 	"oidc-issuer":         "internal/app TestIdentityProviderTokens",
 	"oidc-audience":       "internal/app TestIdentityProviderTokens",
 	"oidc-groups-claim":   "internal/app TestIdentityProviderTokens",

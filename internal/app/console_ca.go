@@ -1,0 +1,28 @@
+package app
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+
+	"github.com/floeberg/floeberg/internal/base/tlsfiles"
+)
+
+// clientCA returns the certificates of the cluster's CA as PEM, or nil unless it signed this node's HTTPS certificate.
+func (a *App) clientCA() (certificates []byte) {
+	text, errCA := tlsfiles.ReadPEM(a.config.ClusterTLS.CA)
+	pair, errPair := a.config.TLS.ReadPair()
+	if errCA != nil || errPair != nil {
+		return nil
+	}
+	signed := false
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if ca, err := x509.ParseCertificate(block.Bytes); err == nil { // the file may also have the key
+			signed = signed || pair.Leaf.CheckSignatureFrom(ca) == nil
+			certificates = append(certificates, pem.EncodeToMemory(block)...)
+		}
+	}
+	if !signed {
+		return nil
+	}
+	return certificates
+}
