@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -82,7 +81,7 @@ func TestLogin(t *testing.T) {
 
 	python := outputOf(t, exec.CommandContext(t.Context(), "../../tools/python.sh", "../../conformance/pyiceberg/requirements.txt"))
 	script := exec.CommandContext(t.Context(), python, "-c", person.run("connect", "pyiceberg")+writeAndRead, c.Nodes[2].URL, cluster.Key)
-	script.Env = person.env
+	script.Env = []string{"FLOEBERG_KEY=" + tokens[0]}
 	if rows := outputOf(t, script); rows != "['Fram', 'Maud']" {
 		t.Errorf("PyIceberg read %s", rows)
 	}
@@ -124,12 +123,11 @@ type terminal struct {
 
 func newTerminal(t *testing.T, env ...string) terminal {
 	t.Helper()
-	dir := t.TempDir()
 	binary, err := cluster.Binary()
-	if err := errors.Join(err, os.Symlink(binary, dir+"/floeberg")); err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
-	return terminal{t, binary, append(env, "XDG_CONFIG_HOME="+t.TempDir(), "PATH="+dir)}
+	return terminal{t, binary, append(env, "XDG_CONFIG_HOME="+t.TempDir())}
 }
 
 func (m terminal) command(args ...string) *exec.Cmd {
