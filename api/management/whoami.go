@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -21,7 +22,7 @@ type Caller struct {
 	Tenant         string           `json:"tenant,omitempty" doc:"Missing if the caller has none."`
 	Groups         []string         `json:"groups"`
 	Authentication string           `json:"authentication" schema:"enum: [none, key, token, oidc, certificate]"`
-	Holder         string           `json:"holder" doc:"The caller as the holder of a grant: key:NAME or user:ID."`
+	Holder         string           `json:"holder" doc:"The caller as the holder of a grant: key:NAME, user:NAME or user:ID."`
 	Warehouses     []string         `json:"warehouses,omitzero" doc:"The warehouses that the caller may connect to, sorted by name. Missing without the parameter warehouses."`
 	Warehouse      string           `json:"warehouse,omitempty" doc:"Missing if it does not exist or the caller may not see it."`
 	OnCluster      []authz.Action   `json:"on_cluster" doc:"The allowed actions on the cluster and its policies."`
@@ -50,7 +51,7 @@ func (a *api) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	}
 	p := c.Principal
 	out := Caller{
-		ID: p.ID, Name: p.Name, Tenant: p.Tenant, Groups: append([]string{}, p.Groups...), Authentication: string(p.Proof), Holder: asHolder(p),
+		ID: p.ID, Name: p.Name, Tenant: p.Tenant, Groups: append([]string{}, p.Groups...), Authentication: string(p.Proof), Holder: a.asHolder(p),
 		OnCluster:   allowedActions(ctx, c, onCluster(c), authz.Resource{Kind: authz.KindPolicySet}),
 		OnWarehouse: []authz.Action{}, OnLevels: [][]authz.Action{},
 	}
@@ -78,8 +79,10 @@ func (a *api) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 }
 
 // asHolder returns the words by which a grant names a principal.
-func asHolder(p authz.Principal) string {
+func (a *api) asHolder(p authz.Principal) string {
 	switch {
+	case p.NameID() != "":
+		return a.Grants.Display(grant.Holder{Kind: grant.KindUser, ID: p.NameID()}).String()
 	case p.KeyID == "":
 		return "user:" + p.ID
 	case authn.IsID(p.Name):

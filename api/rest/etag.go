@@ -44,6 +44,9 @@ func tag(c *serve.Call, t *catalog.Table, what string) string {
 	addNumber(t.Revision)
 	addText(what)
 	addText(c.Principal.ID)
+	if name := c.Principal.VerifiedName; name != "" {
+		addText(name)
+	}
 	addText(c.Principal.Tenant)
 	addNumber(uint64(len(c.Principal.Groups)))
 	groups := slices.Clone(c.Principal.Groups)

@@ -190,7 +190,7 @@ func (c *Call) record(event audit.Event) audit.Record {
 func recordOf(ctx context.Context, p *authz.Principal) audit.Record {
 	return audit.Record{
 		RequestID: cluster.RequestID(ctx), Source: source(ctx),
-		Principal: p.ID, PrincipalName: p.Name, PrincipalType: string(p.Type), Tenant: p.Tenant, Groups: p.Groups, KeyID: p.KeyID,
+		Principal: p.ID, PrincipalName: p.Name, VerifiedName: p.VerifiedName, PrincipalType: string(p.Type), Tenant: p.Tenant, Groups: p.Groups, KeyID: p.KeyID,
 	}
 }
 

@@ -2,16 +2,19 @@ package serve
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"log/slog"
 	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/middleware"
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/base/budget"
 	"github.com/floeberg/floeberg/internal/base/trace"
+	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // Options configure the handler.
@@ -21,6 +24,8 @@ type Options struct {
 	Authorizer    Authorizer
 	// Ledger lets bounded and stale reads show this node's own changes and their age; nil omits both.
 	Ledger Ledger
+	// FindPerson returns the user of an identity provider that ViewAsHeader names, or nil. Optional.
+	FindPerson func(ctx context.Context, read ledger.Read, by authz.Principal, text string) (*authz.Principal, error)
 	// Moments lets clients read a warehouse as it was. It needs Ledger. Optional.
 	Moments Moments
 	// ProvenAt returns when this node's state was last known to be current; zero if that is unknown.

@@ -43,11 +43,32 @@ func (c *Call) viewAs(ctx context.Context) error {
 	if err := c.Authorize(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet}); err != nil {
 		return err
 	}
+	if other, err = c.withPerson(ctx, other); err != nil {
+		return err
+	}
 	if other, err = c.withKey(ctx, other, len(described) == 1); err != nil {
 		return err
 	}
 	c.authorizer, c.viewedAs = jointAuthorizer{c.authorizer, other}, other.ID
 	return nil
+}
+
+// withPerson completes a user of an identity provider. If the header has no groups and the caller may list keys, the last
+// sign-in gives the groups and the tenant.
+func (c *Call) withPerson(ctx context.Context, other authz.Principal) (authz.Principal, error) {
+	find := c.server.opts.FindPerson
+	if find == nil {
+		return other, nil
+	}
+	found, err := find(ctx, ledger.Read{Consistency: cluster.Stale}, c.Principal, other.ID)
+	if err != nil || found == nil {
+		return other, err
+	}
+	if len(other.Groups) > 0 || other.Tenant != "" || !c.Sees(ctx, authz.ActionListKeys, authz.Resource{Kind: authz.KindCluster}) {
+		found.Groups, found.Tenant = other.Groups, other.Tenant
+	}
+	found.Name = cmp.Or(other.Name, found.Name)
+	return *found, nil
 }
 
 // withKey replaces the name or id of an API key by the id of its principal, if the caller may list keys. If the

@@ -10,6 +10,8 @@ import (
 type Users struct {
 	// Prefix and a user's name are the principal's id. Default authz.TrinoPrefix.
 	Prefix string
+	// NameClaim is --oidc-name-claim. It decides which names of users are verified names at the issuer in Prefix.
+	NameClaim string
 	// Groups maps Trino's groups, or ids of single principals, to groups of this cluster. This is the only way into the
 	// built-in groups.
 	Groups map[string][]string
@@ -24,6 +26,9 @@ func (u Users) principal(of identity) (authz.Principal, error) {
 		prefix = authz.TrinoPrefix
 	}
 	p := authz.Principal{ID: prefix + of.User, Name: of.User, Proof: authz.ProofTrino, Type: authz.TypeUser}
+	if prefix != authz.TrinoPrefix && authz.IsPersonName(of.User, u.NameClaim) {
+		p.VerifiedName = authz.FoldName(of.User)
+	}
 	p.Groups = authn.MapGroups(p.ID, of.Groups, u.Groups, func(string, error) {})
 	return p, nil
 }

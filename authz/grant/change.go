@@ -45,12 +45,14 @@ type record struct {
 	*state.Grants
 	name   state.GrantName
 	holder Holder
+	// stored is the number of grants before the change.
+	stored int
 }
 
 // Give gives a grant on an object that exists.
 func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
-	return g.change(ctx, ch, q, func(p *ledger.Plan, r *record, out *Result) error {
-		v := p.View
+	return g.change(ctx, ch, q, func(p *ledger.Plan, records []*record, out *Result) error {
+		v, r := p.View, records[0]
 		place, err := locate(v, q.On)
 		if err != nil {
 			return err
@@ -60,6 +62,9 @@ func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result,
 		}
 		p.Require(command.KeyPresent(place.key))
 		if err := g.checkNewHolder(v, q.By, r.holder); err != nil {
+			return err
+		}
+		if out.Warnings, err = g.UnseenWarnings(v, q.By, r.holder); err != nil {
 			return err
 		}
 		if r.holder.Kind == KindGroup && q.ListsKeys && !g.OtherMembers {
@@ -91,12 +96,9 @@ func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result,
 }
 
 // Revoke revokes a grant: after the response, no node accepts it. The object need not exist any more.
+// A user loses it both by subject and by name.
 func (g *Grants) Revoke(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
-	return g.change(ctx, ch, q, func(p *ledger.Plan, r *record, out *Result) error {
-		others, err := r.others(ctx, p.View, q)
-		if err != nil {
-			return err
-		}
+	return g.change(ctx, ch, q, func(p *ledger.Plan, records []*record, out *Result) error {
 		place, err := locate(p.View, q.On)
 		if err != nil {
 			return err
@@ -104,9 +106,16 @@ func (g *Grants) Revoke(ctx context.Context, ch ledger.Change, q Change) (*Resul
 		if place.Exists && place.Kind != q.On.Kind { // the caller's right was checked for another kind
 			return noSuchPlace(q.On)
 		}
-		before := len(r.GetGrants())
-		r.Grants.Grants = slices.DeleteFunc(r.Grants.Grants, func(one *state.Grant) bool { return one.GetLevel() == string(q.Level) })
-		switch missing := len(r.GetGrants()) == before; {
+		missing, kept := true, []string(nil)
+		for _, r := range records {
+			others, err := r.others(ctx, p.View, q)
+			if err != nil {
+				return err
+			}
+			r.Grants.Grants = slices.DeleteFunc(r.Grants.Grants, func(one *state.Grant) bool { return one.GetLevel() == string(q.Level) })
+			missing, kept = missing && len(r.GetGrants()) == r.stored, append(kept, others...)
+		}
+		switch r, others := records[0], someOf(kept); {
 		case missing && others != "":
 			return ledger.Refuse(ledger.KindNoSuchGrant, "Nothing was revoked: %s has no grant %s on %s; it has %s", r.holder, q.Level, q.On, others)
 		case missing:
@@ -128,7 +137,7 @@ func noSuchPlace(r authz.Resource) error {
 
 // others names the holder's other grants that give access to the place of a change. It only counts those below it, because
 // policies may hide their names from the caller.
-func (r *record) others(ctx context.Context, v *state.View, q Change) (string, error) {
+func (r *record) others(ctx context.Context, v *state.View, q Change) ([]string, error) {
 	var named []string
 	reader := authz.GrantReader{View: v}
 	for g := range reader.HeldOver(r.name.Holder, q.On) {
@@ -138,12 +147,12 @@ func (r *record) others(ctx context.Context, v *state.View, q Change) (string, e
 	}
 	below, err := v.Count(ctx, r.name.Below())
 	if err = cmp.Or(err, reader.Err); err != nil {
-		return "", ledger.Unreadable(err)
+		return nil, ledger.Unreadable(err)
 	}
 	if below > 0 {
 		named = append(named, fmt.Sprintf("grants below %s (%d)", q.On, below))
 	}
-	return someOf(named), nil
+	return named, nil
 }
 
 // someOf joins the first texts, and counts the others.
@@ -154,8 +163,8 @@ func someOf(texts []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(texts[:maxNamed], ", "), len(texts)-maxNamed)
 }
 
-// change writes the record that edit has changed.
-func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit func(*ledger.Plan, *record, *Result) error) (*Result, error) {
+// change writes the records that edit has changed. The first is the holder's, the others those of its aliases.
+func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit func(*ledger.Plan, []*record, *Result) error) (*Result, error) {
 	warehouse, out := q.On.Warehouse, &Result{}
 	res, err := g.Ledger.Transact(ctx, ch.In(warehouse).On(state.GrantCountKey(warehouse)), func(_ context.Context, p *ledger.Plan) error {
 		v := p.View
@@ -170,24 +179,24 @@ func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit fu
 		if generation == 0 {
 			return ledger.NoSuchWarehouse(ledger.Brief(warehouse))
 		}
-		r := &record{}
-		if r.holder, err = g.FindHolder(v, q.By, q.Holder); err != nil {
+		aliases, err := g.findAliases(v, q.By, q.Holder)
+		if err != nil {
 			return err
 		}
-		r.name = q.On.GrantName(r.holder.Stored())
-		var revision uint64
-		if r.Grants, revision, err = v.Grants(r.name); err != nil {
-			return ledger.Unreadable(err)
+		records := make([]*record, len(aliases))
+		for i, h := range aliases {
+			if records[i], err = readRecord(p, h, q.On); err != nil {
+				return err
+			}
 		}
-		p.Require(command.KeyUnchanged(r.name.Key(), revision))
-		*out = Result{Holder: r.holder}
-		if err := edit(p, r, out); err != nil {
+		*out = Result{Holder: aliases[0]}
+		if err := edit(p, records, out); err != nil {
 			return err
 		}
 		if p.Nothing = out.Unchanged; p.Nothing {
 			return nil
 		}
-		return r.write(p, revision != 0)
+		return writeRecords(p, warehouse, records)
 	})
 	if err != nil {
 		return nil, err
@@ -200,25 +209,45 @@ func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit fu
 	return out, nil
 }
 
-// write adds the record to a plan, or its deletion, and the new number of records.
-func (r *record) write(p *ledger.Plan, existed bool) error {
-	warehouse, remains := r.name.Warehouse, len(r.GetGrants()) > 0
-	if !remains {
-		p.Write(command.DeleteKey(r.name.Key()))
-	} else if err := p.Put(r.name.Key(), r.Grants); err != nil || existed {
-		return err
+// readRecord returns a record that the plan then depends on.
+func readRecord(p *ledger.Plan, h Holder, on authz.Resource) (*record, error) {
+	name := on.GrantName(h.Stored())
+	grants, revision, err := p.View.Grants(name)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
 	}
-	records, revision, err := p.View.GrantCount(warehouse)
-	switch {
-	case err != nil:
+	p.Require(command.KeyUnchanged(name.Key(), revision))
+	return &record{Grants: grants, name: name, holder: h, stored: len(grants.GetGrants())}, nil
+}
+
+// writeRecords adds the changed records of a warehouse to a plan, or their deletion, and the new number of records.
+func writeRecords(p *ledger.Plan, warehouse string, records []*record) error {
+	before, revision, err := p.View.GrantCount(warehouse)
+	if err != nil {
 		return ledger.Unreadable(err)
-	case !remains:
-		records -= min(records, 1)
-	case records >= maxRecords:
-		return ledger.Refuse(ledger.KindInvalid, "Warehouse %s has %d grants, which is the limit: grant to groups and on namespaces, and revoke the others", warehouse, records)
-	default:
-		records++
+	}
+	count := before
+	for _, r := range records {
+		switch len(r.GetGrants()) {
+		case r.stored:
+		case 0:
+			p.Write(command.DeleteKey(r.name.Key()))
+			count -= min(count, 1)
+		default:
+			if err := p.Put(r.name.Key(), r.Grants); err != nil {
+				return err
+			}
+			if r.stored == 0 {
+				count++
+			}
+		}
+	}
+	if count == before {
+		return nil
+	}
+	if count > max(before, maxRecords) {
+		return ledger.Refuse(ledger.KindInvalid, "Warehouse %s has %d grants, which is the limit: grant to groups and on namespaces, and revoke the others", warehouse, before)
 	}
 	p.Require(command.KeyUnchanged(state.GrantCountKey(warehouse), revision))
-	return p.Put(state.GrantCountKey(warehouse), &state.GrantCount{Records: records})
+	return p.Put(state.GrantCountKey(warehouse), &state.GrantCount{Records: count})
 }

@@ -16,6 +16,8 @@ type Grants struct {
 	Ledger *ledger.Ledger
 	// Issuers are the identity providers whose tokens this node accepts.
 	Issuers []string
+	// NameClaim is --oidc-name-claim.
+	NameClaim string
 	// OtherMembers is true if groups may have members without an API key.
 	OtherMembers bool
 }
@@ -86,16 +88,19 @@ func (g *Grants) Readings(ctx context.Context, read ledger.Read, by authz.Princi
 	if last := len(path) - 1; last > 0 {
 		names = append(names, state.GrantName{Warehouse: warehouse, Namespace: path[:last], Entry: path[last]})
 	}
-	h, unknown := g.FindHolder(v, by, holder)
+	aliases, _ := g.findAliases(v, by, holder)
 	out := make([]Reading, len(names))
 	for i, n := range names {
 		if out[i].Place, err = locate(v, authz.GrantedOn(n)); err != nil {
 			return nil, err
 		}
-		if n.Holder = h.Stored(); unknown == nil {
-			if _, out[i].Held, err = v.Get(n.Key()); err != nil {
+		for _, h := range aliases {
+			n.Holder = h.Stored()
+			_, held, err := v.Get(n.Key())
+			if err != nil {
 				return nil, ledger.Unreadable(err)
 			}
+			out[i].Held = out[i].Held || held
 		}
 	}
 	return out, nil

@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/spelling"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -51,14 +52,6 @@ func (g *Grants) HolderOf(v *state.View, stored, keyName string) Holder {
 	return g.Named(v, holderOf(stored, keyName))
 }
 
-// Named adds the name of a user to a holder.
-func (g *Grants) Named(_ *state.View, h Holder) Holder {
-	if issuer, name, ok := authz.SplitID(h.ID, authz.NamePrefix); ok && h.Kind == KindUser && slices.Equal(g.Issuers, []string{issuer}) {
-		h.Name = name
-	}
-	return h
-}
-
 func holderOf(stored, keyName string) Holder {
 	kind, id, _ := strings.Cut(stored, ":")
 	if keyName != "" || (kind == KindUser && authn.IsKeyID(id)) {
@@ -79,11 +72,11 @@ func (g *Grants) FindHolder(v *state.View, by authz.Principal, text string) (Hol
 	}
 	switch {
 	case !slices.Contains([]string{KindGroup, KindKey, KindUser}, kind) || name == "":
-		return Holder{}, invalidHolder("write group:NAME, key:NAME or user:ID")
+		return Holder{}, invalidHolder("write group:NAME, key:NAME or user:NAME")
 	case strings.TrimSpace(name) != name:
 		return Holder{}, invalidHolder("the name must not begin or end with a space")
 	case kind == KindUser:
-		return g.findUser(name)
+		return g.findUser(v, by, name)
 	case kind == KindGroup:
 		if err := authn.CheckName(name); err != nil {
 			return Holder{}, invalidHolder("the name of the group: %v", err)
@@ -105,10 +98,14 @@ func noSuchKey(name string) error {
 	return ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist or has ended: %s; floeberg whoami with that key shows its name", ledger.Brief(name))
 }
 
-// findUser takes the id of a principal, or a subject of the only identity provider.
-func (g *Grants) findUser(id string) (Holder, error) {
+// findUser takes the id of a principal, that of a verified name, or a name or subject at the only identity provider.
+func (g *Grants) findUser(v *state.View, by authz.Principal, id string) (_ Holder, err error) {
 	source, name, _ := strings.Cut(id, ":")
 	switch {
+	case source == "name" && strings.Contains(name, "#"):
+		var issuer string
+		issuer, name, _ = strings.Cut(name, "#")
+		id = authz.NameID(issuer, name)
 	case source == "oidc":
 		_, name, _ = strings.Cut(name, "#")
 	case source == "cert":
@@ -117,7 +114,12 @@ func (g *Grants) findUser(id string) (Holder, error) {
 		}
 	case source == "trino":
 	case len(g.Issuers) == 1:
-		id, name = "oidc:"+g.Issuers[0]+"#"+id, id
+		name = id
+		if id, err = g.personID(v, by, name); err != nil {
+			return Holder{}, err
+		}
+	case len(g.Issuers) > 1 && authz.IsPersonName(id, g.NameClaim):
+		return Holder{}, invalidHolder("several identity providers could have this name: write user:name:ISSUER#NAME, such as user:%s", authz.NameID(g.Issuers[0], ledger.Brief(id)))
 	default:
 		return Holder{}, invalidHolder("write user:oidc:ISSUER#SUBJECT, user:cert:FIELD:NAME or user:trino:NAME; floeberg whoami shows each user's id, and API keys are key:NAME")
 	}
@@ -127,15 +129,16 @@ func (g *Grants) findUser(id string) (Holder, error) {
 	if len(id) > maxUserBytes {
 		return Holder{}, invalidHolder("the id has %d bytes; the limit is %d", len(id), maxUserBytes)
 	}
-	return Holder{Kind: KindUser, ID: id}, nil
+	return g.Named(v, Holder{Kind: KindUser, ID: id}), nil
 }
 
 // checkNewHolder refuses a holder that can never use a grant. One that has a grant can always lose it.
 func (g *Grants) checkNewHolder(v *state.View, by authz.Principal, h Holder) error {
-	if rest, ok := strings.CutPrefix(h.ID, "oidc:"); ok && h.Kind == KindUser {
-		if issuer, _, _ := strings.Cut(rest, "#"); !slices.Contains(g.Issuers, issuer) {
-			return invalidHolder("%q is no --oidc-issuer of this node%s", ledger.Brief(issuer), spelling.Suggest(issuer, g.Issuers))
-		}
+	if issuer, _, ok := h.atProvider(); ok && !slices.Contains(g.Issuers, issuer) {
+		return invalidHolder("%q is no --oidc-issuer of this node%s", ledger.Brief(issuer), spelling.Suggest(issuer, g.Issuers))
+	}
+	if h.Kind == KindUser && strings.HasPrefix(h.ID, authz.NamePrefix) {
+		return ledger.RequireRelease(v, command.HoldsVersion, "Naming a user without user:oidc:ISSUER#SUBJECT")
 	}
 	if h.Kind != KindKey {
 		return nil

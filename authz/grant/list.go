@@ -2,6 +2,7 @@ package grant
 
 import (
 	"context"
+	"slices"
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -35,17 +36,20 @@ func (g *Grants) List(ctx context.Context, read ledger.Read, q Query, page ledge
 	}
 	defer v.Close()
 	keys := state.GrantsOf(q.Warehouse)
+	var aliases []Holder
 	if q.Holder != "" {
-		h, err := g.FindHolder(v, q.By, q.Holder)
-		if err != nil {
+		if aliases, err = g.findAliases(v, q.By, q.Holder); err != nil {
 			return nil, err
 		}
-		keys = state.GrantName{Warehouse: q.Warehouse, Holder: h.Stored()}.Tree()
+	}
+	if len(aliases) == 1 {
+		keys = state.GrantName{Warehouse: q.Warehouse, Holder: aliases[0].Stored()}.Tree()
 	}
 	out := &List{Index: v.Index}
 	out.Next, err = ledger.ScanPage(v, keys, page, func(key []byte, value state.Value) (func(), error) {
 		n, err := state.ParseGrantKey(key)
-		if err != nil || !q.Wanted(n.Holder, authz.GrantedOn(n)) {
+		selected := q.Holder == "" || slices.ContainsFunc(aliases, func(h Holder) bool { return h.Stored() == n.Holder })
+		if err != nil || !selected || !q.Wanted(n.Holder, authz.GrantedOn(n)) {
 			return nil, err
 		}
 		rec := &state.Grants{}
@@ -55,6 +59,9 @@ func (g *Grants) List(ctx context.Context, read ledger.Read, q Query, page ledge
 		grants, err := describe(v, n, rec)
 		if err != nil || len(grants) == 0 || !q.Visible(n.Holder, grants[0].On) {
 			return nil, err
+		}
+		for i := range grants {
+			grants[i].Holder = g.Named(v, grants[i].Holder)
 		}
 		return func() { out.Grants = append(out.Grants, grants...) }, nil
 	})

@@ -24,11 +24,11 @@ func (g *Grants) RenameWarnings(ctx context.Context, read ledger.Read, q Rename)
 		return nil, err
 	}
 	defer v.Close()
-	before, err := accessTo(v, q.From)
+	before, err := g.accessTo(v, q.From)
 	if err != nil {
 		return nil, err
 	}
-	after, err := accessTo(v, q.To)
+	after, err := g.accessTo(v, q.To)
 	if err != nil {
 		return nil, err
 	}
@@ -51,13 +51,13 @@ type grantee struct {
 // access has the highest level of each grantee on a name.
 type access map[grantee]authz.Level
 
-func accessTo(v *state.View, on authz.Resource) (access, error) {
+func (g *Grants) accessTo(v *state.View, on authz.Resource) (access, error) {
 	a := access{}
 	byHolder, err := Over(v, on, func(_, _ string) bool { return true })
 	for _, grants := range byHolder {
-		for _, g := range grants {
-			if to := (grantee{g.Holder, g.Tenant}); g.Level.Rank() > a[to].Rank() {
-				a[to] = g.Level
+		for _, one := range grants {
+			if to := (grantee{g.Named(v, one.Holder), one.Tenant}); one.Level.Rank() > a[to].Rank() {
+				a[to] = one.Level
 			}
 		}
 	}

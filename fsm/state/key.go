@@ -119,6 +119,8 @@ const (
 	SpaceJoinToken Space = 0x61
 	// SpaceRule has column masks and row filters by warehouse and name.
 	SpaceRule Space = 0x62
+	// SpacePerson has the users of identity providers who have signed in, by id.
+	SpacePerson Space = 0x63
 	// SpaceLoginCode has the started logins by user code.
 	SpaceLoginCode Space = 0x65
 	// SpaceLoginToken has the login tokens by their hash.

@@ -14,7 +14,6 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/authn/oidc"
-	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/cluster"
@@ -93,6 +92,7 @@ func (a *App) serveAPI(context.Context) error {
 		Ready:            a.Ready,
 		ReadyForReads:    a.readyForReads,
 		Ledger:           a.ledger,
+		FindPerson:       a.newGrants().FindPerson,
 		Moments:          cat.History,
 		ProvenAt:         a.node.ProvenAt,
 		Audit:            a.audit,
@@ -181,10 +181,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := management.Options{
 		Catalog: cat, History: cat.History, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
-		Grants: &grant.Grants{
-			Ledger: a.ledger, Issuers: a.config.OIDC.Issuers, OtherMembers: len(a.config.OIDC.Issuers) > 0 || a.config.ClientName != "" || a.config.Trino.AccessControl,
-		},
-		Tasks: a.tasks, JoinTokens: joins, Logins: a.logins(), Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
+		Grants: a.newGrants(), Tasks: a.tasks, JoinTokens: joins, Logins: a.logins(), Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	requests := traffic.NewHistory(a.metrics.ClientRequests)
 	a.node.HandleService(traffic.Service, requests.Answer)

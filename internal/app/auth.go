@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/authn/oidc"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/judge"
 	"github.com/floeberg/floeberg/authz/login"
@@ -107,11 +108,14 @@ func (a *App) acceptTokens(others authn.Authenticator, keys *authn.Keys) (authn.
 	if c.ClientID != "" {
 		audiences = append(slices.Clip(audiences), c.ClientID)
 	}
+	people := identity.NewPeople(a.ledger, a.logger.With("component", "identity"))
+	a.cleanup.background("recording the users who sign in", a.logger, people.Run)
 	tokens, err := oidc.New(oidc.Options{
+		Verified:  people.Record,
 		Issuers:   c.Issuers,
 		Audiences: audiences,
 		Mapping: oidc.Mapping{
-			Tenant: c.TenantClaim, Groups: c.GroupsClaim, Names: c.GroupsMap, Type: c.TypeClaim, Types: c.TypeMap,
+			Name: c.NameClaim, Tenant: c.TenantClaim, Groups: c.GroupsClaim, Names: c.GroupsMap, Type: c.TypeClaim, Types: c.TypeMap,
 		},
 		Client:     a.issuers,
 		CacheBytes: a.config.MemoryShare(128),
@@ -123,6 +127,13 @@ func (a *App) acceptTokens(others authn.Authenticator, keys *authn.Keys) (authn.
 	a.cleanup.add("closing connections to identity providers", func(context.Context) error { tokens.Close(); return nil })
 	a.watchProviders(tokens)
 	return authn.WithTokens{Authenticator: others, Tokens: authn.WithCutoffs{Tokens: tokens, Keys: keys}}, nil
+}
+
+func (a *App) newGrants() *grant.Grants {
+	c := a.config
+	return &grant.Grants{
+		Ledger: a.ledger, Issuers: c.OIDC.Issuers, NameClaim: c.OIDC.NameClaim, OtherMembers: len(c.OIDC.Issuers) > 0 || c.ClientName != "" || c.Trino.AccessControl,
+	}
 }
 
 // issuerAuthorities reads the authorities that sign the certificates of identity providers.

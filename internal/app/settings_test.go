@@ -93,6 +93,7 @@ var tested = map[string]string{
 	"oidc-client-secret":  "test/suites/console TestConsole",
 	"oidc-ca":             "internal/app TestReloadOfIdentityProviderCA",
 	"oidc-tenant-claim":   "internal/app TestTenantFromToken",
+	"oidc-name-claim":     "internal/app TestGrantByConfiguredClaim",
 	"oidc-type-claim":     "internal/app TestPrincipalTypeFromToken",
 	"oidc-type-map":       "internal/app TestPrincipalTypeFromToken",
 

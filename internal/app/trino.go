@@ -13,7 +13,7 @@ func (a *App) trinoRoutes() []serve.Route {
 	c := a.config.Trino
 	users := trino.Users{Groups: c.GroupsMap}
 	if c.Issuer != "" {
-		users = trino.Users{Prefix: oidc.IDPrefix + c.Issuer + "#", Groups: map[string][]string{}}
+		users = trino.Users{Prefix: oidc.IDPrefix + c.Issuer + "#", NameClaim: a.config.OIDC.NameClaim, Groups: map[string][]string{}}
 		for _, names := range []map[string][]string{c.GroupsMap, a.config.OIDC.GroupsMap} {
 			for name, groups := range names {
 				users.Groups[name] = slices.Concat(users.Groups[name], groups)

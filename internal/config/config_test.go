@@ -117,6 +117,7 @@ func wants(t *testing.T) map[string]want {
 		"oidc-groups-claim":  str("realm_access.roles", func(c *config.Config) any { return c.OIDC.GroupsClaim }),
 		"oidc-groups-map": {value: "/lake=admins=admin,a=reader,a=b", inFile: `["/lake=admins=admin", "a=reader", "a=b"]`, got: func(c *config.Config) any { return c.OIDC.GroupsMap },
 			want: map[string][]string{"/lake=admins": {"admin"}, "a": {"reader", "b"}}},
+		"oidc-name-claim": str("upn", func(c *config.Config) any { return c.OIDC.NameClaim }),
 		"oidc-type-claim": str("idtyp", func(c *config.Config) any { return c.OIDC.TypeClaim }),
 		"oidc-type-map": {value: "app=service,a=b=user,app=service", inFile: `["app=service", "a=b=user"]`, got: func(c *config.Config) any { return c.OIDC.TypeMap },
 			want: map[string]authz.PrincipalType{"app": authz.TypeService, "a=b": authz.TypeUser}, with: map[string]string{"oidc-type-claim": "idtyp"}},

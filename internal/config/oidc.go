@@ -22,6 +22,8 @@ type OIDC struct {
 	Scopes []string
 	// TenantClaim and GroupsClaim are the claims with tenant and groups, if any.
 	TenantClaim, GroupsClaim string
+	// NameClaim is the claim by which grants name people, if it is not the verified email address.
+	NameClaim string
 	// TypeClaim is the claim that distinguishes people from programs, if any.
 	TypeClaim string
 	// TypeMap maps its values to types.
@@ -57,6 +59,10 @@ func oidcSettings() []Setting {
 			parse: func(c *Config, value string) error { // OAuth separates scopes by spaces
 				return parseList(func(c *Config) *[]string { return &c.OIDC.Scopes }, oneWord)(c, strings.ReplaceAll(value, " ", ","))
 			},
+		},
+		{
+			Name: "oidc-name-claim", Note: "email, if email_verified is true", Usage: "claim by which grants name people, as in user:NAME; choose one that is unique and that users can't change, such as upn", Shared: true,
+			parse: parseText(func(c *Config) *string { return &c.OIDC.NameClaim }, oneWord),
 		},
 		{
 			Name: "oidc-tenant-claim", Usage: "claim with the tenant; if set, tokens without it are refused", Shared: true,

@@ -17,7 +17,7 @@ func trinoSettings() []Setting {
 			parse: parseBool(func(c *Config) *bool { return &c.Trino.AccessControl }),
 		},
 		{
-			Name: "trino-issuer", Note: "principals are trino:NAME", Usage: "an --oidc-issuer whose subjects are the names of Trino's users, so that both are the same principals; --oidc-groups-map then applies to them too", Shared: true,
+			Name: "trino-issuer", Note: "principals are trino:NAME", Usage: "an --oidc-issuer whose verified names or subjects are the names of Trino's users, so that both have the same grants; --oidc-groups-map then applies to them too", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.Trino.Issuer }, oneWord),
 		},
 		{

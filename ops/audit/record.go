@@ -66,6 +66,7 @@ type Record struct {
 	// Principal is the caller's id. The other fields are its properties at that time.
 	Principal     string   `json:"principal,omitempty" doc:"The id."`
 	PrincipalName string   `json:"principal_name,omitempty"`
+	VerifiedName  string   `json:"verified_name,omitempty" doc:"The name by which grants know a user of an identity provider."`
 	PrincipalType string   `json:"principal_type,omitempty" schema:"enum: [user, service]"`
 	Tenant        string   `json:"tenant,omitempty"`
 	Groups        []string `json:"groups,omitempty"`

@@ -1,6 +1,7 @@
 package oidc
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,6 +23,8 @@ type Mapping struct {
 	// Tenant is the claim with the tenant; "" is none. If it is set, tokens without it are
 	// refused, because a principal without a tenant has wider access.
 	Tenant string
+	// Name is the claim with the verified name. The default is the verified email address.
+	Name string
 	// Groups is the claim with the groups; "" is none.
 	Groups string
 	// Type is the claim that distinguishes persons from programs; "" is none. Without it,
@@ -36,7 +39,7 @@ type Mapping struct {
 }
 
 // IDPrefix starts the ids of principals that authenticate by tokens of identity providers.
-const IDPrefix = "oidc:"
+const IDPrefix = authz.SubjectPrefix
 
 // claims are the claims of a token.
 type claims map[string]json.RawMessage
@@ -85,6 +88,7 @@ func (m Mapping) principal(issuer, subject string, all claims, omit func(group s
 	}
 	// An issuer contains no fragment, so the first # ends it and ids are unique.
 	p := authz.Principal{ID: IDPrefix + issuer + "#" + subject, Name: displayName(subject, all), Proof: authz.ProofOIDC}
+	p.VerifiedName = authz.FoldName(m.verifiedName(subject, all))
 	var err error
 	if p.Tenant, err = m.tenant(all); err != nil {
 		return authz.Principal{}, refusal(wordClaims, "%s: %w", m.Tenant, err)
@@ -187,13 +191,31 @@ func (m Mapping) groupClaim(all claims) ([]string, error) {
 	return listed, nil
 }
 
+// verifiedName returns the name that the issuer vouches for, or "".
+func (m Mapping) verifiedName(subject string, all claims) string {
+	if m.Name != "" {
+		return all.name(m.Name)
+	}
+	verified := string(all["email_verified"]) == "true" || all.name("email_verified") == "true" // Cognito sends a string
+	if email := all.name("email"); verified && authz.IsPersonName(email, "") {
+		return email
+	}
+	// Okta's access tokens have the address only as the subject, and user:SUBJECT must match them.
+	if _, stated := all["email_verified"]; !stated && authz.IsPersonName(subject, "") {
+		return subject
+	}
+	return ""
+}
+
+// name returns a claim if it is a usable name, or "".
+func (c claims) name(claim string) (name string) {
+	if raw, ok := c.find(claim); !ok || json.Unmarshal(raw, &name) != nil || authn.CheckName(name) != nil {
+		return ""
+	}
+	return name
+}
+
 // displayName returns a name for display only.
 func displayName(subject string, all claims) string {
-	for _, claim := range []string{"preferred_username", "email", "name"} {
-		var name string
-		if raw, ok := all[claim]; ok && json.Unmarshal(raw, &name) == nil && authn.CheckName(name) == nil {
-			return name
-		}
-	}
-	return subject
+	return cmp.Or(all.name("preferred_username"), all.name("email"), all.name("name"), subject)
 }

@@ -49,6 +49,8 @@ type Options struct {
 	Audiences []string
 	// Mapping defines how claims become a principal.
 	Mapping Mapping
+	// Verified is called after a token was verified, but not for a cached proof. Optional.
+	Verified func(authz.Principal)
 	// Skew is the tolerated difference between the clocks of issuers and nodes. Default 30 s.
 	Skew time.Duration
 	// RefetchEvery is the shortest time between two fetches for unknown keys. Default 10 s.
@@ -201,6 +203,9 @@ func (t *Tokens) Authenticate(ctx context.Context, c authn.Credentials) (authz.P
 	}
 	if err == nil {
 		t.proofs.Keep(hash, fetched, proof{p, expires, from.keys}, 2*len(c.Key))
+		if t.opts.Verified != nil {
+			t.opts.Verified(p)
+		}
 	}
 	return p, err
 }

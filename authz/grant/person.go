@@ -1,0 +1,198 @@
+package grant
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/spelling"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// nameID returns the id of a person's verified name, or "".
+func nameID(p *state.Person) string {
+	return (&authz.Principal{ID: p.GetId(), VerifiedName: p.GetVerifiedName()}).NameID()
+}
+
+// atProvider returns the issuer and the subject or name of a user of an identity provider.
+func (h Holder) atProvider() (issuer, name string, ok bool) {
+	if issuer, name, ok = authz.SplitID(h.ID, authz.NamePrefix); !ok {
+		issuer, name, ok = authz.SplitID(h.ID, authz.SubjectPrefix)
+	}
+	return issuer, name, ok && h.Kind == KindUser
+}
+
+// people returns those who have signed in with an id of either kind, or all for "". It leaves out other tenants.
+func people(v *state.View, by authz.Principal, id string) (out []*state.Person, err error) {
+	for e, err := range state.All[state.Person](v, state.SpaceRange(state.SpacePerson)) {
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		if p := e.Record; by.Knows(p.GetTenant()) && (id == "" || id == p.GetId() || id == nameID(p)) {
+			out = append(out, p)
+		}
+	}
+	return out, nil
+}
+
+// personID returns the id that a name or subject at the only identity provider stands for.
+func (g *Grants) personID(v *state.View, by authz.Principal, text string) (string, error) {
+	subject, name := authz.SubjectPrefix+g.Issuers[0]+"#"+text, authz.NameID(g.Issuers[0], text)
+	if !authz.IsPersonName(text, g.NameClaim) {
+		return subject, nil
+	}
+	p, seen, err := v.Person(subject)
+	if err != nil {
+		return "", ledger.Unreadable(err)
+	}
+	if !seen || !by.Knows(p.GetTenant()) || nameID(p) == name {
+		return name, nil
+	}
+	namesakes, err := people(v, by, name)
+	if len(namesakes) > 0 {
+		return "", invalidHolder("%s is the name of one user and the subject of another: write user:%s or user:%s", text, name, subject)
+	}
+	return subject, err
+}
+
+// Named adds the name of a user to a holder. The name behind a subject stays hidden if it belongs to a tenant.
+func (g *Grants) Named(v *state.View, h Holder) Holder {
+	issuer, name, ok := h.atProvider()
+	if !ok || !slices.Equal(g.Issuers, []string{issuer}) {
+		return h
+	}
+	if strings.HasPrefix(h.ID, authz.NamePrefix) {
+		h.Name = name
+	} else if p, _, err := v.Person(h.ID); err == nil && p.GetTenant() == "" {
+		h.Name = p.GetVerifiedName()
+	}
+	return h
+}
+
+// Display is Named by this node's state. Without a state the holder shows its id.
+func (g *Grants) Display(h Holder) Holder {
+	if _, _, ok := h.atProvider(); !ok {
+		return h
+	}
+	v, err := g.Ledger.Local()
+	if err != nil {
+		return h
+	}
+	defer v.Close()
+	return g.Named(v, h)
+}
+
+// findAliases returns the holder that a text means, and then the other holders that stand for the same user.
+func (g *Grants) findAliases(v *state.View, by authz.Principal, text string) ([]Holder, error) {
+	h, err := g.FindHolder(v, by, text)
+	if err != nil {
+		return nil, err
+	}
+	out := []Holder{h}
+	issuer, name, ok := h.atProvider()
+	if !ok {
+		return out, nil
+	}
+	var ids []string
+	if authz.IsPersonName(name, g.NameClaim) {
+		// Trino's users have their name as the subject, and releases before 0.5 stored each name so, in the case that was typed.
+		subject := authz.SubjectPrefix + issuer + "#"
+		ids = []string{authz.NameID(issuer, name), subject + name, subject + text[len(text)-len(name):]}
+	}
+	seen, err := people(v, by, h.ID)
+	for _, p := range seen {
+		ids = append(ids, p.GetId(), nameID(p))
+	}
+	for _, id := range ids {
+		if id != "" && !slices.ContainsFunc(out, func(known Holder) bool { return known.ID == id }) {
+			out = append(out, g.Named(v, Holder{Kind: KindUser, ID: id}))
+		}
+	}
+	return out, err
+}
+
+// UnseenWarnings warns if a holder is a user of an identity provider who has never signed in.
+func (g *Grants) UnseenWarnings(v *state.View, by authz.Principal, h Holder) ([]string, error) {
+	_, name, ok := h.atProvider()
+	if !ok {
+		return nil, nil
+	}
+	all, err := people(v, by, "")
+	var names []string
+	for _, p := range all {
+		if h.ID == p.GetId() || h.ID == nameID(p) {
+			return nil, nil
+		}
+		if other := p.GetVerifiedName(); other != "" && other != name {
+			names = append(names, other)
+		}
+	}
+	kind, advice := "verified email address", "check the spelling; if the provider sends no email_verified, set --oidc-name-claim"
+	switch {
+	case strings.HasPrefix(h.ID, authz.SubjectPrefix):
+		kind, advice = "subject", "floeberg whoami shows each user's id and name"
+	case g.NameClaim != "":
+		kind, advice = g.NameClaim, "check the spelling"
+	}
+	return []string{fmt.Sprintf("nobody has signed in with the %s %s so far: %s%s", kind, name, advice, spelling.Suggest(name, names))}, err
+}
+
+// Users returns the people with a verified name who have signed in, sorted. It leaves out other tenants.
+func (g *Grants) Users(ctx context.Context, read ledger.Read, by authz.Principal) (users []Holder, index uint64, err error) {
+	v, err := g.Ledger.View(ctx, read)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer v.Close()
+	all, err := people(v, by, "")
+	for _, p := range all {
+		if id := nameID(p); id != "" {
+			users = append(users, g.Named(v, Holder{Kind: KindUser, ID: id}))
+		}
+	}
+	slices.SortFunc(users, func(a, b Holder) int { return strings.Compare(a.ID, b.ID) })
+	return slices.Compact(users), v.Index, err
+}
+
+// FindPerson returns the principal of a user of an identity provider, as of the last sign-in. The text is an id, an email address
+// or a holder. It returns nil for any other text. Only callers who may list keys should learn the groups.
+func (g *Grants) FindPerson(ctx context.Context, read ledger.Read, by authz.Principal, text string) (*authz.Principal, error) {
+	text, isHolder := strings.CutPrefix(text, authz.HolderUser)
+	_, _, isID := Holder{Kind: KindUser, ID: text}.atProvider()
+	isAddress := !isHolder && strings.Contains(text, "@") && !strings.Contains(text, ":")
+	if isUser := isHolder || isID || isAddress; !isUser || len(g.Issuers) == 0 {
+		return nil, nil
+	}
+	v, err := g.Ledger.View(ctx, read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	if isAddress { // an API key may have such a name
+		if _, err := identity.FindKey(v, by, text, max(g.Ledger.NowMs(), v.TimeMs)); ledger.KindOf(err) != ledger.KindNoSuchKey {
+			return nil, nil
+		}
+	}
+	h, err := g.findUser(v, by, text)
+	_, name, ok := h.atProvider()
+	if !ok {
+		return nil, err
+	}
+	out := &authz.Principal{ID: h.ID, Name: name, Proof: authz.ProofOIDC, Type: authz.TypeUser}
+	seen, err := people(v, by, h.ID)
+	switch {
+	case len(seen) > 1:
+		return nil, ledger.Refuse(ledger.KindInvalid, "Several users have signed in as %s: write an id, such as %s or %s", name, seen[0].GetId(), seen[1].GetId())
+	case len(seen) == 1:
+		p := seen[0]
+		out.ID, out.Name, out.VerifiedName, out.Tenant, out.Groups = p.GetId(), cmp.Or(p.GetDisplayName(), name), p.GetVerifiedName(), p.GetTenant(), p.GetGroups()
+	case authz.IsPersonName(name, g.NameClaim):
+		out.VerifiedName = authz.FoldName(name)
+	}
+	return out, err
+}

@@ -1,0 +1,72 @@
+package identity
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// maxUnstored bounds the people who wait for their record.
+const maxUnstored = 256
+
+// People records the users of identity providers who sign in. It retries nothing, because a token in use is verified again
+// every few minutes.
+type People struct {
+	ledger   *ledger.Ledger
+	logger   *slog.Logger
+	unstored chan *state.Person
+}
+
+// NewPeople makes a People.
+func NewPeople(l *ledger.Ledger, logger *slog.Logger) *People {
+	return &People{ledger: l, logger: logger, unstored: make(chan *state.Person, maxUnstored)}
+}
+
+// Record has Run store a user. It does not wait.
+func (d *People) Record(p authz.Principal) {
+	select {
+	case d.unstored <- &state.Person{Id: p.ID, DisplayName: p.Name, VerifiedName: p.VerifiedName, Tenant: p.Tenant, Groups: slices.Sorted(slices.Values(p.Groups))}:
+	default:
+	}
+}
+
+// Run stores the users who are new or have changed, until the context ends.
+func (d *People) Run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case rec := <-d.unstored:
+			if err := d.store(ctx, rec); err != nil && ctx.Err() == nil {
+				d.logger.DebugContext(ctx, "failed to store a user who has signed in", "error", err)
+			}
+		}
+	}
+}
+
+func (d *People) store(ctx context.Context, rec *state.Person) error {
+	key := state.PersonKey(rec.GetId())
+	_, err := d.ledger.Transact(ctx, ledger.Change{}.On(key), func(_ context.Context, p *ledger.Plan) error {
+		old, _, err := p.View.Person(rec.GetId())
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		// Access tokens often lack the name that the ID token has.
+		losesName := rec.GetVerifiedName() == "" && old.GetVerifiedName() != ""
+		if p.Nothing = losesName || proto.Equal(old, rec) || p.View.CommandVersion < command.HoldsVersion; p.Nothing {
+			return nil
+		}
+		if _, err := p.RequireUnchanged(key); err != nil {
+			return err
+		}
+		return p.Put(key, rec)
+	})
+	return err
+}

@@ -1,0 +1,11 @@
+package state
+
+// PersonKey returns the key of the person with the id of a principal.
+func PersonKey(id string) []byte { return appendName([]byte{byte(SpacePerson)}, id) }
+
+// Person returns a person who has signed in.
+func (v *View) Person(id string) (rec *Person, ok bool, err error) {
+	rec = &Person{}
+	_, ok, err = load(v, PersonKey(id), rec)
+	return rec, ok, err
+}
