@@ -398,7 +398,7 @@ operations:
     query:
       path: { description: The name. Its levels are separated by `%1F`. Default the whole warehouse. }
       kind: { description: Default each kind that can have the name., allowEmptyValue: true, schema: { enum: [namespace, table, view] } }
-      holder: { description: "Only those of this holder: group:NAME, key:NAME or user:ID. It needs the right ShowGrants." }
+      holder: { description: "Only those of this holder: group:NAME, key:NAME or user:NAME. It needs the right ShowGrants." }
     answer: { schema: GrantList, description: One page. }
     errors: { 409: keyRefused }
   POST /management/v1/warehouses/{warehouse}/grants:
@@ -415,6 +415,21 @@ operations:
     description: No node accepts the grant once the request is answered. The answer is 404 if the holder does not have it.
     body: ChangeGrant
     answer: { schema: GrantChange, description: The revoked grant. }
+  POST /management/v1/grants/revoke-all:
+    id: revokeAll
+    tag: grants
+    summary: Revoke all grants and tokens of a holder
+    description: It revokes the grants that the caller manages, in all warehouses. A user's tokens also need the permission ManageKeys.
+    body: RevokeAll
+    answer: { schema: Revocation, description: The revoked grants. }
+  GET /management/v1/warehouses/{warehouse}/grants/users:
+    id: listUsers
+    tag: grants
+    summary: List the verified names of the users who have signed in
+    description: The list is empty unless the caller has ManageGrants on the name. A caller with a tenant sees only its users.
+    query:
+      path: { description: The name. Its levels are separated by `%1F`. Default the whole warehouse. }
+    answer: { schema: UserList, description: The users. }
   GET /management/v1/warehouses/{warehouse}/grants/rename:
     id: previewRename
     tag: grants

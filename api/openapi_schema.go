@@ -39,7 +39,7 @@ func namedTypes() map[string]reflect.Type {
 		management.AdoptTable{}, management.Adoption{}, management.Forecast{}, management.MeasureUsage{}, management.TableForecast{},
 		management.Usage{}, management.UsageEntry{}, management.UnownedFiles{}, management.UnownedPrefix{},
 		management.ChangeGrant{}, management.Grant{}, management.GrantChange{}, management.GrantHolder{}, management.GrantList{}, management.GrantPlace{},
-		management.RenamePreview{}, management.HolderAccess{}, management.AccessList{},
+		management.RenamePreview{}, management.RevokeAll{}, management.Revocation{}, management.UserList{}, management.HolderAccess{}, management.AccessList{},
 		management.CreateJoinToken{}, management.JoinToken{}, management.JoinTokenList{}, management.NewJoinToken{}, management.PendingLogin{}, management.LoginToken{},
 		management.AddFolders{}, management.OutsideFolder{}, management.RegisterPreview{}, management.RegisterTable{},
 	} {

@@ -218,6 +218,8 @@ var perTenant = map[string]string{
 	"GET /management/v1/labels":     "TestTenantsManageTheirOwn",
 	"PATCH /management/v1/labels":   "TestTenantsManageTheirOwn",
 	"DELETE /management/v1/labels":  "TestTenantsManageTheirOwn",
+
+	"POST /management/v1/grants/revoke-all": "TestRevokeAllStaysInItsTenant",
 }
 
 // scoped are the routes that a parameter says the warehouse of, each with what is sent.

@@ -60,8 +60,8 @@ func revokeLink(at place, g *management.Grant) string {
 	on, kind := placeOf(g.On)
 	// Several keys can have one name, so the link has the id.
 	query := url.Values{"level": {g.Level}, "holder": {g.Holder.Kind + ":" + g.Holder.ID}}
-	if g.Holder.KeyName != "" {
-		query.Set("name", g.Holder.KeyName)
+	if name := cmp.Or(g.Holder.KeyName, g.Holder.Name); name != "" {
+		query.Set("name", name)
 	}
 	if len(on.name) > len(at.name) {
 		query.Set("from", strconv.Itoa(len(at.name)))
@@ -110,4 +110,16 @@ func (r *request) renameWarnings(from, to place) ([]string, error) {
 	query.Set("to", strings.Join(to.name, serve.Separator))
 	err := r.api.Get(r.Context(), warehouseAPI(from, "/grants/rename"), query, preview)
 	return preview.Warnings, err
+}
+
+// maxSuggestedUsers keeps the page with the form small.
+const maxSuggestedUsers = 100
+
+// suggestedUsers returns users who have signed in. The form works without them, so an error gives none.
+func (r *request) suggestedUsers(at place) []management.GrantHolder {
+	var list management.UserList
+	if err := r.api.Get(r.Context(), warehouseAPI(at, "/grants/users"), pathQuery(at), &list); err != nil {
+		return nil
+	}
+	return list.Users[:min(len(list.Users), maxSuggestedUsers)]
 }

@@ -202,7 +202,7 @@ func principalsPage(r *request, keys []management.Key, next string) templ.Compon
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = field("text", "id", "ID", "Needed only if policies name the person", "somebody").Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = field("text", "id", "ID", "An email address, user:NAME or an id. Without groups, those of the last sign-in apply", "somebody").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -97,11 +97,13 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		return nil, err
 	}
 	for _, one := range list.Accesses {
+		one.Holder = a.Grants.Display(one.Holder)
 		shown := HolderAccess{
 			Holder: GrantHolder(one.Holder), Level: string(one.Level), Denied: append([]authz.Action{}, one.Denied...), Restricted: one.Restricted, Ended: one.Ended,
 			Grants: []Grant{}, Groups: append([]string{}, one.Groups...), Policies: policyRefsOf(one.Policies),
 		}
 		for _, g := range one.Grants {
+			g.Holder.Name = one.Holder.Name
 			shown.Grants = append(shown.Grants, shownGrant(ctx, c, g))
 		}
 		out.Holders = append(out.Holders, shown)

@@ -19,7 +19,7 @@ import (
 // ChangeGrant is a request to give or to revoke a grant.
 type ChangeGrant struct {
 	Level  string   `json:"level" schema:"enum: [read, write, own]"`
-	Holder string   `json:"holder" schema:"example: 'group:analysts'" doc:"group:NAME, key:NAME or user:ID. A key can also be named by its id."`
+	Holder string   `json:"holder" schema:"example: 'group:analysts'" doc:"group:NAME, key:NAME or user:NAME. A key or a user can also be named by its id."`
 	Path   []string `json:"path,omitempty" doc:"The levels of the name of a namespace, table or view. Default the whole warehouse."`
 	Kind   string   `json:"kind,omitempty" schema:"enum: ['', namespace, table, view]" doc:"Needed if a namespace and a table or view have this name."`
 }
@@ -58,10 +58,13 @@ func (a *api) grantRoutes() []serve.Route {
 	give, revoke := change, change
 	give.Path, give.Operation, give.Handle = pathGrants, "Grant", a.giveGrant
 	revoke.Path, revoke.Operation, revoke.Handle = pathGrants+"/revoke", "RevokeGrant", a.revokeGrant
+	all := revoke
+	all.Path, all.Resource, all.Targets, all.Handle = pathRoot+"/grants/revoke-all", onCluster, revokedHolder, a.revokeAll
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathGrants, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path", "kind", "holder"}, pageQuery...), Checks: serve.Check(authz.ActionShowGrants), Handle: a.listGrants},
 		{Method: http.MethodGet, Path: pathGrants + "/rename", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to", "dropped"}, Checks: serve.Check(authz.OpRename), Handle: a.previewRename},
-		give, revoke,
+		{Method: http.MethodGet, Path: pathGrants + "/users", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path"}, Checks: serve.Check(authz.ActionManageGrants), Handle: a.listUsers},
+		give, revoke, all,
 	}
 }
 
@@ -75,12 +78,17 @@ func granted(c *serve.Call) []serve.Target {
 	if authz.Level(body.Level).Rank() >= 0 {
 		out[0].Mode = audit.Mode(body.Level)
 	}
-	kind, id, _ := strings.Cut(body.Holder, ":")
+	out[0].To = writtenHolder(body.Holder)
+	return out
+}
+
+// writtenHolder returns the holder of a request for the audit log, before it is found.
+func writtenHolder(text string) *audit.Resource {
+	kind, id, _ := strings.Cut(text, ":")
 	if kind == grant.KindKey && len(id) >= authn.MinKeyBytes && !authn.IsKeyID(id) {
 		id = "" // a client may send the key itself by mistake
 	}
-	out[0].To = auditHolder(grant.Holder{Kind: kind, ID: ledger.Brief(id)})
-	return out
+	return auditHolder(grant.Holder{Kind: kind, ID: ledger.Brief(id)})
 }
 
 func auditHolder(h grant.Holder) *audit.Resource {

@@ -26,10 +26,10 @@ type ExplainPolicies struct {
 
 // PolicyPrincipal is the principal of the request to explain.
 type PolicyPrincipal struct {
-	ID     string    `json:"id" schema:"minLength: 1" doc:"The id of a principal, or the name or id of an API key."`
+	ID     string    `json:"id" schema:"minLength: 1" doc:"The id of a principal, user:NAME, or the name or id of an API key."`
 	Name   string    `json:"name,omitempty"`
 	Tenant string    `json:"tenant,omitempty"`
-	Groups []*string `json:"groups" required:"false" nullable:"true" doc:"Null takes the groups, the name and the tenant of the principal's API key."`
+	Groups []*string `json:"groups" required:"false" nullable:"true" doc:"Null takes the groups, the name and the tenant of the principal's API key or last sign-in."`
 	Type   string    `json:"type,omitempty" schema:"enum: ['', user, service]" doc:"Default 'user' if people authenticate in this way, otherwise 'service'."`
 }
 
@@ -201,7 +201,13 @@ func (a *api) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply,
 		return nil, err
 	}
 	described := body.Principal.Groups != nil || strings.HasPrefix(body.Principal.ID, authz.TrinoPrefix) // Trino's users have no keys.
-	if q.Principal, err = a.explained(ctx, c, q.Principal, described, asOwner); err != nil {
+	person, err := a.Grants.FindPerson(ctx, c.Read, c.Principal, body.Principal.ID)
+	if person != nil {
+		q.Principal, err = explainedPerson(ctx, c, &body, q.Principal, *person, asOwner)
+	} else if err == nil {
+		q.Principal, err = a.explained(ctx, c, q.Principal, described, asOwner)
+	}
+	if err != nil {
 		return nil, err
 	}
 	e, err := a.Policies.Explain(ctx, c.Read, q)

@@ -69,6 +69,7 @@ var recordedChanges = []struct {
 	{"POST /management/v1/warehouses/{warehouse}/grants", "", `{"level":"own","holder":"group:g","path":["a"]}`, 200, "Grant (own) namespace a to group g"},
 	{"POST /management/v1/warehouses/{warehouse}/grants", "", `{"level":"read","holder":"key:` + apitest.KeyOf("writer") + `"}`, 404, "Grant (read) warehouse default to key"},
 	{"POST /management/v1/warehouses/{warehouse}/grants/revoke", "", `{"level":"own","holder":"group:g","path":["a"]}`, 200, "RevokeGrant (own) namespace a to group g"},
+	{"POST /management/v1/grants/revoke-all", "", `{"holder":"group:g"}`, 200, "RevokeGrant cluster to group g"},
 	{"DELETE /management/v1/labels", "?namespace=a&table=t", "", 204, "RemoveLabels table a.t"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables/{table}/unregister", "", "", 200, "UnregisterTable table a.t"},
 	{"POST /v1/{prefix}/tables/rename", "", renaming("u", "t"), 204, "RenameTable table a.u to table a.t"},

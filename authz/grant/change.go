@@ -23,7 +23,7 @@ const (
 // Change is a request to give or to revoke a grant.
 type Change struct {
 	Level authz.Level
-	// Holder is group:NAME, key:NAME or user:ID.
+	// Holder is group:NAME, key:NAME or user:NAME.
 	Holder string
 	On     authz.Resource
 	By     authz.Principal
@@ -64,7 +64,7 @@ func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result,
 		if err := g.checkNewHolder(v, q.By, r.holder); err != nil {
 			return err
 		}
-		if out.Warnings, err = g.UnseenWarnings(v, q.By, r.holder); err != nil {
+		if out.Warnings, err = g.unseenWarnings(v, q.By, r.holder); err != nil {
 			return err
 		}
 		if r.holder.Kind == KindGroup && q.ListsKeys && !g.OtherMembers {
@@ -115,7 +115,7 @@ func (g *Grants) Revoke(ctx context.Context, ch ledger.Change, q Change) (*Resul
 			r.Grants.Grants = slices.DeleteFunc(r.Grants.Grants, func(one *state.Grant) bool { return one.GetLevel() == string(q.Level) })
 			missing, kept = missing && len(r.GetGrants()) == r.stored, append(kept, others...)
 		}
-		switch r, others := records[0], someOf(kept); {
+		switch r, others := records[0], SomeOf(kept); {
 		case missing && others != "":
 			return ledger.Refuse(ledger.KindNoSuchGrant, "Nothing was revoked: %s has no grant %s on %s; it has %s", r.holder, q.Level, q.On, others)
 		case missing:
@@ -155,8 +155,8 @@ func (r *record) others(ctx context.Context, v *state.View, q Change) ([]string,
 	return named, nil
 }
 
-// someOf joins the first texts, and counts the others.
-func someOf(texts []string) string {
+// SomeOf joins the first texts, and counts the others.
+func SomeOf(texts []string) string {
 	if len(texts) <= maxNamed {
 		return strings.Join(texts, ", ")
 	}

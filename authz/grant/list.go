@@ -12,7 +12,7 @@ import (
 // Query selects grants of a warehouse.
 type Query struct {
 	Warehouse string
-	// Holder is group:NAME, key:NAME or user:ID; "" selects all.
+	// Holder is group:NAME, key:NAME or user:NAME; "" selects all.
 	Holder string
 	By     authz.Principal
 	// Wanted reports whether the grants of a stored holder on a name belong to the listing.

@@ -116,8 +116,8 @@ func (g *Grants) findAliases(v *state.View, by authz.Principal, text string) ([]
 	return out, err
 }
 
-// UnseenWarnings warns if a holder is a user of an identity provider who has never signed in.
-func (g *Grants) UnseenWarnings(v *state.View, by authz.Principal, h Holder) ([]string, error) {
+// unseenWarnings warns if a holder is a user of an identity provider who has never signed in.
+func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]string, error) {
 	_, name, ok := h.atProvider()
 	if !ok {
 		return nil, nil
@@ -160,7 +160,7 @@ func (g *Grants) Users(ctx context.Context, read ledger.Read, by authz.Principal
 }
 
 // FindPerson returns the principal of a user of an identity provider, as of the last sign-in. The text is an id, an email address
-// or a holder. It returns nil for any other text. Only callers who may list keys should learn the groups.
+// or a holder. It returns nil for any other text.
 func (g *Grants) FindPerson(ctx context.Context, read ledger.Read, by authz.Principal, text string) (*authz.Principal, error) {
 	text, isHolder := strings.CutPrefix(text, authz.HolderUser)
 	_, _, isID := Holder{Kind: KindUser, ID: text}.atProvider()
@@ -186,6 +186,8 @@ func (g *Grants) FindPerson(ctx context.Context, read ledger.Read, by authz.Prin
 	out := &authz.Principal{ID: h.ID, Name: name, Proof: authz.ProofOIDC, Type: authz.TypeUser}
 	seen, err := people(v, by, h.ID)
 	switch {
+	case err != nil:
+		return nil, err
 	case len(seen) > 1:
 		return nil, ledger.Refuse(ledger.KindInvalid, "Several users have signed in as %s: write an id, such as %s or %s", name, seen[0].GetId(), seen[1].GetId())
 	case len(seen) == 1:
@@ -194,5 +196,5 @@ func (g *Grants) FindPerson(ctx context.Context, read ledger.Read, by authz.Prin
 	case authz.IsPersonName(name, g.NameClaim):
 		out.VerifiedName = authz.FoldName(name)
 	}
-	return out, err
+	return out, nil
 }

@@ -80,5 +80,5 @@ func (a access) beyond(other access, named bool) string {
 		return fmt.Sprintf("%d of the groups, keys and users; an owner sees them with floeberg grants", len(texts))
 	}
 	slices.Sort(texts)
-	return someOf(texts)
+	return SomeOf(texts)
 }

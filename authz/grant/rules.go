@@ -1,6 +1,9 @@
 package grant
 
 import (
+	"cmp"
+	"strings"
+
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 )
@@ -13,5 +16,6 @@ func (g *Grants) CheckHolder(v *state.View, by authz.Principal, h Holder, listsK
 	if h.Kind == KindGroup && listsKeys && !g.OtherMembers {
 		return checkGroup(v, by, h.ID)
 	}
-	return "", g.checkNewHolder(v, by, h)
+	warnings, err := g.unseenWarnings(v, by, h)
+	return strings.Join(warnings, "; "), cmp.Or(g.checkNewHolder(v, by, h), err)
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -158,5 +159,34 @@ func taskIDs(cmd *cobra.Command, _ string) []choice {
 			choices = append(choices, choice{word: t.ID, description: t.Kind + " of " + taskSubject(&t) + ", " + t.Status})
 		}
 		return choices, page.NextPageToken
+	})
+}
+
+// holderNames completes the kind of a holder, and then the names of keys and of the users who have signed in.
+func holderNames(cmd *cobra.Command, typed string) []choice {
+	switch kind, _, named := strings.Cut(typed, ":"); {
+	case named && kind == "key":
+		choices := keyIDs(cmd, "")
+		for i := range choices {
+			choices[i].word = "key:" + choices[i].word
+		}
+		return choices
+	case !named || kind != "user":
+		return fixed("group:", "key:", "user:")(cmd, typed)
+	}
+	query := url.Values{}
+	if args := cmd.Flags().Args(); len(args) > 0 { // the caller must own this name
+		query.Set("path", pathParam(strings.Split(args[len(args)-1], ".")))
+	}
+	return askNodes(cmd, func(ctx context.Context, c *client.Client) (choices []choice, _ error) {
+		var list management.UserList
+		path, err := c.WarehousePath(ctx, "/grants/users")
+		if err == nil {
+			err = c.Get(ctx, path, query, &list)
+		}
+		for _, user := range list.Users {
+			choices = append(choices, choice{word: user.String()})
+		}
+		return choices, err
 	})
 }

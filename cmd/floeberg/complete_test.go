@@ -42,6 +42,7 @@ func TestCompletionWithoutANode(t *testing.T) {
 		"cluster st": "status", "serve --http-li": "--http-listen", "completion z": "zsh", "log-level w": "warn",
 		"audit list --action RevokeK": "RevokeKey", "policy explain --action CommitTab": "CommitTable",
 		"policy explain --resource t": "table:", "bench -o c": "csv", "openapi -o y": "yaml", "task list --status r": "running",
+		"grant read --to u": "user:", "revoke --all --from k": "key:",
 		"key create --group w": "writer", "warehouse update --delegation r": "remote-signing", "backup show --from /b n": "newest",
 	} {
 		if got, _ := completions(t, line); strings.Join(got, " ") != want {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	holderUsage = "group:NAME, key:NAME or user:ID"
+	holderUsage = "group:NAME, key:NAME or user:NAME"
 	kindUsage   = "namespace, table or view; needed only if a namespace and a table have the same name"
 )
 
@@ -30,7 +30,8 @@ func grantCommand() *cobra.Command {
 The holder can connect and find the object, and sees none of its neighbours. A grant stays
 with the name when the object is dropped, replaced or renamed. A policy that forbids beats it.
 
-  floeberg grant read sales.eu --to group:analysts`)
+  floeberg grant read sales.eu --to group:analysts
+  floeberg grant own hr --to user:ann@example.com`)
 	return changeGrantCommand(cmd, connect, "to", "/grants", "granted")
 }
 
@@ -39,14 +40,19 @@ func revokeCommand() *cobra.Command {
 		`It warns if the holder keeps access by another grant, a group of its key, or a policy.
 To revoke an API key, use floeberg key revoke.
 
-  floeberg revoke read sales.eu --from group:analysts`)
-	return changeGrantCommand(cmd, connect, "from", "/grants/revoke", "revoked")
+When someone leaves, --all revokes the user's grants in all warehouses and all tokens issued
+so far. Disable the account at the identity provider first.
+
+  floeberg revoke read sales.eu --from group:analysts
+  floeberg revoke --all --from user:ann@example.com`)
+	return withRevokeAll(changeGrantCommand(cmd, connect, "from", "/grants/revoke", "revoked"), connect)
 }
 
 func changeGrantCommand(cmd *cobra.Command, connect connect, holderFlag, route, done string) *cobra.Command {
 	var holders []string
 	var req management.ChangeGrant
 	cmd.Flags().StringArrayVar(&holders, holderFlag, nil, holderUsage+"; can be repeated")
+	completeFlag(cmd, holderFlag, holderNames)
 	cmd.Flags().StringVar(&req.Kind, "kind", "", kindUsage)
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if err := exactArgs(min(max(len(args), 1), 2), "a level, and a name or none for the whole warehouse")(cmd, args); err != nil {
@@ -115,6 +121,7 @@ If you don't own NAME, it has only your own. A second table shows owners who has
 also through built-in groups and policies. --output json has only the grants.`)
 	cmd.Args = atMostOneArg
 	holder := cmd.Flags().String("to", "", "only those of this holder: "+holderUsage)
+	completeFlag(cmd, "to", holderNames)
 	kind := cmd.Flags().String("kind", "", kindUsage)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		query := url.Values{}
@@ -154,7 +161,7 @@ func grantRow(g *management.Grant) []string {
 	if g.Missing {
 		on += " (does not exist now)"
 	}
-	if g.Holder.KeyName != "" {
+	if g.Holder.KeyName != "" || g.Holder.Name != "" {
 		id = g.Holder.ID
 	}
 	holder := g.Holder.String()

@@ -25,7 +25,7 @@ only the policies that apply.
 A resource is cluster, policies, warehouse, namespace:NAME, table:NAME or view:NAME; select
 its warehouse with --warehouse. Actions are those of the schema, such as LoadTable,
 CommitTable or ManagePolicies. Without --group and --tenant, the principal has the groups
-and the tenant of the API key with this name or id.
+and the tenant of the API key with this name or id, or of the user's last sign-in.
 
   floeberg policy explain --principal etl --action LoadTable \
     --warehouse default --resource table:sales.eu.orders`,
@@ -33,7 +33,7 @@ and the tenant of the API key with this name or id.
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	principal := flags.String("principal", "", "id of the principal, or the name or id of its key")
+	principal := flags.String("principal", "", "id of the principal, user:NAME, or the name or id of its key")
 	groups := flags.StringSlice("group", nil, "groups of the principal, comma-separated")
 	tenant := flags.String("tenant", "", "tenant of the principal")
 	kind := flags.String("type", "", "type of the principal: user or service (default according to --authentication)")

@@ -51,8 +51,8 @@ func restrictionFlags(cmd *cobra.Command, noun string) *management.ChangeRestric
 	flags.StringArrayVar(&req.For, "for", nil, "restricted holder: "+holderUsage+"; can be repeated")
 	flags.StringArrayVar(&req.Except, "except", nil, "exempt holder; can be repeated")
 	flags.StringVar(&req.Kind, "kind", "", kindUsage)
-	completeFlag(cmd, "for", fixed())
-	completeFlag(cmd, "except", fixed())
+	completeFlag(cmd, "for", holderNames)
+	completeFlag(cmd, "except", holderNames)
 	return req
 }
 

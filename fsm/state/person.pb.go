@@ -102,52 +102,6 @@ func (x *Person) GetGroups() []string {
 	return nil
 }
 
-// TokenCutoff revokes the tokens that an identity provider has issued for a user until a point in time.
-type TokenCutoff struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// By the clock of the node that took the request.
-	IssuedUntilMs int64 `protobuf:"varint,1,opt,name=issued_until_ms,json=issuedUntilMs,proto3" json:"issued_until_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *TokenCutoff) Reset() {
-	*x = TokenCutoff{}
-	mi := &file_fsm_state_person_proto_msgTypes[1]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *TokenCutoff) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*TokenCutoff) ProtoMessage() {}
-
-func (x *TokenCutoff) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_person_proto_msgTypes[1]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use TokenCutoff.ProtoReflect.Descriptor instead.
-func (*TokenCutoff) Descriptor() ([]byte, []int) {
-	return file_fsm_state_person_proto_rawDescGZIP(), []int{1}
-}
-
-func (x *TokenCutoff) GetIssuedUntilMs() int64 {
-	if x != nil {
-		return x.IssuedUntilMs
-	}
-	return 0
-}
-
 var File_fsm_state_person_proto protoreflect.FileDescriptor
 
 const file_fsm_state_person_proto_rawDesc = "" +
@@ -158,9 +112,7 @@ const file_fsm_state_person_proto_rawDesc = "" +
 	"\fdisplay_name\x18\x02 \x01(\tR\vdisplayName\x12#\n" +
 	"\rverified_name\x18\x03 \x01(\tR\fverifiedName\x12\x16\n" +
 	"\x06tenant\x18\x04 \x01(\tR\x06tenant\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"5\n" +
-	"\vTokenCutoff\x12&\n" +
-	"\x0fissued_until_ms\x18\x01 \x01(\x03R\rissuedUntilMsB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\x06groups\x18\x05 \x03(\tR\x06groupsB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_person_proto_rawDescOnce sync.Once
@@ -174,10 +126,9 @@ func file_fsm_state_person_proto_rawDescGZIP() []byte {
 	return file_fsm_state_person_proto_rawDescData
 }
 
-var file_fsm_state_person_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_fsm_state_person_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
 var file_fsm_state_person_proto_goTypes = []any{
-	(*Person)(nil),      // 0: floeberg.state.v1.Person
-	(*TokenCutoff)(nil), // 1: floeberg.state.v1.TokenCutoff
+	(*Person)(nil), // 0: floeberg.state.v1.Person
 }
 var file_fsm_state_person_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
@@ -198,7 +149,7 @@ func file_fsm_state_person_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_person_proto_rawDesc), len(file_fsm_state_person_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   1,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

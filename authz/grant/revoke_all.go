@@ -1,0 +1,106 @@
+package grant
+
+import (
+	"context"
+	"errors"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/login"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Holdings are the grants of a holder in all warehouses.
+type Holdings struct {
+	// Aliases has the holder, and then the other holders that stand for the same user.
+	Aliases []Holder
+	Grants  []Grant
+	// TokenIDs are the ids of the user's tokens. For a caller with a tenant, they are only those of that tenant.
+	TokenIDs []string
+	// Groups are the user's groups at the last sign-in.
+	Groups   []string
+	Warnings []string
+}
+
+// IsPerson reports whether the holder is a user of an identity provider.
+func (h *Holdings) IsPerson() bool {
+	_, _, ok := h.Aliases[0].atProvider()
+	return ok
+}
+
+// Holdings returns all grants of a holder in a state, also those that the caller may not see.
+func (g *Grants) Holdings(v *state.View, by authz.Principal, holder string, warehouses []string) (*Holdings, error) {
+	aliases, err := g.findAliases(v, by, holder)
+	if err != nil {
+		return nil, err
+	}
+	out := &Holdings{Aliases: aliases}
+	for _, h := range aliases {
+		for _, warehouse := range warehouses {
+			if err := out.addGrants(v, h, warehouse); err != nil {
+				return nil, err
+			}
+		}
+		if !out.IsPerson() {
+			return out, nil
+		}
+		p, _, err := v.Person(h.ID)
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		if by.Knows(p.GetTenant()) && v.CommandVersion >= command.HoldsVersion {
+			out.TokenIDs, out.Groups = append(out.TokenIDs, h.ID), append(out.Groups, p.GetGroups()...)
+		}
+	}
+	out.Warnings, err = g.unseenWarnings(v, by, aliases[0])
+	return out, err
+}
+
+func (h *Holdings) addGrants(v *state.View, holder Holder, warehouse string) error {
+	for e, failed := range state.All[state.Grants](v, state.GrantName{Warehouse: warehouse, Holder: holder.Stored()}.Tree()) {
+		n, err := state.ParseGrantKey(e.Key)
+		if err = errors.Join(failed, err); err != nil {
+			return ledger.Unreadable(err)
+		}
+		grants, err := describe(v, n, e.Record)
+		if err != nil {
+			return err
+		}
+		for _, one := range grants {
+			one.Holder.Name = holder.Name
+			h.Grants = append(h.Grants, one)
+		}
+	}
+	return nil
+}
+
+// RevokeAll revokes the grants and tokens of holdings in one transaction. The caller removes those that it may not revoke.
+func (g *Grants) RevokeAll(ctx context.Context, ch ledger.Change, h *Holdings) (ledger.Result, error) {
+	return g.Ledger.Transact(ctx, ch.On(state.PersonKey(h.Aliases[0].ID)), func(_ context.Context, p *ledger.Plan) error {
+		byWarehouse, planned := map[string][]*record{}, map[string]bool{}
+		for _, one := range h.Grants {
+			key := string(one.On.GrantName(one.Holder.Stored()).Key())
+			if planned[key] { // another level
+				continue
+			}
+			r, err := readRecord(p, one.Holder, one.On.Resource)
+			if err != nil {
+				return err
+			}
+			r.Grants.Grants, planned[key] = nil, true
+			byWarehouse[one.On.Warehouse] = append(byWarehouse[one.On.Warehouse], r)
+		}
+		for warehouse, records := range byWarehouse {
+			if err := writeRecords(p, warehouse, records); err != nil {
+				return err
+			}
+		}
+		if len(h.TokenIDs) == 0 {
+			p.Nothing = len(p.Writes) == 0
+			return nil
+		}
+		_, err := login.EndTokens(g.Ledger, p, h.TokenIDs...)
+		return err
+	})
+}
