@@ -21,6 +21,8 @@ const (
 	CertificateAuthority = port.CertificateAuthority
 	// CertificateProxy is the certificate of the proxy on this node's machine.
 	CertificateProxy = port.CertificateProxy
+	// CertificateTrino is the client certificate of a Trino that calls this node.
+	CertificateTrino = port.CertificateTrino
 )
 
 // Certificates returns the certificates in force between nodes, and Options.OtherCertificates.

@@ -58,7 +58,10 @@ func TestOtherCatalogsAndUnknownOperations(t *testing.T) {
 	for property, users := range map[string]string{"compression_codec": everybody, "statistics_enabled": "root"} {
 		l.only(users, "SetCatalogSessionProperty", object{"catalogSessionProperty": object{"catalogName": "lake", "propertyName": property}})
 	}
-	l.only("", "SelectFromColumns", on("mysql/shop/users"))
+	l.only("root", "AccessCatalog", on("mysql"))
+	l.only("root", "SelectFromColumns", on("mysql/shop/users"))
+	same(t, l.filters("root", "mysql/shop/users"))
+	same(t, l.filters("ann", "mysql/shop/users"), "false")
 	l.query += "&other-catalogs=allow"
 	l.only(everybody, "SelectFromColumns", on("mysql/shop/users"))
 	l.only(everybody, "CreateMaterializedView", on("mysql/shop/new"))
@@ -68,6 +71,26 @@ func TestOtherCatalogsAndUnknownOperations(t *testing.T) {
 	for _, name := range []string{"lake/sales/orders", "mysql/shop/users", "system/jdbc/tables"} {
 		l.only("", "OfALaterVersion", on(name))
 	}
+}
+
+func TestListOfIcebergTables(t *testing.T) {
+	t.Parallel()
+	const list = "lake/system/iceberg_tables"
+	l := newLake(t)
+	l.only(everybody, "SelectFromColumns", on(list))
+	l.only(everybody, "CreateViewWithSelectFromColumns", on(list))
+	same(t, l.filters("ann", list))
+	same(t, l.masks("ann", list, "table_name varchar"))
+	l.createNamespace("system")
+	l.createTable("system.iceberg_tables", ordersFields)
+	l.only("root", "SelectFromColumns", on(list))
+}
+
+// Between dbt's two renames, the filter false would give a reader an empty result without an error.
+func TestFiltersOfAMissingTableFailTheQuery(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	l.request("rows", "ann", object{"operation": "GetRowFilters", "resource": on("lake/sales/gone")}).Want(t, l.handler, 400)
 }
 
 func TestWrongAddressesNameTheMend(t *testing.T) {

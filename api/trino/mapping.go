@@ -26,19 +26,21 @@ const systemCatalog = "system"
 type Mapping struct {
 	// Warehouses has the warehouse of each catalog that floeberg serves.
 	Warehouses map[string]string
-	// AllowOthers gives all users all rights in the other catalogs. Otherwise they have none there.
+	// AllowOthers gives all users all rights in the other catalogs. Otherwise only admins can use them.
 	AllowOthers bool
 
+	// chainsRules is true if Trino's own rules narrow AllowOthers. Only the setup differs.
+	chainsRules         bool
 	appliesRestrictions bool
 }
 
 var catalogName = regexp.MustCompile(`^[a-z][a-z0-9_-]*$`)
 
-// ParseMapping parses catalogs in the form CATALOG=WAREHOUSE, and the word for the other catalogs: allow, deny or "".
+// ParseMapping parses catalogs in the form CATALOG=WAREHOUSE, and the word for the other catalogs: rules, allow, deny or "".
 func ParseMapping(catalogs []string, others string) (Mapping, error) {
-	m := Mapping{Warehouses: map[string]string{}, AllowOthers: others == "allow"}
+	m := Mapping{Warehouses: map[string]string{}, AllowOthers: others == "allow" || others == "rules", chainsRules: others == "rules"}
 	if !m.AllowOthers && cmp.Or(others, "deny") != "deny" {
-		return m, fmt.Errorf("%s: expected allow or deny, not %q", paramOthers, others)
+		return m, fmt.Errorf("%s: expected rules, allow or deny, not %q", paramOthers, others)
 	}
 	for _, pair := range catalogs {
 		catalog, warehouse, _ := strings.Cut(pair, "=")

@@ -95,14 +95,25 @@ func (q *question) check(operation string, r *resource) error {
 		return deniedUnknown
 	case n.Catalog == systemCatalog:
 		return q.checkSystem(operation, r)
-	case !served && q.mapping.AllowOthers:
-		return nil
 	case !served:
-		return deniedCatalog
+		return q.checkOtherCatalog(n)
+	case strings.HasSuffix(operation, "SelectFromColumns") && q.isTableList(n):
+		return q.need(authz.ActionGetConfig, q.warehouse(n))
 	case n.Schema == informationSchema:
 		return q.checkInformationSchema(operation, n)
 	}
 	return decide(q, n)
+}
+
+// checkOtherCatalog admits only admins by default, because another catalog may reach the files of any table.
+func (q *question) checkOtherCatalog(n name) error {
+	if q.mapping.AllowOthers {
+		return nil
+	}
+	if ok, err := allowed(q.actAsEngine(n)); ok || err != nil {
+		return err
+	}
+	return deniedCatalog
 }
 
 func onWarehouse(action authz.Action) rule {
@@ -130,7 +141,7 @@ func (q *question) executeFunction(n name) error {
 	return q.actAsEngine(n)
 }
 
-// setSessionProperty keeps users from turning on statistics, which have the bounds of filtered rows.
+// setSessionProperty keeps users from turning statistics on, in case the admin has turned them off to hide the bounds of filtered rows.
 func (q *question) setSessionProperty(n name) error {
 	if s := q.action.Resource.Setting; s == nil || s.Property == "statistics_enabled" {
 		return q.actAsEngine(n)

@@ -116,7 +116,7 @@ func (q *question) allow() (any, error) {
 }
 
 // unsettled turns the denial of a name that means no table, or two, into a failure of the query. After a denial Trino would go on
-// without the masks, and read the table that it has loaded if the name is back by then.
+// without the masks or with the filter false, and read the table that it has loaded if the name is back by then.
 func unsettled(verdict error, n name) error {
 	switch {
 	case errors.Is(verdict, deniedMissing):

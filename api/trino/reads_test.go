@@ -116,7 +116,6 @@ func TestMissingTableIsDenied(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	l.only("", "SelectFromColumns", on("lake/sales/gone"))
-	same(t, l.filters("ann", "lake/sales/gone"), "false")
 	l.request("masks", "ann", masksOf("lake/sales/orders", "id bigint", "of_another_table varchar")).Want(t, l.handler, 400)
 }
 

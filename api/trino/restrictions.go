@@ -67,7 +67,7 @@ func (q *question) lineage(table authz.Resource) (*iceberg.Lineage, error) {
 // restrictionsAnywhere is restrictions for a table of any catalog.
 func (q *question) restrictionsAnywhere(r *resource) (*sqltext.Restrictions, error) {
 	n := r.subject()
-	if q.mapping.Warehouses[n.Catalog] == "" || n.Schema == informationSchema {
+	if q.mapping.Warehouses[n.Catalog] == "" || n.Schema == informationSchema || q.isTableList(n) {
 		return nil, q.check("SelectFromColumns", r)
 	}
 	return q.restrictions(n)
@@ -79,9 +79,9 @@ func (q *question) rows() (any, error) {
 		return nil, serve.BadRequest("This address is for opa.policy.row-filters-uri, and Trino asked for %q", q.action.Operation)
 	}
 	found, err := q.restrictionsAnywhere(q.action.Resource)
-	if ok, err := allowed(err); !ok {
+	if ok, failed := allowed(err); !ok {
 		// Trino asks for the right to read later. A right that is granted in between must not lack its filter.
-		return []expression{{"false"}}, err
+		return []expression{{"false"}}, cmp.Or(failed, unsettled(err, q.action.Resource.subject()))
 	}
 	out := []expression{}
 	if found != nil {

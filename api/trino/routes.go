@@ -29,7 +29,9 @@ type Options struct {
 	// Enabled is false if all requests are refused. If it is true, serve.Options.GuardViewOwners must be true too.
 	Enabled bool
 	Users   Users
-	Ledger  interface {
+	// Certificates may be nil.
+	Certificates *CertificateWatch
+	Ledger       interface {
 		View(ctx context.Context, read ledger.Read) (*state.View, error)
 	}
 	Catalog interface {
@@ -60,6 +62,7 @@ func (o *Options) handle(ctx context.Context, c *serve.Call, answer func(*questi
 	if !o.Enabled {
 		return nil, ledger.Refuse(ledger.KindNotFound, "This node does not answer Trino: start all nodes with --trino-access-control")
 	}
+	o.Certificates.Observe(c.Request.TLS)
 	mapping, errMapping := parseMapping(c.Query)
 	in, errBody := parseRequest(c.Body)
 	if err := errors.Join(errMapping, errBody); err != nil {

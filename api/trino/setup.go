@@ -44,6 +44,7 @@ opa.http-client.key-store-path=etc/floeberg-client.pem
 opa.http-client.trust-store-path=etc/floeberg-ca.crt
 `, uri(pathAllow), uri(pathBatch), uri(pathRows), uri(pathMasks))),
 		file("etc/group-provider.properties", `# etc/groups.txt has lines such as analysts:ann,bob. The provider for LDAP works too.
+# Only admins can use Trino's other catalogs, unless you print these steps with --other-catalogs rules or allow.
 group-provider.name=file
 file.group-file=etc/groups.txt
 `),
@@ -56,13 +57,16 @@ iceberg.rest-catalog.warehouse=%s
 iceberg.rest-catalog.security=OAUTH2
 iceberg.rest-catalog.oauth2.token=${ENV:FLOEBERG_KEY}
 iceberg.rest-catalog.nested-namespace-enabled=true
-# SHOW STATS would show the bounds of filtered rows. Without row filters, remove this line: joins get better plans.
-iceberg.table-statistics-enabled=false
+# SHOW STATS reveals the minimum and maximum values of filtered rows. The next line hides them, but slows down joins.
+# iceberg.table-statistics-enabled=false
 # With a key for the whole store instead, a writer could read any file by naming it in a table of its own.
 iceberg.rest-catalog.vended-credentials-enabled=true
 # The file ends with the store's settings, from the line "fs." on in the output of "floeberg connect trino".
 # That command also says how Trino's Java trusts the nodes.
 `, address, m.Warehouses[catalog])))
+	}
+	if m.chainsRules {
+		steps = append(steps, fileRules(m)...)
 	}
 	return steps
 }

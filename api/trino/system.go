@@ -1,6 +1,7 @@
 package trino
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/floeberg/floeberg/authz"
@@ -49,4 +50,14 @@ func (q *question) checkInformationSchema(operation string, n name) error {
 		return deniedUnknown
 	}
 	return q.need(authz.ActionGetConfig, q.warehouse(n))
+}
+
+// isTableList reports whether a name is the connector's list of tables, whose rows Trino filters for the user.
+// A real table of that name keeps its rules, because a Trino without the list would read it.
+func (q *question) isTableList(n name) bool {
+	if n.Schema != "system" || n.Table != "iceberg_tables" {
+		return false
+	}
+	_, err := q.existing(n)
+	return errors.Is(err, deniedMissing)
 }

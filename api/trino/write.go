@@ -108,7 +108,8 @@ func (q *question) setProperties(n name) error {
 // plainProperties are the properties of tables that name no location.
 var plainProperties = []string{
 	"compression_codec", "delete_after_commit_enabled", "format", "format_version", "max_commit_retry", "max_previous_versions", "object_store_layout_enabled",
-	"orc_bloom_filter_columns", "orc_bloom_filter_fpp", "parquet_bloom_filter_columns", "partitioning", "sorted_by",
+	"orc_bloom_filter_columns", "orc_bloom_filter_fpp", "parquet_bloom_filter_columns", "parquet_writer_row_group_size", "partitioning", "sorted_by",
+	"target_max_file_size",
 }
 
 // checkProperties keeps users from choosing locations: the catalog would check them against the rights of Trino's key.

@@ -53,6 +53,7 @@ func TestUsersChooseNoLocations(t *testing.T) {
 		properties object
 	}{
 		{"eve ida root", object{"format": "PARQUET", "partitioning": []string{"region"}, "extra_properties": object{"write.delete.mode": "copy-on-write"}}},
+		{"eve ida root", object{"target_max_file_size": "134217728B", "parquet_writer_row_group_size": "134217728B"}},
 		{"root", object{"location": "s3://lake/hr/pay"}},
 		{"root", object{"data_location": "s3://lake/hr/pay/data"}},
 		{"root", object{"extra_properties": object{"write.metadata.path": "s3://lake/hr/pay/metadata"}}},

@@ -14,6 +14,8 @@ const (
 	CertificateAuthority = "cluster_ca"
 	// CertificateProxy is the certificate of the proxy on this node's machine.
 	CertificateProxy = "proxy"
+	// CertificateTrino is the client certificate of a Trino that calls this node.
+	CertificateTrino = "trino"
 )
 
 const (
@@ -37,6 +39,8 @@ func (c Certificate) Warning(now time.Time) string {
 	switch c.Use {
 	case CertificateProxy:
 		what = "the certificate in --proxy-cert"
+	case CertificateTrino:
+		what = "Trino's client certificate"
 	case CertificateAuthority:
 		what = "the authority of the cluster certificates"
 	}

@@ -38,7 +38,7 @@ Trino's client certificate.
 	flags.SortFlags = false
 	flags.String("addr", "", "address with https at which Trino reaches the nodes (default $"+addrEnv+")")
 	catalogs := flags.StringSlice("catalog", []string{"floeberg=default"}, "Trino's catalogs with their warehouses, as CATALOG=WAREHOUSE, comma-separated")
-	others := flags.String("other-catalogs", "deny", "rights of all users in Trino's other catalogs: allow or deny")
+	others := flags.String("other-catalogs", "deny", "who can use Trino's other catalogs: deny (only admins), rules (prints Trino's file rules) or allow (everyone)")
 	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
 		source, address := flagOrEnv(cmd, "addr", addrEnv)
 		address = strings.TrimSpace(cmp.Or(address, defaultAddr))

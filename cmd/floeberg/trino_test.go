@@ -19,6 +19,12 @@ func TestTrinoConfig(t *testing.T) {
 	if _, stdout, _ := command(t, "trino", "config", "--addr", "https://lake.test:443"); strings.Contains(stdout, "8181") {
 		t.Errorf("an explicit port was replaced:\n%s", stdout)
 	}
+	_, stdout, _ = command(t, "trino", "config", "--addr", "https://lake.test", "--catalog", "lake=default,hr=people", "--other-catalogs", "rules")
+	for _, want := range []string{"&other-catalogs=allow\n", "\naccess-control.config-files=", `{"catalog": "hr|lake|system", "allow": "all"}`, "\n# iceberg.table-statistics"} {
+		if !strings.Contains(stdout, want) {
+			t.Errorf("no %q in:\n%s", want, stdout)
+		}
+	}
 	for arguments, want := range map[string]string{
 		"--addr http://lake.test":                          "https",
 		"--addr https://ann:secret@lake.test":              "https",

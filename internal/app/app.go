@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/listener"
+	"github.com/floeberg/floeberg/api/trino"
 	"github.com/floeberg/floeberg/authz/authn/oidc"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
@@ -70,6 +71,7 @@ type App struct {
 	draining  atomic.Bool
 	drill     atomic.Bool // see isDrill
 	members   atomic.Pointer[[]netip.Addr]
+	trinoCert trino.CertificateWatch
 
 	// The parts of the node, set by the steps of Start in this order. Those that may be needed
 	// before their step are atomic.

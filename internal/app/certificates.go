@@ -35,6 +35,20 @@ func (a *App) startRenewal(context.Context) error {
 	return nil
 }
 
+// watchOtherCertificates returns a source of the certificates of the proxy and of Trino.
+func (a *App) watchOtherCertificates() func() []cluster.Certificate {
+	proxy := a.watchProxyCertificate()
+	return func() (out []cluster.Certificate) {
+		if proxy != nil {
+			out = append(out, proxy()...)
+		}
+		if at, ok := a.trinoCert.Expiry(); ok {
+			out = append(out, cluster.Certificate{Use: cluster.CertificateTrino, Expires: at})
+		}
+		return out
+	}
+}
+
 // watchProxyCertificate returns a source of the certificate in proxy-cert that never waits for the disk, or nil.
 func (a *App) watchProxyCertificate() func() []cluster.Certificate {
 	if a.config.Proxy.Cert == "" {

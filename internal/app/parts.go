@@ -107,7 +107,7 @@ func (a *App) stateReplaced() {
 
 func (a *App) joinCluster(ctx context.Context) error {
 	opts := a.clusterOptions()
-	opts.OtherCertificates = a.watchProxyCertificate()
+	opts.OtherCertificates = a.watchOtherCertificates()
 	node, err := cluster.Start(ctx, opts, a.machine)
 	if err != nil {
 		return fmt.Errorf("joining the cluster: %w", err)

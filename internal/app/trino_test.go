@@ -50,9 +50,18 @@ func TestOnlyTrinoNeedsACertificate(t *testing.T) {
 	n.must(t, 200, "GET", namespaces, "")
 	question := trinoQuestion("ann", "analysts")
 	(&node{App: n.App, client: n.client}).must(t, 401, "POST", trinoAllow, question)
-	as(ca, "trino").must(t, 200, "POST", trinoAllow, question)
-	as(ca, "trino").must(t, 404, "GET", namespaces, "")
 	as(ca, "spark").must(t, 403, "POST", trinoAllow, question)
+	const expiry = `floeberg_certificate_expiry_seconds{use="trino"} 3` // less than an hour
+	if strings.Contains(n.must(t, 200, "GET", "/metrics", ""), expiry) {
+		t.Error("another client's certificate counts as Trino's")
+	}
+	as(ca, "trino").must(t, 200, "POST", trinoAllow, question)
+	for path, want := range map[string]string{"/metrics": expiry, "/management/v1/cluster": "Trino's client certificate expires on"} {
+		if !strings.Contains(n.must(t, 200, "GET", path, ""), want) {
+			t.Errorf("%s lacks %s", path, want)
+		}
+	}
+	as(ca, "trino").must(t, 404, "GET", namespaces, "")
 	as(foreign, "trino").must(t, 0, "POST", trinoAllow, question)
 }
 

@@ -1,0 +1,40 @@
+package trino
+
+import (
+	"crypto/tls"
+	"sync"
+	"time"
+)
+
+// certificateMemory is how long a certificate counts as in use after its last request. A node can't tell whether
+// a newer certificate has replaced it or belongs to a second Trino.
+const certificateMemory = 24 * time.Hour
+
+// CertificateWatch tracks the earliest expiry of the client certificates in use. The nodes have no copy of these files.
+type CertificateWatch struct {
+	mu            sync.Mutex
+	expires, seen time.Time
+}
+
+// Observe records the verified certificate of a connection, and its CAs. The connection is nil without TLS.
+func (w *CertificateWatch) Observe(conn *tls.ConnectionState) {
+	if w == nil || conn == nil || len(conn.VerifiedChains) == 0 {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, cert := range conn.VerifiedChains[0] {
+		if !w.inUse() || !cert.NotAfter.After(w.expires) {
+			w.expires, w.seen = cert.NotAfter, time.Now()
+		}
+	}
+}
+
+// Expiry returns the earliest expiry; ok is false if no certificate is in use.
+func (w *CertificateWatch) Expiry() (at time.Time, ok bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.expires, w.inUse()
+}
+
+func (w *CertificateWatch) inUse() bool { return time.Since(w.seen) < certificateMemory }
