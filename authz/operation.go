@@ -58,7 +58,7 @@ type needs []struct {
 var (
 	entryName  = needs{{ActionLoadTable, onName}, {ActionLoadView, onName}}
 	leaveTable = needs{{ActionRenameTable, onObject}, {ActionLoadTable, onObject}, {ActionLoadTable, unrestricted}}
-	leaveView  = needs{{ActionRenameView, onObject}, {ActionLoadView, onObject}}
+	leaveView  = needs{{ActionRenameView, onObject}, {ActionLoadView, onObject}, {ActionLoadView, unrestricted}}
 	keepOwners = needs{{ActionManageGrants, ifNewOwner}}
 
 	createTable = slices.Concat(needs{{ActionCreateTable, onParent}}, entryName)
@@ -97,9 +97,9 @@ var permissions = map[Kind]map[Operation]needs{
 	KindView: {
 		OpCreate:    createView,
 		OpRegister:  slices.Concat(needs{{ActionRegisterView, onParent}}, entryName),
-		OpUpdate:    {{ActionReplaceView, onObject}},
+		OpUpdate:    {{ActionReplaceView, onObject}, {ActionLoadView, unrestricted}},
 		OpRename:    slices.Concat(leaveView, createView, keepOwners),
-		OpDrop:      {{ActionDropView, onObject}},
+		OpDrop:      {{ActionDropView, onObject}, {ActionLoadView, unrestricted}},
 		OpRestore:   restoreView,
 		opRestoreAs: slices.Concat(restoreView, leaveView, keepOwners),
 	},
@@ -111,7 +111,7 @@ type Checker interface {
 	Decide(action Action, on Resource) (Ruling, error)
 	// Require returns an error unless the action is allowed. If hide is false, the error must not say "not found".
 	Require(action Action, on Resource, hide bool) (Ruling, error)
-	// RequireUnrestricted returns an error if the principal has a row filter or a mask on a table.
+	// RequireUnrestricted returns an error if the principal has a row filter or a mask on a table or view.
 	RequireUnrestricted(table Resource) error
 }
 

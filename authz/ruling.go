@@ -15,9 +15,10 @@ type Ruling struct {
 	// Missing is the resource to report as "not found" when access is denied; nil if the
 	// principal may know that the resource exists.
 	Missing *Resource
-	// Restrictions are the rows and columns of a table that an allowed principal must not read.
+	// Restrictions are the rows and columns of a table or view that an allowed principal must not read.
 	// They must go out with the table's metadata. Access to its files must be refused to
-	// readers that can't enforce them.
+	// readers that can't enforce them. A ruling knows no schemas, so it also has those that
+	// restriction.Set.Split finds dormant.
 	Restrictions restriction.Set
 	// Policies are the policies that decided, by scope and name. A denial has those that forbid, and
 	// none if only a permit is missing.

@@ -291,7 +291,7 @@ func explanationOf(e *policy.Explanation) PolicyExplanation {
 
 func policyRefOf(r cedar.Ref) PolicyRef {
 	out := PolicyRef{Warehouse: optionalText(r.Scope), Policy: r.Policy, Line: r.Line, Effect: "permit", Grant: r.Grant}
-	if r.Forbid {
+	if r.Forbid || r.Rule {
 		out.Effect = "forbid"
 	}
 	return out

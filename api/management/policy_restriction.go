@@ -4,14 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/authz/restriction"
-	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // PolicyRestriction is a read restriction by one policy.
@@ -25,6 +24,19 @@ type PolicyRestriction struct {
 // explainRestrictions adds the read restrictions of the policies. It adds their result
 // for the table only if the caller may load it, because that reveals its columns.
 func (a *api) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.Explanation, out *PolicyExplanation) error {
+	on := e.Request.Resource
+	sees := len(e.Restrictions) > 0 && c.Sees(ctx, on.Kind.LoadAction(), on)
+	var lineage *iceberg.Lineage
+	if sees {
+		var err error
+		if lineage, err = c.Lineage(ctx, on); err != nil {
+			return err
+		}
+	}
+	if lineage != nil {
+		_, dormant := e.Restricted().Split(lineage)
+		e.Restrictions = slices.DeleteFunc(e.Restrictions, func(r cedar.Restricting) bool { return slices.Contains(dormant, r.Restriction) })
+	}
 	if len(e.Restrictions) == 0 {
 		return nil
 	}
@@ -47,21 +59,8 @@ func (a *api) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.
 		out.RestrictionProblem = &problem
 		return nil
 	}
-	table := e.Request.Resource
-	if !c.Sees(ctx, authz.ActionLoadTable, table) {
+	if lineage == nil {
 		return nil
-	}
-	t, err := a.Catalog.LoadTable(ctx, table.Warehouse, catalog.Identifier{Namespace: table.Namespace, Name: table.Name}, catalog.LoadOptions{Read: c.Read, RefsOnly: true})
-	switch ledger.KindOf(err) {
-	case ledger.KindNoSuchWarehouse, ledger.KindNoSuchNamespace, ledger.KindNoSuchTable:
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	lineage, err := iceberg.ReadLineage(t.Metadata...)
-	if err != nil {
-		return err
 	}
 	bound, err := e.Restricted().Bind(lineage)
 	if errors.Is(err, restriction.ErrUnfit) {

@@ -234,7 +234,10 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 		} else {
 			// There may be thousands, and the evidence for the warehouse has the policies.
 			var load authz.Ruling
-			load, err = c.Decide(ctx, authz.ActionLoadTable, authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name})
+			table := authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name}
+			if load, err = c.Decide(ctx, authz.ActionLoadTable, table); err == nil {
+				load.Restrictions, err = c.Applying(ctx, table, load.Restrictions)
+			}
 			sees = load.Allowed && len(load.Restrictions) == 0
 		}
 		if err != nil {

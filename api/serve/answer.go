@@ -177,12 +177,17 @@ func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 			return nil, err
 		}
 	}
-	// A stale read shows this node's own state, and was authorized by that same state.
-	if !c.Route.Change && c.Read.Consistency != cluster.Stale || c.Route.Change && dependsOnState(err) {
-		if recheck := c.Recheck(ctx); recheck != nil {
-			rep.drop()
-			return nil, recheck
-		}
+	var recheck error
+	switch {
+	case !c.Route.Change && c.Read.Consistency == cluster.Stale:
+		// This node's own state has authorized the read, but another table may have taken the name since.
+		recheck = c.recheckDormant(ctx)
+	case !c.Route.Change || dependsOnState(err):
+		recheck = c.Recheck(ctx)
+	}
+	if recheck != nil {
+		rep.drop()
+		return nil, recheck
 	}
 	return rep, err
 }

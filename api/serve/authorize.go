@@ -58,6 +58,9 @@ func (c *Call) authorize(ctx context.Context, action authz.Action, resource auth
 	if err := c.addEvidence(ruling.Evidence); err != nil {
 		return ruling, err
 	}
+	if err := c.narrow(ctx, resource, &ruling); err != nil {
+		return ruling, err
+	}
 	if ruling.Granted && action.Class() == authz.ClassWrite {
 		c.rights.grantedIn = new(resource.Warehouse)
 	}
@@ -97,6 +100,9 @@ func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.
 	r := c.AuthzRequest(action, resource)
 	r.Context.Access = access
 	ruling, err := c.authorizer.Authorize(ctx, r, false)
+	if err == nil {
+		err = c.narrow(ctx, resource, &ruling)
+	}
 	if err != nil {
 		return ruling, err
 	}
@@ -124,7 +130,10 @@ func (c *Call) Recheck(ctx context.Context) error {
 	if err := c.server.opts.Authenticator.Recheck(ctx, c.Principal); err != nil {
 		return err
 	}
-	return c.server.opts.Authorizer.Recheck(ctx, c.rights.evidence)
+	if err := c.server.opts.Authorizer.Recheck(ctx, c.rights.evidence); err != nil {
+		return err
+	}
+	return c.recheckDormant(ctx)
 }
 
 // AuthzRequest returns the authorization request for an action on a resource in this call.

@@ -72,6 +72,8 @@ type rights struct {
 	evidence []authz.Evidence
 	// loads are the tables for which ActionLoadTable was allowed.
 	loads []load
+	// dormant are the restrictions that were found not to apply.
+	dormant []dormant
 	// grantedIn is the warehouse in which a grant has allowed a write, or nil.
 	grantedIn *string
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/ops/audit"
 )
@@ -39,6 +41,11 @@ func (d Delegate) Filter(ctx context.Context, action authz.Action, in authz.Reso
 // Lineage returns the schemas of a table's document, from the cache of restricted tables if possible.
 func (d Delegate) Lineage(document [][]byte, name Document) (*iceberg.Lineage, error) {
 	return Reading{lineages: d.call.server.lineages}.lineage(document, name)
+}
+
+// Split is restriction.Set.Split for the table or view that has a name in a state.
+func (d Delegate) Split(v *state.View, on authz.Resource, set restriction.Set) (applying, dormant restriction.Set, err error) {
+	return d.call.server.splitIn(v, on, set)
 }
 
 // Decision is the answer to a question of an engine.

@@ -3,6 +3,7 @@ package serve
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -77,6 +79,10 @@ func (c *Call) OwnChange() ledger.Change {
 func (c *Call) guards() (all []ledger.Guard) {
 	for _, e := range slices.Concat(c.Principal.Evidence, c.rights.evidence) {
 		all = append(all, ledger.Guard{Key: e.Key, Revision: e.Revision})
+	}
+	if c.recheckDormant(c.Request.Context()) != nil {
+		// No record has this revision, so the call starts over.
+		all = append(all, ledger.Guard{Key: state.RulesMarkKey(c.Warehouse), Revision: math.MaxUint64})
 	}
 	return all
 }

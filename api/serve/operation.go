@@ -62,16 +62,16 @@ func (k checker) Require(action authz.Action, on authz.Resource, hide bool) (aut
 
 func (k checker) RequireUnrestricted(table authz.Resource) error {
 	for _, access := range []authz.Access{authz.AccessNone, authz.AccessRead} {
-		ruling, err := k.call.consult(k.ctx, authz.ActionLoadTable, table, access)
+		ruling, err := k.call.consult(k.ctx, table.Kind.LoadAction(), table, access)
 		if err != nil {
 			return err
 		}
 		if set := ruling.Restrictions; len(set) > 0 {
 			if k.audited {
-				k.call.recordDenial(authz.ActionLoadTable, table, authz.Ruling{Policies: set.Policies(), Versions: ruling.Versions, Restrictions: set})
+				k.call.recordDenial(table.Kind.LoadAction(), table, authz.Ruling{Policies: set.Policies(), Versions: ruling.Versions, Restrictions: set})
 			}
-			return ledger.Refuse(ledger.KindReadRestricted, "Forbidden: the policies restrict what you may read of %s, and this change could lift that; "+
-				"ask a writer who has no row filter or mask on it", table)
+			return ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s, and this change could lift that; "+
+				"ask a writer who has no row filter or mask on it", restrictedBy(set), table)
 		}
 	}
 	return nil

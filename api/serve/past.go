@@ -80,6 +80,17 @@ func Resource(kind catalog.ObjectKind, warehouse string, name catalog.LabelledNa
 	return r
 }
 
+// objectOf reverses Resource.
+func objectOf(r authz.Resource) (catalog.ObjectKind, catalog.Path) {
+	switch r.Kind {
+	case authz.KindTable:
+		return catalog.TableObject, append(slices.Clip(r.Namespace), r.Name)
+	case authz.KindView:
+		return catalog.ViewObject, append(slices.Clip(r.Namespace), r.Name)
+	}
+	return catalog.NamespaceObject, r.Namespace
+}
+
 // authorizeSighting decides a request under each name of an object, and joins the restrictions. An object that is dropped
 // also needs ActionLoadDropped, unless it is the principal's own drop.
 func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Ruling, err error) {
@@ -164,13 +175,7 @@ func (a pastAuthorizer) Authorize(ctx context.Context, r authz.Request, firm boo
 }
 
 func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r authz.Request, firm bool) (authz.Ruling, error) {
-	kind, path := catalog.NamespaceObject, catalog.Path(r.Resource.Namespace)
-	switch r.Resource.Kind {
-	case authz.KindTable:
-		kind, path = catalog.TableObject, append(slices.Clip(path), r.Resource.Name)
-	case authz.KindView:
-		kind, path = catalog.ViewObject, append(slices.Clip(path), r.Resource.Name)
-	}
+	kind, path := objectOf(r.Resource)
 	if len(path) == 0 {
 		return a.Authorizer.Authorize(ctx, r, firm)
 	}

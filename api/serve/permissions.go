@@ -72,8 +72,12 @@ func (p permissions) seesAll(a Authorizer, s catalog.Sighting, access authz.Acce
 	if err != nil {
 		return false, err
 	}
+	restricted, err := p.c.server.restricts(p.c.Request.Context(), &s, ruling.Restrictions)
+	if err != nil {
+		return false, err
+	}
 	// Also for a denial: if the permissions change before the response, the call starts over.
-	return ruling.Allowed && len(ruling.Restrictions) == 0, p.c.addEvidence(ruling.Evidence)
+	return ruling.Allowed && !restricted, p.c.addEvidence(ruling.Evidence)
 }
 
 func (p permissions) Loads(s catalog.Sighting) (bool, error) {

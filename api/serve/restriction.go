@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -26,6 +28,7 @@ const readRestrictions = "read-restrictions"
 type Reading struct {
 	table    authz.Resource
 	set      restriction.Set
+	dormant  restriction.Set
 	lineages *newest.Cache[*iceberg.Lineage]
 }
 
@@ -50,17 +53,20 @@ func (r Reading) Identity() string {
 // of the table may be read. Name is the document's name in Reply. For a document of the past, today is the table's
 // current one if that differs, and otherwise nil.
 func (r Reading) Bind(document [][]byte, name Document, today [][]byte) (*restriction.Bound, error) {
-	if len(r.set) == 0 {
+	if len(r.set)+len(r.dormant) == 0 {
 		return nil, nil
 	}
 	lineage, err := r.lineage(document, name)
 	if err != nil {
 		return nil, err
 	}
+	if applying, _ := r.dormant.Split(lineage); len(applying) > 0 {
+		return nil, authn.ErrChanged
+	}
 	bound, err := r.bind(lineage, today)
 	if errors.Is(err, restriction.ErrUnfit) {
-		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: the policies restrict what you may read of %s, in a way that does not fit its current schema, so nothing of it may be read; "+
-			"explaining LoadTable on it shows the reason to those who manage the policies", r.table)
+		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s, in a way that does not fit its current schema, so nothing of it may be read; "+
+			"explaining LoadTable on it shows the reason to those who manage the policies", restrictedBy(r.set), r.table)
 	}
 	return bound, err
 }
@@ -93,6 +99,7 @@ func (r Reading) lineage(document [][]byte, name Document) (*iceberg.Lineage, er
 // change was made, so instead of an error the reader is told to skip every row if the
 // restrictions no longer fit the schema.
 func (r Reading) RestrictionsAfter(document [][]byte, name Document) ([]byte, error) {
+	r.set, r.dormant = slices.Concat(r.set, r.dormant), nil
 	bound, err := r.Bind(document, name, nil)
 	if ledger.KindOf(err) == ledger.KindReadRestricted {
 		bound, err = restriction.NoRows(), nil
@@ -108,19 +115,33 @@ func (c *Call) Reading(ctx context.Context, table authz.Resource) (Reading, erro
 	if err != nil {
 		return Reading{}, err
 	}
+	reading := Reading{table: table, set: set, dormant: c.dormantOn(table), lineages: c.server.lineages}
 	var why string
 	switch {
 	case len(set) == 0:
-		return Reading{}, nil
+		return reading, nil
 	case !c.server.opts.ReadRestrictions:
 		why = "--read-restrictions is off on this node"
 	case !supportsRestrictions(c.Request.Header):
 		why = "the client does not apply read restrictions (header " + CapabilitiesHeader + ": " + readRestrictions + ")"
 	default:
-		return Reading{table: table, set: set, lineages: c.server.lineages}, nil
+		return reading, nil
+	}
+	if set.DependsOnColumns() {
+		why = "direct access to its files would bypass that. Read it through Trino, or ask an owner to exempt you with --except"
 	}
 	c.recordDenial(authz.ActionLoadTable, table, authz.Ruling{Policies: set.Policies(), Versions: asked, Restrictions: set})
-	return Reading{}, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: the policies restrict what you may read of %s, and %s", table, why)
+	return Reading{}, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s, and %s", restrictedBy(set), table, why)
+}
+
+// restrictedBy begins a refusal. It names a mask or a filter, but no policy: readers may not see those.
+func restrictedBy(set restriction.Set) string {
+	for _, r := range set {
+		if r.IsRule {
+			return "the " + r.Policy + " restricts"
+		}
+	}
+	return "the policies restrict"
 }
 
 // restrictions returns the read restrictions of a table. They are empty if the

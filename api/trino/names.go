@@ -5,10 +5,10 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/floeberg/floeberg/api/trino/sqltext"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -175,7 +175,7 @@ func (q *question) spellings(keys state.KeyRange, of string) (found []string, er
 
 // cases returns the characters that Java takes for equal to r if it ignores case.
 func cases(r rune) []rune {
-	first := sqltext.FoldRune(r)
+	first := iceberg.FoldRune(r)
 	out := []rune{first}
 	for other := unicode.SimpleFold(first); other != first; other = unicode.SimpleFold(other) {
 		out = append(out, other)

@@ -103,20 +103,32 @@ func (q *question) readMetadataTable(n name) error {
 	return q.RequireUnrestricted(o.Resource)
 }
 
-// readRows returns the restrictions with which the user may read the rows of a table. Trino reads the files for the user, so
-// the user needs that access too.
-func (q *question) readRows(table authz.Resource) (restriction.Set, error) {
-	load, err := q.needAccess(authz.ActionLoadTable, table, authz.AccessNone)
-	if err != nil {
-		return nil, err
+// readRows returns the restrictions with which the user may read the rows of a table or view. Trino reads a table's files for
+// the user, so the user needs that access too.
+func (q *question) readRows(on authz.Resource) (set, dormant restriction.Set, err error) {
+	load, err := q.needAccess(on.Kind.LoadAction(), on, authz.AccessNone)
+	var files authz.Ruling
+	if err == nil && on.Kind == authz.KindTable {
+		files, err = q.needAccess(authz.ActionLoadTable, on, authz.AccessRead)
 	}
-	files, err := q.needAccess(authz.ActionLoadTable, table, authz.AccessRead)
-	return slices.Concat(load.Restrictions, files.Restrictions), err
+	if err != nil {
+		return nil, nil, err
+	}
+	set, dormant, err = q.user.Split(q.state, on, slices.Concat(load.Restrictions, files.Restrictions))
+	if len(dormant) > 0 {
+		q.decision.Ruling.Restrictions = set
+	}
+	return set, dormant, err
 }
 
 // RequireUnrestricted implements authz.Checker. The user must also be allowed to read the table, because Trino's key does the work.
 func (q *question) RequireUnrestricted(table authz.Resource) error {
-	set, err := q.readRows(table)
+	if table.Kind == authz.KindView { // it has no rows that a change could reveal
+		if load, err := q.Decide(authz.ActionLoadView, table); err != nil || !load.Allowed {
+			return err
+		}
+	}
+	set, _, err := q.readRows(table)
 	if err == nil && len(set) > 0 {
 		q.decision.Ruling.Restrictions, err = set, deniedRestricted
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/api/trino/sqltext"
@@ -26,29 +27,34 @@ func (q *question) restrictions(n name) (*sqltext.Restrictions, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.isView() {
-		return nil, q.need(authz.ActionLoadView, o.Resource)
-	}
-	set, err := q.readRows(o.Resource)
-	if err != nil || len(set) == 0 {
+	set, dormant, err := q.readRows(o.Resource)
+	if err != nil || len(set)+len(dormant) == 0 {
 		return nil, err
 	}
-	if !q.mapping.appliesRestrictions {
+	if len(set) > 0 && !q.mapping.appliesRestrictions {
 		return nil, deniedNotApplied
 	}
 	lineage, err := q.lineage(o.Resource)
 	if err != nil {
 		return nil, err
 	}
-	translated, err := sqltext.Translate(set, lineage)
+	// With the dormant ones, masks fail for the columns of another table, which Trino has loaded before a swap of names.
+	translated, err := sqltext.Translate(slices.Concat(set, dormant), lineage)
 	if errors.Is(err, restriction.ErrUnfit) || errors.Is(err, sqltext.ErrUntranslatable) {
 		return nil, deniedUnfit
 	}
 	return translated, err
 }
 
-// lineage returns the schemas of the table that has a name in the question's state.
+// lineage returns the schemas of the table or view that has a name in the question's state.
 func (q *question) lineage(table authz.Resource) (*iceberg.Lineage, error) {
+	if table.Kind == authz.KindView {
+		rec, _, _, err := q.state.View(table.Warehouse, table.Namespace, table.Name)
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		return iceberg.ReadViewLineage(rec.GetMetadata())
+	}
 	rec, _, _, err := q.state.Table(table.Warehouse, table.Namespace, table.Name)
 	if err != nil {
 		return nil, ledger.Unreadable(err)

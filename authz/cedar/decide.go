@@ -26,11 +26,13 @@ type Ref struct {
 	Forbid bool
 	// Grant is true for a grant. Policy then describes it, and Line is 0.
 	Grant bool
+	// Rule is the same for a mask or a filter.
+	Rule bool
 }
 
 // String returns the reference in the form that messages use.
 func (r Ref) String() string {
-	if r.Grant {
+	if r.Grant || r.Rule {
 		return r.Policy
 	}
 	if r.Scope == "" {

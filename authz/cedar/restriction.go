@@ -2,6 +2,7 @@ package cedar
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cedar-policy/cedar-go/types"
@@ -112,4 +113,46 @@ func (s *Set) Restricting() []Ref {
 		}
 	}
 	return out
+}
+
+// Restrict adds the masks and filters of a state to a decision that allows loading a table or view. It returns the records
+// that they depend on.
+func (s Sets) Restrict(d *Decision, v *state.View, r authz.Request) ([]authz.Evidence, error) {
+	if loads := r.Action == authz.ActionLoadTable || r.Action == authz.ActionLoadView; !loads || !d.Allowed {
+		return nil, nil
+	}
+	if r.Action == authz.ActionLoadView {
+		s.restrictView(d, r)
+	}
+	rules, read, err := authz.RulesOver(v, r.Resource)
+	for _, rule := range rules {
+		if rule.Reaches(&r.Principal) {
+			d.Restrictions = append(d.Restrictions, Restricting{Ref{Scope: rule.On.Warehouse, Policy: rule.String(), Rule: true}, rule.Restriction()})
+		}
+	}
+	return read, err
+}
+
+// restrictView gives a view the restrictions that policies would put on a table of its name, for the columns that it has.
+// Otherwise a view that runs as its owner would show them in clear.
+func (s Sets) restrictView(d *Decision, r authz.Request) {
+	r.Action, r.Resource.Kind = authz.ActionLoadTable, authz.KindTable
+	for _, r.Context.Access = range []authz.Access{authz.AccessNone, authz.AccessRead} {
+		q, err := s.newQuestion(&r, r.Resource)
+		if err != nil {
+			return
+		}
+		for _, p := range q.candidates(q.request.Resource) {
+			if p.restriction == nil || slices.ContainsFunc(d.Restrictions, func(known Restricting) bool { return known.Ref == p.Ref }) {
+				continue
+			}
+			one := q.decide(policyList{p})
+			d.Contextual = d.Contextual || one.Contextual
+			if one.Allowed || len(one.Failures) > 0 {
+				ofView := *p.restriction.Resolve(r.Resource.Labels)
+				ofView.IfPresent = ofView.Unreadable == ""
+				d.Restrictions = append(d.Restrictions, Restricting{p.Ref, &ofView})
+			}
+		}
+	}
 }

@@ -205,6 +205,11 @@ func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, er
 	grants := &authz.GrantReader{View: v}
 	f.sets.Grants = grants
 	d := f.sets.Decide(r)
+	rules, err := f.sets.Restrict(&d, v, r)
+	if err != nil {
+		return authz.Ruling{}, unavailable(err)
+	}
+	out.Evidence = append(out.Evidence, rules...)
 	out.Allowed, out.Restrictions, out.Contextual = d.Allowed, d.Restricted(), d.Contextual
 	out.Evidence, out.Granted = append(out.Evidence, d.Grants...), d.Allowed && len(d.Grants) > 0
 	for _, p := range d.Policies {

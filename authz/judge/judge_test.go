@@ -107,7 +107,7 @@ func TestTheJudgeGoesByThePoliciesInForce(t *testing.T) {
 		}
 		return ruling
 	}
-	if r := ask("reader", "prod"); !r.Allowed || !slices.Equal(r.Policies, []string{"cluster/reader"}) || len(r.Evidence) != 2 || r.Versions[""] != 0 {
+	if r := ask("reader", "prod"); !r.Allowed || !slices.Equal(r.Policies, []string{"cluster/reader"}) || len(r.Evidence) != 3 || r.Versions[""] != 0 {
 		t.Errorf("with none: %+v", r)
 	}
 	for _, e := range ask("reader", "prod").Evidence {

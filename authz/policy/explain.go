@@ -65,6 +65,9 @@ func (p *Policies) Explain(ctx context.Context, read ledger.Read, q authz.Reques
 	if out.Explanation = sets.Explain(q); grants.Err != nil {
 		return nil, ledger.Unreadable(grants.Err)
 	}
+	if _, err := sets.Restrict(&out.Decision, v, q); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
 	return out, nil
 }
 

@@ -104,7 +104,7 @@ func (r *Restriction) bindError(err error) error {
 	if errors.Is(err, iceberg.ErrCorrupt) || errors.Is(err, iceberg.ErrUnsupported) {
 		return err
 	}
-	if r.IfPresent {
+	if r.IsRule {
 		return fmt.Errorf("%w: %s: %w", ErrUnfit, r.Policy, err)
 	}
 	return fmt.Errorf("%w: policy %s: %w", ErrUnfit, r.Policy, err)

@@ -22,6 +22,8 @@ import (
 type Restriction struct {
 	// Policy is the name of the policy.
 	Policy string
+	// IsRule is true for a stored mask or filter, which Policy then describes.
+	IsRule bool
 	// Filter is the condition that rows must satisfy, or nil.
 	Filter *iceberg.Predicate
 	// Masks are the masked columns, sorted by name.

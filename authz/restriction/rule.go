@@ -10,7 +10,7 @@ import (
 
 // OfRule returns the restriction of a stored mask or filter.
 func OfRule(name string, rule *state.Rule) *Restriction {
-	out, action := &Restriction{Policy: name, IfPresent: true}, Action(rule.GetMask())
+	out, action := &Restriction{Policy: name, IsRule: true, IfPresent: true}, Action(rule.GetMask())
 	if action == "" {
 		out.Filter = iceberg.InTexts(rule.GetColumn(), rule.GetValues())
 		return out
@@ -41,10 +41,11 @@ func (s Set) DependsOnColumns() bool {
 }
 
 // Split separates the restrictions that apply to a table or view from those whose columns it never had.
-func (s Set) Split(l *iceberg.Lineage) (applying, dormant Set) {
+func (s Set) Split(versions ...*iceberg.Lineage) (applying, dormant Set) {
 	for _, r := range s {
 		labelled := slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Field != 0 })
-		if !r.IfPresent || labelled || slices.ContainsFunc(r.Columns(), l.Had) {
+		had := func(l *iceberg.Lineage) bool { return slices.ContainsFunc(r.Columns(), l.Had) }
+		if !r.IfPresent || labelled || slices.ContainsFunc(versions, had) {
 			applying = append(applying, r)
 		} else {
 			dormant = append(dormant, r)

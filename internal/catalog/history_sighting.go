@@ -18,6 +18,9 @@ type Sighting struct {
 	Dropped bool
 	// DroppedBy is the id of the principal that has dropped it, or "" if that is unknown.
 	DroppedBy string
+
+	// versions are the object as it was and as it is; nil is none.
+	versions [2]*object
 }
 
 // LabelledName is the name of an object and the labels that it had under that name. Labels is never nil.
@@ -55,6 +58,7 @@ func (o *object) today(v *state.View, warehouse string) (*object, error) {
 
 func sighting(v *state.View, warehouse string, then, today *object) (*Sighting, error) {
 	s := &Sighting{Kind: then.kind, Warehouse: warehouse, Names: []LabelledName{then.name()}, Dropped: today == nil || today.dropped != nil}
+	s.versions = [2]*object{then, today}
 	if today != nil && today != then && (s.Dropped || !slices.Equal(today.path, then.path) || today.labelsRevision != then.labelsRevision) {
 		s.Names = append(s.Names, today.name())
 	}

@@ -14,7 +14,7 @@ import (
 // SightingOf returns the sighting of a dropped object.
 func SightingOf(rec *state.Dropped) Sighting {
 	o := droppedObject(nil, 0, rec)
-	return Sighting{Kind: o.kind, Warehouse: rec.Warehouse, Names: []LabelledName{o.name()}, Dropped: true, DroppedBy: rec.Principal}
+	return Sighting{Kind: o.kind, Warehouse: rec.Warehouse, Names: []LabelledName{o.name()}, Dropped: true, DroppedBy: rec.Principal, versions: [2]*object{o}}
 }
 
 // waitingPurgeOf returns the record of a dropped table if its purge still waits, or nil. The state has no index for this, but

@@ -87,6 +87,11 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	if err := checkGrowth(ctx, base, t, req.Updates); err != nil {
 		return nil, err
 	}
+	if slices.ContainsFunc(ups, func(u iceberg.Update) bool { return u.Action() == "remove-schemas" }) {
+		if err := p.checkRulesStay(req.Identifier, base, t); err != nil {
+			return nil, err
+		}
+	}
 	rec := nextRecord(e, t)
 	if err := p.foldersOf(req.Identifier, rec).Change(base.Paths(), t); err != nil {
 		return nil, err

@@ -78,3 +78,39 @@ func (l *Lineage) ColumnsLike(path string) (out []Column, _ error) {
 	}
 	return out, nil
 }
+
+// IDs returns the ids of the fields that ever had a path, in any letter case.
+func (l *Lineage) IDs(path string) []int { return l.names[FoldName(path)] }
+
+// PathOf returns the last path of a field, or "" if no schema has it.
+func (l *Lineage) PathOf(id int) string {
+	for _, b := range slices.Backward(l.schemas) {
+		if f := b.fieldByID(id); f != nil {
+			return f.path
+		}
+	}
+	return ""
+}
+
+// Lineage returns the schemas of the table.
+func (t *Table) Lineage() (*Lineage, error) { return ReadLineage(t.Pieces(false)...) }
+
+// ReadViewLineage is View.Lineage for a view's document.
+func ReadViewLineage(document []byte) (*Lineage, error) {
+	v, err := ParseView(document)
+	if err != nil {
+		return nil, err
+	}
+	return v.Lineage()
+}
+
+// WithSchemasOf returns the view as if the schemas of an earlier version had not expired, or nil if none has.
+func (v *View) WithSchemasOf(base *View) *View {
+	expired := slices.DeleteFunc(slices.Clone(base.schemas), func(s *Schema) bool { return slices.Contains(v.schemas, s) })
+	if len(expired) == 0 {
+		return nil
+	}
+	out := *v
+	out.schemas = slices.Concat(v.schemas, expired)
+	return &out
+}

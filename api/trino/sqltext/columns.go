@@ -21,12 +21,15 @@ func isHidden(name string) bool { return strings.HasPrefix(name, "$") }
 // because a query can read an old snapshot.
 func (r *Restrictions) Masks(columns []Column) ([]string, error) {
 	out := make([]string, len(columns))
-	if len(r.bound.Masked()) == 0 {
+	if len(r.bound.Masked()) == 0 && !r.set.DependsOnColumns() {
 		return out, nil
 	}
 	schemas := r.schemasWith(slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return isHidden(c.Name) }))
 	if len(schemas) == 0 {
 		return nil, ErrOtherTable
+	}
+	if len(r.bound.Masked()) == 0 {
+		return out, nil
 	}
 	for i, c := range columns {
 		if isHidden(c.Name) {
@@ -34,7 +37,7 @@ func (r *Restrictions) Masks(columns []Column) ([]string, error) {
 			continue
 		}
 		for _, s := range schemas {
-			for _, f := range s[Fold(c.Name)] {
+			for _, f := range s[iceberg.FoldName(c.Name)] {
 				switch mask := r.mask(f, identifier(f.Name)); {
 				case out[i] == "":
 					out[i] = mask
@@ -56,13 +59,13 @@ func (r *Restrictions) schemasWith(columns []Column) (best []schema) {
 	for _, fields := range r.schemas {
 		s := schema{}
 		for _, f := range fields {
-			s[Fold(f.Name)] = append(s[Fold(f.Name)], f)
+			s[iceberg.FoldName(f.Name)] = append(s[iceberg.FoldName(f.Name)], f)
 		}
 		fit := 0
 		switch {
-		case slices.ContainsFunc(columns, func(c Column) bool { return s[Fold(c.Name)] == nil }):
+		case slices.ContainsFunc(columns, func(c Column) bool { return s[iceberg.FoldName(c.Name)] == nil }):
 			continue
-		case !slices.EqualFunc(fields, columns, func(f iceberg.Field, c Column) bool { return Fold(f.Name) == Fold(c.Name) }):
+		case !slices.EqualFunc(fields, columns, func(f iceberg.Field, c Column) bool { return iceberg.FoldName(f.Name) == iceberg.FoldName(c.Name) }):
 		case !slices.EqualFunc(fields, columns, func(f iceberg.Field, c Column) bool { return plainType(typeName(f.Type)) == plainType(c.Type) }):
 			fit = 1
 		default:
@@ -79,7 +82,7 @@ func (r *Restrictions) schemasWith(columns []Column) (best []schema) {
 }
 
 // plainType removes the parts of a type's name that differ between versions of Trino.
-func plainType(name string) string { return Fold(typeNoise.Replace(name)) }
+func plainType(name string) string { return iceberg.FoldName(typeNoise.Replace(name)) }
 
 var typeNoise = strings.NewReplacer(`"`, "", " ", "")
 

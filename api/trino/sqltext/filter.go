@@ -14,6 +14,7 @@ type Restrictions struct {
 	// Filters are the conditions that each row must satisfy.
 	Filters []string
 
+	set     restriction.Set
 	bound   *restriction.Bound
 	schemas [][]iceberg.Field
 }
@@ -24,12 +25,16 @@ func Translate(set restriction.Set, l *iceberg.Lineage) (*Restrictions, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Restrictions{bound: bound, schemas: l.Schemas()}
+	out := &Restrictions{set: set, bound: bound, schemas: l.Schemas()}
 	for _, r := range set {
-		if r.Filter == nil {
+		predicate, err := r.FilterFor(l)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrUntranslatable, err)
+		}
+		if predicate == nil {
 			continue
 		}
-		resolved, err := r.Filter.Resolve(l)
+		resolved, err := predicate.Resolve(l)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrUntranslatable, err)
 		}
@@ -112,10 +117,10 @@ func (r *Restrictions) reference(path []iceberg.Field) (string, error) {
 
 // meansOther reports whether the names of a path lead to another field than its last.
 func meansOther(fields, path []iceberg.Field) bool {
-	name := Fold(path[0].Name)
+	name := iceberg.FoldName(path[0].Name)
 	return slices.ContainsFunc(fields, func(f iceberg.Field) bool {
 		switch {
-		case Fold(f.Name) != name:
+		case iceberg.FoldName(f.Name) != name:
 			return false
 		case len(path) == 1:
 			return f.ID != path[0].ID

@@ -6,22 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"unicode"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
 // ErrUntranslatable is returned when Trino's SQL can't express a restriction safely.
 var ErrUntranslatable = errors.New("the restriction can't be translated for Trino")
-
-// Fold returns a text that is equal for all names that Trino may take for the same.
-func Fold(name string) string {
-	// Java's lower case of İ is an i with a combining dot.
-	return strings.ReplaceAll(strings.Map(FoldRune, name), "i\u0307", "i")
-}
-
-// FoldRune is Fold for one character.
-func FoldRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
 
 // identifier and text quote a name and a string. Trino knows no escape but the doubled quote.
 func identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }

@@ -159,3 +159,23 @@ func ReadWhole(v *state.View, id []byte) (*iceberg.Table, error) {
 	t, _, err := readStored(v, id, math.MaxInt, iceberg.TableFromParts)
 	return t, err
 }
+
+// ReadWithoutHistory reads a table without its snapshots, logs and statistics.
+func ReadWithoutHistory(v *state.View, id []byte) (*iceberg.Table, error) {
+	head, err := ReadHead(v, id)
+	if err != nil {
+		return nil, err
+	}
+	var parts []iceberg.Part
+	if iceberg.IsSmallHead(head) {
+		keys := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Schemas), 0), End: state.PartsOf(id).End}
+		if err := eachPartIn(v, keys, func(part iceberg.Part) bool {
+			part.JSON = bytes.Clone(part.JSON)
+			parts = append(parts, part)
+			return true
+		}); err != nil {
+			return nil, err
+		}
+	}
+	return iceberg.TableFromParts(head, slices.Values(parts))
+}

@@ -1,14 +1,12 @@
 package search
 
 import (
-	"bytes"
-	"cmp"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
@@ -31,7 +29,7 @@ func describe(v *state.View, key string, value state.Value) (*description, error
 		if err := state.Decode(value, rec); err != nil {
 			return nil, err
 		}
-		t, err := readTable(v, rec.GetId())
+		t, err := metadata.ReadWithoutHistory(v, rec.GetId())
 		if err != nil {
 			return nil, err
 		}
@@ -105,26 +103,4 @@ func cut(text string, limit int) string {
 		return text
 	}
 	return strings.Clone(strings.ToValidUTF8(text[:limit], ""))
-}
-
-var errNoHead = errors.New("search: a table has no metadata")
-
-// readTable reads a table without its history.
-func readTable(v *state.View, id []byte) (*iceberg.Table, error) {
-	head, ok, err := v.Get(state.HeadKey(id))
-	if err != nil || !ok {
-		return nil, cmp.Or(err, errNoHead)
-	}
-	var parts []iceberg.Part
-	if iceberg.IsSmallHead(head.Data) {
-		small := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Schemas), 0), End: state.PartsOf(id).End}
-		if err := v.Scan(small, func(key []byte, value state.Value) bool {
-			list, ordinal, _ := state.PartOf(key) // it is one, by the range
-			parts = append(parts, iceberg.Part{PartKey: iceberg.PartKey{List: iceberg.List(list), Ordinal: ordinal}, JSON: bytes.Clone(value.Data)})
-			return true
-		}); err != nil {
-			return nil, err
-		}
-	}
-	return iceberg.TableFromParts(head.Data, slices.Values(parts))
 }

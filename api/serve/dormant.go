@@ -1,0 +1,161 @@
+package serve
+
+import (
+	"context"
+	"slices"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// dormant is the restrictions on a name that a call has ignored, because no table or view with their columns had the name.
+type dormant struct {
+	on  authz.Resource
+	set restriction.Set
+	// revision is that of the state that showed this.
+	revision uint64
+}
+
+// Applying returns those restrictions of a ruling that apply to the columns of its table or view, by this node's state.
+func (c *Call) Applying(ctx context.Context, on authz.Resource, set restriction.Set) (restriction.Set, error) {
+	set, _, err := c.split(ctx, on, set)
+	return set, err
+}
+
+// Lineage returns the schemas of a table or view, or nil if it does not exist. It checks no permission.
+func (c *Call) Lineage(ctx context.Context, of authz.Resource) (*iceberg.Lineage, error) {
+	v, err := c.server.opts.Ledger.View(ctx, c.Read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	kind, path := objectOf(of)
+	seen, err := catalog.Sight(v, of.Warehouse, kind, path)
+	if seen == nil {
+		return nil, err
+	}
+	all, err := seen.Lineages(v, c.server.lineages)
+	if err != nil {
+		return nil, err
+	}
+	return all[0], nil
+}
+
+// narrow is Applying for a ruling that the call depends on. The call starts over if the name gets one of the columns.
+func (c *Call) narrow(ctx context.Context, on authz.Resource, ruling *authz.Ruling) error {
+	applying, rest, err := c.split(ctx, on, ruling.Restrictions)
+	if err != nil {
+		return err
+	}
+	ruling.Restrictions = applying
+	known := func(d dormant) bool { return d.on.Is(on) && slices.Equal(d.set, rest.set) }
+	if len(rest.set) > 0 && c.Read.Revision == 0 && !slices.ContainsFunc(c.rights.dormant, known) {
+		c.rights.dormant = append(c.rights.dormant, rest)
+	}
+	return nil
+}
+
+func (c *Call) split(ctx context.Context, on authz.Resource, set restriction.Set) (restriction.Set, dormant, error) {
+	if !set.DependsOnColumns() {
+		return set, dormant{}, nil
+	}
+	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local, Revision: c.Read.Revision})
+	if err != nil {
+		return set, dormant{}, err
+	}
+	defer v.Close()
+	applying, rest, err := c.server.splitIn(v, on, set)
+	return applying, dormant{on, rest, v.Revision}, err
+}
+
+// splitIn is restriction.Set.Split for the table or view that has a name in a state. Nothing applies to a free name.
+func (s *server) splitIn(v *state.View, on authz.Resource, set restriction.Set) (applying, rest restriction.Set, err error) {
+	if !set.DependsOnColumns() {
+		return set, nil, nil
+	}
+	kind, path := objectOf(on)
+	seen, err := catalog.Sight(v, on.Warehouse, kind, path)
+	switch {
+	case err != nil:
+		return set, nil, err
+	case seen == nil:
+		applying, rest = set.Split()
+	default:
+		applying, rest = s.splitSighting(v, seen, set)
+	}
+	return applying, rest, nil
+}
+
+// splitSighting lets all restrictions apply if the schemas can't be read, so that one damaged table fails no listing.
+func (s *server) splitSighting(v *state.View, seen *catalog.Sighting, set restriction.Set) (applying, rest restriction.Set) {
+	lineages, err := seen.Lineages(v, s.lineages)
+	if err != nil || len(lineages) == 0 {
+		return set, nil
+	}
+	return set.Split(lineages...)
+}
+
+// restricts reports whether one of the restrictions applies to an object of the history.
+func (s *server) restricts(ctx context.Context, seen *catalog.Sighting, set restriction.Set) (bool, error) {
+	if !set.DependsOnColumns() {
+		return len(set) > 0, nil
+	}
+	v, err := s.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local})
+	if err != nil {
+		return true, err
+	}
+	defer v.Close()
+	applying, _ := s.splitSighting(v, seen, set)
+	return len(applying) > 0, nil
+}
+
+// recheckDormant returns authn.ErrChanged if an ignored restriction has applied since. The table's record is no evidence, because
+// each commit changes it.
+func (c *Call) recheckDormant(ctx context.Context) error {
+	if len(c.rights.dormant) == 0 {
+		return nil
+	}
+	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	for _, d := range c.rights.dormant {
+		if d.revision == v.Revision {
+			continue
+		}
+		// A table may have had the name only while the handler read it.
+		between, err := v.ReplacedAfter(state.TableKey(d.on.Warehouse, d.on.Namespace, d.on.Name), d.revision)
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		states := []*state.View{v}
+		for _, revision := range between {
+			if revision > d.revision {
+				states = append(states, v.At(revision))
+			}
+		}
+		for _, in := range states {
+			if applying, _, err := c.server.splitIn(in, d.on, d.set); err != nil || len(applying) > 0 {
+				return authn.ErrChanged
+			}
+		}
+	}
+	return nil
+}
+
+// dormantOn returns the restrictions on a table that the call has ignored.
+func (c *Call) dormantOn(table authz.Resource) (set restriction.Set) {
+	for _, d := range c.rights.dormant {
+		if d.on.Is(table) {
+			set = append(set, d.set...)
+		}
+	}
+	return set
+}
