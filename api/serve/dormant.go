@@ -36,7 +36,7 @@ func (c *Call) Lineage(ctx context.Context, of authz.Resource) (*iceberg.Lineage
 	}
 	defer v.Close()
 	kind, path := objectOf(of)
-	seen, err := catalog.Sight(v, of.Warehouse, kind, path)
+	seen, err := catalog.Sight(v, c.server.warehouseOf(of), kind, path)
 	if seen == nil {
 		return nil, err
 	}
@@ -74,13 +74,21 @@ func (c *Call) split(ctx context.Context, on authz.Resource, set restriction.Set
 	return applying, dormant{on, rest, v.Revision}, err
 }
 
+// warehouseOf returns the warehouse of a resource, also for a path without a prefix.
+func (s *server) warehouseOf(r authz.Resource) string {
+	if r.Warehouse == "" && s.opts.DefaultWarehouse != nil {
+		return s.opts.DefaultWarehouse()
+	}
+	return r.Warehouse
+}
+
 // splitIn is restriction.Set.Split for the table or view that has a name in a state. Nothing applies to a free name.
 func (s *server) splitIn(v *state.View, on authz.Resource, set restriction.Set) (applying, rest restriction.Set, err error) {
-	if !set.DependsOnColumns() {
+	if !set.DependsOnColumns() || s.warehouseOf(on) == "" {
 		return set, nil, nil
 	}
 	kind, path := objectOf(on)
-	seen, err := catalog.Sight(v, on.Warehouse, kind, path)
+	seen, err := catalog.Sight(v, s.warehouseOf(on), kind, path)
 	switch {
 	case err != nil:
 		return set, nil, err
@@ -131,7 +139,7 @@ func (c *Call) recheckDormant(ctx context.Context) error {
 			continue
 		}
 		// A table may have had the name only while the handler read it.
-		between, err := v.ReplacedAfter(state.TableKey(d.on.Warehouse, d.on.Namespace, d.on.Name), d.revision)
+		between, err := v.ReplacedAfter(state.TableKey(c.server.warehouseOf(d.on), d.on.Namespace, d.on.Name), d.revision)
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
