@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
@@ -92,6 +93,13 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 			return out.AllGrants || slices.Contains(own, holder) && (tenant == "" || tenant == c.Principal.Tenant)
 		},
 		SeesKeys: out.WithKeys, SeesPolicies: out.WithPolicies,
+		Applies: func(r authz.Rule) bool {
+			if on.Name == "" || !c.May(ctx, on.Kind.LoadAction(), on) {
+				return true
+			}
+			set, err := c.Applying(ctx, on, restriction.Set{r.Restriction()})
+			return err != nil || len(set) > 0
+		},
 	}, p)
 	if err != nil {
 		return nil, err

@@ -36,7 +36,7 @@ func TestRulesCannotBeLifted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := newOperationsTest(t)
-			o.PutPolicies("", permitAll)
+			o.PutPolicies("", permitAll+withholding("DecideForUsers")[0])
 			if tc.before != "" {
 				o.must("admin", tc.before)
 			}
@@ -51,5 +51,36 @@ func TestRulesCannotBeLifted(t *testing.T) {
 				t.Fatalf("with the mask of another column: %d %s", w.Code, w.Body)
 			}
 		})
+	}
+}
+
+func TestRulesLetAdminsReassignViews(t *testing.T) {
+	t.Parallel()
+	o := newOperationsTest(t)
+	o.PutRules("a", &state.Rule{Column: "x", Mask: "replace-with-null"})
+	o.must("admin", strings.Replace(replaceV, `"k"`, `"trino.run-as-owner"`, 1))
+}
+
+func TestRulesShowInTheAccessList(t *testing.T) {
+	t.Parallel()
+	o := newOperationsTest(t)
+	for column, want := range map[string]bool{"x": true, "other": false} {
+		o.PutRules("a", &state.Rule{Column: column, Mask: "replace-with-null"})
+		if got := o.must("admin", "GET "+warehouses+"/default/access?path=a%1Ft&kind=table").Body.String(); strings.Contains(got, `"restricted":true`) != want {
+			t.Errorf("with a mask of %s: %s", column, got)
+		}
+	}
+}
+
+func TestRulesExplained(t *testing.T) {
+	t.Parallel()
+	o := newOperationsTest(t)
+	o.PutPolicies("", permitAll)
+	o.PutRules("a", &state.Rule{Column: "X", Mask: "show-last-4"}, &state.Rule{Column: "other", Mask: "show-last-4"})
+	for _, object := range []*strings.Replacer{strings.NewReplacer("NAME", "t"), strings.NewReplacer("NAME", "v", "Table", "View", "table", "view")} {
+		got := o.must("admin", "POST "+policiesPath+"/explain "+object.Replace(askAnalyst)).Body.String()
+		if !strings.Contains(got, "mask of column X on namespace a") || !strings.Contains(got, "mask-to-fixed-value") || strings.Contains(got, "column other") {
+			t.Error(got)
+		}
 	}
 }

@@ -61,6 +61,9 @@ func (k checker) Require(action authz.Action, on authz.Resource, hide bool) (aut
 }
 
 func (k checker) RequireUnrestricted(table authz.Resource) error {
+	if table.Kind == authz.KindView && k.call.May(k.ctx, authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster}) {
+		return nil // it reassigns views, and could create one that runs as any user
+	}
 	for _, access := range []authz.Access{authz.AccessNone, authz.AccessRead} {
 		ruling, err := k.call.consult(k.ctx, table.Kind.LoadAction(), table, access)
 		if err != nil {

@@ -30,6 +30,8 @@ type AccessQuery struct {
 	SeesGrantsOf func(holder, tenant string) bool
 	// SeesKeys adds API keys with their groups. SeesPolicies lets policies decide too.
 	SeesKeys, SeesPolicies bool
+	// Applies reports whether a mask or filter over the resource has an effect there. Nil ignores them.
+	Applies func(authz.Rule) bool
 }
 
 // AccessList is a page of holders: groups, users and keys, each by name.

@@ -19,7 +19,7 @@ type Access struct {
 	Level authz.Level
 	// Denied are the tested actions of that level and those below it that are not allowed.
 	Denied []authz.Action
-	// Restricted is true if policies hide rows or columns.
+	// Restricted is true if policies, masks or filters hide rows or columns.
 	Restricted bool
 	// Ended is true if the holder is a key that is no longer valid.
 	Ended bool
@@ -68,6 +68,7 @@ type survey struct {
 	AccessQuery
 	sets   cedar.Sets
 	grants grantsOver
+	rules  []authz.Rule
 	tests  []test
 	// people is true if the members of a group may sign in at an identity provider.
 	people bool
@@ -82,6 +83,12 @@ func (p *Policies) newSurvey(v *state.View, q AccessQuery) (s *survey, err error
 	s = &survey{AccessQuery: q, tests: testsOn(q.Resource), people: len(p.opts.Issuers) > 0, listedGroups: map[string]bool{}}
 	if s.grants, err = grant.Over(v, q.Resource, q.SeesGrantsOf); err != nil {
 		return nil, err
+	}
+	if q.Applies != nil {
+		if s.rules, _, err = authz.RulesOver(v, q.Resource); err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		s.rules = slices.DeleteFunc(s.rules, func(r authz.Rule) bool { return !q.Applies(r) })
 	}
 	if s.sets.Grants = s.grants; !q.SeesPolicies {
 		return s, nil
@@ -142,6 +149,7 @@ func (s *survey) decide(p authz.Principal) (a Access, listed bool) {
 			a.Level = t.level
 		}
 	}
+	a.Restricted = a.Level != "" && slices.ContainsFunc(s.rules, func(r authz.Rule) bool { return r.Reaches(&p) })
 	highest := a.Level.Rank()
 	for g := range s.grants.Over(&p, s.Resource) {
 		highest = max(highest, g.Level.Rank())

@@ -1,0 +1,72 @@
+package rest_test
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// overtaken runs other requests between a call's authorization and its work, and after a load.
+type overtaken struct {
+	*catalog.Catalog
+	before, after func()
+}
+
+func (c overtaken) LoadTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error) {
+	c.before()
+	defer c.after()
+	return c.Catalog.LoadTable(ctx, warehouse, id, opts)
+}
+
+func (c overtaken) DropTable(ctx context.Context, ch ledger.Change, warehouse string, id catalog.Identifier, purge bool) (uint64, error) {
+	c.before()
+	return c.Catalog.DropTable(ctx, ch, warehouse, id, purge)
+}
+
+func TestRulesHoldWhileTablesSwapNames(t *testing.T) {
+	t.Parallel()
+	for _, request := range []ask{{method: "GET", path: table}, {method: "GET", path: table + "/credentials"}, {method: "DELETE", path: table}} {
+		s, f := newSite(t), newFakeStore()
+		s.Log.RaiseVersion(t)
+		h := s.node("n1")
+		createNamespace(t, h, "a")
+		ask{method: "POST", path: tables, body: strings.Replace(createTableBody("t"), `"x"`, `"plain"`, 1)}.want(t, h, 200)
+		ask{method: "POST", path: tables, body: createTableBody("secret")}.want(t, h, 200)
+		s.GiveKey("member", "team")
+		s.putGrant("default", "a", "write")
+		s.PutRules("a", &state.Rule{Column: "x", Mask: "replace-with-null", For: []string{"group:team"}})
+		request.as, request.header = "member", vended
+		node := func(before, after func()) http.Handler {
+			return s.node("n2", f.gives(t), func(o *nodeOptions) { o.Catalog = overtaken{s.Catalog(), before, after} })
+		}
+		swap := func() {
+			for _, names := range [][2]string{{"t", "tmp"}, {"secret", "t"}, {"tmp", "secret"}} {
+				body := `{"source":{"namespace":["a"],"name":"` + names[0] + `"},"destination":{"namespace":["a"],"name":"` + names[1] + `"}}`
+				ask{method: "POST", path: "/v1/default/tables/rename", body: body}.want(t, h, 204)
+			}
+		}
+		if w := request.of(node(sync.OnceFunc(swap), func() {})); w.Code != 403 || !strings.Contains(w.Body.String(), "mask of column x on namespace a") {
+			t.Fatalf("%s %s after a swap: %d %s", request.method, request.path, w.Code, w.Body)
+		}
+		swap()
+		if request.method == "GET" {
+			if w := request.of(node(sync.OnceFunc(swap), sync.OnceFunc(swap))); w.Code != 200 || strings.Contains(w.Body.String(), "/a/secret") {
+				t.Errorf("%s after a swap and back: %d %s", request.path, w.Code, w.Body)
+			}
+		}
+		value := ""
+		commit := func() {
+			value += "v"
+			ask{method: "POST", path: table, body: `{"requirements":[],"updates":[{"action":"set-properties","updates":{"k":"` + value + `"}}]}`}.want(t, h, 200)
+		}
+		if w := request.of(node(commit, func() {})); w.Code >= 300 || value != "v" {
+			t.Errorf("%s %s during commits took %d attempts: %d %s", request.method, request.path, len(value), w.Code, w.Body)
+		}
+	}
+}
