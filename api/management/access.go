@@ -29,6 +29,7 @@ type AccessList struct {
 type CommonAccess struct {
 	Level      string      `json:"level" schema:"enum: [read, write, own]"`
 	Restricted bool        `json:"restricted"`
+	Rules      []string    `json:"rules,omitempty"`
 	Policies   []PolicyRef `json:"policies"`
 }
 
@@ -38,6 +39,7 @@ type HolderAccess struct {
 	Level      string         `json:"level" schema:"enum: ['', read, write, own]" doc:"The highest level of which an action is allowed. Empty if no grant of the holder has an effect."`
 	Denied     []authz.Action `json:"denied" doc:"The tested actions of that level and those below it that are not allowed."`
 	Restricted bool           `json:"restricted" doc:"Policies hide rows or columns."`
+	Rules      []string       `json:"rules,omitempty" doc:"The masks and filters that reach the holder. Each applies only to tables and views with its column."`
 	Ended      bool           `json:"ended" doc:"The holder is an API key that is no longer valid."`
 	Grants     []Grant        `json:"grants" doc:"The holder's own grants on the name and above it."`
 	Groups     []string       `json:"groups" doc:"The groups of a key that have rights or grants here."`
@@ -108,7 +110,7 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		one.Holder = a.Grants.Display(one.Holder)
 		shown := HolderAccess{
 			Holder: GrantHolder(one.Holder), Level: string(one.Level), Denied: append([]authz.Action{}, one.Denied...), Restricted: one.Restricted, Ended: one.Ended,
-			Grants: []Grant{}, Groups: append([]string{}, one.Groups...), Policies: policyRefsOf(one.Policies),
+			Grants: []Grant{}, Groups: append([]string{}, one.Groups...), Policies: policyRefsOf(one.Policies), Rules: one.Rules,
 		}
 		for _, g := range one.Grants {
 			g.Holder.Name = one.Holder.Name
@@ -117,7 +119,7 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		out.Holders = append(out.Holders, shown)
 	}
 	if all := list.Everyone; all != nil {
-		out.Everyone = &CommonAccess{Level: string(all.Level), Restricted: all.Restricted, Policies: policyRefsOf(all.Policies)}
+		out.Everyone = &CommonAccess{Level: string(all.Level), Restricted: all.Restricted, Rules: all.Rules, Policies: policyRefsOf(all.Policies)}
 	}
 	out.Permits, out.NextPageToken = policyRefsOf(list.Permits), list.Next
 	return serve.JSON(list.Index, out)

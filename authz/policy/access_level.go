@@ -21,6 +21,8 @@ type Access struct {
 	Denied []authz.Action
 	// Restricted is true if policies, masks or filters hide rows or columns.
 	Restricted bool
+	// Rules describes the masks and filters that reach the holder. Each applies only to tables and views with its column.
+	Rules []string
 	// Ended is true if the holder is a key that is no longer valid.
 	Ended bool
 	// Grants are the holder's own.
@@ -70,6 +72,7 @@ type survey struct {
 	grants grantsOver
 	rules  []authz.Rule
 	tests  []test
+	rules  []authz.Rule
 	// people is true if the members of a group may sign in at an identity provider.
 	people bool
 	// listedGroups caches whether a group has rights or grants.
@@ -92,6 +95,9 @@ func (p *Policies) newSurvey(v *state.View, q AccessQuery) (s *survey, err error
 	}
 	if s.sets.Grants = s.grants; !q.SeesPolicies {
 		return s, nil
+	}
+	if s.rules, _, err = authz.RulesOver(v, q.Resource); err != nil {
+		return nil, ledger.Unreadable(err)
 	}
 	if s.sets.Cluster, _, err = inForce(v, ""); err != nil {
 		return nil, err
@@ -165,6 +171,11 @@ func (s *survey) decide(p authz.Principal) (a Access, listed bool) {
 			}
 		}
 		a.Restricted = a.Restricted || len(d.Restrictions) > 0
+	}
+	for _, rule := range s.rules {
+		if a.Level != "" && rule.Reaches(&p) {
+			a.Rules = append(a.Rules, rule.String())
+		}
 	}
 	return a, highest >= 0
 }

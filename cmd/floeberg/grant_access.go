@@ -84,7 +84,7 @@ func accessRows(list *management.AccessList) (rows [][]string) {
 		}
 	}
 	if all := list.Everyone; all != nil {
-		add("everyone", &management.HolderAccess{Level: all.Level, Restricted: all.Restricted, Policies: all.Policies})
+		add("everyone", &management.HolderAccess{Level: all.Level, Restricted: all.Restricted, Rules: all.Rules, Policies: all.Policies})
 	}
 	for _, h := range list.Holders {
 		add(h.Holder.String(), &h)
@@ -125,6 +125,9 @@ func accessOriginText(h *management.HolderAccess) string {
 		} else {
 			origins = append(origins, "policy "+ref.Policy)
 		}
+	}
+	if len(h.Rules) > 0 {
+		origins = append(origins, "subject to "+strings.Join(h.Rules, ", "))
 	}
 	return strings.Join(origins, ", ")
 }

@@ -67,5 +67,9 @@ func TestOwnersSeeTheirOwnAccess(t *testing.T) {
 	owner(exitDone, "grant read sales --to group:bi")
 	update(policies+`@id("all") `+mask+`permit (principal, action in Floeberg::Action::"Read", resource);`, true)
 	owner(exitDone, "grants sales", "everyone read, masked or filtered policy all")
+	n.says(t, exitDone, "mask create sales --column at --for group:reader")
+	if said := owner(exitDone, "grants sales.t", "policy reader, policy all, subject to mask of column at"); strings.Count(said, "subject to") != 1 {
+		t.Error(said)
+	}
 	owner(exitDone, "maintenance status", "sales.t")
 }
