@@ -127,7 +127,17 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 
 // remainingAccess returns the warnings for a revocation. That has succeeded, so an error is a warning too.
 func (a *api) remainingAccess(ctx context.Context, c *serve.Call, on authz.Resource, holder grant.Holder) []string {
-	warnings, err := a.Policies.Remaining(ctx, c.AuthzRequest(authz.ActionShowGrants, on), holder)
+	var (
+		person   *authz.Principal
+		warnings []string
+		err      error
+	)
+	if holder.Kind == grant.KindUser {
+		person, err = a.Grants.FindPerson(ctx, localState, c.Principal, holder.ID)
+	}
+	if err == nil {
+		warnings, err = a.Policies.Remaining(ctx, c.AuthzRequest(authz.ActionShowGrants, on), holder, person)
+	}
 	if err != nil {
 		return []string{"could not check whether " + holder.String() + " keeps access by a policy or a group; run floeberg grants"}
 	}

@@ -13,8 +13,8 @@ import (
 )
 
 // Remaining returns warnings about the access that a holder has without its own grants: by policies on or below the resource,
-// or by the groups of a key. The warnings name neither those groups nor other resources.
-func (p *Policies) Remaining(ctx context.Context, r authz.Request, holder grant.Holder) (warnings []string, _ error) {
+// or by its groups. The warnings name neither those groups nor other resources. Person is a user as of the last sign-in, or nil.
+func (p *Policies) Remaining(ctx context.Context, r authz.Request, holder grant.Holder, person *authz.Principal) (warnings []string, _ error) {
 	v, err := p.ledger.View(ctx, ledger.Read{})
 	if err != nil {
 		return nil, err
@@ -24,7 +24,9 @@ func (p *Policies) Remaining(ctx context.Context, r authz.Request, holder grant.
 	r.Context.Time = state.Time(now)
 	s, err := p.newSurvey(v, AccessQuery{
 		Request: r, SeesKeys: holder.Kind == grant.KindKey, SeesPolicies: true,
-		SeesGrantsOf: func(stored, _ string) bool { return stored != holder.Stored() },
+		SeesGrantsOf: func(stored, _ string) bool {
+			return holder.Kind != grant.KindGroup && strings.HasPrefix(stored, authz.HolderGroup)
+		},
 	})
 	if err != nil {
 		return nil, err
@@ -39,6 +41,9 @@ func (p *Policies) Remaining(ctx context.Context, r authz.Request, holder grant.
 		c = all[i]
 	}
 	principal := s.principalOf(c)
+	if person != nil {
+		principal = *person
+	}
 	if a, _ := s.decide(principal); a.Level != "" {
 		return []string{fmt.Sprintf("%s still has %s on %s, by %s", holder, a.Level, r.Resource, a.origin())}, nil
 	}

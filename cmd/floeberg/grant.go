@@ -37,7 +37,7 @@ with the name when the object is dropped, replaced or renamed. A policy that for
 
 func revokeCommand() *cobra.Command {
 	cmd, connect := remoteCommand("revoke read|write|own [NAME] --from HOLDER", "Take a grant back, on all nodes at once",
-		`It warns if the holder keeps access by another grant, a group of its key, or a policy.
+		`It warns if the holder keeps access by another grant, a group, or a policy.
 To revoke an API key, use floeberg key revoke.
 
 When someone leaves, --all revokes the user's grants in all warehouses and all tokens issued
