@@ -11,8 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
-	"github.com/floeberg/floeberg/internal/catalog"
 )
+
+// viewOwnerProperty names the user that Trino runs a view as.
+const viewOwnerProperty = "trino.run-as-owner"
 
 func viewReassignCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
@@ -45,7 +47,7 @@ the whole warehouse. Their queries get the new user's permissions, so check them
 			return err
 		}
 		if len(views) == 0 {
-			fmt.Fprintf(r.err, "no view runs as %q; floeberg view show prints the user as %s\n", *from, catalog.ViewOwnerProperty)
+			fmt.Fprintf(r.err, "no view runs as %q; floeberg view show prints the user as %s\n", *from, viewOwnerProperty)
 		}
 		return r.reassignViews(cmd.Context(), views, *to, *dryRun)
 	})
@@ -63,7 +65,7 @@ func (r *remote) viewsRunningAs(ctx context.Context, namespace client.Name, user
 		case client.IsNotFound(err): // dropped since the listing
 		case err != nil:
 			return nil, err
-		case view.Properties[catalog.ViewOwnerProperty] == user:
+		case view.Properties[viewOwnerProperty] == user:
 			views = append(views, view)
 		}
 	}
@@ -94,7 +96,7 @@ func (r *remote) reassignView(ctx context.Context, name client.Name, view *clien
 		"requirements": []object{{"type": "assert-view-uuid", "uuid": view.UUID}},
 		"updates": []object{
 			{"action": "set-current-view-version", "view-version-id": view.CurrentVersionID},
-			{"action": "set-properties", "updates": object{catalog.ViewOwnerProperty: user}},
+			{"action": "set-properties", "updates": object{viewOwnerProperty: user}},
 		},
 	}, view.Namespace, "views", view.Name)
 	if err != nil {
