@@ -119,6 +119,8 @@ func TestGrantByVerifiedEmail(t *testing.T) {
 	s.must(t, 200, "POST", defaultGrants, grantBody("read", "b", "group:crew"))
 	wantTexts(t, asKim.must(t, 200, "GET", namespaces, ""), `[["a"],["b"]]`)
 	wantTexts(t, explain("user:kim@example.com", "b"), `"allowed":true`)
+	s.must(t, 200, "POST", defaultGrants, grantBody("read", "b", "user:kim@example.com"))
+	wantTexts(t, s.must(t, 200, "POST", defaultGrants+"/revoke", grantBody("read", "b", "user:kim@example.com")), "one of its groups")
 }
 
 func TestGrantToASubjectMatchesNoName(t *testing.T) {
