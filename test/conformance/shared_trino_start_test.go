@@ -23,7 +23,7 @@ import (
 )
 
 // trinoGroups is the file of Trino's group provider. A map makes ops admins; the group admin must give nothing.
-const trinoGroups = "analysts:ann,bob\netl:bob\nops:root\nadmin:cy\n"
+const trinoGroups = "analysts:ann,bob\netl:bob\nops:root\nadmin:cy\nsales:dbt\n"
 
 // trinoSite is a cluster that was set up by the steps of floeberg trino config.
 type trinoSite struct {
@@ -35,6 +35,8 @@ type trinoSite struct {
 	admin *client.Client
 	// key is Trino's.
 	key string
+	// config has more lines for Trino's config.properties.
+	config string
 }
 
 // newTrinoSite starts the nodes. Store has the lines for Trino's catalog. If recorder is not nil, all requests pass through it.
@@ -95,6 +97,21 @@ func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *tr
 	return s
 }
 
+// chainFileRules follows the steps for other catalogs, and lets the group etl read crm.
+func (s *trinoSite) chainFileRules() {
+	s.t.Helper()
+	var steps []trino.Step
+	s.check(json.Unmarshal(s.shell("floeberg trino config --catalog lake=default --other-catalogs rules --output json"), &steps))
+	names := strings.NewReplacer("ADMIN_GROUP", "ops", "OTHER_CATALOG", "crm", "READER_GROUP", "etl")
+	for _, step := range steps[3:] {
+		if step.File == "" {
+			s.config += step.Text
+		} else if !strings.HasPrefix(step.File, "etc/catalog/") {
+			s.write(step.File, names.Replace(step.Text))
+		}
+	}
+}
+
 func (s *trinoSite) check(errs ...error) {
 	s.t.Helper()
 	if err := errors.Join(errs...); err != nil {
@@ -147,7 +164,7 @@ func (s *trinoSite) startTrino(flags ...string) trinoClient {
 	// The connector trusts only the authorities of Java itself.
 	s.shell("[ -e trusted ] || " + filepath.Join(filepath.Dir(java), "keytool") + " -importcert -noprompt -file https-ca/ca.crt -keystore trusted -storepass changeit")
 	service := process.Serve(s.t, "Trino", func(port int) *exec.Cmd {
-		s.write("config.properties", trinoConfig(port)+"plugin.dir="+filepath.Join(home, "plugin")+"\n")
+		s.write("config.properties", trinoConfig(port)+s.config+"plugin.dir="+filepath.Join(home, "plugin")+"\n")
 		cmd := exec.Command(java, append(flags, "-Xmx2g", "-Dconfig=config.properties", "-Djdk.attach.allowAttachSelf=true",
 			"-Djavax.net.ssl.trustStore=trusted", "-Djavax.net.ssl.trustStorePassword=changeit", "--class-path", home+"/lib/*", "io.trino.server.TrinoServer")...)
 		cmd.Dir, cmd.Env = s.folder, append(os.Environ(), "FLOEBERG_KEY="+s.key)

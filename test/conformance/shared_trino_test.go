@@ -21,25 +21,46 @@ var recordTrino = flag.Bool("record-trino", false, "TestSharedTrino renews the r
 func TestSharedTrino(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
-	store := s3server.Start(t)
-	store.CreateBucket(t, "lake")
 	var recorder *trinoRecorder
 	if *recordTrino {
 		recorder = &trinoRecorder{}
 	}
-	s := newTrinoSite(t, cluster.Options{
-		Warehouse: "s3://lake/warehouse", S3: &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
-	}, fmt.Sprintf("fs.native-s3.enabled=true\ns3.endpoint=%s\ns3.region=%s\ns3.path-style-access=true\ns3.aws-access-key=%s\ns3.aws-secret-key=%s\n",
-		store.Endpoint, store.Region, store.AccessKey, store.SecretKey), recorder)
+	s := newTrinoSiteOnS3(t, recorder)
+	s.chainFileRules()
 	c := s.startTrino(javaFlags()...)
 
 	trinoRestrictions(s, c)
 	trinoTypes(s, c)
 	trinoWrites(s, c)
+	trinoOtherCatalogs(c)
 	if recorder != nil && !t.Failed() {
 		s.check(recorder.save())
 	}
 	newTrinoModel(s, c, uint64(numberOf(t, "TRINO_SEED", 1))).run(numberOf(t, "TRINO_ROUNDS", 12))
+}
+
+// newTrinoSiteOnS3 also gives Trino the catalog crm, which floeberg takes for another system's.
+func newTrinoSiteOnS3(t *testing.T, recorder *trinoRecorder) *trinoSite {
+	t.Helper()
+	store := s3server.Start(t)
+	store.CreateBucket(t, "lake")
+	s := newTrinoSite(t, cluster.Options{
+		Warehouse: "s3://lake/warehouse", S3: &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
+	}, fmt.Sprintf("fs.native-s3.enabled=true\ns3.endpoint=%s\ns3.region=%s\ns3.path-style-access=true\ns3.aws-access-key=%s\ns3.aws-secret-key=%s\n",
+		store.Endpoint, store.Region, store.AccessKey, store.SecretKey), recorder)
+	s.shell("cp etc/catalog/lake.properties etc/catalog/crm.properties")
+	return s
+}
+
+// trinoOtherCatalogs checks that the file rules decide about crm, and take nothing away that floeberg allows.
+func trinoOtherCatalogs(c trinoClient) {
+	c.want("root", "INSERT INTO crm.hr.pay VALUES 2", trinoAccepts)
+	c.want("bob", "SELECT count(*) FROM crm.hr.pay", "[2]")
+	c.want("bob", "DROP TABLE crm.hr.pay", trinoDenies)
+	c.want("bob", "CALL crm.system.unregister_table('hr', 'pay')", trinoDenies)
+	c.want("ann", "SELECT * FROM crm.hr.pay", trinoDenies)
+	c.want("ann", "SELECT lake.system.bucket(1, 1)", "[0]")
+	c.want("root", "SET SESSION AUTHORIZATION ann", trinoAccepts)
 }
 
 const ordersPolicy = `{"Salary":"replace-with-null","card":"show-last-4","orders.ssn":"mask-alphanum"}`
@@ -73,7 +94,8 @@ func trinoRestrictions(s *trinoSite, c trinoClient) {
 		{"ann", "SELECT count(*) FROM sales.orders WHERE salary = 10", "[0]"},
 		{"ann", `SELECT "$path", "$partition" FROM sales.orders`, "[null,null]"},
 		{"ann", "WITH FUNCTION regexp_replace(a varchar, b varchar, c varchar) RETURNS varchar RETURN a SELECT card FROM sales.orders", `["nnnn-2222"]`},
-		{"ann", "SHOW STATS FOR (SELECT id FROM sales.orders)", `["id",null,null,null,null,null,null] [null,null,null,null,null,null,null]`},
+		{"ann", "SELECT * FROM system.iceberg_tables", `["sales","orders"]`},
+		{"root", "SELECT * FROM system.iceberg_tables ORDER BY 1", `["hr","pay"] ["sales","orders"]`},
 		{"ann", "SET SESSION lake.statistics_enabled = true", trinoDenies},
 		{"ann", `SELECT * FROM sales."orders$partitions"`, trinoDenies},
 		{"ann", `SELECT * FROM sales."orders$FILES"`, trinoDenies},
@@ -98,6 +120,13 @@ func trinoRestrictions(s *trinoSite, c trinoClient) {
 		{"ann", "SET SESSION AUTHORIZATION root", trinoDenies},
 	} {
 		c.want(step[0], step[1], step[2])
+	}
+	// Statistics are on, and don't have the bounds of a masked column.
+	for user, want := range map[string]bool{"root": true, "ann": false} {
+		rows, err := c.query(user, "SHOW STATS FOR sales.orders")
+		if err != nil || strings.Contains(fmt.Sprint(rows), `"10"`) != want {
+			s.t.Errorf("statistics for %s: %s, %v", user, rows, err)
+		}
 	}
 	c.want("ann", "SHOW STATS FOR sales.orders", trinoDenies, "X-Trino-Session", "lake.statistics_enabled=true")
 }
@@ -188,4 +217,11 @@ func trinoWrites(s *trinoSite, c trinoClient) {
 	c.want("cy", "SELECT * FROM marts.of_root", trinoDenies)
 	c.want("bob", "CREATE OR REPLACE VIEW marts.of_root AS SELECT id FROM sales.orders", trinoAccepts)
 	c.want("cy", "SELECT * FROM marts.of_root", "[1]")
+	// Comments keep the owner. A replacement that changes only the security removes it.
+	c.want("bob", "COMMENT ON VIEW marts.definer IS 'a'", trinoAccepts)
+	c.want("bob", "COMMENT ON COLUMN marts.definer.id IS 'b'", trinoAccepts)
+	c.want("cy", "SELECT * FROM marts.definer", "[1]")
+	c.want("bob", "CREATE OR REPLACE VIEW marts.of_root SECURITY INVOKER AS SELECT id FROM sales.orders", trinoAccepts)
+	c.want("cy", "SELECT * FROM marts.of_root", trinoDenies)
+	c.want("root", "SELECT count(*) FROM marts.of_root", "[4]")
 }

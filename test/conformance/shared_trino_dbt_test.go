@@ -1,0 +1,161 @@
+package conformance_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/manual"
+)
+
+// TestDbt follows docs/dbt.md, and builds the project in dbt three times. The analyst ann queries all the time, and
+// also while dbt is paused before each change, so that she meets each temporary object.
+func TestDbt(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	dbt := "DO_NOT_TRACK=1 " + filepath.Join(filepath.Dir(tool(t, "python.sh", "dbt/requirements.txt")), "dbt")
+	s := newTrinoSiteOnS3(t, nil)
+	c := s.startTrino(javaFlags()...)
+	c.want("root", "CREATE SCHEMA raw", trinoAccepts)
+	c.want("root", "CREATE TABLE raw.people (id int, email varchar, region varchar)", trinoAccepts)
+	page := manual.Blocks(t, "dbt.md", "")
+	s.shell(page[0].Text)
+	ann := &dbtAnalyst{trino: c, reads: map[string]int{}}
+	s.check(os.CopyFS(s.at("shop"), os.DirFS("dbt")))
+	s.write("shop/profiles.yml", strings.NewReplacer("trino.example.com", "127.0.0.1", "443", pauseBeforeChanges(s, c, func() { ann.readAll(true) })).Replace(page[1].Text))
+
+	ctx, stop := context.WithCancel(t.Context())
+	var reader sync.WaitGroup
+	defer reader.Wait()
+	defer stop()
+	reader.Go(func() {
+		for ctx.Err() == nil && !t.Failed() {
+			ann.readAll(false)
+		}
+	})
+	for build := 1; build <= dbtBuilds; build++ {
+		c.want("root", "INSERT INTO raw.people VALUES "+strings.NewReplacer("[", "(", "]", ")", `"`, "'", " ", ",").Replace(dbtRows(build, build, false)), trinoAccepts)
+		s.shell("cd shop; " + dbt + " build >&2")
+		for _, model := range []string{"customers", "contacts", "signups"} {
+			c.want("dbt", "SELECT * FROM sales."+model+" ORDER BY id", dbtRows(1, build, false))
+			c.want("ann", "SELECT * FROM sales."+model+" ORDER BY id", dbtRows(1, build, true))
+			c.want("ann", "SELECT count(*) FROM sales."+model+" WHERE email LIKE 'p%' OR region = 'US'", "[0]")
+		}
+	}
+	stop()
+	reader.Wait()
+	t.Logf("results with rows: %v; queries that failed during a change: %d", ann.reads, ann.failures)
+	for name := range strings.FieldsSeq("customers customers__dbt_tmp customers__dbt_backup contacts signups signups__dbt_tmp products products__dbt_tmp") {
+		if ann.reads[name] == 0 {
+			t.Errorf("ann has never read rows of %s", name)
+		}
+	}
+	for _, name := range []string{"raw.people", "sales_staging.people", "sales_dbt_test__audit.unique_customers_email", "crm.sales.customers"} {
+		c.want("root", "SELECT * FROM "+name, trinoAccepts)
+		c.want("ann", "SELECT * FROM "+name, trinoDenies)
+	}
+	c.want("cy", "SELECT * FROM sales.customers", trinoDenies)
+	c.want("dbt", "CREATE SCHEMA IF NOT EXISTS sales_other", "error: Cannot create schema")
+	c.want("dbt", "GRANT SELECT ON sales.customers TO cy", trinoDenies)
+}
+
+const dbtBuilds = 3
+
+// dbtRows returns the rows that the builds from first to last add to the source, or the analyst's view of them.
+func dbtRows(first, last int, restricted bool) string {
+	var rows []string
+	for build := first; build <= last; build++ {
+		for i, region := range []string{`"EU"`, `"US"`, `"UK"`, "null"} {
+			switch id := 10*build + i; {
+			case !restricted:
+				rows = append(rows, fmt.Sprintf(`[%d,"p%[1]d@shop.test",%s]`, id, region))
+			case region == `"EU"`, region == `"UK"`:
+				rows = append(rows, fmt.Sprintf(`[%d,"xnn@xxxx.test",%s]`, id, region))
+			}
+		}
+	}
+	return strings.Join(rows, " ")
+}
+
+// dbtResults returns the results that the analyst may get from an object at some time.
+func dbtResults(name string) (results []string) {
+	if strings.HasPrefix(name, "products") {
+		return []string{`[1,"anchor"]`}
+	}
+	for build := 1; build <= dbtBuilds; build++ {
+		if name == "signups__dbt_tmp" { // It has the new rows until they are inserted.
+			results = append(results, dbtRows(build, build, true), "")
+		} else {
+			results = append(results, dbtRows(1, build, true))
+		}
+	}
+	return results
+}
+
+// dbtAnalyst compares all that ann can list in sales with the model.
+type dbtAnalyst struct {
+	trino trinoClient
+
+	mu       sync.Mutex
+	reads    map[string]int
+	failures int
+}
+
+// readAll reads each object once. Unless dbt is paused, a query may fail.
+func (a *dbtAnalyst) readAll(paused bool) {
+	t := a.trino.t
+	listed, err := a.trino.query("ann", "SHOW TABLES FROM sales")
+	if err != nil {
+		t.Error(err)
+	}
+	for _, row := range listed {
+		name := strings.Trim(row, `["]`)
+		rows, err := a.trino.query("ann", "SELECT * FROM sales."+name+" ORDER BY id")
+		lacksItsTable := name == "contacts" && !slices.Contains(listed, `["customers"]`)
+		a.mu.Lock()
+		switch {
+		case err != nil && (!paused || lacksItsTable):
+			a.failures++
+			t.Log(name, err)
+		case err != nil, !slices.Contains(dbtResults(name), strings.Join(rows, " ")):
+			t.Errorf("ann reads %s: %s, %v", name, rows, err)
+		case len(rows) > 0:
+			a.reads[name]++
+		}
+		a.mu.Unlock()
+	}
+}
+
+// pauseBeforeChanges returns the port of a proxy for Trino that calls fn before each rename, insert and drop.
+func pauseBeforeChanges(s *trinoSite, c trinoClient, fn func()) string {
+	target, err := url.Parse(c.url)
+	s.check(err)
+	change := regexp.MustCompile(`\b(rename to|insert into|drop table|drop view)\b`)
+	server := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(target)
+		r.Out.Host = r.In.Host
+		if r.In.Method != http.MethodPost {
+			return
+		}
+		sql, _ := io.ReadAll(r.In.Body) // The proxy refuses a body that is cut.
+		r.Out.Body = io.NopCloser(bytes.NewReader(sql))
+		if change.Match(sql) {
+			fn()
+		}
+	}})
+	s.t.Cleanup(server.Close)
+	return server.URL[strings.LastIndex(server.URL, ":")+1:]
+}
