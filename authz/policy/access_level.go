@@ -70,7 +70,6 @@ type survey struct {
 	AccessQuery
 	sets   cedar.Sets
 	grants grantsOver
-	rules  []authz.Rule
 	tests  []test
 	rules  []authz.Rule
 	// people is true if the members of a group may sign in at an identity provider.
@@ -95,9 +94,6 @@ func (p *Policies) newSurvey(v *state.View, q AccessQuery) (s *survey, err error
 	}
 	if s.sets.Grants = s.grants; !q.SeesPolicies {
 		return s, nil
-	}
-	if s.rules, _, err = authz.RulesOver(v, q.Resource); err != nil {
-		return nil, ledger.Unreadable(err)
 	}
 	if s.sets.Cluster, _, err = inForce(v, ""); err != nil {
 		return nil, err
