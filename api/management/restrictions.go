@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
@@ -187,7 +188,8 @@ func (a *api) changeRestriction(drops bool) serve.Handler {
 			return nil, err
 		}
 		// The values of a filter are table data, which the audit log never has.
-		c.Target().To = &audit.Resource{Kind: audit.KindColumn, Name: res.Rule.Summary(false)}
+		column := res.Rule.Record.Column
+		c.Target().To = &audit.Resource{Kind: audit.KindColumn, Name: column, Rule: strings.TrimPrefix(res.Rule.Summary(false), column+" ")}
 		return serve.JSON(res.Index, RestrictionChange{shownRestriction(&res.Rule), res.Unchanged, append([]string{}, res.Warnings...)})
 	}
 }

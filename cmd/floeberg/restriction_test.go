@@ -37,7 +37,7 @@ func TestMasksAndFiltersAtATerminal(t *testing.T) {
 		{exitDone, "filter list", `table sales.products (does not exist now): name in "a", "b" for key:etl`},
 		{exitDone, "filter drop sales.products --column name", "dropped filter"},
 		{exitFailed, "filter drop sales.products --column name", "Nothing was dropped"},
-		{exitDone, "audit list --action DropRestriction", "email with replace-with-null for key:etl"},
+		{exitDone, "audit list --action DropRestriction", "namespace sales on column email with replace-with-null for key:etl"},
 		{exitFailed, "mask create sales.nothing --column a", "create it first"},
 		{exitFailed, "mask create sales --column a --with stars", "show-first-4"},
 		{exitFailed, "mask create sales --column a --for key:nobody", "API key does not exist"},

@@ -74,6 +74,7 @@ func appendResource(out []byte, name string, r *Resource) []byte {
 	out = appendField(out, "name", r.Name)
 	out = appendField(out, "id", r.ID)
 	out = appendList(out, "groups", r.Groups)
+	out = appendField(out, "rule", r.Rule)
 	return append(out, '}')
 }
 

@@ -14,6 +14,7 @@ type Resource struct {
 	Name      string   `json:"name,omitempty"`
 	ID        string   `json:"id,omitempty" doc:"The id of a key. For a backup, the id of the operation or restore."`
 	Groups    []string `json:"groups,omitempty" doc:"The groups of a key in an UpdateKey: the object has the old ones, and the field to has the new ones."`
+	Rule      string   `json:"rule,omitempty" doc:"The mask and the holders of a restriction on a column, as text."`
 }
 
 // The kinds of objects that policies don't know.
@@ -48,6 +49,9 @@ func (r *Resource) Describe(path string) string {
 		name = "in " + path
 	case name != "" && r.ID != "":
 		name += " (" + r.ID + ")"
+	}
+	if r.Rule != "" {
+		name += " " + r.Rule
 	}
 	if len(r.Groups) > 0 {
 		name += " in " + strings.Join(r.Groups, ", ")
