@@ -91,7 +91,7 @@ var banned = []struct {
 	{"cmd", nil, ours("api/rest", "api/serve"), "commands talk to a node through api/client"},
 	{"cmd", ours("cmd/floeberg/importer"), ours("internal/storage"), "commands read a catalog over HTTP, not its files"},
 	{"cmd/floeberg/bench", nil, ours("internal/app", "internal/config", "ops"), "it measures any catalog"},
-	{"authz", ours("authz/grant", "authz/identity", "authz/login", "authz/policy"), ours("internal/ledger"), "a decision reads the state that it is given"},
+	{"authz", ours("authz/grant", "authz/identity", "authz/login", "authz/policy", "authz/rule"), ours("internal/ledger"), "a decision reads the state that it is given"},
 	{"ops", ours("ops/restore", "ops/recovery", "ops/audit/heads"), ours("internal/ledger", "cluster"), "snapshots and logs can be read without a cluster"},
 	{"fsm", nil, []string{"crypto/rand", "math/rand"}, "the state machine is deterministic"},
 	{"fsm", nil, append(ours("internal/base"), "net"), "the state machine does no I/O except through Pebble"},
