@@ -29,10 +29,20 @@ type groupRule struct {
 	forbid           bool
 }
 
+// heldRestriction is a mask or a filter. All tables and views have the column data, and none has the column absent.
+type heldRestriction struct {
+	id, kind, name, column string
+	// holder is the only restricted one, or with except the only exempt one.
+	holder string
+	except bool
+}
+
 // grantsModel says what principals may do. A principal is the list of its holders.
 type grantsModel struct {
 	grants []heldGrant
 	rules  []groupRule
+	// restrictions have no part in level and finds: they never give access.
+	restrictions []heldRestriction
 	// entries has "tables" or "views" for each name.
 	entries map[string]string
 }
@@ -65,6 +75,12 @@ func (m *grantsModel) level(holders []string, name string) (level int) {
 		}
 	}
 	return level
+}
+
+func (m *grantsModel) restricted(holders []string, name string) bool {
+	return slices.ContainsFunc(m.restrictions, func(r heldRestriction) bool {
+		return r.column != "absent" && isWithin(name, r.name) && slices.Contains(holders, r.holder) != r.except
+	})
 }
 
 // finds reports whether a principal may list the warehouse or a namespace.

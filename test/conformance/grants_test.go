@@ -23,7 +23,7 @@ import (
 
 var grantedNamespaces = []string{"a", "a.b", "a.b.c", "a.bb", "d"}
 
-// TestRandomGrants makes random grants, revocations, policies, renames and drops, on random nodes and by random principals.
+// TestRandomGrants makes random grants, revocations, policies, masks, filters, renames and drops, on random nodes and by random principals.
 // Right after each, every principal must list, load and get credentials for exactly what the model says, on every node.
 func TestRandomGrants(t *testing.T) {
 	t.Parallel()
@@ -44,6 +44,9 @@ func TestRandomGrants(t *testing.T) {
 	r.prepare()
 	for range long.Size(40, 600) {
 		r.step()
+		if r.random.IntN(2) == 0 {
+			r.changeRestriction()
+		}
 		for _, p := range r.principals {
 			for _, node := range r.random.Perm(len(r.cluster.Nodes)) {
 				r.check(p, node)
@@ -51,7 +54,7 @@ func TestRandomGrants(t *testing.T) {
 		}
 	}
 	t.Log(r.counts)
-	for _, seen := range []string{"hidden table", "credentials to read", "credentials to write"} {
+	for _, seen := range []string{"mask", "filter", "restricted table", "hidden table", "credentials to read", "credentials to write"} {
 		if r.counts[seen] == 0 {
 			t.Errorf("the run had no case of %q", seen)
 		}
@@ -168,6 +171,34 @@ func (r *grantsRun) changeGrant(p grantee, g heldGrant, kind, route string) bool
 	return r.change(p, r.may(p, mayOwn, g.name), kind, "POST", "/management/v1/warehouses/default/"+route, body)
 }
 
+// changeRestriction creates or drops a mask or a filter.
+func (r *grantsRun) changeRestriction() {
+	const route = "/management/v1/warehouses/default/restrictions"
+	m, p := &r.model, drawOne(r, []grantee{grantsAdmin, grantsAdmin, drawOne(r, r.principals)})
+	if at := r.random.IntN(5); at < len(m.restrictions) {
+		old := m.restrictions[at]
+		if r.change(p, r.may(p, mayOwn, old.name), "drop "+old.kind, "POST", route+"/drop", client.Object{"type": old.kind, "path": levelsOf(old.name), "id": old.id}) {
+			m.restrictions = slices.Delete(m.restrictions, at, at+1)
+		}
+		return
+	}
+	one := heldRestriction{
+		kind: drawOne(r, []string{"mask", "filter"}), name: drawOne(r, slices.Concat(grantedNamespaces, slices.Sorted(maps.Keys(m.entries)))),
+		column: drawOne(r, []string{"DATA", "DATA", "absent"}), holder: drawOne(r, drawOne(r, r.principals).holders), except: r.random.IntN(2) == 0,
+	}
+	body := client.Object{"type": one.kind, "path": levelsOf(one.name), "column": one.column, map[bool]string{false: "for", true: "except"}[one.except]: []string{one.holder}}
+	if one.kind == "filter" {
+		body["in"] = []string{"EU"}
+	}
+	var made struct{ Restriction struct{ ID string } }
+	r.steps = append(r.steps, fmt.Sprintf("%s: restrict %v", p.name, body))
+	r.ask(p, r.random.IntN(len(r.cluster.Nodes)), r.may(p, mayOwn, one.name), "POST", route, body, &made)
+	if one.id = made.Restriction.ID; one.id != "" && !slices.Contains(m.restrictions, one) {
+		m.restrictions = append(m.restrictions, one)
+		r.counts[one.kind]++
+	}
+}
+
 func (r *grantsRun) step() {
 	m, p := &r.model, drawOne(r, append([]grantee{grantsAdmin, grantsAdmin, grantsAdmin}, r.principals...))
 	entries := slices.Sorted(maps.Keys(m.entries))
@@ -189,7 +220,7 @@ func (r *grantsRun) step() {
 		}
 		r.change(grantsAdmin, true, "policies", "PUT", "/management/v1/policies", client.Object{"text": m.policies()})
 	case m.entries[name] != "":
-		if r.change(p, r.may(p, mayWrite, name), "drop", "DELETE", r.pathOfEntry(name), nil) {
+		if r.change(p, r.may(p, mayWrite, name) && !m.restricted(p.holders, name), "drop", "DELETE", r.pathOfEntry(name), nil) {
 			delete(m.entries, name)
 		}
 	case draw < 8 || len(entries) < 3:
@@ -205,7 +236,7 @@ func (r *grantsRun) rename(p grantee, from, to string) {
 		return client.Object{"namespace": levelsOf(parent), "name": last}
 	}
 	parent, _ := splitName(to)
-	kind, allowed := r.model.entries[from], r.may(p, mayWrite, from) && r.may(p, mayWrite, parent)
+	kind, allowed := r.model.entries[from], r.may(p, mayWrite, from) && r.may(p, mayWrite, parent) && !r.model.restricted(p.holders, from)
 	if earlier, _ := splitName(from); earlier != parent && r.may(p, mayOwn, to) {
 		allowed = allowed && r.may(p, mayOwn, from)
 	}
@@ -273,13 +304,16 @@ func (r *grantsRun) checkLoad(p grantee, node int, name string) {
 		Metadata struct{ Location string }
 		Config   map[string]string
 	}
-	reads := r.may(p, mayRead, name)
+	reads, denial := r.may(p, mayRead, name), "hidden table"
+	if reads && r.model.entries[name] == "tables" && r.model.restricted(p.holders, name) {
+		reads, denial = false, "restricted table"
+	}
 	r.ask(p, node, reads, "GET", r.pathOfEntry(name), nil, &loaded)
 	if r.model.entries[name] == "views" {
 		return
 	}
 	if !reads {
-		r.counts["hidden table"]++
+		r.counts[denial]++
 		r.ask(p, node, false, "GET", r.pathOfEntry(name)+"/credentials", nil, nil)
 		return
 	}
