@@ -144,9 +144,8 @@ func purgeRequest(c *client.Client, ns, name string) client.Request {
 	return client.Request{Method: http.MethodDelete, Path: c.TablePath(ns, name) + "?purgeRequested=true"}
 }
 
-// A purge of many files is answered at once. It continues after each node that works on it is
-// killed, and deletes the table's own files only.
-func TestPurgeOutlivesItsWorkers(t *testing.T) {
+// A purge of many files deletes the table's own files only.
+func TestPurgeOfManyFiles(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{})
 	all := c.Client()
@@ -159,8 +158,7 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 		siblings = append(siblings, made.Metadata.Location)
 	}
 	made := must.TableOf(t, must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, ns, "events")))
-	const manifests, perManifest, kills = 50, 1000, 3
-	fill(t, all, ns, "events", manifests, perManifest)
+	fill(t, all, ns, "events", 50, 1000)
 	location := made.Metadata.Location
 	total := len(filesBelow(t, location))
 	foreign := map[string][]string{}
@@ -173,56 +171,6 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 	answered := time.Since(began)
 	must.Refuse(t, all, http.StatusNotFound, "NoSuchTableException", client.Get(all.TablePath(ns, "events")))
 
-	for kill := range kills {
-		// Kill each worker after it has deleted its share.
-		share := total - (kill+1)*total/(kills+1)
-		var worker *cluster.Node
-		err := await.Check(within(t, await.Patience), "a worker that has deleted its share", func(ctx context.Context) error {
-			i, err := taskOf(ctx, all, ns, "events")
-			if err != nil {
-				return err
-			}
-			if i.Status == "done" {
-				t.Fatalf("the task was done before kill %d", kill+1)
-			}
-			left := len(filesBelow(t, location))
-			for _, n := range c.Nodes {
-				if n.ID == i.Node && n.Running() && left <= share {
-					worker = n
-					return nil
-				}
-			}
-			return fmt.Errorf("%d files are left, task: %+v", left, i)
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := worker.Kill9(); err != nil {
-			t.Fatal(err)
-		}
-		left := len(filesBelow(t, location))
-		t.Logf("kill %d, of %s: %d of %d files are left after %s", kill+1, worker.ID, left, total, time.Since(began).Round(time.Millisecond))
-		if left == 0 {
-			t.Fatal("no files are left for the next worker")
-		}
-		if kill == 0 {
-			// Another node continues after the lease of the dead one has expired.
-			err := await.Check(within(t, await.Patience), "another node to take over", func(ctx context.Context) error {
-				i, err := taskOf(ctx, all, ns, "events")
-				if err == nil && (i.Node == worker.ID || i.Node == "") && i.Status != "done" {
-					err = fmt.Errorf("got %+v", i)
-				}
-				return err
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
-		// After the later kills, the node resumes its own task without waiting for the lease.
-		if err := worker.Start(); err != nil {
-			t.Fatal(err)
-		}
-	}
 	done := awaitTask(t, all, ns, "events", "done", await.Patience)
 	t.Logf("answered after %s, %d files gone after %s", answered, total, time.Since(began).Round(time.Millisecond))
 	if left := filesBelow(t, location); len(left) > 0 {
@@ -236,6 +184,47 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 			t.Errorf("files of the table at %s are gone", sibling)
 		}
 	}
+}
+
+// A purge continues after each node that works on it is killed. The store serves the manifests of one more batch to each worker, so that none
+// can finish before its kill.
+func TestPurgeOutlivesItsWorkers(t *testing.T) {
+	t.Parallel()
+	lake := newPurgeLake(t)
+	c := start(t, cluster.Options{Warehouse: purgeLakeRoot, S3: lake.s3})
+	all := c.Client()
+	const kills = 3
+	data := lake.createBatches(all, "events", kills+1)
+	holdFrom := func(batch int) {
+		lake.proxy.Set(storeproxy.Fault{Methods: []string{http.MethodGet}, Path: regexp.MustCompile(fmt.Sprintf("/batch-[%d-9]-", batch)), Delay: time.Hour})
+	}
+	exists := func(file string) bool {
+		found, err := lake.store.Exists(t.Context(), file)
+		lake.must(err)
+		return found
+	}
+	holdFrom(1)
+	must.Do(t, all, http.StatusNoContent, purgeRequest(all, lake.ns, "events"))
+	for kill := range kills {
+		await.True(t, "the deletion of "+data[kill], func() bool { return !exists(data[kill]) })
+		running := awaitTaskThat(t, all, lake.ns, "events", func(i task) bool { return i.Node != "" })
+		worker := c.Nodes[slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return n.ID == running.Node })]
+		lake.must(worker.Kill9())
+		if !exists(data[kill+1]) {
+			t.Fatal("no files are left for the next worker")
+		}
+		holdFrom(kill + 2)
+		if kill == 0 {
+			// Another node continues after the lease of the dead one has expired.
+			awaitTaskThat(t, all, lake.ns, "events", func(i task) bool { return i.Node != "" && i.Node != worker.ID })
+		}
+		// After the later kills, the node resumes its own task without waiting for the lease.
+		lake.must(worker.Start())
+	}
+	if done := awaitTask(t, all, lake.ns, "events", "done", await.Patience); done.Failures != 0 || done.FilesKept != 0 {
+		t.Errorf("the task ended as %+v", done)
+	}
+	lake.wantPurged(all)
 }
 
 // A node that is stopped returns its task, so that another one continues at once.
@@ -398,6 +387,36 @@ func (l *purgeLake) create(c *client.Client, name string) (list string, body []b
 	now := must.TableOf(l.t, must.Do(l.t, c, http.StatusOK, client.CommitRequest(c, l.ns, name, requirements, updates)))
 	l.files[name] = []string{data, manifest, list, made.MetadataLocation, now.MetadataLocation}
 	return list, body
+}
+
+// createBatches makes a table that a purge deletes in several batches. Only the first data file of each exists, and is returned.
+func (l *purgeLake) createBatches(c *client.Client, name string, batches int) (data []string) {
+	l.t.Helper()
+	l.ns = must.Namespace(l.t, c)
+	made := must.TableOf(l.t, must.Do(l.t, c, http.StatusOK, client.CreateTableRequest(c, l.ns, name)))
+	put := func(location string, body []byte) string {
+		l.must(l.store.Put(l.t.Context(), location, body))
+		l.files[name] = append(l.files[name], location)
+		return location
+	}
+	id, location := client.NewSnapshotID(), made.Metadata.Location
+	var listed []manifesttest.File
+	const manifests, files = 16, 250 // what a purge reads and deletes at a time
+	for m := range batches * manifests {
+		entries := make([]manifesttest.Entry, files)
+		for i := range entries {
+			entries[i].Path = fmt.Sprintf("%s/data/%d-%d.parquet", location, m, i)
+		}
+		if m%manifests == 0 {
+			data = append(data, put(entries[0].Path, []byte("rows")))
+		}
+		listed = append(listed, manifesttest.File{Path: put(fmt.Sprintf("%s/metadata/batch-%d-%d.avro", location, m/manifests, m), manifesttest.Manifest(id, entries))})
+	}
+	put(fmt.Sprintf("%s/metadata/snap-%d.avro", location, id), manifesttest.List(id, listed))
+	requirements, updates := made.Append("main", id)
+	now := must.TableOf(l.t, must.Do(l.t, c, http.StatusOK, client.CommitRequest(c, l.ns, name, requirements, updates)))
+	l.files[name] = append(l.files[name], made.MetadataLocation, now.MetadataLocation)
+	return data
 }
 
 // dropFailing begins a purge whose first attempt fails. The next one can succeed.
