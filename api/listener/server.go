@@ -35,6 +35,8 @@ const (
 	// answerGrace is the time that Shutdown leaves requests for their answer after it has
 	// cancelled them.
 	answerGrace = 5 * time.Second
+	// firstRequestGrace is how long Shutdown waits for the first request on a new connection.
+	firstRequestGrace = 2 * time.Second
 )
 
 // A node that returns to its cluster refuses connections until it is ready, so that clients go
@@ -80,9 +82,11 @@ type Server struct {
 	tls      *tlsfiles.Reloader[tls.Config] // nil for plain HTTP
 	cancel   context.CancelFunc             // ends the contexts of all requests
 	stalled  *time.Timer                    // accepts connections if the node takes long to start
+	fresh    sync.Map                       // by new connection, a channel that is closed after its first request
 
 	mu        sync.Mutex
-	accepting bool // also set by Close
+	accepting bool   // also set by Close
+	closePort func() // nil until the port is open
 }
 
 // New takes the port and, unless the node is returning, accepts connections.
@@ -105,7 +109,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 			MaxConcurrentStreams: maxStreams, MaxReadFrameSize: maxFrame, MaxReceiveBufferPerConnection: maxUnread,
 			SendPingTimeout: pingAfter, WriteByteTimeout: writeTimeout,
 		},
-		ConnState: opts.ConnState,
+		ConnState: s.trackConn,
 		ErrorLog:  slog.NewLogLogger(opts.Logger.Handler(), slog.LevelInfo),
 	}
 	if opts.TLS != nil {
@@ -132,8 +136,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 		})
 		return s, l.Close()
 	}
-	s.accepting = true
-	go s.serve(l)
+	s.start(l)
 	return s, nil
 }
 
@@ -158,8 +161,7 @@ func (s *Server) accept(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.accepting = true
-	go s.serve(l)
+	s.start(l)
 	return nil
 }
 
@@ -167,6 +169,16 @@ func (s *Server) isAccepting() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.accepting
+}
+
+func (s *Server) start(l *net.TCPListener) {
+	var serving sync.WaitGroup
+	serving.Go(func() { s.serve(l) })
+	s.accepting = true
+	s.closePort = func() {
+		_ = l.Close() // it may be closed already
+		serving.Wait()
+	}
 }
 
 func (s *Server) serve(l *net.TCPListener) {
@@ -177,7 +189,7 @@ func (s *Server) serve(l *net.TCPListener) {
 	} else {
 		err = s.http.ServeTLS(limited, "", "")
 	}
-	if !errors.Is(err, http.ErrServerClosed) {
+	if !errors.Is(err, net.ErrClosed) {
 		s.opts.Failed(fmt.Errorf("serving HTTP: %w", err))
 	}
 }
@@ -269,11 +281,38 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		timer := time.AfterFunc(time.Until(deadline)-answerGrace, s.cancel)
 		defer timer.Stop()
 	}
+	s.awaitFirstRequests(ctx)
 	err := s.http.Shutdown(ctx)
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		return errors.Join(fmt.Errorf("requests under way did not finish in time: %w", err), s.http.Close())
 	}
 	return err
+}
+
+// awaitFirstRequests serves clients that have just connected. http.Server.Shutdown would drop their requests, which
+// a TCP load balancer can't retry.
+func (s *Server) awaitFirstRequests(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, firstRequestGrace)
+	defer cancel()
+	for _, done := range s.fresh.Range {
+		select {
+		case <-done.(chan struct{}):
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (s *Server) trackConn(conn net.Conn, state http.ConnState) {
+	if state == http.StateNew {
+		s.fresh.Store(conn, make(chan struct{}))
+	} else if state != http.StateActive {
+		if done, ok := s.fresh.LoadAndDelete(conn); ok {
+			close(done.(chan struct{}))
+		}
+	}
+	if s.opts.ConnState != nil {
+		s.opts.ConnState(conn, state)
+	}
 }
 
 // Close closes the port and all connections.
@@ -283,7 +322,7 @@ func (s *Server) Close() error {
 	return s.http.Close()
 }
 
-// stopAccepting keeps a server that refuses connections from accepting them.
+// stopAccepting closes the port, or keeps it from being opened.
 func (s *Server) stopAccepting() {
 	if s.stalled != nil {
 		s.stalled.Stop()
@@ -291,4 +330,7 @@ func (s *Server) stopAccepting() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.accepting = true
+	if s.closePort != nil {
+		s.closePort()
+	}
 }

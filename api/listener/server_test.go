@@ -3,14 +3,17 @@ package listener
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
 	"net/http"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
@@ -136,5 +139,39 @@ func TestServerThatNeverAccepts(t *testing.T) {
 	}
 	if _, err := New(t.Context(), Options{Address: taken.Addr(), Returning: true, Logger: slog.New(slog.DiscardHandler)}); !errors.Is(err, syscall.EADDRINUSE) {
 		t.Errorf("started beside another program: %v", err)
+	}
+}
+
+func TestShutdownServesAcceptedConnections(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, port.Address(t), false)
+	dial := func() net.Conn {
+		conn, err := net.Dial("tcp", s.Addr())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return conn
+	}
+	expectResponse := func(conn net.Conn) {
+		defer conn.Close()
+		fmt.Fprint(conn, "GET /health HTTP/1.0\r\n\r\n")
+		if response, err := io.ReadAll(conn); !strings.Contains(string(response), "200 OK") {
+			t.Errorf("got %q, %v", response, err)
+		}
+	}
+	early := dial()
+	expectResponse(dial()) // connections are accepted in order
+	stopped := make(chan error, 1)
+	go func() { stopped <- s.Shutdown(t.Context()) }()
+	await.True(t, "the port to close", func() bool {
+		conn, err := net.Dial("tcp", s.Addr())
+		if err == nil {
+			conn.Close()
+		}
+		return err != nil
+	})
+	expectResponse(early)
+	if err := <-stopped; err != nil {
+		t.Error(err)
 	}
 }
