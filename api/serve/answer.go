@@ -245,6 +245,9 @@ func (s *server) writeHeaders(g *gin.Context, rep *Reply, e encoding) {
 	if rep.Secret {
 		h.Set("Cache-Control", "no-store")
 	}
+	if rep.NoKeepAlive {
+		h.Set("Connection", "close")
+	}
 	if rep.CacheControl != "" {
 		h.Set("Cache-Control", rep.CacheControl)
 	}

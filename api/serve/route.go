@@ -107,6 +107,8 @@ type Reply struct {
 	ContentType string
 	// CacheControl replaces the usual header, which makes caches revalidate the answer.
 	CacheControl string
+	// NoKeepAlive closes the connection after the response.
+	NoKeepAlive bool
 	// Index is the log index of the state that the answer shows; 0 omits the header.
 	Index uint64
 }

@@ -84,5 +84,11 @@ func (o *Options) handle(ctx context.Context, c *serve.Call, answer func(*questi
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(v.Index, response{result})
+	reply, err := serve.JSON(v.Index, response{result})
+	if err != nil {
+		return nil, err
+	}
+	// An idle connection breaks unnoticed when a machine fails, and Trino retries no request.
+	reply.NoKeepAlive = true
+	return reply, nil
 }

@@ -37,11 +37,13 @@ opa.policy.uri=%s
 opa.policy.batched-uri=%s
 opa.policy.row-filters-uri=%s
 opa.policy.batch-column-masking-uri=%s
-# These addresses must reach a node directly: a proxy that terminates TLS drops Trino's certificate.
+# These addresses need TLS passthrough for Trino's certificate. Port 8184 of the virtual IP has it; otherwise use a node's port.
 # Copy floeberg-client.pem here, and the CA of the nodes' own HTTPS certificate as floeberg-ca.crt.
 # After floeberg init, that is /etc/floeberg/ca.crt, also if port 443 has a company certificate.
 opa.http-client.key-store-path=etc/floeberg-client.pem
 opa.http-client.trust-store-path=etc/floeberg-ca.crt
+# Queries wait while the virtual IP moves.
+opa.http-client.connect-timeout=30s
 `, uri(pathAllow), uri(pathBatch), uri(pathRows), uri(pathMasks))),
 		file("etc/group-provider.properties", `# etc/groups.txt has lines such as analysts:ann,bob. The provider for LDAP works too.
 # Only admins can use Trino's other catalogs, unless you print these steps with --other-catalogs rules or allow.
@@ -78,7 +80,7 @@ func nodeAddress(address string) string {
 	if err != nil || u.Port() != "" {
 		return address
 	}
-	return "https://" + u.Host + ":8181"
+	return "https://" + u.Host + ":8184"
 }
 
 func file(path, text string) Step { return Step{File: path, Title: "Trino's " + path, Text: text} }

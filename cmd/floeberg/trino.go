@@ -28,7 +28,7 @@ func trinoConfigCommand() *cobra.Command {
 		Long: `Print the commands and files that make Trino ask floeberg about its users. Grants, policies,
 row filters and column masks then hold for each user. The command calls no node.
 
-If the address has no port, access control uses port 8181, because HAProxy on port 443 drops
+If the address has no port, access control uses port 8184 of the virtual IP, because port 443 drops
 Trino's client certificate.
 
   floeberg trino config --addr https://catalog.example.com --catalog lake=default`,

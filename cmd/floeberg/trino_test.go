@@ -8,7 +8,7 @@ import (
 func TestTrinoConfig(t *testing.T) {
 	code, stdout, stderr := command(t, "trino", "config", "--addr", "https://lake.test/", "--catalog", "lake=default,hr=people", "--other-catalogs", "allow")
 	for _, want := range []string{
-		"\nopa.policy.uri=https://lake.test:8181/trino/v1/allow?catalogs=hr=people,lake=default&applies=rows,masks&other-catalogs=allow\n",
+		"\nopa.policy.uri=https://lake.test:8184/trino/v1/allow?catalogs=hr=people,lake=default&applies=rows,masks&other-catalogs=allow\n",
 		"\niceberg.rest-catalog.uri=https://lake.test\n",
 		"etc/catalog/hr.properties\n", "\niceberg.rest-catalog.warehouse=people\n", "\nfloeberg key create trino --group writer,trusted-engine\n",
 	} {
@@ -16,7 +16,7 @@ func TestTrinoConfig(t *testing.T) {
 			t.Errorf("exit code %d, %q, and no %q in:\n%s", code, stderr, want, stdout)
 		}
 	}
-	if _, stdout, _ := command(t, "trino", "config", "--addr", "https://lake.test:443"); strings.Contains(stdout, "8181") {
+	if _, stdout, _ := command(t, "trino", "config", "--addr", "https://lake.test:443"); strings.Contains(stdout, ":8184") {
 		t.Errorf("an explicit port was replaced:\n%s", stdout)
 	}
 	_, stdout, _ = command(t, "trino", "config", "--addr", "https://lake.test", "--catalog", "lake=default,hr=people", "--other-catalogs", "rules")

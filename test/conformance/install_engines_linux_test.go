@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/engines"
 	trinoapi "github.com/floeberg/floeberg/api/trino"
+	"github.com/floeberg/floeberg/test/helpers/machine"
 )
 
 // appender adds a row to an engine's table, and returns all rows of it.
@@ -76,12 +77,8 @@ func (s *installation) shareTrino(storeSettings string) (key string) {
 	s.paste(steps[0].Text)
 	for _, m := range s.machines {
 		m.Upload(s.at("home/trino-ca/ca.crt"))
-		m.Run("install -m 0644 ca.crt /etc/floeberg/trino-ca.crt\ncat >>/etc/floeberg/environment <<EOF\n" + steps[1].Text + "EOF\nsystemctl restart floeberg")
-		s.poll("the restarted node", func() error {
-			_, err := m.Try("SSL_CERT_FILE=/etc/floeberg/ca.crt floeberg cluster ready --addr https://127.0.0.1:8181")
-			return err
-		})
-		s.awaitNodes()
+		m.Run("install -m 0644 ca.crt /etc/floeberg/trino-ca.crt\ncat >>/etc/floeberg/environment <<EOF\n" + steps[1].Text + "EOF")
+		s.restartNode(m)
 	}
 	for _, step := range steps[3:] {
 		if strings.HasPrefix(step.File, "etc/catalog/") {
@@ -95,6 +92,16 @@ cp ca.crt "$SITE/trino/etc/floeberg-ca.crt"
 floeberg grant read first --to group:analysts
 floeberg grant write first --to user:trino:root`)
 	return apiKey.FindString(s.paste(steps[2].Text))
+}
+
+func (s *installation) restartNode(m *machine.Machine) {
+	s.t.Helper()
+	m.Run("systemctl restart floeberg")
+	s.poll("the restarted node", func() error {
+		_, err := m.Try("SSL_CERT_FILE=/etc/floeberg/ca.crt floeberg cluster ready --addr https://127.0.0.1:8181")
+		return err
+	})
+	s.awaitNodes()
 }
 
 // startTrino runs Trino's distribution as a shared Trino, and creates its table.

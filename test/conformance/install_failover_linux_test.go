@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -47,15 +48,20 @@ func TestInstallFailover(t *testing.T) {
 	}
 	checkCommits()
 
+	s.restartNodesDuringQueries(trino)
+
 	holder := s.awaitHolder(nobody)
-	for _, service := range []string{"haproxy", "floeberg"} {
-		s.machines[holder].Run("systemctl stop " + service)
-		next := s.awaitHolder(holder)
-		s.writeRow(service + " is stopped")
-		s.machines[holder].Run("systemctl start " + service)
-		s.awaitNodes()
-		holder = next
-	}
+	s.machines[holder].Run("systemctl stop floeberg")
+	s.writeRow("the node at the virtual IP is stopped")
+	s.machines[holder].Run("systemctl start floeberg")
+	s.awaitNodes()
+
+	stopped := s.machines[holder]
+	stopped.Run("systemctl stop haproxy")
+	holder = s.awaitHolder(holder)
+	s.writeRow("HAProxy is stopped")
+	stopped.Run("systemctl start haproxy")
+	s.awaitNodes()
 
 	for peer := range s.machines {
 		s.network.Between(holder, peer, network.Link{Down: true})
@@ -77,6 +83,23 @@ func TestInstallFailover(t *testing.T) {
 	}
 }
 
+// restartNodesDuringQueries restarts one node at a time, as an upgrade does. No query may fail.
+func (s *installation) restartNodesDuringQueries(trino trinoClient) {
+	s.t.Helper()
+	var queries sync.WaitGroup
+	defer queries.Wait()
+	restarting, stop := context.WithCancel(s.t.Context())
+	defer stop()
+	queries.Go(func() {
+		for restarting.Err() == nil && !s.t.Failed() {
+			trino.want("ann", "SELECT count(*) FROM first.spark", fmt.Sprintf("[%d]", len(s.rows)))
+		}
+	})
+	for _, m := range s.machines {
+		s.restartNode(m)
+	}
+}
+
 // checkAuditedAddress checks that the audit log has the clients' address, also if a client names another one.
 func (s *installation) checkAuditedAddress() {
 	s.t.Helper()
@@ -88,6 +111,14 @@ func (s *installation) checkAuditedAddress() {
 	sources := regexp.MustCompile(`"source": ?"[\d.]+`).FindAllString(records, -1)
 	if len(sources) < 2 || len(slices.Compact(sources)) != 1 || !strings.HasSuffix(sources[0], `"`+s.network.Host(workstation).Address()) {
 		s.t.Errorf("the audit log has other addresses than the client's:\n%s", records)
+	}
+
+	// On Trino's port, HAProxy can't replace the header.
+	s.paste(`curl -sS --fail --cacert ~/ca.crt -H "Authorization: Bearer $FLOEBERG_KEY" -H 'X-Forwarded-For: 192.0.2.1' \
+	-H 'Content-Type: application/json' -d '{"namespace": ["third"]}' "$FLOEBERG_ADDR:8184/v1/default/namespaces"`)
+	records = s.paste("floeberg audit list --action CreateNamespace --output json")
+	if strings.Contains(records, "192.0.2.1") || !strings.Contains(records, virtualIP) {
+		s.t.Errorf("the audit log must have the virtual IP for a request on port 8184:\n%s", records)
 	}
 }
 

@@ -26,7 +26,7 @@ const (
 var (
 	// plainWord matches values that need no quoting in either file.
 	plainWord    = regexp.MustCompile(`^[\w./-]+$`)
-	serverLines  = regexp.MustCompile(`(?m)(?:^    server node\d \S+( .*\n))+`)
+	serverLines  = regexp.MustCompile(`(?m)(?:^    server node\d .*\n)+`)
 	unicastLines = regexp.MustCompile(`    unicast_peer \{[^}]*\}\n    check_unicast_src\n`)
 )
 
@@ -66,9 +66,15 @@ func ownAddress(cfg *config.Config) (netip.AddrPort, error) {
 }
 
 func haproxyText(cfg *config.Config, self netip.AddrPort, members []netip.Addr) string {
-	var servers strings.Builder
-	for _, ip := range members {
-		fmt.Fprintf(&servers, "    server %s %s${1}", ip, netip.AddrPortFrom(ip, self.Port()))
+	text := serverLines.ReplaceAllStringFunc(deploy.HAProxy, func(examples string) (servers string) {
+		first, _, _ := strings.Cut(examples, "\n")
+		for _, ip := range members {
+			servers += strings.NewReplacer("node1", ip.String(), "10.0.0.1:8181", netip.AddrPortFrom(ip, self.Port()).String()).Replace(first) + "\n"
+		}
+		return servers
+	})
+	if cfg.Proxy.VirtualIP != "" {
+		text = strings.Replace(text, "#setenv VIRTUAL_IP 10.0.0.10", "setenv VIRTUAL_IP "+cfg.Proxy.VirtualIP, 1)
 	}
 	bind := "bind *:443"
 	if self.Addr().Is6() {
@@ -79,7 +85,7 @@ func haproxyText(cfg *config.Config, self netip.AddrPort, members []netip.Addr) 
 		"bind *:443", bind,
 		"/etc/floeberg/node.crt", pairFile,
 		"/etc/floeberg/ca.crt", cfg.ClusterTLS.CA,
-	).Replace(serverLines.ReplaceAllString(deploy.HAProxy, servers.String()))
+	).Replace(text)
 }
 
 func keepalivedText(device string, virtual netip.Addr, self netip.AddrPort, members []netip.Addr) string {
@@ -101,8 +107,6 @@ func keepalivedText(device string, virtual netip.Addr, self netip.AddrPort, memb
 		"10.0.0.10/32", virtual.String()+"/32",
 		"virtual_router_id 81", fmt.Sprint("virtual_router_id ", routerID),
 		"priority 50", fmt.Sprint("priority ", priority),
-		"127.0.0.1:8181", self.String(),
-		"\n#node ", "\n",
 	).Replace(deploy.Keepalived), unicast)
 }
 

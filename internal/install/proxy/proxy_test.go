@@ -107,7 +107,7 @@ func TestUpdate(t *testing.T) {
 	h.want(h.update(), "[haproxy keepalived] <nil>")
 	files := h.read(proxy.HAProxyFile) + h.read(proxy.KeepalivedFile)
 	h.want(files, " setenv HTTPS", " 192.0.2.1:8181 tcp-ut", " 192.0.2.2:8181 tcp-ut", "interface ens3", "192.0.2.77/32", "virtual_router_id 77",
-		"priority 82", "{\n        192.0.2.2\n    }", "\nvrrp_script node", "https://192.0.2.1:8181/ready")
+		"priority 82", "{\n        192.0.2.2\n    }", " setenv VIRTUAL_IP 192.0.2.77\n", " 192.0.2.2:8181 track nodes/192.0.2.2\n")
 	if strings.Contains(files, "10.0.0.") || strings.Contains(files, "/etc/floeberg") {
 		t.Errorf("an example is left in:\n%s", files)
 	}

@@ -140,9 +140,9 @@ func configuration(listen string, nodes [3]string, frontend []string) (string, e
 	config := string(raw)
 	for _, r := range [][2]string{
 		{"bind *:8181\n", "bind " + listen + "\n" + strings.Join(frontend, "\n") + "\n"},
-		{"server node1 10.0.0.1:8181 ", "server node1 " + nodes[0] + " "},
-		{"server node2 10.0.0.2:8181 ", "server node2 " + nodes[1] + " "},
-		{"server node3 10.0.0.3:8181 ", "server node3 " + nodes[2] + " "},
+		{"server node1 10.0.0.1:8181 tcp-ut", "server node1 " + nodes[0] + " tcp-ut"},
+		{"server node2 10.0.0.2:8181 tcp-ut", "server node2 " + nodes[1] + " tcp-ut"},
+		{"server node3 10.0.0.3:8181 tcp-ut", "server node3 " + nodes[2] + " tcp-ut"},
 	} {
 		if n := strings.Count(config, r[0]); n != 1 {
 			return "", fmt.Errorf("deploy/haproxy/haproxy.cfg has %d lines %q, want one", n, r[0])
