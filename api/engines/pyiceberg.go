@@ -8,9 +8,10 @@ import (
 
 // pythonTrust uses variables, because PyIceberg's setting ssl.cabundle reaches neither its signer nor its
 // client of the store, and REQUESTS_CA_BUNDLE overrides it.
-const pythonTrust = `# Trust the catalog's authority, and the public ones too.
+const pythonTrust = `# Trust the catalog's authority, the public ones, and the system's.
 public = os.environ.get("REQUESTS_CA_BUNDLE") or certifi.where()
-authorities = Path(%s).read_bytes() + b"\n" + Path(public).read_bytes()
+files = {%s, public, ssl.get_default_verify_paths().cafile}
+authorities = b"\n".join(Path(file).read_bytes() for file in files if file)
 trusted = tempfile.NamedTemporaryFile(buffering=0)
 trusted.write(authorities)
 os.environ["REQUESTS_CA_BUNDLE"] = os.environ["SSL_CERT_FILE"] = trusted.name
@@ -28,7 +29,7 @@ func pyiceberg(d *draft) {
 	d.noteCommands("Install PyIceberg:", `pip install "pyiceberg[`+extras+`]"`)
 	switch {
 	case d.private():
-		d.line("import os\nimport tempfile\nfrom pathlib import Path\n\nimport certifi")
+		d.line("import os\nimport ssl\nimport tempfile\nfrom pathlib import Path\n\nimport certifi")
 	case signing || d.NeedsKey && d.Key == "":
 		d.line("import os\n")
 	}

@@ -31,7 +31,7 @@ error says what else to do. Every key that may connect to the warehouse can run 
 	withKey := flags.Bool("with-key", false, "write the key of this command into the settings")
 	version := flags.String("version", "", "version of the engine, such as 3.5 for Spark, which selects the jars")
 	own := flags.Bool("own-credentials", false, "the engine has its own credentials for the store")
-	flags.String("engine-ca", "", "path of the catalog's private certificate authority on the engine's machines (default $"+authorityEnv+", if it has one certificate)")
+	flags.String("engine-ca", "", "path of the catalog's private certificate authority on the engine's machines (default $"+authorityEnv+", unless it is the system's bundle)")
 	cmd.RunE = connected(open, func(cmd *cobra.Command, r *remote, args []string) error {
 		engine, err := engines.Find(args[0])
 		if err != nil {
@@ -98,13 +98,17 @@ error says what else to do. Every key that may connect to the warehouse can run 
 
 const authorityEnv = "SSL_CERT_FILE"
 
-// engineAuthority returns the absolute path of the private authority, or "" if there is none. A variable
-// with several certificates is most often the system's list, of which keytool would import only the first.
+// systemBundles are the file names under which distributions, conda and certifi ship the public CAs.
+var systemBundles = []string{"ca-certificates.crt", "ca-bundle.crt", "ca-bundle.pem", "tls-ca-bundle.pem", "cacert.pem", "cert.pem"}
+
+// engineAuthority returns the absolute path of the file with the private CA, or "" if there is none.
 func engineAuthority(cmd *cobra.Command) (string, error) {
 	source, file := flagOrEnv(cmd, "engine-ca", authorityEnv)
 	if source == authorityEnv {
 		text, _ := os.ReadFile(file) // a file that can't be read has no certificate
-		if cmd.Flags().Changed("engine-ca") || bytes.Count(text, []byte("-----BEGIN CERTIFICATE-----")) != 1 {
+		count := bytes.Count(text, []byte("-----BEGIN CERTIFICATE-----"))
+		ofSystem := count > 1 && slices.Contains(systemBundles, filepath.Base(file))
+		if cmd.Flags().Changed("engine-ca") || count == 0 || ofSystem {
 			return "", nil
 		}
 	}

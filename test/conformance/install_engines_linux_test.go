@@ -33,7 +33,7 @@ func (s *installation) writeRow(row string) {
 // connect returns the output of floeberg connect for the page's key, after it has run the commands in its notes.
 func (s *installation) connect(engine string) (snippet engines.Snippet) {
 	s.t.Helper()
-	s.check(json.Unmarshal([]byte(s.paste("FLOEBERG_KEY="+s.key+" floeberg connect "+engine+" --engine-ca ~/ca.crt --with-key --output json")), &snippet))
+	s.check(json.Unmarshal([]byte(s.paste("FLOEBERG_KEY="+s.key+" floeberg connect "+engine+" --with-key --output json")), &snippet))
 	for _, note := range snippet.Notes {
 		if note.Shell && !strings.HasPrefix(note.Code, "pip ") {
 			s.paste(note.Code)
@@ -46,12 +46,12 @@ func (s *installation) connect(engine string) (snippet engines.Snippet) {
 	return snippet
 }
 
-// startWriter runs install/writer.py. Its environment has the company's CA, but not the cluster's.
+// startWriter runs install/writer.py. Its system trusts the company's CA, but not the cluster's.
 func (s *installation) startWriter(engine, python, settings string) appender {
 	s.t.Helper()
 	here, err := filepath.Abs(".")
 	s.check(err)
-	cmd := s.command(`unset SSL_CERT_FILE FLOEBERG_KEY; REQUESTS_CA_BUNDLE=$SITE/system.crt exec "$@"`,
+	cmd := s.command(`unset SSL_CERT_FILE FLOEBERG_KEY REQUESTS_CA_BUNDLE; exec "$@"`,
 		python, here+"/install/writer.py", engine, settings)
 	cmd.Env = append(cmd.Env, "PYTHONPATH="+here+"/duckdb:"+here+"/steps", "SPARK_CONF_DIR="+s.at("spark"), "SPARK_LOCAL_IP=127.0.0.1")
 	writer := startCoprocess(s.t, engine, cmd)
