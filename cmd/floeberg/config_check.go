@@ -30,7 +30,7 @@ func configCheckCommand() *cobra.Command {
 		Long: `List all problems of the settings, without starting a node. Without --config, it checks what
 the installed service reads: /etc/floeberg/floeberg.toml and /etc/floeberg/environment.
 With --online, it also tests the buckets, credentials, STS, the store's certificate, the clock
-and the ports. That writes and deletes small objects.`,
+and the ports, and asks the hosts in join for their node ids. That writes and deletes small objects.`,
 		Args: noArgs,
 	}
 	given := make(map[string]string)
@@ -51,7 +51,7 @@ and the ports. That writes and deletes small objects.`,
 			found = append(found, check.Readable(cmd.Context(), config.ServiceUser, append(cfg.Paths(), config.InstalledFile))...)
 		}
 		if *online {
-			found = slices.Concat(found, checkOwnPorts(cfg), check.Online(cmd.Context(), cfg))
+			found = slices.Concat(found, check.Node(cmd.Context(), cfg), check.Online(cmd.Context(), cfg))
 		}
 		report := configReport{Valid: !check.Failed(found), Files: files, Findings: found}
 		if err := p.print(report, func(w io.Writer) error { return report.write(w, *online) }); err != nil || report.Valid {
@@ -104,24 +104,6 @@ func listProblems(w io.Writer, files []string, err error) error {
 		return err
 	}
 	return fmt.Errorf("%w (read %s)", err, strings.Join(files, " and "))
-}
-
-// checkOwnPorts makes one warning of the ports in use, because the node itself may be running.
-func checkOwnPorts(cfg *config.Config) (found []check.Finding) {
-	var used []string
-	for _, f := range check.Ports(cfg) {
-		if f.InUse {
-			used = append(used, f.Subject)
-		} else {
-			found = append(found, f)
-		}
-	}
-	if used == nil {
-		return found
-	}
-	return append(found, check.Finding{
-		Subject: strings.Join(used, ", "), Problem: "in use", Fix: `unless this node is running, stop the process that "ss -tulpn" shows`, Warning: true,
-	})
 }
 
 func (r configReport) write(w io.Writer, online bool) error {

@@ -198,3 +198,19 @@ func TestStoreWithPrivateCA(t *testing.T) {
 	n.run(t, exitDone, "warehouse", "create", "second", "--root", "s3://lake/second", "--endpoint", store.url, "--region", store.Region, "--credentials", key)
 	wantChecked(t, exitFailed, "seems to have no STS", store.flags("--online", "--warehouse", "s3://lake/wh", "--s3-sts-endpoint", store.url)...)
 }
+
+func TestOnlineCheckRecognizesNodes(t *testing.T) {
+	t.Parallel()
+	n := newLoneNode(t, t.TempDir())
+	n.start(t)
+	online := slices.Concat([]string{"config", "check", "--online", "--config", privateFile(t, "")}, n.serve[1:], []string{"--join", port.Address(t)})
+	if code, stdout, stderr := command(t, online...); code != exitDone || strings.Contains(stdout, "warning") {
+		t.Errorf("with the running node's settings: exit code %d: %s%s", code, stdout, stderr)
+	}
+	wantSaid(t, exitDone, "the port is in use", append(online, "--node-id", "n2")...)
+
+	moved := strings.Split(strings.ReplaceAll(strings.Join(online, "\n"), "127.0.0.1:", "127.0.0.2:"), "\n")
+	moved[len(moved)-1] = online[len(online)-1]
+	wantSaid(t, exitFailed, "the node at 127.0.0.1 also has the id n1", moved...)
+	wantSaid(t, exitDone, "have passed", append(moved, "--node-id", "n2")...)
+}

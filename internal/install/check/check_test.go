@@ -68,7 +68,7 @@ func TestPorts(t *testing.T) {
 	defer other.Close()
 	free := func() config.Endpoint { return config.Endpoint{Listen: port.Address(t)} }
 	taken := other.Listener.Addr().String()
-	if found := check.Ports(&config.Config{HTTP: free(), Cluster: free(), Gossip: free()}, taken); len(found) != 1 || !found[0].InUse || found[0].Subject != taken {
+	if found := check.Ports(&config.Config{HTTP: free(), Cluster: config.Endpoint{Listen: taken}, Gossip: free()}); len(found) != 1 || !found[0].InUse || found[0].Subject != taken {
 		t.Error(found)
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// Ports checks that this machine can listen on the node's addresses, and on further TCP addresses such as ":443".
-func Ports(cfg *config.Config, more ...string) (found []Finding) {
-	for _, address := range append([]string{cfg.HTTP.Listen, cfg.Cluster.Listen, cfg.Gossip.Listen}, more...) {
+// Ports checks that this machine can listen on the node's addresses.
+func Ports(cfg *config.Config) (found []Finding) {
+	for _, address := range []string{cfg.HTTP.Listen, cfg.Cluster.Listen, cfg.Gossip.Listen} {
 		switch err := listen(address, address == cfg.Gossip.Listen); {
 		case errors.Is(err, syscall.EADDRINUSE):
 			found = append(found, Finding{Subject: address, Problem: "the port is in use", Fix: `stop the process that "ss -tulpn" shows for it`, InUse: true})
