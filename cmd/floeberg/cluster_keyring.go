@@ -2,8 +2,6 @@ package main
 
 import (
 	"bufio"
-	"crypto/rand"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/config"
 )
 
 const keyringPath = clusterPath + "/keyring"
@@ -95,20 +94,13 @@ func writeKeyring(w io.Writer, nodes []management.NodeKeys) error {
 	}))
 }
 
-// gossipKeyBytes is the key size of AES-256.
-const gossipKeyBytes = 32
-
 func keyringGenerateCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "generate",
 		Short: "Print a new gossip key; no node is called",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			key := make([]byte, gossipKeyBytes)
-			if _, err := rand.Read(key); err != nil {
-				return err
-			}
-			_, err := fmt.Fprintln(cmd.OutOrStdout(), base64.StdEncoding.EncodeToString(key))
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), config.NewGossipKey())
 			return err
 		},
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/datadir"
+	"github.com/floeberg/floeberg/internal/install"
 	"github.com/floeberg/floeberg/ops/recovery"
 )
 
@@ -87,6 +89,7 @@ func printReset(p *printer, info *resetInfo) error {
 	if info.MayBootstrap {
 		next = "start the node; it bootstraps a new cluster, unless it finds a running one"
 	}
+	next = cmp.Or(new(install.Machine).StepAfterReset(info.DataDir, info.MayBootstrap), next)
 	var last, then, undo string
 	if info.KeptIn != "" {
 		data := "the node's data"

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -136,8 +137,13 @@ func runInstallation(cmd *cobra.Command, r install.Request, complete func(contex
 		return err
 	}
 	defer in.Close()
-	if err := in.Check(ctx); err != nil || ctx.Err() != nil {
-		return fmt.Errorf("%w; nothing was changed", cmp.Or(context.Cause(ctx), err))
+	if err := in.Check(ctx); ctx.Err() != nil {
+		return fmt.Errorf("%w; nothing was changed", context.Cause(ctx))
+	} else if err != nil {
+		for problem := range strings.SplitSeq(err.Error(), "\n") {
+			fmt.Fprintln(cmd.ErrOrStderr(), "error: "+printable(problem))
+		}
+		return errors.New("the checks have failed; nothing was changed")
 	}
 	if r.DryRun {
 		return in.Print(cmd.OutOrStdout())

@@ -13,13 +13,15 @@ import (
 	"github.com/floeberg/floeberg/internal/install"
 )
 
-// clusterFlags are the flags of init that describe a new cluster.
-var clusterFlags = []struct {
+// clusterFlag is a flag of init that describes a new cluster.
+type clusterFlag struct {
 	name, setting, usage string
 	required, file       bool
 	// empty is the meaning of an empty response. The dialog skips an optional flag without it.
 	empty string
-}{
+}
+
+var clusterFlags = []clusterFlag{
 	{name: "name", setting: "proxy-name", required: true, usage: "DNS name at which clients reach the catalog"},
 	{name: "virtual-ip", setting: "proxy-virtual-ip", empty: "your own load balancer", usage: "free IP address for that name, which moves between the machines"},
 	{name: "warehouse", setting: "warehouse", required: true, usage: "location of the tables, such as s3://lake/warehouse"},
@@ -48,21 +50,14 @@ func describeCluster(cmd *cobra.Command) (c install.Cluster, err error) {
 	}
 	for _, f := range clusterFlags {
 		value := cmd.Flag(f.name).Value.String()
-		for value == "" && f.required && err == nil {
-			value, err = prompt(cmd, f.usage)
-		}
-		if value == "" && f.empty != "" && len(missing) > 0 {
-			value, err = prompt(cmd, f.usage+" (empty for "+f.empty+")")
-		}
-		switch {
-		case err != nil, value == "", f.setting == "":
-		case f.file:
-			c.Files[f.setting], err = readText(cmd, value)
-		default:
-			c.Settings[f.setting] = value
+		inDialog := len(missing) > 0 && (f.required || f.empty != "")
+		if value == "" && inDialog {
+			err = f.ask(cmd, c)
+		} else {
+			err = f.set(cmd, c, value)
 		}
 		if err != nil {
-			return c, fmt.Errorf("--%s: %w", f.name, err)
+			return c, err
 		}
 	}
 	mayNeedKey := strings.HasPrefix(c.Settings["warehouse"], "s3") && (len(missing) > 0 || c.Settings["s3-endpoint"] != "")
@@ -70,6 +65,42 @@ func describeCluster(cmd *cobra.Command) (c install.Cluster, err error) {
 		return c, promptAccessKey(cmd, c)
 	}
 	return c, addCredentials(cmd, c)
+}
+
+// set adds a value to the cluster, and validates it together with the earlier ones.
+func (f clusterFlag) set(cmd *cobra.Command, c install.Cluster, value string) error {
+	switch {
+	case value == "", f.setting == "":
+		delete(c.Settings, f.setting) // a rejected response
+	case f.file:
+		data, err := readText(cmd, value)
+		if err != nil {
+			return fmt.Errorf("--%s: %w", f.name, err)
+		}
+		c.Files[f.setting] = data
+	default:
+		c.Settings[f.setting] = value
+	}
+	return c.ValidateSettings()
+}
+
+// ask prompts until the response is valid.
+func (f clusterFlag) ask(cmd *cobra.Command, c install.Cluster) error {
+	question := f.usage
+	if !f.required {
+		question += " (empty for " + f.empty + ")"
+	}
+	for {
+		value, err := prompt(cmd, question)
+		if err != nil {
+			return fmt.Errorf("--%s: %w", f.name, err)
+		}
+		if err := f.set(cmd, c, value); err != nil {
+			fmt.Fprintln(cmd.ErrOrStderr(), printable(err.Error()))
+		} else if value != "" || !f.required {
+			return nil
+		}
+	}
 }
 
 // prompt reads a line from the terminal, which delivers one line for each read.

@@ -9,30 +9,31 @@ import (
 
 // WriteExample writes a settings file with every setting commented out at its default.
 func WriteExample(w io.Writer) error {
+	const header = "# Settings of a floeberg node. Each can also be given as a flag (--http-listen) or in\n" +
+		"# the environment (FLOEBERG_HTTP_LISTEN). Flags override the environment, which overrides this file.\n" +
+		"# Settings without a section must stay above the first [section].\n"
+	_, err := io.WriteString(w, header+FormatFile(Settings(), func(s Setting, key string) string {
+		return fmt.Sprintf("\n# %s%s\n# %s = %s\n", s.Usage, note(s), key, exampleValue(s))
+	}))
+	return err
+}
+
+// FormatFile groups the lines of settings into TOML sections. The function gets a setting's key within its section.
+func FormatFile(settings []Setting, lines func(s Setting, key string) string) string {
 	// Keys without a section come first: after a section, TOML would count them to it.
-	sections := []string{""}
-	texts := map[string]string{
-		"": "# Settings of a floeberg node. Each can also be given as a flag (--http-listen) or in\n" +
-			"# the environment (FLOEBERG_HTTP_LISTEN). Flags override the environment, which overrides this file.\n" +
-			"# Settings without a section must stay above the first [section].\n",
-	}
-	for _, s := range Settings() {
-		section, name, found := strings.Cut(s.Key(), ".")
+	texts, index := []string{""}, map[string]int{"": 0}
+	for _, s := range settings {
+		section, key, found := strings.Cut(s.Key(), ".")
 		if !found {
-			section, name = "", s.Key()
+			section, key = "", s.Key()
 		}
-		if texts[section] == "" {
-			sections = append(sections, section)
-			texts[section] = fmt.Sprintf("\n[%s]\n", section)
+		if _, known := index[section]; !known {
+			index[section] = len(texts)
+			texts = append(texts, "\n["+section+"]\n")
 		}
-		texts[section] += fmt.Sprintf("\n# %s%s\n# %s = %s\n", s.Usage, note(s), name, exampleValue(s))
+		texts[index[section]] += lines(s, key)
 	}
-	for _, section := range sections {
-		if _, err := io.WriteString(w, texts[section]); err != nil {
-			return err
-		}
-	}
-	return nil
+	return strings.Join(texts, "")
 }
 
 func note(s Setting) string {

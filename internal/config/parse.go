@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/rand"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -226,4 +227,11 @@ func gossipKey(c *Config, value string) error {
 	}
 	c.GossipKey = k
 	return nil
+}
+
+// NewGossipKey returns a random value for gossip-key.
+func NewGossipKey() string {
+	key := make([]byte, 32) // AES-256
+	_, _ = rand.Read(key)   // never fails
+	return base64.StdEncoding.EncodeToString(key)
 }

@@ -59,6 +59,9 @@ type Setting struct {
 // Env returns the setting's environment variable.
 func (s Setting) Env() string { return EnvPrefix + envName(s.Name) }
 
+// Validate checks a value without regard to other settings.
+func (s Setting) Validate(value string) error { return s.parse(new(Config), value) }
+
 // Key returns the setting's key in the file: the first word is the section, if
 // there is such a section.
 func (s Setting) Key() string {

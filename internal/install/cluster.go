@@ -1,9 +1,7 @@
 package install
 
 import (
-	"crypto/rand"
 	"crypto/tls"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/internal/base/certs"
+	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/install/bundle"
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -43,21 +43,21 @@ var flagOf = map[string]string{
 	"gcs-credentials-file": "--credentials", "azure-account-key": "--credentials", "azure-sas-token": "--credentials",
 }
 
-var (
-	settingName = regexp.MustCompile(`[\w/-]+(\.\w+)*`)
-	initHint    = regexp.MustCompile(` \(floeberg init: [^)]*\)`)
-	dnsName     = regexp.MustCompile(`^(?i)[a-z0-9-]+(\.[a-z0-9-]+)*$`)
-)
+var dnsName = regexp.MustCompile(`^(?i)[a-z0-9-]+(\.[a-z0-9-]+)*$`)
 
-// inFlags replaces the names of settings in a message with the flags of init.
-func inFlags(message string) string {
-	message = settingName.ReplaceAllStringFunc(initHint.ReplaceAllString(message, ""), func(name string) string {
-		if flag, ok := flagOf[strings.TrimPrefix(name, "--")]; ok && name != "warehouse" {
-			return flag
+// withFlags appends the flags of init for the settings that a message names.
+func (in *Installation) withFlags(message string) string {
+	var flags []string
+	for setting, flag := range flagOf {
+		if setting != "warehouse" && strings.Contains(message, setting) && !strings.Contains(message, flag) {
+			flags = append(flags, flag)
 		}
-		return name
-	})
-	return strings.NewReplacer("--credentials and --credentials", "--credentials", "--endpoint, --endpoint", "--endpoint").Replace(message)
+	}
+	if flags == nil || in.Kind != Init {
+		return message
+	}
+	slices.Sort(flags)
+	return message + " (floeberg init: " + strings.Join(slices.Compact(flags), ", ") + ")"
 }
 
 // checksums identify the options without keeping their secrets.
@@ -72,14 +72,18 @@ func (c Cluster) checksums() map[string]string {
 	return sums
 }
 
-func (c Cluster) validate() error {
+// ValidateSettings checks the settings that are present.
+func (c Cluster) ValidateSettings() error {
 	name := c.Settings["proxy-name"]
 	if !dnsName.MatchString(name) && net.ParseIP(name) == nil {
 		return fmt.Errorf("--name: expected a DNS name such as catalog.example.com, without https:// and a port, not %q", name)
 	}
 	var roots []string
 	for _, setting := range []string{"warehouse", "snapshot-store"} {
-		location := c.Settings[setting]
+		location, present := c.Settings[setting]
+		if !present {
+			continue
+		}
 		if !strings.Contains(location, "://") || strings.HasPrefix(strings.ToLower(location), "file:") {
 			return fmt.Errorf("%s: %s is a local directory, which other machines can't reach: use an object store, as in s3://BUCKET/PATH", flagOf[setting], location)
 		}
@@ -89,10 +93,17 @@ func (c Cluster) validate() error {
 		}
 		roots = append(roots, strings.TrimSuffix(root, "/")+"/")
 	}
-	if strings.HasPrefix(roots[0], roots[1]) || strings.HasPrefix(roots[1], roots[0]) {
+	if len(roots) == 2 && (strings.HasPrefix(roots[0], roots[1]) || strings.HasPrefix(roots[1], roots[0])) {
 		return errors.New("--warehouse and --backups overlap, so clients and maintenance could delete backups: give the backups their own bucket")
 	}
-	return checkCompanyCertificate(name, c.Files["proxy-cert"], c.Files["proxy-key"])
+	for _, s := range config.Settings() {
+		if value := c.Settings[s.Name]; value != "" {
+			if err := s.Validate(value); err != nil {
+				return fmt.Errorf("%s: %w", flagOf[s.Name], err)
+			}
+		}
+	}
+	return nil
 }
 
 func checkCompanyCertificate(name string, cert, key []byte) error {
@@ -142,15 +153,9 @@ func (c Cluster) newBundle(scratch string) (*bundle.Bundle, error) {
 	secretKey, _ := secret.NewKey()
 	add("snapshot-key", configDir+"/snapshot.key", []byte(backupKey))
 	add("secret-key", configDir+"/secret.key", []byte(secretKey))
-	b.Settings["gossip-key"], b.Settings["http-trusted-proxies"] = newGossipKey(), "members"
+	b.Settings["gossip-key"], b.Settings["http-trusted-proxies"] = config.NewGossipKey(), "members"
 	if endpoint := b.Settings["s3-endpoint"]; strings.Contains(endpoint, "://") && b.Settings["s3-sts-role"] == "" {
 		b.Settings["s3-sts-endpoint"] = endpoint // checkStore removes it if the store has no STS
 	}
 	return b, nil
-}
-
-func newGossipKey() string {
-	key := make([]byte, 32)
-	_, _ = rand.Read(key) // never fails
-	return base64.StdEncoding.EncodeToString(key)
 }

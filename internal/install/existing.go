@@ -79,3 +79,14 @@ func isPackageDefault(data []byte) bool {
 	}
 	return true
 }
+
+// StepAfterReset returns what to do after cluster reset, or "" unless init or join has installed the node of that directory.
+func (m *Machine) StepAfterReset(dir string, mayBootstrap bool) string {
+	switch {
+	case dir != dataDir || !m.exists(recordFile):
+		return ""
+	case mayBootstrap:
+		return "run floeberg init --restore FILE, or move " + configDir + " away and run floeberg init; don't start the service, which never bootstraps a cluster"
+	}
+	return "run systemctl start floeberg, and the node rejoins its cluster; if that cluster was restored or has new keys, run floeberg join TOKEN instead"
+}

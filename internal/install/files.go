@@ -3,6 +3,7 @@ package install
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -95,7 +96,10 @@ func (in *Installation) render() (err error) {
 	}
 	settings["warehouse"], settings["snapshot-store"] = in.Bundle.Settings["warehouse"], in.Bundle.Settings["snapshot-store"] // a drill reads them
 	in.Config, err = config.Load(config.Sources{Flags: below(in.scratch, settings)})
-	return err
+	if err != nil {
+		return errors.New(in.withFlags(err.Error()))
+	}
+	return nil
 }
 
 // below returns settings whose files are below another root directory.
@@ -152,7 +156,7 @@ func (in *Installation) issueCertificate() error {
 // renderSettings returns the configuration file, and the environment file with the secret settings.
 func renderSettings(values map[string]string) (toml, environment []byte) {
 	environment = []byte("# Settings of this node that must stay secret. Only root can read this file.\n")
-	sections := map[string][]byte{}
+	var public []config.Setting
 	for _, s := range config.Settings() {
 		value := values[s.Name]
 		namesFile := strings.HasPrefix(strings.TrimPrefix(value, "file://"), configDir)
@@ -161,22 +165,15 @@ func renderSettings(values map[string]string) (toml, environment []byte) {
 		case (s.Secret && !namesFile) || s.Name == "s3-access-key-id":
 			environment = fmt.Appendf(environment, "%s=\"%s\"\n", s.Env(), shellEscaper.Replace(value))
 		default:
-			section, key, found := strings.Cut(s.Key(), ".")
-			if !found {
-				section, key = "", s.Name
-			}
-			quoted, _ := json.Marshal(value) // a string of JSON is also one of TOML
-			sections[section] = fmt.Appendf(sections[section], "%s = %s\n", key, quoted)
+			public = append(public, s)
 		}
 	}
 	toml = []byte("# The configuration of this node. After a change, run: systemctl restart floeberg\n" +
 		"# \"floeberg config example\" prints all settings. Secrets are in " + environmentFile + ".\n")
-	for _, name := range slices.Sorted(maps.Keys(sections)) {
-		if name != "" {
-			toml = fmt.Appendf(toml, "\n[%s]\n", name)
-		}
-		toml = append(toml, sections[name]...)
-	}
+	toml = append(toml, config.FormatFile(public, func(s config.Setting, key string) string {
+		quoted, _ := json.Marshal(values[s.Name]) // a string of JSON is also one of TOML
+		return fmt.Sprintf("%s = %s\n", key, quoted)
+	})...)
 	return toml, environment
 }
 

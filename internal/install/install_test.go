@@ -28,7 +28,7 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	s := &site{T: t, Machine: &install.Machine{Root: t.TempDir(), UID: os.Getuid(), GID: os.Getgid(), Log: io.Discard}}
-	s.Systemctl = func(context.Context, ...string) error { return errors.New("interrupted") }
+	s.Proxy.Run = func(context.Context, string, ...string) ([]byte, error) { return nil, errors.New("interrupted") }
 	for _, name := range []string{"floeberg.toml", "environment"} {
 		shipped, err := os.ReadFile("../../deploy/package/" + name)
 		s.must(err)
@@ -229,4 +229,20 @@ func TestRestoreOverDataNamesTheRecovery(t *testing.T) {
 	s.write(raftFile, "")
 	s.request = install.Request{Kind: install.Restore, Node: s.request.Node, Recovery: in.Bundle}
 	s.expectRefusal("floeberg cluster recover")
+}
+
+func TestStepAfterReset(t *testing.T) {
+	t.Parallel()
+	const dir = "/var/lib/floeberg"
+	s := newSite(t)
+	manual := s.StepAfterReset(dir, false)
+	s.must(s.plan().Write())
+	if other := s.StepAfterReset("/srv/other", false); manual != "" || other != "" {
+		t.Errorf("nodes that init has not installed get %q and %q", manual, other)
+	}
+	for mayBootstrap, want := range map[bool]string{false: "systemctl start floeberg", true: "init --restore"} {
+		if got := s.StepAfterReset(dir, mayBootstrap); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
 }

@@ -3,13 +3,11 @@
 package install
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"os/user"
 	"path/filepath"
 	"regexp"
@@ -46,10 +44,8 @@ type Machine struct {
 	Root string
 	// UID and GID are those of the service's user.
 	UID, GID int
-	// Proxy is the same machine.
+	// Proxy is the same machine, and runs its commands.
 	Proxy proxy.Machine
-	// Systemctl runs that program.
-	Systemctl func(ctx context.Context, args ...string) error
 	// Log receives progress and warnings.
 	Log io.Writer
 }
@@ -70,7 +66,7 @@ func Local(log io.Writer) (m *Machine, _ io.Closer, err error) {
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return nil, nil, errors.Join(errors.New("another floeberg init or join is running on this machine: wait for its end"), lock.Close())
 	}
-	m = &Machine{Log: log, Systemctl: systemctl}
+	m = &Machine{Log: log}
 	m.UID, _ = strconv.Atoi(service.Uid) // ids are numbers on Unix
 	m.GID, _ = strconv.Atoi(service.Gid)
 	return m, lock, nil
@@ -85,13 +81,6 @@ func UseServiceEnvironment() (err error) {
 		}
 	}
 	return errors.Join(err, os.Setenv("HOME", dataDir))
-}
-
-func systemctl(ctx context.Context, args ...string) error {
-	if out, err := exec.CommandContext(ctx, "systemctl", args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("systemctl %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(string(out)))
-	}
-	return nil
 }
 
 func (m *Machine) logf(format string, args ...any) { fmt.Fprintf(m.Log, format+"\n", args...) }

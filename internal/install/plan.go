@@ -53,7 +53,7 @@ func (m *Machine) Plan(ctx context.Context, r Request) (_ *Installation, err err
 	}
 	if err := in.plan(ctx); err != nil {
 		in.Close()
-		return nil, in.explain(err)
+		return nil, err
 	}
 	m.logf("node %s, address %s, interface %s", in.Node.ID, in.Node.Address, in.Node.Interface)
 	return in, nil
@@ -64,14 +64,6 @@ func (in *Installation) Close() { os.RemoveAll(in.scratch) }
 
 // Finished reports whether an earlier run has completed the installation.
 func (in *Installation) Finished() bool { return in.Step == finished }
-
-// explain words an error of a new cluster's settings with the flags of init.
-func (in *Installation) explain(err error) error {
-	if err == nil || in.request.Kind != Init {
-		return err
-	}
-	return errors.New(inFlags(err.Error()))
-}
 
 func (in *Installation) plan(ctx context.Context) error {
 	earlier, err := in.machine.readRecord()
@@ -153,7 +145,7 @@ func (in *Installation) begin(ctx context.Context) (err error) {
 		}
 		return err
 	case Init:
-		if err := r.Cluster.validate(); err != nil {
+		if err := r.Cluster.ValidateSettings(); err != nil {
 			return err
 		}
 		in.Options = r.Cluster.checksums()
@@ -164,10 +156,10 @@ func (in *Installation) begin(ctx context.Context) (err error) {
 		// A restore keeps the new cluster's keys, so reusing the file's admin key would undo its revocation.
 		in.Bundle = new(*r.Recovery)
 		in.Bundle.AdminKey = authn.MintKey()
-		s, files := in.Bundle.Settings, in.Bundle.Files
-		if err := checkCompanyCertificate(s["proxy-name"], files[s["proxy-cert"]], files[s["proxy-key"]]); err != nil && in.hasProxy() {
-			return err
-		}
+	}
+	s, files := in.Bundle.Settings, in.Bundle.Files
+	if err := checkCompanyCertificate(s["proxy-name"], files[s["proxy-cert"]], files[s["proxy-key"]]); err != nil && in.hasProxy() {
+		return err
 	}
 	virtual := in.Bundle.Settings["proxy-virtual-ip"]
 	if virtual != "" && net.ParseIP(virtual) == nil {

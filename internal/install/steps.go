@@ -36,7 +36,7 @@ func (in *Installation) Check(ctx context.Context) error {
 	if err == nil && in.Kind != Join {
 		err = in.checkBackups(ctx)
 	}
-	return in.explain(errors.Join(err, errors.Join(problems...)))
+	return errors.Join(err, errors.Join(problems...))
 }
 
 func (in *Installation) checkStore(ctx context.Context) error {
@@ -63,7 +63,7 @@ func (in *Installation) report(found []check.Finding) (err error) {
 		if f.Warning {
 			in.machine.logf("warning: %s", f)
 		} else {
-			err = errors.Join(err, errors.New(f.String()))
+			err = errors.Join(err, errors.New(in.withFlags(f.String())))
 		}
 	}
 	return err
@@ -120,7 +120,7 @@ func (in *Installation) Start(ctx context.Context) error {
 	if err := in.restartWith(ctx, ""); err != nil || in.Kind == Drill {
 		return err
 	}
-	return in.machine.Systemctl(ctx, "enable", "floeberg")
+	return in.machine.Proxy.Systemctl(ctx, "enable", "floeberg")
 }
 
 // restartWith restarts the node with other bootstrap variables.
@@ -139,7 +139,7 @@ func (in *Installation) restartWith(ctx context.Context, variables string) error
 }
 
 func (in *Installation) startNode(ctx context.Context, verb string) error {
-	if err := in.machine.Systemctl(ctx, verb, "floeberg"); err != nil {
+	if err := in.machine.Proxy.Systemctl(ctx, verb, "floeberg"); err != nil {
 		return err
 	}
 	return in.awaitNode(ctx)

@@ -93,7 +93,7 @@ func (in *Installation) awaitNode(ctx context.Context) error {
 	var exited bool
 	err := poll(ctx, waitTimeout, func() error {
 		_, err := in.get(ctx, net.JoinHostPort(in.Node.Address, httpPort), "", "/ready")
-		if exited = errors.Is(err, syscall.ECONNREFUSED) && in.machine.Systemctl(ctx, "is-active", "floeberg") != nil; exited {
+		if exited = errors.Is(err, syscall.ECONNREFUSED) && in.machine.Proxy.Systemctl(ctx, "is-active", "floeberg") != nil; exited {
 			return nil
 		}
 		return err

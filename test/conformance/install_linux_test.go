@@ -40,11 +40,14 @@ func TestInstall(t *testing.T) {
 	first := s.machines[0]
 	s.uploadInput(first)
 	s.expectRefusal(first, s.initCommand(), "--store-ca")
-	s.expectRefusal(first, strings.Replace(s.initCommand(storeCAFlag), "s3://lake/", "s3://laek/", 1), "laek")
+	s.expectRefusal(first, strings.Replace(s.initCommand(storeCAFlag), "s3://lake/", "s3://laek/", 1), "\nerror: s3://laek/")
 
 	join := s.install()
 	s.writeRow("all machines run")
 	s.checkAuditedAddress()
+	if printed := s.machines[1].Run("floeberg config check --online"); strings.Contains(printed, "warning") {
+		t.Errorf("the check of a running node prints:\n%s", printed)
+	}
 	s.expectNoChange(first, func() { first.Run(s.initCommand(storeCAFlag)) })
 	s.expectNoChange(s.machines[1], func() { s.machines[1].Run(join) })
 

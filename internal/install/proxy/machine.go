@@ -52,6 +52,11 @@ func (m Machine) run(ctx context.Context, name string, args ...string) error {
 	return nil
 }
 
+// Systemctl runs systemctl. An error includes its output.
+func (m Machine) Systemctl(ctx context.Context, args ...string) error {
+	return m.run(ctx, "systemctl", args...)
+}
+
 func (m Machine) isActive(ctx context.Context, unit string) bool {
-	return m.run(ctx, "systemctl", "is-active", unit) == nil
+	return m.Systemctl(ctx, "is-active", unit) == nil
 }

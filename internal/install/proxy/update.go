@@ -63,7 +63,7 @@ func (m Machine) Update(ctx context.Context, cfg *config.Config) (updated []stri
 	if m.isActive(ctx, pathUnit) {
 		return updated, nil
 	}
-	return updated, m.run(ctx, "systemctl", "enable", "--now", pathUnit)
+	return updated, m.Systemctl(ctx, "enable", "--now", pathUnit)
 }
 
 // lock waits for other updates: systemd may start one while a user runs another.
@@ -114,7 +114,7 @@ func (m Machine) updateService(ctx context.Context, s service, content, otherInp
 		return false, err
 	}
 	if running {
-		err = m.run(ctx, "systemctl", "reload", s.name)
+		err = m.Systemctl(ctx, "reload", s.name)
 	} else {
 		err = m.start(ctx, s)
 	}
@@ -150,9 +150,9 @@ func (m Machine) start(ctx context.Context, s service) error {
 			return err
 		}
 	}
-	if err := m.run(ctx, "systemctl", "enable", s.name); err != nil {
+	if err := m.Systemctl(ctx, "enable", s.name); err != nil {
 		return err
 	}
 	// Debian has already started HAProxy, with its default configuration.
-	return m.run(ctx, "systemctl", "restart", s.name)
+	return m.Systemctl(ctx, "restart", s.name)
 }
