@@ -5,15 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/install"
 )
 
 const renewRecoveryFile = "if a recovery file has the old key, renew it after the change, as root on a node: floeberg cluster recovery-file --out FILE"
+
+var errNoAdminKey = errors.New("the recovery file needs a key of the group admin: set FLOEBERG_KEY or --key")
 
 func clusterRecoveryFileCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -21,7 +25,8 @@ func clusterRecoveryFileCommand() *cobra.Command {
 		Short: "Write the recovery file again, after a change of keys or settings",
 		Long: `Write the recovery file again, after a change of keys or settings. Run it as root on a machine
 that "floeberg init" or "floeberg join" has installed. The file gets that machine's configuration
-and keys, and the admin key of this call. Keep it off the machines.`,
+and keys, and the admin key of this call: --key, FLOEBERG_KEY, or the one in
+/etc/floeberg/admin.env. Keep it off the machines.`,
 		Args: noArgs,
 	}
 	hideFlags(cmd, "addr", "timeout", "warehouse")
@@ -39,11 +44,21 @@ and keys, and the admin key of this call. Keep it off the machines.`,
 		}
 		_, key := flagOrEnv(cmd, "key", keyEnv)
 		b.AdminKey = cmp.Or(key, b.AdminKey)
+		if b.AdminKey == "" {
+			return errNoAdminKey
+		}
 		r, err := localNode(cmd, b)
 		if err != nil {
 			return err
 		}
 		defer r.Close()
+		var me management.Caller
+		if err := r.Get(cmd.Context(), whoamiPath, nil, &me); err != nil {
+			return err
+		}
+		if !slices.Contains(me.Groups, authz.GroupAdmin) {
+			return errNoAdminKey
+		}
 		var status management.ClusterStatus
 		if err := r.Get(cmd.Context(), clusterPath, nil, &status); err != nil {
 			return err

@@ -44,7 +44,7 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 	}
 	if in.Kind == Init {
 		if len(clusters) == 0 {
-			return nil
+			return in.reportUsedWarehouse(ctx)
 		}
 		return fmt.Errorf("%s has the backups of cluster %s: if it runs, add this machine with floeberg join; if it is lost, rebuild it with floeberg init --restore FILE; "+
 			"a separate catalog needs its own --warehouse and --backups, also after a trial", root, clusters[0].ClusterID)
@@ -64,10 +64,47 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 	}
 	in.Source = source.ClusterID
 	in.machine.logf("the source is cluster %s%s, last archived at %s", in.Source, source.Origin(), source.lastWrite.UTC().Format(time.RFC3339))
+	if time.Since(source.lastWrite) > time.Hour {
+		in.machine.logf("warning: %s has nothing newer: if the cluster took changes after that time, its snapshot-store may have changed, and you need a newer recovery file", root)
+	}
 	if in.Kind == Drill {
-		return nil
+		return source.checkNotMember(in.Node.Address)
 	}
 	return in.checkStopped(ctx, related)
+}
+
+// checkNotMember refuses a drill at an address to which production's proxies send requests.
+func (c storedCluster) checkNotMember(address string) error {
+	for _, m := range c.Members {
+		if host, _, _ := net.SplitHostPort(m.Address); host == address {
+			return fmt.Errorf("%s is the address of production's member %s, so clients could read from the drill: run it on a machine with another address", address, m.ID)
+		}
+	}
+	return nil
+}
+
+// reportUsedWarehouse warns of files in a new cluster's warehouse. It can't refuse them: they may be tables to import.
+func (in *Installation) reportUsedWarehouse(ctx context.Context) error {
+	root, err := storage.Canonical(in.Config.Warehouse)
+	if err != nil {
+		return err
+	}
+	store, err := storage.Open(root, in.Config.Storage())
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	for object, err := range store.List(ctx, root) {
+		if err != nil {
+			return fmt.Errorf("listing the warehouse %s: %w", root, err)
+		}
+		if object.Size > 0 {
+			in.machine.logf("warning: the warehouse has files already, such as %s, and the new catalog starts without their tables: "+
+				"if they are another floeberg cluster's, use floeberg join, floeberg init --restore FILE, or another --warehouse", object.Location)
+			break
+		}
+	}
+	return nil
 }
 
 func storedClusters(ctx context.Context, store backup.Store, root string) (all []storedCluster, _ error) {

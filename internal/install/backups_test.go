@@ -1,10 +1,13 @@
 package install
 
 import (
+	"errors"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
@@ -40,6 +43,28 @@ func TestRestoreSelectsTheLatestCluster(t *testing.T) {
 		}
 		if !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestDrillRefusesAMembersAddress(t *testing.T) {
+	t.Parallel()
+	c := storedCluster{Manifest: &backup.Manifest{Members: []backup.Member{{ID: "a", Address: "10.0.0.12:8182"}}}}
+	if member, spare := c.checkNotMember("10.0.0.12"), c.checkNotMember("10.0.0.1"); member == nil || spare != nil {
+		t.Errorf("at a member's address: %v; at another: %v", member, spare)
+	}
+}
+
+func TestInitWarnsOfAUsedWarehouse(t *testing.T) {
+	t.Parallel()
+	var log strings.Builder
+	dir := t.TempDir()
+	in := &Installation{machine: &Machine{Log: &log}, Config: &config.Config{Warehouse: "file://" + dir, SnapshotStore: "file://" + t.TempDir()}}
+	in.Kind = Init
+	for _, content := range []string{"", "rows"} { // an empty object may stand for a directory
+		err := errors.Join(os.WriteFile(dir+"/file", []byte(content), 0o600), in.checkBackups(t.Context()))
+		if err != nil || strings.Contains(log.String(), "init --restore") != (content != "") {
+			t.Errorf("with a file %q: %v, %s", content, err, &log)
 		}
 	}
 }

@@ -66,8 +66,10 @@ type Restore struct {
 func reportWithSteps(v *state.View, s *state.Restore, nowMs uint64) (r *Restore, err error) {
 	if r = report(s, v.Index, nowMs); r.Status == Done {
 		r.LeftToDo, err = todo.List(v, r.ClusterID)
-		r.LeftToDo = append(r.LeftToDo, "grants, API keys and policies that were revoked after the restored time are back: revoke them again",
-			"this cluster's first admin key stays valid, even if the old cluster had revoked or ignored it: check floeberg key list")
+		if !s.GetDrill() {
+			r.LeftToDo = append(r.LeftToDo, "grants, API keys and policies that were revoked after the restored time are back: revoke them again",
+				"this cluster's first admin key stays valid, even if the old cluster had revoked or ignored it: check floeberg key list")
+		}
 		for _, id := range s.GetOlderRecoveries() {
 			r.LeftToDo = append(r.LeftToDo, "cluster "+id+" was recovered from the restored one, but ended earlier: unless that was a rehearsal, its changes are missing here")
 		}

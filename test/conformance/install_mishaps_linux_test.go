@@ -76,6 +76,8 @@ kill -9 $!`)
 	applyFix(first, join)
 	run(first, join)
 	s.expectRefusal(first, admin+"namespace show kept", "key")
+	reader := apiKey.FindString(second.Run(admin + "key create reader --group reader"))
+	s.expectRefusal(second, "floeberg cluster recovery-file --out "+recoveryFile+" --key "+reader, "group admin")
 	run(first, "floeberg cluster recovery-file --out "+recoveryFile+" --key "+key)
 }
 

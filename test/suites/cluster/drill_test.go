@@ -71,7 +71,7 @@ func TestDrillChangesNothing(t *testing.T) {
 	drill := start(t, o)
 	c, node := drill.Client(), drill.Nodes[0]
 	refusedRun(t, node, "start a new cluster", strings.Fields(backUpForDrill(t, node))...)
-	if said := outputOf(t, node, restore+" --to-index latest"); !strings.Contains(said, "restore drill") || strings.Contains(said, "activate") {
+	if said := outputOf(t, node, restore+" --to-index latest"); !strings.Contains(said, "restore drill") || strings.Contains(said, "activate") || strings.Contains(said, "revoke") {
 		t.Errorf("the restore says:\n%s", said)
 	}
 	stored := modifications(t, backups)
