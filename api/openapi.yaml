@@ -813,6 +813,7 @@ operations:
     summary: Let purges and maintenance continue after a restore, recovery or revert
     description: |
       Releases all holds that these have caused, in one transaction. Stop every other cluster that uses the same warehouses first.
+      The clusters from which this one was restored or recovered refuse changes once they see the activation in their backup store.
       A restore drill refuses with 403. The call can be repeated.
     answer: { schema: ActivatedCluster, index: true, description: "The holds are released, now or already." }
     errors: { 422: keyReused }

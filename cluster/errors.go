@@ -46,7 +46,7 @@ var (
 	// ErrRemoved is returned when the node is no longer a member of its cluster.
 	ErrRemoved = errors.New("cluster: this node was removed from the cluster")
 	// ErrSuperseded is returned with ErrUnavailable or ErrUnknown when the cluster has met its successor; see Node.Keep.
-	ErrSuperseded = errors.New("this cluster takes no changes, because another one was recovered from it")
+	ErrSuperseded = errors.New("this cluster takes no changes, because another one was restored or recovered from it")
 	// ErrRefused is returned when a change of the membership was refused; see Refusal.
 	ErrRefused = errors.New("cluster: refused")
 	// ErrDisk is returned when this node can't follow the cluster. Others may answer.

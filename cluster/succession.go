@@ -22,12 +22,12 @@ const (
 	predecessorMemory = time.Minute
 )
 
-// succession handles two clusters of which one, the successor, was recovered from a node of the other. The successor
+// succession handles two clusters of which one, the successor, was restored or recovered from the other. The successor
 // warns. The predecessor stops taking changes, because both would write to the same tables and delete each other's files.
 type succession struct {
 	machine viewer
 	logger  *slog.Logger
-	// met is the last successor that has answered this process. recordSoon gets a message then.
+	// met is the last successor that this process has found. recordSoon gets a message then.
 	met        atomic.Pointer[state.Successor]
 	recordSoon chan struct{}
 	// seen is set once this process has known a successor. Until then a proposal need not read the state.
@@ -71,7 +71,7 @@ func (s *succession) callers() []string {
 	return slices.Sorted(maps.Keys(s.predecessors))
 }
 
-// meet records the answer of a node whose cluster names this one as a predecessor.
+// meet records the answer of a node whose cluster names this one as a predecessor. A successor from the backup store has no address.
 func (s *succession) meet(clusterID, address string) {
 	if s.met.Load().GetId() == clusterID || slices.Contains(s.record().GetDismissedSuccessors(), clusterID) {
 		return
@@ -120,6 +120,10 @@ func isAboutNodes(tx *command.Transaction) bool {
 }
 
 func supersededWarning(by *state.Successor) string {
+	if by.GetAddress() == "" {
+		return fmt.Sprintf(`this cluster takes no changes, because cluster %s was activated as its replacement: `+
+			`if that is only a copy, stop it and run "floeberg cluster keep"; otherwise send clients there, and turn off and erase these machines`, by.GetId())
+	}
 	return fmt.Sprintf(`this cluster takes no changes, because cluster %s at %s was recovered from one of its nodes: `+
 		`if that is a copy or has fewer changes, stop it and run "floeberg cluster keep"; otherwise send clients there, stop these nodes and run "floeberg cluster reset" on each`,
 		by.GetId(), by.GetAddress())
@@ -160,6 +164,13 @@ func (n *Node) knownSuccessor() *state.Successor {
 
 // Successor returns the id of the cluster because of which this one takes no changes; "" if there is none.
 func (n *Node) Successor() string { return n.knownSuccessor().GetId() }
+
+// SupersededBy stops this cluster's changes because of a successor that the backup store names, unless Keep has dismissed it.
+func (n *Node) SupersededBy(clusterID string) {
+	if n.succession.successor() == nil {
+		n.succession.meet(clusterID, "")
+	}
+}
 
 // Predecessors describes the hosts that have called in the last minute, and belong to a cluster from which this one was recovered.
 func (n *Node) Predecessors() []string { return n.succession.callers() }

@@ -62,7 +62,7 @@ var (
 	ClockDifference                = newSeries("clock_difference_seconds", "How far this machine's clock is ahead of those of most nodes; negative if it is behind.")
 	TimeAhead                      = newSeries("time_ahead_seconds", "How far the cluster's time is ahead of the clocks of most voters; negative if they are ahead, and 0 up to 30 seconds.")
 	StateAge                       = newSeries("state_age_seconds", "Time since this node's state was last known to be current; +Inf if that is unknown.")
-	ClusterSuperseded              = newSeries("cluster_superseded", "1 while this cluster takes no changes because another one was recovered from it, otherwise 0.")
+	ClusterSuperseded              = newSeries("cluster_superseded", "1 while this cluster takes no changes because another one was restored or recovered from it, otherwise 0.")
 	ClusterPredecessorHosts        = newSeries("cluster_predecessor_hosts", "Hosts of the cluster from before a recovery that called this node in the last minute.")
 	ForwardQueueLength             = newSeries("forward_queue_length", "Changes that wait to be forwarded to the leader.")
 	BboltOpenTransactions          = newSeries("bbolt_open_transactions", "Open read transactions of the log's database.")

@@ -57,7 +57,7 @@ type ClusterStatus struct {
 	Term               uint64       `json:"term"`
 	CommitIndex        uint64       `json:"commit_index"`
 	FailureTolerance   int          `json:"failure_tolerance" schema:"minimum: 0" doc:"Number of voters that can still fail before writes stop. 0 without a leader."`
-	Successor          string       `json:"successor,omitempty" doc:"The cluster that was recovered from this one, which takes no changes therefore. Missing if there is none."`
+	Successor          string       `json:"successor,omitempty" doc:"The cluster that was restored or recovered from this one, which takes no changes therefore. Missing if there is none."`
 	Drill              bool         `json:"drill,omitempty" doc:"True if the cluster is a restore drill, which is read only. Missing otherwise."`
 	SnapshotAgeSeconds *float64     `json:"snapshot_age_seconds" doc:"Age of the newest backup. Null if none is known."`
 	Warnings           []string     `json:"warnings" doc:"Problems that an operator should fix, one line each."`
@@ -111,7 +111,8 @@ type KeptCluster struct {
 
 // ActivatedCluster is the result of activating a cluster.
 type ActivatedCluster struct {
-	MaintenancePaused bool `json:"maintenance_paused" doc:"True if an operator has paused maintenance, which activation does not change."`
+	MaintenancePaused bool     `json:"maintenance_paused" doc:"True if an operator has paused maintenance, which activation does not change."`
+	Warnings          []string `json:"warnings,omitempty" doc:"Why the old cluster will not stop by itself. Missing if nothing has failed."`
 }
 
 // JoinRequest has gossip addresses of a cluster.
@@ -268,7 +269,13 @@ func (a *api) activateCluster(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(index, ActivatedCluster{MaintenancePaused: status.Paused != ""})
+	done := ActivatedCluster{MaintenancePaused: status.Paused != ""}
+	if a.Supersede != nil {
+		if err := a.Supersede(ctx); err != nil {
+			done.Warnings = []string{"the old cluster will not stop by itself; erase its machines, or fix its backup store and run floeberg cluster activate again: " + err.Error()}
+		}
+	}
+	return serve.JSON(index, done)
 }
 
 // onMember returns the handler for a change of the node in the path.

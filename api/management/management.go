@@ -96,6 +96,8 @@ type Options struct {
 	Traffic peers.Peers
 	// StoreProblems returns for each node that can't use the store of a warehouse the reason. It may be nil.
 	StoreProblems func(ctx context.Context, warehouse string) map[string]string
+	// Supersede makes the clusters stop from which this one was restored or recovered. Optional.
+	Supersede func(context.Context) error
 }
 
 // api has the options that the handlers share.

@@ -15,7 +15,9 @@ func clusterActivateCommand(connect connect) *cobra.Command {
 		Short: "Let purges and maintenance continue after a restore, recovery or revert",
 		Long: `Declare that this cluster is production, and release the holds of a restore, a recovery or a
 revert. Purges and maintenance then delete files again, also those of lost commits. Stop every
-other cluster that uses the same warehouses first. A restore drill can't be activated.`,
+other cluster that uses the same warehouses first. The cluster from which this one was restored
+or recovered refuses changes once it sees the activation in its backup store. A restore drill
+can't be activated.`,
 		Args: noArgs,
 	}
 	dryRun := cmd.Flags().Bool("dry-run", false, "list the purges that are on hold, and change nothing")
@@ -24,10 +26,11 @@ other cluster that uses the same warehouses first. A restore drill can't be acti
 		if err := r.listHeldPurges(cmd.Context()); err != nil || *dryRun {
 			return err
 		}
-		if err := confirm("Let this cluster delete files in its warehouses?"); err != nil {
+		if err := confirm("Let this cluster delete files in its warehouses, and stop any cluster that it was restored or recovered from?"); err != nil {
 			return err
 		}
 		return postAndPrint(cmd, r, clusterPath+"/activate", nil, func(w io.Writer, done *management.ActivatedCluster) error {
+			r.warn(done.Warnings)
 			text := "this cluster is active: purges and maintenance continue"
 			if done.MaintenancePaused {
 				text = "this cluster is active, but an operator has paused maintenance: run floeberg maintenance resume"

@@ -183,6 +183,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 		Catalog: cat, History: cat.History, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
 		Grants: a.newGrants(), Tasks: a.tasks, JoinTokens: joins, Logins: a.logins(), Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
+	opts.Supersede = a.supersede
 	requests := traffic.NewHistory(a.metrics.ClientRequests)
 	a.node.HandleService(traffic.Service, requests.Answer)
 	a.cleanup.background("recording the history of requests", a.logger, requests.Run)

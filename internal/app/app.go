@@ -95,6 +95,8 @@ type App struct {
 	catalog  *catalog.Catalog
 	workers  *maintenance.Workers
 	schedule *maintenance.Schedule
+
+	successorsChecked chan struct{} // see watchSuccessors; nil without a backup store
 }
 
 // logTailBytes is how much of the log a node keeps in memory for support.
@@ -167,6 +169,7 @@ func (a *App) Start(ctx context.Context) (err error) {
 		a.publishAuditHeads,
 		a.openStores,
 		a.startSnapshots,
+		a.watchSuccessors,
 		a.startRestorer,
 		a.openCatalog,
 		a.startMaintenance,

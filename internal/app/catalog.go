@@ -73,6 +73,7 @@ func (a *App) historyFigures() func() ops.Figures {
 
 func (a *App) startTasks(context.Context) error {
 	runner, err := a.tasks.Start(tasks.Options{
+		After:    a.successorsChecked,
 		Logger:   a.logger.With("component", "tasks"),
 		RunEnded: func(result tasks.Result, took time.Duration) { a.metrics.TaskRun(string(result), took) },
 	})

@@ -196,7 +196,7 @@ func (l *Ledger) Apply(ctx context.Context, tx *command.Transaction) (revision u
 	return revision, nil
 }
 
-const supersededText = "This cluster takes no changes, because another cluster was recovered from one of its nodes; nothing was changed. " +
+const supersededText = "This cluster takes no changes, because another cluster was restored from its backup or recovered from one of its nodes; nothing was changed. " +
 	"Use that cluster, or keep this one: floeberg cluster status has the steps"
 
 // notApplied turns an error of a proposal into a refusal. Only errors that are known

@@ -29,6 +29,8 @@ const (
 
 // Options configure a Runner.
 type Options struct {
+	// After delays all tasks until it is closed. Optional.
+	After <-chan struct{}
 	// Logger defaults to slog.Default().
 	Logger *slog.Logger
 	// RunEnded is called after each attempt at a task. Optional.
@@ -82,6 +84,13 @@ func (r *Runner) Stop(ctx context.Context) error {
 }
 
 func (r *Runner) loop(ctx context.Context) {
+	if r.opts.After != nil {
+		select {
+		case <-r.opts.After:
+		case <-ctx.Done():
+			return
+		}
+	}
 	search := time.NewTimer(0)
 	defer search.Stop()
 	for {
