@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 // overtaken runs other requests between a call's authorization and its work, and after a load.
@@ -69,4 +70,58 @@ func TestRulesHoldWhileTablesSwapNames(t *testing.T) {
 			t.Errorf("%s %s during commits took %d attempts: %d %s", request.method, request.path, len(value), w.Code, w.Body)
 		}
 	}
+}
+
+// maskedSite has the table a.t in the directory a/t, with its data in a/data. A mask on it restricts the writer "member".
+func maskedSite(t *testing.T) (s *site, h http.Handler, file string) {
+	t.Helper()
+	s = newSite(t)
+	s.Log.RaiseVersion(t)
+	h = s.node("n1")
+	createNamespace(t, h, "a")
+	createNamespace(t, h, "b")
+	s.GiveKey("member", "team", "writer")
+	s.PutRules("a", &state.Rule{Column: "X", Mask: "replace-with-null", For: []string{"group:team"}})
+	body := `{"name":"t","schema":` + oneColumn + `,"location":"` + s.Root + `/default/a/t","properties":{"write.data.path":"` + s.Root + `/default/a/data"}}`
+	return s, h, *apitest.Decode[loaded](t, ask{method: "POST", path: tables, body: body}.want(t, h, 200)).MetadataLocation
+}
+
+func TestRulesGuardTheFilesThatATableLeaves(t *testing.T) {
+	t.Parallel()
+	for _, leave := range []ask{{method: "DELETE", path: table}, {method: "POST", path: table + "/unregister"}} {
+		s, h, file := maskedSite(t)
+		create := func(more string) ask {
+			return ask{method: "POST", path: "/v1/default/namespaces/b/tables", as: "member", body: `{"name":"u","schema":` + oneColumn + `,` + more + `}`}
+		}
+		share := create(`"properties":{"write.data.path":"` + s.Root + `/default/a/data"}`)
+		share.want(t, h, 403)
+		if w := leave.of(h); w.Code >= 300 {
+			t.Fatal(w.Body)
+		}
+		share.want(t, h, 403)
+		for _, directory := range []string{"/a", "/a/t", "/a/t/metadata", "/a/data"} {
+			create(`"location":"`+s.Root+"/default"+directory+`"`).want(t, h, 403)
+			create(`"stage-create":true,"location":"`+s.Root+"/default"+directory+`"`).want(t, h, 403)
+		}
+		create(`"location":"`+s.Root+`/default/a/t2"`).want(t, h, 200)
+		register := ask{method: "POST", path: "/v1/default/namespaces/b/register", as: "member", body: `{"name":"t","metadata-location":"` + file + `"}`}
+		register.want(t, h, 403)
+		s.PutRules("a", &state.Rule{Column: "x", Mask: "replace-with-null", Except: []string{"group:team"}}, &state.Rule{Column: "other", Mask: "replace-with-null"})
+		register.want(t, h, 200)
+	}
+}
+
+func TestRulesSurviveAnOverwrite(t *testing.T) {
+	t.Parallel()
+	s, h, file := maskedSite(t)
+	rename := `{"action":"add-schema","schema":` + strings.Replace(oneColumn, `"x"`, `"y"`, 1) + `},{"action":"set-current-schema","schema-id":-1}`
+	ask{method: "POST", path: table, body: `{"requirements":[],"updates":[` + rename + `]}`}.want(t, h, 200)
+	overwrite := ask{method: "POST", path: "/v1/default/namespaces/a/register", body: `{"name":"t","overwrite":true,"metadata-location":"` + file + `"}`}
+	mask := func(column string) *state.Rule {
+		return &state.Rule{Column: column, Mask: "replace-with-null", For: []string{"group:team"}}
+	}
+	s.PutRules("a", mask("y"))
+	overwrite.want(t, h, 400)
+	s.PutRules("a", mask("y"), mask("x"))
+	overwrite.want(t, h, 200)
 }

@@ -21,7 +21,13 @@ type permissions struct{ c *Call }
 
 func (p permissions) MayWrite(table *state.LocationOwner) bool {
 	on := authz.Resource{Kind: authz.KindTable, Warehouse: table.Warehouse, Namespace: table.Namespace, Name: table.Name}
-	return p.c.Preview(p.c.Request.Context(), authz.OpUpdate.On(on)) == nil
+	ctx := p.c.Request.Context()
+	// A shared directory becomes the caller's alone when the other table is dropped.
+	return p.c.Preview(ctx, authz.OpUpdate.On(on)) == nil && checker{ctx: ctx, call: p.c}.RequireUnrestricted(on) == nil
+}
+
+func (p permissions) IsExemptFrom(rule *state.Rule) bool {
+	return !authz.Rule{Rule: rule}.Reaches(&p.c.Principal)
 }
 
 // MayTake requires that the principal may read all of the table, and has dropped it or may see it.

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -34,6 +35,11 @@ func (q *question) restrictions(n name) (*sqltext.Restrictions, error) {
 	if len(set) > 0 && !q.mapping.appliesRestrictions {
 		return nil, deniedNotApplied
 	}
+	if q.action.Operation == "GetRowFilters" {
+		if err := q.checkNoFilterLost(o.Resource, dormant); err != nil {
+			return nil, err
+		}
+	}
 	lineage, err := q.lineage(o.Resource)
 	if err != nil {
 		return nil, err
@@ -44,6 +50,38 @@ func (q *question) restrictions(n name) (*sqltext.Restrictions, error) {
 		return nil, deniedUnfit
 	}
 	return translated, err
+}
+
+// swapWindowMs bounds the time between Trino's two consecutive requests for a table's masks and its filters.
+const swapWindowMs = 30_000
+
+// checkNoFilterLost fails a query if a dormant filter applied to the name a moment ago. Trino may have loaded that table or view,
+// and its request for filters has no columns that would show this.
+func (q *question) checkNoFilterLost(on authz.Resource, dormant restriction.Set) error {
+	filters := slices.DeleteFunc(slices.Clone(dormant), func(r *restriction.Restriction) bool { return r.Filter == nil })
+	if len(filters) == 0 {
+		return nil
+	}
+	nowMs := q.opts.Ledger.NowIn(q.state)
+	since, err := q.state.RevisionAt(nowMs - min(swapWindowMs, nowMs))
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	for kind, key := range map[authz.Kind][]byte{
+		authz.KindTable: state.TableKey(on.Warehouse, on.Namespace, on.Name), authz.KindView: state.ViewKey(on.Warehouse, on.Namespace, on.Name),
+	} {
+		earlier, err := q.state.ReplacedAfter(key, since)
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		on.Kind = kind
+		for _, revision := range earlier {
+			if applying, _, err := q.user.Split(q.state.At(max(revision, since)), on, filters); err != nil || len(applying) > 0 {
+				return serve.BadRequest("The name %s had a table or view with a row filter a moment ago, run the query again in %d seconds", on.Name, swapWindowMs/1000)
+			}
+		}
+	}
+	return nil
 }
 
 // lineage returns the schemas of the table or view that has a name in the question's state.

@@ -33,6 +33,7 @@ type Options struct {
 	Certificates *CertificateWatch
 	Ledger       interface {
 		View(ctx context.Context, read ledger.Read) (*state.View, error)
+		NowIn(v *state.View) uint64
 	}
 	Catalog interface {
 		FindTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)

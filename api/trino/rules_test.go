@@ -98,6 +98,8 @@ func TestRulesFollowRenamedColumns(t *testing.T) {
 		l.update(status, "tables/items", object{"action": "remove-schemas", "schema-ids": []int{0}})
 	}
 	forgetOldName(400)
+	l.PutRules("sales", mask, &state.Rule{Column: "pay", Mask: "replace-with-null", For: []string{"group:interns"}})
+	forgetOldName(400)
 	l.PutRules("sales", mask, &state.Rule{Column: "pay", Mask: "replace-with-null"})
 	forgetOldName(200)
 }
@@ -110,4 +112,17 @@ func TestRulesOfPoliciesCoverViews(t *testing.T) {
 		permit (principal in Floeberg::Group::"analysts", action == Floeberg::Action::"LoadTable", resource in Floeberg::Namespace::"default/sales");`)
 	same(t, l.masks("ann", "lake/sales/v", "id bigint", "region varchar", "salary integer"), "salary: NULL")
 	same(t, l.masks("eve", "lake/sales/v", "id bigint", "region varchar", "salary integer"))
+}
+
+func TestRulesFailAQueryAfterASwapToAnUnfilteredTable(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	l.PutRules("sales", &state.Rule{Column: "region", Values: []string{"EU"}, For: []string{"group:analysts"}})
+	l.createTable("sales.plain", fieldsOf("name string"))
+	l.setSchema("sales.plain", fieldsOf("name string", "id long"))
+	same(t, l.filters("ann", "lake/sales/plain"))
+	apitest.Ask{Method: "DELETE", Path: "/v1/default/namespaces/sales/tables/items", As: "trino"}.Want(t, l.handler, 204)
+	l.createTable("sales.items", fieldsOf("name string"))
+	l.request("rows", "ann", object{"operation": "GetRowFilters", "resource": on("lake/sales/items")}).Want(t, l.handler, 400)
+	same(t, l.filters("eve", "lake/sales/items"))
 }

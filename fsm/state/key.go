@@ -127,6 +127,8 @@ const (
 	SpaceLoginToken Space = 0x66
 	// SpaceLoginCutoff has the revocations of all tokens of a person, by the id of a principal or of a verified name.
 	SpaceLoginCutoff Space = 0x67
+	// SpaceRemains has the directories that tables with masks or filters have left, by path and table id.
+	SpaceRemains Space = 0x68
 )
 
 // TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.

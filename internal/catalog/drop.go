@@ -44,7 +44,8 @@ func (p *plan) release(o *object) error {
 	if o.kind != TableObject {
 		return nil
 	}
-	return p.folders.RememberAdded(o.asTable().record)
+	left := append([]*state.Folder{{Location: o.record.GetLocation()}}, o.folders()...)
+	return cmp.Or(p.markRemains(o.path.Identifier(), id, storedLineage{o, p.View}, left...), p.folders.RememberAdded(o.asTable().record))
 }
 
 // erase deletes what the state has under the id of an object that has ended. Its last name and labels still decide who may

@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -118,6 +119,10 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 			if current, _ := storage.CanonicalFile(n.Location); current == location {
 				return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: table %s writes new files there; change its %s first", usertext.Excerpt(location), id, n.Field)
 			}
+		}
+		left := slices.DeleteFunc(slices.Clone(d.record.Folders), func(f *state.Folder) bool { return f.Location != location })
+		if err := p.markRemains(id, d.record.Id, d.table, left...); err != nil {
+			return err
 		}
 		if removed, err = p.foldersOf(id, d.record).Remove(location); err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/newest"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -56,18 +57,59 @@ type hasLineage interface {
 	Lineage() (*iceberg.Lineage, error)
 }
 
-// checkRulesStay refuses to forget the old name by which a mask or filter still applies, unless the new name has such a rule too.
-func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
-	var rules []*state.Rule
-	for _, scope := range (state.RuleScope{Warehouse: p.wh.Name, Namespace: id.Namespace, Entry: id.Name}).Path() {
-		rec, _, err := p.View.Rules(scope)
-		if err != nil {
-			return ledger.Unreadable(err)
-		}
-		rules = append(rules, rec.GetRules()...)
+// storedLineage reads the schemas of an object only if they are needed.
+type storedLineage struct {
+	of *object
+	in *state.View
+}
+
+func (s storedLineage) Lineage() (*iceberg.Lineage, error) { return s.of.lineage(s.in) }
+
+func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
+	rules, err := p.View.RulesOver(state.RuleScope{Warehouse: p.wh.Name, Namespace: id.Namespace, Entry: id.Name})
+	if err != nil {
+		return nil, ledger.Unreadable(err)
 	}
+	return rules, nil
+}
+
+// markRemains records the directories that a table with masks or filters leaves. Under another name, its files would have none.
+func (p *plan) markRemains(id Identifier, tableID []byte, table hasLineage, left ...*state.Folder) error {
+	rules, err := p.rulesOver(id)
 	if len(rules) == 0 {
-		return nil
+		return err
+	}
+	rec := &state.Remains{Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name}
+	l, damage := table.Lineage() // A damaged table can be dropped, and counts as covered.
+	for _, rule := range rules {
+		if damage != nil || l.Had(rule.Column) {
+			rec.Columns = append(rec.Columns, iceberg.FoldName(rule.Column))
+		}
+	}
+	for _, f := range left {
+		if len(rec.Columns) == 0 || f.Common { // Whole namespaces are in a common directory.
+			continue
+		}
+		if err := p.Put(folders.RemainsKey(f.Location, tableID), rec); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkViewRulesStay is checkRulesStay for the versions of a view that expire.
+func (p *plan) checkViewRulesStay(id Identifier, base, next *iceberg.View) error {
+	if unexpired := next.WithSchemasOf(base); unexpired != nil {
+		return p.checkRulesStay(id, unexpired, next)
+	}
+	return nil
+}
+
+// checkRulesStay refuses to forget the old name by which a mask or filter still applies, unless the new name has the same rule.
+func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
+	rules, err := p.rulesOver(id)
+	if len(rules) == 0 {
+		return err
 	}
 	before, err := base.Lineage()
 	if err != nil {
@@ -86,7 +128,7 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 		}
 		for _, field := range before.IDs(column) {
 			covers := func(other *state.Rule) bool {
-				return (other.GetMask() == "") == (rule.GetMask() == "") && slices.Contains(after.IDs(other.GetColumn()), field)
+				return restrictAlike(rule, other) && slices.Contains(after.IDs(other.GetColumn()), field)
 			}
 			if name := after.PathOf(field); name != "" && !slices.ContainsFunc(rules, covers) {
 				return ledger.Refuse(ledger.KindInvalid, "Column %q of %s has a mask or filter by its old name %q, and this change would remove the last schema with that name. "+
@@ -95,4 +137,9 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 		}
 	}
 	return nil
+}
+
+// restrictAlike reports whether two rules have the same effect on their columns. Their lists are sorted.
+func restrictAlike(a, b *state.Rule) bool {
+	return a.Mask == b.Mask && a.Tenant == b.Tenant && slices.Equal(a.Values, b.Values) && slices.Equal(a.For, b.For) && slices.Equal(a.Except, b.Except)
 }

@@ -26,6 +26,7 @@ type denied struct{}
 
 func (denied) MayWrite(*state.LocationOwner) bool   { return false }
 func (denied) MayTake(*state.Dropped) (bool, error) { return false, nil }
+func (denied) IsExemptFrom(*state.Rule) bool        { return false }
 func (denied) MayLocateIn([]string) bool            { return false }
 func (denied) MayOwnViews(bool) (bool, error)       { return false, nil }
 func (denied) Sees(Sighting) (bool, error)          { return false, nil }

@@ -138,11 +138,9 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	}
 	rec.Imported = new(r.req.Imported || continuesImport)
 	if old != nil {
-		rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, lineage.Overwritten(old.record, rec)
-		if err := p.removeTable(r.req.Identifier, old); err != nil {
+		if err := r.overwrite(p, old, rec); err != nil {
 			return nil, err
 		}
-		p.Event(eventOf("table.unregister", p.wh, r.req.Identifier, old.record))
 	}
 	if predecessor != nil {
 		if err := p.inheritMaintenance(r.req.Identifier, predecessor, rec, old != nil); err != nil {
@@ -160,6 +158,22 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		return nil, err
 	}
 	return &plannedTable{record: rec, parts: parts, old: old}, nil
+}
+
+// overwrite plans the end of the table that rec replaces.
+func (r *registration) overwrite(p *plan, old *tableEntry, rec *state.Table) error {
+	id := r.req.Identifier
+	if old.record.Uuid == rec.Uuid { // The field ids of another table mean other columns.
+		if err := p.checkRulesStay(id, storedLineage{old.asObject(id), p.View}, r.table); err != nil {
+			return err
+		}
+	}
+	rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, lineage.Overwritten(old.record, rec)
+	if err := p.removeTable(id, old); err != nil {
+		return err
+	}
+	p.Event(eventOf("table.unregister", p.wh, id, old.record))
+	return nil
 }
 
 // predecessor returns the table that the request overwrites, or else the last dropped one with its name and UUID, or nil.

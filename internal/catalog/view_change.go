@@ -138,10 +138,8 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 			// another client.
 			return p.keepView(e), nil
 		}
-		if unexpired := view.WithSchemasOf(base); unexpired != nil {
-			if err := p.checkRulesStay(req.Identifier, unexpired, view); err != nil {
-				return nil, err
-			}
+		if err := p.checkViewRulesStay(req.Identifier, base, view); err != nil {
+			return nil, err
 		}
 		if cost := iceberg.BodyCost(view.Document()); cost > baseCost {
 			if err := metadata.CheckMemory(ctx, "The view's metadata would be too large; keep fewer versions (version.history.num-entries)", cost); err != nil {

@@ -79,8 +79,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 	}
 	t, err := reach.ReadMetadata(ctx, store, work.MetadataLocation)
 	if errors.Is(err, storage.ErrNotFound) {
-		removeEmptyFolders(ctx, attempt, store) // an earlier attempt deleted it as the last file
-		return nil
+		return p.finish(ctx, attempt, store) // an earlier attempt deleted it as the last file
 	}
 	if err != nil {
 		return err
@@ -130,7 +129,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
 			damaged, firstDamage)
 	}
 	if err == nil {
-		removeEmptyFolders(ctx, attempt, store)
+		err = p.finish(ctx, attempt, store)
 	}
 	return err
 }

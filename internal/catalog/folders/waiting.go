@@ -20,8 +20,13 @@ var HandedOver = []byte{1}
 // one, nobody may.
 func (x *Index) OnWaitingPurge(mayTake func(tableID []byte) (bool, error)) { x.mayTake = mayTake }
 
-// IsGuarded reports whether the waiting purge of another table than own keeps the caller from a canonical folder or file.
+// IsGuarded reports whether the waiting purge or the remains of another table than own keep the caller from a canonical folder or file.
 func (x *Index) IsGuarded(folder string, own []byte) (bool, error) {
+	if err := x.requireNoRemains(folder, own); isRefusal(err) {
+		return true, nil
+	} else if err != nil {
+		return false, err
+	}
 	guarded, _, err := x.waitingAround(folder, own)
 	return guarded, err
 }
@@ -36,10 +41,10 @@ func (x *Index) takeFolder(folder string, own []byte) error {
 		x.plan.Require(g.Precondition())
 		x.plan.Write(command.PutValue(g.Key, HandedOver))
 	}
-	return nil
+	return x.requireNoRemains(folder, own)
 }
 
-// waitingAround is IsGuarded, and also returns the entries of the waiting purges at and below the folder.
+// waitingAround is IsGuarded for waiting purges, and also returns their entries at and below the folder.
 func (x *Index) waitingAround(folder string, own []byte) (guarded bool, inside []ledger.Guard, err error) {
 	spellings := []string{folder}
 	if same := indexed(folder); same != folder {
@@ -82,12 +87,12 @@ func (x *Index) waitingIn(purges state.KeyRange, own []byte) (guarded bool, entr
 	return guarded, entries, failed
 }
 
-// RequireUnguarded refuses a canonical file that a waiting purge keeps from the caller.
+// RequireUnguarded refuses a canonical file for which IsGuarded holds.
 func (x *Index) RequireUnguarded(file string) error {
-	if guarded, err := x.IsGuarded(file, nil); err != nil || !guarded {
-		return err
+	if guarded, _, err := x.waitingAround(file, nil); err != nil || guarded {
+		return cmp.Or(err, awaitsPurge(file))
 	}
-	return awaitsPurge(file)
+	return x.requireNoRemains(file, nil)
 }
 
 // awaitsPurge does not name the table, which is hidden from the caller.

@@ -23,3 +23,6 @@ func (Writer) MayOwnViews(bool) (bool, error) { return true, nil }
 
 // MayManageView implements ledger.Permissions.
 func (Writer) MayManageView(string, []string, *state.Labels) (bool, error) { return false, nil }
+
+// IsExemptFrom implements ledger.Permissions.
+func (Writer) IsExemptFrom(*state.Rule) bool { return true }
