@@ -42,6 +42,7 @@ func (c *console) connect(r *request) (templ.Component, error) {
 	if address.Scheme == "https" && r.FormValue("authority") != "public" {
 		target.Authority = engineAuthority
 	}
+	target.LoginToken = c.Provider != nil && r.fromProvider()
 	var examples []example
 	for _, e := range engines.All() {
 		settings, problem := e.Snippet(target)

@@ -65,18 +65,27 @@ func (d *draft) key(variable string) string {
 	switch {
 	case d.Key != "":
 		return d.Key
-	case d.LoggedIn != "" && variable != "":
-		d.noteCommands("Give your token to "+d.engine.Name+", and again after each login:", "export "+keyVariable+"=$(floeberg token --addr "+usertext.ShellWord(d.LoggedIn)+")")
+	case d.TokenCommand != nil && variable != "":
+		d.noteCommands("Give your token to "+d.engine.Name+", and again after each login:", "export "+keyVariable+"=$("+d.tokenCommand(usertext.ShellWord, " ")+")")
 		return variable
-	case d.LoggedIn != "":
+	case d.TokenCommand != nil:
 		d.note("Put the output of floeberg token in place of %s, or add --with-key.", KeyPlaceholder)
 		return KeyPlaceholder
 	case variable != "":
-		d.note("Set %s to an API key in the environment of %s.", keyVariable, d.engine.Name)
+		d.note("Set %s to an API key or token in the environment of %s.", keyVariable, d.engine.Name)
 		return variable
 	}
-	d.note("Put an API key in place of %s", KeyPlaceholder)
+	d.note("Put an API key or token in place of %s", KeyPlaceholder)
 	return KeyPlaceholder
+}
+
+// tokenCommand joins the quoted words of TokenCommand.
+func (d *draft) tokenCommand(quote func(string) string, separator string) string {
+	words := make([]string, len(d.TokenCommand))
+	for i, word := range d.TokenCommand {
+		words[i] = quote(word)
+	}
+	return strings.Join(words, separator)
 }
 
 // catalog returns the properties of a REST catalog in Iceberg's libraries, without its type and key.

@@ -67,5 +67,9 @@ func (d *draft) javaCatalog(variable string) []setting {
 	if !d.NeedsKey {
 		return d.catalog()
 	}
-	return append(d.catalog(), setting{"token", d.key(variable)})
+	settings := append(d.catalog(), setting{"token", d.key(variable)})
+	if d.LoginToken {
+		settings = append(settings, setting{"token-refresh-enabled", "false"})
+	}
+	return settings
 }

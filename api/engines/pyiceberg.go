@@ -27,13 +27,7 @@ func pyiceberg(d *draft) {
 		extras += ",adlfs"
 	}
 	d.noteCommands("Install PyIceberg:", `pip install "pyiceberg[`+extras+`]"`)
-	switch {
-	case d.private():
-		d.line("import os\nimport ssl\nimport tempfile\nfrom pathlib import Path\n\nimport certifi")
-	case signing || d.NeedsKey && d.Key == "":
-		d.line("import os\n")
-	}
-	d.line("from pyiceberg.catalog import load_catalog\n")
+	d.pythonImports()
 	if d.private() {
 		d.line(pythonTrust, quote(d.Authority))
 	}
@@ -47,12 +41,31 @@ func pyiceberg(d *draft) {
 	for _, s := range settings {
 		d.line("    %s: %s,", quote(s.key), quote(s.value))
 	}
-	if d.NeedsKey {
-		key := d.key("os.environ[" + quote(keyVariable) + "]")
-		if d.Key != "" {
-			key = quote(key)
-		}
-		d.line(`    "token": %s,`, key)
+	switch {
+	case !d.NeedsKey:
+	case d.Key != "":
+		d.line(`    "token": %s,`, quote(d.Key))
+	case d.TokenCommand != nil:
+		d.line("    # When the token has expired, run floeberg login, and then this code again.")
+		d.line(`    "token": subprocess.check_output([%s], text=True).strip(),`, d.tokenCommand(quote, ", "))
+	default:
+		d.line(`    "token": %s,`, d.key("os.environ["+quote(keyVariable)+"]"))
 	}
 	d.line("}\n" + `catalog = load_catalog("floeberg", **settings)`)
+}
+
+func (d *draft) pythonImports() {
+	readsKey := d.NeedsKey && d.Key == ""
+	if d.private() || d.way == warehouse.DelegateSigning || (readsKey && d.TokenCommand == nil) {
+		d.line("import os")
+	}
+	if readsKey && d.TokenCommand != nil {
+		d.line("import subprocess")
+	}
+	if d.private() {
+		d.line("import ssl\nimport tempfile\nfrom pathlib import Path\n\nimport certifi")
+	} else if d.out.Text != "" {
+		d.line("")
+	}
+	d.line("from pyiceberg.catalog import load_catalog\n")
 }

@@ -20,8 +20,10 @@ type Target struct {
 	Address string
 	// Key is written into the text. Without it, the text names a variable or has a placeholder.
 	Key string
-	// LoggedIn is the address for which floeberg login has saved the user's token, or "".
-	LoggedIn string
+	// TokenCommand prints the token or key that floeberg login has saved. It is nil without a login.
+	TokenCommand []string
+	// LoginToken is true if the engine may get a login token, which can't be refreshed.
+	LoginToken bool
 	// Authority is the absolute path of the catalog's private certificate authority on the engine's
 	// machines, or "". Files that are made from it lie beside it.
 	Authority string

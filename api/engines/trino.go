@@ -15,6 +15,9 @@ func trino(d *draft) {
 	if d.NeedsKey {
 		d.property(catalog+"security", "OAUTH2")
 		d.property(catalog+"oauth2.token", d.key("${ENV:"+keyVariable+"}"))
+		if d.LoginToken {
+			d.property(catalog+"oauth2.token-refresh-enabled", "false")
+		}
 	}
 	d.property(catalog+"nested-namespace-enabled", "true")
 	if d.way == warehouse.DelegateCredentials {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/api/engines"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/internal/install"
 )
 
@@ -56,8 +58,9 @@ error says what else to do. Every key that may connect to the warehouse can run 
 		if *withKey {
 			target.Key = active.Token
 		} else if active.Name != "" {
-			target.LoggedIn = addresses[0]
+			target.TokenCommand = []string{ownCommand(), "token", "--addr", addresses[0]}
 		}
+		target.LoginToken = authn.IsLoginToken(active.Token)
 		if target.Authority, err = engineAuthority(cmd); err != nil {
 			return err
 		}
@@ -94,6 +97,19 @@ error says what else to do. Every key that may connect to the warehouse can run 
 		})
 	})
 	return cmd
+}
+
+// ownCommand returns an absolute path of this binary, because a notebook may have another PATH. It keeps
+// symbolic links, which survive upgrades.
+func ownCommand() string {
+	path, err := exec.LookPath(os.Args[0])
+	if err == nil {
+		path, err = filepath.Abs(path)
+	}
+	if err != nil {
+		return "floeberg"
+	}
+	return path
 }
 
 const authorityEnv = "SSL_CERT_FILE"

@@ -81,7 +81,7 @@ func TestLogin(t *testing.T) {
 
 	python := outputOf(t, exec.CommandContext(t.Context(), "../../tools/python.sh", "../../conformance/pyiceberg/requirements.txt"))
 	script := exec.CommandContext(t.Context(), python, "-c", person.run("connect", "pyiceberg")+writeAndRead, c.Nodes[2].URL, cluster.Key)
-	script.Env = []string{"FLOEBERG_KEY=" + tokens[0]}
+	script.Env = person.env
 	if rows := outputOf(t, script); rows != "['Fram', 'Maud']" {
 		t.Errorf("PyIceberg read %s", rows)
 	}
