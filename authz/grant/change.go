@@ -61,20 +61,12 @@ func (g *Grants) Give(ctx context.Context, ch ledger.Change, q Change) (*Result,
 			return noSuchPlace(q.On)
 		}
 		p.Require(command.KeyPresent(place.key))
-		if err := g.checkNewHolder(v, q.By, r.holder); err != nil {
+		warning, err := g.CheckHolder(v, q.By, r.holder, q.ListsKeys)
+		if err != nil {
 			return err
 		}
-		if out.Warnings, err = g.unseenWarnings(v, q.By, r.holder); err != nil {
-			return err
-		}
-		if r.holder.Kind == KindGroup && q.ListsKeys && !g.OtherMembers {
-			warning, err := checkGroup(v, q.By, r.holder.ID)
-			if err != nil {
-				return err
-			}
-			if warning != "" {
-				out.Warnings = append(out.Warnings, warning)
-			}
+		if warning != "" {
+			out.Warnings = []string{warning}
 		}
 		// Tenants may have groups of the same name.
 		var tenant string

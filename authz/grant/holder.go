@@ -150,19 +150,34 @@ func (g *Grants) checkNewHolder(v *state.View, by authz.Principal, h Holder) err
 	return err
 }
 
-// checkGroup returns a warning if no API key that a principal may list is in a group, or "".
-func checkGroup(v *state.View, by authz.Principal, name string) (string, error) {
-	keys, err := identity.VisibleKeys(v, by)
+// checkGroup returns a warning if a group has no known member, or "". Keys count, and other groups are
+// suggested, only for a principal that may list keys.
+func (g *Grants) checkGroup(v *state.View, by authz.Principal, name string, listsKeys bool) (string, error) {
+	users, err := people(v, by, "")
 	if err != nil {
 		return "", err
 	}
 	known := slices.Clone(authz.BuiltInGroups)
-	for _, key := range keys {
-		known = append(known, key.GetGroups()...)
+	for _, user := range users {
+		known = append(known, user.GetGroups()...)
 	}
-	if slices.Contains(known, name) {
-		return "", nil
+	var suggestion string
+	if listsKeys {
+		keys, err := identity.VisibleKeys(v, by)
+		if err != nil {
+			return "", err
+		}
+		for _, key := range keys {
+			known = append(known, key.GetGroups()...)
+		}
+		suggestion = spelling.Suggest(name, slices.Compact(slices.Sorted(slices.Values(known))))
 	}
-	slices.Sort(known)
-	return fmt.Sprintf("no API key is in the group %s%s", name, spelling.Suggest(name, slices.Compact(known))), nil
+	switch {
+	case slices.Contains(known, name):
+	case listsKeys && !g.OtherMembers:
+		return fmt.Sprintf("no API key is in the group %s%s", name, suggestion), nil
+	case len(users) > 0:
+		return fmt.Sprintf("nobody has signed in with the group %s so far: check the spelling, unless it is a group of API keys or of Trino%s", name, suggestion), nil
+	}
+	return "", nil
 }

@@ -128,7 +128,8 @@ func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]
 		if h.ID == p.GetId() || h.ID == nameID(p) {
 			return nil, nil
 		}
-		if other := p.GetVerifiedName(); other != "" && other != name {
+		// A shared domain alone does not make two addresses similar.
+		if other := p.GetVerifiedName(); other != "" && other != name && (spelling.Distance(name, other) <= 2 || strings.Contains(other, name)) {
 			names = append(names, other)
 		}
 	}

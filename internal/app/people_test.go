@@ -123,6 +123,22 @@ func TestGrantByVerifiedEmail(t *testing.T) {
 	wantTexts(t, s.must(t, 200, "POST", defaultGrants+"/revoke", grantBody("read", "b", "user:kim@example.com")), "one of its groups")
 }
 
+func TestMisspelledHoldersWithSingleSignOn(t *testing.T) {
+	t.Parallel()
+	s := newPeopleSite(t, 1, nil)
+	s.must(t, 200, "POST", defaultGrants, grantBody("own", "a", "user:adam@example.com"))
+	owner := s.user(t, 0, "s1", verifiedEmail("adam@example.com"), "analysts")
+	owner.must(t, 200, "GET", namespaces+"/a", "")
+	s.awaitUser(t, "adam@example.com")
+	wantTexts(t, owner.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "group:analysts")), `"warnings":[]`)
+	wantTexts(t, s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "group:analyst")), "nobody has signed in", "analysts")
+	wantTexts(t, owner.must(t, 200, "POST", "/management/v1/warehouses/default/restrictions",
+		`{"type":"mask","path":["a"],"column":"email","for":["group:analyst"]}`), "nobody has signed in with the group analyst")
+	if got := s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "user:olga@example.com")); strings.Contains(got, "adam") {
+		t.Errorf("the warning suggests a person who only shares the domain: %s", got)
+	}
+}
+
 func TestGrantToASubjectMatchesNoName(t *testing.T) {
 	t.Parallel()
 	s := newPeopleSite(t, 1, nil)
