@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -161,7 +162,7 @@ func grantRow(g *management.Grant) []string {
 	if g.Missing {
 		on += " (does not exist now)"
 	}
-	if g.Holder.KeyName != "" || g.Holder.Name != "" {
+	if g.Holder.KeyName != "" || (g.Holder.Name != "" && !strings.HasPrefix(g.Holder.ID, authz.NamePrefix)) {
 		id = g.Holder.ID
 	}
 	holder := g.Holder.String()

@@ -97,7 +97,7 @@ func login(cmd *cobra.Command, p *printer, args []string) error {
 	}
 	err = authenticate(cmd, &c)
 	if errors.As(err, &x509.UnknownAuthorityError{}) {
-		return fmt.Errorf("the certificate of %s is from an unknown CA: download the CA from the console's Connect page, and add --ca FILE", c.Addresses[0])
+		return fmt.Errorf("the certificate of %s is from an unknown CA: get the CA from the console's Connect page or your administrator, and add --ca FILE", c.Addresses[0])
 	}
 	if err != nil {
 		return err
@@ -244,8 +244,13 @@ func withLoginHint(c contexts.Context, err error) error {
 
 // withLoginHint is the function of that name for the errors of the nodes. An import's source has other credentials.
 func (r *remote) withLoginHint(cmd *cobra.Command, err error) error {
-	if refusal := (*client.Error)(nil); !errors.As(err, &refusal) || !slices.Contains(r.Addresses(), refusal.Address) {
+	var refusal *client.Error
+	if !errors.As(err, &refusal) || !slices.Contains(r.Addresses(), refusal.Address) {
 		return err
+	}
+	// A new user has no grants, so the default warehouse is hidden.
+	if flag := cmd.Flag("warehouse"); refusal.Type == "NoSuchWarehouseException" && flag != nil && !flag.Hidden && !flag.Changed {
+		return fmt.Errorf("%w, or you have no access to it: ask an owner for a grant, or add --warehouse with one that floeberg whoami lists", err)
 	}
 	c, _ := activeContext(cmd) // it was read before the command ran
 	return withLoginHint(c, err)

@@ -56,7 +56,12 @@ func TestSavedContexts(t *testing.T) {
 	says(exitDone, "whoami", "key:anna")
 	says(exitDone, "token", anna.Key)
 	says(exitDone, "connect duckdb --with-key", anna.Key)
-	says(exitDone, "connect spark", "floeberg token")
+	says(exitDone, "connect spark", " token --addr "+secure.URL)
+	says(exitDone, "trino config", secure.URL)
+	says(exitDone, "policy explain --principal anna --action LoadTable --resource table:a.b --key "+testKey, "allowed")
+	var newcomer management.NewKey
+	n.asJSON(t, &newcomer, "key", "create", "newcomer", "--group", "guests")
+	says(exitFailed, "table list --key "+newcomer.Key, "ask an owner for a grant")
 	says(exitDone, "connect pyiceberg", filepath.Join(home, "floeberg", "contexts", "work", "ca.crt"))
 	if list := says(exitDone, "context list -o json", secure.URL); strings.Contains(list, anna.Key) {
 		t.Errorf("the list has a key:\n%s", list)
@@ -84,6 +89,7 @@ func TestSavedContexts(t *testing.T) {
 
 	says(exitDone, "logout", "stays valid")
 	says(exitFailed, "whoami", "floeberg login")
+	says(exitFailed, "policy show", "has ended: run floeberg login")
 	says(exitDone, "login --key "+anna.Key, "work")
 	says(exitFailed, "context use nowhere", "context list")
 	says(exitDone, "context use admin", n.url)

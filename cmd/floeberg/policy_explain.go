@@ -61,6 +61,13 @@ and the tenant of the API key with this name or id, or of the user's last sign-i
 		for _, group := range *groups {
 			q.Principal.Groups = append(q.Principal.Groups, &group)
 		}
+		if word, _, _ := strings.Cut(*resource, ":"); resourceKinds[word].inWarehouse && p.query.Get("warehouse") == "" {
+			warehouse, err := p.Warehouse(cmd.Context())
+			if err != nil {
+				return fmt.Errorf("finding the default for --warehouse: %w", err)
+			}
+			p.query.Set("warehouse", warehouse)
+		}
 		if q.Resource, err = policyResource(*resource, p.query.Get("warehouse")); err != nil {
 			return err
 		}
@@ -91,8 +98,6 @@ func policyResource(written, warehouse string) (management.PolicyResource, error
 	switch {
 	case !ok:
 		return out, &usageError{fmt.Errorf("--resource: expected cluster, policies, warehouse, namespace:NAME, table:NAME or view:NAME, not %q", written)}
-	case kind.inWarehouse && warehouse == "":
-		return out, &usageError{errors.New("--warehouse is required for this resource")}
 	case word == "cluster" && warehouse != "":
 		return out, &usageError{errors.New("--warehouse: the cluster is in no warehouse; omit the flag")}
 	case kind.levels == 0 && named:

@@ -114,7 +114,6 @@ func TestPolicyCommands(t *testing.T) {
 		"one or two":         {"policy", "diff"},
 		"--action":           {"policy", "explain", "--principal", "x", "--resource", "cluster"},
 		"--resource":         {"policy", "explain", "--principal", "x", "--action", "LoadTable", "--resource", "t", "--warehouse", "default"},
-		"--warehouse is req": {"policy", "explain", "--principal", "x", "--action", "LoadTable", "--resource", "table:a.t"},
 		"a namespace and a":  {"policy", "explain", "--principal", "x", "--action", "LoadTable", "--resource", "table:t", "--warehouse", "default"},
 		"--time":             {"policy", "explain", "--principal", "x", "--action", "ShowCluster", "--resource", "cluster", "--time", "noon"},
 		"all sets":           {"policy", "list", "--warehouse", "default"},

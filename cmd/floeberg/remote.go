@@ -51,8 +51,11 @@ func connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run
 		}
 		defer c.Close()
 		err = run(cmd, c, args)
-		if r, ok := any(c).(*remote); ok {
+		switch r := any(c).(type) {
+		case *remote:
 			return r.withWayBack(cmd, args, r.withLoginHint(cmd, err))
+		case *policySet:
+			return r.withLoginHint(cmd, err)
 		}
 		return err
 	}

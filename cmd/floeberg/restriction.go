@@ -36,11 +36,25 @@ func restrictionCommand(noun, short, long string) *cobra.Command {
 	return cmd
 }
 
+// columnValue refuses a second column. A plain flag would keep only the last one, and leave the first unmasked.
+type columnValue string
+
+func (c *columnValue) String() string { return string(*c) }
+func (*columnValue) Type() string     { return "string" }
+
+func (c *columnValue) Set(name string) error {
+	if *c != "" && string(*c) != name {
+		return errors.New("run one command for each column")
+	}
+	*c = columnValue(name)
+	return nil
+}
+
 // restrictionFlags adds the flags that describe a mask or a filter.
 func restrictionFlags(cmd *cobra.Command, noun string) *management.ChangeRestriction {
 	req, flags := &management.ChangeRestriction{Type: noun}, cmd.Flags()
 	flags.SortFlags = false
-	flags.StringVar(&req.Column, "column", "", "name of the column; user.ssn is a field of a struct")
+	flags.Var((*columnValue)(&req.Column), "column", "name of the column; user.ssn is a field of a struct")
 	if noun == management.TypeMask {
 		flags.StringVar(&req.With, "with", "", "the mask: "+strings.Join(restriction.ActionNames(), ", "))
 		completeFlag(cmd, "with", fixed(restriction.ActionNames()...))

@@ -42,6 +42,10 @@ func TestMasksAndFiltersAtATerminal(t *testing.T) {
 		{exitFailed, "mask create sales --column a --with stars", "show-first-4"},
 		{exitFailed, "mask create sales --column a --for key:nobody", "API key does not exist"},
 		{exitFailed, "mask create sales --column a --for key:etl --except key:etl", "both restricted and exempt"},
+		{exitFailed, "mask create sales --column a --for group:analysts,group:bi", "names several holders"},
+		{exitFailed, "grant read sales --to group:analysts,key:etl", "names several holders"},
+		{exitDone, "grant read sales --to group:CN=bi,DC=example", "granted"},
+		{exitUsage, "mask create sales --column a --column b", "one command for each column"},
 		{exitUsage, "mask create sales", "--column is missing"},
 		{exitUsage, "filter create sales --column a", "--in is missing"},
 	} {

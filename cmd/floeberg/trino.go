@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"net/url"
@@ -36,12 +35,18 @@ Trino's client certificate.
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.String("addr", "", "address with https at which Trino reaches the nodes (default $"+addrEnv+")")
+	flags.String("addr", "", "address with https at which Trino reaches the nodes (default $"+addrEnv+", else the current context)")
 	catalogs := flags.StringSlice("catalog", []string{"floeberg=default"}, "Trino's catalogs with their warehouses, as CATALOG=WAREHOUSE, comma-separated")
 	others := flags.String("other-catalogs", "deny", "who can use Trino's other catalogs: deny (only admins), rules (prints Trino's file rules) or allow (everyone)")
 	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
 		source, address := flagOrEnv(cmd, "addr", addrEnv)
-		address = strings.TrimSpace(cmp.Or(address, defaultAddr))
+		if address = strings.TrimSpace(address); address == "" {
+			saved, err := savedContext(cmd)
+			if err != nil {
+				return err
+			}
+			source, address = "--addr", strings.Join(saved.Addresses, ",")
+		}
 		if u, err := url.Parse(address); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(address, ",?#") {
 			return &usageError{fmt.Errorf("%s: Trino's certificate needs one address with https, such as --addr https://catalog.example.com", source)}
 		}

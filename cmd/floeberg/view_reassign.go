@@ -33,8 +33,10 @@ the whole warehouse. Their queries get the new user's permissions, so check them
 		if err := requireFlags(cmd, "from", "to"); err != nil {
 			return err
 		}
-		if kind, _, hasKind := strings.Cut(*to, ":"); hasKind && slices.Contains([]string{"user", "group", "key", "trino"}, kind) {
-			return &usageError{fmt.Errorf("--to takes the name of a user in Trino, without %q", kind+":")}
+		for _, flag := range []string{"to", "from"} {
+			if kind, _, hasKind := strings.Cut(cmd.Flag(flag).Value.String(), ":"); hasKind && slices.Contains([]string{"user", "group", "key", "trino"}, kind) {
+				return &usageError{fmt.Errorf("--%s takes the name of a user in Trino, without %q", flag, kind+":")}
+			}
 		}
 		var namespace client.Name
 		if len(args) > 0 {

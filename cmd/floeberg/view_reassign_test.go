@@ -39,4 +39,5 @@ func TestViewReassign(t *testing.T) {
 			t.Errorf("%s: the views run as %s: %s%s", step.args, users, stdout, stderr)
 		}
 	}
+	n.run(t, exitUsage, "view", "reassign", "--from", "user:ann", "--to", "dbt")
 }
