@@ -66,7 +66,7 @@ func newLake(t testing.TB, adjust ...func(*serve.Options)) *lake {
 	for _, a := range adjust {
 		a(&opts)
 	}
-	l.handler = l.Handler(opts, append(routes, trino.Routes(trino.Options{Enabled: true, Users: users, Ledger: l.Ledger(), Catalog: catalog})...))
+	l.handler = l.Handler(opts, append(routes, trino.Routes(trino.Options{Enabled: true, Users: users, Ledger: opts.Ledger, NowIn: l.Ledger().NowIn, Catalog: catalog})...))
 	l.PutPolicies("default", policies)
 	l.createNamespace("sales")
 	l.createNamespace("hr")

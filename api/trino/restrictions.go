@@ -62,7 +62,7 @@ func (q *question) checkNoFilterLost(on authz.Resource, dormant restriction.Set)
 	if len(filters) == 0 {
 		return nil
 	}
-	nowMs := q.opts.Ledger.NowIn(q.state)
+	nowMs := q.opts.NowIn(q.state)
 	since, err := q.state.RevisionAt(nowMs - min(swapWindowMs, nowMs))
 	if err != nil {
 		return ledger.Unreadable(err)

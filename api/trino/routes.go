@@ -33,8 +33,9 @@ type Options struct {
 	Certificates *CertificateWatch
 	Ledger       interface {
 		View(ctx context.Context, read ledger.Read) (*state.View, error)
-		NowIn(v *state.View) uint64
 	}
+	// NowIn is ledger.Ledger.NowIn.
+	NowIn   func(v *state.View) uint64
 	Catalog interface {
 		FindTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
 	}

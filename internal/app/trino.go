@@ -20,5 +20,5 @@ func (a *App) trinoRoutes() []serve.Route {
 			}
 		}
 	}
-	return trino.Routes(trino.Options{Enabled: c.AccessControl, Users: users, Certificates: &a.trinoCert, Ledger: a.ledger, Catalog: a.catalog})
+	return trino.Routes(trino.Options{Enabled: c.AccessControl, Users: users, Certificates: &a.trinoCert, Ledger: a.ledger, NowIn: a.ledger.NowIn, Catalog: a.catalog})
 }
