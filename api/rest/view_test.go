@@ -293,7 +293,7 @@ func TestRightsOfARename(t *testing.T) {
 	s.PutPolicies("", `permit (principal, action, resource);`)
 	rights.asked = nil
 	ask{method: "POST", path: renameView, body: body("v", "b")}.want(t, h, 204)
-	if diff := cmp.Diff([]string{"RenameView view a.v", "LoadView view a.v", "CreateView namespace b", "LoadTable table b.w", "LoadView view b.w", "ManageGrants view b.w"}, rights.asked); diff != "" {
+	if diff := cmp.Diff([]string{"RenameView view a.v", "LoadView view a.v", "DecideForUsers the cluster", "CreateView namespace b", "LoadTable table b.w", "LoadView view b.w", "ManageGrants view b.w"}, rights.asked); diff != "" {
 		t.Error(diff)
 	}
 }
