@@ -42,7 +42,31 @@ func leftovers(ctx context.Context, c *serve.Call, v *state.View, held *grant.Ho
 	add(fmt.Sprintf("policies still name %s", holder), scopes)
 	views, errViews := viewsRunAs(ctx, c, v, held.Aliases)
 	add(fmt.Sprintf("Trino runs views as %s, and they may fail until floeberg view reassign", holder), views)
-	return warnings, errors.Join(errKeys, errPolicies, errViews)
+	rules, errRules := rulesExempting(ctx, c, v, held.Aliases, warehouses)
+	add(fmt.Sprintf("masks and filters still exempt %s; create each without that --except, then drop the old one", holder), rules)
+	return warnings, errors.Join(errKeys, errPolicies, errViews, errRules)
+}
+
+func rulesExempting(ctx context.Context, c *serve.Call, v *state.View, holders []grant.Holder, warehouses []string) (names []string, _ error) {
+	for _, warehouse := range warehouses {
+		for e, failed := range state.All[state.Rules](v, state.RuleScope{Warehouse: warehouse}.Tree()) {
+			scope, err := state.ParseRuleKey(e.Key)
+			if err = errors.Join(failed, err); err != nil {
+				return names, err
+			}
+			on, err := grant.Locate(v, authz.RuledOn(scope))
+			if err != nil {
+				return names, err
+			}
+			for _, r := range e.Record.GetRules() {
+				exempt := slices.ContainsFunc(holders, func(h grant.Holder) bool { return slices.Contains(r.GetExcept(), h.Stored()) })
+				if exempt && c.May(ctx, authz.ActionShowGrants, on.Resource) {
+					names = append(names, fmt.Sprintf("%s in warehouse %s", authz.Rule{Rule: r, On: on.Resource}, warehouse))
+				}
+			}
+		}
+	}
+	return names, nil
 }
 
 func keysCreatedBy(v *state.View, by authz.Principal, creators []grant.Holder) (names []string, _ error) {

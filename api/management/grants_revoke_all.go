@@ -24,6 +24,7 @@ type Revocation struct {
 	Holder        GrantHolder `json:"holder"`
 	Grants        []Grant     `json:"grants" doc:"The revoked grants. A repeat of the request does not list them again."`
 	TokensRevoked bool        `json:"tokens_revoked" doc:"No node accepts the user's login tokens, or the tokens that the identity provider has issued so far."`
+	Unknown       bool        `json:"unknown,omitempty" doc:"The holder may be misspelled: it had no grants, and is neither an API key nor a user who has signed in."`
 	Warnings      []string    `json:"warnings" doc:"The access that remains."`
 }
 
@@ -52,6 +53,7 @@ func (a *api) revokeAll(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
+	out.Unknown = !held.Exists && len(held.Grants) == 0 && res.Answer == nil
 	if res.Answer != nil {
 		out.Grants = []Grant{}
 		out.Warnings = append(out.Warnings, "an earlier attempt of this request has succeeded; floeberg audit list --action RevokeGrant shows its grants")
@@ -106,7 +108,7 @@ func (a *api) revocable(ctx context.Context, c *serve.Call, holder string) (*gra
 	}
 	remaining, err := leftovers(ctx, c, v, held, warehouses)
 	if err != nil { // advice must not prevent a revocation
-		remaining = append(remaining, "could not check all keys, policies and views for access that remains")
+		remaining = append(remaining, "could not check all keys, policies, masks and views for access that remains")
 	}
 	held.Warnings = append(held.Warnings, remaining...)
 	return held, nil

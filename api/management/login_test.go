@@ -51,7 +51,7 @@ func newLoginSite(t *testing.T, singleSignOn bool) *loginSite {
 	s.nowMs.Store(s.Log.SteadyMs())
 	s.Log.Clock = s.nowMs.Load
 	c, opts := s.Catalog(), s.Options("n1")
-	s.keys = opts.Authenticator.(*authn.Keys)
+	s.keys = s.keysFor(loginIssuer)
 	logins := login.Logins{Ledger: s.Ledger(), Lifetime: time.Hour, SingleSignOn: singleSignOn}
 	keys, errKeys := identity.NewKeys(s.Ledger(), authn.MintKey)
 	routes, errRoutes := management.Routes(management.Options{
@@ -72,6 +72,16 @@ func newLoginSite(t *testing.T, singleSignOn bool) *loginSite {
 	opts.Authenticator = authn.WithTokens{Authenticator: s.keys, Tokens: authn.WithCutoffs{Tokens: s, Keys: s.keys}}
 	s.h = s.Handler(opts, routes)
 	return s
+}
+
+func (s *loginSite) keysFor(issuers ...string) *authn.Keys {
+	s.t.Helper()
+	view := func(context.Context) (*state.View, error) { return s.Log.State() }
+	keys, err := authn.NewKeys(authn.Options{Local: view, Proven: view, Current: view, NowMs: s.Log.NowMs, Issuers: issuers})
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return keys
 }
 
 // signIn returns a provider's token, which has the name in place of a signature.
@@ -243,7 +253,7 @@ func TestLoginTokensEndWithARestore(t *testing.T) {
 		}
 		return v, err
 	}
-	keys, err := authn.NewKeys(authn.Options{Local: restored, Proven: restored, Current: restored, NowMs: s.Log.NowMs})
+	keys, err := authn.NewKeys(authn.Options{Local: restored, Proven: restored, Current: restored, NowMs: s.Log.NowMs, Issuers: []string{loginIssuer}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -278,5 +288,33 @@ func TestLoginNeedsSingleSignOnAndTheRelease(t *testing.T) {
 	old := login.Logins{Ledger: apitest.NewSite(t).Ledger(), SingleSignOn: true}
 	if _, _, err := old.Start(t.Context(), "", ""); err == nil || !strings.Contains(err.Error(), "upgrade") {
 		t.Errorf("before the upgrade is final: %v", err)
+	}
+}
+
+func TestLoginTokenNeedsItsIssuer(t *testing.T) {
+	t.Parallel()
+	s := newLoginSite(t, true)
+	for _, keys := range []*authn.Keys{s.keysFor(), s.keysFor("https://other.test")} {
+		if _, err := keys.Authenticate(t.Context(), authn.Credentials{Key: s.token("ann")}); !errors.Is(err, authn.ErrRevokedKey) {
+			t.Errorf("got %v", err)
+		}
+	}
+}
+
+func TestAnAddressIsASubjectUntilTheUpgradeIsFinal(t *testing.T) {
+	t.Parallel()
+	s := apitest.NewSite(t)
+	v, err := s.Log.State()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.Close()
+	grants := &grant.Grants{Ledger: s.Ledger(), Issuers: []string{loginIssuer}}
+	h, err := grants.FindHolder(v, authz.Principal{}, "user:Ann@lake.test")
+	if err != nil || h.ID != "oidc:"+loginIssuer+"#Ann@lake.test" {
+		t.Fatalf("got %+v, %v", h, err)
+	}
+	if warning, err := grants.CheckHolder(v, authz.Principal{}, h, true); err != nil || !strings.Contains(warning, "upgrade") {
+		t.Errorf("got %q, %v", warning, err)
 	}
 }

@@ -109,6 +109,8 @@ type Options struct {
 	// NowMs returns the replicated time. It advances without commands, so keys expire on an
 	// idle cluster too. Required.
 	NowMs func() uint64
+	// Issuers are the identity providers whose users' login tokens are accepted.
+	Issuers []string
 	// Used is called, if it is not nil, after each successful authentication with a key.
 	Used func(keyID string, nowMs uint64)
 	// MaxConfirmations limits how many unknown keys are looked up in the current state at once.

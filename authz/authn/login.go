@@ -38,11 +38,12 @@ func (k *Keys) proveLogin(v *state.View, hash []byte) (Proof, error) {
 		return Proof{}, ErrUnknownKey
 	}
 	p := LoginPrincipal(rec.Person)
+	issuer, _, _ := authz.SplitID(p.ID, authz.SubjectPrefix)
 	cutoff, err := ReadCutoff(v, p)
 	switch {
 	case err != nil:
 		return Proof{}, unavailable(err)
-	case revision <= cutoff.Revision:
+	case revision <= cutoff.Revision, !slices.Contains(k.opts.Issuers, issuer):
 		return Proof{}, &KeyError{Owner: p, Err: ErrRevokedKey}
 	case max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
 		return Proof{}, &KeyError{Owner: p, Err: ErrExpiredToken}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/spelling"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -40,10 +41,10 @@ func people(v *state.View, by authz.Principal, id string) (out []*state.Person, 
 	return out, nil
 }
 
-// personID returns the id that a name or subject at the only identity provider stands for.
+// personID returns the id that a name or subject at the only identity provider stands for. Release 0.4 has only subjects.
 func (g *Grants) personID(v *state.View, by authz.Principal, text string) (string, error) {
 	subject, name := authz.SubjectPrefix+g.Issuers[0]+"#"+text, authz.NameID(g.Issuers[0], text)
-	if !authz.IsPersonName(text, g.NameClaim) {
+	if !authz.IsPersonName(text, g.NameClaim) || v.CommandVersion < command.HoldsVersion {
 		return subject, nil
 	}
 	p, seen, err := v.Person(subject)
@@ -108,18 +109,43 @@ func (g *Grants) findAliases(v *state.View, by authz.Principal, text string) ([]
 	for _, p := range seen {
 		ids = append(ids, p.GetId(), nameID(p))
 	}
+	return g.addUsers(v, out, ids...), err
+}
+
+// addUsers adds the users that a list lacks.
+func (g *Grants) addUsers(v *state.View, list []Holder, ids ...string) []Holder {
 	for _, id := range ids {
-		if id != "" && !slices.ContainsFunc(out, func(known Holder) bool { return known.ID == id }) {
-			out = append(out, g.Named(v, Holder{Kind: KindUser, ID: id}))
+		if id != "" && !slices.ContainsFunc(list, func(known Holder) bool { return known.ID == id }) {
+			list = append(list, g.Named(v, Holder{Kind: KindUser, ID: id}))
 		}
 	}
-	return out, err
+	return list
+}
+
+// addAllNames adds the holders for a person's current and earlier names, unless another user of any tenant has the name now.
+func (g *Grants) addAllNames(v *state.View, aliases []Holder, p *state.Person) ([]Holder, error) {
+	all, err := people(v, authz.Principal{}, "")
+	issuer, _, _ := authz.SplitID(p.GetId(), authz.SubjectPrefix)
+	for _, name := range append([]string{p.GetVerifiedName()}, p.GetFormerNames()...) {
+		byName, bySubject := authz.NameID(issuer, name), authz.SubjectPrefix+issuer+"#"+name
+		taken := slices.ContainsFunc(all, func(other *state.Person) bool {
+			return other.GetId() != p.GetId() && (nameID(other) == byName || other.GetId() == bySubject)
+		})
+		if name != "" && !taken {
+			aliases = g.addUsers(v, aliases, byName, bySubject)
+		}
+	}
+	return aliases, err
 }
 
 // unseenWarnings warns if a holder is a user of an identity provider who has never signed in.
 func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]string, error) {
 	_, name, ok := h.atProvider()
-	if !ok {
+	recordsPeople := v.CommandVersion >= command.HoldsVersion
+	if ok && !recordsPeople && authz.IsPersonName(name, g.NameClaim) {
+		return []string{name + " matches only the subject of a token: to match a verified name, repeat this once the upgrade from 0.4 is final"}, nil
+	}
+	if !ok || !recordsPeople {
 		return nil, nil
 	}
 	all, err := people(v, by, "")
@@ -132,6 +158,9 @@ func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]
 		if other := p.GetVerifiedName(); other != "" && other != name && (spelling.Distance(name, other) <= 2 || strings.Contains(other, name)) {
 			names = append(names, other)
 		}
+	}
+	if i := slices.IndexFunc(all, func(p *state.Person) bool { return slices.Contains(p.GetFormerNames(), name) }); i >= 0 {
+		return []string{fmt.Sprintf("the user who had the name %s is now %s: if you mean that user, repeat this with the new name", name, all[i].GetVerifiedName())}, nil
 	}
 	kind, advice := "verified email address", "check the spelling; if the provider sends no email_verified, set --oidc-name-claim"
 	switch {

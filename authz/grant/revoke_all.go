@@ -16,6 +16,8 @@ type Holdings struct {
 	// Aliases has the holder, and then the other holders that stand for the same user.
 	Aliases []Holder
 	Grants  []Grant
+	// Exists is true for an API key, and for a user who has signed in.
+	Exists bool
 	// TokenIDs are the ids of the user's tokens. For a caller with a tenant, they are only those of that tenant.
 	TokenIDs []string
 	// Groups are the user's groups at the last sign-in.
@@ -35,7 +37,18 @@ func (g *Grants) Holdings(v *state.View, by authz.Principal, holder string, ware
 	if err != nil {
 		return nil, err
 	}
-	out := &Holdings{Aliases: aliases}
+	var seen []*state.Person
+	if aliases[0].Kind == KindUser {
+		if seen, err = people(v, by, aliases[0].ID); err != nil {
+			return nil, err
+		}
+	}
+	for _, p := range seen {
+		if aliases, err = g.addAllNames(v, aliases, p); err != nil {
+			return nil, err
+		}
+	}
+	out := &Holdings{Aliases: aliases, Exists: len(seen) > 0 || aliases[0].KeyName != ""}
 	for _, h := range aliases {
 		for _, warehouse := range warehouses {
 			if err := out.addGrants(v, h, warehouse); err != nil {

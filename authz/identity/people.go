@@ -16,6 +16,9 @@ import (
 // maxUnstored bounds the people who wait for their record.
 const maxUnstored = 256
 
+// maxFormerNames bounds the record of a person.
+const maxFormerNames = 20
+
 // People records the users of identity providers who sign in. It retries nothing, because a token in use is verified again
 // every few minutes.
 type People struct {
@@ -58,6 +61,7 @@ func (d *People) store(ctx context.Context, rec *state.Person) error {
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
+		rec.FormerNames = formerNames(old, rec.GetVerifiedName())
 		// Access tokens often lack the name that the ID token has.
 		losesName := rec.GetVerifiedName() == "" && old.GetVerifiedName() != ""
 		if p.Nothing = losesName || proto.Equal(old, rec) || p.View.CommandVersion < command.HoldsVersion; p.Nothing {
@@ -69,4 +73,10 @@ func (d *People) store(ctx context.Context, rec *state.Person) error {
 		return p.Put(key, rec)
 	})
 	return err
+}
+
+func formerNames(old *state.Person, current string) []string {
+	names := append([]string{old.GetVerifiedName()}, old.GetFormerNames()...)
+	names = slices.DeleteFunc(names, func(name string) bool { return name == "" || name == current })
+	return names[:min(len(names), maxFormerNames)]
 }

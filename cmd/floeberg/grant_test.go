@@ -38,6 +38,8 @@ func TestGrantsAtATerminal(t *testing.T) {
 		{exitUsage, "revoke --all", "--from is missing"},
 		{exitDone, "revoke --all --from key:etl", "revoked read on namespace hr in warehouse default from key:etl"},
 		{exitDone, "revoke --all --from key:etl", "found no grants of key:etl"},
+		{exitFailed, "revoke --all --from group:misspelled", "check the spelling"},
+		{exitUsage, "key revoke fbl_" + strings.Repeat("x", 43), "floeberg logout"},
 		{exitUsage, "grant select sales --to key:etl", "read, write or own"},
 		{exitUsage, "grant read sales", "--to is missing"},
 		{exitUsage, "revoke read sales hr --from key:etl", "a level"},

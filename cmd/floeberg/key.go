@@ -14,6 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
@@ -147,6 +148,9 @@ func oldKeyText(k *management.Key) string {
 
 // refuseSecret refuses a key in place of its id, so that it does not get into addresses and logs.
 func refuseSecret(args ...string) error {
+	if slices.ContainsFunc(args, authn.IsLoginToken) {
+		return &usageError{errors.New("this is a login token, not a key: to revoke it, run floeberg login URL --key - with it, and then floeberg logout")}
+	}
 	const keyLength = 46 // a name may begin like a key
 	if slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "fb_") && len(arg) >= keyLength }) {
 		return &usageError{errors.New("expected a key's name, or its id such as key-0123456789abcdef, not the key itself")}

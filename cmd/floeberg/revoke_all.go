@@ -46,8 +46,12 @@ func revokeAll(cmd *cobra.Command, r *remote, _ []string) error {
 			failed = errors.Join(failed, err)
 			continue
 		}
-		done = append(done, one)
 		r.warn(one.Warnings)
+		if one.Unknown {
+			failed = errors.Join(failed, fmt.Errorf("found no grants of %s: check the spelling with floeberg grants", printable(holder)))
+			continue
+		}
+		done = append(done, one)
 	}
 	if len(done) == 0 {
 		return failed

@@ -30,9 +30,11 @@ type Person struct {
 	Id          string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	DisplayName string `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
 	// Empty if no token had one.
-	VerifiedName  string   `protobuf:"bytes,3,opt,name=verified_name,json=verifiedName,proto3" json:"verified_name,omitempty"`
-	Tenant        string   `protobuf:"bytes,4,opt,name=tenant,proto3" json:"tenant,omitempty"`
-	Groups        []string `protobuf:"bytes,5,rep,name=groups,proto3" json:"groups,omitempty"`
+	VerifiedName string   `protobuf:"bytes,3,opt,name=verified_name,json=verifiedName,proto3" json:"verified_name,omitempty"`
+	Tenant       string   `protobuf:"bytes,4,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Groups       []string `protobuf:"bytes,5,rep,name=groups,proto3" json:"groups,omitempty"`
+	// The latest of the user's earlier verified names.
+	FormerNames   []string `protobuf:"bytes,6,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -102,17 +104,25 @@ func (x *Person) GetGroups() []string {
 	return nil
 }
 
+func (x *Person) GetFormerNames() []string {
+	if x != nil {
+		return x.FormerNames
+	}
+	return nil
+}
+
 var File_fsm_state_person_proto protoreflect.FileDescriptor
 
 const file_fsm_state_person_proto_rawDesc = "" +
 	"\n" +
-	"\x16fsm/state/person.proto\x12\x11floeberg.state.v1\"\x90\x01\n" +
+	"\x16fsm/state/person.proto\x12\x11floeberg.state.v1\"\xb3\x01\n" +
 	"\x06Person\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fdisplay_name\x18\x02 \x01(\tR\vdisplayName\x12#\n" +
 	"\rverified_name\x18\x03 \x01(\tR\fverifiedName\x12\x16\n" +
 	"\x06tenant\x18\x04 \x01(\tR\x06tenant\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groupsB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\x06groups\x18\x05 \x03(\tR\x06groups\x12!\n" +
+	"\fformer_names\x18\x06 \x03(\tR\vformerNamesB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_person_proto_rawDescOnce sync.Once

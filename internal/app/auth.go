@@ -64,6 +64,7 @@ func (a *App) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
 		Current: a.currentView,
 		NowMs:   a.node.NowMs,
 		Used:    uses.Note,
+		Issuers: a.config.OIDC.Issuers,
 
 		CacheBytes: a.config.MemoryShare(128),
 	})

@@ -243,3 +243,32 @@ func TestRevokeAllStaysInItsTenant(t *testing.T) {
 	bob.must(t, 200, "POST", allGrants, `{"holder":"user:ann@example.com"}`)
 	ann.must(t, 401, "GET", namespaces, "")
 }
+
+func TestRevokeAllFindsEarlierNamesAndExemptions(t *testing.T) {
+	t.Parallel()
+	s := newPeopleSite(t, 1, nil)
+	for _, name := range []string{"first@example.com", "reused@example.com", "ann@example.com"} {
+		s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "user:"+name))
+		s.user(t, 0, "s1", verifiedEmail(name)).must(t, 200, "GET", namespaces+"/a", "")
+		s.awaitUser(t, name)
+	}
+	successor := s.user(t, 0, "s2", verifiedEmail("reused@example.com"))
+	successor.must(t, 200, "GET", namespaces+"/a", "")
+	s.awaitUser(t, "reused@example.com")
+	s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "user:oidc:"+s.providers[0].URL+"#ann@example.com"))
+	s.must(t, 200, "POST", "/management/v1/warehouses/default/restrictions", `{"type":"mask","path":["b"],"column":"salary","except":["user:ann@example.com"]}`)
+
+	wantTexts(t, s.must(t, 200, "POST", allGrants, `{"holder":"user:s1"}`), "mask of column salary on namespace b")
+	for _, name := range []string{"first@example.com", "ann@example.com"} {
+		wantTexts(t, s.must(t, 200, "POST", trinoAllow, trinoQuestion(name, "x")), "false")
+	}
+	successor.must(t, 200, "GET", namespaces+"/a", "")
+	wantTexts(t, s.must(t, 200, "POST", allGrants, `{"holder":"user:first@example.com"}`), "is now ann@example.com")
+	wantTexts(t, s.must(t, 200, "POST", allGrants, `{"holder":"user:anm@example.com"}`), `"unknown":true`)
+
+	s.must(t, 200, "POST", defaultGrants, grantBody("own", "a", "user:s2"))
+	s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "user:s1"))
+	if got := successor.must(t, 200, "POST", allGrants, `{"holder":"user:s1"}`); strings.Contains(got, "salary") {
+		t.Errorf("an owner learns of another team's mask: %s", got)
+	}
+}
