@@ -114,6 +114,7 @@ func (m *Machine) commit(s *store, b *batch) error {
 	if b.heard {
 		next.at = m.opts.Now()
 	}
+	accesses.written.Add(uint64(b.rows.Count()))
 	m.commits.Add(1)
 	if err := b.rows.Commit(pebble.NoSync); err != nil {
 		m.commits.Add(1)

@@ -21,8 +21,14 @@ func scan(r pebble.Reader, start, end []byte) iter.Seq2[row, error] {
 			yield(row{}, fmt.Errorf("fsm: scan from key %x: %w", start, err))
 			return
 		}
-		defer func() { _ = it.Close() }() // Error has returned its errors
+		accesses.iterators.Add(1)
+		var scanned uint64
+		defer func() {
+			accesses.scanned.Add(scanned)
+			_ = it.Close() // Error has returned its errors
+		}()
 		for ok := it.First(); ok; ok = it.Next() {
+			scanned++
 			value, err := it.ValueAndErr()
 			if err != nil {
 				yield(row{}, fmt.Errorf("fsm: read key %x: %w", it.Key(), err))
@@ -45,6 +51,7 @@ func replicatedRows(r pebble.Reader) iter.Seq2[row, error] {
 
 // readRow calls fn with the bytes under a key, if there are any. They are valid only during the call.
 func readRow(r pebble.Reader, key []byte, fn func(raw []byte) error) error {
+	accesses.gets.Add(1)
 	raw, closer, err := r.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil

@@ -106,6 +106,7 @@ func TestMetrics(t *testing.T) {
 		`floeberg_object_store_duration_seconds_count{operation="put"}`,
 		`floeberg_raft_commit_index`, `floeberg_raft_applied_index`,
 		`floeberg_state_apply_duration_seconds_count`, `floeberg_state_revision`,
+		`floeberg_pebble_gets_total`, `floeberg_pebble_iterators_total`, `floeberg_pebble_rows_scanned_total`, `floeberg_pebble_rows_written_total`,
 		logWrites,
 		`floeberg_table_reports_total{type="scan"}`, `floeberg_table_reports_total{type="commit"}`,
 		`floeberg_client_scan_planning_duration_seconds_count`, `floeberg_client_scan_result_data_files_sum`, `floeberg_client_scan_file_size_bytes_sum`,

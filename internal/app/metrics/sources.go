@@ -115,7 +115,7 @@ func (n *Node) stateMachine() ops.Figures {
 		halted = 1
 	}
 	inUse, newest := n.Machine.CommandVersions()
-	total := f.Engine.Total()
+	total, accesses := f.Engine.Total(), fsm.CountAccesses()
 	return ops.Figures{
 		ops.StateHalted:                 halted,
 		ops.CommandVersion:              float64(inUse),
@@ -123,6 +123,10 @@ func (n *Node) stateMachine() ops.Figures {
 		ops.StateRevision:               float64(f.Revision),
 		ops.StateEventsTotal:            float64(f.Events),
 		ops.StateOpenViews:              float64(f.Engine.Snapshots.Count),
+		ops.PebbleGetsTotal:             float64(accesses.Gets),
+		ops.PebbleIteratorsTotal:        float64(accesses.Iterators),
+		ops.PebbleRowsScannedTotal:      float64(accesses.Scanned),
+		ops.PebbleRowsWrittenTotal:      float64(accesses.Written),
 		ops.PebbleDiskBytes:             float64(f.Engine.DiskSpaceUsage()),
 		ops.PebbleMemtableBytes:         float64(f.Engine.MemTable.Size),
 		ops.PebbleBlockCacheBytes:       float64(f.Engine.BlockCache.Size),
