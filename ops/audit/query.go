@@ -1,12 +1,10 @@
 package audit
 
 import (
-	"bytes"
 	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -57,21 +55,6 @@ func (q *Query) matches(r *Record) bool {
 		return false
 	}
 	return (q.Since.IsZero() || !r.Time.Before(q.Since)) && (q.Until.IsZero() || r.Time.Before(q.Until))
-}
-
-// unescaped matches texts that JSON has as they are.
-var unescaped = regexp.MustCompile(`^[\w-]+$`)
-
-// requiredText returns a text that is in the JSON of each record that matches, or nil if it knows none.
-func (q *Query) requiredText() []byte {
-	text := q.RequestID
-	if len(q.Resource) > 1 { // a single level may be another spelling of a key's name
-		text = q.Resource[len(q.Resource)-1]
-	}
-	if !unescaped.MatchString(text) {
-		return nil
-	}
-	return []byte(text)
 }
 
 func (q *Query) matchesResource(r *Record) bool {
@@ -146,6 +129,9 @@ func (p Position) after(other Position) bool {
 // maxSearched limits how much of its files a node searches for one answer. The next answer continues there.
 const maxSearched = 16 << 20
 
+// A search parses a line after maxSkipped bytes that can't match, to learn their time. skipDiscount of those bytes count as one.
+const maxSkipped, skipDiscount = 64 << 10, 8
+
 // Found is the result of a search on one node.
 type Found struct {
 	// Records are sorted, the newest first.
@@ -175,9 +161,9 @@ func (l *Log) Find(ctx context.Context, q Query, after Position, most int) (*Fou
 	if first := (Record{}); len(recent) > 0 && json.Unmarshal(recent[0], &first) == nil && !after.Time.IsZero() && first.Time.After(after.Time) {
 		oldest, recent = first.Time, nil // all of these were already listed
 	}
-	if text := q.requiredText(); text != nil && len(recent) > 1 {
-		// Parsing is most of the work. The oldest record stays, because the search of the files begins at its time.
-		recent = recent[:1+len(slices.DeleteFunc(recent[1:], func(line []byte) bool { return !bytes.Contains(line, text) }))]
+	required := q.requiredTexts()
+	if len(recent) > 1 { // The oldest record stays, because the search of the files begins at its time.
+		recent = recent[:1+len(slices.DeleteFunc(recent[1:], required.missingIn))]
 	}
 	err := newestFirst(recent, func(r *Record) bool {
 		oldest = r.Time
@@ -186,8 +172,13 @@ func (l *Log) Find(ctx context.Context, q Query, after Position, most int) (*Fou
 	if err != nil || enough || l.history == nil {
 		return out, err
 	}
-	looked := 0
+	looked, skipped := 0, 0
 	err = l.history.readBack(ctx, earliest(oldest, after.Time, q.Until), func(raw []byte) bool {
+		if skipped < maxSkipped && required.missingIn(raw) {
+			skipped += len(raw)
+			return true
+		}
+		looked, skipped = looked+skipped/skipDiscount, 0
 		line, err := ParseLine(raw)
 		switch {
 		case err != nil || line.Node != l.opts.Node: // a verification reports invalid lines

@@ -1,0 +1,48 @@
+package audit
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+)
+
+// unescaped matches texts that JSON has as they are.
+var unescaped = regexp.MustCompile(`^[\w .:@#/|+=,-]+$`)
+
+// requiredTexts rules out records without parsing them, which is most of a search's work. The JSON of each record that matches
+// contains one text of each element.
+type requiredTexts [][][]byte
+
+func (q *Query) requiredTexts() (required requiredTexts) {
+	oneOf := func(values ...string) {
+		var texts [][]byte
+		for _, value := range values {
+			if !unescaped.MatchString(value) {
+				return
+			}
+			texts = append(texts, []byte(value))
+		}
+		required = append(required, texts)
+	}
+	for _, value := range []string{q.RequestID, q.Principal, q.Tenant, q.Action, string(q.Decision)} {
+		oneOf(value)
+	}
+	if q.KeyOwner == "" {
+		oneOf(q.Caller)
+	} else {
+		oneOf(q.Caller, q.KeyOwner)
+	}
+	if len(q.Resource) > 1 { // a single level may be another spelling of a key's name
+		oneOf(q.Resource[len(q.Resource)-1])
+	}
+	return required
+}
+
+func (r requiredTexts) missingIn(line []byte) bool {
+	for _, texts := range r {
+		if !slices.ContainsFunc(texts, func(text []byte) bool { return bytes.Contains(line, text) }) {
+			return true
+		}
+	}
+	return false
+}
