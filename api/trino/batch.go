@@ -10,9 +10,6 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// manyNames is the number of a schema's tables in a batch from which reading all its names is faster than looking each up.
-const manyNames = 32
-
 // batch returns the indexes of the entries of a listing that the user may see. Like other listings, it is not audited.
 func (q *question) batch() (any, error) {
 	operation, batch := q.action.Operation, q.action.Batch
@@ -64,7 +61,7 @@ func (q *question) groups() map[[2]string][]int {
 	return out
 }
 
-// listing returns the check for a number of entries in the schema of n.
+// listing returns the check for a number of entries in the schema of n. For several tables it reads all names of the schema.
 func (q *question) listing(n name, entries int) (func(*resource) (bool, error), error) {
 	single := func(r *resource) (bool, error) {
 		if err := q.ctx.Err(); err != nil {
@@ -72,7 +69,7 @@ func (q *question) listing(n name, entries int) (func(*resource) (bool, error), 
 		}
 		return allowed(q.check(q.action.Operation, r))
 	}
-	if q.action.Operation != "FilterTables" || entries < manyNames || q.mapping.Warehouses[n.Catalog] == "" || n.Schema == informationSchema {
+	if q.action.Operation != "FilterTables" || entries == 1 || q.mapping.Warehouses[n.Catalog] == "" || n.Schema == informationSchema {
 		return single, nil
 	}
 	var visible map[string]bool

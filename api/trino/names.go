@@ -1,6 +1,7 @@
 package trino
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -140,38 +141,44 @@ func (q *question) eachRelation(in authz.Resource, fn func(kind authz.Kind, name
 	return failed
 }
 
-// spellings returns the names in a range that differ from a name at most in case. It extends the prefixes that exist by one
-// character at a time, so its work does not depend on the size of the range.
-func (q *question) spellings(keys state.KeyRange, of string) (found []string, err error) {
-	prefixes := []string{""}
-	for _, r := range of {
-		var longer []string
-		for _, prefix := range prefixes {
-			for _, spelling := range cases(r) {
-				empty, err := q.state.Empty(state.KeysIn(keys, state.NamesWith(prefix+string(spelling))))
-				if err != nil {
-					return nil, ledger.Unreadable(err)
-				}
-				if !empty {
-					longer = append(longer, prefix+string(spelling))
-				}
-			}
+// fewNames is the number of names that cost about as much to compare as one more seek.
+const fewNames = 16
+
+// spellings returns the names in a range that differ from a name at most in case.
+func (q *question) spellings(keys state.KeyRange, of string) ([]string, error) {
+	return q.spellingsAfter(keys, "", []rune(of))
+}
+
+// spellingsAfter returns the names that consist of a prefix and a spelling of rest. It extends the prefix until few names have it,
+// so its work does not depend on the size of the range.
+func (q *question) spellingsAfter(keys state.KeyRange, prefix string, rest []rune) (found []string, failed error) {
+	names := 0
+	err := q.state.Scan(state.KeysIn(keys, state.NamesWith(prefix)), func(key []byte, _ state.Value) bool {
+		var name string
+		if name, failed = state.NameIn(keys, key); failed == nil && slices.EqualFunc(rest, []rune(name[len(prefix):]), isSpelling) {
+			found = append(found, name)
 		}
-		if prefixes = longer; len(prefixes) == 0 {
-			return nil, nil
-		}
+		names++
+		return failed == nil && names <= fewNames
+	})
+	if err = cmp.Or(err, failed); err != nil {
+		return nil, ledger.Unreadable(err)
 	}
-	for _, whole := range prefixes {
-		_, ok, err := q.state.Get(state.KeyIn(keys, whole))
+	if names <= fewNames || len(rest) == 0 { // The prefix itself is the first name.
+		return found, nil
+	}
+	found = nil
+	for _, spelling := range cases(rest[0]) {
+		more, err := q.spellingsAfter(keys, prefix+string(spelling), rest[1:])
 		if err != nil {
-			return nil, ledger.Unreadable(err)
+			return nil, err
 		}
-		if ok {
-			found = append(found, whole)
-		}
+		found = append(found, more...)
 	}
 	return found, nil
 }
+
+func isSpelling(of, r rune) bool { return of == r || slices.Contains(cases(of), r) }
 
 // cases returns the characters that Java takes for equal to r if it ignores case.
 func cases(r rune) []rune {

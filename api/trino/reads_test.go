@@ -99,6 +99,21 @@ func TestNamesMatchWithoutCase(t *testing.T) {
 	}
 }
 
+func TestNamesMatchWithoutCaseAmongMany(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	l.createTable("sales.Däy", ordersFields)
+	for i := range 20 {
+		l.createTable(fmt.Sprint("sales.Däy", i), ordersFields)
+	}
+	l.createTable("sales.dÄY9", ordersFields)
+	for name, want := range map[string]bool{"däy": true, "däy1": true, "däy8": true, "däy9": false, "dä": false, "däy20": false} {
+		if got := l.visible("root", "FilterTables", "lake/sales/"+name); (len(got) == 1) != want {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
 // Trino drops empty levels and spaces, so these names would reach a namespace that no policy was asked about.
 func TestOtherSpellingsOfASchemaAreDenied(t *testing.T) {
 	t.Parallel()
@@ -141,7 +156,7 @@ func TestRestrictedTablesNeedBothAddresses(t *testing.T) {
 	}
 }
 
-// A large batch takes another way than a small one, and must give the same answers.
+// A batch takes another way than a single name, and must give the same answers.
 func TestListingsOfAnySize(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
@@ -151,6 +166,11 @@ func TestListingsOfAnySize(t *testing.T) {
 	l.createView("sales.Latest", object{})
 	l.PutPolicies("default", policies+`forbid (principal, action, resource == Floeberg::Table::"default/sales/Secret");`)
 	names := strings.Fields("lake/hr/pay lake/sales/items lake/sales/secret lake/sales/twin lake/sales/latest lake/information_schema/tables lake/sales/orders$files lake/sales/orders")
+	var singly []string
+	for _, name := range names {
+		singly = append(singly, l.visible("ann", "FilterTables", name)...)
+	}
+	same(t, singly, l.visible("ann", "FilterTables", names...)...)
 	for _, size := range []int{0, 100_000} {
 		for i := range size {
 			names = append(names, fmt.Sprintf("lake/sales/gone_%d", i))
