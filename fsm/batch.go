@@ -157,7 +157,7 @@ func (b *batch) insert(key, value []byte) error {
 	if err := b.rows.Set(key, value, nil); err != nil {
 		return fmt.Errorf("write key %x: %w", key, err)
 	}
-	b.noteRights(key)
+	b.invalidate(key)
 	b.pos.sum.add(b.hash.row(key, value))
 	return b.recent.wrote(key, value, b.pos.index)
 }
@@ -178,11 +178,12 @@ func (b *batch) remove(key []byte, seen func(raw []byte) error) error {
 	if err := b.rows.Delete(key, nil); err != nil {
 		return fmt.Errorf("delete key %x: %w", key, err)
 	}
-	b.noteRights(key)
+	b.invalidate(key)
 	return b.recent.wrote(key, nil, b.pos.index)
 }
 
-func (b *batch) noteRights(key []byte) {
+func (b *batch) invalidate(key []byte) {
+	b.pos.caches.Invalidate(key)
 	if state.DecidesRights(key) {
 		b.pos.rights++
 	}

@@ -62,6 +62,7 @@ type moment struct {
 	calendar calendar.Calendar
 	// rights rises on this node with each change of a record that rights depend on; 0 is unknown.
 	rights uint64
+	caches state.Caches
 	at     time.Time
 }
 
@@ -98,7 +99,7 @@ func Open(opts Options) (_ *Machine, err error) {
 		s.release()
 		return nil, err
 	}
-	pos.at, pos.rights = opts.Now(), 1
+	pos.at, pos.rights, pos.caches = opts.Now(), 1, state.NewCaches()
 	m.store = s
 	m.pos.Store(&pos)
 	m.history.add(pos.position)

@@ -11,6 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/objstorage/objstorageprovider"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // restoreTableBytes is the size of the sorted tables that a restore builds. It writes one at a time, with one block
@@ -135,6 +137,7 @@ func (m *Machine) buildStore(name string, header Header, in io.Reader) (_ *store
 // replaceStore replaces the old store by a restored one.
 func (m *Machine) replaceStore(old, next *store, pos moment) {
 	pos.at, pos.rights = m.opts.Now(), max(m.pos.Load().rights, pos.rights)+1
+	pos.caches = state.NewCaches()
 	old.closed = func(err error) {
 		if err == nil {
 			err = m.folder.remove(old.name)

@@ -59,6 +59,19 @@ func DroppedKey(warehouse string, kind Space, path []string, id []byte) []byte {
 	return append(droppedAt(warehouse, kind, path), id...)
 }
 
+// DroppedPath returns the path in a DroppedKey.
+func DroppedPath(key []byte) (path []string, err error) {
+	if _, key, err = cutName(key[1:]); err != nil || len(key) == 0 {
+		return nil, ErrBadKey
+	}
+	for key = key[1:]; err == nil && !bytes.HasPrefix(key, []byte{escape, escape}); {
+		var name string
+		name, key, err = cutName(key)
+		path = append(path, name)
+	}
+	return path, err
+}
+
 // DroppedAt returns the range of the dropped objects of one kind and one name.
 func DroppedAt(warehouse string, kind Space, path []string) KeyRange {
 	return prefixRange(droppedAt(warehouse, kind, path))

@@ -30,7 +30,7 @@ func (v *View) At(revision uint64) *View {
 	present := v.Present()
 	then := *present
 	then.Reader, then.Revision, then.Rights = past{present.Reader, revision}, revision, 0
-	then.present, then.release = present, present.Close
+	then.present, then.release, then.Caches = present, present.Close, Caches{}
 	return &then
 }
 

@@ -50,6 +50,8 @@ type View struct {
 	// Rights is a number of this node: all its states with the same number have the same records for which
 	// DecidesRights is true. 0 is unknown.
 	Rights uint64
+	// Caches are those of this state, if the node knows them.
+	Caches Caches
 	// Revision is the last revision that the view shows.
 	Revision uint64
 	// History describes what is known of earlier states, from command.HistoryVersion on.

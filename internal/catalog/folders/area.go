@@ -21,28 +21,45 @@ func (x *Index) RequireInArea(folder string) error {
 	if x.anyArea || x.may.MayLocateIn(nil) {
 		return nil
 	}
-	var nearest []*state.Namespace
-	for e, err := range state.All[state.Namespace](x.plan.View, state.NamespacesOf(x.wh.Name)) {
-		if err != nil {
-			return ledger.Unreadable(err)
-		}
-		location := indexed(e.Record.Location)
+	areas, err := state.Cached(x.plan.View.Caches.Namespaces, x.wh.Name, "areas", x.readAreas)
+	if err != nil {
+		return err
+	}
+	var nearest []area
+	wanted := indexed(folder)
+	for _, a := range areas {
 		switch {
-		case Contains(indexed(folder), location):
+		case Contains(wanted, a.location):
 			return outsideArea(folder)
-		case !Contains(location, indexed(folder)):
-		case len(nearest) == 0 || len(location) > len(indexed(nearest[0].Location)):
-			nearest = []*state.Namespace{e.Record}
-		case location == indexed(nearest[0].Location):
-			nearest = append(nearest, e.Record)
+		case !Contains(a.location, wanted):
+		case len(nearest) == 0 || len(a.location) > len(nearest[0].location):
+			nearest = []area{a}
+		case a.location == nearest[0].location:
+			nearest = append(nearest, a)
 		}
 	}
-	for _, namespace := range nearest {
-		if x.may.MayLocateIn(namespace.Path) {
+	for _, a := range nearest {
+		if x.may.MayLocateIn(a.namespace) {
 			return nil
 		}
 	}
 	return outsideArea(folder)
+}
+
+// area is the location of a namespace, as the index spells it.
+type area struct {
+	namespace []string
+	location  string
+}
+
+func (x *Index) readAreas() (areas []area, _ error) {
+	for e, err := range state.All[state.Namespace](x.plan.View, state.NamespacesOf(x.wh.Name)) {
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		areas = append(areas, area{e.Record.Path, indexed(e.Record.Location)})
+	}
+	return areas, nil
 }
 
 func outsideArea(folder string) error {

@@ -1,0 +1,41 @@
+package authz
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// maxCachedGrants limits the records of one holder that are scanned after each change of grants.
+const maxCachedGrants = 256
+
+// holdersAround returns the principal's holders, without those known to have no grant above, in or below a resource's namespace.
+func (g *GrantReader) holdersAround(p *Principal, r Resource) []string {
+	cache := g.View.Caches.Grants
+	if cache == nil {
+		return p.Holders()
+	}
+	overlaps := func(namespace []string) bool {
+		depth := min(len(namespace), len(r.Namespace))
+		return slices.Equal(namespace[:depth], r.Namespace[:depth])
+	}
+	return slices.DeleteFunc(p.Holders(), func(holder string) bool {
+		namespaces, err := state.Cached(cache, r.Warehouse, holder, func() ([][]string, error) { return grantedNamespaces(g.View, r.Warehouse, holder) })
+		g.Err = cmp.Or(g.Err, err)
+		return !slices.ContainsFunc(namespaces, overlaps)
+	})
+}
+
+// grantedNamespaces returns namespaces that contain all grants of a holder. An empty one is the whole warehouse.
+func grantedNamespaces(v *state.View, warehouse, holder string) (namespaces [][]string, _ error) {
+	reader := GrantReader{View: v}
+	reader.scan(state.GrantName{Warehouse: warehouse, Holder: holder}.Tree(), func(n state.GrantName, _ state.Value) bool {
+		namespaces = append(namespaces, n.Namespace)
+		return len(namespaces) <= maxCachedGrants
+	})
+	if len(namespaces) > maxCachedGrants {
+		return [][]string{nil}, reader.Err
+	}
+	return slices.CompactFunc(namespaces, slices.Equal), reader.Err
+}
