@@ -29,9 +29,9 @@ type lake struct {
 	ahead   atomic.Int64
 }
 
-func newLake(t *testing.T) *lake {
+func newLake(t *testing.T, adjust ...func(*serve.Options)) *lake {
 	t.Helper()
-	l := &lake{tenants: newTenants(t), t: t}
+	l := &lake{tenants: newTenants(t, adjust...), t: t}
 	l.catalog = l.Catalog()
 	l.Log.Clock = func() uint64 { return uint64(time.Now().UnixMilli() + l.ahead.Load()) }
 	l.Log.RaiseVersion(t)

@@ -229,11 +229,18 @@ operations:
     summary: List the changes of a table
     description: The newest first, of each table that has had the name, until it lost the name.
     answer: { schema: ChangeList, description: One page. }
+  GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/snapshots:
+    id: listSnapshots
+    tag: history
+    summary: List the newest snapshots of a table
+    query:
+      limit: { description: "From 1 to 1000. Default 100." }
+    answer: { schema: SnapshotList, description: The newest first. }
   GET /management/v1/warehouses/{warehouse}/changes:
     id: listChanges
     tag: history
     summary: List the last changes at and below a name
-    description: Those that the caller may see, the newest first. An object's changes before it got such a name are listed too.
+    description: Those that the caller may see, the newest first. An object's changes before it got such a name are listed too. A page may be short or empty, so continue while there is a token.
     query:
       path: { description: "A table, a view or a namespace. Its levels are separated by `%1F`. Default the whole warehouse." }
     answer: { schema: ChangeList, description: One page. }

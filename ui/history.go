@@ -106,19 +106,37 @@ type changePage struct {
 	severalTables bool
 }
 
+// The API ends a page early among many hidden changes. These limit the requests that fill a page, and that search for its first change.
+const maxShortPages, maxEmptyPages = 5, 25
+
+// readChanges joins short pages of the API.
+func (r *request) readChanges(route string, query url.Values, token string) (list management.ChangeList, _ error) {
+	list.NextPageToken = token
+	for requests := 1; requests <= maxEmptyPages; requests++ {
+		var page management.ChangeList
+		query.Set("page_size", strconv.Itoa(shownChanges-len(list.Changes)))
+		query.Set("page_token", list.NextPageToken)
+		if err := r.api.Get(r.Context(), route, query, &page); err != nil {
+			return list, err
+		}
+		list.Changes, list.NextPageToken = append(list.Changes, page.Changes...), page.NextPageToken
+		enough := len(list.Changes) >= shownChanges || (len(list.Changes) > 0 && requests >= maxShortPages)
+		if enough || list.NextPageToken == "" {
+			break
+		}
+	}
+	return list, nil
+}
+
 // changesOf returns a page of changes from a route of the API.
 func (r *request) changesOf(at place, route string, query url.Values, mayUndo bool) (*changePage, error) {
-	var list, older management.ChangeList
-	query.Set("page_size", strconv.Itoa(shownChanges))
-	query.Set("page_token", r.FormValue("page"))
-	if err := r.api.Get(r.Context(), route, query, &list); err != nil {
-		return nil, err
+	var older management.ChangeList
+	list, err := r.readChanges(route, query, r.FormValue("page"))
+	if err == nil && mayUndo && list.NextPageToken != "" { // A swap may begin on the next page.
+		older, err = r.readChanges(route, query, list.NextPageToken)
 	}
-	if mayUndo && list.NextPageToken != "" { // A swap may begin on the next page.
-		query.Set("page_token", list.NextPageToken)
-		if err := r.api.Get(r.Context(), route, query, &older); err != nil {
-			return nil, err
-		}
+	if err != nil {
+		return nil, err
 	}
 	offered := map[uint64]bool{}
 	for _, offer := range management.UndoOffers(slices.Concat(list.Changes, older.Changes), at.name) {

@@ -98,13 +98,13 @@ func (a *api) changePage(ctx context.Context, c *serve.Call, q catalog.ListChang
 		return nil, serve.BadRequest("Invalid page token: use the one of the page before")
 	}
 	q.Size, q.Permissions = min(cmp.Or(p.Size, defaultChanges), maxChanges), c.Permissions()
-	changes, more, err := a.History.Changes(ctx, c.Read, c.Param("warehouse"), q)
+	changes, next, err := a.History.Changes(ctx, c.Read, c.Param("warehouse"), q)
 	if err != nil {
 		return nil, err
 	}
 	out := ChangeList{Changes: changesOf(changes)}
-	if more {
-		out.NextPageToken = strconv.FormatUint(changes[len(changes)-1].Revision, 10)
+	if next != 0 {
+		out.NextPageToken = strconv.FormatUint(next, 10)
 	}
 	return serve.JSON(0, out)
 }

@@ -61,7 +61,7 @@ func (a *api) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	if err != nil {
 		return nil, serve.BadRequest("Invalid query: maintenance is invalid: %v", err)
 	}
-	usage, err := a.Maintenance.Usage(ctx, c.Read, c.Param("warehouse"), nil)
+	usage, err := a.Maintenance.Usage(ctx, c.Read, c.Param("warehouse"), nil, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,7 @@ func FuzzRequests(f *testing.F) {
 		{"/warehouses/default/access?path=a%1Fb&kind=view&name=x&page_token=MQ", ""},
 		{"/warehouses/default/grants/rename?path=a%1Fb&to=c", ""},
 		{"/warehouses/default/namespaces/a/tables/t/verify", ""},
+		{"/warehouses/default/namespaces/a/tables/t/snapshots?limit=1", ""},
 		{"/warehouses/default/namespaces/a%1Fb/tables/%2F/rebuild", ""},
 		{"/warehouses/default/namespaces/a/tables/t/reports", ""},
 	} {

@@ -57,7 +57,7 @@ type Histories interface {
 	// PurgeDropped has the files of a dropped table deleted now.
 	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped, force bool) (uint64, error)
 	// Changes returns the changes at and below a name, the newest first.
-	Changes(ctx context.Context, read ledger.Read, warehouse string, q catalog.ListChanges) ([]*catalog.Change, bool, error)
+	Changes(ctx context.Context, read ledger.Read, warehouse string, q catalog.ListChanges) ([]*catalog.Change, uint64, error)
 	// PlanUndo returns what an undo would do, and Undo does it.
 	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
 	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)
@@ -76,6 +76,7 @@ const (
 func (a *api) historyRoutes() []serve.Route {
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathTable + "/history", Action: authz.ActionLoadTable, Resource: onTable, Query: pageQuery, Handle: a.tableHistory},
+		{Method: http.MethodGet, Path: pathTable + "/snapshots", Action: authz.ActionLoadTable, Resource: onTable, Query: []string{"limit"}, Handle: a.listSnapshots},
 		{Method: http.MethodGet, Path: pathWarehouse + "/changes", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path"}, pageQuery...), Checks: serve.ChecksHistory, Handle: a.listChanges},
 		{Method: http.MethodGet, Path: pathHistory, Action: authz.ActionShowCluster, Resource: onCluster, Handle: a.showHistory},
 		{Method: http.MethodPatch, Path: pathHistory, Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "SetHistory", Handle: a.setHistory},

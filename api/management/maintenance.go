@@ -28,7 +28,7 @@ type Maintainer interface {
 	// Adopt adopts a registered table without a run.
 	Adopt(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, dryRun bool) (needed bool, err error)
 	// Usage returns the stored figures. Measure starts a task that replaces them, and Measurement returns it later.
-	Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace) (*maintenance.Usage, error)
+	Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace, may catalog.Permissions) (*maintenance.Usage, error)
 	Measure(ctx context.Context, change ledger.Change, warehouse string, below catalog.Namespace) (*tasks.Info, error)
 	Measurement(ctx context.Context, read ledger.Read, warehouse, task string) (*tasks.Info, error)
 	// VerifyFiles checks that the store has the files of a table.

@@ -15,6 +15,7 @@ func TestRulesCannotBeLifted(t *testing.T) {
 		"load":               {"", "GET /v1/namespaces/a/tables/t"},
 		"load the past":      {moveT, "GET /v1/default@$START/namespaces/a/tables/t"},
 		"load before a drop": {dropT, "GET /v1/default@$START/namespaces/a/tables/t"},
+		"snapshots":          {"", "GET " + warehouses + "/default/namespaces/a/tables/t/snapshots"},
 		"history":            {"", "GET " + warehouses + "/default/namespaces/a/tables/t/history"},
 		"commit":             {"", commitT},
 		"transaction":        {"", inTransaction("t", setKey)},

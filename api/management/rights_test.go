@@ -22,6 +22,7 @@ func TestRights(t *testing.T) {
 		{apitest.Ask{Method: "GET", Path: warehouses + "/default"}, reader},
 		{apitest.Ask{Method: "GET", Path: warehouses + "/default/connection"}, reader},
 		{apitest.Ask{Method: "GET", Path: tables + "/t/verify"}, reader},
+		{apitest.Ask{Method: "GET", Path: tables + "/t/snapshots"}, reader},
 		{apitest.Ask{Method: "POST", Path: tables + "/t/rebuild"}, admin},
 		{apitest.Ask{Method: "GET", Path: tables + "/t/reports"}, admin},
 		{apitest.Ask{Method: "POST", Path: tables + "/t/maintain", Body: `{}`}, admin},
@@ -71,6 +72,7 @@ func TestRights(t *testing.T) {
 	for path, nothing := range map[string]string{
 		warehouses + "/default": warehouses + "/nowhere",
 		tables + "/t/verify":    tables + "/nothing/verify",
+		tables + "/t/snapshots": tables + "/nothing/snapshots",
 	} {
 		there := apitest.Ask{Method: "GET", Path: path, As: "auditor"}.Want(t, h, 404)
 		not := apitest.Ask{Method: "GET", Path: nothing, As: "auditor"}.Want(t, h, 404)

@@ -179,7 +179,11 @@ func (a *api) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	}
 	out, index, may := &Usage{}, uint64(0), c.Permissions()
 	for _, warehouse := range warehouses {
-		usage, err := a.Maintenance.Usage(ctx, c.Read, warehouse, below)
+		manages, prefilter := c.Sees(ctx, authz.ActionManageWarehouse, warehouseNamed(warehouse)), may
+		if manages { // The hidden tables must be counted.
+			prefilter = nil
+		}
+		usage, err := a.Maintenance.Usage(ctx, c.Read, warehouse, below, prefilter)
 		if err != nil {
 			return nil, err
 		}
@@ -190,7 +194,7 @@ func (a *api) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		out.add(warehouse, len(below), visible)
 		// The prefixes have the names and sizes of former tables, about which no policy can decide any more.
 		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
-		if hasUnowned && len(visible) == len(usage.Tables) && c.Sees(ctx, authz.ActionManageWarehouse, warehouseNamed(warehouse)) {
+		if hasUnowned && manages && len(visible) == len(usage.Tables) {
 			out.addUnowned(usage.Unowned)
 		}
 		out.Measuring, index = out.Measuring || usage.Measuring, usage.Index

@@ -1,13 +1,18 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 )
 
 // snapshotInfo is a snapshot in the form of --output json.
@@ -36,13 +41,12 @@ func tableSnapshotsCommand(connect connect) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		all, err := r.History(cmd.Context(), name, 0)
+		all, total, err := r.newestSnapshots(cmd.Context(), name, *limit)
 		if err != nil {
 			return err
 		}
-		if *limit > 0 && uint(len(all)) > *limit {
-			fmt.Fprintf(r.err, "these are the newest %d of %d snapshots; --limit 0 lists all\n", *limit, len(all))
-			all = all[:*limit]
+		if len(all) < total {
+			fmt.Fprintf(r.err, "these are the newest %d of %d snapshots; --limit 0 lists all\n", len(all), total)
 		}
 		refs := map[int64][]string{}
 		for _, ref := range table.Refs {
@@ -60,4 +64,39 @@ func tableSnapshotsCommand(connect connect) *cobra.Command {
 		})
 	})
 	return cmd
+}
+
+// newestSnapshots returns at most limit snapshots, or all for 0, and the number of all.
+func (r *remote) newestSnapshots(ctx context.Context, name client.Name, limit uint) (newest []client.HistoryEntry, total int, err error) {
+	if limit > 0 && limit <= management.MaxSnapshots {
+		if newest, total, err = r.listSnapshots(ctx, name, limit); err == nil {
+			return newest, total, nil
+		}
+	}
+	// A load also works with an older node, at an earlier moment, and with read restrictions.
+	newest, err = r.History(ctx, name, 0)
+	if total = len(newest); limit > 0 {
+		newest = newest[:min(limit, uint(total))]
+	}
+	return newest, total, err
+}
+
+func (r *remote) listSnapshots(ctx context.Context, name client.Name, limit uint) (newest []client.HistoryEntry, total int, _ error) {
+	var list struct {
+		Total     int
+		Snapshots []struct {
+			ID          int64
+			ParentID    int64 `json:"parent_id"`
+			TimestampMs int64 `json:"timestamp_ms"`
+			Summary     client.Summary
+		}
+	}
+	path, err := r.TablePath(ctx, name)
+	if err == nil {
+		err = r.Get(ctx, path+"/snapshots", url.Values{"limit": {fmt.Sprint(limit)}}, &list)
+	}
+	for _, s := range list.Snapshots {
+		newest = append(newest, client.HistoryEntry{ID: s.ID, ParentID: s.ParentID, TimestampMs: s.TimestampMs, Summary: s.Summary})
+	}
+	return newest, list.Total, err
 }

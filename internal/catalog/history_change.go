@@ -89,19 +89,9 @@ func changesIn(e *state.TimelineEntry, warehouse string, needed []byte) (changes
 		if err := state.Decode(state.Value{Data: payload}, event); err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		kind, verb, _ := strings.Cut(event.Kind, ".")
-		if event.Warehouse != warehouse || !slices.Contains(ObjectKinds, ObjectKind(kind)) {
+		c := &Change{Revision: e.Revision, Transaction: e.ID, Number: i, Time: state.Time(e.TimeMs)}
+		if !c.setEvent(event, warehouse) {
 			continue
-		}
-		c := &Change{
-			Kind: ObjectKind(kind), Verb: verb, Path: event.Namespace, Revision: e.Revision, Transaction: e.ID, Number: i, Time: state.Time(e.TimeMs),
-			Principal: event.Principal, PrincipalName: event.PrincipalName, Purge: event.Purge, event: event,
-		}
-		if c.Kind != NamespaceObject {
-			c.Path = Identifier{event.Namespace, event.Name}.Path()
-		}
-		if event.FromName != "" {
-			c.From = Identifier{event.FromNamespace, event.FromName}.Path()
 		}
 		if snapshots == nil {
 			snapshots = snapshotKeys(e.Replaced)
@@ -110,6 +100,20 @@ func changesIn(e *state.TimelineEntry, warehouse string, needed []byte) (changes
 		changes = append(changes, c)
 	}
 	return changes, nil
+}
+
+// setEvent sets the fields that an event has. It returns false if the event is about no object of the warehouse.
+func (c *Change) setEvent(event *state.Event, warehouse string) bool {
+	kind, verb, _ := strings.Cut(event.Kind, ".")
+	c.Kind, c.Verb, c.Path, c.event = ObjectKind(kind), verb, event.Namespace, event
+	c.Principal, c.PrincipalName, c.Purge = event.Principal, event.PrincipalName, event.Purge
+	if c.Kind != NamespaceObject {
+		c.Path = Identifier{event.Namespace, event.Name}.Path()
+	}
+	if event.FromName != "" {
+		c.From = Identifier{event.FromNamespace, event.FromName}.Path()
+	}
+	return event.Warehouse == warehouse && slices.Contains(ObjectKinds, c.Kind)
 }
 
 // snapshotKeys returns copies of the keys of snapshots, by the ids of their tables.
@@ -141,7 +145,10 @@ func (c *Change) pathBefore() Path {
 func (c *Change) ends() bool { return c.Verb == "drop" || c.Verb == "unregister" }
 
 // visible reports whether the caller may see the object before and after the change.
-func (c *Change) visible(v *state.View, may Permissions) (bool, error) {
+func (c *Change) visible(v *state.View, caller viewer) (bool, error) {
+	if possible, err := caller.mightSee(c.Kind, c.Path, ""); err != nil || !possible {
+		return false, err
+	}
 	type stand struct {
 		revision uint64
 		path     Path
@@ -166,7 +173,7 @@ func (c *Change) visible(v *state.View, may Permissions) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if visible, err := orDenied(may).Sees(*s); err != nil || !visible {
+		if visible, err := caller.sees(*s); err != nil || !visible {
 			return false, err
 		}
 		if today != nil && today.dropped == nil {

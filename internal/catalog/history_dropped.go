@@ -63,7 +63,7 @@ func idText(id []byte) string {
 
 // visibleDropped decodes a record of SpaceDropped. It returns nil if the caller may not see it, or if it is of an earlier
 // warehouse of the name.
-func visibleDropped(v *state.View, key []byte, value state.Value, may Permissions) (*Dropped, error) {
+func visibleDropped(v *state.View, key []byte, value state.Value, caller viewer) (*Dropped, error) {
 	rec := &state.Dropped{}
 	if err := state.Decode(value, rec); err != nil {
 		return nil, ledger.Unreadable(err)
@@ -71,14 +71,10 @@ func visibleDropped(v *state.View, key []byte, value state.Value, may Permission
 	if created, err := createdAt(v, rec.Warehouse); err != nil || value.Revision < created {
 		return nil, err
 	}
-	d, err := describeDropped(v, droppedObject(bytes.Clone(key), value.Revision, rec))
-	if err != nil {
+	if visible, err := caller.sees(SightingOf(rec)); err != nil || !visible {
 		return nil, err
 	}
-	if visible, err := orDenied(may).Sees(d.Sighting); err != nil || !visible {
-		return nil, err
-	}
-	return d, nil
+	return describeDropped(v, droppedObject(bytes.Clone(key), value.Revision, rec))
 }
 
 // ListDropped returns one page of the dropped objects of a kind whose paths begin with a path, in the order of their names.
@@ -88,11 +84,17 @@ func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse s
 		return nil, "", err
 	}
 	defer v.Close()
+	caller := newViewer(may, wh.Name)
 	var failed error // ScanPage would blame the state
 	next, err = ledger.ScanPage(v, state.DroppedBelow(wh.Name, kind.space(), below), page, func(key []byte, value state.Value) (func(), error) {
+		path, err := state.DroppedPath(key)
+		if err != nil {
+			return nil, err
+		}
 		var d *Dropped
-		if failed = ctx.Err(); failed == nil {
-			d, failed = visibleDropped(v, key, value, may)
+		possible, err := caller.mightSee(kind, path, "")
+		if failed = cmp.Or(err, ctx.Err()); failed == nil && possible {
+			d, failed = visibleDropped(v, key, value, caller)
 		}
 		if d != nil && d.Purge {
 			var taken bool
@@ -122,10 +124,10 @@ func (h *History) FindDropped(ctx context.Context, warehouse string, kind Object
 }
 
 func newestDropped(v *state.View, keys state.KeyRange, id string, may Permissions) (newest *Dropped, failed error) {
-	revision := uint64(0)
+	revision, caller := uint64(0), viewer{orDenied(may), Unfiltered}
 	err := v.Scan(keys, func(key []byte, value state.Value) bool {
 		var d *Dropped
-		if d, failed = visibleDropped(v, key, value, may); d != nil && (id == "" || strings.EqualFold(id, d.ID) || strings.EqualFold(id, d.UUID)) {
+		if d, failed = visibleDropped(v, key, value, caller); d != nil && (id == "" || strings.EqualFold(id, d.ID) || strings.EqualFold(id, d.UUID)) {
 			several := newest != nil
 			if value.Revision > revision {
 				newest, revision = d, value.Revision

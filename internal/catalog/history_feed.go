@@ -66,13 +66,13 @@ func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, 
 	if page.Next, err = q.start(v, wh.Name); err != nil {
 		return nil, err
 	}
-	start, scanned := page.Next, 0
+	start, scanned, caller := page.Next, 0, newViewer(q.Permissions, wh.Name)
 	after := start.Revision
 	if start.Next != 0 {
 		after--
 	}
 	err = eachRevision(ctx, v, wh.Name, after, nil, func(e *state.TimelineEntry, changes []*Change) (bool, error) {
-		changes, err := q.selected(v, changes)
+		changes, err := q.selected(v, changes, caller)
 		if err != nil {
 			return false, err
 		}
@@ -110,8 +110,8 @@ func (p *FeedPage) add(v *state.View, changes []*Change, size int) error {
 	return nil
 }
 
-func (q *FeedQuery) selected(v *state.View, changes []*Change) ([]*Change, error) {
-	changes, err := visibleChanges(v, slices.DeleteFunc(changes, func(c *Change) bool { return !q.Wants(c) }), q.Permissions)
+func (q *FeedQuery) selected(v *state.View, changes []*Change, caller viewer) ([]*Change, error) {
+	changes, err := visibleChanges(v, slices.DeleteFunc(changes, func(c *Change) bool { return !q.Wants(c) }), caller)
 	if len(q.UUIDs) > 0 {
 		changes = slices.DeleteFunc(changes, func(c *Change) bool { return !slices.Contains(q.UUIDs, c.UUID) })
 	}

@@ -10,8 +10,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// firstWindow is the number of revisions that Changes reads first. Each further window is twice as large.
-const firstWindow = 256
+const (
+	// firstWindow is the number of revisions that Changes reads first. Windows double until one has fullWindow entries.
+	firstWindow, fullWindow = 128, 1024
+	// A page ends early after this many timeline entries, or hidden changes that the Prefilter has let through.
+	maxPageEntries, maxPageHidden = 30_000, 1000
+)
 
 // ListChanges asks for the changes at and below a name: those of each object while it had such a name, and before it got it.
 type ListChanges struct {
@@ -25,80 +29,162 @@ type ListChanges struct {
 	Permissions Permissions
 }
 
-// Changes returns a page of changes, the newest first. More is true if there are older ones.
-func (h *History) Changes(ctx context.Context, read ledger.Read, warehouse string, q ListChanges) (changes []*Change, more bool, err error) {
+// Changes returns a page of changes, the newest first. Next is the Before of the next page, or 0 after the last one.
+// A page may be short. Without a Path it may be empty, too.
+func (h *History) Changes(ctx context.Context, read ledger.Read, warehouse string, q ListChanges) (changes []*Change, next uint64, err error) {
 	if q.OnlyTables {
 		if err := CheckPath(TableObject, q.Path); err != nil {
-			return nil, false, err
+			return nil, 0, err
 		}
 	}
 	v, wh, err := h.viewOf(ctx, read, warehouse)
 	if err != nil {
-		return nil, false, err
+		return nil, 0, err
 	}
 	defer v.Close()
-	w := &nameWalk{ListChanges: q, view: v, warehouse: wh.Name, name: []byte(wh.Name)}
+	w := &nameWalk{ListChanges: q, view: v, caller: newViewer(q.Permissions, wh.Name), warehouse: wh.Name, name: []byte(wh.Name)}
 	if len(q.Path) > 0 {
 		w.name = []byte(q.Path[len(q.Path)-1])
 	}
 	if err = w.run(ctx); err == nil && q.OnlyTables && q.Before == 0 && w.changes == nil {
 		_, err = tableOrDropped(v, wh.Name, q.Path.Identifier(), q.Permissions)
 	}
-	return w.changes, w.more, err
+	return w.changes, w.next, err
 }
 
 // nameWalk goes back through the timeline, which has no index by name and can only be scanned forwards.
 type nameWalk struct {
 	ListChanges
 	view      *state.View
+	caller    viewer
 	warehouse string
 	// name is a part of each event at or below Path, and arrived has the ids of the objects that had other names before.
 	name    []byte
 	arrived [][]byte
 
 	changes []*Change
-	more    bool
+	next    uint64
+	// entries and hidden count the page's work.
+	entries, hidden int
+}
+
+// candidate is a change that belongs to the listing if it is visible.
+type candidate struct {
+	revision uint64
+	kind     ObjectKind
+	path     Path
 }
 
 func (w *nameWalk) run(ctx context.Context) error {
-	for end, window := w.view.Revision, uint64(firstWindow); end > w.view.History.Oldest; {
-		after, known := end-min(end, window), len(w.arrived)
-		revisions, err := w.candidates(after, end)
+	end, window := w.view.Revision, uint64(firstWindow)
+	if len(w.Path) == 0 && w.Before != 0 { // Only a name needs the renames of earlier pages.
+		end = min(end, w.Before-1)
+	}
+	for end > w.view.History.Oldest && !w.endsEarly(end) {
+		after, known, entries := end-min(end, window), len(w.arrived), w.entries
+		found, err := w.candidates(after, end)
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
-		end, window = after, 2*window
-		for _, revision := range slices.Backward(revisions) {
-			if err := w.visit(ctx, revision); err != nil || w.more {
-				return err
-			}
-			if len(w.arrived) > known { // The candidates lack the changes of this object.
-				end, window = revision-1, firstWindow
-				break
-			}
+		if w.entries-entries < fullWindow {
+			window *= 2
+		}
+		visited, err := w.visitAll(ctx, found)
+		if err != nil || w.next != 0 {
+			return err
+		}
+		if end = after; len(w.arrived) > known {
+			end, window = visited-1, firstWindow
 		}
 	}
 	return nil
 }
 
-// candidates returns the revisions of a window that may matter. It decodes no event.
-func (w *nameWalk) candidates(after, end uint64) (revisions []uint64, err error) {
-	err = w.view.Timeline(after, func(e *state.TimelineEntry) bool {
-		if e.Revision <= end && slices.ContainsFunc(e.Events, func(event []byte) bool {
-			has := func(part []byte) bool { return bytes.Contains(event, part) }
-			if w.Before != 0 && e.Revision >= w.Before {
-				return has(w.name) && (has([]byte(".rename")) || has([]byte(".undrop")))
-			}
-			return has(w.name) || slices.ContainsFunc(w.arrived, has)
-		}) {
-			revisions = append(revisions, e.Revision)
+// visitAll visits the revisions of candidates, and returns the last one. It stops when an object arrives, because the
+// candidates lack its changes.
+func (w *nameWalk) visitAll(ctx context.Context, found []candidate) (visited uint64, _ error) {
+	known := len(w.arrived)
+	for _, c := range slices.Backward(found) {
+		possible, err := w.caller.mightSee(c.kind, c.path, "")
+		if err != nil {
+			return 0, err
 		}
-		return e.Revision < end
+		if !possible || c.revision == visited {
+			continue
+		}
+		if w.endsEarly(c.revision) {
+			break
+		}
+		visited = c.revision
+		if err := w.visit(ctx, visited); err != nil || w.next != 0 || len(w.arrived) > known {
+			return visited, err
+		}
+	}
+	return visited, nil
+}
+
+// endsEarly ends a page that has done its share of work. unread is the newest revision that is left. The page of a name
+// ends only at a visible change: any other token would reveal that the name has hidden ones.
+func (w *nameWalk) endsEarly(unread uint64) bool {
+	switch {
+	case len(w.Path) == 0 && (w.hidden >= maxPageHidden || w.entries >= maxPageEntries):
+		w.next = unread + 1
+	case len(w.changes) > 0 && w.hidden >= maxPageHidden:
+		w.next = w.changes[len(w.changes)-1].Revision
+	}
+	return w.next != 0
+}
+
+// candidates returns those of a window. It reads nothing but the timeline.
+func (w *nameWalk) candidates(after, end uint64) (found []candidate, failed error) {
+	event := &state.Event{}
+	err := w.view.Timeline(after, func(e *state.TimelineEntry) bool {
+		if e.Revision > end {
+			return false
+		}
+		w.entries++
+		for _, payload := range e.Events {
+			if !w.mayMatter(e.Revision, payload) {
+				continue
+			}
+			if failed = state.Decode(state.Value{Data: payload}, event); failed != nil {
+				return false
+			}
+			if c := (Change{Revision: e.Revision}); c.setEvent(event, w.warehouse) && w.matters(&c) {
+				found = append(found, candidate{c.Revision, c.Kind, c.Path})
+			}
+		}
+		return true
 	})
-	if err != nil {
+	if err = cmp.Or(err, failed); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	return revisions, nil
+	return found, nil
+}
+
+// wasListed reports whether a revision belongs to an earlier page.
+func (w *nameWalk) wasListed(revision uint64) bool { return w.Before != 0 && revision >= w.Before }
+
+// mayMatter is true for each encoded event that matters.
+func (w *nameWalk) mayMatter(revision uint64, event []byte) bool {
+	has := func(part []byte) bool { return bytes.Contains(event, part) }
+	if w.wasListed(revision) {
+		return has(w.name) && (has([]byte(".rename")) || has([]byte(".undrop")))
+	}
+	return has(w.name) || slices.ContainsFunc(w.arrived, has)
+}
+
+func (w *nameWalk) matters(c *Change) bool {
+	if w.wasListed(c.Revision) {
+		return w.isArrival(c)
+	}
+	return w.isNamed(c.Kind, c.Path) || w.isNamed(c.Kind, c.From) || w.hasArrived(c)
+}
+
+// isArrival reports whether a change brings a further table or view to Path.
+func (w *nameWalk) isArrival(c *Change) bool {
+	entersPath := len(w.Path) > 0 && w.isNamed(c.Kind, c.Path) && !w.isNamed(c.Kind, c.From)
+	return entersPath && c.arrives() && c.Kind != NamespaceObject && !w.hasArrived(c)
 }
 
 func (w *nameWalk) isNamed(kind ObjectKind, path Path) bool {
@@ -115,21 +201,24 @@ func (w *nameWalk) hasArrived(c *Change) bool {
 // visit adds the changes of one revision.
 func (w *nameWalk) visit(ctx context.Context, revision uint64) error {
 	return eachRevision(ctx, w.view, w.warehouse, revision-1, nil, func(e *state.TimelineEntry, all []*Change) (bool, error) {
-		found, err := visibleChanges(w.view, slices.DeleteFunc(all, func(c *Change) bool {
-			return e.Revision != revision || !w.isNamed(c.Kind, c.Path) && !w.isNamed(c.Kind, c.From) && !w.hasArrived(c)
-		}), w.Permissions)
+		all = slices.DeleteFunc(all, func(c *Change) bool { return e.Revision != revision || !w.matters(c) })
+		found, err := visibleChanges(w.view, all, w.caller)
 		if err != nil {
 			return false, err
 		}
 		for _, c := range found {
-			if c.arrives() && c.Kind != NamespaceObject && len(w.Path) > 0 && !w.isNamed(c.Kind, c.From) && !w.hasArrived(c) {
+			if w.isArrival(c) {
 				w.arrived = append(w.arrived, c.event.Id)
 			}
 		}
-		if found == nil || w.Before != 0 && revision >= w.Before {
+		if w.wasListed(revision) {
 			return false, nil
 		}
-		if w.more = len(w.changes) >= w.Size; w.more {
+		if w.hidden += len(all) - len(found); found == nil {
+			return false, nil
+		}
+		if len(w.changes) >= max(w.Size, 1) {
+			w.next = w.changes[len(w.changes)-1].Revision
 			return false, nil
 		}
 		for _, c := range slices.Backward(found) {
@@ -157,9 +246,9 @@ func tableOrDropped(v *state.View, warehouse string, id Identifier, may Permissi
 }
 
 // visibleChanges returns the changes that the caller may see, or nil.
-func visibleChanges(v *state.View, all []*Change, may Permissions) (visible []*Change, err error) {
+func visibleChanges(v *state.View, all []*Change, caller viewer) (visible []*Change, err error) {
 	for _, change := range all {
-		ok, err := change.visible(v, may)
+		ok, err := change.visible(v, caller)
 		if err != nil {
 			return nil, err
 		}

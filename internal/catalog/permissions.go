@@ -13,10 +13,37 @@ type Permissions interface {
 	ledger.Permissions
 	// Sees reports whether the caller may see all of an object as it was.
 	Sees(Sighting) (bool, error)
+	// Prefilter returns one for a single scan of a state that is already open. It does not notice later changes of permissions.
+	Prefilter(warehouse string) Prefilter
 	// Loads reports whether the caller may load an object under its first name today, perhaps with row filters or masks.
 	Loads(Sighting) (bool, error)
 	// UndoDenial returns why the caller may not make a step of an undo, or "" if it may.
 	UndoDenial(*UndoStep) (string, error)
+}
+
+// Prefilter returns false if the caller can see no object under a name, whatever its labels and its other names. True permits
+// nothing. It costs one decision for each namespace. droppedBy is the principal that has dropped the object, if that is known.
+type Prefilter func(kind ObjectKind, path Path, droppedBy string) (bool, error)
+
+// Unfiltered is the Prefilter that rules out nothing.
+func Unfiltered(ObjectKind, Path, string) (bool, error) { return true, nil }
+
+// viewer decides about the objects of one scan.
+type viewer struct {
+	may      Permissions
+	mightSee Prefilter
+}
+
+func newViewer(may Permissions, warehouse string) viewer {
+	may = orDenied(may)
+	return viewer{may, may.Prefilter(warehouse)}
+}
+
+func (v viewer) sees(s Sighting) (bool, error) {
+	if possible, err := v.mightSee(s.Kind, s.Names[0].Path, s.DroppedBy); err != nil || !possible {
+		return false, err
+	}
+	return v.may.Sees(s)
 }
 
 func orDenied(may Permissions) Permissions { return cmp.Or[Permissions](may, denied{}) }
@@ -30,6 +57,7 @@ func (denied) IsExemptFrom(*state.Rule) bool        { return false }
 func (denied) MayLocateIn([]string) bool            { return false }
 func (denied) MayOwnViews(bool) (bool, error)       { return false, nil }
 func (denied) Sees(Sighting) (bool, error)          { return false, nil }
+func (denied) Prefilter(string) Prefilter           { return Unfiltered }
 func (denied) Loads(Sighting) (bool, error)         { return false, nil }
 func (denied) UndoDenial(*UndoStep) (string, error) { return "You have no permissions", nil }
 

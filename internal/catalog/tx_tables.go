@@ -21,32 +21,44 @@ func (tx *Tx) CheckNamespace(path Namespace) error {
 }
 
 // EachTable visits the tables in a namespace and in all below it. Then it visits the dropped ones whose location no later table
-// has taken.
-func (tx *Tx) EachTable(below Namespace, visit func(t *StoredTable, dropped *Dropped) error) error {
-	for e, err := range state.All[state.Table](tx.View, state.TablesIn(tx.Warehouse.Name)) {
+// has taken. Of a Dropped it sets only Sighting and Purge.
+func (tx *Tx) EachTable(below Namespace, wanted Prefilter, visit func(t *StoredTable, dropped *Dropped) error) (failed error) {
+	one := func(key []byte, value state.Value) error {
+		_, namespace, name, err := state.TableName(key)
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
-		_, namespace, name, err := state.TableName(e.Key)
-		if err != nil {
-			return ledger.Unreadable(err)
+		if !Namespace(namespace).Within(below) {
+			return nil
 		}
-		if len(namespace) < len(below) || !slices.Equal(namespace[:len(below)], below) {
-			continue
-		}
-		if err := visit(&StoredTable{Name: Identifier{namespace, name}, Record: e.Record, Key: e.Key, Revision: e.Revision}, nil); err != nil {
+		id, rec := Identifier{namespace, name}, &state.Table{}
+		if ok, err := wanted(TableObject, id.Path(), ""); err != nil || !ok {
 			return err
 		}
+		if err := state.Decode(value, rec); err != nil {
+			return ledger.Unreadable(err)
+		}
+		return visit(&StoredTable{Name: id, Record: rec, Key: slices.Clone(key), Revision: value.Revision}, nil)
 	}
-	return tx.eachDropped(below, visit)
+	err := tx.View.Scan(state.TablesIn(tx.Warehouse.Name), func(key []byte, value state.Value) bool {
+		failed = one(key, value)
+		return failed == nil
+	})
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if failed != nil {
+		return failed
+	}
+	return tx.eachDropped(below, wanted, visit)
 }
 
-func (tx *Tx) eachDropped(below Namespace, visit func(*StoredTable, *Dropped) error) error {
+func (tx *Tx) eachDropped(below Namespace, wanted Prefilter, visit func(*StoredTable, *Dropped) error) error {
 	created, err := createdAt(tx.View, tx.Warehouse.Name)
 	if err != nil {
 		return err
 	}
-	last := map[string]*object{} // by location
+	last := map[string]*object{} // by location, which an unwanted table can take too
 	for e, err := range state.All[state.Dropped](tx.View, state.DroppedBelow(tx.Warehouse.Name, state.SpaceTable, below)) {
 		if err != nil {
 			return ledger.Unreadable(err)
@@ -60,11 +72,17 @@ func (tx *Tx) eachDropped(below Namespace, visit func(*StoredTable, *Dropped) er
 	}
 	for _, location := range slices.Sorted(maps.Keys(last)) {
 		o := last[location]
-		d, err := describeDropped(tx.View, o)
-		if err != nil {
+		switch ok, err := wanted(TableObject, o.path, o.dropped.Principal); {
+		case err != nil:
+			return err
+		case !ok:
+			continue
+		}
+		d := &Dropped{Sighting: SightingOf(o.dropped)}
+		if d.Purge, err = purgeWaits(tx.View, o.dropped); err != nil {
 			return err
 		}
-		taken, err := tx.Folders.IsShared(d.Location, nil)
+		taken, err := tx.Folders.IsShared(location, nil)
 		if err == nil && !taken {
 			err = visit(&StoredTable{Name: o.path.Identifier(), Record: o.dropped.GetTable(), Key: o.key, Revision: o.revision, Dropped: true}, d)
 		}

@@ -55,7 +55,7 @@ func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[str
 		}
 		for _, c := range changes {
 			const hidden = "It also loses changes that are hidden from you"
-			if visible, err := c.visible(v, may); err != nil {
+			if visible, err := c.visible(v, viewer{orDenied(may), Unfiltered}); err != nil {
 				return false, err
 			} else if s := steps[c.subject()]; !visible {
 				if !slices.Contains(s.Warnings, hidden) {

@@ -84,7 +84,7 @@ func (s *outsideSearch) refresh(ctx context.Context, attempt *tasks.Attempt, sto
 	present := map[string]searchedTable{}
 	err := readIn(ctx, s.ledger, s.catalog, ledger.Read{}, attempt.Task.Warehouse, func(tx *catalog.Tx) error {
 		startMs = tx.View.TimeMs
-		return tx.EachTable(nil, func(t *catalog.StoredTable, _ *catalog.Dropped) error {
+		return tx.EachTable(nil, catalog.Unfiltered, func(t *catalog.StoredTable, _ *catalog.Dropped) error {
 			id := string(t.Record.Id)
 			if present[id] = w.tables[id]; present[id].revision != t.Revision && tx.Warehouse.CheckInside(t.Name, t.Record.Location) == nil {
 				changed = append(changed, t)

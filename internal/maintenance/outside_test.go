@@ -90,7 +90,7 @@ func TestAddedFilesAreNotUnowned(t *testing.T) {
 		l.overwrite("", l.write(l.root+"/hive/live/day=1/x.parquet", nil))
 		l.write(l.root+"/hive/dead/x.parquet", nil)
 		l.measure()
-		usage, err := l.schedule.Usage(l.t.Context(), ledger.Read{}, "", nil)
+		usage, err := l.schedule.Usage(l.t.Context(), ledger.Read{}, "", nil, nil)
 		l.check(err)
 		if got := usage.Unowned.Prefixes; len(got) != 1 || got[0].Location != l.root+"/hive/dead/" {
 			t.Errorf("got %v, want only hive/dead", usage.Unowned)

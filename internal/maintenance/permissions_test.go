@@ -9,5 +9,6 @@ import (
 type seesAll struct{ permit.Writer }
 
 func (seesAll) Sees(catalog.Sighting) (bool, error)          { return true, nil }
+func (seesAll) Prefilter(string) catalog.Prefilter           { return catalog.Unfiltered }
 func (seesAll) Loads(catalog.Sighting) (bool, error)         { return true, nil }
 func (seesAll) UndoDenial(*catalog.UndoStep) (string, error) { return "", nil }

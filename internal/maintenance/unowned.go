@@ -29,7 +29,7 @@ func readOwnedTree(tx *catalog.Tx) (ownedTree, error) {
 		}
 		tree.add(e.Record.Location)
 	}
-	return tree, tx.EachTable(nil, func(t *catalog.StoredTable, _ *catalog.Dropped) error {
+	return tree, tx.EachTable(nil, catalog.Unfiltered, func(t *catalog.StoredTable, _ *catalog.Dropped) error {
 		tree.add(t.Record.Location)
 		for _, f := range t.Record.Folders {
 			tree.add(f.Location)

@@ -39,8 +39,8 @@ type TableUsage struct {
 	Figures *state.TableUsage
 }
 
-// Usage reads only the state, and no table's metadata.
-func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace) (*Usage, error) {
+// Usage reads only the state, and no table's metadata. If may is not nil, it leaves out the tables that its Prefilter rules out.
+func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace, may catalog.Permissions) (*Usage, error) {
 	out := &Usage{}
 	return out, readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) error {
 		if err := tx.CheckNamespace(below); err != nil {
@@ -64,7 +64,11 @@ func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string
 				return err
 			}
 		}
-		return tx.EachTable(below, func(t *catalog.StoredTable, dropped *catalog.Dropped) error {
+		wanted := catalog.Unfiltered
+		if may != nil {
+			wanted = may.Prefilter(tx.Warehouse.Name)
+		}
+		return tx.EachTable(below, wanted, func(t *catalog.StoredTable, dropped *catalog.Dropped) error {
 			table, err := readScheduled(tx.View, t.Record.Id)
 			if err != nil {
 				return err

@@ -21,7 +21,7 @@ import (
 // stored returns the figures by the names of their tables.
 func (l *lake) stored() map[string]maintenance.TableUsage {
 	l.t.Helper()
-	usage, err := l.schedule.Usage(l.t.Context(), ledger.Read{}, "", nil)
+	usage, err := l.schedule.Usage(l.t.Context(), ledger.Read{}, "", nil, nil)
 	l.check(err)
 	tables := map[string]maintenance.TableUsage{}
 	for _, t := range usage.Tables {
