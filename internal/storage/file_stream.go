@@ -8,6 +8,8 @@ import (
 	"os"
 	"path"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // filePartBytes is small because each part is synced. The warehouse may share a disk with the Raft log, whose syncs
@@ -50,7 +52,7 @@ func (u *fileUpload) part(ctx context.Context, body []byte) error {
 		if _, err := f.WriteAt(body, offset); err != nil {
 			return struct{}{}, err
 		}
-		return struct{}{}, f.Sync()
+		return struct{}{}, disk.Sync(f)
 	})
 	if err == nil {
 		u.size += int64(len(body))

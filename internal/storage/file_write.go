@@ -9,6 +9,8 @@ import (
 	"os"
 	"path"
 	"syscall"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // write creates a file and makes it durable. It never replaces a file. With Config.InPlace, the file has its final name
@@ -48,7 +50,7 @@ func (s *fileStore) writeSynced(in folder, name string, body [][]byte) error {
 		return err // An existing file is somebody else's.
 	}
 	if err = writePieces(f, body); err == nil {
-		err = f.Sync()
+		err = disk.Sync(f)
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, discard(in, name))

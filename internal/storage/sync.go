@@ -7,6 +7,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // folderSyncs makes the entries of folders durable. Calls that wait for the same folder share a sync.
@@ -71,7 +73,7 @@ func (s *folderSyncs) close(f folder) error {
 	var stat unix.Stat_t
 	err := unix.Fstat(int(f.Fd()), &stat)
 	if err == nil {
-		err = s.sync(inode{uint64(stat.Dev), stat.Ino}, f.Sync) //nolint:unconvert // the type differs on macOS
+		err = s.sync(inode{uint64(stat.Dev), stat.Ino}, func() error { return disk.Sync(f.File) }) //nolint:unconvert // the type differs on macOS
 	}
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
 		err = nil

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
 // FileOptions configure a File.
@@ -149,7 +151,7 @@ func (f *File) Sync() error {
 	if f.file == nil {
 		return nil
 	}
-	return f.file.Sync()
+	return disk.Sync(f.file)
 }
 
 // Reopen implements Sink. If another program has moved the file away, it starts a new one.
@@ -163,7 +165,7 @@ func (f *File) Close() error {
 	if f.file == nil {
 		return nil
 	}
-	err := errors.Join(f.file.Sync(), f.file.Close())
+	err := errors.Join(disk.Sync(f.file), f.file.Close())
 	f.file = nil
 	return err
 }

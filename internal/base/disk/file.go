@@ -54,13 +54,13 @@ func SyncParent(path string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(folder.Sync(), folder.Close())
+	return errors.Join(Sync(folder), folder.Close())
 }
 
 func finish(f *os.File, text string) error {
 	_, err := f.WriteString(text)
 	if err == nil {
-		err = f.Sync()
+		err = Sync(f)
 	}
 	if err := errors.Join(err, f.Close()); err != nil {
 		return err

@@ -5,4 +5,4 @@ package disk
 import "os"
 
 // SyncData waits until the disk has the content of a file.
-func SyncData(f *os.File) error { return f.Sync() }
+func SyncData(f *os.File) error { return Sync(f) }

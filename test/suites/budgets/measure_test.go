@@ -1,0 +1,101 @@
+package budgets_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/fsm"
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/must"
+)
+
+const (
+	gets = iota
+	iterators
+	scanned
+	written
+	syncs
+	auditRecords
+	storeCalls
+	allocations
+)
+
+var columns = [...]string{"gets", "iterators", "scanned", "written", "syncs", "audit", "store", "allocations"}
+
+// cost has a count for each column.
+type cost [len(columns)]int64
+
+// samples is the number of requests of each operation.
+const samples = 40
+
+// measure returns the cost of one request. Background work only adds to the counters, so the minimum of many requests
+// excludes it.
+func (n *node) measure(t *testing.T, user *client.Client, op operation) (least cost) {
+	t.Helper()
+	requests := make([]client.Request, samples)
+	for i := range requests {
+		r := op.request(i)
+		if r.Body != nil {
+			body, err := json.Marshal(r.Body)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Body = body
+		}
+		requests[i] = r
+	}
+	first := n.scrape(t)
+	for i, r := range requests {
+		before := readCounters()
+		res := must.Send(t, user, r)
+		after := readCounters()
+		if res.Status >= http.StatusMultipleChoices {
+			t.Fatalf("%s: %s", op.name, res)
+		}
+		for column := range least {
+			if used := after[column] - before[column]; i == 0 || used < least[column] {
+				least[column] = used
+			}
+		}
+	}
+	// These may follow the response, and background work seldom causes them: take the rounded mean.
+	last := n.scrape(t)
+	for _, column := range []int{auditRecords, storeCalls} {
+		least[column] = (last[column] - first[column] + samples/2) / samples
+	}
+	return least
+}
+
+// readCounters returns the totals that a scrape would change.
+func readCounters() cost {
+	var memory runtime.MemStats
+	runtime.ReadMemStats(&memory)
+	pebble := fsm.CountAccesses()
+	return cost{
+		gets: int64(pebble.Gets), iterators: int64(pebble.Iterators), scanned: int64(pebble.Scanned), written: int64(pebble.Written),
+		syncs: int64(disk.Syncs()), allocations: int64(memory.Mallocs),
+	}
+}
+
+// scrape returns the other totals.
+func (n *node) scrape(t *testing.T) (total cost) {
+	t.Helper()
+	series := map[string]int{"floeberg_audit_records_total": auditRecords, "floeberg_object_store_duration_seconds_count": storeCalls}
+	for line := range strings.Lines(string(must.Do(t, n.admin, http.StatusOK, client.Get("/metrics")).Body)) {
+		name, _, _ := strings.Cut(line, "{")
+		if column, ok := series[name]; ok {
+			_, text, _ := strings.Cut(line, "}")
+			value, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
+			if err != nil {
+				t.Fatal(err)
+			}
+			total[column] += value
+		}
+	}
+	return total
+}
