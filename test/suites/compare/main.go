@@ -1,10 +1,11 @@
 // Command compare measures this program beside a release or another catalog, on one machine
-// and in one run: each operation on one server after the other, so that all meet the same conditions.
+// and in one run: each operation on one server after the other, or on all at once, so that all meet the same conditions.
 // It prints Go's benchmark format for benchstat, or Markdown tables.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -15,7 +16,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/cmd/floeberg/bench"
@@ -26,6 +26,9 @@ func main() {
 	released := flag.Bool("released", false, "also measure the last released program, built from the checkout's history")
 	release := flag.String("release", "", "like -released, but measure the release with this number, such as "+cluster.SecondRelease.Number)
 	rustberg := flag.String("rustberg", "", "also measure this program, a rustberg")
+	baseline := flag.String("baseline", "", "like -released, but measure this program")
+	nodes := flag.String("nodes", "1,3", "sizes of the clusters")
+	together := flag.Bool("together", false, "load all servers at the same time: ratios of CPU time are steadier, but response times mean nothing")
 	rounds := flag.Int("rounds", 3, "number of runs")
 	duration := flag.Duration("duration", time.Second, "time of each measurement")
 	connections := flag.String("connections", "1,10,100", "numbers of connections")
@@ -42,18 +45,30 @@ func main() {
 	if *released && *release == "" {
 		*release = cluster.LastRelease.Number
 	}
-	err := func() error {
-		for text := range strings.SplitSeq(*connections, ",") {
-			n, err := strconv.Atoi(text)
+	err := func() (err error) {
+		if *together && *page != "" {
+			return errors.New("-page has response times, which -together distorts; use only one of them")
+		}
+		what := setup{baseline: *baseline, rustberg: *rustberg, minio: *minio, together: *together}
+		if opts.Connections, err = parseNumbers(*connections); err != nil {
+			return fmt.Errorf("-connections: %w", err)
+		}
+		if what.nodes, err = parseNumbers(*nodes); err != nil {
+			return fmt.Errorf("-nodes: %w", err)
+		}
+		if *release != "" && what.baseline == "" {
+			found, err := cluster.FindRelease(*release)
 			if err != nil {
-				return fmt.Errorf("-connections: %w", err)
+				return err
 			}
-			opts.Connections = append(opts.Connections, n)
+			if what.baseline, err = found.Binary(); err != nil {
+				return err
+			}
 		}
 		all := &results{connections: opts.Connections}
 		for round := range *rounds {
 			fmt.Fprintf(os.Stderr, "run %d of %d\n", round+1, *rounds)
-			if err := measure(ctx, opts, *release, *rustberg, *minio, all); err != nil {
+			if err := measure(ctx, opts, what, all); err != nil {
 				return err
 			}
 		}
@@ -72,16 +87,34 @@ func main() {
 	}
 }
 
-// measure starts all servers, measures them in turn and ends them.
-func measure(ctx context.Context, opts bench.Options, release, rustberg, minio string, all *results) (err error) {
+func parseNumbers(list string) (numbers []int, _ error) {
+	for text := range strings.SplitSeq(list, ",") {
+		n, err := strconv.Atoi(text)
+		if err != nil {
+			return nil, err
+		}
+		numbers = append(numbers, n)
+	}
+	return numbers, nil
+}
+
+// setup describes the servers of a run.
+type setup struct {
+	baseline, rustberg, minio string // paths of programs; each is optional
+	nodes                     []int
+	together                  bool
+}
+
+// measure starts all servers, measures them and ends them.
+func measure(ctx context.Context, opts bench.Options, what setup, all *results) (err error) {
 	var store *distantStore
-	if minio != "" {
-		if store, err = startStore(ctx, minio); err != nil {
+	if what.minio != "" {
+		if store, err = startStore(ctx, what.minio); err != nil {
 			return fmt.Errorf("starting MinIO: %w", err)
 		}
 		defer store.stop()
 	}
-	servers, stop, err := startAll(ctx, release, rustberg, store)
+	servers, stop, err := startAll(ctx, what, store)
 	defer stop()
 	if err != nil {
 		return err
@@ -92,14 +125,14 @@ func measure(ctx context.Context, opts bench.Options, release, rustberg, minio s
 	}
 	waits := make(map[*server]*storeWaits)
 	for _, s := range servers {
-		if store == nil {
+		if store == nil || what.together {
 			break
 		}
 		if waits[s], err = measureWaits(ctx, s, store, opts.Duration); err != nil {
 			return fmt.Errorf("%s: %w", s.name(), err)
 		}
 	}
-	turn := semaphore.NewWeighted(1) // it serves those who wait in their order
+	pace := &pacer{together: what.together, running: len(servers)}
 	var g errgroup.Group
 	var mu sync.Mutex
 	for _, s := range servers {
@@ -110,14 +143,8 @@ func measure(ctx context.Context, opts bench.Options, release, rustberg, minio s
 		defer opts.Client.Close()
 		opts.PIDs = s.pids
 		g.Go(func() error {
-			if err := turn.Acquire(ctx, 1); err != nil {
-				return err
-			}
-			defer turn.Release(1)
-			opts.Progress = func(string, int, int) {
-				turn.Release(1)
-				_ = turn.Acquire(context.WithoutCancel(ctx), 1) // each one gives it back
-			}
+			defer pace.leave()
+			opts.Progress = func(step string, _, _ int) { pace.wait(step) }
 			report, err := bench.Run(ctx, opts)
 			if err != nil {
 				return fmt.Errorf("%s: %w", s.name(), err)

@@ -66,7 +66,7 @@ func (s *server) memory() (sum int, err error) {
 
 // startAll starts all servers, each with a warehouse in the store, or in a local folder if that is nil. The caller must
 // call stop in any case.
-func startAll(ctx context.Context, release, rustberg string, store *distantStore) (all []*server, stop func(), err error) {
+func startAll(ctx context.Context, what setup, store *distantStore) (all []*server, stop func(), err error) {
 	var stops []func() error
 	stop = func() {
 		for _, end := range stops {
@@ -75,27 +75,20 @@ func startAll(ctx context.Context, release, rustberg string, store *distantStore
 			}
 		}
 	}
-	if rustberg != "" {
-		s, end, err := startRustberg(ctx, rustberg, store)
+	if what.rustberg != "" {
+		s, end, err := startRustberg(ctx, what.rustberg, store)
 		stops = append(stops, end)
 		if err != nil {
-			return nil, stop, fmt.Errorf("starting %s: %w", rustberg, err)
+			return nil, stop, fmt.Errorf("starting %s: %w", what.rustberg, err)
 		}
 		all = append(all, s)
 	}
 	programs := []string{thisProgram}
-	paths := map[string]string{}
-	if release != "" {
-		released, err := cluster.FindRelease(release)
-		if err != nil {
-			return nil, stop, err
-		}
+	paths := map[string]string{releasedProgram: what.baseline}
+	if what.baseline != "" {
 		programs = []string{releasedProgram, thisProgram}
-		if paths[releasedProgram], err = released.Binary(); err != nil {
-			return nil, stop, err
-		}
 	}
-	for _, nodes := range []int{1, 3} {
+	for _, nodes := range what.nodes {
 		for _, program := range programs {
 			began := time.Now()
 			opts := cluster.Options{Nodes: nodes, Program: paths[program]}

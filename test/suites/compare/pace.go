@@ -1,0 +1,56 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/bench"
+)
+
+// pacer decides when the benchmark of each server takes its next step.
+type pacer struct {
+	// together makes the servers take each step at the same time, and not in turn.
+	together bool
+
+	mu      sync.Mutex
+	running int // servers that have not finished and don't wait
+	waiting []waiter
+}
+
+type waiter struct {
+	operation int
+	start     chan struct{}
+}
+
+// wait blocks until a server may take the step that bench.Options.Progress announces.
+func (p *pacer) wait(step string) {
+	name, _, _ := strings.Cut(step, ",")
+	w := waiter{slices.Index(bench.Operations(), name), make(chan struct{})}
+	if w.operation < 0 { // setup or cleanup
+		w.operation = len(bench.Operations())
+	}
+	p.mu.Lock()
+	p.waiting = append(p.waiting, w)
+	p.mu.Unlock()
+	p.leave()
+	<-w.start
+}
+
+// leave ends a server's step. The last one starts the earliest operation, because a server may skip some.
+func (p *pacer) leave() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.running--; p.running > 0 || len(p.waiting) == 0 {
+		return
+	}
+	next := slices.MinFunc(p.waiting, func(a, b waiter) int { return a.operation - b.operation })
+	p.waiting = slices.DeleteFunc(p.waiting, func(w waiter) bool {
+		starts := w == next || (p.together && w.operation == next.operation)
+		if starts {
+			p.running++
+			close(w.start)
+		}
+		return starts
+	})
+}
