@@ -6,6 +6,8 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 umask 022
 export TZ=UTC LC_ALL=C CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
+# Leaves out Gin's MessagePack codec: 3 MB that no route uses.
+tags=nomsgpack
 
 nfpm=$(test/tools/nfpm.sh)
 bom=$(test/tools/gotool.sh cyclonedx-gomod github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod v1.10.0)
@@ -27,7 +29,7 @@ echo "{\"Replace\": {\"$PWD/cmd/floeberg/version.go\": \"$work/version.go\"}}" >
 # The man pages and the completion are the same on each platform.
 mv dist/man "$work"
 mkdir "$work/completion"
-go build -o "$work/floeberg" ./cmd/floeberg
+go build -tags "$tags" -o "$work/floeberg" ./cmd/floeberg
 for shell in bash zsh fish; do
 	"$work/floeberg" completion "$shell" >"$work/completion/floeberg.$shell"
 done
@@ -42,7 +44,7 @@ for platform; do
 	cp deploy/haproxy/haproxy.cfg deploy/keepalived/keepalived.conf deploy/prometheus/floeberg.rules.yml deploy/grafana/floeberg.json "dist/$name"
 	cp -r "$work"/{man,completion} "dist/$name"
 	[ ! -e LICENSE ] || cp LICENSE "dist/$name"
-	GOOS=$os GOARCH=$ARCH go build -overlay "$work/overlay.json" -ldflags "$LDFLAGS -buildid=" -o "dist/$name/floeberg" ./cmd/floeberg
+	GOOS=$os GOARCH=$ARCH go build -tags "$tags" -overlay "$work/overlay.json" -ldflags "$LDFLAGS -buildid=" -o "dist/$name/floeberg" ./cmd/floeberg
 	find "dist/$name" -exec touch -d "@$SOURCE_DATE_EPOCH" {} +
 
 	cd dist
