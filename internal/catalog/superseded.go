@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 	"strconv"
+	"time"
 
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/inherit"
@@ -21,11 +22,21 @@ func (p *plan) discardSuperseded(d *draft) {
 	}
 	c, warehouse, id, name := p.core, p.wh.Name, d.record.Id, d.id
 	p.OnApplied(func(ledger.Result) {
-		c.files.DiscardSuperseded(warehouse, id, d.changes.DroppedMetadata, 1+d.table.NumSnapshots()/snapshotsPerPage,
+		c.files.DiscardSuperseded(warehouse, id, d.changes.DroppedMetadata, 1+d.table.NumSnapshots()/snapshotsPerPage, listingDelay(d),
 			func(ctx context.Context, files []string) ([]string, bool) {
 				return c.deletable(ctx, warehouse, id, name, files)
 			})
 	})
+}
+
+// listingDelay lets the commits of one second share a listing, if that costs more than a commit.
+func listingDelay(d *draft) time.Duration {
+	const delay, manyFiles = time.Second, 50
+	busy := d.base != nil && d.table.LastUpdatedMs()-d.base.LastUpdatedMs() < delay.Milliseconds()
+	if busy && d.table.NumPreviousVersions() >= manyFiles {
+		return delay
+	}
+	return 0
 }
 
 // deletable is a metadata.Filter. It leaves out the files that are not in the table's own folders.

@@ -315,5 +315,8 @@ func (h *head) allRefs() []namedRef {
 // NumSnapshots returns the number of snapshots.
 func (t *Table) NumSnapshots() int { return t.lists[Snapshots].len() }
 
+// NumPreviousVersions returns the length of the metadata log.
+func (t *Table) NumPreviousVersions() int { return t.lists[MetadataLog].len() }
+
 // NextSnapshotOrdinal returns the ordinal of the next snapshot that is added.
 func (t *Table) NextSnapshotOrdinal() uint64 { return t.lists[Snapshots].next }

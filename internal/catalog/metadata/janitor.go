@@ -89,6 +89,17 @@ func (j *janitor) enqueue(job func(context.Context)) error {
 	}
 }
 
+// enqueueAfter queues a job after a delay, or calls refused, in another goroutine.
+func (j *janitor) enqueueAfter(delay time.Duration, job func(context.Context), refused func()) {
+	j.waiting.Add(1)
+	time.AfterFunc(delay, func() {
+		defer j.waiting.Add(-1)
+		if j.enqueue(job) != nil {
+			refused()
+		}
+	})
+}
+
 // delete queues files of a warehouse for deletion. A failure costs only space.
 func (j *janitor) delete(warehouse string, locations ...string) {
 	for _, location := range locations {

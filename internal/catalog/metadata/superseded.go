@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 )
 
 // The files that wait in memory are bounded. Expiry deletes those that are forgotten, also by a restart.
@@ -26,8 +27,9 @@ type backlog struct {
 	queued bool
 }
 
-// DiscardSuperseded deletes old metadata files of a table in the background, once at least a batch has gathered and a filter allows it.
-func (f *Files) DiscardSuperseded(warehouse string, tableID []byte, files []string, batch int, filter Filter) {
+// DiscardSuperseded deletes old metadata files of a table in the background, once at least a batch has gathered, a delay has
+// passed, and a filter allows it.
+func (f *Files) DiscardSuperseded(warehouse string, tableID []byte, files []string, batch int, delay time.Duration, filter Filter) {
 	id := string(tableID)
 	check := func(ctx context.Context) {
 		var files []string
@@ -41,7 +43,8 @@ func (f *Files) DiscardSuperseded(warehouse string, tableID []byte, files []stri
 	f.superseded.update(id, func(b *backlog) {
 		b.files, b.fresh = append(b.files, files...), b.fresh+len(files)
 		if !b.queued && b.fresh >= batch {
-			b.queued = f.janitor.enqueue(check) == nil
+			b.queued = true
+			f.janitor.enqueueAfter(delay, check, func() { f.superseded.update(id, func(b *backlog) { b.queued = false }) })
 		}
 	})
 }
