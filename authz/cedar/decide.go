@@ -88,7 +88,8 @@ var ErrMalformed = errors.New("cedar: unknown action or resource without a name"
 
 // question is a request in the library's form, with its place in the indexes of the sets.
 type question struct {
-	request  types.Request
+	asked    *authz.Request
+	request  types.Request // without its context until addContext
 	entities entities
 	action   int
 	lines    [2][]uint32
@@ -111,12 +112,12 @@ func (s Sets) newQuestion(r *authz.Request, resource authz.Resource) (*question,
 		return nil, ErrMalformed
 	}
 	q := &question{
+		asked:  r,
 		action: n,
 		request: types.Request{
 			Principal: types.NewEntityUID(typeUser, types.String(r.Principal.ID)),
 			Action:    actionUID(r.Action),
 			Resource:  resourceUID(resource),
-			Context:   contextRecord(r),
 		},
 	}
 	q.entities = entities{principal: &r.Principal, user: q.request.Principal, resource: q.request.Resource, labels: resource.Labels}
@@ -180,6 +181,13 @@ func contextRecord(r *authz.Request) types.Record {
 	return types.NewRecord(m)
 }
 
+// addContext completes the request. Few policies use the context, and it costs as much as their evaluation.
+func (q *question) addContext() {
+	if q.request.Context.Len() == 0 {
+		q.request.Context = contextRecord(q.asked)
+	}
+}
+
 // candidates returns the policies whose heads can match a resource.
 func (q *question) candidates(resource types.EntityUID) []*policy {
 	var out []*policy
@@ -218,8 +226,12 @@ func (s policyList) byKey(key types.PolicyID) *policy {
 // decide evaluates policies. The library ignores policies that fail, but a failing policy that
 // forbids must deny the request.
 func (q *question) decide(of policyList) Decision {
+	contextual := slices.ContainsFunc(of, func(p *policy) bool { return p.ofContext })
+	if contextual {
+		q.addContext()
+	}
 	allow, why := cedargo.Authorize(of, &q.entities, q.request)
-	d := Decision{Allowed: bool(allow), Contextual: slices.ContainsFunc(of, func(p *policy) bool { return p.ofContext })}
+	d := Decision{Allowed: bool(allow), Contextual: contextual}
 	for _, reason := range why.Reasons {
 		p := of.byKey(reason.PolicyID)
 		d.Policies = append(d.Policies, p.Ref)

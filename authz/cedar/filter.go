@@ -49,6 +49,7 @@ func (s Sets) Filter(r authz.Request, kind authz.Kind) *Filter {
 	if err != nil {
 		return &Filter{denied: true}
 	}
+	q.addContext()
 	f := &Filter{question: q, entries: child{kind: q.request.Resource.Type}}
 	f.entries.parent, _ = cutID(string(q.request.Resource.ID))
 	var alike policyList
