@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,10 +26,11 @@ type Log struct {
 
 	verifying sync.Mutex
 
-	mu     sync.Mutex
-	last   time.Time // of the last record
-	recent *ring
-	closed bool
+	mu      sync.Mutex
+	last    time.Time // of the last record
+	encoded []byte    // the buffer of stamp
+	recent  *ring
+	closed  bool
 }
 
 // Open starts a log. It continues the chains that earlier processes left in the sinks.
@@ -207,7 +209,8 @@ func (l *Log) stamp(r *Record) []byte {
 	}
 	l.last = now
 	r.Time, r.Node = now, l.opts.Node
-	raw := appendRecord(append(make([]byte, 0, 768), '{'), r)
+	l.encoded = appendRecord(append(l.encoded[:0], '{'), r)
+	raw := bytes.Clone(l.encoded)
 	l.recent.add(raw)
 	return raw[1:]
 }
