@@ -33,7 +33,8 @@ const (
 func isRecent(key []byte) bool {
 	switch state.Space(key[0]) {
 	case state.SpaceWarehouse, state.SpaceNamespace, state.SpaceTable, state.SpaceView, state.SpaceLabels,
-		state.SpaceLocation, state.SpaceAPIKey, state.SpaceSigningKey, state.SpacePolicySet, state.SpaceWarehouses, state.SpaceHorizon:
+		state.SpaceLocation, state.SpaceAPIKey, state.SpaceSigningKey, state.SpacePolicySet, state.SpaceWarehouses, state.SpaceHorizon,
+		state.SpaceCluster, state.SpaceHistory, state.SpacePurge, state.SpaceRule:
 		return true
 	}
 	return false
