@@ -104,10 +104,12 @@ func lastLines(path string, most int64) ([][]byte, error) {
 		return nil, err
 	}
 	from := max(0, info.Size()-most)
-	raw, err := io.ReadAll(io.NewSectionReader(file, from, info.Size()-from))
-	if err != nil {
+	raw := make([]byte, info.Size()-from)
+	n, err := file.ReadAt(raw, from)
+	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
+	raw = raw[:n]
 	if from > 0 { // from may be within a line
 		_, raw, _ = bytes.Cut(raw, []byte("\n"))
 	}

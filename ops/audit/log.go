@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 )
@@ -94,14 +95,21 @@ func (l *Log) loadRecent(k history) error {
 	if err != nil {
 		return err
 	}
-	for _, raw := range lines {
+	var kept [][]byte
+	for _, raw := range slices.Backward(lines) {
+		if len(kept) == l.opts.Recent {
+			break
+		}
 		// Skip invalid lines; a verification reports them.
 		if line, err := ParseLine(raw); err == nil && line.Node == l.opts.Node {
-			l.recent.add(raw)
+			kept = append(kept, raw)
 			if line.Time.After(l.last) {
 				l.last = line.Time
 			}
 		}
+	}
+	for _, raw := range slices.Backward(kept) {
+		l.recent.add(slices.Clone(raw)) // All lines share one buffer.
 	}
 	return nil
 }
