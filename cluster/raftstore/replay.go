@@ -36,6 +36,8 @@ func (s *Store) Replay(ctx context.Context, machine Machine) error {
 			return fmt.Errorf("cluster: restoring the state from %s: %w", s.files.path(snapshots[0].ID, ""), err)
 		}
 	}
+	s.readAhead(true)
+	defer s.readAhead(false)
 	applied, _ := machine.Applied()
 	err = s.Log().Forwards(ctx, max(applied, snapshot)+1, s.Committed(), func(entries []*raft.Log) error {
 		for _, answer := range machine.ApplyBatch(entries) {

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package raftstore
+
+func (s *Store) readAhead(bool) {}
