@@ -374,6 +374,17 @@ func TablesOf(warehouse string, namespace []string) KeyRange {
 	return entriesOf(SpaceTable, warehouse, namespace)
 }
 
+// TablesBelow returns the ranges of the tables in a namespace, and in those below it with up to maxDepth levels.
+func TablesBelow(warehouse string, namespace []string, maxDepth int) (ranges []KeyRange) {
+	if len(namespace) == 0 {
+		return []KeyRange{TablesIn(warehouse)}
+	}
+	for depth := len(namespace); depth <= maxDepth; depth++ {
+		ranges = append(ranges, prefixRange(appendPath([]byte{byte(SpaceTable)}, warehouse, depth+1, namespace)))
+	}
+	return ranges
+}
+
 // TableName returns the warehouse, the namespace and the name in a table's key.
 func TableName(key []byte) (warehouse string, namespace []string, name string, err error) {
 	return entryName(key, SpaceTable)

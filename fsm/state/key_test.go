@@ -343,3 +343,16 @@ func TestTaskDueKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestTablesBelow(t *testing.T) {
+	t.Parallel()
+	for namespace, want := range map[string]bool{"a.b": true, "a.b.c": true, "a.b.c.d": true, "a": false, "a.bc": false, "b.a.b": false} {
+		key, got := state.TableKey("w", strings.Split(namespace, "."), "b"), false
+		for _, keys := range state.TablesBelow("w", []string{"a", "b"}, 4) {
+			got = got || within(key, keys)
+		}
+		if got != want {
+			t.Errorf("%s: %v", namespace, got)
+		}
+	}
+}

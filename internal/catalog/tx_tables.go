@@ -28,9 +28,6 @@ func (tx *Tx) EachTable(below Namespace, wanted Prefilter, visit func(t *StoredT
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
-		if !Namespace(namespace).Within(below) {
-			return nil
-		}
 		id, rec := Identifier{namespace, name}, &state.Table{}
 		if ok, err := wanted(TableObject, id.Path(), ""); err != nil || !ok {
 			return err
@@ -40,15 +37,17 @@ func (tx *Tx) EachTable(below Namespace, wanted Prefilter, visit func(t *StoredT
 		}
 		return visit(&StoredTable{Name: id, Record: rec, Key: slices.Clone(key), Revision: value.Revision}, nil)
 	}
-	err := tx.View.Scan(state.TablesIn(tx.Warehouse.Name), func(key []byte, value state.Value) bool {
-		failed = one(key, value)
-		return failed == nil
-	})
-	if err != nil {
-		return ledger.Unreadable(err)
-	}
-	if failed != nil {
-		return failed
+	for _, keys := range state.TablesBelow(tx.Warehouse.Name, below, maxNamespaceDepth) {
+		err := tx.View.Scan(keys, func(key []byte, value state.Value) bool {
+			failed = one(key, value)
+			return failed == nil
+		})
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if failed != nil {
+			return failed
+		}
 	}
 	return tx.eachDropped(below, wanted, visit)
 }
