@@ -195,6 +195,12 @@ losses: faults-tools build ## Run the whole table of losses, of which test and f
 scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables
 	FLOEBERG_TEST_LONG=1 SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/suites/scale
 
+# AGED has more arguments, such as "-dir /var/tmp/aged" to keep the catalogs for the next run, or "-tables 2000 -only /ui/".
+.PHONY: aged
+aged: build ## Measure requests, starts and maintenance on aged catalogs of 2,000 and 20,000 tables; needs Linux
+	@test/tools/minio.sh
+	$(PROCESS_TEST) -timeout 2h ./test/suites/aged -bench Aged -benchtime 1x $(AGED)
+
 # COMPARE has more arguments, such as "-operations append,table-load -rounds 6", or "-release 0.2" for an earlier release.
 BENCHSTAT := v0.0.0-20260929162123-406019bb8b68
 

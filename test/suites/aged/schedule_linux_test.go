@@ -1,0 +1,74 @@
+package aged
+
+import (
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/client"
+)
+
+const hourlyTables, hourlySnapshots = 48, 24
+
+type scheduleStatus struct{ Scheduled, Backlog, Running int }
+
+// awaitSchedule polls rarely, because the status reads the whole schedule.
+func (s *site) awaitSchedule(reached func(scheduleStatus) bool) {
+	for began := time.Now(); ; time.Sleep(500 * time.Millisecond) {
+		var status scheduleStatus
+		if s.get(management+"/maintenance", &status); reached(status) {
+			return
+		}
+		if time.Since(began) > 5*time.Minute {
+			s.b.Fatalf("the schedule is stuck: %+v", status)
+		}
+	}
+}
+
+// scheduleAll gives each table a record in the schedule, which is paused.
+func (s *site) scheduleAll(tables int) {
+	check(s.b, s.send(patch(warehouseAPI, object{"maintenance": "all"}), patch(management+"/maintenance", object{"paused": true, "interval_seconds": 3600})))
+	s.awaitSchedule(func(status scheduleStatus) bool { return status.Scheduled >= tables })
+}
+
+// measureSchedule commits to new tables while the schedule is paused, and times the backlog. Each run has a snapshot to expire.
+// A table's first run also reads all snapshots and searches for orphan files.
+func (s *site) measureSchedule() {
+	set := func(settings object) { check(s.b, s.send(patch(management+"/maintenance", settings))) }
+	drained := func(status scheduleStatus) bool { return status.Backlog+status.Running == 0 }
+	results := func(labels ...string) (sum float64) {
+		for _, n := range s.Nodes {
+			sum += s.scrape(n).Sum("floeberg_maintenance_results_total", labels...)
+		}
+		return sum
+	}
+	check(s.b, s.send(patch(warehouseAPI, object{"maintenance": "off"}))) // The other tables have no files.
+	set(object{"paused": false})
+	s.awaitSchedule(drained)
+	set(object{"paused": true})
+	namespace := fmt.Sprint("hourly", time.Now().Unix())
+	check(s.b, s.send(client.NamespaceRequest(s.admin, nil, namespace), createTables(namespace, "table%d", hourlyTables)))
+	defer s.each(hourlyTables, func(i int) error {
+		return s.send(client.Request{Method: http.MethodDelete, Path: s.admin.TablePath(namespace, fmt.Sprint("table", i))})
+	})
+	for round, snapshots := range []int{hourlySnapshots, 1, 1} {
+		s.each(hourlyTables, func(i int) error {
+			return s.addSnapshots(namespace, fmt.Sprint("table", i), snapshots, true, client.SetProperty("floeberg.maintenance", "all"),
+				client.SetProperty("history.expire.max-snapshot-age-ms", "1"), client.SetProperty("history.expire.min-snapshots-to-keep", fmt.Sprint(hourlySnapshots)))
+		})
+		set(object{"interval_seconds": 1}) // This makes the tables due. The runs get the usual interval, on which their work depends.
+		s.awaitSchedule(func(status scheduleStatus) bool { return status.Backlog >= hourlyTables })
+		before := results(`part="expire"`, `outcome="done"`)
+		set(object{"paused": false, "interval_seconds": 3600})
+		s.awaitSchedule(func(status scheduleStatus) bool { return status.Running > 0 || status.Backlog < hourlyTables })
+		began := time.Now()
+		s.awaitSchedule(drained)
+		took := time.Since(began)
+		set(object{"paused": true})
+		expired, undone := results(`part="expire"`, `outcome="done"`)-before, results()-results(`outcome="done"`)
+		if expired != hourlyTables || undone > 0 {
+			s.b.Errorf("%.0f expiries for %d tables, and %.0f parts were not done", expired, hourlyTables, undone)
+		}
+		fmt.Printf("- Schedule, run %d of each table: %.0f tables per hour\n", round+1, hourlyTables/took.Hours())
+	}
+}
