@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"runtime"
+	"slices"
+	"sync"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
@@ -23,14 +25,26 @@ const (
 // entryFormat is the format of entries in bolt.
 var entryFormat codec.MsgpackHandle
 
-// leaveOut returns the size from which raft does not get the data of an entry. After a start, raft applies
-// all entries since the last snapshot again. The state has them already, so it gets none of their data.
-// Before that, raft reads them whole, which finds damage.
-func (l *Log) leaveOut(index uint64) int {
-	if index <= l.store.appliedBefore && l.store.applied.Load() != nil {
-		return 0
+// checkBuffers hold the data of entries that are read only to check their seals.
+var checkBuffers = sync.Pool{New: func() any { return new([largeData]byte) }}
+
+// readForRaft leaves out the data that raft does not need. At a start, raft reads all entries since the last snapshot twice: to find
+// configurations, and to apply them again. The state has them already, so only the first pass reads their data, which finds damage.
+func (l *Log) readForRaft(index uint64, entry *raft.Log) error {
+	if index > l.store.appliedBefore {
+		return l.readBelow(largeData, index, entry, nil)
 	}
-	return largeData
+	if l.store.applied.Load() != nil {
+		return l.readBelow(0, index, entry, nil)
+	}
+	buffer := checkBuffers.Get().(*[largeData]byte)
+	defer checkBuffers.Put(buffer)
+	err := l.readBelow(largeData, index, entry, buffer[:])
+	if entry.Type == raft.LogCommand {
+		entry.Data = nil
+	}
+	entry.Data = slices.Clone(entry.Data)
+	return err
 }
 
 // decodeHeader returns a stored command without its data; nil if it is something else or damaged.
@@ -57,16 +71,16 @@ func (l *Log) view(index uint64, use func(value []byte) error) error {
 	})
 }
 
-// loadPages loads an entry from disk, and returns a buffer of its size. Without the buffer, the
+// loadPages loads an entry from disk, and returns the buffer with room for it. Without the buffer, the
 // decoder copies large data many times. Copying pages that are not in memory would stop all
 // goroutines at the next garbage collection, for so long that the others elect a new leader.
-func loadPages(value []byte) []byte {
+func loadPages(value, buffer []byte) []byte {
 	var sum byte
 	for at := 0; at < len(value); at += 4096 {
 		sum += value[at]
 	}
 	runtime.KeepAlive(sum)
-	return make([]byte, 0, len(value))
+	return slices.Grow(buffer[:0], len(value))
 }
 
 // Load returns the first of the entries with their data, until they have loadBytes. Entries up to

@@ -44,7 +44,7 @@ func (l *Log) LastIndex() (index uint64, err error) {
 // error if it reads the entry to send it. If it reads the entry to apply it, it would panic, so
 // GetLog ends its goroutine.
 func (l *Log) GetLog(index uint64, entry *raft.Log) error {
-	err := l.readBelow(l.leaveOut(index), index, entry)
+	err := l.readForRaft(index, entry)
 	if !errors.Is(err, ErrDamaged) {
 		return err
 	}
@@ -63,11 +63,11 @@ func (l *Log) Read(index uint64, entry *raft.Log) error {
 }
 
 func (l *Log) read(index uint64, entry *raft.Log) error {
-	return l.readBelow(math.MaxInt, index, entry)
+	return l.readBelow(math.MaxInt, index, entry, nil)
 }
 
-// readBelow reads an entry, without its data if that has a size or more.
-func (l *Log) readBelow(size int, index uint64, entry *raft.Log) error {
+// readBelow reads an entry, without its data if that has a size or more. The data goes into the buffer if it fits.
+func (l *Log) readBelow(size int, index uint64, entry *raft.Log, buffer []byte) error {
 	s := l.store
 	var found raft.Log
 	var header *raft.Log
@@ -80,7 +80,7 @@ func (l *Log) readBelow(size int, index uint64, entry *raft.Log) error {
 				return nil
 			}
 		}
-		found.Data = loadPages(value)
+		found.Data = loadPages(value, buffer)
 		return codec.NewDecoderBytes(value, &entryFormat).Decode(&found)
 	})
 	switch {
