@@ -228,9 +228,14 @@ func (a *api) showOwnMaintenance(ctx context.Context, c *serve.Call) (*serve.Rep
 		top = named(c, catalog.NamespaceObject, below)
 	}
 	seesAll := c.Sees(ctx, authz.ActionListTasks, onCluster(c))
+	mightLoad := c.Permissions().Prefilter(top.Warehouse)
 	return maintenanceReply(a.Maintenance.Status(ctx, c.Read, func(warehouse string, id catalog.Identifier) bool {
 		table := authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name}
-		return top.Covers(table) && (seesAll || (c.May(ctx, authz.ActionMaintainTable, table) && c.May(ctx, authz.ActionLoadTable, table)))
+		if covered := top.Covers(table); !covered || seesAll {
+			return covered
+		}
+		possible, err := mightLoad(catalog.TableObject, id.Path(), "")
+		return err == nil && possible && c.May(ctx, authz.ActionMaintainTable, table) && c.May(ctx, authz.ActionLoadTable, table)
 	}))
 }
 
