@@ -10,6 +10,9 @@ import (
 
 const hourlyTables, hourlySnapshots = 48, 24
 
+// idleRows is more than an idle cluster writes in two seconds.
+const idleRows = 100
+
 type scheduleStatus struct{ Scheduled, Backlog, Running int }
 
 // awaitSchedule polls rarely, because the status reads the whole schedule.
@@ -29,6 +32,14 @@ func (s *site) awaitSchedule(reached func(scheduleStatus) bool) {
 func (s *site) scheduleAll(tables int) {
 	check(s.b, s.send(patch(warehouseAPI, object{"maintenance": "all"}), patch(management+"/maintenance", object{"paused": true, "interval_seconds": 3600})))
 	s.awaitSchedule(func(status scheduleStatus) bool { return status.Scheduled >= tables })
+	// A reused catalog has the records already, but the leader checks each table again.
+	for last := -1.0; ; time.Sleep(2 * time.Second) {
+		written := s.scrape(s.Nodes[0])["floeberg_pebble_rows_written_total"]
+		if last >= 0 && written-last < idleRows {
+			return
+		}
+		last = written
+	}
 }
 
 // measureSchedule commits to new tables while the schedule is paused, and times the backlog. Each run has a snapshot to expire.
