@@ -69,7 +69,11 @@ func (r Rule) Reaches(p *Principal) bool {
 }
 
 // mayHaveName reports whether a holder is a name at the principal's issuer, and the principal's token has no name to compare.
+// A user of Trino may be the person of that name at any issuer.
 func (p *Principal) mayHaveName(holder string) bool {
+	if _, name, ok := SplitID(holder, HolderUser+NamePrefix); ok && p.Proof == ProofTrino && name == FoldName(p.Name) {
+		return true
+	}
 	issuer, _, ok := SplitID(p.ID, SubjectPrefix)
 	return ok && p.VerifiedName == "" && strings.HasPrefix(holder, HolderUser+NameID(issuer, ""))
 }

@@ -55,7 +55,7 @@ func (a *api) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.
 		out.Restrictions = append(out.Restrictions, shown)
 	}
 	if !e.HandedOut {
-		problem := "read restrictions are off on this node: start it with --read-restrictions"
+		problem := "read restrictions are off on this node: start it with --read-restrictions for direct readers; a shared Trino needs no such setting"
 		out.RestrictionProblem = &problem
 		return nil
 	}

@@ -67,6 +67,8 @@ func (q *Change) check(creates bool) error {
 		return q.invalid("%q is unknown; use one of %s", ledger.Brief(q.Mask), strings.Join(restriction.ActionNames(), ", "))
 	case creates && q.Type == Filter && len(q.Values) == 0, len(q.Values) > maxValues:
 		return q.invalid("list 1 to %d values of the visible rows", maxValues)
+	case slices.ContainsFunc(q.Values, func(v string) bool { return strings.HasPrefix(v, " ") }):
+		return q.invalid("a value begins with a space; write EU,UK without spaces")
 	case len(q.For)+len(q.Except) > maxHolders:
 		return q.invalid("it names more than %d holders; use groups", maxHolders)
 	}

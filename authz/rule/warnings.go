@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -28,6 +29,8 @@ func (s *Rules) creationWarnings(v *state.View, r *Rule) ([]string, error) {
 		}
 		warnIf(warning != "", "%s", warning)
 	}
+	warnIf(slices.ContainsFunc(r.For, func(h grant.Holder) bool { return h.Kind == grant.KindUser }),
+		"--for user:… misses a person who has another user name in Trino: it is safer to restrict everyone, and to use --except")
 	c := r.Coverage
 	warnIf(c.Covered.Count+c.Denied.Count == 0 && !c.Incomplete, "no table or view here that you may see has the column %q; check its spelling", r.Record.Column)
 	warnIf(c.Denied.Count > 0, "restricted users can't read the tables and views that the %s does not fit", r.Type)

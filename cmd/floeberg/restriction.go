@@ -43,8 +43,8 @@ func (c *columnValue) String() string { return string(*c) }
 func (*columnValue) Type() string     { return "string" }
 
 func (c *columnValue) Set(name string) error {
-	if *c != "" && string(*c) != name {
-		return errors.New("run one command for each column")
+	if repeated := *c != "" && string(*c) != name; repeated || strings.Contains(name, ",") {
+		return errors.New("run one command for each column; for a name with a comma, use the console")
 	}
 	*c = columnValue(name)
 	return nil

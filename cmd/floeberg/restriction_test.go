@@ -45,6 +45,7 @@ func TestMasksAndFiltersAtATerminal(t *testing.T) {
 		{exitFailed, "mask create sales --column a --for group:analysts,group:bi", "names several holders"},
 		{exitFailed, "grant read sales --to group:analysts,key:etl", "names several holders"},
 		{exitDone, "grant read sales --to group:CN=bi,DC=example", "granted"},
+		{exitUsage, "mask create sales --column a,b", "one command for each column"},
 		{exitUsage, "mask create sales --column a --column b", "one command for each column"},
 		{exitUsage, "mask create sales", "--column is missing"},
 		{exitUsage, "filter create sales --column a", "--in is missing"},
@@ -54,4 +55,5 @@ func TestMasksAndFiltersAtATerminal(t *testing.T) {
 			t.Errorf("%s: it does not say %q: %s%s", step.args, step.says, stdout, stderr)
 		}
 	}
+	n.run(t, exitFailed, "filter", "create", "sales", "--column", "region", "--in", "EU, UK")
 }
