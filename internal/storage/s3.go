@@ -56,7 +56,7 @@ func (d *s3Dialect) create(ctx context.Context, location string, body []byte) er
 		options.DisableContentSha256 = true // No signature for each chunk: the hash of the whole is given below.
 		options.PartSize = uint64(max(len(body), 5<<20))
 		// The hash protects the transfer; the MD5 is for stores and buckets that require it.
-		_, err := d.core.PutObject(withPutBody(ctx, body), bucket, key, bytes.NewReader(body), int64(len(body)), md5Of(body), sha256Of(body), options)
+		_, err := d.core.PutObject(ctx, bucket, key, bytes.NewReader(body), int64(len(body)), md5Of(body), sha256Of(body), options)
 		return err
 	})
 }

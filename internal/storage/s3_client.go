@@ -45,7 +45,7 @@ func openS3Store(cfg Config) (*s3Store, error) {
 		Secure:       secure,
 		Region:       s3Region(cfg.S3, endpoint),
 		BucketLookup: bucketLookup(cfg.S3, endpointURL(endpoint, secure)),
-		Transport:    bodyInMemory{anyRegion{client.Transport, creds}},
+		Transport:    anyRegion{client.Transport, creds},
 		// bucketStore makes the retries: classified, and limited in time. After a failure the library still adds a
 		// short pause to its single attempt.
 		MaxRetries: 1,
@@ -236,7 +236,6 @@ func newTransport(cfg Config) *http.Transport {
 		Protocols:             protocols,
 		MaxIdleConns:          cfg.MaxConcurrent,
 		MaxIdleConnsPerHost:   cfg.MaxConcurrent,
-		WriteBufferSize:       writeBufferBytes,
 		IdleConnTimeout:       time.Minute,
 		TLSHandshakeTimeout:   cfg.Timeouts.Attempt,
 		ExpectContinueTimeout: cfg.Timeouts.Attempt,
