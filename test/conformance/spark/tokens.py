@@ -31,11 +31,13 @@ def main() -> None:
     spark = start(**config["session"])
 
     given = config["given"]
-    spark.conf.set(f"spark.sql.catalog.{given}.token", token(config))
-    began = time.monotonic()
-    for catalog in [given, *config["renewing"]]:
+    # The given token comes last, because Spark's first statements can take longer than it is valid.
+    for catalog in [*config["renewing"], given]:
+        if catalog == given:
+            spark.conf.set(f"spark.sql.catalog.{given}.token", token(config))
         spark.sql(f"CREATE NAMESPACE {catalog}.of_{catalog}")
         spark.sql(f"CREATE TABLE {catalog}.of_{catalog}.t (n INT) USING iceberg")
+    began = time.monotonic()
     count = 0
     while time.monotonic() < began + config["seconds"] or count < 3:
         for catalog in config["renewing"]:
