@@ -28,7 +28,7 @@ func (h Holder) atProvider() (issuer, name string, ok bool) {
 	return issuer, name, ok && h.Kind == KindUser
 }
 
-// people returns those who have signed in with an id of either kind, or all for "". It leaves out other tenants.
+// people returns the known users with a subject id or name id, or all for "". It leaves out other tenants.
 func people(v *state.View, by authz.Principal, id string) (out []*state.Person, err error) {
 	for e, err := range state.All[state.Person](v, state.SpaceRange(state.SpacePerson)) {
 		if err != nil {
@@ -138,7 +138,7 @@ func (g *Grants) addAllNames(v *state.View, aliases []Holder, p *state.Person) (
 	return aliases, err
 }
 
-// unseenWarnings warns if a holder is a user of an identity provider who has never signed in.
+// unseenWarnings warns about a provider's user without a recorded sign-in.
 func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]string, error) {
 	_, name, ok := h.atProvider()
 	recordsPeople := v.CommandVersion >= command.HoldsVersion
@@ -172,7 +172,7 @@ func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]
 	return []string{fmt.Sprintf("nobody has signed in with the %s %s so far: %s%s", kind, name, advice, spelling.Suggest(name, names))}, err
 }
 
-// Users returns the people with a verified name who have signed in, sorted. It leaves out other tenants.
+// Users returns the known users with a verified name, sorted. It leaves out other tenants.
 func (g *Grants) Users(ctx context.Context, read ledger.Read, by authz.Principal) (users []Holder, index uint64, err error) {
 	v, err := g.Ledger.View(ctx, read)
 	if err != nil {
