@@ -10,13 +10,9 @@ import (
 // are those that a cluster has from the start.
 func TestPoliciesInTheDocumentation(t *testing.T) {
 	t.Parallel()
-	var page []byte
-	for _, name := range []string{"policy-rules.md", "policies.md"} {
-		text, err := os.ReadFile("../../docs/" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		page = append(page, text...)
+	page, err := os.ReadFile("../../docs/policies.md")
+	if err != nil {
+		t.Fatal(err)
 	}
 	blocks := strings.Split(string(page), "```cedar\n")[1:]
 	if len(blocks) < 4 {

@@ -15,7 +15,7 @@ import (
 // runbook returns the commands that the manual gives for a leaked key, without the program's name.
 func runbook(t *testing.T) (commands []string) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/audit.md")
+	page, err := os.ReadFile("../../docs/authentication.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +27,7 @@ func runbook(t *testing.T) (commands []string) {
 	return commands
 }
 
-// TestLeakedKeyRunbook runs the commands of docs/audit.md. The leaked key comes from a rotation, so its id is not
+// TestLeakedKeyRunbook runs the commands of docs/authentication.md. The leaked key comes from a rotation, so its id is not
 // its principal's. It has made a key, which has made another one, and tables were dropped.
 func TestLeakedKeyRunbook(t *testing.T) {
 	t.Parallel()

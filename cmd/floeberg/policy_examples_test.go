@@ -114,7 +114,7 @@ func (s *exampleSite) try(t *testing.T, key, verb, path string) string {
 func TestPolicyExamplesOfTheManual(t *testing.T) {
 	t.Parallel()
 	s, tried := newExampleSite(t), 0
-	for _, block := range append(manual.Blocks(t, "policy-rules.md", ""), manual.Blocks(t, "policies.md", "")...) {
+	for _, block := range manual.Blocks(t, "policies.md", "") {
 		if block.Language != "cedar" {
 			continue
 		}
@@ -140,6 +140,6 @@ func TestPolicyExamplesOfTheManual(t *testing.T) {
 		tried++
 	}
 	if tried != len(exampleRights) {
-		t.Errorf("the pages have %d examples, want %d", tried, len(exampleRights))
+		t.Errorf("the page has %d examples, want %d", tried, len(exampleRights))
 	}
 }

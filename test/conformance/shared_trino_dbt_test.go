@@ -21,7 +21,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestDbt follows docs/dbt.md, and builds the project in dbt three times. The analyst ann queries all the time, and
+// TestDbt follows docs/clients.md, and builds the project in dbt three times. The analyst ann queries all the time, and
 // also while dbt is paused before each change, so that she meets each temporary object.
 func TestDbt(t *testing.T) {
 	long.Only(t)
@@ -31,7 +31,7 @@ func TestDbt(t *testing.T) {
 	c := s.startTrino(javaFlags()...)
 	c.want("root", "CREATE SCHEMA raw", trinoAccepts)
 	c.want("root", "CREATE TABLE raw.people (id int, email varchar, region varchar)", trinoAccepts)
-	page := manual.Blocks(t, "dbt.md", "")
+	page := manual.Blocks(t, "clients.md", "## dbt")
 	s.shell(page[0].Text)
 	ann := &dbtAnalyst{trino: c, reads: map[string]int{}}
 	s.check(os.CopyFS(s.at("shop"), os.DirFS("dbt")))

@@ -40,7 +40,7 @@ func withCredential(t *testing.T, text string) string {
 // withProvider replaces the line with the key by the manual's lines for an engine with an identity provider.
 func withProvider(t *testing.T, engine, text, tokenURL string) string {
 	t.Helper()
-	for _, block := range manual.Blocks(t, "client-rules.md", "## Identity providers") {
+	for _, block := range manual.Blocks(t, "clients.md", "## Identity providers") {
 		if strings.Contains(block.Intro, "For "+engine) {
 			lines := strings.NewReplacer("https://id.example/token", tokenURL, "lake-client", providedID, "…", providedSecret, "openid groups", providedScope).Replace(block.Text)
 			return regexp.MustCompile(".*"+regexp.QuoteMeta(cluster.Key)+".*\n").ReplaceAllLiteralString(text, lines)

@@ -24,9 +24,13 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
+const ssoHeading = "## Set up SSO with OIDC"
+
 // pastedPage is a page of the manual, with all that its reader would supply.
 type pastedPage struct {
 	name string
+	// heading selects one section, and exceptHeading omits one that another test runs.
+	heading, exceptHeading string
 	// setup is a script that runs before the blocks.
 	setup string
 	// words has pairs of a text on the page and its replacement.
@@ -35,11 +39,23 @@ type pastedPage struct {
 	except []string
 }
 
+// blocks returns the blocks of the selected sections.
+func (p pastedPage) blocks(t *testing.T) []manual.Block {
+	t.Helper()
+	blocks := manual.Blocks(t, p.name, p.heading)
+	if p.exceptHeading == "" {
+		return blocks
+	}
+	omitted := manual.Blocks(t, p.name, p.exceptHeading)
+	first := slices.IndexFunc(blocks, func(b manual.Block) bool { return b.Text == omitted[0].Text })
+	return slices.Delete(blocks, first, first+len(omitted))
+}
+
 // paste runs the page's shell blocks in order, and checks the output that the page shows.
 func (p pastedPage) paste(t *testing.T, address string) {
 	t.Helper()
 	blocks := []manual.Block{{Text: "FLOEBERG_KEY=…"}, {Language: "sh", Text: p.setup + "\n"}}
-	for _, b := range manual.Blocks(t, p.name, "") {
+	for _, b := range p.blocks(t) {
 		if !slices.ContainsFunc(p.except, func(text string) bool { return strings.Contains(b.Text, text) }) {
 			own := strings.NewReplacer(p.words...)
 			b.Text, b.Prints = own.Replace(b.Text), own.Replace(b.Prints)
@@ -92,23 +108,31 @@ func TestPastedPages(t *testing.T) {
 	const gossipKey = "ERAPDg0MCwoJCAcGBQQDAg=="
 	address := startWithOrders(t, cluster.Options{Args: []string{"--gossip-key", gossipKey}}).URL
 	for _, p := range []pastedPage{
-		{name: "grants.md"},
-		{name: "keys.md"},
-		{name: "policies.md", words: []string{"--column email", "--column data"}},
-		{name: "masks.md", words: []string{"email", "data"}},
-		{name: "trino.md", setup: "floeberg cert ca --out trino-ca && floeberg cert node --ca trino-ca --id trino --host trino --out trino-cert"},
-		{name: "audit.md"},
-		{name: "planning.md"},
-		{name: "maintenance.md"},
+		{name: "grants.md", exceptHeading: teamsHeading},
 		{
-			name:  "workers.md",
+			name: "authentication.md", exceptHeading: ssoHeading,
+			// This node has no identity provider, so the login saves a key.
+			setup: `export XDG_CONFIG_HOME="$PWD"`,
+			words: []string{"https://catalog.example.com --ca ca.crt", address + ` --key "$FLOEBERG_KEY"; unset FLOEBERG_ADDR FLOEBERG_KEY`},
+		},
+		{name: "policies.md", words: []string{"--column email", "--column data"}},
+		{
+			name:  "trino.md",
+			setup: "floeberg cert ca --out trino-ca && floeberg cert node --ca trino-ca --id trino --host trino --out trino-cert",
+			words: []string{"email", "data"},
+		},
+		{name: "audit.md"},
+		{name: "clients.md", heading: "## Server-side scan planning"},
+		{
+			name:  "maintenance.md",
 			setup: "floeberg cert ca --out ca && floeberg cert node --ca ca --id floeberg --host localhost --out node",
 			words: []string{"spark.example.com", "localhost", "trino.example.com", "localhost"},
 		},
-		{name: "nodes.md", except: []string{"cluster token"}, words: []string{"NEW-ID", `"$(cat new.key)"`, "OLD-ID", gossipKey}},
+		{name: "nodes.md", except: []string{"cluster token"}},
+		{name: "security.md", except: []string{"haproxy -f"}, words: []string{"NEW-ID", `"$(cat new.key)"`, "OLD-ID", gossipKey}},
 		{
 			name:   "troubleshooting.md",
-			setup:  "floeberg config check --data-dir data --config " + settingsFile(t, "troubleshooting.md"),
+			setup:  "floeberg config check --data-dir data --config " + settingsFile(t, "metrics.md"),
 			except: []string{"systemctl ", "cluster keep", "cluster verify"},
 			words:  []string{"seconds=30", "seconds=1"},
 		},
@@ -117,7 +141,7 @@ func TestPastedPages(t *testing.T) {
 	}
 }
 
-// TestFoldersPage follows docs/folders.md with a table that has moved, and that shares its data path.
+// TestFoldersPage follows docs/storage.md with a table that has moved, and that shares its data path.
 func TestFoldersPage(t *testing.T) {
 	t.Parallel()
 	warehouse := "file://" + t.TempDir()
@@ -133,7 +157,7 @@ func TestFoldersPage(t *testing.T) {
 			name, warehouse+"/sales/"+name, warehouse+"/data"))
 	}
 	post("/tables/orders", fmt.Sprintf(`{"requirements": [], "updates": [{"action": "set-location", "location": %q}]}`, warehouse+"/sales/orders-v2"))
-	pastedPage{name: "folders.md", words: []string{"s3://lake/wh", warehouse}}.paste(t, nodes.Nodes[0].URL)
+	pastedPage{name: "storage.md", except: []string{"floeberg warehouse "}, words: []string{"s3://lake/wh", warehouse}}.paste(t, nodes.Nodes[0].URL)
 }
 
 // TestBenchmarksPage runs short forms of the page's commands. The node also takes the place of the other catalog.
@@ -158,9 +182,10 @@ func TestStoragePage(t *testing.T) {
 		Args:      []string{"--warehouse-locations", "s3://lake", "--secret-key", "file://" + secretKey(t)},
 	}).URL
 	pastedPage{
-		name:  "storage.md",
-		setup: fmt.Sprintf(`echo '{"access_key_id": %q, "secret_access_key": %q}' | tee key.json > new-key.json`, store.AccessKey, store.SecretKey),
-		words: []string{"https://minio.example.com", store.Endpoint, "https://s3.example.com/", store.Endpoint, "us-east-1", store.Region},
+		name:   "storage.md",
+		except: []string{"table folders"},
+		setup:  fmt.Sprintf(`echo '{"access_key_id": %q, "secret_access_key": %q}' | tee key.json > new-key.json`, store.AccessKey, store.SecretKey),
+		words:  []string{"https://minio.example.com", store.Endpoint, "https://s3.example.com/", store.Endpoint, "us-east-1", store.Region},
 	}.paste(t, address)
 }
 
@@ -204,7 +229,7 @@ func TestBackupPage(t *testing.T) {
 	}.paste(t, start(t, cluster.Options{Nodes: 1}).Nodes[0].URL)
 }
 
-// TestSignOnPage follows docs/sso.md with its own settings for Dex and for the node.
+// TestSignOnPage follows docs/authentication.md with its own settings for Dex and for the node.
 func TestSignOnPage(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -215,10 +240,10 @@ func TestSignOnPage(t *testing.T) {
 	t.Cleanup(func() { _ = nodes.Close() })
 	node := nodes.Nodes[0]
 	provider := dexserver.StartWith(t, func(_ string, port int) []byte {
-		return []byte(strings.NewReplacer("5556", strconv.Itoa(port), "http://127.0.0.1:8181", node.URL).Replace(example(t, "sso.md", "yaml")))
+		return []byte(strings.NewReplacer("5556", strconv.Itoa(port), "http://127.0.0.1:8181", node.URL).Replace(example(t, "authentication.md", "yaml")))
 	})
 	issuer := []string{"http://127.0.0.1:5556/dex", provider.Issuer}
-	node.Args = []string{"--config", settingsFile(t, "sso.md", issuer...)}
+	node.Args = []string{"--config", settingsFile(t, "authentication.md", issuer...)}
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -226,7 +251,7 @@ func TestSignOnPage(t *testing.T) {
 	c := nodes.Client()
 	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, "sales"))
 	must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, "sales", "orders"))
-	pastedPage{name: "sso.md", words: issuer}.paste(t, node.URL)
+	pastedPage{name: "authentication.md", heading: ssoHeading, words: issuer}.paste(t, node.URL)
 
 	if page := signIn(t, node.URL); !strings.HasPrefix(page, node.URL+"/ui/") || strings.Contains(page, "sign-in") {
 		t.Errorf("the sign-in has ended at %s", page)

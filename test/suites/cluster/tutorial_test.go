@@ -19,10 +19,12 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestTutorial follows docs/teams.md.
+const teamsHeading = "## Example: three teams"
+
+// TestTutorial follows the example of three teams in docs/grants.md.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
-	blocks := manual.Blocks(t, "teams.md", "")
+	blocks := manual.Blocks(t, "grants.md", teamsHeading)
 	for i, printed := range follow(t, start(t, cluster.Options{}).Nodes[0].URL, blocks) {
 		wantOutput(t, blocks[i], printed)
 	}

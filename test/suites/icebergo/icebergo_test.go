@@ -12,7 +12,7 @@ import (
 )
 
 // TestIcebergGo runs the module in suite/, with another node for each request, and then the program
-// from docs/client-rules.md. They run in turn, so that the library is compiled once.
+// from docs/clients.md. They run in turn, so that the library is compiled once.
 func TestIcebergGo(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
@@ -27,7 +27,7 @@ func TestIcebergGo(t *testing.T) {
 	})
 	t.Run("snippet", func(t *testing.T) {
 		c := cluster.Start(t, cluster.Options{})
-		shown := manual.Blocks(t, "client-rules.md", "## iceberg-go")[0].Text
+		shown := manual.Blocks(t, "clients.md", "## iceberg-go")[0].Text
 		program := strings.NewReplacer("http://127.0.0.1:8181", c.Nodes[c.Follower(t)].URL, "fb_…", cluster.Key).Replace(shown)
 		file := filepath.Join(t.TempDir(), "main.go")
 		if err := os.WriteFile(file, []byte(program), 0o600); err != nil {
