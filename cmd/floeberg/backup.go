@@ -19,7 +19,7 @@ const (
 )
 
 // backupHelp explains the two sources of backups.
-const backupHelp = `These commands use the backup store of a running cluster (--snapshot-store of "serve").
+const backupHelp = `These commands use the backup store of a running cluster (--backup-store of "serve").
 With --from they read a store directly, also when no cluster is left:
 
   floeberg backup list --from s3://lake/backups --s3-region eu-central-1`

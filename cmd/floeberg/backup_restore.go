@@ -39,7 +39,7 @@ If all machines were reverted to an earlier state, an earlier backup is used onl
 
 To restore a lost cluster, name it with --cluster-id. The nodes read the backup store
 themselves, so a folder must exist on all of them. They decrypt the backup with their
-backup key (--snapshot-key). The result lists the tables whose metadata file is missing in
+backup key (--backup-key). The result lists the tables whose metadata file is missing in
 the warehouse. The restore continues if this command is interrupted.
 
 To rehearse, or to read an earlier state beside production, use --drill. The cluster then stays

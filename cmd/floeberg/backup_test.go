@@ -18,7 +18,7 @@ func TestBackupCommands(t *testing.T) {
 	dir := t.TempDir()
 	store := filepath.Join(dir, "snapshots")
 	url := "file://" + store
-	n := serveInProcess(t, "snapshot-store", url)
+	n := serveInProcess(t, "backup-store", url)
 	n.post(t, "/v1/default/namespaces", `{"namespace":["a"]}`)
 
 	var made struct {
@@ -79,7 +79,7 @@ func TestBackupCommands(t *testing.T) {
 		{[]string{"backup", "list", "--from", "file://" + dir + "/nowhere"}, exitFailed, "no such file"},
 		{[]string{"backup", "list", "--from", "file://" + dir}, exitFailed, "no such backup"},
 		{[]string{"backup", "list", "--from", "ftp://x"}, exitUsage, "--from"},
-		{[]string{"backup", "list", "--from", url, "--snapshot-key", dir + "/nowhere"}, exitUsage, "snapshot-key"},
+		{[]string{"backup", "list", "--from", url, "--backup-key", dir + "/nowhere"}, exitUsage, "backup-key"},
 		{[]string{"backup", "keygen"}, exitUsage, "--out"},
 	} {
 		code, stdout, stderr := n.command(t, tc.args...)
@@ -102,7 +102,7 @@ func TestStoreOfSeveralClusters(t *testing.T) {
 		}
 		return made
 	}
-	first, second := serveInProcess(t, "snapshot-store", url), serveInProcess(t, "snapshot-store", url)
+	first, second := serveInProcess(t, "backup-store", url), serveInProcess(t, "backup-store", url)
 	past := create(first)
 	first.post(t, "/v1/default/namespaces", `{"namespace":["a"]}`)
 	original := create(first)
@@ -142,7 +142,7 @@ func TestBackupWithoutAStore(t *testing.T) {
 	n := serveInProcess(t)
 	for _, args := range [][]string{{"create"}, {"list"}, {"show", "newest"}, {"verify"}} {
 		code, _, stderr := n.command(t, append([]string{"backup"}, args...)...)
-		if code != exitFailed || !strings.Contains(stderr, "--snapshot-store") {
+		if code != exitFailed || !strings.Contains(stderr, "--backup-store") {
 			t.Errorf("%v: exit code %d, %q", args, code, stderr)
 		}
 	}

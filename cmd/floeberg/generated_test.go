@@ -65,7 +65,7 @@ passwords:
 | ` + "`--gossip-key`, `--cluster-ca`" + ` | the nodes can't talk to each other |
 | ` + "`--auth`, `--tls-client-ca`" + `, section ` + "`oidc`" + ` | a client is accepted by one node and refused by another |
 | ` + "`--read-restrictions`" + ` | a node does not send the restrictions of policies to clients |
-| ` + "`--snapshot-store`, `--snapshot-key`" + ` and the other settings of backups | they change with the leader |
+| ` + "`--backup-store`, `--backup-key`" + ` and the other settings of backups | they change with the leader |
 
 `
 
@@ -86,6 +86,9 @@ func settingsPage() string {
 				value = "`" + s.Default + "`"
 			}
 			usage := tableText(s.Usage)
+			if s.OldName != "" {
+				usage += " (the old name `" + s.OldName + "` also works)"
+			}
 			if s.OtherEnv != "" {
 				usage += " (or `" + s.OtherEnv + "` in the environment)"
 			}
@@ -203,7 +206,7 @@ func writeCommand(b *strings.Builder, cmd *cobra.Command) {
 	case shared == len(settings):
 		b.WriteString("It also takes `--config` and all [settings](settings.md) as flags.\n\n")
 	case shared > 0:
-		b.WriteString("For the store of `--from` it also takes `--config`, `--snapshot-key` and the `s3`, `gcs` and `azure`\n" +
+		b.WriteString("For the store of `--from` it also takes `--config`, `--backup-key` and the `s3`, `gcs` and `azure`\n" +
 			"[settings](settings.md#warehouse-and-object-stores) as flags.\n\n")
 	}
 }

@@ -49,7 +49,7 @@ func keygenCommand(k keygen) *cobra.Command {
 
 func backupKeygenCommand() *cobra.Command {
 	return keygenCommand(keygen{
-		short: "Create a backup key, for --snapshot-key",
+		short: "Create a backup key, for --backup-key",
 		long: `Create a backup key, which encrypts backups, in the format of age-keygen. The nodes need the
 file to check the backups that they write. A restore needs it too, so keep a copy apart from
 the backups. To let a node write backups but not read them, give it a file with only the

@@ -38,6 +38,9 @@ func addSetting(flags *pflag.FlagSet, s config.Setting, given map[string]string)
 	if s.Note != "" {
 		f.Usage += " (default " + s.Note + ")"
 	}
+	if s.OldName != "" {
+		flags.VarPF(&settingFlag{name: s.OldName, given: given}, s.OldName, "", "").Hidden = true
+	}
 	if s.Switch {
 		f.NoOptDefVal = "true"
 	}
@@ -76,11 +79,11 @@ func storeFlags(cmd *cobra.Command, from *string) func() (*config.Config, error)
 	given := make(map[string]string)
 	addSettings(cmd, config.StoreSettings(), given)
 	return func() (*config.Config, error) {
-		given["snapshot-store"] = *from
+		given["backup-store"] = *from
 		cfg, err := config.Load(config.Sources{Flags: given, Environ: os.Environ()})
 		problems, _ := errors.AsType[config.Problems](err)
 		for _, problem := range problems {
-			if problem.Source == "--snapshot-store" {
+			if problem.Source == "--backup-store" {
 				problem.Source = "--from"
 			}
 		}

@@ -220,7 +220,7 @@ func warehouseLocations(c *config.Config) (out warehouse.Places, err error) {
 		return out
 	}
 	out.Allowed = canonical("warehouse-locations", c.WarehouseLocations...)
-	out.Kept = append(canonical("data-dir", "file://"+c.DataDir), canonical("snapshot-store", c.SnapshotStore)...)
+	out.Kept = append(canonical("data-dir", "file://"+c.DataDir), canonical("backup-store", c.SnapshotStore)...)
 	return out, err
 }
 

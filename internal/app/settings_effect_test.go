@@ -66,12 +66,12 @@ func TestDeadNodesAreRemoved(t *testing.T) {
 	})
 }
 
-// --snapshot-max-age removes old snapshots, regardless of --snapshot-keep.
+// --backup-max-age removes old snapshots, regardless of --backup-keep.
 func TestOldSnapshotsAreRemoved(t *testing.T) {
 	t.Parallel()
 	n := startReady(t, t.TempDir(), flags{
-		"bootstrap-key": adminKey, "snapshot-store": "file://" + t.TempDir(), "snapshot-upload-interval": "1s",
-		"snapshot-keep": "0", "snapshot-max-age": "2s",
+		"bootstrap-key": adminKey, "backup-store": "file://" + t.TempDir(), "backup-upload-interval": "1s",
+		"backup-keep": "0", "backup-max-age": "2s",
 	})
 	n.must(t, 200, "POST", namespaces, `{"namespace":["a"]}`)
 	list := func() []*management.Backup {

@@ -6,13 +6,13 @@ import (
 	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
-// Effective returns the settings that differ from their defaults, by name and with their secrets. The gossip key is
+// Effective returns the settings that differ from their defaults, by WireName and with their secrets. The gossip key is
 // the one in use, which a rotation changes only in the keyring.
 func (c *Config) Effective() (map[string]string, error) {
 	out := make(map[string]string)
 	for _, s := range Settings() {
 		if value := c.values[s.Name]; value != "" && value != s.Default {
-			out[s.Name] = value
+			out[s.WireName()] = value
 		}
 	}
 	key, err := gossip.PrimaryKey(c.KeyringFile())

@@ -64,11 +64,9 @@ func Load(from Sources) (*Config, error) {
 	path, source := filePath(from)
 	complete := path == "" || l.readFile(path, source)
 	l.readEnviron(from.Environ)
+	l.readFlags(from.Flags)
 	cfg := &Config{values: make(map[string]string, len(l.values))}
 	for _, s := range l.settings {
-		if v, ok := from.Flags[s.Name]; ok {
-			l.values[s.Name] = sourced{v, "--" + s.Name}
-		}
 		l.apply(cfg, s)
 	}
 	var err error
@@ -97,6 +95,30 @@ func Load(from Sources) (*Config, error) {
 		return nil, l.problems
 	}
 	return cfg, nil
+}
+
+func (l *loader) readFlags(flags map[string]string) {
+	given := make(map[string]sourced)
+	for name, value := range flags {
+		given[name] = sourced{value, "--" + name}
+	}
+	l.override(given)
+}
+
+// override takes the values of one source, which are keyed by the names that the user wrote.
+func (l *loader) override(given map[string]sourced) {
+	for _, s := range l.settings {
+		current, hasCurrent := given[s.Name]
+		old, hasOld := given[s.OldName]
+		switch {
+		case hasCurrent && hasOld && !s.Means(current.value, old.value):
+			l.refuse(problem(current.source, "has a different value under its old name (%s); remove one of the two", old.source), s)
+		case hasCurrent:
+			l.values[s.Name] = current
+		case hasOld:
+			l.values[s.Name] = old
+		}
+	}
 }
 
 // apply parses the value of a setting. An invalid value leaves the default, so that the other settings can be checked.
@@ -194,9 +216,12 @@ var otherVariables = regexp.MustCompile(`^FLOEBERG_(CONFIG|ADDR|KEY|CREDENTIAL|O
 	`(.*_)?SERVICE_(HOST|PORT)(_.*)?|PORT|(.*_)?PORT_[0-9]+_(TCP|UDP)(_.*)?|.+_PORT)$`)
 
 func (l *loader) readEnviron(environ []string) {
-	byEnv, standard := make(map[string]Setting, len(l.settings)), make(map[string]Setting)
+	byEnv, standard := make(map[string]string, len(l.settings)), make(map[string]Setting)
+	given := make(map[string]sourced)
 	for _, s := range l.settings {
-		byEnv[s.Env()] = s
+		for _, name := range s.names() {
+			byEnv[EnvPrefix+envName(name)] = name
+		}
 		if s.OtherEnv != "" {
 			standard[s.OtherEnv] = s
 		}
@@ -207,12 +232,12 @@ func (l *loader) readEnviron(environ []string) {
 		if !strings.HasPrefix(plain, EnvPrefix) {
 			// Other programs share these variables, so a value that is invalid here is ignored.
 			s, known := standard[name]
-			if known && value != "" && l.values[s.Name].source != s.Env() && s.parse(&Config{}, value) == nil {
+			if known && value != "" && s.parse(&Config{}, value) == nil {
 				l.values[s.Name] = sourced{value, name}
 			}
 			continue
 		}
-		s, known := byEnv[name]
+		setting, known := byEnv[name]
 		switch pasted := usertext.Lookalike(name); {
 		case pasted != nil:
 			l.refuse(problem(plain, "the name of the variable %v", pasted), l.nearest(plain, Setting.Env)...)
@@ -223,17 +248,20 @@ func (l *loader) readEnviron(environ []string) {
 		case value == "":
 			// Compose and unit files pass unset variables as empty ones.
 		default:
-			l.values[s.Name] = sourced{value, name}
+			given[setting] = sourced{value, name}
 		}
 	}
+	l.override(given)
 }
 
 // nearest returns the setting with the most similar name, or none if no name is similar.
 func (l *loader) nearest(name string, spell func(Setting) string) (best []Setting) {
 	bestDistance := min(len(strings.TrimPrefix(name, EnvPrefix))/3, 3) + 1 // three edits turn a short word into any other
 	for _, s := range l.settings {
-		if d := spelling.Distance(name, spell(s)); d < bestDistance {
-			best, bestDistance = []Setting{s}, d
+		for _, known := range s.names() {
+			if d := spelling.Distance(name, spell(Setting{Name: known})); d < bestDistance {
+				best, bestDistance = []Setting{s}, d
+			}
 		}
 	}
 	return best

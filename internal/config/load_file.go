@@ -21,26 +21,28 @@ func (l *loader) readFile(path, source string) bool {
 		return false
 	}
 	tree, ok := l.parseFile(path, string(data))
-	seen := make(map[string]string)
+	seen, given := make(map[string]string), make(map[string]sourced)
 	eachKey("", tree, func(key string, value any) {
-		i := slices.IndexFunc(l.settings, func(s Setting) bool { return s.Name == settingName(key) })
+		name := settingName(key)
+		i := slices.IndexFunc(l.settings, func(s Setting) bool { return slices.Contains(s.names(), name) })
 		if i < 0 {
 			l.refuseKey(path, key)
 			return
 		}
 		s := l.settings[i]
-		if before, twice := seen[s.Name]; twice {
+		if before, twice := seen[name]; twice {
 			l.refuse(problem(path, "%s: already set as %s; remove one", key, before))
 			return
 		}
-		seen[s.Name] = key
+		seen[name] = key
 		written, err := writeValue(s, value)
 		if err != nil {
 			l.refuse(problem(path, "%s: %v", key, err), s)
 			return
 		}
-		l.values[s.Name] = sourced{written, path + ": " + key}
+		given[name] = sourced{written, path + ": " + key}
 	})
+	l.override(given)
 	return ok
 }
 
@@ -96,16 +98,7 @@ func (l *loader) refuseKey(path, key string) {
 		l.refuse(problem(path, "%s: is a section; write [%[1]s], with single brackets, and its settings below it", key))
 		return
 	}
-	if first, rest, _ := strings.Cut(settingName(key), "-"); first == "backup" || first == "backups" {
-		meant := slices.DeleteFunc(slices.Clone(l.settings), func(s Setting) bool { return s.Name != "snapshot-"+rest })
-		name := "the settings of backups begin with snapshot-; write them"
-		if len(meant) > 0 {
-			name = "write " + meant[0].Name
-		}
-		l.refuse(problem(path, "%s: unknown setting; %s %s", key, name, atTheTop), meant...)
-		return
-	}
-	meant := l.misplaced(key)
+	meant := l.misplaced(strings.Replace(key, "backups.", "backup.", 1)) // or backups.key would suggest tls.key
 	if len(meant) == 0 {
 		meant = l.nearest(key, Setting.Key)
 		l.refuse(problem(path, "%s: unknown setting%s", key, advice(meant, Setting.Key, "remove the key")), meant...)
@@ -126,7 +119,7 @@ func (l *loader) refuseKey(path, key string) {
 func (l *loader) misplaced(key string) (meant []Setting) {
 	for found := true; found && len(meant) == 0; _, key, found = strings.Cut(key, ".") {
 		for _, s := range l.settings {
-			if _, name, _ := strings.Cut(s.Key(), "."); s.Name == settingName(key) || name != "" && name == settingName(key) {
+			if _, name, _ := strings.Cut(s.Key(), "."); slices.Contains(s.names(), settingName(key)) || name != "" && name == settingName(key) {
 				meant = append(meant, s)
 			}
 		}

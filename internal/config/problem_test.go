@@ -38,7 +38,7 @@ func TestSettingInTheWrongSection(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"[http]\nwarehouse = 's3://lake'":  "http.warehouse: is in the wrong place; write warehouse at the top of the file (above the first section)",
-		"[gossip]\nsnapshot_keep = 3":      "write snapshot-keep at the top of the file",
+		"[gossip]\nsnapshot_keep = 3":      "write backup-keep at the top of the file",
 		"[http]\nregion = 'eu'":            "write region below [s3]",
 		"[http]\ns3.region = 'eu'":         "write region below [s3]",
 		"[s3]\ns3-region = 'eu'":           "write region below [s3]",
@@ -50,10 +50,9 @@ func TestSettingInTheWrongSection(t *testing.T) {
 		"jion = 'a:1'":                     "did you mean join?",
 		"[[http]]\nlisten = ':1'":          "http: is a section; write [http], with single brackets",
 		"s3 = 'lake'":                      "s3: is a section; write [s3]",
-		"[backup]\nstore = '/b'":           "backup.store: unknown setting; write snapshot-store at the top of the file",
-		"[backups]\nkey = 'hush'":          "write snapshot-key at the top of the file",
-		"backup_max_age = '1d'":            "write snapshot-max-age at the top of the file",
-		"[backup]\nevery = '1h'":           "the settings of backups begin with snapshot-",
+		"[backups]\nkey = 'hush'":          "write backup-key at the top of the file",
+		"snapshot_max_ag = '1d'":           "did you mean backup-max-age?",
+		"[backup]\nevery = '1h'":           "backup.every: unknown setting",
 		"[http]\ncolour-of-the-walls = ''": "unknown setting; remove the key",
 	} {
 		wantProblems(t, settingsFile(t, text), want)

@@ -32,13 +32,13 @@ func (c *Config) withoutSecrets(s Setting) string {
 func (c *Config) Redacted() []RedactedSetting {
 	var out []RedactedSetting
 	for _, s := range Settings() {
-		out = append(out, RedactedSetting{Name: s.Name, Value: c.withoutSecrets(s)})
+		out = append(out, RedactedSetting{Name: s.WireName(), Value: c.withoutSecrets(s)})
 	}
 	slices.SortFunc(out, func(a, b RedactedSetting) int { return cmp.Compare(a.Name, b.Name) })
 	return out
 }
 
-// Shared returns the settings that need the same value on all nodes, without secrets. A file is
+// Shared returns the settings that need the same value on all nodes, by WireName and without secrets. A file is
 // only "set", because its path may differ.
 func (c *Config) Shared() map[string]string {
 	out := make(map[string]string)
@@ -51,7 +51,7 @@ func (c *Config) Shared() map[string]string {
 			value = "false" // as older nodes report it, so that an upgrade shows no difference
 		}
 		if s.Shared {
-			out[s.Name] = cmp.Or(value, "not set")
+			out[s.WireName()] = cmp.Or(value, "not set")
 		}
 	}
 	return out

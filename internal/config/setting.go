@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 	"time"
@@ -29,6 +30,8 @@ import (
 type Setting struct {
 	// Name is the flag without its dashes, such as http-listen.
 	Name string
+	// OldName is the name under which a renamed setting was released. All sources still accept it.
+	OldName string
 	// Default is the default value, as a user would write it.
 	Default string
 	// Note describes a default that is not a fixed value.
@@ -58,6 +61,18 @@ type Setting struct {
 
 // Env returns the setting's environment variable.
 func (s Setting) Env() string { return EnvPrefix + envName(s.Name) }
+
+// WireName returns the setting's name in JSON: between nodes, in recovery files and in support bundles. It never
+// changes, because other releases read it.
+func (s Setting) WireName() string { return cmp.Or(s.OldName, s.Name) }
+
+// names returns all names of the setting.
+func (s Setting) names() []string {
+	if s.OldName == "" {
+		return []string{s.Name}
+	}
+	return []string{s.OldName, s.Name}
+}
 
 // Validate checks a value without regard to other settings.
 func (s Setting) Validate(value string) error { return s.parse(new(Config), value) }
@@ -191,23 +206,23 @@ func membershipSettings() []Setting {
 func snapshotSettings() []Setting {
 	return []Setting{
 		{
-			Name: "snapshot-store", Usage: "the backup store: a folder or a URL in an object store, for backups and the archived log", Shared: true,
+			Name: "backup-store", OldName: "snapshot-store", Usage: "the backup store: a folder or a URL in an object store, for backups and the archived log", Shared: true,
 			parse: parseURL(func(c *Config) *string { return &c.SnapshotStore }, location),
 		},
 		{
-			Name: "snapshot-key", Usage: "file with the backup key, which encrypts backups (create it with backup keygen)", Shared: true, File: true,
+			Name: "backup-key", OldName: "snapshot-key", Usage: "file with the backup key, which encrypts backups (create it with backup keygen)", Shared: true, File: true,
 			parse: parsePath(func(c *Config) *string { return &c.SnapshotKey }),
 		},
 		{
-			Name: "snapshot-upload-interval", Default: "1h", Usage: "how often the leader writes a backup", Shared: true,
+			Name: "backup-upload-interval", OldName: "snapshot-upload-interval", Default: "1h", Usage: "how often the leader writes a backup", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.SnapshotUploadInterval }, time.Second, 30*24*time.Hour),
 		},
 		{
-			Name: "snapshot-keep", Default: "24", Usage: "number of backups to keep; 0 keeps all", Shared: true,
+			Name: "backup-keep", OldName: "snapshot-keep", Default: "24", Usage: "number of backups to keep; 0 keeps all", Shared: true,
 			parse: parseCount(func(c *Config) *int { return &c.SnapshotKeep }, 0, maxSnapshots),
 		},
 		{
-			Name: "snapshot-max-age", Default: "0s", Usage: "delete backups older than this, except the newest; 0s keeps all", Shared: true,
+			Name: "backup-max-age", OldName: "snapshot-max-age", Default: "0s", Usage: "delete backups older than this, except the newest; 0s keeps all", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.SnapshotMaxAge }, 0, 100*365*24*time.Hour),
 		},
 		{
@@ -359,7 +374,7 @@ func StoreSettings() []Setting {
 	var out []Setting
 	for _, s := range Settings() {
 		section, _, _ := strings.Cut(s.Name, "-")
-		if section == "s3" || section == "gcs" || section == "azure" || s.Name == "snapshot-key" {
+		if section == "s3" || section == "gcs" || section == "azure" || s.Name == "backup-key" {
 			out = append(out, s)
 		}
 	}

@@ -65,7 +65,7 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 	in.Source = source.ClusterID
 	in.machine.logf("the source is cluster %s%s, last archived at %s", in.Source, source.Origin(), source.lastWrite.UTC().Format(time.RFC3339))
 	if time.Since(source.lastWrite) > time.Hour {
-		in.machine.logf("warning: %s has nothing newer: if the cluster took changes after that time, its snapshot-store may have changed, and you need a newer recovery file", root)
+		in.machine.logf("warning: %s has nothing newer: if the cluster took changes after that time, its backup-store may have changed, and you need a newer recovery file", root)
 	}
 	if in.Kind == Drill {
 		return source.checkNotMember(in.Node.Address)

@@ -38,8 +38,9 @@ var givenFiles = map[string]string{
 // flagOf has the flag of init that determines a setting.
 var flagOf = map[string]string{
 	"proxy-name": "--name", "proxy-virtual-ip": "--virtual-ip", "proxy-interface": "--interface", "proxy-cert": "--tls-cert", "proxy-key": "--tls-key",
-	"warehouse": "--warehouse", "snapshot-store": "--backups", "s3-endpoint": "--endpoint", "s3-sts-endpoint": "--endpoint", "s3-region": "--region",
+	"warehouse": "--warehouse", "s3-endpoint": "--endpoint", "s3-sts-endpoint": "--endpoint", "s3-region": "--region",
 	"s3-sts-role": "--sts-role", "s3-ca": "--store-ca", "s3-access-key-id": "--credentials", "s3-secret-access-key": "--credentials",
+	"snapshot-store": "--backups", "backup-store": "--backups", // bundles have the first name, messages the second
 	"gcs-credentials-file": "--credentials", "azure-account-key": "--credentials", "azure-sas-token": "--credentials",
 }
 
@@ -97,9 +98,9 @@ func (c Cluster) ValidateSettings() error {
 		return errors.New("--warehouse and --backups overlap, so clients and maintenance could delete backups: give the backups their own bucket")
 	}
 	for _, s := range config.Settings() {
-		if value := c.Settings[s.Name]; value != "" {
+		if value := c.Settings[s.WireName()]; value != "" {
 			if err := s.Validate(value); err != nil {
-				return fmt.Errorf("%s: %w", flagOf[s.Name], err)
+				return fmt.Errorf("%s: %w", flagOf[s.WireName()], err)
 			}
 		}
 	}

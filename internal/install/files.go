@@ -158,7 +158,7 @@ func renderSettings(values map[string]string) (toml, environment []byte) {
 	environment = []byte("# Settings of this node that must stay secret. Only root can read this file.\n")
 	var public []config.Setting
 	for _, s := range config.Settings() {
-		value := values[s.Name]
+		value := values[s.WireName()]
 		namesFile := strings.HasPrefix(strings.TrimPrefix(value, "file://"), configDir)
 		switch {
 		case value == "":
@@ -171,7 +171,7 @@ func renderSettings(values map[string]string) (toml, environment []byte) {
 	toml = []byte("# The configuration of this node. After a change, run: systemctl restart floeberg\n" +
 		"# \"floeberg config example\" prints all settings. Secrets are in " + environmentFile + ".\n")
 	toml = append(toml, config.FormatFile(public, func(s config.Setting, key string) string {
-		quoted, _ := json.Marshal(values[s.Name]) // a string of JSON is also one of TOML
+		quoted, _ := json.Marshal(values[s.WireName()]) // a string of JSON is also one of TOML
 		return fmt.Sprintf("%s = %s\n", key, quoted)
 	})...)
 	return toml, environment

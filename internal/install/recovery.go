@@ -49,7 +49,7 @@ func (m *Machine) Bundle() (*bundle.Bundle, error) {
 func CheckRecoverable(b *bundle.Bundle) error {
 	for _, setting := range []string{"cluster-ca", "cluster-ca-key", "snapshot-key"} {
 		if len(b.Files[b.Settings[setting]]) == 0 || b.Settings["snapshot-store"] == "" {
-			return fmt.Errorf("a recovery file needs snapshot-store, and the file of %s in %s; for a manual setup, see docs/backup.md", setting, configDir)
+			return fmt.Errorf("a recovery file needs backup-store, and the files of cluster-ca, cluster-ca-key and backup-key in %s; for a manual setup, see docs/backup.md", configDir)
 		}
 	}
 	return nil

@@ -119,7 +119,7 @@ func (k *Keys) Encrypt(w io.Writer) (io.WriteCloser, error) {
 // Decrypt returns a reader that decrypts r with one of the keys.
 func (k *Keys) Decrypt(r io.Reader) (io.Reader, error) {
 	if !k.CanDecrypt() {
-		return nil, fmt.Errorf("%w: it is encrypted and there is no private key for it: set --snapshot-key", ErrKey)
+		return nil, fmt.Errorf("%w: it is encrypted and there is no private key for it: set --backup-key", ErrKey)
 	}
 	in, err := age.Decrypt(r, k.identities...)
 	var other *age.NoIdentityMatchError

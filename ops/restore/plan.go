@@ -119,7 +119,7 @@ func planFrom(ctx context.Context, place *Place, source string, r Request) (_ *p
 		return nil, err
 	}
 	if p.snapshot.Encryption != nil && !place.Keys.CanDecrypt() {
-		return nil, fmt.Errorf("%w: backup %s is encrypted for %s, and this node has no private key to decrypt it: add one to its --snapshot-key file",
+		return nil, fmt.Errorf("%w: backup %s is encrypted for %s, and this node has no private key to decrypt it: add one to its --backup-key file",
 			backup.ErrKey, p.snapshot.ID, strings.Join(p.snapshot.Encryption.Recipients, ", "))
 	}
 	return p, nil

@@ -68,7 +68,7 @@ func Start(opts Options) (_ *Store, err error) {
 	}
 	store, root, err := open(c.SnapshotStore, opts.Storage)
 	if err != nil {
-		return nil, fmt.Errorf("snapshot-store: %w", err)
+		return nil, fmt.Errorf("backup-store: %w", err)
 	}
 	s := &Store{Place: &restore.Place{Store: store, Root: root, Keys: keys}, opts: opts, store: store}
 	defer func() {
@@ -173,7 +173,7 @@ func ReadKeys(file string) (*backup.Keys, error) {
 	}
 	keys, err := backup.ReadKeys(file)
 	if err != nil {
-		return nil, fmt.Errorf("snapshot-key: %w", err)
+		return nil, fmt.Errorf("backup-key: %w", err)
 	}
 	return keys, nil
 }

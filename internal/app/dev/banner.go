@@ -49,7 +49,7 @@ func (c *cluster) banner() error {
 	fmt.Fprintf(&b, "\nConsole:    %s/ui/\n", url)
 	fmt.Fprintf(&b, "Admin key:  %s\n", c.folder.key)
 	fmt.Fprintf(&b, "Warehouse:  %s\n", settings["warehouse"])
-	fmt.Fprintf(&b, "Backups:    %s\n", cmp.Or(settings["snapshot-store"], "none"))
+	fmt.Fprintf(&b, "Backups:    %s\n", cmp.Or(settings["backup-store"], "none"))
 	b.WriteString("\nTo test a failure, kill a node with its command above and keep using the others. The node\n")
 	fmt.Fprintf(&b, "restarts after a few seconds. In a Python environment with pyiceberg[pyarrow], run\n%s:\n\n", path)
 	b.WriteString(code)
@@ -72,7 +72,7 @@ func (c *cluster) writeCommands(b *strings.Builder, settings map[string]string) 
 	if _, chosen := c.opts.Settings["warehouse-locations"]; !chosen {
 		fmt.Fprintf(b, "  %s warehouse create second --root %s\n", program, usertext.ShellWord(filepath.Join(c.folder.dir, "second")))
 	}
-	if settings["snapshot-store"] != "" {
+	if settings["backup-store"] != "" {
 		fmt.Fprintf(b, "  %[1]s backup create\n  %[1]s backup verify\n", program)
 	}
 }

@@ -25,9 +25,12 @@ func Settings() []config.Setting {
 // settings returns the settings that all nodes share: the user's, and the folder's for the rest.
 func (f *folder) settings(chosen map[string]string) map[string]string {
 	out := map[string]string{
-		"warehouse": f.warehouseDir(), "secret-key": f.secretKey(), "snapshot-store": f.backupDir(),
+		"warehouse": f.warehouseDir(), "secret-key": f.secretKey(), "backup-store": f.backupDir(),
 		// The admin is the user who runs the nodes, so a warehouse in any folder gives the admin no new rights.
 		"warehouse-locations": "/",
+	}
+	if store, ok := chosen["snapshot-store"]; ok { // the old name overrides the default too
+		out["backup-store"] = store
 	}
 	maps.Copy(out, chosen)
 	return out

@@ -40,7 +40,7 @@ func (s *Settings) Answer(context.Context, []byte) ([]byte, error) {
 	if !s.Votes() {
 		for _, setting := range config.Settings() {
 			if setting.VotersOnly {
-				delete(shared, setting.Name)
+				delete(shared, setting.WireName())
 			}
 		}
 	}
@@ -57,7 +57,7 @@ func (s *Settings) Problems(ctx context.Context) []string {
 		var values []string
 		first, differ := "", false
 		for _, r := range replies {
-			if value, ok := r.Answer[setting.Name]; ok {
+			if value, ok := r.Answer[setting.WireName()]; ok {
 				first = cmp.Or(first, value)
 				differ = differ || !setting.Means(first, value)
 				values = append(values, r.Node+": "+value)

@@ -27,7 +27,7 @@ const (
 type Bundle struct {
 	Format    int    `json:"format"`
 	ClusterID string `json:"cluster_id"`
-	// Settings has the values that differ from the defaults, by flag name, without those of one machine.
+	// Settings has the values that differ from the defaults, by WireName, without those of one machine.
 	Settings map[string]string `json:"settings"`
 	// Files has the files below Dir that Settings name, by absolute path.
 	Files   map[string][]byte `json:"files"`
@@ -93,7 +93,7 @@ func (b *Bundle) validate() error {
 	}
 	settings := config.Settings()
 	for name, value := range b.Settings {
-		i := slices.IndexFunc(settings, func(s config.Setting) bool { return s.Name == name })
+		i := slices.IndexFunc(settings, func(s config.Setting) bool { return s.WireName() == name })
 		switch {
 		case i < 0:
 			return fmt.Errorf("unknown setting %q: %s", name, upgrade)

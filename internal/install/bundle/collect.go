@@ -30,14 +30,14 @@ func Of(cfg *config.Config) (*Bundle, error) {
 		c.root = root
 	}
 	for _, s := range config.Settings() {
-		switch value, ok := settings[s.Name]; {
+		switch value, ok := settings[s.WireName()]; {
 		case !ok:
 		case s.File, s.Name == "proxy-members-file" && strings.HasPrefix(value, c.root+Dir+"/node/"):
-			settings[s.Name] = c.addFile(s.Name, usertext.Path(value))
+			settings[s.WireName()] = c.addFile(s.Name, usertext.Path(value))
 		case s.Name == "secret-key":
-			settings[s.Name] = c.addKeys(s.Name, cfg.SecretKey)
+			settings[s.WireName()] = c.addKeys(s.Name, cfg.SecretKey)
 		case s.Name == "secret-key-previous":
-			settings[s.Name] = c.addKeys(s.Name, cfg.SecretKeysPrevious...)
+			settings[s.WireName()] = c.addKeys(s.Name, cfg.SecretKeysPrevious...)
 		}
 	}
 	usesS3 := strings.HasPrefix(cfg.Warehouse, "s3") || strings.HasPrefix(cfg.SnapshotStore, "s3")

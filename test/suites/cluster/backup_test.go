@@ -73,7 +73,7 @@ func TestSnapshotsToAFolder(t *testing.T) {
 	}
 	store := filepath.Join(dir, "snapshots")
 	url := "file://" + store
-	s := start(t, cluster.Options{Args: []string{"--snapshot-store", url, "--snapshot-key", key, "--snapshot-keep", "2"}})
+	s := start(t, cluster.Options{Args: []string{"--backup-store", url, "--backup-key", key, "--backup-keep", "2"}})
 	c := s.Client()
 	ns := must.Namespace(t, c)
 	must.Table(t, c, ns)
@@ -104,7 +104,7 @@ func TestSnapshotsToAFolder(t *testing.T) {
 		t.Errorf("verifying the newest snapshot: got %+v, want %+v", trial, made)
 	}
 	// This must work without a cluster, as after the loss of all machines.
-	asJSON(t, &trial, "", "backup", "verify", list[1].ID, "--from", url, "--snapshot-key", key)
+	asJSON(t, &trial, "", "backup", "verify", list[1].ID, "--from", url, "--backup-key", key)
 	if trial.Backup != list[1].ID || trial.StateChecksum != list[1].StateChecksum {
 		t.Errorf("verifying from the store: got %+v, want %+v", trial, list[1])
 	}
@@ -121,7 +121,7 @@ func TestSnapshotsToAFolder(t *testing.T) {
 	if err := os.WriteFile(object, body, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, args := range [][]string{{"backup", "verify", made.ID}, {"backup", "verify", "--from", url, "--snapshot-key", key}} {
+	for _, args := range [][]string{{"backup", "verify", made.ID}, {"backup", "verify", "--from", url, "--backup-key", key}} {
 		if code, _, stderr := floeberg(t, addr, args...); code != 1 || !strings.Contains(stderr, "SHA-256") {
 			t.Errorf("%v after a byte was flipped: exit code %d, %s", args, code, stderr)
 		}
@@ -139,7 +139,7 @@ func TestSnapshotStoreAway(t *testing.T) {
 	store.CreateBucket(t, "vault")
 	s := start(t, cluster.Options{
 		S3:   &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
-		Args: []string{"--snapshot-store", "s3://vault/floeberg", "--snapshot-upload-interval", "1s", "--snapshot-keep", "3"},
+		Args: []string{"--backup-store", "s3://vault/floeberg", "--backup-upload-interval", "1s", "--backup-keep", "3"},
 	})
 	c := s.Client()
 	ns := must.Namespace(t, c)
@@ -283,7 +283,7 @@ func TestSnapshotStoreWithoutRanges(t *testing.T) {
 	options := cluster.Options{
 		Warehouse: "s3://vault/warehouse",
 		S3:        &cluster.S3{Endpoint: endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
-		Args:      []string{"--snapshot-store", "s3://vault/floeberg", "--log-archive-interval", "1s"},
+		Args:      []string{"--backup-store", "s3://vault/floeberg", "--log-archive-interval", "1s"},
 	}
 	s := start(t, options)
 	c := s.Client()
