@@ -34,7 +34,7 @@ func auditListCommand(connect connect) *cobra.Command {
 		Use:   "list",
 		Short: "List the audit records of all nodes, the newest first",
 		Long: `List the audit records of all nodes, the newest first. --changes shows who changed what.
-The column RIGHT names the right that the policies checked, if it differs from ACTION.`,
+The column RIGHT names the permission that the policies checked, if it differs from ACTION.`,
 		Example: `  floeberg audit list --principal etl --changes --since 7d
   floeberg audit list --resource sales.orders --action DropTable`,
 		Args: noArgs,

@@ -50,7 +50,7 @@ type backupStore struct {
 // backupStoreFlags adds --from and the settings of the store. The returned function opens
 // that store, or without --from the one of the running cluster.
 func backupStoreFlags(cmd *cobra.Command, connect connect) func(cmd *cobra.Command) (*backupStore, error) {
-	from := cmd.Flags().String("from", "", "read this store directly, such as s3://BUCKET/PATH or /FOLDER, and call no cluster")
+	from := cmd.Flags().String("from", "", "read this store directly, such as s3://BUCKET/PATH or /DIR, and call no cluster")
 	id := cmd.Flags().String("cluster-id", "", "with --from, use only the backups of this cluster; "+
 		"required for the newest backup if the store has several clusters")
 	load := storeFlags(cmd, from)

@@ -38,12 +38,12 @@ namespaces, tables, views and tasks. It keeps its API keys, and gets the restore
 If all machines were reverted to an earlier state, an earlier backup is used only by its id.
 
 To restore a lost cluster, name it with --cluster-id. The nodes read the backup store
-themselves, so a folder must exist on all of them. They decrypt the backup with their
+themselves, so a local directory must exist on all of them. They decrypt the backup with their
 backup key (--backup-key). The result lists the tables whose metadata file is missing in
 the warehouse. The restore continues if this command is interrupted.
 
 To rehearse, or to read an earlier state beside production, use --drill. The cluster then stays
-read only for good: it changes no warehouse, gives clients no write access and writes no backups.`,
+read-only permanently: it changes no warehouse, gives clients no write access and writes no backups.`,
 		Example: `  floeberg backup restore --from s3://vault/floeberg --cluster-id 8b1c… --to-time 2026-05-04T11:59:00Z`,
 		Args:    atMostOneArg,
 	}

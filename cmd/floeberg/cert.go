@@ -69,12 +69,12 @@ func certAuthorityCommand() *cobra.Command {
 	opts := certs.AuthorityOptions{}
 	cmd := &cobra.Command{
 		Use:   "ca",
-		Short: "Create a cluster's certificate authority: ca.crt and ca.key",
+		Short: "Create a cluster's CA: ca.crt and ca.key",
 		Args:  noArgs,
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&opts.Dir, "out", "", "folder for ca.crt and ca.key, created if missing; existing files are not overwritten")
-	flags.StringVar(&opts.Name, "name", certs.DefaultAuthorityName, "name of the authority")
+	flags.StringVar(&opts.Dir, "out", "", "directory for ca.crt and ca.key, created if missing; existing files are not overwritten")
+	flags.StringVar(&opts.Name, "name", certs.DefaultAuthorityName, "name of the CA")
 	flags.IntVar(&opts.Days, "days", certs.DefaultAuthorityDays, "days of validity")
 	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
 		if err := requireFlags(cmd, "out", "name"); err != nil {
@@ -103,11 +103,11 @@ when they change.`,
 		Args: noArgs,
 	}
 	flags := cmd.Flags()
-	authority := flags.String("ca", "", "folder of the authority, from floeberg cert ca")
+	authority := flags.String("ca", "", "directory of the CA, from floeberg cert ca")
 	flags.StringVar(&opts.ID, "id", "", "the node's --node-id")
 	hosts := flags.String("host", "", "names and addresses of the node, comma-separated, without ports")
-	flags.StringVar(&opts.Dir, "out", "", "folder for node.crt and node.key, created if missing; only --renew overwrites existing files")
-	flags.IntVar(&opts.Days, "days", 0, fmt.Sprintf("days of validity (default %d, or until the authority expires)", certs.DefaultNodeDays))
+	flags.StringVar(&opts.Dir, "out", "", "directory for node.crt and node.key, created if missing; only --renew overwrites existing files")
+	flags.IntVar(&opts.Days, "days", 0, fmt.Sprintf("days of validity (default %d, or until the CA expires)", certs.DefaultNodeDays))
 	flags.BoolVar(&opts.Renew, "renew", false, "overwrite this node's existing files")
 	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
 		if err := requireFlags(cmd, "ca", "id", "host", "out"); err != nil {

@@ -24,12 +24,12 @@ func clusterCommand() *cobra.Command {
 	cmd, connect := remoteCommand("cluster", "Show the cluster, and add or remove nodes",
 		`Any node accepts these commands, and the leader carries them out. join and leave affect
 the called node: select it with --addr. All commands are idempotent: repeat one whose
-answer was lost.`)
+response was lost.`)
 	cmd.AddCommand(
 		clusterMembersCommand(connect), clusterStatusCommand(connect), clusterReadyCommand(connect), clusterVerifyCommand(connect), clusterJoinCommand(connect), clusterLeaveCommand(connect),
 		clusterMemberCommand(connect, "remove", "Remove a node from the cluster permanently, dead or alive", "Remove the node %s from the cluster permanently?"),
-		clusterMemberCommand(connect, "promote", "Give a node a vote", ""),
-		clusterMemberCommand(connect, "demote", "Remove a node's vote; it becomes a read replica", "Remove the vote of the node %s?"),
+		clusterMemberCommand(connect, "promote", "Promote a read replica to a voter", ""),
+		clusterMemberCommand(connect, "demote", "Demote a voter to a read replica", "Remove the vote of the node %s?"),
 		clusterTransferCommand(connect), clusterUpgradeCommand(connect), clusterTimeCommand(connect), clusterKeepCommand(connect), clusterTokenCommand(connect), clusterActivateCommand(connect),
 		clusterRecoverCommand(), clusterRecoveryFileCommand(), clusterResetCommand(), clusterKeyringCommand(connect),
 	)
@@ -103,7 +103,7 @@ func clusterJoinCommand(connect connect) *cobra.Command {
 		Use:   "join ADDR…",
 		Short: "Make the called node join the cluster at these gossip addresses",
 		Long: `Make the called node join the cluster at these gossip addresses, such as 10.0.0.1:8183.
-The node must not belong to a cluster yet: start it with an empty data folder and
+The node must not belong to a cluster yet: start it with an empty data directory and
 --bootstrap-expect 0. A node that is started with --join does not need this command.`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {

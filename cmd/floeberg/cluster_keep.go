@@ -14,8 +14,8 @@ func clusterKeepCommand(connect connect) *cobra.Command {
 		Use:   "keep",
 		Short: "Keep this cluster although another one was recovered from it",
 		Long: `Let this cluster accept changes again, although another cluster was restored or recovered from
-it. Stop the other cluster first: two clusters that write to one warehouse destroy each
-other's tables.`,
+it. Stop the other cluster first: two clusters that write to one warehouse (split brain)
+destroy each other's tables.`,
 		Args: noArgs,
 	}
 	confirm := yesFlag(cmd)

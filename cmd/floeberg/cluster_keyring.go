@@ -28,7 +28,7 @@ all nodes must complete a step before the next one:
   floeberg cluster keyring use ID
   floeberg cluster keyring remove OLD-ID
 
-Each node stores the keys in its data folder; --gossip-key counts only until it has joined.`,
+Each node stores the keys in its data directory; --gossip-key counts only until it has joined.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}

@@ -42,10 +42,10 @@ func clusterRecoverCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recover",
 		Short: "Bootstrap the cluster again from one node's data, after a permanent loss of quorum",
-		Long: `Bootstrap the cluster again from one node's data, after a majority was lost permanently.
+		Long: `Bootstrap the cluster again from one node's data, after a permanent loss of quorum.
 This is the last resort: changes that only the lost nodes had are lost. The command works
-on the data folder of a stopped node, and keeps a copy of the old data. Root runs it as the
-owner of the folder. --survey only reads, and needs room for a copy of the log in $TMPDIR.
+on the data directory of a stopped node, and keeps a copy of the old data. Root runs it as the
+owner of the directory. --survey only reads, and needs room for a copy of the log in $TMPDIR.
 
   floeberg cluster recover --survey --data-dir /mnt/node2 --data-dir /mnt/node3
   floeberg cluster recover --data-dir /var/lib/floeberg [--peers peers.json]
@@ -59,11 +59,11 @@ JSON list:
 	}
 	hideFlags(cmd, "addr", "key", "timeout", "warehouse")
 	flags := cmd.Flags()
-	dirs := flags.StringArray("data-dir", nil, "data folder of a stopped node; may be repeated with --survey")
+	dirs := flags.StringArray("data-dir", nil, "data directory of a stopped node; may be repeated with --survey")
 	peers := flags.String("peers", "", "file with the members of the recovered cluster (default only this node)")
-	nodeID := flags.String("node-id", "", "id of the node, if its data folder does not contain it")
-	survey := flags.Bool("survey", false, "show which folder has the most entries, and recover nothing")
-	force := flags.Bool("force", false, "recover even if a majority of the old cluster is running")
+	nodeID := flags.String("node-id", "", "id of the node, if its data directory does not contain it")
+	survey := flags.Bool("survey", false, "show which directory has the most entries, and recover nothing")
+	force := flags.Bool("force", false, "recover even if the old cluster still has a quorum")
 	confirm := yesFlag(cmd)
 	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
 		logger := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))

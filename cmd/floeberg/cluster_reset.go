@@ -32,18 +32,18 @@ func clusterResetCommand() *cobra.Command {
 		Use:   "reset",
 		Short: "Move a stopped node's data aside, so that the node joins its cluster as a new one",
 		Long: `Move a stopped node's data aside, so that the node joins its cluster as a new one. The
-command deletes nothing: the log and the state go to the folder before-reset-TIME inside the
-data folder. The audit log, the gossip keys and all other files stay. The command is safe
-to repeat, also after an interruption. Root runs it as the owner of the folder.
+command deletes nothing: the log and the state go to the directory before-reset-TIME inside the
+data directory. The audit log, the gossip keys and all other files stay. The command is safe
+to repeat, also after an interruption. Root runs it as the owner of the directory.
 
-Never reset a majority of the nodes of a cluster that must go on, except after "cluster
+Never reset so many nodes that the cluster loses its quorum, except after "cluster
 recover". A reset node only joins a running cluster. To bootstrap a new and empty cluster,
 as for "backup restore", reset each of its nodes with --allow-bootstrap.`,
 		Example: `  floeberg cluster reset --data-dir /var/lib/floeberg`,
 		Args:    noArgs,
 	}
 	hideFlags(cmd, "addr", "key", "timeout", "warehouse")
-	dirs := cmd.Flags().StringArray("data-dir", nil, "data folder of a stopped node")
+	dirs := cmd.Flags().StringArray("data-dir", nil, "data directory of a stopped node")
 	mayBootstrap := cmd.Flags().Bool("allow-bootstrap", false, "let the node bootstrap a new, empty cluster")
 	confirm := yesFlag(cmd)
 	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {

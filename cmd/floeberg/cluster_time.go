@@ -22,7 +22,7 @@ func clusterTimeCommand(connect connect) *cobra.Command {
 		Use:   "time",
 		Short: "Compare the cluster's time with the clocks of its voters",
 		Long: `Compare the cluster's time with the clocks of most voters. The exit code is 1 if they are more
-than 30 seconds apart. The command also lists jumps of the time, which make nothing expire earlier.`,
+than 30 seconds apart. The command also lists clock jumps. They never make anything expire early.`,
 		Args: noArgs,
 		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 			var t management.ClusterTime

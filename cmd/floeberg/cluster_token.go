@@ -19,7 +19,7 @@ func clusterTokenCommand(connect connect) *cobra.Command {
 		Use:   "token",
 		Short: "Create a join token, and print the command for a new machine",
 		Long: `Create a join token, and print the command for a new machine. A token admits any number of
-machines until it expires. It yields all secrets of the cluster, so only admins can create one.`,
+machines until it expires. It gives access to all secrets of the cluster, so only admins can create one.`,
 		Args: noArgs,
 	}
 	ttl := durationFlag(cmd.Flags(), "ttl", management.DefaultJoinTTL, "lifetime of the token, at most 7d")

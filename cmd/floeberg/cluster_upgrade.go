@@ -19,10 +19,10 @@ func clusterUpgradeCommand(connect connect) *cobra.Command {
 	cmd.AddCommand(&cobra.Command{
 		Use:   "finish",
 		Short: "Make an upgrade final: use the new formats and features",
-		Long: `Make an upgrade final: use the new formats and features. Afterwards the older program
-refuses the data folders. If any node runs with --upgrade manual, the cluster waits for this
-command. The command fails, and names the members, if some don't answer or still run the
-older program.`,
+		Long: `Make an upgrade final: use the new formats and features. Afterwards the older version
+refuses the data directories. If any node runs with --upgrade manual, the cluster waits for this
+command. The command fails, and names the members, if some don't respond or still run the
+older version.`,
 		Args: noArgs,
 		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 			return postAndPrint(cmd, r, clusterPath+"/upgrade/finish", nil, func(w io.Writer, done *management.FinishedUpgrade) error {

@@ -23,7 +23,7 @@ func clusterVerifyCommand(connect connect) *cobra.Command {
 		Short: "Compare the states of all nodes at one log index",
 		Long: `Compare the checksums of all nodes' states at one log index, while writes continue. With
 --deep each node also reads all its data from disk; a node with damaged data stops
-permanently. The exit code is 1 if a node differs, is damaged or does not answer.`,
+permanently. The exit code is 1 if a node differs, is damaged or does not respond.`,
 		Args: noArgs,
 	}
 	deep := cmd.Flags().Bool("deep", false, "make each node read all its data from disk (--timeout defaults to "+deepTimeout+" then)")

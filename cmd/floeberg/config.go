@@ -9,7 +9,7 @@ import (
 func configCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "config",
-		Short: "Check the settings of a node, or print an example",
+		Short: "Check the configuration of a node, or print an example",
 		Args:  noArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -20,7 +20,7 @@ func configCommand() *cobra.Command {
 func configExampleCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "example",
-		Short: "Print a settings file with every setting at its default",
+		Short: "Print a configuration file with every setting at its default",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return config.WriteExample(cmd.OutOrStdout())

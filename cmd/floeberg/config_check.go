@@ -26,8 +26,8 @@ type configReport struct {
 func configCheckCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "List all problems of the settings, without starting a node",
-		Long: `List all problems of the settings, without starting a node. Without --config, it checks what
+		Short: "List all problems in the configuration, without starting a node",
+		Long: `List all problems in the configuration, without starting a node. Without --config, it checks what
 the installed service reads: /etc/floeberg/floeberg.toml and /etc/floeberg/environment.
 With --online, it also tests the buckets, credentials, STS, the store's certificate, the clock
 and the ports, and asks the hosts in join for their node ids. That writes and deletes small objects.`,

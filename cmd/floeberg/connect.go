@@ -21,19 +21,19 @@ import (
 )
 
 func connectCommand() *cobra.Command {
-	cmd, open := remoteCommand("connect ENGINE", "Print the settings that connect an engine to a warehouse",
+	cmd, open := remoteCommand("connect ENGINE", "Print the configuration that connects an engine to a warehouse",
 		`ENGINE is one of `+strings.Join(engines.IDs(), ", ")+`.
-The settings fit the warehouse's store. Standard output has only their text, and standard
+It matches the warehouse's store. Standard output has only the configuration, and standard
 error says what else to do. Every key that may connect to the warehouse can run the command.
 
   floeberg connect trino > etc/catalog/lake.properties
   FLOEBERG_KEY=fb_… floeberg connect duckdb --with-key > lake.sql`)
 	cmd.Args, cmd.ValidArgs = oneArg("an engine ("+strings.Join(engines.IDs(), ", ")+")"), engines.IDs()
 	flags := cmd.Flags()
-	withKey := flags.Bool("with-key", false, "write the key of this command into the settings")
+	withKey := flags.Bool("with-key", false, "write the key of this command into the configuration")
 	version := flags.String("version", "", "version of the engine, such as 3.5 for Spark, which selects the jars")
 	own := flags.Bool("own-credentials", false, "the engine has its own credentials for the store")
-	flags.String("engine-ca", "", "path of the catalog's private certificate authority on the engine's machines (default $"+authorityEnv+", unless it is the system's bundle)")
+	flags.String("engine-ca", "", "path of the catalog's private CA file on the engine's machines (default $"+authorityEnv+", unless it is the system's bundle)")
 	cmd.RunE = connected(open, func(cmd *cobra.Command, r *remote, args []string) error {
 		engine, err := engines.Find(args[0])
 		if err != nil {

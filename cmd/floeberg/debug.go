@@ -39,7 +39,7 @@ func debugBundleCommand(connect connect) *cobra.Command {
 		Short: "Write diagnostics of all nodes into one archive, without secrets",
 		Long: `Write diagnostics of all nodes into one archive, without secrets: version, settings,
 cluster, metrics, the last log lines, goroutine and heap profiles, and the names and sizes
-of the files in the data folder. The log lines can contain names of namespaces, tables and
+of the files in the data directory. The log lines can contain names of namespaces, tables and
 principals. missing.txt lists what could not be collected.`,
 		Args: noArgs,
 	}

@@ -21,12 +21,12 @@ func devCommand() *cobra.Command {
 		Use:   "dev",
 		Short: "Run a cluster on this machine, to try floeberg",
 		Long: `Run a cluster on this machine, to try floeberg. It has the web console and a backup store,
-and allows more warehouses in any folder. Without --dir, Ctrl-C deletes its tables and backups.
+and allows more warehouses in any directory. Without --dir, Ctrl-C deletes its tables and backups.
 To try a restore, run "backup create". Then start a second cluster, paste the export line
-that it prints, and restore. FOLDER is the absolute path of the first cluster's folder:
+that it prints, and restore. DIR is the absolute path of the first cluster's directory:
 
-  floeberg dev --port 9180 --secret-key FOLDER/secret.key
-  floeberg backup restore --from FOLDER/backups --cluster-id "$(ls FOLDER/backups)"
+  floeberg dev --port 9180 --secret-key DIR/secret.key
+  floeberg backup restore --from DIR/backups --cluster-id "$(ls DIR/backups)"
 
 The command also takes the flags of serve, except --config, --node-id, --data-dir, --join,
 --bootstrap-*, --nonvoter, --warehouse-name, --auth, --audit-log, --cluster-*, --tls-*,
@@ -56,7 +56,7 @@ The command also takes the flags of serve, except --config, --node-id, --data-di
 		},
 	}
 	cmd.Flags().IntVar(&opts.Nodes, "nodes", 3, "number of nodes")
-	cmd.Flags().StringVar(&opts.Dir, "dir", "", "folder that keeps all data for the next run (default a temporary folder)")
+	cmd.Flags().StringVar(&opts.Dir, "dir", "", "directory that keeps all data for the next run (default a temporary directory)")
 	cmd.Flags().IntVar(&opts.Port, "port", 8180, "port of the catalog; the nodes' own ports follow it")
 	for _, s := range dev.Settings() {
 		addSetting(cmd.Flags(), s, opts.Settings).Hidden = true

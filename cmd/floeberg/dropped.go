@@ -39,7 +39,7 @@ func (r *remote) droppedIn(ctx context.Context, warehouse string, kind client.Ki
 
 // droppedFlag adds --dropped to a command that lists objects.
 func droppedFlag(cmd *cobra.Command) *bool {
-	return cmd.Flags().Bool("dropped", false, "list the dropped ones that can come back, at any depth")
+	return cmd.Flags().Bool("dropped", false, "list the dropped ones that can be undropped, at any depth")
 }
 
 func (r *remote) listDropped(ctx context.Context, kind client.Kind, below client.Name) error {
@@ -75,13 +75,13 @@ func undropCommand(connect connect, kind client.Kind, use string) *cobra.Command
 	cmd := &cobra.Command{Use: use, Short: fmt.Sprintf("Bring the newest dropped %s of a name back", kind), Args: oneArg("a " + string(kind))}
 	req := management.Undrop{Kind: string(kind)}
 	as := cmd.Flags().String("as", "", "give it this name")
-	cmd.Flags().StringVar(&req.ID, "id", "", "take the one with this id, from list --dropped, or with this UUID")
+	cmd.Flags().StringVar(&req.ID, "id", "", "undrop the one with this id, from list --dropped, or with this UUID")
 	var recursive bool
 	var below recursion
 	since := new(time.Time)
 	switch kind {
 	case client.KindTable:
-		cmd.Flags().BoolVar(&req.Force, "force", false, "also if its files are missing, or its folder has a newer metadata file")
+		cmd.Flags().BoolVar(&req.Force, "force", false, "also if its files are missing, or its directory has a newer metadata file")
 	case client.KindNamespace:
 		cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "also bring back the namespaces, tables and views below it")
 		since = momentFlag(cmd.Flags(), "since", "with --recursive: only the drops since this time or age, such as 10m, with or without a purge")

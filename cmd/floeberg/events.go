@@ -97,17 +97,17 @@ func (r *remote) printEvent(e *client.Event) error {
 func tableWaitCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wait NAMESPACE.TABLE",
-		Short: "Wait until the rows behind a table's name change",
-		Long: `Wait until the rows behind a table's name change, and print that change: a write, a swap with
+		Short: "Wait until the data of a table changes",
+		Long: `Wait until the data of a table changes, and print that change: a write, a swap with
 another table, the publication of a branch, a rollback or an undo. Maintenance does not count.
-The table need not exist yet. The exit code is 1 if the time is over. A script passes the
+The table need not exist yet. The exit code is 1 after the time of --for. A script passes the
 revision that the last call has printed as --since, and so misses no change.`,
 		Args: oneArg("a table"),
 	}
 	var since string
-	pastFlag(cmd.Flags(), &since, "since", "also a change since this moment counts")
+	pastFlag(cmd.Flags(), &since, "since", "also count changes since this point in time")
 	branch := cmd.Flags().String("branch", "main", "the branch")
-	limit := durationFlag(cmd.Flags(), "for", 0, "wait at most this long (default without end)")
+	limit := durationFlag(cmd.Flags(), "for", 0, "wait at most this long (default no limit)")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		name, err := entryArg(args[0])
 		if err != nil {

@@ -38,7 +38,7 @@ func TestGeneratedPages(t *testing.T) {
 	}
 }
 
-const settingsIntro = `# Settings
+const settingsIntro = `# Configuration
 
 Each setting has one name in three forms:
 
@@ -49,7 +49,7 @@ Each setting has one name in three forms:
 | key in the TOML file that ` + "`--config`" + ` or ` + "`FLOEBERG_CONFIG`" + ` names | ` + "`http.listen = \"10.0.0.1:8181\"`" + ` |
 
 Flags override the environment, which overrides the file. Lists are comma-separated in flags and variables, and TOML lists of strings
-in the file. Durations are written like ` + "`90s`, `1h30m` or `7d`" + `, files and folders as paths or file URLs. An unknown name or an invalid value stops the start.
+in the file. Durations are written like ` + "`90s`, `1h30m` or `7d`" + `, files and directories as paths or file URLs. An unknown name or an invalid value stops the start.
 
 ` + "`floeberg config example` prints a file with all defaults, and `floeberg config check`" + ` lists all problems without starting a node. A
 complete file is in [install-manual.md](install-manual.md#3-write-the-settings).
@@ -119,8 +119,8 @@ Most commands call a running node over HTTP. They share these flags:
 `
 
 const commandsRetry = `
-If a node is unreachable or has no leader, the command tries the next node. A change whose answer was lost is not repeated: the command
-fails and says that the outcome is unknown. Set ` + "`SSL_CERT_FILE`" + ` to trust the certificates of a private authority.
+If a node is unreachable or has no leader, the command tries the next node. A change whose response was lost is not repeated: the command
+fails and says that the outcome is unknown. Set ` + "`SSL_CERT_FILE`" + ` to trust the certificates of a private CA.
 
 `
 
@@ -192,7 +192,7 @@ func writeCommand(b *strings.Builder, cmd *cobra.Command) {
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		_, isSetting := f.Value.(*settingFlag)
 		switch {
-		case isSetting && settings[f.Name]:
+		case isSetting && settings[f.Name] && !f.Hidden:
 			shared++
 		case f.Name != "help" && !f.Hidden:
 			own.AddFlag(f)

@@ -21,15 +21,15 @@ const (
 )
 
 func grantCommand() *cobra.Command {
-	cmd, connect := remoteCommand("grant read|write|own [NAME] --to HOLDER", "Give a group, a key or a user rights on a namespace, table or view",
+	cmd, connect := remoteCommand("grant read|write|own [NAME] --to HOLDER", "Give a group, a key or a user permissions on a namespace, table or view",
 		`A grant on a namespace covers all below it; without NAME it covers the warehouse.
 
   read    list and load, and read files
   write   also create, change, rename and drop
   own     also grant, label, maintain and undrop
 
-The holder can connect and find the object, and sees none of its neighbours. A grant stays
-with the name when the object is dropped, replaced or renamed. A policy that forbids beats it.
+The holder can connect and find the object, and sees no other objects beside it. A grant stays
+with the name when the object is dropped, replaced or renamed. A forbid policy overrides it.
 
   floeberg grant read sales.eu --to group:analysts
   floeberg grant own hr --to user:ann@example.com`)
@@ -37,7 +37,7 @@ with the name when the object is dropped, replaced or renamed. A policy that for
 }
 
 func revokeCommand() *cobra.Command {
-	cmd, connect := remoteCommand("revoke read|write|own [NAME] --from HOLDER", "Take a grant back, on all nodes at once",
+	cmd, connect := remoteCommand("revoke read|write|own [NAME] --from HOLDER", "Revoke a grant, on all nodes at once",
 		`It warns if the holder keeps access by another grant, a group, or a policy.
 To revoke an API key, use floeberg key revoke.
 
@@ -116,10 +116,10 @@ func grantPlaceText(p management.GrantPlace) string {
 }
 
 func grantsCommand() *cobra.Command {
-	cmd, connect := remoteCommand("grants [NAME]", "List the grants that reach a namespace, table or view",
+	cmd, connect := remoteCommand("grants [NAME]", "List the grants that apply to a namespace, table or view",
 		`The list has the grants on NAME, above it and below it; without NAME, all of the warehouse.
-If you don't own NAME, it has only your own. A second table shows owners who has access,
-also through built-in groups and policies. --output json has only the grants.`)
+If you don't own NAME, it has only your own. Owners also get a table of everyone with access,
+including through built-in groups and policies. --output json has only the grants.`)
 	cmd.Args = atMostOneArg
 	holder := cmd.Flags().String("to", "", "only those of this holder: "+holderUsage)
 	completeFlag(cmd, "to", holderNames)

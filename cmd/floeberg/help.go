@@ -22,7 +22,7 @@ func completionCommand() *cobra.Command {
   floeberg completion fish > ~/.config/fish/completions/floeberg.fish
 
 Bash needs the package bash-completion. Names of tables, nodes and keys come from the cluster
-in $FLOEBERG_ADDR or --addr, if a node answers within a second. A name that needs quotes is not
+in $FLOEBERG_ADDR or --addr, if a node responds within a second. A name that needs quotes is not
 completed.`,
 		Args:      oneArg("a shell"),
 		ValidArgs: []string{"bash", "zsh", "fish"},

@@ -84,7 +84,7 @@ func historyCommand() *cobra.Command {
 	cmd, connect := remoteCommand("history", "Show, limit and erase the history that undo and the change feed use", "")
 	cmd.AddCommand(&cobra.Command{
 		Use:   "show",
-		Short: "Show the oldest moment, the size of the history and its limits",
+		Short: "Show how far back the history goes, its size and its limits",
 		Args:  noArgs,
 		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 			return getAndPrint(cmd, r, historyPath, writeHistory)
@@ -187,7 +187,7 @@ that wait for their purge: end them with "table drop --purge --now".`,
 		Args: noArgs,
 	}
 	var body management.ForgetHistory
-	pastFlag(cmd.Flags(), &body.Before, "before", "only before this moment")
+	pastFlag(cmd.Flags(), &body.Before, "before", "only before this point in time")
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect.withTimeout(registerTimeout), func(cmd *cobra.Command, r *remote, _ []string) error {
 		if err := confirm("Erase the history permanently? Its changes and drops can't be undone afterwards."); err != nil {

@@ -13,8 +13,8 @@ import (
 func joinCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join TOKEN",
-		Short: "Install this machine as a further node of a cluster",
-		Long: `Install this machine as a further node of a cluster. Run it as root, after installing the
+		Short: "Install this machine as another node of a cluster",
+		Long: `Install this machine as another node of a cluster. Run it as root, after installing the
 package. "floeberg init" and "floeberg cluster token" print the token; - reads it from standard
 input. The command fetches the cluster's configuration and keys, checks the machine, starts the
 services, and waits until the node is a voter. It is safe to run again.`,

@@ -26,7 +26,7 @@ const (
 func keyCommand() *cobra.Command {
 	cmd, connect := remoteCommand("key", "Create, list, update, rotate and revoke API keys", `A key is shown only once, when it is created: the cluster stores its hash. Commands refer
 to a key by its name or its id, which are not secret. Its groups and its grants determine its
-rights: a new cluster has policies for the groups admin, writer, reader, auditor and
+permissions: a new cluster has policies for the groups admin, writer, reader, auditor and
 trusted-engine.`)
 	cmd.AddCommand(keyCreateCommand(connect), keyListCommand(connect), keyUpdateCommand(connect), keyRevokeCommand(connect), keyRotateCommand(connect))
 	return cmd
@@ -40,9 +40,9 @@ func keyCreateCommand(connect connect) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringSlice("group", nil, "groups whose rights it has, comma-separated (default none: it needs a grant)")
+	flags.StringSlice("group", nil, "groups whose permissions it has, comma-separated (default none: it needs a grant)")
 	tenant := flags.String("tenant", "", "tenant that the key belongs to (default none)")
-	expires := expiresFlag(flags, "lifetime such as 90d, or the date or time at which the key ends (default never)")
+	expires := expiresFlag(flags, "lifetime such as 90d, or the date or time at which the key expires (default never)")
 	force := flags.Bool("force", false, "accept groups whose names look misspelled")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		groups, err := groupsFlag(cmd, "group")
@@ -73,7 +73,7 @@ the time of --overlap, so that clients can switch. Revoke a leaked key instead.`
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	overlap := durationFlag(flags, "overlap", 24*time.Hour, "how long the old key stays valid; 0s ends it immediately")
-	expires := expiresFlag(flags, "lifetime of the new key, or the date or time at which it ends (default the old key's lifetime)")
+	expires := expiresFlag(flags, "lifetime of the new key, or the date or time at which it expires (default the old key's lifetime)")
 	force := flags.Bool("force", false, "rotate even if this shortens the time for which an admin has a key")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if err := refuseSecret(args[0]); err != nil {
@@ -161,7 +161,7 @@ func refuseSecret(args ...string) error {
 func keyListCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List the keys, the oldest first; ended keys stay listed for 30 days",
+		Short: "List the keys, the oldest first; expired and revoked keys stay listed for 30 days",
 		Args:  noArgs,
 	}
 	creator := cmd.Flags().String("created-by", "", "only keys that this key or principal created or rotated, and keys made with those; an id or a name")

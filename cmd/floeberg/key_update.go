@@ -26,7 +26,7 @@ also applies to its tokens, and to the other key in the overlap of a rotation.`,
 	flags.StringSlice("group", nil, "groups that replace the present ones, comma-separated or repeated")
 	flags.StringSlice("add-group", nil, "groups to add to the present ones")
 	flags.StringSlice("remove-group", nil, "groups to remove")
-	force := flags.Bool("force", false, "go on if a group looks misspelled, or if no admin has a key afterwards")
+	force := flags.Bool("force", false, "continue even if a group looks misspelled, or if no admin has a key afterwards")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		groups, errGroups := groupsFlag(cmd, "group")
 		add, errAdd := groupsFlag(cmd, "add-group")

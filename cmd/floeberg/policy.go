@@ -179,7 +179,7 @@ func policyUpdateCommand(open openPolicies) *cobra.Command {
 		Short:   "Replace the policies; - reads standard input",
 		Long: `Replace the policies; - reads standard input. The new ones apply on all nodes at once.
 Invalid policies are refused. Likely mistakes get a warning. Policies that would take
-away your right to change them require --force.
+away your permission to change them require --force.
 
 The command first tests the policies on recent requests, as "policy try" does. It asks for
 confirmation if they would deny some that are allowed now, or if FILE has no policy.`,

@@ -68,7 +68,7 @@ used. The secret key of the called node encrypts the new data key.
 To change the secret key, give every node the new one as --secret-key and the old one as
 --secret-key-previous. Then rotate, and remove the old one.
 
-The command is refused if a node does not have the secret key or does not answer, or if
+The command is refused if a node does not have the secret key or does not respond, or if
 some secrets can't be decrypted. An interrupted rotation continues by itself.`,
 		Args: noArgs,
 	}

@@ -25,7 +25,7 @@ func settingFlags(cmd *cobra.Command) func() (*config.Config, error) {
 func addSettings(cmd *cobra.Command, settings []config.Setting, given map[string]string) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.Var(&settingFlag{name: config.FileFlag, given: given}, config.FileFlag, "TOML file with settings")
+	flags.Var(&settingFlag{name: config.FileFlag, given: given}, config.FileFlag, "configuration file, in TOML")
 	for _, s := range settings {
 		addSetting(flags, s, given)
 	}

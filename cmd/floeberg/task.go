@@ -24,7 +24,7 @@ func taskCommand() *cobra.Command {
 func taskListCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List tasks, the oldest first; ended tasks stay listed for seven days, scheduled ones for an hour",
+		Short: "List tasks, the oldest first; finished tasks stay listed for seven days, scheduled ones for an hour",
 		Args:  noArgs,
 	}
 	status := cmd.Flags().String("status", "", "only tasks with this status: waiting, running, done or cancelled")

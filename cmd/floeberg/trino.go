@@ -13,7 +13,7 @@ import (
 
 func trinoCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "trino", Short: "Give each user of a shared Trino their own rights", Args: noArgs,
+		Use: "trino", Short: "Give each user of a shared Trino their own permissions (OPA)", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(trinoConfigCommand())

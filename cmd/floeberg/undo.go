@@ -24,8 +24,8 @@ type undoOutput struct {
 }
 
 func undoCommand() *cobra.Command {
-	cmd, connect := remoteCommand("undo NAME [--before REVISION | --to MOMENT]", "Bring a table, a view, or a namespace with all below it back to a moment",
-		`Without a moment, it lists the last changes with the command that undoes each.
+	cmd, connect := remoteCommand("undo NAME [--before REVISION | --to TIME]", "Roll a table, a view or a whole namespace back to a point in time",
+		`Without --before or --to, it lists the last changes with the command that undoes each.
 
 It shows what it removes, and asks. Rows, schemas, partitioning, properties and names
 go back, dropped tables return, and newer ones are dropped. Labels, policies and keys stay.
@@ -38,7 +38,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 	flags.SortFlags = false
 	var before revisionValue
 	flags.Var(&before, "before", "go back to just before the change with this revision, such as r1234")
-	pastFlag(flags, &req.To, "to", "the moment")
+	pastFlag(flags, &req.To, "to", "the point in time")
 	flags.StringVar(&req.By, "by", "", "only objects that this principal alone has changed, by its name or id")
 	dryRun := flags.Bool("dry-run", false, "only show the preview")
 	flags.Uint64Var(&req.UnchangedSince, "unchanged-since", 0, "fail if an object has changed after this revision (default that of the preview)")

@@ -66,12 +66,12 @@ func tableVerifyCommand(connect connect) *cobra.Command {
 		Short: "Check the metadata and the files of tables",
 		Long: `Check one table, a namespace or the whole warehouse. The exit code is 1 if a table:
 
-- is damaged: a file of the head of a branch or tag is missing or has the wrong size. The output
-  has the undo command for the newest intact state. Damage in older snapshots is only a warning.
+- is damaged: a file of the head of a branch or tag is missing or has the wrong size.
 - differs from its metadata file, or that file can't be read. "table rebuild" repairs a difference.
-- has files outside of its folders, to which clients get no access.
+- has files outside of its directories, to which clients get no access.
 
-"cluster status" reports a damaged table until it is repaired.`,
+For a damaged table, the output has the undo command for the newest intact state. Damage in
+older snapshots is only a warning. "cluster status" reports a damaged table until it is repaired.`,
 		Args: atMostOneArg,
 	}
 	in := cmd.Flags().String("namespace", "", "verify all tables of this namespace")

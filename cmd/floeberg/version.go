@@ -68,7 +68,7 @@ type versionInfo struct {
 }
 
 func versionCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "version", Short: "Print the version of the program and of the formats that it supports", Args: noArgs}
+	cmd := &cobra.Command{Use: "version", Short: "Print the version of the binary and of the formats that it supports", Args: noArgs}
 	runLocally(cmd, func(_ *cobra.Command, p *printer, _ []string) error {
 		_, revision := sourceVersion()
 		info := versionInfo{

@@ -61,18 +61,18 @@ func addWarehouseFlags(cmd *cobra.Command) warehouseFlags {
 		pathStyle:   flags.Bool("path-style", false, "put the bucket into the path; --path-style=false puts it into the host name"),
 		credentials: flags.String("credentials", "", "file with the warehouse's own credentials; - reads standard input"),
 
-		stsEndpoint:   flags.String("sts-endpoint", "", "URL of the service that makes temporary credentials for clients (default AWS's)"),
-		stsRole:       flags.String("sts-role", "", "ARN of the role whose temporary credentials clients get, limited to their table"),
-		stsExternalID: flags.String("sts-external-id", "", "external id that the role's trust policy demands"),
+		stsEndpoint:   flags.String("sts-endpoint", "", "URL of the service that issues vended credentials (default AWS's)"),
+		stsRole:       flags.String("sts-role", "", "ARN of the role for vended credentials, which are limited to one table"),
+		stsExternalID: flags.String("sts-external-id", "", "external id that the role's trust policy requires"),
 
 		delegation: flags.String("delegation", string(warehouse.DelegateCredentials), "how clients reach files unless they request another way: vended-credentials, remote-signing or none"),
-		share:      flags.Bool("share-credentials", false, "let clients have the store's own credentials if it can't make temporary ones"),
+		share:      flags.Bool("share-credentials", false, "let clients have the store's own credentials if vended credentials are unavailable"),
 		defaults:   flags.StringArray("client-default", nil, "setting for clients, KEY=VALUE; may be repeated"),
 		overrides:  flags.StringArray("client-override", nil, "setting that replaces the clients' own, KEY=VALUE; may be repeated"),
 		planning:   flags.Bool("server-planning", false, "tell clients to let the nodes plan their scans"),
 		maxFormat:  flags.Uint32("max-format-version", 0, "highest format version that tables may get; 0 is any"),
 
-		purgeDelay:  durationFlag(flags, "purge-delay", 0, "how long a drop with purge can be undone, such as 7d; 0 deletes the files at once"),
+		purgeDelay:  durationFlag(flags, "purge-delay", 0, "soft delete: how long a drop with purge can be undone, such as 7d; 0 deletes the files at once"),
 		maintenance: flags.String("maintenance", "", "scheduled maintenance of its tables: all, off, or some of compact, manifests, expire and orphans, comma-separated"),
 		properties:  flags.StringArray("property", nil, "KEY=VALUE sets a property that its tables inherit, KEY- removes it; may be repeated"),
 		recommended: flags.Bool("recommended", false, "set all maintenance, a purge delay of at least 7d, purge on drop and compressed metadata; other flags take precedence"),
@@ -86,7 +86,7 @@ func warehouseCreateCommand(connect connect) *cobra.Command {
 		Long:  "Create a warehouse, after a test of its store.\n\n" + credentialsHelp,
 		Args:  oneArg("a name for the warehouse"),
 	}
-	root := cmd.Flags().String("root", "", "storage location of its tables: a folder, s3://, gs:// or abfss://")
+	root := cmd.Flags().String("root", "", "storage location of its tables: a directory, s3://, gs:// or abfss://")
 	given := addWarehouseFlags(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if *root == "" {

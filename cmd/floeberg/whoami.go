@@ -21,7 +21,7 @@ var authentications = map[string]string{
 
 func whoamiCommand() *cobra.Command {
 	cmd, connect := remoteCommand("whoami", "Show your principal, its groups and the warehouses that it may connect to",
-		`The command needs no right. To get a right, give the line "grant to" to an owner or an admin.`)
+		`The command needs no permission. To request access, give the line "grant to" to an owner or an admin.`)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 		query := url.Values{"warehouses": {"true"}, "warehouse": {cmd.Flag("warehouse").Value.String()}}
 		var me management.Caller

@@ -23,7 +23,7 @@ const childFlag = "run-with-mb"
 var workerArgs = []string{"worker", "--" + childFlag}
 
 func workerCommand() *cobra.Command {
-	cmd, connect := remoteCommand("worker", "Do the table maintenance of a node on another machine", `The worker asks one node for work, and does one run at a time. Its key needs the right RunWorker.
+	cmd, connect := remoteCommand("worker", "Do the table maintenance of a node on another machine", `The worker asks one node for work, and does one run at a time. Its key needs the permission RunWorker.
 It reads and writes the store with the credentials of its own environment, such as
 AWS_ACCESS_KEY_ID, and gets none from the node.`)
 	cmd.Flag("output").Hidden = true

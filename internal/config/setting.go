@@ -11,7 +11,7 @@ import (
 )
 
 // Setting is one setting of a node. It can be given as a flag, in the environment
-// or in the settings file.
+// or in the configuration file.
 //
 // How to add a setting:
 //
@@ -136,7 +136,7 @@ func nodeSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.NodeID }, oneWord),
 		},
 		{
-			Name: "data-dir", Default: "/var/lib/floeberg", Usage: "folder for the Raft log, the state and Raft snapshots",
+			Name: "data-dir", Default: "/var/lib/floeberg", Usage: "directory for the Raft log, the state and Raft snapshots",
 			parse: parsePath(func(c *Config) *string { return &c.DataDir }),
 		},
 		{
@@ -194,7 +194,7 @@ func membershipSettings() []Setting {
 		},
 		{
 			Name: "upgrade", Default: "automatic",
-			Usage: `automatic makes an upgrade final once all nodes run the new program; manual, on any node, waits for "cluster upgrade finish"`,
+			Usage: `automatic makes an upgrade final once all nodes run the new version; manual, on any node, waits for "cluster upgrade finish"`,
 			parse: func(c *Config, value string) error {
 				c.ManualUpgrade = value == "manual"
 				return oneOf(new(string), value, "automatic", "manual")
@@ -206,7 +206,7 @@ func membershipSettings() []Setting {
 func snapshotSettings() []Setting {
 	return []Setting{
 		{
-			Name: "backup-store", OldName: "snapshot-store", Usage: "the backup store: a folder or a URL in an object store, for backups and the archived log", Shared: true,
+			Name: "backup-store", OldName: "snapshot-store", Usage: "the backup store: a directory or a URL in an object store, for backups and the archived log", Shared: true,
 			parse: parseURL(func(c *Config) *string { return &c.SnapshotStore }, location),
 		},
 		{
@@ -293,7 +293,7 @@ func tlsSettings() []Setting {
 			parse: parsePath(func(c *Config) *string { return &c.TLS.Key }),
 		},
 		{
-			Name: "tls-client-ca", Usage: "CA file; HTTP clients must present a certificate of one of these authorities", Shared: true, File: true,
+			Name: "tls-client-ca", Usage: "CA file; HTTP clients must present a certificate from one of these CAs", Shared: true, File: true,
 			parse: parsePath(func(c *Config) *string { return &c.TLS.CA }),
 		},
 		{

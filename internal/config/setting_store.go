@@ -11,7 +11,7 @@ import (
 func storeSettings() []Setting {
 	return []Setting{
 		{
-			Name: "warehouse", Note: "file://<data-dir>/warehouse", Usage: "root of the default warehouse: a folder, s3://, gs:// or abfss://; it can be corrected until the first table is created",
+			Name: "warehouse", Note: "file://<data-dir>/warehouse", Usage: "root of the default warehouse: a directory, s3://, gs:// or abfss://; a change has no effect once the first table is created",
 			parse: parseURL(func(c *Config) *string { return &c.Warehouse }, location),
 		},
 		{
@@ -19,7 +19,7 @@ func storeSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.WarehouseName }, CheckWarehouseName),
 		},
 		{
-			Name: "warehouse-purge-delay", Default: "0s", Usage: "how long a drop with purge can be undone in the default warehouse, such as 7d; only a new cluster reads it",
+			Name: "warehouse-purge-delay", Default: "0s", Usage: "soft delete: how long a drop with purge can be undone in the default warehouse, such as 7d; only a new cluster reads it",
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.WarehousePurgeDelay }, 0, 100*365*24*time.Hour),
 		},
 		{
@@ -72,15 +72,15 @@ func storeSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.S3.KMSKeyID }, oneWord, usertext.Lookalike),
 		},
 		{
-			Name: "s3-sts-endpoint", Note: "AWS's, or --s3-endpoint", Usage: "URL of the Security Token Service (STS) that makes temporary credentials for clients", Shared: true,
+			Name: "s3-sts-endpoint", Note: "AWS's, or --s3-endpoint", Usage: "URL of the Security Token Service (STS) that issues vended credentials", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.STS.Endpoint }, httpURL),
 		},
 		{
-			Name: "s3-sts-role", Note: "none", Usage: "ARN of the role for temporary credentials; a client gets them for one table at a time", Shared: true,
+			Name: "s3-sts-role", Note: "none", Usage: "ARN of the role for vended credentials; a client gets them for one table at a time", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.STS.Role }, oneWord, usertext.Lookalike),
 		},
 		{
-			Name: "s3-sts-external-id", Note: "none", Usage: "external id that the role's trust policy demands", Shared: true,
+			Name: "s3-sts-external-id", Note: "none", Usage: "external id that the role's trust policy requires", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.STS.ExternalID }, oneWord),
 		},
 		{
@@ -112,7 +112,7 @@ func storeSettings() []Setting {
 			parse: parseURLs(func(c *Config) *[]string { return &c.AllowLocations }, location),
 		},
 		{
-			Name: "warehouse-locations", Note: "none", Usage: "storage prefixes where warehouse create and update may use the nodes' credentials or folders, comma-separated", List: true, Shared: true,
+			Name: "warehouse-locations", Note: "none", Usage: "storage prefixes where warehouse create and update may use the nodes' credentials or directories, comma-separated", List: true, Shared: true,
 			parse: parseURLs(func(c *Config) *[]string { return &c.WarehouseLocations }, location),
 		},
 		{

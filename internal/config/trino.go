@@ -13,7 +13,7 @@ type Trino struct {
 func trinoSettings() []Setting {
 	return []Setting{
 		{
-			Name: "trino-access-control", Default: "off", Usage: "answer Trino's questions about the rights of its users; only principals with DecideForUsers can then write views that run as their owner", Switch: true, Shared: true,
+			Name: "trino-access-control", Default: "off", Usage: "check the permissions of Trino's users, as its OPA endpoint; only principals with DecideForUsers can then write views that run as their owner", Switch: true, Shared: true,
 			parse: parseBool(func(c *Config) *bool { return &c.Trino.AccessControl }),
 		},
 		{
