@@ -37,7 +37,7 @@ cluster. Owners see their own tables in the default warehouse, or in that of --w
 		RunE: connected(connect, showMaintenance),
 	},
 		pause("pause", "Stop all maintenance; runs end at their next commit or batch of deletions", true),
-		pause("resume", "End a pause, also the one after a restore or a recovery", false),
+		pause("resume", "Resume maintenance after a pause, a restore or a recovery", false),
 		maintenanceUpdateCommand(connect))
 	return cmd
 }
@@ -84,7 +84,7 @@ a restore of an older backup then gives tables whose files are gone.`,
 	flags := cmd.Flags()
 	interval := durationFlag(flags, "interval", 0, "time from a commit to the run that follows it, such as 10m")
 	delay := durationFlag(flags, "delete-delay", 0, "delete unused files after this time, such as 1d")
-	byDefault := flags.Bool("default-delay", false, "let history and backups decide again")
+	byDefault := flags.Bool("default-delay", false, "undo --delete-delay: keep unused files while history or backups need them")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 		if *interval%time.Second != 0 || *delay%time.Second != 0 {
 			return &usageError{errors.New("--interval and --delete-delay take whole seconds")}
