@@ -22,7 +22,7 @@ func eachSource(t *testing.T, values map[string]string) []config.Sources {
 // Both names set a backup setting, and JSON keeps the old one, which other releases read.
 func TestOldNamesOfBackupSettings(t *testing.T) {
 	t.Parallel()
-	for suffix, value := range map[string]string{"store": "s3://b", "key": file(t, "key"), "upload-interval": "2h", "keep": "3", "max-age": "7d"} {
+	for suffix, value := range map[string]string{"store": "s3://backups", "key": file(t, "key"), "upload-interval": "2h", "keep": "3", "max-age": "7d"} {
 		old, current := "snapshot-"+suffix, "backup-"+suffix
 		for _, values := range []map[string]string{{old: value}, {current: value}, {old: value, current: value}} {
 			for _, from := range eachSource(t, values) {
