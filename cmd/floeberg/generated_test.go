@@ -52,7 +52,7 @@ Flags override the environment, which overrides the file. Lists are comma-separa
 in the file. Durations are written like ` + "`90s`, `1h30m` or `7d`" + `, files and directories as paths or file URLs. An unknown name or an invalid value stops the start.
 
 ` + "`floeberg config example` prints a file with all defaults, and `floeberg config check`" + ` lists all problems without starting a node. A
-complete file is in [install-manual.md](install-manual.md#3-write-the-settings).
+complete file is in [install-manual.md](install-manual.md#3-write-the-configuration-file).
 
 Give all nodes the same values of these settings. ` + "`floeberg cluster status`" + ` and the nodes' logs name those that differ, except keys and
 passwords:

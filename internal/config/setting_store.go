@@ -124,7 +124,7 @@ func storeSettings() []Setting {
 			parse: parseCount(func(c *Config) *int { return &c.PlanCacheMB }, 1, 1<<20),
 		},
 		{
-			Name: "worker-memory-mb", Note: "1024, at most a quarter of the container's limit; 0 below a limit of 512", Usage: "memory in MB for the process that maintains a table, beside the node's; 0 leaves maintenance to other nodes and to floeberg worker",
+			Name: "worker-memory-mb", Note: "1024, at most a quarter of the container's limit; 0 below a limit of 512", Usage: "memory in MB for the process that maintains a table, beside the node's; 0 leaves maintenance to other nodes and to floeberg worker. Row previews may use as much again, and at least 128",
 			parse: parseWorkerMemory,
 		},
 		{
