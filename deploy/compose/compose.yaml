@@ -1,5 +1,5 @@
 # Three nodes, an S3 store, HAProxy and Prometheus on one machine, to try floeberg or to develop against it.
-# docs/packages.md says how to start them. They survive the loss of a node, but not of the machine.
+# docs/kubernetes.md says how to start them. They survive the loss of a node, but not of the machine.
 name: floeberg
 
 x-node: &node
@@ -14,7 +14,7 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # A node that was away for long answers only when it has caught up.
+  # A node that was down for long responds only when it has caught up.
   healthcheck: {test: [CMD, /usr/bin/floeberg, cluster, ready], interval: 5s, start_period: 2m}
 
 x-settings: &settings
@@ -24,7 +24,7 @@ x-settings: &settings
   FLOEBERG_INSECURE_CLUSTER: "true" # their traffic stays on this machine
   FLOEBERG_JOIN: node1:8183,node2:8183,node3:8183
   FLOEBERG_BOOTSTRAP_EXPECT: "3"
-  FLOEBERG_BOOTSTRAP_KEY: ${FLOEBERG_KEY:?see docs/packages.md}
+  FLOEBERG_BOOTSTRAP_KEY: ${FLOEBERG_KEY:?see docs/kubernetes.md}
   FLOEBERG_WAREHOUSE: s3://lake/warehouse
   FLOEBERG_WAREHOUSE_PURGE_DELAY: 7d
   FLOEBERG_WAREHOUSE_MAINTENANCE: all
@@ -32,7 +32,7 @@ x-settings: &settings
   FLOEBERG_S3_REGION: us-east-1
   FLOEBERG_S3_PATH_STYLE: "true"
   FLOEBERG_S3_ACCESS_KEY_ID: floeberg
-  FLOEBERG_S3_SECRET_ACCESS_KEY: &secret ${S3_SECRET_KEY:?see docs/packages.md}
+  FLOEBERG_S3_SECRET_ACCESS_KEY: &secret ${S3_SECRET_KEY:?see docs/kubernetes.md}
 
 services:
   node1:
@@ -63,7 +63,7 @@ services:
       FLOEBERG_GOSSIP_ADVERTISE: node3:8183
     volumes: ["node3:/var/lib/floeberg"]
 
-  # A bucket is a folder.
+  # A bucket is a directory.
   s3:
     image: versity/versitygw:v1.8.0
     entrypoint: [sh, -c, "mkdir -p /data/lake && exec versitygw --port :7070 --region us-east-1 --health /health posix /data"]

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the archives and packages of a release in dist/: build.sh OS/ARCH...
-# The same source gives the same bytes, in any folder. The Makefile sets VERSION, LDFLAGS and
+# The same source gives the same bytes, in any directory. The Makefile sets VERSION, LDFLAGS and
 # SOURCE_DATE_EPOCH, the time of the commit.
 set -euo pipefail
 cd "$(dirname "$0")/../.."

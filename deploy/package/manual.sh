@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Copies the manual into a folder: manual.sh FOLDER. Links to other files of the source then lead to the web.
+# Copies the manual into a directory: manual.sh DIR. Links to other files of the source then lead to the web.
 set -euo pipefail
 to=$(realpath "$1")
 cd "$(dirname "$0")/../.."

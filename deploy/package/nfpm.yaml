@@ -1,4 +1,4 @@
-# The deb and the rpm. build.sh runs nfpm in the folder with the files of the archive, dist/NAME.
+# The deb and the rpm. build.sh runs nfpm in the directory with the files of the archive, dist/NAME.
 name: floeberg
 arch: ${ARCH}
 version: ${PACKAGE_VERSION}

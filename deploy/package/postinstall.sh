@@ -1,5 +1,5 @@
 #!/bin/sh
-# dpkg keeps the owner of a folder that exists. The purge of older packages gave both folders to root, and left the
+# dpkg keeps the owner of a directory that exists. The purge of older packages gave both directories to root, and left the
 # files in them without an owner. The arguments are "configure" and no version when a deb is newly installed.
 if [ "$1" = configure ] && [ -z "$2" ]; then
 	if [ "$(stat -L -c %G /etc/floeberg)" = root ]; then

@@ -28,7 +28,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has no leader: all writes fail."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#there-is-no-majority
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#quorum-is-lost
       # Pods that are pending have no address, so they have no series "up", and no other alert fires.
       # The first line names each cluster that had nodes; the second fires if there has been no cluster at all.
       - alert: FloebergNoNodes
@@ -39,7 +39,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Prometheus finds no node of {{ or $labels.job "floeberg" }}: all pods may be pending.'
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/kubernetes.md#if-no-pod-is-ready
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#no-kubernetes-pod-is-ready
       # A cluster of one node never had any redundancy.
       - alert: FloebergRedundancyLost
         expr: |
@@ -69,7 +69,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} leads, and 1 % of its writes take longer than {{ $value | humanizeDuration }}."
+          summary: "{{ $labels.instance }} is the leader, and 1 % of its writes take longer than {{ $value | humanizeDuration }}."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-is-slow-or-full
       - alert: FloebergCommitConflicts
         expr: |
@@ -78,23 +78,23 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "More than half of the changes in {{ $labels.job }} conflict with others: clients repeat them and get slow."
+          summary: "More than half of the changes in {{ $labels.job }} conflict with others: retries slow the clients down."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/clients.md#many-writers-of-one-table
-      # Twice --snapshot-upload-interval.
+      # Twice --backup-upload-interval.
       - alert: FloebergSnapshotOld
         expr: min by (job) (floeberg_snapshot_age_seconds) > 7200
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The newest backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
       # Also before the first backup, when there is no age.
       - alert: FloebergSnapshotsFail
         expr: sum by (job) (increase(floeberg_snapshot_upload_failures_total[30m])) > 2
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} can't write to its backup store."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
       - alert: FloebergLogNotArchived
         expr: |
           floeberg_log_archive_gap > 0
@@ -102,15 +102,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} leads and does not archive its log: the latest changes are in no backup."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
+          summary: "{{ $labels.instance }} is the leader and does not archive its log: the latest changes are in no backup."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
       # A Raft snapshot from the leader needs as much space as the state, and the log up to 1 GB.
       - alert: FloebergDiskAlmostFull
         expr: floeberg_data_dir_free_bytes < 2e9 + floeberg_pebble_disk_bytes
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B left for its data folder."
+          summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B left for its data directory."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-is-slow-or-full
       - alert: FloebergDiskHangs
         expr: floeberg_disk_hang_seconds > 0
@@ -125,14 +125,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The certificate {{ $labels.use }} of {{ $labels.instance }} has less than 30 days left."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/nodes.md#certificates
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#renew-certificates
       - alert: FloebergAuditLogFails
         expr: floeberg_audit_sink_up == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} can't write its audit log to {{ $labels.sink }}."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/audit.md#problems
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#the-audit-log-fails
       - alert: FloebergClockWrong
         expr: abs(floeberg_clock_difference_seconds) > 1
         for: 2m
@@ -163,7 +163,7 @@ groups:
         expr: max by (job) (floeberg_cluster_superseded + floeberg_cluster_predecessor_hosts) > 0
         labels: {severity: critical}
         annotations:
-          summary: "In {{ $labels.job }}, nodes from before and after a recovery are running: the old ones refuse changes."
+          summary: "Split brain: in {{ $labels.job }}, nodes from before and after a recovery are running: the old ones refuse changes."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#two-clusters-after-a-recovery
       - alert: FloebergSecretsLocked
         expr: floeberg_secret_data_keys_closed > 0
@@ -171,7 +171,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} can't decrypt the secrets of warehouses: requests for these fail."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#the-secret-key-is-missing
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#the-secret-key-is-missing
       - alert: FloebergStoreFails
         expr: floeberg_warehouse_stores_failing > 0
         for: 30s
@@ -191,7 +191,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Tables of {{ $labels.job }} have lost files: {{ $value }}. Queries on them fail."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/store-recovery.md#repair-a-damaged-table
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/second-site.md#repair-a-damaged-table
       - alert: FloebergMaintenanceStuck
         expr: max by (job) (floeberg_maintenance_stuck_tables) > 0
         for: 15m

@@ -1,4 +1,4 @@
-# Prometheus for a cluster of three nodes. If you have a Prometheus already, add the job and the rules to its settings.
+# Prometheus for a cluster of three nodes. If you have a Prometheus already, add the job and the rules to its configuration.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -3,6 +3,6 @@ name: floeberg
 description: A highly available Apache Iceberg REST catalog
 type: application
 version: 0.2.0
-# The pause before a pod stops needs it.
+# The preStop sleep needs this version.
 kubeVersion: ">=1.30.0-0"
 home: https://github.com/floeberg/floeberg

@@ -5,7 +5,7 @@ image: ""
 # Secrets with the credentials of its registry, such as [{name: registry}].
 imagePullSecrets: []
 
-# Settings of the program by their names in docs/settings.md, without the dashes. Lists are comma-separated. null removes a default.
+# The configuration, with the names in docs/settings.md, without the dashes. Lists are comma-separated. null removes a default.
 settings:
   # Required: a bucket that all nodes reach, such as s3://lake/warehouse.
   warehouse: ""
@@ -20,7 +20,7 @@ settings:
   cluster-cert: /etc/floeberg/node.crt
   cluster-key: /etc/floeberg/node.key
   secret-key: env://SECRET_KEY
-  # Lets the pods go back to the older image until "floeberg cluster upgrade finish". Older images refuse this setting.
+  # Allows a rollback to the older image until "floeberg cluster upgrade finish". Older images refuse this setting.
   # upgrade: manual
 
 # The Secret whose entries become environment variables: FLOEBERG_BOOTSTRAP_KEY (the first admin key), FLOEBERG_GOSSIP_KEY,
@@ -33,7 +33,7 @@ filesSecret: floeberg-files
 serviceAccountName: default
 podLabels: {}
 
-# The numbers of the nodes' user and group. "auto" leaves a number to the platform, as OpenShift requires.
+# The nodes' UID and GID. "auto" leaves the choice to the platform, as OpenShift requires.
 # The data belongs to the user, so it can't change after the installation.
 user: 65532
 group: 65532
@@ -46,8 +46,8 @@ tolerations: []
 storageSize: 10Gi
 storageClassName: ""
 
-# A node derives all its limits of memory from limits.memory. With 256Mi it takes commits of 4 MB and registers
-# metadata files with 16 MB of snapshots or 50,000 columns in all schemas; see "Shares and memory" in docs/limits.md.
+# A node derives all its memory limits from limits.memory. With 256Mi it takes commits of 4 MB and registers
+# metadata files with 16 MB of snapshots or 50,000 columns in all schemas; see "Memory" in docs/reliability.md.
 # A node starts a worker for table maintenance only from 512Mi on, with a quarter of the limit.
 resources:
   requests:
@@ -56,7 +56,7 @@ resources:
   limits:
     memory: 256Mi
 
-# Pods of "floeberg worker", which do the table maintenance of the nodes; see docs/workers.md.
+# Pods of "floeberg worker", which do the table maintenance of the nodes; see docs/maintenance.md.
 # Each connects to one node, so node.crt must also have the names RELEASE-N.RELEASE-nodes.NAMESPACE.svc, with N from 0 to 2.
 workers:
   count: 0

@@ -15,7 +15,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "floeberg has no leader: all writes fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#there-is-no-majority
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#quorum-is-lost
   # All pods of one cluster become pending. The other cluster has only one target left, which is down.
   - interval: 1m
     input_series:
@@ -31,7 +31,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg/a/lake}
             exp_annotations:
               summary: "Prometheus finds no node of floeberg/a/lake: all pods may be pending."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/kubernetes.md#if-no-pod-is-ready
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#no-kubernetes-pod-is-ready
   # The pods are pending since the installation. Later they start, and are pending again.
   - interval: 1m
     input_series:
@@ -45,7 +45,7 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations: &no-nodes
               summary: "Prometheus finds no node of floeberg: all pods may be pending."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/kubernetes.md#if-no-pod-is-ready
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#no-kubernetes-pod-is-ready
       - {alertname: FloebergNoNodes, eval_time: 12m}
       - alertname: FloebergNoNodes
         eval_time: 25m
@@ -103,7 +103,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: floeberg, instance: n1}
             exp_annotations:
-              summary: "n1 leads, and 1 % of its writes take longer than 992.5ms."
+              summary: "n1 is the leader, and 1 % of its writes take longer than 992.5ms."
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-is-slow-or-full
   - interval: 1m
     input_series:
@@ -116,7 +116,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
-              summary: "More than half of the changes in floeberg conflict with others: clients repeat them and get slow."
+              summary: "More than half of the changes in floeberg conflict with others: retries slow the clients down."
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/clients.md#many-writers-of-one-table
   - interval: 1m
     input_series:
@@ -129,7 +129,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "The newest backup of floeberg is 2h 30m 0s old."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_snapshot_upload_failures_total{job="floeberg",instance="n1"}', values: '0x10 5x20'}
@@ -141,7 +141,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "floeberg can't write to its backup store."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_cluster_reverted{job="floeberg",instance="n1"}', values: '0x10 1x10 0x10'}
@@ -167,7 +167,7 @@ tests:
         exp_alerts: &two-clusters
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
-              summary: "In floeberg, nodes from before and after a recovery are running: the old ones refuse changes."
+              summary: "Split brain: in floeberg, nodes from before and after a recovery are running: the old ones refuse changes."
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#two-clusters-after-a-recovery
       - {alertname: FloebergTwoClusters, eval_time: 18m}
       - {alertname: FloebergTwoClusters, eval_time: 22m, exp_alerts: *two-clusters}
@@ -181,8 +181,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: floeberg, instance: n1}
             exp_annotations:
-              summary: "n1 leads and does not archive its log: the latest changes are in no backup."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
+              summary: "n1 is the leader and does not archive its log: the latest changes are in no backup."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_log_archive_index{job="floeberg",instance="n1"}', values: '0+100x10 1000x30'}
@@ -194,8 +194,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: floeberg, instance: n1}
             exp_annotations:
-              summary: "n1 leads and does not archive its log: the latest changes are in no backup."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/backup.md#backups-fail
+              summary: "n1 is the leader and does not archive its log: the latest changes are in no backup."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_data_dir_free_bytes{job="floeberg",instance="n2"}', values: '5000000000x10 3000000000x20'}
@@ -207,7 +207,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: floeberg, instance: n2}
             exp_annotations:
-              summary: "n2 has only 2.794GiB left for its data folder."
+              summary: "n2 has only 2.794GiB left for its data directory."
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-is-slow-or-full
   - interval: 1m
     input_series:
@@ -232,7 +232,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n2, use: http}
             exp_annotations:
               summary: "The certificate http of n2 has less than 30 days left."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/nodes.md#certificates
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#renew-certificates
   - interval: 1m
     input_series:
       - {series: 'floeberg_audit_sink_up{job="floeberg",instance="n2",sink="file"}', values: '1x10 0x10'}
@@ -244,7 +244,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, instance: n2, sink: file}
             exp_annotations:
               summary: "n2 can't write its audit log to file."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/audit.md#problems
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#the-audit-log-fails
   - interval: 1m
     input_series:
       - {series: 'floeberg_time_ahead_seconds{job="floeberg",instance="n2"}', values: '-7200x10 7200x10'}
@@ -292,7 +292,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, instance: n2}
             exp_annotations:
               summary: "n2 can't decrypt the secrets of warehouses: requests for these fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#the-secret-key-is-missing
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#the-secret-key-is-missing
   - interval: 1m
     input_series:
       - {series: 'floeberg_request_duration_seconds_count{job="floeberg",instance="n1",route="/v1/config",status="200"}', values: '0+1000x120'}
@@ -388,7 +388,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "Tables of floeberg have lost files: 2. Queries on them fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/store-recovery.md#repair-a-damaged-table
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/second-site.md#repair-a-damaged-table
       - {alertname: FloebergTablesDamaged, eval_time: 25m}
   - interval: 1m
     input_series:

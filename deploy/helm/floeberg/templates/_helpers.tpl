@@ -26,8 +26,8 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{- /*
 With podManagementPolicy Parallel, Kubernetes replaces pod 2, then 1, then 0, and waits only for the pods that it has
-replaced (kubernetes/kubernetes#96218). So the rollout takes the majority away if pod 0 or 1 is down. It is safe if only pod 2
-is down, as after a wrong image. If no pod is ready, there is no majority to lose.
+replaced (kubernetes/kubernetes#96218). So the rollout takes the quorum away if pod 0 or 1 is down. It is safe if only pod 2
+is down, as after a wrong image. If no pod is ready, there is no quorum to lose.
 
 The strategy OnDelete restarts no pod. It is no value of the chart, because server-side apply can't switch to it: the default
 of rollingUpdate stays, and is refused.

@@ -64,7 +64,7 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: FLOEBERG_NODE_ID, value: $(POD_NAME)}
-            # The program restricts its folder to its own user, which it can't do with the root of a volume.
+            # The node restricts its data directory to its own user, which it can't do with the root of a volume.
             - {name: FLOEBERG_DATA_DIR, value: /var/lib/floeberg/data}
             - {name: FLOEBERG_HTTP_LISTEN, value: ":8181"}
             - {name: FLOEBERG_HTTP_ADVERTISE, value: "$(POD_NAME).{{ $nodes }}:8181"}
