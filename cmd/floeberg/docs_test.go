@@ -71,7 +71,7 @@ func TestDocsNameFlagsThatAreThere(t *testing.T) {
 // TestInstallPage checks that a node accepts the settings in docs/install-manual.md, with certificates
 // and keys made by the same commands, and all examples in the packaged settings file.
 func TestInstallPage(t *testing.T) {
-	page := manual.Page(t, "install-manual.md") + manual.Page(t, "packages.md")
+	page := manual.Page(t, "install-manual.md")
 	packaged, err := os.ReadFile("../../deploy/package/floeberg.toml")
 	if err != nil {
 		t.Fatal(err)

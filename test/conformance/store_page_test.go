@@ -18,9 +18,9 @@ import (
 	"github.com/floeberg/floeberg/test/servers/seaweedfs"
 )
 
-const storePage = "store-recovery.md"
+const storePage = "second-site.md"
 
-// twoStores is a reader of docs/store-recovery.md. The cluster has the warehouses default and team in MinIO, and SeaweedFS is empty.
+// twoStores is a reader of docs/second-site.md. The cluster has the warehouses default and team in MinIO, and SeaweedFS is empty.
 type twoStores struct {
 	*reader
 	nodes *cluster.Cluster
@@ -96,9 +96,9 @@ func (s *twoStores) switchCatalog() {
 	s.t.Helper()
 	blocks := s.blocks("## Switch the catalog", 2)
 	flags := []string{"--s3-access-key-id", s.next.AccessKey, "--s3-secret-access-key", s.next.SecretKey}
-	for line := range strings.Lines(blocks[0].Text) {
+	for line := range strings.Lines(strings.TrimPrefix(blocks[0].Text, "[s3]\n")) {
 		name, value, _ := strings.Cut(line, " = ")
-		flags = append(flags, "--"+name, strings.Trim(value, "\"\n"))
+		flags = append(flags, "--s3-"+name, strings.Trim(value, "\"\n"))
 	}
 	for _, n := range s.nodes.Nodes {
 		n.Args = flags

@@ -63,7 +63,7 @@ func (m Machine) checkUnedited(ctx context.Context, s service) error {
 	if bytes.Contains(deb, fmt.Appendf(nil, "%x", md5.Sum(content))) || bytes.Contains(rpm, fmt.Appendf(nil, "%x", sha256.Sum256(content))) {
 		return nil
 	}
-	return fmt.Errorf("%s was edited, and is not overwritten: move it away if nothing else needs it, or configure %s by hand (docs/proxy.md)", s.file, s.name)
+	return fmt.Errorf("%s was edited, and is not overwritten: move it away if nothing else needs it, or configure %s by hand (docs/security.md)", s.file, s.name)
 }
 
 func (m Machine) checkPorts(ctx context.Context) error {

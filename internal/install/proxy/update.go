@@ -28,7 +28,7 @@ const (
 // returns the services that it started or reloaded: those that were stopped, or whose files have changed.
 func (m Machine) Update(ctx context.Context, cfg *config.Config) (updated []string, err error) {
 	if cfg.Proxy.MembersFile == "" {
-		return nil, errors.New("proxy-members-file is not set, so the members are unknown: see docs/proxy.md")
+		return nil, errors.New("proxy-members-file is not set, so the members are unknown: see docs/security.md")
 	}
 	lock, err := m.lock()
 	if err != nil {

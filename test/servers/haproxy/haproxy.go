@@ -1,4 +1,4 @@
-// Package haproxy runs HAProxy in front of nodes, with the configuration from deploy/haproxy and the command of docs/proxy.md.
+// Package haproxy runs HAProxy in front of nodes, with the configuration from deploy/haproxy and the command of docs/security.md.
 package haproxy
 
 import (
@@ -50,7 +50,7 @@ func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
 		t.Fatal(err)
 	}
 	p := &Proxy{URL: "http://" + listen}
-	cmd := exec.Command("sh", "-c", "exec "+manual.Blocks(t, "proxy.md", "# Load balancers and proxies")[0].Text)
+	cmd := exec.Command("sh", "-c", "exec "+manual.Blocks(t, "security.md", "## Load balancer and virtual IP")[0].Text)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
 	cmd.Stdout, cmd.Stderr = &p.printed, &p.printed

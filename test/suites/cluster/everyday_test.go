@@ -17,12 +17,12 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// TestEverydayWork follows docs/tables.md, through HAProxy with the lines of docs/proxy.md.
+// TestEverydayWork follows docs/tables.md, through HAProxy with the lines of docs/security.md.
 func TestEverydayWork(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1, Args: []string{"--http-trusted-proxies", "127.0.0.1"}})
 	c := nodes.Client()
-	_, lines, _ := strings.Cut(manual.Page(t, "proxy.md"), "```haproxy\n")
+	_, lines, _ := strings.Cut(manual.Page(t, "security.md"), "```haproxy\n")
 	lines, _, _ = strings.Cut(lines, "```")
 	node := strings.TrimPrefix(nodes.Nodes[0].URL, "http://")
 	address := haproxy.Start(t, [3]string{node, node, node}, lines).URL + "/lake"

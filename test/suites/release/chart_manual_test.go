@@ -35,7 +35,7 @@ func TestChartPage(t *testing.T) {
 		paste(b.Text)
 	}
 	paste("kubectl -n lake create serviceaccount default") // its controller does not run
-	paste(manual.Blocks(t, "kubernetes.md", "# Kubernetes")[0].Text)
+	paste(manual.Blocks(t, "kubernetes.md", "# Kubernetes and containers")[0].Text)
 	get := func(kind, name, path string) string {
 		return k.kubectl("-n", "lake", "get", kind, name, "--ignore-not-found", "--output=jsonpath="+path)
 	}

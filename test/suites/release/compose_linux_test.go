@@ -53,7 +53,7 @@ func TestCompose(t *testing.T) {
 	root := moduleRoot(t)
 	compose := run(t, root, "test/tools/compose.sh")
 	var file struct{ Services map[string]*service }
-	examples := manual.Blocks(t, "packages.md", "## Containers")
+	examples := manual.Blocks(t, "kubernetes.md", "## Containers")
 	folder := filepath.Join(t.TempDir(), "checkout")
 	run(t, root, "git", "clone", "--quiet", ".", folder)
 	config := run(t, folder, "bash", "-euc", `docker() { "`+compose+`" config --format json; }`+"\n"+examples[1].Text)

@@ -83,7 +83,7 @@ tar -c ` + bundle + ` | podman import - docker.io/library/alpine:3
 	const want = `/usr/bin/floeberg [serve] user=65532:65532 read-only=true
 floeberg:/var/lib/floeberg map[8181/tcp:[{ 8181}]]
 [CMD /usr/bin/floeberg cluster ready]`
-	script := strings.Replace(manual.Blocks(t, "packages.md", "## Containers")[0].Text, "podman run ", "podman create ", 1)
+	script := strings.Replace(manual.Blocks(t, "kubernetes.md", "## Containers")[0].Text, "podman run ", "podman create ", 1)
 	if got := run(t, dir, "unshare", "--mount", "--net", "sh", "-ec", setup+script+inspect); !strings.HasSuffix(got, want) {
 		t.Errorf("Podman printed:\n%s\nwant at the end:\n%s", got, want)
 	}

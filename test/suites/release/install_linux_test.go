@@ -31,7 +31,7 @@ func TestFirstRow(t *testing.T) {
 	store := s3server.Start(t)
 	store.CreateBucket(t, "lake")
 	m := newLoneMachine(t, store)
-	for _, b := range manual.Blocks(t, "packages.md", "## One machine") {
+	for _, b := range manual.Blocks(t, "install-manual.md", "## One machine") {
 		if b.Language == "toml" {
 			m.paste("cat >/etc/floeberg/floeberg.toml <<EOF\n" + b.Text + "EOF")
 		} else {

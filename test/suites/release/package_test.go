@@ -140,7 +140,7 @@ func TestPackagesPageWithAnArchive(t *testing.T) {
 	s := newSystem(t)
 	s.run("mkdir", "-p", "/unpacked", "/etc/systemd/system")
 	s.run("tar", "-xf", s.put(archive), "-C", "/unpacked", "--strip-components=1")
-	s.run("sh", "-ec", "cd /unpacked\n"+manual.Blocks(t, "packages.md", "## Archives")[0].Text)
+	s.run("sh", "-ec", "cd /unpacked\n"+manual.Blocks(t, "install-manual.md", "## Archives")[0].Text)
 	s.run("install", "-d", "-m", "0700", "-o", "floeberg", data) // systemd does this for the unit's StateDirectory
 	s.serve()
 }

@@ -32,7 +32,7 @@ func TestRunbookNoMajority(t *testing.T) {
 		down := m.Nodes[1:]
 		m.kill(down...)
 		m.awaitWarning(m.Nodes[0], "there is no leader")
-		s := m.open(operations, "There is no majority")
+		s := m.open(operations, "Quorum is lost")
 		s.wantUnfinished()
 		s.asRoot(down...)
 		s.finish()

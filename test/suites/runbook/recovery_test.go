@@ -82,7 +82,7 @@ func TestRunbookKeepTheOldCluster(t *testing.T) {
 	m.twice(func() {
 		recovered, old := m.split()
 		m.called = old
-		s := m.open("troubleshooting.md", "Keep the old cluster after a recovery")
+		s := m.open(operations, "Keep the old cluster after a recovery")
 		s.wantUnfinished()
 		s.asRoot(recovered)
 		s.asAdmin()

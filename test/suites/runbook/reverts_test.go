@@ -67,7 +67,7 @@ func TestRunbookLostChanges(t *testing.T) {
 		m.start(holder)
 		m.awaitExit(holder, "acknowledged changes")
 		m.awaitWarning(old, "acknowledged changes were lost")
-		s := m.open("troubleshooting.md", "Acknowledged changes were lost")
+		s := m.open(operations, "Acknowledged changes were lost")
 		s.wantUnfinished()
 		s.asRoot(holder)
 		s.asRoot(holder)

@@ -44,7 +44,7 @@ func TestRunbookPlannedMove(t *testing.T) {
 	all := m.linearizable(m.Nodes...)
 	tr := trial.New(t, m.Cluster, all, load.Options{})
 	tr.Go(all, 4)
-	s := m.open(secondSite, "Planned move")
+	s := m.open(secondSite, "Planned switchover")
 
 	// Voters must agree on the consistency, so the status warns between the first two steps.
 	promote, rest, _ := strings.Cut(s.next("admin").Text, "\n")
@@ -91,7 +91,7 @@ func TestRunbookMoveAfterALoss(t *testing.T) {
 		m.checkStaleReads(best, restarted)
 
 		m.called = second
-		s := m.open(secondSite, "Move after a loss")
+		s := m.open(secondSite, "Fail over to the second site")
 		s.wantUnfinished()
 		winner, others := m.choose(second, s.asRoot(second...))
 		s.asRoot(winner)
