@@ -81,7 +81,7 @@ func followImport(t *testing.T, m *loneMachine, store *s3server.Server) {
 	}
 	own := strings.NewReplacer("https://polaris.example.com/api/catalog", source.Nodes[0].URL, "id:secret", authn.KeyID(cluster.Key)+":"+cluster.Key)
 	var last string
-	for _, b := range append(manual.Blocks(t, "import.md", "## Allow the locations"), manual.Blocks(t, "import-sources.md", "## A REST catalog")...) {
+	for _, b := range append(manual.Blocks(t, "import.md", "## Allow the locations"), manual.Blocks(t, "import.md", "## A REST catalog")...) {
 		last = own.Replace(b.Text)
 		m.paste(last)
 	}
