@@ -5,7 +5,7 @@ info:
   description: |
     The API of a node besides the Iceberg REST protocol: management, probes and this description. GET /v1/config lists the
     supported operations of the protocol. Reads with the header Floeberg-View-As, such as `id=ann&group=sales`, are answered as
-    that principal would be answered, as far as the caller may see the answer.
+    that principal would be answered, as far as the caller may see the response.
   version: "1"
 servers:
   - url: /
@@ -30,9 +30,9 @@ tags:
   - name: policies
     description: Access policies.
   - name: grants
-    description: Rights on warehouses, namespaces, tables and views.
+    description: Permissions on warehouses, namespaces, tables and views.
   - name: trino
-    description: The questions of Trino's plugin for Open Policy Agent about the rights of its users.
+    description: Permission checks for Trino's Open Policy Agent (OPA) plugin.
   - name: secrets
     description: The keys that encrypt the secrets in the state.
   - name: backups
@@ -104,7 +104,7 @@ operations:
     id: verifyTable
     tag: tables
     summary: Compare a table's metadata with its metadata file
-    description: The catalog answers from its own copy of the metadata; other programs may read the file. They should never differ. If they don't, the node searches the manifests for files outside of the table's folders.
+    description: The catalog answers from its own copy of the metadata; other clients may read the file. They should never differ. If they don't, the node searches the manifests for files outside of the table's directories.
     query:
       files: { description: "Also check that the store has the table's files with the right sizes, and record the result for the cluster's status.", allowEmptyValue: true, schema: { type: boolean, default: false } }
     answer: { schema: Verification, description: The result of the comparison. }
@@ -113,50 +113,50 @@ operations:
     id: rebuildTable
     tag: tables
     summary: Replace the catalog's metadata of a table by that of its metadata file
-    description: The answer has the previous differences.
+    description: The response has the previous differences.
     answer: { schema: Verification, description: The comparison before the change. }
     errors: { 413: tooLarge }
   GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders:
     id: listFolders
     tag: tables
-    summary: List the folders in which a table has files
-    description: Its location, the other folders for new files, then the earlier and added ones, the newest first.
-    answer: { schema: Folders, description: The folders. }
+    summary: List the directories in which a table has files
+    description: Its location, the other directories for new files, then the earlier and added ones, the newest first.
+    answer: { schema: Folders, description: The directories. }
     errors: { 413: tooLarge }
   POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders:
     id: addFolders
     tag: tables
-    summary: Give a table folders in which it has files
-    description: All or none. Clients get access to them, and the catalog deletes no file there. No metadata file is written. The caller needs the right to commit to the table.
+    summary: Add directories in which a table has files
+    description: All or none. Clients get access to them, and the catalog deletes no file there. No metadata file is written. The caller needs the permission to commit to the table.
     body: AddFolders
-    answer: { description: The table has the folders. }
+    answer: { description: The table has the directories. }
   GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/register:
     id: previewRegister
     tag: tables
     summary: Show what a register of a table would do
-    description: It needs the rights of a register and fails in the same way, but the namespace need not exist. Nothing is changed.
+    description: It needs the permissions of a register and fails in the same way, but the namespace need not exist. Nothing is changed.
     query:
       name: { required: true, description: The name of the table. }
       metadata_location: { required: true, description: Its metadata file. }
       overwrite: { description: A table of that name would be replaced., allowEmptyValue: true, schema: { type: boolean } }
       find_later: { description: Look for later commits of this cluster beside the metadata file., allowEmptyValue: true, schema: { type: boolean } }
-    answer: { schema: RegisterPreview, description: "The table, its folders, and the files outside of them." }
+    answer: { schema: RegisterPreview, description: "The table, its directories, and the files outside of them." }
     errors: { 409: conflict, 413: tooLarge }
   POST /management/v1/warehouses/{warehouse}/namespaces/{namespace}/register:
     id: registerTableWithFolders
     tag: tables
-    summary: Import a table of another catalog, and add folders to it
+    summary: Import a table of another catalog, and add directories to it
     description: Both happen in one transaction. The catalog deletes none of the table's files until it is adopted.
     body: RegisterTable
     answer: { description: The table was registered. }
   DELETE /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/folders:
     id: releaseFolder
     tag: tables
-    summary: Take an earlier or added folder from a table
-    description: The files stay, and any other table may take the folder. The caller needs the right to drop the table.
+    summary: Release an earlier or added directory of a table
+    description: The files stay, and any other table may take the directory. The caller needs the permission to drop the table.
     query:
-      location: { required: true, description: One of the table's earlier or added folders. }
-    answer: { description: The folder was released. }
+      location: { required: true, description: One of the table's earlier or added directories. }
+    answer: { description: The directory was released. }
     errors: { 413: tooLarge }
   GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables:
     id: listTables
@@ -186,7 +186,7 @@ operations:
     id: listDropped
     tag: history
     summary: List the dropped objects that can come back
-    description: Those that the caller may see, sorted by name. Its own drops need no right LoadDropped.
+    description: The objects that the caller may see, sorted by name. The caller's own drops don't need the permission LoadDropped.
     query:
       kind: { description: Default table., allowEmptyValue: true, schema: { enum: [namespace, table, view] } }
       path: { description: Only at and below this name. Its levels are separated by `%1F`. }
@@ -195,14 +195,14 @@ operations:
     id: undrop
     tag: history
     summary: Bring a dropped namespace, table or view back
-    description: The answer is 422 if files of a table are missing, or its folder has a newer metadata file.
+    description: The response is 422 if files of a table are missing, or its directory has a newer metadata file.
     body: Undrop
-    answer: { description: It is back. }
+    answer: { description: The object was restored. }
   POST /management/v1/warehouses/{warehouse}/purge:
     id: purgeNow
     tag: history
     summary: Drop a table and delete its files without the delay
-    description: Without an id, this is the table with the name, which may be dropped. The answer is 400 if there are several.
+    description: Without an id, this is the table with the name, which may be dropped. The response is 400 if there are several.
     body: PurgeNow
     answer: { description: "A task deletes the files, or the table is dropped and its purge is on hold." }
   GET /management/v1/warehouses/{warehouse}/undo:
@@ -218,7 +218,7 @@ operations:
   POST /management/v1/warehouses/{warehouse}/undo:
     id: undo
     tag: history
-    summary: Bring a table, a view, or a namespace with all below it back to a moment
+    summary: Roll a table, a view or a whole namespace back to a point in time
     description: It makes one transaction. Repeat it while steps are left.
     body: UndoRequest
     answer: { schema: UndoResult, description: The transaction was made. }
@@ -248,7 +248,7 @@ operations:
     id: maintainTable
     tag: maintenance
     summary: Start the maintenance of a table
-    description: The answer is 409 while the table has another run, and 422 while maintenance is paused.
+    description: The response is 409 while the table has another run, and 422 while maintenance is paused.
     body: MaintainTable
     answer: { schema: Task, description: The task of the run. }
   GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/maintain/{task}:
@@ -321,7 +321,7 @@ operations:
     summary: Exchange a message with floeberg worker
     description: Only that command uses this operation. The content of calls and replies may change with each release.
     body: WorkerMessage
-    answer: { schema: WorkerAnswer, description: The answer. }
+    answer: { schema: WorkerAnswer, description: The response. }
     errors: { 410: gone }
   GET /management/v1/history:
     id: showHistory
@@ -401,11 +401,11 @@ operations:
     id: listGrants
     tag: grants
     summary: List the grants on, above and below a name
-    description: Sorted by holder and name. Without the right ShowGrants on the name, only the caller's own grants.
+    description: Sorted by holder and name. Without the permission ShowGrants on the name, only the caller's own grants.
     query:
       path: { description: The name. Its levels are separated by `%1F`. Default the whole warehouse. }
       kind: { description: Default each kind that can have the name., allowEmptyValue: true, schema: { enum: [namespace, table, view] } }
-      holder: { description: "Only those of this holder: group:NAME, key:NAME or user:NAME. It needs the right ShowGrants." }
+      holder: { description: "Only those of this holder: group:NAME, key:NAME or user:NAME. It needs the permission ShowGrants." }
     answer: { schema: GrantList, description: One page. }
     errors: { 409: keyRefused }
   POST /management/v1/warehouses/{warehouse}/grants:
@@ -419,7 +419,7 @@ operations:
     id: revokeGrant
     tag: grants
     summary: Revoke a grant
-    description: No node accepts the grant once the request is answered. The answer is 404 if the holder does not have it.
+    description: No node accepts the grant once the request is answered. The response is 404 if the holder does not have it.
     body: ChangeGrant
     answer: { schema: GrantChange, description: The revoked grant. }
   POST /management/v1/grants/revoke-all:
@@ -449,7 +449,7 @@ operations:
   GET /management/v1/warehouses/{warehouse}/access:
     id: listAccess
     tag: grants
-    summary: List the groups, users and keys with rights on a name
+    summary: List the groups, users and keys with permissions on a name
     description: |
       Sorted by kind and name. It counts the grants, keys and policies that the caller may see, and decides as for a request from
       the caller's address. A group or user counts alone, because the cluster knows only the groups of keys. The level on a
@@ -476,7 +476,7 @@ operations:
     id: createKey
     tag: keys
     summary: Create an API key
-    description: Only this answer has the secret. A retry with the same Idempotency-Key gets a 409 that names the new key.
+    description: Only this response has the secret. A retry with the same Idempotency-Key gets a 409 that names the new key.
     body: CreateKey
     answer: { schema: NewKey, description: The key. }
   PATCH /management/v1/keys/{key}:
@@ -505,7 +505,7 @@ operations:
     tag: keys
     summary: Replace an API key by a new one
     description: |
-      The new key has the same principal, name, groups and tenant. The old one stays valid for a while. Only this answer has the
+      The new key has the same principal, name, groups and tenant. The old one stays valid for a while. Only this response has the
       secret.
     body: RotateKey
     answer: { schema: NewKey, description: The new key. }
@@ -531,11 +531,11 @@ operations:
   GET /management/v1/whoami:
     id: whoami
     tag: keys
-    summary: Show the caller and its rights
-    description: Needs no right and no leader. The node answers from its own state, and records no denials in the audit log.
+    summary: Show the caller and its permissions
+    description: Needs no permission and no leader. The node answers from its own state, and records no denials in the audit log.
     query:
-      warehouse: { description: "The warehouse to list the rights on. Without it, the default one." }
-      name: { description: "A namespace, table or view to list the rights on, with its levels separated by `%1F`." }
+      warehouse: { description: "The warehouse to list the permissions on. Without it, the default one." }
+      name: { description: "A namespace, table or view to list the permissions on, with its levels separated by `%1F`." }
       warehouses: { description: Also list the warehouses that the caller may connect to., allowEmptyValue: true, schema: { type: boolean } }
     answer: { schema: Caller, description: The caller. }
   GET /management/v1/tasks:
@@ -625,13 +625,13 @@ operations:
     id: trinoAllow
     tag: trino
     summary: Decide whether a user of Trino may do something
-    description: The answers for Trino are always linearizable. A node without `--trino-access-control` answers 404.
+    description: The responses for Trino are always linearizable. A node without `--trino-access-control` answers 404.
     query: &trinoMapping
       catalogs: { description: "Trino's catalogs as CATALOG=WAREHOUSE, comma-separated.", required: true, example: lake=default }
       other-catalogs: { description: "With `allow`, all users may do everything in Trino's other catalogs." }
       applies: { description: "Restricted tables are denied without `rows,masks`, which promises that Trino asks for both." }
     body: TrinoQuestion
-    answer: { schema: TrinoAnswer, description: The answer. }
+    answer: { schema: TrinoAnswer, description: The response. }
     errors: { 404: notFound }
   POST /trino/v1/batch:
     id: trinoBatch
@@ -639,7 +639,7 @@ operations:
     summary: Select the entries of a listing that a user of Trino may see
     query: *trinoMapping
     body: TrinoQuestion
-    answer: { schema: TrinoAnswer, description: The answer. }
+    answer: { schema: TrinoAnswer, description: The response. }
     errors: { 404: notFound }
   POST /trino/v1/rows:
     id: trinoRows
@@ -647,7 +647,7 @@ operations:
     summary: Return the row filters of a table for a user of Trino
     query: *trinoMapping
     body: TrinoQuestion
-    answer: { schema: TrinoAnswer, description: The answer. }
+    answer: { schema: TrinoAnswer, description: The response. }
     errors: { 404: notFound }
   POST /trino/v1/masks:
     id: trinoMasks
@@ -655,16 +655,16 @@ operations:
     summary: Return the column masks of a table for a user of Trino
     query: *trinoMapping
     body: TrinoQuestion
-    answer: { schema: TrinoAnswer, description: The answer. }
+    answer: { schema: TrinoAnswer, description: The response. }
     errors: { 404: notFound }
   POST /management/v1/policies/explain:
     id: explainPolicies
     tag: policies
     summary: Explain how the active policies decide a request
     description: |
-      The principal and the resource need not exist. With `warehouse` the resource must be in that warehouse, and the right to
+      The principal and the resource need not exist. With `warehouse` the resource must be in that warehouse, and the permission to
       show its policies is required instead of the cluster's. Without `groups` the principal has those of its API key; this
-      requires the right to list keys. A caller with ShowGrants on the resource needs neither, and gets only the policies that apply.
+      requires the permission to list keys. A caller with ShowGrants on the resource needs neither, and gets only the policies that apply.
     query: { warehouse: *policyWarehouse }
     body: ExplainPolicies
     answer: { schema: PolicyExplanation, description: The decision and the policies that it is based on. }
@@ -676,7 +676,7 @@ operations:
     description: |
       Decides the latest requests in the audit log with the active policies, and again with these policies. Nothing is changed.
       The audit log has denials and allowed changes, but no allowed reads. With `warehouse` both the policies and the requests
-      are those of that warehouse. The right to read the audit log is also required.
+      are those of that warehouse. The permission to read the audit log is also required.
     query: { warehouse: *policyWarehouse }
     body: TryPolicies
     answer: { schema: PolicyTrial, description: The decisions that would change. }
@@ -693,7 +693,7 @@ operations:
     summary: Create a backup
     description: |
       The leader creates the backup. Request its progress with the id of the operation. If another creation is already
-      waiting, the answer has its id: that backup will contain everything that is acknowledged now.
+      waiting, the response has its id: that backup will contain everything that is acknowledged now.
     answer: { status: 202, schema: BackupOperation, description: The operation was started. }
     errors: { 422: keyReused }
   GET /management/v1/backups/{backup}:
@@ -707,7 +707,7 @@ operations:
     tag: backups
     summary: Verify a backup by restoring it into a temporary state
     description: |
-      This node restores the backup into a temporary folder and compares the checksum of the state. Request the progress with
+      This node restores the backup into a temporary directory and compares the checksum of the state. Request the progress with
       the id of the operation.
     answer: { status: 202, schema: BackupOperation, description: The operation was started. }
     errors: { 409: damagedBackup, 422: keyReused }
@@ -763,7 +763,7 @@ operations:
       damaged data answers and then stops permanently.
     query:
       deep: { description: Make each node read all its data from disk., allowEmptyValue: true, schema: { type: boolean, default: false } }
-    answer: { schema: ClusterVerification, description: "The result. `ok` is false if a node differs, is damaged or did not answer." }
+    answer: { schema: ClusterVerification, description: "The result. `ok` is false if a node differs, is damaged or did not respond." }
   POST /management/v1/cluster/join:
     id: joinCluster
     tag: cluster
@@ -795,8 +795,8 @@ operations:
     tag: cluster
     summary: Make an upgrade final
     description: |
-      While a node runs with `--upgrade manual`, the cluster keeps the older program's formats until this call.
-      The answer 409 names the members that are too old or don't answer. The call can be repeated.
+      While a node runs with `--upgrade manual`, the cluster keeps the older version's formats until this call.
+      The response 409 names the members that are too old or don't respond. The call can be repeated.
     answer: { schema: FinishedUpgrade, description: "The upgrade is finished, now or already." }
     errors: { 409: refused }
   GET /management/v1/cluster/time:
@@ -836,7 +836,7 @@ operations:
     id: listGossipKeys
     tag: cluster
     summary: List the ids of every node's gossip keys
-    description: Returns the ids of keys, never the keys. Works without a leader. A node that does not answer is listed with the reason.
+    description: Returns the ids of keys, never the keys. Works without a leader. A node that does not respond is listed with the reason.
     answer: { schema: KeyringState, description: The keys. }
   GET /management/v1/login/codes/{code}:
     id: showLogin
@@ -886,7 +886,7 @@ operations:
     id: installGossipKey
     tag: cluster
     summary: Install a gossip key on every node, for decryption
-    description: Changes nothing and fails if a node does not answer.
+    description: Changes nothing and fails if a node does not respond.
     body: KeyringChange
     answer: { schema: KeyringState, description: The keys of every node after the change. }
     errors: { 409: keyringRefused }
@@ -894,7 +894,7 @@ operations:
     id: useGossipKey
     tag: cluster
     summary: Make every node encrypt gossip with an installed key
-    description: The id of the key is enough. Changes nothing and fails if a node does not answer or does not have the key.
+    description: The id of the key is enough. Changes nothing and fails if a node does not respond or does not have the key.
     body: KeyringChange
     answer: { schema: KeyringState, description: The keys of every node after the change. }
     errors: { 409: keyringRefused }
@@ -902,7 +902,7 @@ operations:
     id: removeGossipKey
     tag: cluster
     summary: Delete a gossip key from every node
-    description: The id of the key is enough. Changes nothing and fails if a node does not answer or encrypts with the key.
+    description: The id of the key is enough. Changes nothing and fails if a node does not respond or encrypts with the key.
     body: KeyringChange
     answer: { schema: KeyringState, description: The keys of every node after the change. }
     errors: { 409: keyringRefused }
@@ -912,14 +912,14 @@ operations:
     summary: Show the requests, errors and latency of the last hour
     description: |
       Adds up the requests to the Iceberg API of all members. Each node keeps its history in
-      memory until it restarts. Works without a leader. A node that does not answer, or runs
+      memory until it restarts. Works without a leader. A node that does not respond, or runs
       an older release, is listed as missing.
     answer: { schema: Traffic, description: The history. }
   GET /management/v1/cluster/log-level:
     id: showLogLevel
     tag: cluster
     summary: Show the log level of every node
-    description: Works without a leader. A node that does not answer is listed with the reason.
+    description: Works without a leader. A node that does not respond is listed with the reason.
     answer: { schema: LogLevelState, description: The levels. }
   POST /management/v1/cluster/log-level:
     id: changeLogLevel
@@ -945,7 +945,7 @@ operations:
       Failed authentications, denials, allowed changes with their outcomes, and issued credentials of all nodes, the newest
       first. Each node keeps its last 16,384 records in memory, up to 16 MiB, and searches its files for older ones. A page has
       100 records by default, and 1000 at most. It may be empty although there is a next page, because nodes search 16 MiB of
-      their files for each page. `missing` has the nodes that did not answer. An unknown action, decision, event or node is
+      their files for each page. `missing` has the nodes that did not respond. An unknown action, decision, event or node is
       refused, and so are filters that exclude each other.
     query:
       principal: { description: "Only records of this principal, by its name or id. The id of a key from a rotation selects the records of that key, and those of its principal that name no key. A text in the form of an id selects no name." }
@@ -1028,7 +1028,7 @@ operations:
     id: showProfile
     tag: node
     summary: Record or read a profile of this node
-    description: "\"profile\" records the use of processors, and \"trace\" an execution trace. The others show the state at the moment."
+    description: "\"profile\" records CPU usage, and \"trace\" an execution trace. The others show the current state."
     query:
       seconds: { description: "How long to record. Default 30 for profile, 1 for trace.", schema: { type: integer, minimum: 1, maximum: 240 } }
       debug: { description: 1 or 2 returns text instead of the format of `go tool pprof`., schema: { type: integer, minimum: 0 } }
@@ -1209,20 +1209,20 @@ components:
       name: Idempotency-Key
       in: header
       description: |
-        Identifies the change, a UUID. A retry with the same key gets the first answer, and the change is made only once. An empty
+        Identifies the change, a UUID. A retry with the same key gets the first response, and the change is made only once. An empty
         key is ignored.
       schema: { type: string, pattern: '^([0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12})?$' }
       example: 0198f2e4-9f8e-7c3a-8e7b-5a3d2c1b0a99
     expectedUuid:
       name: Floeberg-Expected-Uuid
       in: header
-      description: The UUID of the table or view. If it has another one, the answer is 404 and nothing is changed.
+      description: The UUID of the table or view. If it has another one, the response is 404 and nothing is changed.
       schema: { type: string }
     consistency:
       name: Floeberg-Consistency
       in: header
       description: |
-        The required consistency of the read. The default is a setting of the node, usually linearizable: the answer contains
+        The required consistency of the read. The default is a setting of the node, usually linearizable: the response contains
         everything that was acknowledged before the request.
       schema: { type: string, enum: [linearizable, bounded, stale] }
     requestId:
@@ -1234,7 +1234,7 @@ components:
     acceptEncoding:
       name: Accept-Encoding
       in: header
-      description: The accepted compressions of the answer. gzip and zstd are supported, others are ignored.
+      description: The accepted compressions of the response. gzip and zstd are supported, others are ignored.
       schema: { type: string }
       example: gzip
   headers:
@@ -1242,7 +1242,7 @@ components:
       description: The node that answered.
       schema: { type: string }
     index:
-      description: The log index of the state that the answer shows.
+      description: The log index of the state that the response shows.
       schema: { type: string, pattern: "^[0-9]+$" }
     age:
       description: Of bounded and stale reads only. Seconds since the node's state was last known to be current, or unknown.
@@ -1273,7 +1273,7 @@ components:
           schema: { type: string }
       content: *error
     forbidden:
-      description: The principal has no right to this.
+      description: The principal lacks the permission.
       content: *error
     notFound:
       description: The resource does not exist.
@@ -1282,7 +1282,7 @@ components:
       description: Another change was made first, or the change conflicts with the current state.
       content: *error
     gone:
-      description: The moment has left the history, or is not of this cluster.
+      description: The point in time has left the history, or is not of this cluster.
       content: *error
     damagedBackup:
       description: The backup can't be used. The message has the reason.
@@ -1310,7 +1310,7 @@ components:
       description: Nothing was changed. No secret key is set, some nodes lack it, or some secrets can't be decrypted. The message has the reason and the next step.
       content: *error
     keyringRefused:
-      description: Nothing was changed, because a node does not answer or does not have the key. The message names the node and the next step.
+      description: Nothing was changed, because a node does not respond or does not have the key. The message names the node and the next step.
       content: *error
     refused:
       description: Nothing was changed, because the cluster would lose its quorum or the change is impossible. The message has the reason.

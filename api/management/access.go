@@ -17,8 +17,8 @@ import (
 // AccessList is a page of the holders with rights on a name.
 type AccessList struct {
 	Holders       []HolderAccess `json:"holders"`
-	AllGrants     bool           `json:"all_grants" doc:"The caller has the right ShowGrants. Otherwise only its own grants and those of its groups count."`
-	WithKeys      bool           `json:"with_keys" doc:"The caller has the right ListKeys. Otherwise the groups of keys don't count."`
+	AllGrants     bool           `json:"all_grants" doc:"The caller has the permission ShowGrants. Otherwise only its own grants and those of its groups count."`
+	WithKeys      bool           `json:"with_keys" doc:"The caller has the permission ListKeys. Otherwise the groups of keys don't count."`
 	WithPolicies  bool           `json:"with_policies" doc:"The caller has ShowGrants on the name, or ShowPolicies on the warehouse. Otherwise policies don't count."`
 	Everyone      *CommonAccess  `json:"everyone,omitempty" doc:"The access of a principal without groups and grants, if it has any."`
 	Permits       []PolicyRef    `json:"permits,omitempty" doc:"All policies that can let some principal read, also by its tenant, its attributes or the context."`
@@ -42,7 +42,7 @@ type HolderAccess struct {
 	Rules      []string       `json:"rules,omitempty" doc:"The masks and filters that reach the holder. Each applies only to tables and views with its column."`
 	Ended      bool           `json:"ended" doc:"The holder is an API key that is no longer valid."`
 	Grants     []Grant        `json:"grants" doc:"The holder's own grants on the name and above it."`
-	Groups     []string       `json:"groups" doc:"The groups of a key that have rights or grants here."`
+	Groups     []string       `json:"groups" doc:"The groups of a key that have permissions or grants here."`
 	Policies   []PolicyRef    `json:"policies" doc:"The policies that permit, and those that forbid a part of the level or of a grant."`
 }
 

@@ -30,7 +30,7 @@ type AuditRecord = audit.Record
 // AuditList is a page of the audit log.
 type AuditList struct {
 	Records          []AuditRecord       `json:"records"`
-	Missing          []audit.MissingNode `json:"missing" doc:"Nodes that did not answer. Their records are missing."`
+	Missing          []audit.MissingNode `json:"missing" doc:"Nodes that did not respond. Their records are missing."`
 	DefaultWarehouse string              `json:"default_warehouse,omitempty" doc:"The name of the default warehouse, if a record of the page is about it."`
 	Warnings         []string            `json:"warnings,omitempty" doc:"On the first page: former nodes, which are not searched, and possible mistakes in the filter if the page has no records."`
 	NextPageToken    string              `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`

@@ -81,8 +81,8 @@ type Member struct {
 	HTTP          string  `json:"http" doc:"Address for clients."`
 	Cluster       string  `json:"cluster" doc:"Address for other nodes."`
 	Gossip        string  `json:"gossip"`
-	Version       string  `json:"version" doc:"Version of the program."`
-	AppliedIndex  *uint64 `json:"applied_index" doc:"Null if the node does not answer."`
+	Version       string  `json:"version" doc:"Version of the binary."`
+	AppliedIndex  *uint64 `json:"applied_index" doc:"Null if the node does not respond."`
 	Lag           *uint64 `json:"lag" doc:"Number of committed log entries that the node has not applied."`
 	LastContactMs *int64  `json:"last_contact_ms" doc:"Time since the last contact with the leader. Null if there was none."`
 	DiskFreeBytes *uint64 `json:"disk_free_bytes" doc:"Space that is left for the node's data. Null if unknown."`

@@ -19,7 +19,7 @@ type ClusterVerification struct {
 // VerifiedNode is the result of one node.
 type VerifiedNode struct {
 	ID       string  `json:"id"`
-	Index    *uint64 `json:"index" doc:"Null if the node did not answer."`
+	Index    *uint64 `json:"index" doc:"Null if the node did not respond."`
 	Checksum *string `json:"checksum" doc:"Checksum of the state at that index."`
 	Result   string  `json:"result" schema:"enum: [ok, different, damaged, unreachable]" doc:"A damaged node has other data on disk than it wrote."`
 	Reason   *string `json:"reason" doc:"The reason for a result other than ok."`

@@ -18,10 +18,10 @@ type Folders struct {
 // Folder is one of them. It does not name the tables that share it, which may be hidden.
 type Folder struct {
 	Location string `json:"location"`
-	Current  bool   `json:"current" doc:"The table names the folder for new files."`
-	Shared   bool   `json:"shared" doc:"Other tables have files in the folder. The catalog gives no access to it."`
-	Outside  bool   `json:"outside" doc:"The warehouse does not include the folder. The catalog gives no access to it."`
-	Added    bool   `json:"added,omitempty" doc:"The folder was added on request. The catalog deletes no file in it."`
+	Current  bool   `json:"current" doc:"The table names the directory for new files."`
+	Shared   bool   `json:"shared" doc:"Other tables have files in the directory. The catalog gives no access to it."`
+	Outside  bool   `json:"outside" doc:"The warehouse does not include the directory. The catalog gives no access to it."`
+	Added    bool   `json:"added,omitempty" doc:"The directory was added on request. The catalog deletes no file in it."`
 }
 
 // AddFolders gives a table folders in which it has files.

@@ -25,7 +25,7 @@ type Grant struct {
 // GrantList is a page of grants.
 type GrantList struct {
 	Grants        []Grant  `json:"grants"`
-	OnlyOwn       bool     `json:"only_own" doc:"The caller lacks the right ShowGrants on the name, so the list has only its own grants and those of its groups."`
+	OnlyOwn       bool     `json:"only_own" doc:"The caller lacks the permission ShowGrants on the name, so the list has only its own grants and those of its groups."`
 	Warnings      []string `json:"warnings"`
 	NextPageToken string   `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
 }

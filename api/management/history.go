@@ -22,7 +22,7 @@ type History struct {
 	MaxBytes       uint64    `json:"max_bytes"`
 	MaxAgeSeconds  int64     `json:"max_age_seconds" schema:"minimum: 0"`
 	PurgesOnHold   bool      `json:"purges_on_hold" doc:"True after a restore or a recovery, until they are released."`
-	ReachSeconds   int64     `json:"reach_seconds" schema:"minimum: 0" doc:"Age of the oldest moment that all warehouses have."`
+	ReachSeconds   int64     `json:"reach_seconds" schema:"minimum: 0" doc:"Age of the oldest point in time that all warehouses have."`
 	CutBySize      bool      `json:"cut_by_size" doc:"True if max_bytes keeps the reach below max_age_seconds."`
 
 	Shortened []ShortenedHistory `json:"shortened_warehouses,omitempty" doc:"The warehouses whose history begins after oldest_revision."`
@@ -44,7 +44,7 @@ type SetHistory struct {
 
 // ForgetHistory erases the history before a moment, or all of it.
 type ForgetHistory struct {
-	Before string `json:"before,omitempty" nullable:"true" doc:"A moment. Default all."`
+	Before string `json:"before,omitempty" nullable:"true" doc:"A point in time. Default all."`
 }
 
 // Histories has the use cases of history.

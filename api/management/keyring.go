@@ -27,7 +27,7 @@ type NodeKeys struct {
 	// Primary is null if the node does not answer or does not encrypt.
 	Primary *string  `json:"primary" doc:"The id of the key that encrypts."`
 	Keys    []string `json:"keys" doc:"The ids of all keys that can decrypt."`
-	Error   *string  `json:"error" doc:"Why the node failed or does not answer."`
+	Error   *string  `json:"error" doc:"Why the node failed or does not respond."`
 }
 
 // KeyringState has the gossip keys of all nodes.

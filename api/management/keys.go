@@ -56,7 +56,7 @@ type KeyList struct {
 // CreateKey is a request for a new key.
 type CreateKey struct {
 	Name             string   `json:"name" schema:"maxLength: 128, minLength: 1"`
-	Groups           []string `json:"groups,omitempty" schema:"items: {maxLength: 128, minLength: 1}, maxItems: 32" doc:"Without a group, the key has no rights until it gets a grant."`
+	Groups           []string `json:"groups,omitempty" schema:"items: {maxLength: 128, minLength: 1}, maxItems: 32" doc:"Without a group, the key has no permissions until it gets a grant."`
 	Tenant           *string  `json:"tenant,omitempty"`
 	ExpiresInSeconds *int64   `json:"expires_in_seconds,omitempty" schema:"maximum: 3153600000, minimum: 1" doc:"Lifetime of the key. Null is unlimited."`
 	Force            bool     `json:"force,omitempty" doc:"Accept names of groups that look misspelled."`

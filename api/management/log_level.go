@@ -26,7 +26,7 @@ type LogLevelChange struct {
 type NodeLogLevel struct {
 	Node  string  `json:"node" doc:"The id."`
 	Level *string `json:"level" doc:"debug"`
-	Error *string `json:"error" doc:"Why the node failed or does not answer."`
+	Error *string `json:"error" doc:"Why the node failed or does not respond."`
 }
 
 // LogLevelState has the log levels of nodes.

@@ -11,17 +11,17 @@ import (
 
 // OutsideFiles describes the files of a table that lie outside of its folders. The catalog gives no access to them.
 type OutsideFiles struct {
-	OutsideFolders []OutsideFolder `json:"outside_folders,omitempty" doc:"Folders that have files of the table, and are none of its folders."`
+	OutsideFolders []OutsideFolder `json:"outside_folders,omitempty" doc:"Directories that have files of the table, but don't belong to it."`
 	Unreadable     string          `json:"unreadable,omitempty" doc:"The problem of a manifest list or manifest that is missing or damaged."`
-	Warning        string          `json:"warning,omitempty" doc:"Set if the search is incomplete, or if one credential may not reach all folders."`
+	Warning        string          `json:"warning,omitempty" doc:"Set if the search is incomplete, or if one credential may not reach all directories."`
 }
 
 // OutsideFolder is a folder with such files.
 type OutsideFolder struct {
 	Location         string `json:"location"`
 	Files            int64  `json:"files" doc:"The number of the table's files in it."`
-	Obstacle         string `json:"obstacle,omitempty" doc:"Why the folder can't be added to the table."`
-	OutsideWarehouse bool   `json:"outside_warehouse,omitempty" doc:"The warehouse does not include the folder."`
+	Obstacle         string `json:"obstacle,omitempty" doc:"Why the directory can't be added to the table."`
+	OutsideWarehouse bool   `json:"outside_warehouse,omitempty" doc:"The warehouse does not include the directory."`
 }
 
 func outsideFilesOf(found *catalog.OutsideFiles) OutsideFiles {

@@ -37,11 +37,11 @@ type DataKey struct {
 // NodeSecretKeys has the IDs of one node's cluster keys, never the keys.
 type NodeSecretKeys struct {
 	Node       string   `json:"node" doc:"The id."`
-	ClusterKey *string  `json:"cluster_key" doc:"The name of the node's secret key. Null if it has none or does not answer."`
+	ClusterKey *string  `json:"cluster_key" doc:"The name of the node's secret key. Null if it has none or does not respond."`
 	Previous   []string `json:"previous" doc:"Earlier secret keys that can still decrypt."`
 	Open       int      `json:"open" doc:"Number of data keys that the node can decrypt."`
 	Closed     int      `json:"closed" doc:"Number of data keys that it can't decrypt."`
-	Problem    *string  `json:"problem" doc:"Why the node can't decrypt secrets or does not answer."`
+	Problem    *string  `json:"problem" doc:"Why the node can't decrypt secrets or does not respond."`
 }
 
 // SecretRotation is the result of a rotation.

@@ -10,7 +10,7 @@ import (
 // Verification compares a table's metadata in the catalog with its metadata file.
 type Verification struct {
 	MetadataLocation string       `json:"metadata_location" doc:"The metadata file of the table."`
-	Matches          bool         `json:"matches" doc:"The catalog has the content of the file, and the table has no files outside of its folders and no damaged ones among those checked."`
+	Matches          bool         `json:"matches" doc:"The catalog has the content of the file, and the table has no files outside of its directories and no damaged ones among those checked."`
 	Problem          *string      `json:"problem" doc:"Why the comparison was impossible. Null if it was possible."`
 	Differences      []Difference `json:"differences" doc:"The first differences."`
 	More             bool         `json:"more" doc:"There are further differences."`

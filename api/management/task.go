@@ -34,7 +34,7 @@ type Task struct {
 	LastError    *string             `json:"last_error" doc:"The error of the last failed attempt."`
 	RetryAt      *time.Time          `json:"retry_at" doc:"Time of the next attempt."`
 	FilesDeleted uint64              `json:"files_deleted"`
-	FilesKept    uint64              `json:"files_kept" doc:"Number of files that are not deleted: those outside of the table's own folders, and data files if another table uses some."`
+	FilesKept    uint64              `json:"files_kept" doc:"Number of files that are not deleted: those outside of the table's own directories, and data files if another table uses some."`
 	FinishedAt   *time.Time          `json:"finished_at"`
 	Step         string              `json:"step,omitempty" doc:"What a maintenance run does now, for people."`
 	Results      []MaintenanceResult `json:"results,omitempty"`

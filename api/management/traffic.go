@@ -14,7 +14,7 @@ import (
 type Traffic struct {
 	StepSeconds int                   `json:"step_seconds" doc:"The length of an interval."`
 	Intervals   []TrafficInterval     `json:"intervals" doc:"The oldest is first, and the last is still running. Intervals that no node has are left out."`
-	Missing     []traffic.MissingNode `json:"missing" doc:"Nodes that did not answer."`
+	Missing     []traffic.MissingNode `json:"missing" doc:"Nodes that did not respond."`
 }
 
 // TrafficInterval has the requests that were answered in one interval.
@@ -22,8 +22,8 @@ type TrafficInterval struct {
 	Start        time.Time `json:"start"`
 	Nodes        int       `json:"nodes" schema:"minimum: 1" doc:"The number of nodes whose requests are counted."`
 	Requests     uint64    `json:"requests"`
-	ClientErrors uint64    `json:"client_errors" doc:"Answers with a status from 400 to 499."`
-	ServerErrors uint64    `json:"server_errors" doc:"Answers with a status from 500."`
+	ClientErrors uint64    `json:"client_errors" doc:"Responses with a status from 400 to 499."`
+	ServerErrors uint64    `json:"server_errors" doc:"Responses with a status from 500."`
 	P50Seconds   *float64  `json:"p50_seconds" doc:"An estimate of the median latency. Null without requests."`
 	P99Seconds   *float64  `json:"p99_seconds" doc:"An estimate of the 99th percentile. Null without requests."`
 }

@@ -18,10 +18,10 @@ type UndoRequest struct {
 
 // UndoPreview lists the steps of an undo and the changes that they remove.
 type UndoPreview struct {
-	To          uint64     `json:"to" doc:"The revision of the moment."`
+	To          uint64     `json:"to" doc:"The revision of the point in time."`
 	Revision    uint64     `json:"revision" doc:"The revision that the preview shows."`
 	Steps       []UndoStep `json:"steps"`
-	Changes     []Change   `json:"changes" doc:"Those of the objects since the moment, the oldest first."`
+	Changes     []Change   `json:"changes" doc:"The changes of the objects since the point in time, the oldest first."`
 	MoreChanges bool       `json:"more_changes" doc:"Later changes are left out."`
 	HiddenDrops bool       `json:"hidden_drops" doc:"Some objects are not considered: others have dropped them and the caller lacks LoadDropped, or they have got a hidden name."`
 }
@@ -30,14 +30,14 @@ type UndoPreview struct {
 type UndoStep struct {
 	Kind string `json:"kind" schema:"enum: [namespace, table, view]"`
 	// Then and Today are null if the object is not in the catalog at that time.
-	Then      []string `json:"then" nullable:"true" doc:"Its name at the moment."`
+	Then      []string `json:"then" nullable:"true" doc:"Its name at the point in time."`
 	Today     []string `json:"today" nullable:"true" doc:"Its name now."`
 	Actions   []string `json:"actions" schema:"items: {enum: [drop, undrop, rename, revert]}"`
 	Problem   *string  `json:"problem" doc:"Why the step is impossible."`
 	Skipped   *string  `json:"skipped" doc:"Why the step is left out."`
 	Warnings  []string `json:"warnings" doc:"Consequences that users may not expect."`
 	Kept      []string `json:"kept" doc:"What does not go back, such as the format version or a widened column."`
-	RowsThen  *Rows    `json:"rows_then" doc:"Those of a table at the moment, if its metadata counts them."`
+	RowsThen  *Rows    `json:"rows_then" doc:"The rows of a table at the point in time, if its metadata counts them."`
 	RowsToday *Rows    `json:"rows_today"`
 }
 

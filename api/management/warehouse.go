@@ -27,8 +27,8 @@ type Warehouse struct {
 	Region        *string  `json:"region"`
 	PathStyle     bool     `json:"path_style" doc:"The bucket is in the path."`
 	HostStyle     bool     `json:"host_style" doc:"The bucket is in the host name. If both are false, the endpoint or the nodes' settings decide."`
-	STSEndpoint   *string  `json:"sts_endpoint" doc:"URL of the Security Token Service that makes temporary credentials for clients."`
-	STSRole       *string  `json:"sts_role" doc:"ARN of the role whose temporary credentials clients get."`
+	STSEndpoint   *string  `json:"sts_endpoint" doc:"URL of the Security Token Service that issues vended credentials."`
+	STSRole       *string  `json:"sts_role" doc:"ARN of the role whose vended credentials clients get."`
 	STSExternalID *string  `json:"sts_external_id"`
 	// Delegation is the preferred access to files for clients that request none.
 	Delegation warehouse.Delegation `json:"delegation" ref:"Delegation"`
@@ -36,7 +36,7 @@ type Warehouse struct {
 	ClientAccess     warehouse.ClientAccess `json:"client_access,omitempty" schema:"enum: [temporary-credentials, store-credentials, signed-requests, none]" doc:"What this node gives to a client that requests no particular access to files. Lists leave it out."`
 	ClientAccessNote string                 `json:"client_access_note,omitempty" doc:"The cause of that access and how to change it, for people."`
 	StoreWarning     string                 `json:"store_warning,omitempty" doc:"Set if a versioned bucket keeps deleted files forever. Only for callers who may manage the warehouse, and not in lists."`
-	ShareCredentials bool                   `json:"share_credentials" doc:"Clients may get the store's own credentials if it can't make temporary ones."`
+	ShareCredentials bool                   `json:"share_credentials" doc:"Clients may get the store's own credentials if vended credentials are unavailable."`
 	// ClientDefaults and ClientOverrides are settings for clients.
 	ClientDefaults    map[string]string `json:"client_defaults" ref:"ClientSettings"`
 	ClientOverrides   map[string]string `json:"client_overrides" ref:"ClientSettings"`
@@ -151,7 +151,7 @@ type UpdateWarehouse struct {
 	MaxFormatVersion  *uint32               `json:"max_format_version,omitempty"`
 	PurgeDelaySeconds *jsonbody.Integer     `json:"purge_delay_seconds,omitempty" schema:"minimum: 0"`
 	Maintenance       *string               `json:"maintenance,omitempty" schema:"examples: [all, 'off', 'expire,orphans']"`
-	MaintenanceEngine *string               `json:"maintenance_engine,omitempty" schema:"examples: ['sc://spark.example.com']" doc:"Needs the right ManageCluster too. An empty text removes it."`
+	MaintenanceEngine *string               `json:"maintenance_engine,omitempty" schema:"examples: ['sc://spark.example.com']" doc:"Needs the permission ManageCluster too. An empty text removes it."`
 
 	Properties       map[string]string `json:"properties,omitempty" doc:"Sets properties that its tables inherit. The others stay."`
 	RemoveProperties []string          `json:"remove_properties,omitempty"`

@@ -7,7 +7,7 @@ type Head struct {
 	Node  string     `json:"node"`
 	Sink  string     `json:"sink" schema:"enum: [file, stdout, syslog]"`
 	Kept  uint64     `json:"kept" doc:"The oldest record that the settings do not allow to delete. 0 if unknown."`
-	Began *time.Time `json:"began,omitempty" doc:"When the log began in an empty data folder, if that is known."`
+	Began *time.Time `json:"began,omitempty" doc:"When the log began in an empty data directory, if that is known."`
 	Runs  []RunHead  `json:"runs" doc:"The processes that wrote the log."`
 }
 
@@ -18,5 +18,5 @@ type RunHead struct {
 	Seq     uint64    `json:"seq" doc:"The number of the last known record."`
 	Hash    string    `json:"hash" doc:"SHA-256 of that record's line."`
 	Time    time.Time `json:"time"`
-	Emptied bool      `json:"emptied,omitempty" doc:"The data folder was emptied after these records, and a new log began."`
+	Emptied bool      `json:"emptied,omitempty" doc:"The data directory was emptied after these records, and a new log began."`
 }

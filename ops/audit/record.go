@@ -90,7 +90,7 @@ type Record struct {
 	// Context is a JSON object; for a decision, its Circumstances.
 	Context json.RawMessage `json:"context,omitempty" doc:"Other circumstances that policies can depend on."`
 
-	Status int    `json:"status,omitempty" doc:"The HTTP status of the answer."`
+	Status int    `json:"status,omitempty" doc:"The HTTP status of the response."`
 	Error  string `json:"error,omitempty" doc:"The type of the error."`
 	Index  uint64 `json:"index,omitempty" doc:"The log index of a change."`
 	Count  uint64 `json:"count,omitempty" doc:"Number of events that the record stands for, if more than one."`

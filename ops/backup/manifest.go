@@ -45,7 +45,7 @@ type Manifest struct {
 	// CreatedAt is the time at which the snapshot was started, by the clock of its node.
 	CreatedAt time.Time `json:"created_at"`
 	Node      string    `json:"node" doc:"The node that wrote the backup."`
-	Version   string    `json:"version" doc:"Version of the program that wrote the backup."`
+	Version   string    `json:"version" doc:"Version of the binary that wrote the backup."`
 }
 
 // Origin names the clusters that this one came from, as a suffix for its id. It is "" for a cluster that began empty.
