@@ -130,6 +130,17 @@ operations:
     description: All or none. Clients get access to them, and the catalog deletes no file there. No metadata file is written. The caller needs the permission to commit to the table.
     body: AddFolders
     answer: { description: The table has the directories. }
+  GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/origin:
+    id: showTableOrigin
+    tag: tables
+    summary: Show whether an import may replace or remove a table
+    answer: { schema: ImportState, description: The state of the table. }
+    errors: { 413: tooLarge }
+  GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/views/{view}/origin:
+    id: showViewOrigin
+    tag: tables
+    summary: Show whether an import may replace or remove a view
+    answer: { schema: ImportState, description: The state of the view. }
   GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/register:
     id: previewRegister
     tag: tables
@@ -1133,6 +1144,13 @@ components:
       required: true
       description: A table's name.
       example: orders
+      schema: { type: string, minLength: 1, maxLength: 128, pattern: '^[^\u0000-\u001F\u007F\uFFFD]+$' }
+    view:
+      name: view
+      in: path
+      required: true
+      description: A view's name.
+      example: latest
       schema: { type: string, minLength: 1, maxLength: 128, pattern: '^[^\u0000-\u001F\u007F\uFFFD]+$' }
     code:
       name: code

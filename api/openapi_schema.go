@@ -41,7 +41,7 @@ func namedTypes() map[string]reflect.Type {
 		management.ChangeGrant{}, management.Grant{}, management.GrantChange{}, management.GrantHolder{}, management.GrantList{}, management.GrantPlace{},
 		management.RenamePreview{}, management.RevokeAll{}, management.Revocation{}, management.UserList{}, management.HolderAccess{}, management.AccessList{},
 		management.CreateJoinToken{}, management.JoinToken{}, management.JoinTokenList{}, management.NewJoinToken{}, management.PendingLogin{}, management.LoginToken{},
-		management.AddFolders{}, management.OutsideFolder{}, management.RegisterPreview{}, management.RegisterTable{}, management.SnapshotList{},
+		management.AddFolders{}, management.OutsideFolder{}, management.RegisterPreview{}, management.RegisterTable{}, management.ImportState{}, management.SnapshotList{},
 	} {
 		types[reflect.TypeOf(value).Name()] = reflect.TypeOf(value)
 	}

@@ -8,27 +8,43 @@ import (
 	"github.com/google/uuid"
 )
 
-// OverwriteAt gives a table another metadata file, if it still has the expected one. Otherwise the node answers 404.
-func (c *Client) OverwriteAt(ctx context.Context, name Name, expected, metadataLocation string) error {
-	namespace, last := name.Split()
-	body, err := json.Marshal(map[string]any{"name": last, "metadata-location": metadataLocation, "overwrite": true})
+// ImportTable registers a table of another catalog and adds directories to it, in one transaction. If replaced is not empty,
+// it overwrites a table with that metadata file. The response is 404 if the table has another one.
+func (c *Client) ImportTable(ctx context.Context, name Name, metadataLocation, replaced string, folders []string) error {
+	path, err := c.namespacePath(ctx, name)
 	if err != nil {
 		return err
 	}
-	return c.postExpecting(ctx, expected, body, namespace, "register")
-}
-
-// UnregisterAt removes a table without its files, if it still has the expected metadata file. Otherwise the node answers 404.
-func (c *Client) UnregisterAt(ctx context.Context, name Name, expected string) error {
-	namespace, last := name.Split()
-	return c.postExpecting(ctx, expected, nil, namespace, "tables", last, "unregister")
-}
-
-func (c *Client) postExpecting(ctx context.Context, expected string, body []byte, namespace []string, more ...string) error {
-	path, err := c.CatalogPath(ctx, namespace, more...)
+	_, last := name.Split()
+	fields := map[string]any{"name": last, "metadata_location": metadataLocation, "add_folders": folders}
+	if replaced != "" {
+		fields["overwrite"] = true
+	}
+	body, err := json.Marshal(fields)
 	if err != nil {
 		return err
 	}
+	return c.callExpecting(ctx, http.MethodPost, path+"/register", replaced, body)
+}
+
+// RemoveAt unregisters a table or drops a view, if it still has the expected metadata file. Otherwise the response is 404.
+func (c *Client) RemoveAt(ctx context.Context, kind Kind, name Name, expected string) error {
+	path, err := c.entryPath(ctx, kind, name)
+	if err != nil {
+		return err
+	}
+	if kind == KindView {
+		return c.callExpecting(ctx, http.MethodDelete, path, expected, nil)
+	}
+	return c.callExpecting(ctx, http.MethodPost, path+"/unregister", expected, nil)
+}
+
+func (c *Client) callExpecting(ctx context.Context, method, path, expected string, body []byte) error {
 	header := http.Header{"Floeberg-Expected-Metadata": {Segment(expected)}}
-	return c.call(ctx, &request{method: http.MethodPost, path: path, body: body, key: uuid.NewString(), header: header}, nil)
+	return c.call(ctx, &request{method: method, path: path, body: body, key: uuid.NewString(), header: header}, nil)
+}
+
+// UnregisterAt is RemoveAt for a table.
+func (c *Client) UnregisterAt(ctx context.Context, name Name, expected string) error {
+	return c.RemoveAt(ctx, KindTable, name, expected)
 }

@@ -44,14 +44,14 @@ func (c *Client) PreviewRegister(ctx context.Context, name Name, metadataLocatio
 	}, into)
 }
 
-// ImportTable registers a table of another catalog and adds folders to it, in one transaction.
-func (c *Client) ImportTable(ctx context.Context, name Name, metadataLocation string, folders []string) error {
+// Origin parses the management.ImportState of a table or a view into a value.
+func (c *Client) Origin(ctx context.Context, kind Kind, name Name, into any) error {
 	path, err := c.namespacePath(ctx, name)
 	if err != nil {
 		return err
 	}
 	_, last := name.Split()
-	return c.Post(ctx, path+"/register", map[string]any{"name": last, "metadata_location": metadataLocation, "add_folders": folders}, nil)
+	return c.Get(ctx, path+"/"+string(kind)+"s/"+Segment(last)+"/origin", nil, into)
 }
 
 // AddFolders adds folders to a table: all or none.

@@ -49,6 +49,7 @@ type Catalog interface {
 	// FindOutsideFiles searches a table for files outside of its folders.
 	FindOutsideFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, may catalog.Permissions, walk catalog.WalkOutside) (*catalog.OutsideFiles, error)
 	// PreviewRegister checks a register without making it.
+	LoadOrigin(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, id catalog.Identifier) (catalog.Origin, uint64, error)
 	PreviewRegister(ctx context.Context, read ledger.Read, warehouse string, req catalog.PreviewRegister) (*catalog.RegisterPreview, error)
 	// RegisterTable creates a table from a metadata file.
 	RegisterTable(ctx context.Context, change ledger.Change, warehouse string, req catalog.RegisterTable) (*catalog.Table, error)

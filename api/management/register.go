@@ -21,7 +21,7 @@ const registerTimeout = 5 * time.Minute
 // RegisterPreview describes the table that a register would create.
 type RegisterPreview struct {
 	Metadata    json.RawMessage `json:"metadata,omitempty" required:"true" doc:"The table's metadata, as in the Iceberg protocol."`
-	Folders     []Folder        `json:"folders" doc:"The folders that the table would have, beginning with its location."`
+	Folders     []Folder        `json:"folders" doc:"The directories that the table would have, beginning with its location."`
 	LaterCommit string          `json:"later_commit,omitempty" doc:"With find_later: the last metadata file that this cluster has written for the table after the given one."`
 	OutsideFiles
 }
@@ -31,11 +31,14 @@ type RegisterTable struct {
 	Name             string   `json:"name"`
 	MetadataLocation string   `json:"metadata_location"`
 	AddFolders       []string `json:"add_folders,omitempty" nullable:"true"`
+	Overwrite        bool     `json:"overwrite,omitempty" nullable:"true" doc:"Replace a table of that name. Its files stay."`
 }
 
 func (a *api) registerRoutes() []serve.Route {
 	const path = pathNamespace + "/register"
 	return []serve.Route{
+		a.originRoute(pathTable, catalog.TableObject, authz.KindTable),
+		a.originRoute(pathNamespace+"/views/{view}", catalog.ViewObject, authz.KindView),
 		{
 			Method: http.MethodGet, Path: path, Action: authz.ActionRegisterTable, Resource: onNamespace, Query: []string{"name", "metadata_location", "overwrite", "find_later"},
 			Checks: serve.Check(authz.OpRegister), Handle: a.previewRegister, Store: true, Sensitive: true, Timeout: registerTimeout,
@@ -99,7 +102,7 @@ func (a *api) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
 		return nil, err
 	}
-	req, err := authorizedRegister(ctx, c, body.Name, body.MetadataLocation, false)
+	req, err := authorizedRegister(ctx, c, body.Name, body.MetadataLocation, body.Overwrite)
 	if err != nil {
 		return nil, err
 	}

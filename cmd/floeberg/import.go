@@ -20,8 +20,11 @@ namespace, the name and the metadata file of a table in each row.
 
 Begin with --dry-run. The command copies no files, so the warehouse must include the tables'
 locations: the dry run names those that are missing. Only --fence and --unfence change the
-source. If the command was interrupted, repeat it. The exit code is 1 if a table or view was
-skipped, or if clients can't read it.`)
+source.
+
+You can repeat the command: imported tables and views that nobody has changed here follow
+their source. No files are deleted. The exit code is 1 if a table or view was skipped, or if
+clients can't read it.`)
 	var from importSource
 	var job importer.Import
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -35,9 +38,9 @@ skipped, or if clients can't read it.`)
 	flags.BoolVar(&job.DryRun, "dry-run", false, "change nothing; show what can be registered and what can't")
 	namespaces := flags.StringArray("namespace", nil, "import only this namespace and those in it; repeat the flag for more")
 	excluded := flags.StringArray("exclude", nil, "leave out this table or view; repeat the flag for more")
-	flags.BoolVar(&job.AddFolders, "add-folders", false, "give clients of a table access to the folders outside of it in which it has files")
-	flags.BoolVar(&job.Fence, "fence", false, "make the move final: the metastore then refuses to load, change or drop the tables")
-	flags.BoolVar(&job.Unfence, "unfence", false, "remove fenced tables here and give them back to the metastore, unless they have changed here")
+	flags.BoolVar(&job.AddFolders, "add-folders", false, "give clients of a table access to the directories outside of its location that contain its files")
+	flags.BoolVar(&job.Fence, "fence", false, "make the move final: the metastore then refuses to load or change the tables")
+	flags.BoolVar(&job.Unfence, "unfence", false, "return fenced tables to the metastore with all their commits, and remove them here")
 	from.addFlags(flags)
 	cmd.RunE = connected(connect.withTimeout(registerTimeout), func(cmd *cobra.Command, r *remote, args []string) (err error) {
 		if job.Namespaces, err = parseEach(*namespaces, nameArg); err != nil {
@@ -74,7 +77,9 @@ func (r *remote) runImport(ctx context.Context, job *importer.Import) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Get(ctx, warehousePath(name), nil, &job.Warehouse); err != nil {
+	job.Warehouse.Name = name
+	needsRoot := job.Fence || job.Unfence // A fence names the warehouse by its root.
+	if err := r.Get(ctx, warehousePath(name), nil, &job.Warehouse); err != nil && (needsRoot || !client.IsForbidden(err)) {
 		return err
 	}
 	bar := newProgress(r.err)

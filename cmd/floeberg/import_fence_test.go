@@ -50,11 +50,10 @@ func TestFenceAfterAnImport(t *testing.T) {
 	tables["new"] = l.table("new")
 
 	want = importResults{
-		"same": "present", "ahead": "present", "new": "importable", "forked": "skipped: both here and at the source", "far_forked": "skipped: does not lead back",
-		"behind": "skipped: --fence takes the newer commits", "far_behind": "skipped: --fence takes the newer commits",
+		"same": "present", "ahead": "present", "new": "importable", "forked": "skipped: both here and at the source", "far_forked": "skipped: both here and at the source",
+		"behind": "importable", "far_behind": "importable",
 	}
 	l.want(want, "--dry-run")
-	want["behind"], want["far_behind"] = "importable", "importable"
 	l.want(want, "--fence", "--dry-run")
 	for _, table := range tables {
 		table.wantMoved(false)

@@ -91,7 +91,7 @@ func TestImportOfAList(t *testing.T) {
 	l.run(t, exitDone, "view", "show", "sales.eu.north.latest")
 	orders.commit()
 	l.from = l.list(orders)
-	l.want(importResults{"orders": "skipped: changed at the source"})
+	l.want(importResults{"orders": "updated"})
 
 	root, out := rootCommand(), &strings.Builder{}
 	root.SetArgs([]string{"import", "--list", "-", "--addr", l.url, "--key", testKey})

@@ -62,15 +62,13 @@ func TestImportComparesAncestry(t *testing.T) {
 	}
 	const (
 		setProperty = `{"action":"set-properties","updates":{"a":"b"}}`
-		forked      = "skipped: it was changed both here and at the source"
-		unrelated   = "skipped: its history here does not lead back"
-		byContents  = "present: changed here since"
+		forked      = "skipped: it may have been changed both here and at the source"
 	)
 	want := map[string]string{
-		"same": "present", "ahead": "present", "behind": "skipped: it was changed at the source", "forked": forked, "forked_by_property": forked,
-		// The metadata logs of these have one entry.
-		"short_ahead": byContents, "short_forked": unrelated, "short_rolled_back": unrelated, "short_property": unrelated,
-		"view_ahead": byContents, "view_behind": unrelated, "view_forked": unrelated,
+		"same": "present", "ahead": "present", "behind": "importable: it was changed", "forked": forked, "forked_by_property": forked,
+		// The metadata logs of these have one entry, and views have none.
+		"short_ahead": forked, "short_forked": forked, "short_rolled_back": forked, "short_property": forked,
+		"view_ahead": forked, "view_behind": "importable: it was changed", "view_forked": forked,
 	}
 	old.post(t, "/v1/default/namespaces", `{"namespace":["a"]}`)
 	registered, first := map[string]string{}, map[string]int{}
@@ -103,6 +101,7 @@ func TestImportComparesAncestry(t *testing.T) {
 	replace(target, "view_ahead", "SELECT 3")
 	replace(target, "view_forked", "SELECT 3")
 	target.wantImport(t, want, old.url, "--dry-run")
+	want["behind"], want["view_behind"] = "updated", "updated"
 	target.wantImport(t, want, old.url)
 }
 

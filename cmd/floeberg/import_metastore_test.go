@@ -68,7 +68,7 @@ func TestImportFromMetastore(t *testing.T) {
 	}
 	orders.wantAdopted(false)
 	stdout, _ := l.run(t, exitDone, "namespace", "show", "sales")
-	for _, says := range []string{"for the shop", "north", l.dir + "/sales.db"} {
+	for _, says := range []string{"for the shop", "north", l.root + "/sales"} {
 		if !strings.Contains(stdout, says) {
 			t.Errorf("the namespace lacks %q: %s", says, stdout)
 		}
@@ -200,7 +200,14 @@ func TestImportOfTrinoViews(t *testing.T) {
 	// The user creates one view by hand, and replaces another one in the metastore.
 	l.post(t, "/v1/default/namespaces/sales/views", `{"name":"nanos",`+oneColumn+`,"properties":{},`+viewVersion("SELECT 1")+`}`)
 	l.metastore.PutTable(trinoView("invoked", `{"originalSql":"SELECT 2","runAsInvoker":true,"columns":[{"name":"x","type":"integer"}]}`))
-	want["owned"], want["nanos"], want["invoked"] = "present", "present: not compared", "skipped: drop the view here"
+	want["owned"], want["nanos"], want["invoked"] = "present", "present: not compared", "updated"
+	l.want(want)
+	l.says(t, exitDone, "view show sales.invoked", "SELECT 2")
+
+	l.post(t, "/v1/default/namespaces/sales/views/invoked", setViewProperty)
+	put("invoked", `{"name":"id","type":"bigint"}`, `"runAsInvoker":true,`)
+	l.metastore.DropTable("sales", "owned")
+	want["invoked"], want["owned"] = "skipped: drop the view here", "absent"
 	l.want(want)
 }
 

@@ -121,10 +121,8 @@ func TestFenceKeepsAViewThatIsReplacedDuringTheMove(t *testing.T) {
 		entry.Parameters["metadata_location"] = second
 		l.metastore.PutTable(entry)
 	})
-	l.want(importResults{"latest": "skipped: drop the view here and repeat the command; its fence was lifted again"}, "--fence")
-
-	l.run(t, exitDone, "view", "drop", "sales.latest", "-y")
-	l.want(importResults{"latest": "registered"}, "--fence")
+	l.want(importResults{"latest": "updated"}, "--fence")
+	l.says(t, exitDone, "view show sales.latest", "SELECT 2")
 	l.post(t, "/v1/default/namespaces/sales/views/latest", `{"requirements":[],"updates":[{"action":"set-properties","updates":{"a":"b"}}]}`)
 	l.want(importResults{"latest": "present: changed here since its move"}, "--fence")
 }

@@ -86,17 +86,16 @@ func checkCatalogURL(text string) error {
 	return nil
 }
 
-func (s *importSource) readList(stdin io.Reader) (_ importer.Source, err error) {
-	var raw []byte
-	if s.list == "-" {
-		raw, err = io.ReadAll(stdin)
-	} else {
-		raw, err = os.ReadFile(usertext.Path(s.list))
+func (s *importSource) readList(in io.Reader) (importer.Source, error) {
+	if s.list != "-" {
+		file, err := os.Open(usertext.Path(s.list))
+		if err != nil {
+			return nil, fmt.Errorf("--list: %w", err)
+		}
+		defer file.Close()
+		in = file
 	}
-	if err != nil {
-		return nil, fmt.Errorf("--list: %w", err)
-	}
-	rows, err := importer.ParseList(raw, s.Warehouse)
+	rows, err := importer.ReadList(in, s.Warehouse)
 	if err != nil {
 		return nil, fmt.Errorf("--list %s: %w", s.list, err)
 	}

@@ -70,7 +70,7 @@ func TestImport(t *testing.T) {
 		t.Errorf("the rest: %s", diff)
 	}
 	for _, command := range [][]string{
-		{"namespace", "list", "-r"}, {"namespace", "show", "sales"}, {"table", "show", `sales."eu.north".orders`}, {"view", "show", "sales.latest"},
+		{"namespace", "list", "-r"}, {"table", "show", `sales."eu.north".orders`}, {"view", "show", "sales.latest"},
 	} {
 		theirs, _ := old.run(t, exitDone, command...)
 		ours, _ := target.run(t, exitDone, command...)
@@ -79,17 +79,18 @@ func TestImport(t *testing.T) {
 		}
 	}
 
-	// A change here is no problem. A change there is one: it is not in this catalog.
+	// A change here is no problem. A change in both catalogs is one.
 	set := func(n *served, table string) {
 		n.post(t, "/v1/default/namespaces/sales%1Feu.north/tables/"+table, `{"requirements":[],"updates":[{"action":"set-properties","updates":{"a":"b"}}]}`)
 	}
 	set(target, "orders")
 	set(old, "plain")
+	set(target, "plain")
 	stdout, stderr := target.run(t, exitFailed, args...)
 	if diff := cmp.Diff(map[string]string{all[0]: "present", all[1]: "skipped", all[2]: "present"}, results(t, stdout)); diff != "" {
 		t.Errorf("after changes: %s", diff)
 	}
-	if !strings.Contains(stdout, "it was changed at the source") || !strings.Contains(stderr, "floeberg: 1 of 3 tables and views were skipped") {
+	if !strings.Contains(stdout, "both here and at the source") || !strings.Contains(stderr, "floeberg: 1 of 3 tables and views were skipped") {
 		t.Errorf("%s %s", stdout, stderr)
 	}
 }

@@ -66,10 +66,20 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 	case err != nil:
 		return nil, err
 	case planned.kept:
-		return p.keepTable(planned.old)
+		return r.keep(p, planned.old)
 	default:
 		return r.store(ctx, p, planned)
 	}
+}
+
+// keep leaves a table that has the file already. An import marks it as imported.
+func (r *registration) keep(p *plan, e *tableEntry) (*Table, error) {
+	t, err := p.keepTable(e)
+	if err != nil || !r.req.Imported || !isRegisteredByClient(e.record) {
+		return t, err
+	}
+	p.Nothing, e.record.Imported = false, new(true)
+	return t, p.Put(e.key, e.record)
 }
 
 // check plans all but the table's record and metadata. It has no effect beyond the plan.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -41,6 +42,9 @@ func (c *Catalog) DropView(ctx context.Context, ch ledger.Change, warehouse stri
 		if err != nil {
 			return err
 		}
+		if ch.ExpectedMetadata != "" && ch.ExpectedMetadata != e.record.MetadataLocation {
+			return ledger.Refuse(ledger.KindNoSuchView, "View %s does not have the expected metadata file; nothing was changed, load it again", id)
+		}
 		return p.drop(e.asObject(id))
 	})
 	return res.Index, WithoutConflict(id, err)
@@ -69,7 +73,11 @@ func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *
 	if err != nil {
 		return err
 	}
-	location, doc, err := p.core.files.WriteView(ctx, p.wh.Name, view, folder, before)
+	mark, err := lineage.MarkOf(p.View, rec.Id)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	location, doc, err := p.core.files.WriteView(ctx, p.wh.Name, view, folder, before, mark)
 	if err != nil {
 		return err
 	}

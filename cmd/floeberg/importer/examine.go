@@ -2,9 +2,7 @@ package importer
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 
 	"github.com/floeberg/floeberg/api/client"
 )
@@ -36,6 +34,7 @@ func (i *Import) examine(ctx context.Context, it *Item, e *entry) error {
 	switch {
 	case err == nil:
 		it.Status, it.here = Present, have.MetadataLocation
+		it.keepsFiles = have.Metadata.keepsFiles()
 		return i.examinePresent(ctx, it, e, have)
 	case client.IsNotFound(err):
 		return i.examineNew(ctx, it, e)
@@ -59,11 +58,11 @@ func (i *Import) examineNew(ctx context.Context, it *Item, e *entry) error {
 		if it.Reason = onlyCurrent; i.isMetastore() {
 			it.Reason = "" // Trino's views have no earlier versions
 		}
-	} else if err := i.checkLocations(it, e); err != nil && i.DryRun { // the import has the node's own reason
+	} else if err := i.checkLocations(it, e); err != nil && (i.DryRun || it.here != "") { // a register has the node's own reason
 		return skipped(err)
 	}
 	if it.Kind == client.KindTable {
-		raw, err := i.preview(ctx, it, false)
+		raw, err := i.preview(ctx, it, it.here != "")
 		if err != nil {
 			return err
 		}
@@ -77,8 +76,8 @@ func (i *Import) examineNew(ctx context.Context, it *Item, e *entry) error {
 
 func (i *Import) examinePresent(ctx context.Context, it *Item, e *entry, have *loaded) (err error) {
 	switch it.Reason, err = i.relate(ctx, it, e, have); {
-	case errors.Is(err, errBehind) && it.Kind == client.KindTable:
-		return i.examineBehind(it, err)
+	case errors.Is(err, errBehind):
+		return i.examineBehind(ctx, it, e, have)
 	case err != nil:
 		return err
 	}
@@ -88,58 +87,13 @@ func (i *Import) examinePresent(ctx context.Context, it *Item, e *entry, have *l
 	return i.surveyPresent(ctx, it)
 }
 
-// examineBehind decides about a table that lacks commits of the source, and has none of its own.
-func (i *Import) examineBehind(it *Item, behind error) error {
-	switch {
-	case !i.isMetastore():
-		return &obstacle{Skipped, behind.Error() + "; take it with floeberg table register --overwrite"}
-	case !i.Fence:
-		return &obstacle{Skipped, behind.Error() + "; --fence takes the newer commits"}
+// examineBehind checks that the source's version can replace the one here.
+func (i *Import) examineBehind(ctx context.Context, it *Item, e *entry, have *loaded) error {
+	it.Status, it.Reason = Importable, errBehind.Error()
+	if len(labelsMissing(have.Labels, e.labels)) > 0 { // The source's labels must not overwrite those that were set here.
+		if err := i.completeLabels(ctx, it, e, have); err != nil || it.Status == Skipped {
+			return err
+		}
 	}
-	it.Status, it.Reason = Importable, "it has newer commits in the metastore"
-	return nil
-}
-
-// relate returns an error unless the item in the warehouse has all commits of the source.
-func (i *Import) relate(ctx context.Context, it *Item, e *entry, have *loaded) (note string, err error) {
-	raw := e.metadata
-	switch {
-	case e.unconvertible != nil:
-		return "the view here was not compared with the source's", nil //nolint:nilerr // the view is here, so the reason no longer matters
-	case e.file != "" && descendsFrom(have, e.file):
-		return "", nil
-	case raw == nil && it.Kind == client.KindView && i.hasMoved(ctx, it, e, have):
-		return "changed here since its move", nil
-	case raw == nil && it.Kind == client.KindView:
-		return "", &obstacle{Skipped, "the view here has another metadata file than the source's; to take the source's, drop the view here and repeat the command"}
-	case raw == nil:
-		raw, err = i.preview(ctx, it, true)
-	}
-	if err == nil {
-		note, err = i.relateDocuments(ctx, it, e, raw, have)
-	}
-	// A table that was moved long ago may have nothing in common with its last version in the metastore.
-	if (client.IsNotFound(err) || errors.Is(err, errUnrelated)) && i.hasMoved(ctx, it, e, have) {
-		return "changed here since its move", nil
-	}
-	if it.wasFenced() && (errors.Is(err, errForked) || errors.Is(err, errUnrelated)) {
-		err = fmt.Errorf("%w; floeberg table register --overwrite takes that file, and gives up the commits here", err)
-	}
-	return note, err
-}
-
-func (i *Import) relateDocuments(ctx context.Context, it *Item, e *entry, raw json.RawMessage, have *loaded) (note string, err error) {
-	if raw == nil {
-		return "", fmt.Errorf("%w; its metadata file there is %s", errUnrelated, e.file)
-	}
-	source, err := e.document(raw)
-	if err != nil {
-		return "", skipped(err)
-	}
-	note, err = compare(it.Kind, source, have)
-	// A busy table's metadata log at the source soon lacks the file that was registered.
-	if errors.Is(err, errUnrelated) && i.isMetastore() && source.Metadata.logMisses(&have.Metadata) && i.isAsRegistered(ctx, it) {
-		return "", fmt.Errorf("%w; its metadata file there is %s", errBehind, e.file)
-	}
-	return note, err
+	return i.examineNew(ctx, it, e)
 }

@@ -68,12 +68,6 @@ func (i *Import) hasMoved(ctx context.Context, it *Item, e *entry, have *loaded)
 	return err == nil && !needed
 }
 
-// isAsRegistered reports whether a table certainly has no commits here.
-func (i *Import) isAsRegistered(ctx context.Context, it *Item) bool {
-	var verified management.Verification
-	return i.Target.Verify(ctx, it.Name, &verified) == nil && verified.AsRegistered && verified.MetadataLocation == it.here
-}
-
 // holdBack skips the tables that clients could read neither in the metastore nor here after a fence.
 func (i *Import) holdBack() {
 	for _, it := range i.items {
@@ -107,7 +101,7 @@ func (i *Import) move(ctx context.Context, it *Item) error {
 	if it.Kind != client.KindTable {
 		return nil
 	}
-	if it.Status != Registered {
+	if it.Status == Present {
 		err = i.addFolders(ctx, it)
 	}
 	if err == nil && it.neighbour == nil {
@@ -145,33 +139,12 @@ func (i *Import) arrive(ctx context.Context, it *Item, e *entry, wasFenced bool)
 		return nil
 	case i.checkMovedHere(e) != nil:
 		return skipped(i.checkMovedHere(e))
-	case it.here == "":
-		err = i.store(ctx, it, e)
-	default:
-		err = i.forward(ctx, it, e)
 	}
+	err = i.store(ctx, it, e)
 	if _, certain := errors.AsType[*obstacle](err); err != nil && !certain && !isRefusal(err) {
 		return fmt.Errorf("%w: %w", errUnknownOutcome, err)
 	}
 	return err
-}
-
-// forward gives a table the newer file of the source, unless the table gets a commit here first.
-func (i *Import) forward(ctx context.Context, it *Item, e *entry) error {
-	it.Status, it.Reason = Updated, ""
-	failed := repeat(func() error { return i.Target.OverwriteAt(ctx, it.Name, it.here, e.file) })
-	if !client.IsNotFound(failed) {
-		return failed
-	}
-	switch have, err := client.Load[metadata](ctx, i.Target, it.Kind, it.Name); {
-	case err != nil:
-		return err
-	case descendsFrom(have, e.file): // an earlier attempt has succeeded
-		return nil
-	case have.MetadataLocation != it.here:
-		return &obstacle{Skipped, "it was changed both here and at the source, here during the move"}
-	}
-	return failed
 }
 
 // fenceFailed finds out whether the metastore has set a fence in spite of its error.

@@ -6,6 +6,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,11 +33,14 @@ const (
 	Registered Status = "registered"
 	Created    Status = "created"    // a view without a metadata file
 	Present    Status = "present"    // the warehouse had it before
-	Updated    Status = "updated"    // the warehouse had an earlier version of a fenced table
+	Updated    Status = "updated"    // the warehouse had an earlier version
 	Unreadable Status = "unreadable" // the warehouse has the table, but clients get no access to some of its files
 	Skipped    Status = "skipped"
 	Omitted    Status = "omitted"    // it is no Iceberg table or view, or the user has excluded it
 	Gone       Status = "gone"       // the source dropped it during the import
+	Absent     Status = "absent"     // the warehouse keeps an imported object that the source does not list
+	Removable  Status = "removable"  // of a dry run
+	Removed    Status = "removed"    // the source has dropped or renamed it
 	Returnable Status = "returnable" // of a dry run with Unfence
 	Returned   Status = "returned"   // the metastore has it again, and the warehouse does not
 )
@@ -67,6 +71,8 @@ type Item struct {
 	neighbour *Item
 	// lender is a table that stays in the source, and has a folder that is added to this one.
 	lender *Item
+	// keepsFiles is true if the table has gc.enabled=false.
+	keepsFiles bool
 	// inTransit is true while the table may be fenced there and missing here.
 	inTransit bool
 }
@@ -75,7 +81,8 @@ type Item struct {
 type Import struct {
 	Source Source
 	// Target is the client of the warehouse.
-	Target    *client.Client
+	Target *client.Client
+	// Warehouse has only a name if the caller lacks the permission ShowWarehouse.
 	Warehouse management.Warehouse
 	// Namespaces limits the import to these and those in them. Default all.
 	Namespaces []client.Name
@@ -94,6 +101,7 @@ type Import struct {
 
 	mu      sync.Mutex
 	items   []*Item
+	absent  []*Item // objects here that the source lacks
 	warned  []string
 	needed  map[string]bool // locations that the warehouse lacks
 	oldNode sync.Once
@@ -128,12 +136,15 @@ func (i *Import) Run(ctx context.Context) ([]*Item, error) {
 		i.conclude(it)
 	}
 	i.warnOfFolderRoot()
-	return i.items, nil
+	return slices.Concat(i.items, i.absent), nil
 }
 
 // planAll examines each item, and then compares the folders of all tables.
 func (i *Import) planAll(ctx context.Context) error {
 	if err := i.pass(ctx, "tables and views checked", i.plan); err != nil {
+		return err
+	}
+	if err := i.followAbsent(ctx); err != nil {
 		return err
 	}
 	others, err := i.listOthers(ctx)
@@ -273,11 +284,10 @@ func (i *Import) createNamespace(ctx context.Context, name client.Name) error {
 	if i.Unfence || len(name) == 0 {
 		return nil
 	}
-	exists := func() error {
-		_, err := i.Target.Namespace(ctx, name)
-		return err
-	}
-	if err := exists(); !client.IsNotFound(err) {
+	if here, err := i.Target.Namespace(ctx, name); err == nil {
+		i.warnOfSourceLocation(ctx, name, here["location"])
+		return nil
+	} else if !client.IsNotFound(err) {
 		return err
 	}
 	if err := i.createNamespace(ctx, name[:len(name)-1]); err != nil {
@@ -287,16 +297,18 @@ func (i *Import) createNamespace(ctx context.Context, name client.Name) error {
 	if err != nil {
 		return ofSource(err)
 	}
-	if i.checkLocation(properties["location"]) != nil {
-		delete(properties, "location") // the default is below the parent's
-	}
+	delete(properties, "location") // A drop at the source may delete that directory, with the new tables in it.
 	i.omitInherited(name, properties)
 	if i.DryRun {
 		return nil
 	}
-	return ensure(exists, func() error {
+	failed := repeat(func() error {
 		return i.Target.PostCatalog(ctx, map[string]any{"namespace": name, "properties": properties}, nil)
 	})
+	if _, err := i.Target.Namespace(ctx, name); err != nil { // An earlier attempt or a sibling may have created it.
+		return cmp.Or(failed, err)
+	}
+	return nil
 }
 
 // omitInherited removes the properties of a namespace that other catalogs ignore, and that would apply to its tables here.
@@ -307,6 +319,8 @@ func (i *Import) omitInherited(namespace client.Name, properties map[string]stri
 			delete(properties, name)
 			i.warn(fmt.Sprintf("namespace %s: %s=%q is not imported, because its tables would inherit it. "+
 				"To set it, use floeberg namespace update --property", namespace, name, value))
+		} else if keepsFiles {
+			i.warn(fmt.Sprintf("namespace %s has gc.enabled=false, so maintenance and purges free no space in its tables", namespace))
 		}
 	}
 }

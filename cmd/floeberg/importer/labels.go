@@ -30,6 +30,12 @@ func labelSet(l client.LoadedLabels) map[string]bool {
 	return set
 }
 
+// labelsMissing returns the wanted labels that an object lacks.
+func labelsMissing(wanted, has client.LoadedLabels) []string {
+	set := labelSet(has)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(labelSet(wanted))), func(label string) bool { return set[label] })
+}
+
 // checkMayLabel returns an error if the cluster would refuse labels for an item that it does not
 // have yet. The request changes nothing.
 func (i *Import) checkMayLabel(ctx context.Context, it *Item) error {
@@ -56,18 +62,8 @@ func (i *Import) labelNew(ctx context.Context, it *Item, source *entry) error {
 	if err == nil {
 		return nil
 	}
-	var failed error
-	last := source.file
-	if it.Kind == client.KindTable {
-		last, failed = i.Target.Unregister(ctx, it.Name)
-	} else {
-		failed = i.Target.Drop(ctx, it.Kind, it.Name, false)
-	}
-	switch {
-	case failed != nil:
+	if failed := i.Target.RemoveAt(ctx, it.Kind, it.Name, source.file); failed != nil {
 		return fmt.Errorf("the %s %s is in the warehouse WITHOUT its labels, and can't be removed (%s); set them or drop it: %w", it.Kind, it.Name, failed.Error(), err)
-	case last != source.file:
-		return fmt.Errorf("it was removed again, after a commit here whose metadata file is %s, because its labels can't be set: %w", last, err)
 	}
 	return fmt.Errorf("it was removed again because its labels can't be set: %w", err)
 }
@@ -75,18 +71,16 @@ func (i *Import) labelNew(ctx context.Context, it *Item, source *entry) error {
 // completeLabels skips an item that the warehouse had before if it lacks labels of the
 // source. It sets them if the item has neither labels nor commits here, as after a killed import.
 func (i *Import) completeLabels(ctx context.Context, it *Item, source *entry, have *loaded) error {
-	missing, ours := labelSet(source.labels), labelSet(have.Labels)
-	maps.DeleteFunc(missing, func(label string, _ bool) bool { return ours[label] })
-	if len(missing) == 0 {
+	names := labelsMissing(source.labels, have.Labels)
+	if len(names) == 0 {
 		return nil
 	}
-	names := slices.Sorted(maps.Keys(missing))
 	if len(names) > maxNamedLabels {
 		names = append(names[:maxNamedLabels], fmt.Sprintf("and %d more", len(names)-maxNamedLabels))
 	}
 	lacks := "it lacks labels of the source: " + strings.Join(names, ", ")
 	switch {
-	case len(ours) > 0 || have.MetadataLocation != source.file:
+	case len(labelSet(have.Labels)) > 0 || have.MetadataLocation != source.file:
 		it.Status, it.Reason = Skipped, fmt.Sprintf("%s; set them with floeberg %s label", lacks, it.Kind)
 		return nil
 	case i.DryRun:

@@ -1,8 +1,11 @@
 package importer
 
 import (
+	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -25,6 +28,44 @@ type columns struct {
 	namespace, table, file, kind, catalog int
 	// The cells before first and from count on must be empty.
 	first, count int
+}
+
+// listHeadBytes of a list are checked before the rest is read.
+const listHeadBytes, maxListBytes = 1 << 20, 128 << 20
+
+// ReadList is ParseList for a stream. It refuses a wrong file before it has read all of it.
+func ReadList(r io.Reader, catalog string) ([]Row, error) {
+	buffered := bufio.NewReaderSize(r, listHeadBytes)
+	head, err := buffered.Peek(listHeadBytes)
+	if err == nil {
+		err = checkHead(head)
+	}
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	raw, err := io.ReadAll(io.LimitReader(buffered, maxListBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(raw) > maxListBytes {
+		return nil, fmt.Errorf("it is larger than %d MiB: split it by namespace", maxListBytes>>20)
+	}
+	return ParseList(raw, catalog)
+}
+
+// checkHead returns an error unless the complete lines of a text have the columns of a list.
+func checkHead(head []byte) error {
+	if end := bytes.LastIndexAny(head, "\r\n"); end > 0 {
+		if bytes.IndexByte(head, 0) >= 0 {
+			end -= end % 2 // UTF-16
+		}
+		head = head[:end]
+	}
+	records, err := readRecords(head)
+	if err == nil {
+		_, _, err = findColumns(records)
+	}
+	return err
 }
 
 // ParseList reads a list as SQL clients and spreadsheets save it. If its rows name their catalog, as those of a JDBC
@@ -147,7 +188,11 @@ func (c columns) row(cells []string) (Row, error) {
 	if len(filled(cells[:c.first]))+len(filled(cells[min(c.count, len(cells)):])) > 0 {
 		return Row{}, errors.New("it has too many columns: put a name that contains the separator in double quotes")
 	}
-	row := Row{Name: append(strings.Split(cells[c.namespace], "."), cells[c.table]), File: cells[c.file]}
+	namespace := strings.Split(cells[c.namespace], ".")
+	if quoted, err := client.ParseName(cells[c.namespace]); err == nil && quoted.String() == cells[c.namespace] {
+		namespace = quoted
+	}
+	row := Row{Name: append(namespace, cells[c.table]), File: cells[c.file]}
 	for _, text := range append(slices.Clip(row.Name), row.File) {
 		if err := usertext.LookalikeAtEnds(text); err != nil {
 			return Row{}, fmt.Errorf("%q %w", usertext.Excerpt(text), err)

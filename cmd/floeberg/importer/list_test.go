@@ -163,3 +163,15 @@ func FuzzParseList(f *testing.F) {
 		}
 	})
 }
+
+func TestReadListChecksTheBeginningOfALargeFile(t *testing.T) {
+	t.Parallel()
+	wrong := strings.NewReader(strings.Repeat("1234,2026-01-01,12.5,north,7\n", 100_000))
+	if _, err := importer.ReadList(wrong, ""); err == nil || wrong.Len() == 0 {
+		t.Errorf("%v, with %d unread bytes", err, wrong.Len())
+	}
+	right := strings.NewReader(strings.Repeat(files.Replace(`"sales","orders","$2"`+"\r\n"), 20_000))
+	if rows, err := importer.ReadList(right, ""); err != nil || len(rows) != 1 {
+		t.Errorf("%v, with the rows %v", err, rows)
+	}
+}

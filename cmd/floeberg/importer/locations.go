@@ -2,6 +2,7 @@ package importer
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -21,7 +23,7 @@ var errOutside = errors.New("is outside of the warehouse")
 func (i *Import) checkLocation(location string) error {
 	canonical, err := storage.CanonicalFile(location)
 	includes := func(root string) bool { return root != canonical && storage.Within(root, canonical) }
-	if err == nil && !includes(i.Warehouse.Root) && !slices.ContainsFunc(i.Warehouse.AllowedRoots, includes) {
+	if err == nil && i.Warehouse.Root != "" && !includes(i.Warehouse.Root) && !slices.ContainsFunc(i.Warehouse.AllowedRoots, includes) {
 		err = fmt.Errorf("%s %w", location, errOutside)
 	}
 	return err
@@ -63,6 +65,18 @@ func (i *Import) warnOfFolderRoot() {
 	}
 }
 
+// warnOfSourceLocation warns of a namespace to which an older import has given the source's location.
+func (i *Import) warnOfSourceLocation(ctx context.Context, name client.Name, location string) {
+	if location == storage.Join(i.Warehouse.Root, name...) {
+		return
+	}
+	properties, _ := i.Source.properties(ctx, name) // The listing reports a source that fails.
+	if theirs, err := storage.CanonicalFile(properties["location"]); err == nil && storage.Within(theirs, location) {
+		i.warn(fmt.Sprintf("new tables of namespace %s are created in %s, which a DROP DATABASE at the source can delete. Existing tables stay there. "+
+			"For new ones, run: floeberg namespace update %s --warehouse %s --property location-", name, location, usertext.ShellWord(name.String()), usertext.ShellWord(i.Warehouse.Name)))
+	}
+}
+
 // refusedLocation matches a node's refusal of a location that only the metadata file names.
 var refusedLocation = regexp.MustCompile(`Invalid location "([^"]+)": it is not below`)
 
@@ -84,18 +98,36 @@ func (i *Import) need(location string) {
 	i.needed[root] = true
 }
 
+// maxLocations is the number of allowed locations that a warehouse can have.
+const maxLocations = 32
+
 // NeededLocations returns the allowed locations that the warehouse needs for the import, with those that it has.
-// It returns nil if it lacks none.
-func (i *Import) NeededLocations() (all []string) {
-	for _, root := range slices.Sorted(maps.Keys(i.needed)) {
-		if !slices.ContainsFunc(ancestorsOf(root)[1:], func(above string) bool { return i.needed[above] }) {
-			all = append(all, root)
-		}
-	}
-	if len(all) == 0 {
+// It returns nil if it lacks none. If there are too many, the directory that contains most of them replaces those.
+func (i *Import) NeededLocations() []string {
+	if len(i.needed) == 0 || i.Warehouse.Root == "" {
 		return nil
 	}
-	return slices.Concat(i.Warehouse.AllowedRoots, all)
+	all := slices.Concat(i.Warehouse.AllowedRoots, slices.Sorted(maps.Keys(i.needed)))
+	for {
+		all = slices.DeleteFunc(all, func(root string) bool {
+			return slices.ContainsFunc(ancestorsOf(parentOf(root)), func(above string) bool { return i.needed[above] })
+		})
+		children, best := map[string]int{}, ""
+		for _, root := range all {
+			parent := parentOf(root)
+			if parent == "" {
+				continue
+			}
+			children[parent]++
+			if cmp.Or(children[parent]-children[best], len(parent)-len(best)) > 0 {
+				best = parent
+			}
+		}
+		if len(all) <= maxLocations || best == "" {
+			return all
+		}
+		all, i.needed[best] = append(all, best), true
+	}
 }
 
 // tableFolderOf returns the canonical folder that has a file in its folder "metadata". Another location is only made

@@ -88,7 +88,7 @@ func (s restSource) load(ctx context.Context, it *Item) (*entry, error) {
 		return nil, s.classify(ctx, it.Kind, it.Name, err)
 	}
 	e := &entry{file: doc.MetadataLocation, metadata: doc.Metadata, labels: doc.Labels}
-	if _, err := e.document(e.metadata); err != nil {
+	if err := json.Unmarshal(e.metadata, &metadata{}); err != nil {
 		return nil, &obstacle{Skipped, explain(err)}
 	}
 	return e, nil

@@ -36,7 +36,10 @@ type entry struct {
 
 // document returns the entry in the form of a load.
 func (e *entry) document(raw json.RawMessage) (*loaded, error) {
-	doc := &loaded{MetadataLocation: e.file}
+	doc := &loaded{MetadataLocation: e.file, Labels: e.labels}
+	if raw == nil {
+		return doc, nil
+	}
 	return doc, json.Unmarshal(raw, &doc.Metadata)
 }
 

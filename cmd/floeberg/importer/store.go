@@ -12,6 +12,9 @@ import (
 
 // carryOut makes the changes for an item that the first pass has accepted.
 func (i *Import) carryOut(ctx context.Context, it *Item) error {
+	if err := i.markImported(ctx, it); err != nil {
+		return err
+	}
 	switch {
 	case i.Fence && it.file != "":
 		return i.move(ctx, it)
@@ -30,30 +33,36 @@ func (i *Import) carryOut(ctx context.Context, it *Item) error {
 	return i.store(ctx, it, e)
 }
 
-// store adds an item to the warehouse.
+// markImported marks a table that a client has registered, so that a purge here keeps the source's files.
+func (i *Import) markImported(ctx context.Context, it *Item) error {
+	if it.Status != Present || it.Kind != client.KindTable {
+		return nil
+	}
+	origin, err := i.origin(ctx, it)
+	if err != nil || !origin.Unmarked {
+		return err
+	}
+	return repeat(func() error {
+		return i.Target.ImportTable(ctx, it.Name, origin.MetadataLocation, origin.MetadataLocation, nil)
+	})
+}
+
+// store adds an item to the warehouse, or replaces the version that was examined.
 func (i *Import) store(ctx context.Context, it *Item, e *entry) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	labeled := len(labelSet(e.labels)) > 0
-	if labeled {
-		if err := ctx.Err(); err != nil {
+	if labeled || it.here != "" {
+		ctx = context.WithoutCancel(ctx) // an interruption must not leave the item removed, or without its labels
+	}
+	if failed := repeat(func() error { return i.create(ctx, it, e) }); failed != nil {
+		if err := i.checkStored(ctx, it, e, failed); err != nil {
 			return err
 		}
-		ctx = context.WithoutCancel(ctx) // an interruption must not leave the item without its labels
 	}
-	var have *loaded
-	exists := func() (err error) {
-		have, err = client.Load[metadata](ctx, i.Target, it.Kind, it.Name)
-		return err
-	}
-	if err := ensure(exists, func() error { return i.create(ctx, it, e) }); err != nil {
-		return err
-	}
-	if have != nil { // the request failed, so this may be another item of that name
-		if _, err := i.relate(ctx, it, e, have); err != nil {
-			return err
-		}
-		if err := i.addFolders(ctx, it); err != nil {
-			return err
-		}
+	if it.here != "" {
+		it.Status, it.Reason = Updated, ""
 	}
 	if labeled {
 		return i.labelNew(ctx, it, e)
@@ -61,15 +70,35 @@ func (i *Import) store(ctx context.Context, it *Item, e *entry) error {
 	return nil
 }
 
+// checkStored returns nil if the warehouse has the source's version in spite of an error.
+func (i *Import) checkStored(ctx context.Context, it *Item, e *entry, failed error) error {
+	have, err := client.Load[metadata](ctx, i.Target, it.Kind, it.Name)
+	switch {
+	case err != nil && !client.IsNotFound(err):
+		return err
+	case err != nil, have.MetadataLocation == it.here:
+		return failed
+	case !descendsFrom(have, e.file) && (e.file != "" || !isAsCreated(have)):
+		return &obstacle{Skipped, "it was changed both here and at the source, here during the move"}
+	}
+	return i.addFolders(ctx, it)
+}
+
 // create registers an item, or creates a view of which the source has no metadata file.
 func (i *Import) create(ctx context.Context, it *Item, e *entry) error {
+	if it.Kind == client.KindView && it.here != "" {
+		// If the view has changed, it stays, and the next request finds its name taken.
+		if err := i.Target.RemoveAt(ctx, it.Kind, it.Name, it.here); err != nil && !client.IsNotFound(err) {
+			return err
+		}
+	}
 	if e.file == "" {
 		it.Status = Created
 		return i.createView(ctx, it, e.metadata)
 	}
 	it.Status = Registered
 	if folders := i.foldersToAdd(it); it.Kind == client.KindTable {
-		if err := i.Target.ImportTable(ctx, it.Name, e.file, folders); !isUnknownRoute(err) || len(folders) > 0 {
+		if err := i.Target.ImportTable(ctx, it.Name, e.file, it.here, folders); !isUnknownRoute(err) || len(folders) > 0 {
 			return err
 		}
 	}
@@ -92,6 +121,9 @@ func (i *Import) createView(ctx context.Context, it *Item, raw json.RawMessage) 
 				if version["timestamp-ms"] == nil {
 					version["timestamp-ms"] = time.Now().UnixMilli()
 				}
+				if summary, ok := version["summary"].(map[string]any); ok {
+					summary[createdByImport] = "true"
+				}
 				namespace, last := it.Name.Split()
 				body := map[string]any{"name": last, "schema": schema, "view-version": version, "properties": view.Properties}
 				return i.Target.PostCatalog(ctx, body, namespace, "views")
@@ -103,24 +135,6 @@ func (i *Import) createView(ctx context.Context, it *Item, raw json.RawMessage) 
 
 // maxAttempts limits how often a change with an unknown outcome is made.
 const maxAttempts = 4
-
-// ensure makes a change. If that fails, it looks for the result. If the outcome is unknown, because
-// a node was lost, it repeats the change if there is no result.
-func ensure(exists, change func() error) error {
-	for attempt := 1; ; attempt++ {
-		failed := change()
-		if failed == nil {
-			return nil
-		}
-		err := exists()
-		if !client.IsNotFound(err) {
-			return err
-		}
-		if attempt == maxAttempts || isRefusal(failed) {
-			return failed
-		}
-	}
-}
 
 // repeat makes an idempotent change until its outcome is known.
 func repeat(change func() error) (err error) {

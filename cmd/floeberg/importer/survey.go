@@ -40,7 +40,10 @@ func (i *Import) preview(ctx context.Context, it *Item, overwrite bool) (json.Ra
 	}
 	i.record(it, &survey{it.file, found.Folders, found.OutsideFiles})
 	it.laterCommit = found.LaterCommit
-	return found.Metadata, nil
+	var table metadata
+	err = json.Unmarshal(found.Metadata, &table)
+	it.keepsFiles = table.keepsFiles()
+	return found.Metadata, err
 }
 
 func isUnknownRoute(err error) bool {
@@ -129,7 +132,7 @@ func (i *Import) unreadable(it *Item) string {
 	}
 	for _, f := range it.survey.folders {
 		if f.Current && it.isShared(f) {
-			reasons = append(reasons, fmt.Sprintf(`clients get no access to its folder %s, which it shares (see "Shared folders" in the manual)`, f.Location))
+			reasons = append(reasons, fmt.Sprintf(`clients get no access to its folder %s, which it shares (see "Shared directories" in the manual)`, f.Location))
 		}
 	}
 	return strings.Join(filled(append(reasons, it.survey.Unreadable)), "; ")
@@ -141,7 +144,7 @@ func (i *Item) isShared(f management.Folder) bool { return f.Shared || i.rivals[
 func (i *Import) conclude(it *Item) {
 	switch {
 	case it.Status == Skipped && it.Fenced && !i.Unfence:
-		it.remark("it is FENCED in the metastore: mend this and repeat the command with --fence, or use --unfence")
+		it.remark("it is FENCED in the metastore: fix this and repeat the command with --fence, or use --unfence")
 	case it.Status == Skipped, it.Status == Omitted, it.Status == Gone, it.survey == nil, i.Unfence:
 	default:
 		if problem := i.unreadable(it); problem != "" {
@@ -162,6 +165,9 @@ func (i *Import) conclude(it *Item) {
 		}
 		if it.lender != nil {
 			it.remark(fmt.Sprintf("it uses files of %s, which stays at the source: a DROP TABLE or an overwrite of that table can delete them", it.lender.Name))
+		}
+		if it.keepsFiles {
+			it.remark("it has gc.enabled=false, so maintenance and purges free no space; if no other table uses its files, set the property to true after the migration")
 		}
 		it.remark(it.survey.Warning)
 	}

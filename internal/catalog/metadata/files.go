@@ -113,7 +113,7 @@ func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Tab
 
 // WriteView is WriteTable for a view. As in Iceberg, the file is compressed unless the
 // properties say otherwise.
-func (f *Files) WriteView(ctx context.Context, warehouse string, view *iceberg.View, folder string, before int) (location string, doc []byte, err error) {
+func (f *Files) WriteView(ctx context.Context, warehouse string, view *iceberg.View, folder string, before int, mark lineage.Mark) (location string, doc []byte, err error) {
 	doc = view.Document()
 	if err := CheckViewSize(doc); err != nil {
 		return "", nil, err
@@ -123,7 +123,7 @@ func (f *Files) WriteView(ctx context.Context, warehouse string, view *iceberg.V
 	if !zipped && !strings.EqualFold(codec, codecNone) {
 		return "", nil, ledger.Refuse(ledger.KindInvalid, "Invalid %s %q: none and gzip are possible", propMetadataCodec, usertext.Excerpt(codec))
 	}
-	location, err = f.write(ctx, warehouse, folder, [][]byte{doc}, zipped, before, f.opts.NewUUID())
+	location, err = f.write(ctx, warehouse, folder, [][]byte{doc}, zipped, before, mark.Apply(f.opts.NewUUID()))
 	return location, doc, err
 }
 

@@ -95,14 +95,32 @@ func (f *Files) LaterCommit(ctx context.Context, v *state.View, warehouse string
 	return f.firstMatch(ctx, warehouse, listed, func(_ storage.Object, t *iceberg.Table) bool { return t == nil || t.UUID() == rec.Uuid })
 }
 
-// IsAsRegistered reports whether a table has certainly had no commit in this catalog. Older programs have not marked their files,
-// so the file must also be older than the table's record.
+// IsAsRegistered reports whether a table has certainly had no commit in this catalog. Older releases have not marked their files,
+// so the file of a table that they have registered must also be older than the record.
 func IsAsRegistered(v *state.View, rec *state.Table, file *iceberg.Table) (bool, error) {
 	own, err := lineage.OwnOf(v, rec)
 	if err != nil {
 		return false, ledger.Unreadable(err)
 	}
-	return !own.IsMarked(rec.MetadataLocation) && rec.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED && file.LastUpdatedMs() <= int64(rec.CreatedMs), nil
+	markIsReliable := rec.Imported != nil || file.LastUpdatedMs() <= int64(rec.CreatedMs)
+	return markIsReliable && !own.IsMarked(rec.MetadataLocation) && rec.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED, nil
+}
+
+// AllGone reports whether a metadata file and all others in its directory were deleted.
+func (f *Files) AllGone(ctx context.Context, warehouse, file string) (bool, error) {
+	store, err := f.Store(ctx, warehouse)
+	if err != nil {
+		return false, err
+	}
+	var others []storage.Object
+	exists, err := store.Exists(ctx, file)
+	if err == nil && !exists {
+		others, err = lineage.List(ctx, store, file)
+	}
+	if err != nil {
+		return false, StoreFailed(err, "The metadata files can't be listed")
+	}
+	return !exists && len(others) == 0, nil
 }
 
 // list returns the metadata files beside a table's current one, the highest version first.

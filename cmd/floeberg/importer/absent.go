@@ -1,0 +1,140 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// followAbsent finds the imported objects that the source has dropped or renamed, and removes or reports them.
+func (i *Import) followAbsent(ctx context.Context) error {
+	candidates, err := i.listCandidates(ctx)
+	if err != nil {
+		return err
+	}
+	skippedIn := map[string]*Item{}
+	for _, it := range i.items {
+		if it.Status == Skipped && it.file != "" && !it.Fenced {
+			skippedIn[tableFolderOf(it.file)] = it
+		}
+	}
+	for _, old := range candidates {
+		if err := i.settle(ctx, old, i.removeAbsent(ctx, old, skippedIn)); err != nil {
+			return err
+		}
+		if old.Status != "" {
+			i.absent = append(i.absent, old)
+		}
+	}
+	if !slices.ContainsFunc(i.absent, func(it *Item) bool { return it.Status == Removed }) {
+		return nil
+	}
+	// The removed objects may have had the names or the directories of skipped ones.
+	return eachWithProgress(ctx, i, "tables and views checked again", i.items, func(ctx context.Context, it *Item) error {
+		if it.Status != Skipped || it.Kind == client.KindNamespace {
+			return nil
+		}
+		return i.settle(ctx, it, i.plan(ctx, it))
+	})
+}
+
+// listCandidates returns the objects here that the source does not list, with the status Absent, and those whose names
+// may belong to other objects there.
+func (i *Import) listCandidates(ctx context.Context) (all []*Item, _ error) {
+	listed := map[string]*Item{}
+	key := func(kind client.Kind, name client.Name) string { return string(kind) + " " + name.String() }
+	for _, it := range i.items {
+		listed[key(it.Kind, it.Name)] = it
+	}
+	for namespace, err := range i.Target.AllNamespaces(ctx, nil) {
+		if err != nil {
+			return nil, err
+		}
+		// A namespace is an item only if its listing has failed.
+		if !i.covers(namespace) || listed[key(client.KindNamespace, namespace)] != nil {
+			continue
+		}
+		for it, err := range (restSource{i.Target}).items(ctx, namespace, nil) {
+			if err != nil {
+				i.warn(fmt.Sprintf("namespace %s can't be listed here, so tables that the source has dropped stay in it", namespace))
+				break
+			}
+			if same := listed[key(it.Kind, it.Name)]; same == nil {
+				it.Status = Absent
+			} else if same.Status != Skipped || same.Fenced {
+				continue
+			}
+			all = append(all, it)
+		}
+	}
+	return all, nil
+}
+
+// covers reports whether the import includes a namespace. A list says nothing about the namespaces that it lacks.
+func (i *Import) covers(namespace client.Name) bool {
+	if list, ok := i.Source.(listSource); ok && list[namespace.String()] == nil {
+		return false
+	}
+	return len(i.Namespaces) == 0 || slices.ContainsFunc(i.Namespaces, func(top client.Name) bool {
+		return slices.Equal(top, namespace[:min(len(top), len(namespace))]) || (i.isMetastore() && namesDatabase(top, namespace[0]))
+	})
+}
+
+// removeAbsent removes an unchanged object if its files are gone, or if a skipped item has them under another name.
+func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[string]*Item) error {
+	var origin management.ImportState
+	if err := i.Target.Origin(ctx, old.Kind, old.Name, &origin); err != nil && !isRefusal(err) {
+		return err
+	}
+	if (!origin.Unchanged || origin.Unmarked) && old.Kind == client.KindTable {
+		old.Status = ""
+		return nil
+	}
+	have, err := client.Load[metadata](ctx, i.Target, old.Kind, old.Name)
+	if err != nil && !isRefusal(err) {
+		return err
+	}
+	successor := skippedIn[tableFolderOf(origin.MetadataLocation)]
+	switch {
+	case err != nil, !origin.Unchanged && !isAsCreated(have):
+		old.Status = ""
+		return nil
+	case origin.FilesGone && old.Status == Absent:
+		old.Reason = "the source has dropped it, and its files are gone"
+	case successor != nil && i.isRenamed(ctx, old, successor, have):
+		old.Reason = fmt.Sprintf("the source has renamed it to %s", successor.Name)
+		if i.DryRun {
+			successor.Status, successor.Reason = Importable, fmt.Sprintf("it is here as %s", old.Name)
+		}
+	default:
+		old.Reason = "the source does not list it; it stays until you unregister or drop it"
+		return nil
+	}
+	if old.Status = Removable; i.DryRun {
+		return nil
+	}
+	old.Status = Removed
+	return i.Target.RemoveAt(ctx, old.Kind, old.Name, origin.MetadataLocation)
+}
+
+// isRenamed reports whether the source certainly has a table under another name, and nobody has renamed or labeled it here.
+func (i *Import) isRenamed(ctx context.Context, old, successor *Item, have *loaded) bool {
+	if old.Kind != client.KindTable || byName(old, successor) == 0 || len(labelSet(have.Labels)) > 0 {
+		return false
+	}
+	source, err := i.readSource(ctx, &Item{Kind: old.Kind, Name: old.Name, file: successor.file}, &entry{})
+	if err != nil || !strings.EqualFold(source.Metadata.TableUUID, have.Metadata.TableUUID) || source.Metadata.UpdatedMs < have.Metadata.UpdatedMs {
+		return false
+	}
+	var history management.ChangeList
+	path, err := i.Target.WarehousePath(ctx, "/changes")
+	if err == nil {
+		err = i.Target.Get(ctx, path, url.Values{"path": {strings.Join(old.Name, "\x1f")}}, &history)
+	}
+	return err == nil && !slices.ContainsFunc(history.Changes, func(c management.Change) bool { return slices.Equal(c.From, successor.Name) })
+}

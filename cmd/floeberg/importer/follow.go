@@ -1,0 +1,157 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/inherit"
+)
+
+// An imported object that nobody has changed here follows its source. Each replacement and removal names the metadata
+// file that it expects, so it fails after a concurrent commit.
+
+// loaded is a table or view as one of the two catalogs has it.
+type loaded = client.Document[metadata]
+
+// metadata has the members of a table's or view's metadata that identify it and its history.
+type metadata struct {
+	TableUUID   string            `json:"table-uuid"`
+	Location    string            `json:"location"`
+	Properties  map[string]string `json:"properties"`
+	UpdatedMs   int64             `json:"last-updated-ms"`
+	MetadataLog []earlierFile     `json:"metadata-log"`
+	VersionID   int               `json:"current-version-id"`
+	Versions    []viewVersion     `json:"versions"`
+}
+
+type earlierFile struct {
+	Location string `json:"metadata-file"`
+}
+
+type viewVersion struct {
+	ID              int               `json:"version-id"`
+	Summary         map[string]string `json:"summary"`
+	Representations any               `json:"representations"`
+}
+
+// createdByImport is a key in the summary of a view that has no metadata file at the source.
+const createdByImport = "floeberg.imported"
+
+var (
+	// errBehind is returned if the source's version may replace the one here.
+	errBehind = errors.New("it was changed at the source")
+	errForked = errors.New("it may have been changed both here and at the source")
+)
+
+// relate returns an error unless the item in the warehouse has all commits of the source.
+func (i *Import) relate(ctx context.Context, it *Item, e *entry, have *loaded) (note string, err error) {
+	switch {
+	case e.unconvertible != nil:
+		return "the view here was not compared with the source's", nil //nolint:nilerr // the view is here, so the reason no longer matters
+	case descendsFrom(have, e.file):
+		return "", nil
+	}
+	source, err := i.readSource(ctx, it, e)
+	if err == nil {
+		err = i.compare(ctx, it, source, have)
+	}
+	// A table that was moved long ago may have nothing in common with its last version in the metastore.
+	unrelated := errors.Is(err, errForked) && !shareFile(&source.Metadata, &have.Metadata)
+	if (unrelated || client.IsNotFound(err)) && i.hasMoved(ctx, it, e, have) {
+		return "changed here since its move", nil
+	}
+	return "", err
+}
+
+// readSource returns the source's version of an item. The metadata of a view is empty if the source names only its file.
+func (i *Import) readSource(ctx context.Context, it *Item, e *entry) (_ *loaded, err error) {
+	raw := e.metadata
+	if raw == nil && it.Kind == client.KindTable {
+		if raw, err = i.preview(ctx, it, true); err != nil {
+			return nil, err
+		}
+	}
+	return e.document(raw)
+}
+
+// compare returns errBehind if the object here follows the source, and nil if it is a view with the source's definition.
+func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) error {
+	theirs, ours := &source.Metadata, &have.Metadata
+	switch {
+	case source.MetadataLocation == "" && ours.hasViewOf(theirs, isAsCreated(have)):
+		return nil
+	case descendsFrom(source, have.MetadataLocation):
+		return errBehind
+	}
+	origin, err := i.origin(ctx, it)
+	if err != nil {
+		return err
+	}
+	isTable := it.Kind == client.KindTable
+	if isTable && strings.EqualFold(theirs.TableUUID, ours.TableUUID) {
+		if origin.Unchanged && theirs.UpdatedMs >= ours.UpdatedMs { // An outdated list must not roll the table back.
+			return errBehind
+		}
+		return fmt.Errorf("%w. Keep this history with --exclude, or discard it: floeberg table register --overwrite takes the source's file %s", errForked, source.MetadataLocation)
+	}
+	// An object whose files still exist elsewhere may be from another source.
+	rebuilt := origin.FilesGone || tableFolderOf(source.MetadataLocation) == tableFolderOf(have.MetadataLocation)
+	follows := (origin.Unchanged && rebuilt) || isAsCreated(have)
+	switch {
+	case follows && len(labelsMissing(have.Labels, source.Labels)) == 0:
+		return errBehind
+	case isTable:
+		return errors.New("the name is taken by another table, which has its own files, commits or labels: remove it with floeberg table unregister, or use --exclude")
+	}
+	return fmt.Errorf("%w. Keep this view with --exclude, or drop the view here and repeat the command", errForked)
+}
+
+// origin returns the state of an item in the warehouse. An older node can't tell, so the item counts as changed.
+func (i *Import) origin(ctx context.Context, it *Item) (origin management.ImportState, err error) {
+	if err := i.Target.Origin(ctx, it.Kind, it.Name, &origin); !isUnknownRoute(err) && err != nil {
+		return origin, err
+	}
+	origin.Unchanged = origin.Unchanged && origin.MetadataLocation == it.here
+	return origin, nil
+}
+
+// descendsFrom reports whether a metadata file is the current or an earlier one of an item.
+func descendsFrom(item *loaded, file string) bool {
+	return item.MetadataLocation == file || slices.Contains(item.Metadata.MetadataLog, earlierFile{file})
+}
+
+// shareFile reports whether two metadata logs have a file in common.
+func shareFile(a, b *metadata) bool {
+	return slices.ContainsFunc(a.MetadataLog, func(f earlierFile) bool { return slices.Contains(b.MetadataLog, f) })
+}
+
+// isAsCreated reports whether an import has created a view, and nobody has changed it since.
+func isAsCreated(view *loaded) bool {
+	versions := view.Metadata.Versions
+	return len(versions) == 1 && versions[0].Summary[createdByImport] != "" && iceberg.MetadataVersion(view.MetadataLocation) == 0
+}
+
+// hasViewOf reports whether a view has had the source's query, and has its properties. With exact, it has no other properties.
+func (m *metadata) hasViewOf(source *metadata, exact bool) bool {
+	wanted := map[string]string{}
+	if !exact {
+		maps.Copy(wanted, m.Properties)
+	}
+	maps.Copy(wanted, source.Properties)
+	at := slices.IndexFunc(source.Versions, func(v viewVersion) bool { return v.ID == source.VersionID })
+	return at >= 0 && maps.Equal(wanted, m.Properties) && slices.ContainsFunc(m.Versions, func(v viewVersion) bool {
+		return reflect.DeepEqual(v.Representations, source.Versions[at].Representations)
+	})
+}
+
+func (m *metadata) keepsFiles() bool {
+	return strings.EqualFold(m.Properties[inherit.GCEnabled], "false")
+}

@@ -1,0 +1,82 @@
+package catalog
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Origin has the facts by which an import decides whether it may replace or remove a table or a view.
+type Origin struct {
+	MetadataLocation string
+	// Unmarked is true for a table that a client has registered, and that is neither marked as imported nor adopted.
+	Unmarked bool
+	// Unchanged is true if the object was registered, and has had neither a commit nor an adoption since.
+	Unchanged bool
+	// FilesGone is true for an unchanged object whose metadata directory has no metadata files.
+	FilesGone bool
+}
+
+// LoadOrigin returns the origin of a table or a view, and the log index that it reflects.
+func (c *Catalog) LoadOrigin(ctx context.Context, read ledger.Read, warehouse string, kind ObjectKind, id Identifier) (Origin, uint64, error) {
+	if err := CheckIdentifier(id); err != nil {
+		return Origin{}, 0, err
+	}
+	v, wh, err := c.view(ctx, read, warehouse)
+	if err != nil {
+		return Origin{}, 0, err
+	}
+	defer v.Close()
+	find := c.tableOrigin
+	if kind == ViewObject {
+		find = viewOrigin
+	}
+	origin, err := find(v, wh, id)
+	if err == nil && origin.Unchanged {
+		origin.FilesGone, err = c.files.AllGone(ctx, wh.Name, origin.MetadataLocation)
+	}
+	return origin, v.Index, err
+}
+
+func (c *Catalog) tableOrigin(v *state.View, wh *WarehouseInfo, id Identifier) (Origin, error) {
+	e, err := tables.find(v, wh.Name, id)
+	if err != nil {
+		return Origin{}, err
+	}
+	origin := Origin{MetadataLocation: e.record.MetadataLocation}
+	if foreign, err := deletion.NeedsAdoption(v, e.record, e.record.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED); err != nil || !foreign {
+		return origin, err
+	}
+	t, err := c.cache.Table(v, e.record.Id, e.revision)
+	if err != nil {
+		return origin, err
+	}
+	origin.Unmarked = isRegisteredByClient(e.record)
+	origin.Unchanged, err = metadata.IsAsRegistered(v, e.record, t)
+	return origin, err
+}
+
+func isRegisteredByClient(rec *state.Table) bool { return rec.Imported != nil && !*rec.Imported }
+
+func viewOrigin(v *state.View, wh *WarehouseInfo, id Identifier) (Origin, error) {
+	e, err := views.find(v, wh.Name, id)
+	if err != nil {
+		return Origin{}, err
+	}
+	own, err := lineage.OwnOf(v, &state.Table{Id: e.record.Id})
+	if err != nil {
+		return Origin{}, ledger.Unreadable(err)
+	}
+	view, err := iceberg.ParseView(e.record.Metadata)
+	if err != nil {
+		return Origin{}, ledger.Unreadable(err)
+	}
+	// Older releases have not marked the files of views, so the current version must also be older than the record.
+	unchanged := !own.IsMarked(e.record.MetadataLocation) && view.CurrentTimestampMs() <= int64(e.record.CreatedMs)
+	return Origin{MetadataLocation: e.record.MetadataLocation, Unchanged: unchanged}, nil
+}
