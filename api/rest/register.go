@@ -5,6 +5,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
 )
@@ -33,6 +34,13 @@ func (a *api) unregisterTable(ctx context.Context, c *serve.Call) (*serve.Reply,
 	reading, err := c.Reading(ctx, onTable(c))
 	if err != nil {
 		return nil, err
+	}
+	// With the response, the caller could register the table under a name that no policy protects.
+	switch access, err := c.FileAccess(ctx, onTable(c)); {
+	case err != nil:
+		return nil, err
+	case access == authz.AccessNone:
+		return nil, &authz.Denial{Action: authz.ActionLoadTable, Resource: onTable(c), Access: authz.AccessRead}
 	}
 	t, err := a.Catalog.UnregisterTable(ctx, c.Change(), c.Warehouse, c.Identifier())
 	if err != nil {
