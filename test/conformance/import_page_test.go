@@ -83,6 +83,9 @@ func TestImportPage(t *testing.T) {
 
 	switched := false
 	for _, b := range manual.Blocks(t, "import.md", "") {
+		if strings.Contains(b.Text, "--list") {
+			break // The other sources have their own tests.
+		}
 		if strings.Contains(b.Intro, "as root") {
 			continue // The node has this setting already. TestFirstRow of test/suites/release runs the block.
 		}
@@ -104,13 +107,13 @@ func TestImportPage(t *testing.T) {
 	}
 }
 
-// TestImportOfTheManualsLists runs the queries of docs/import-sources.md in SQLite: on PyIceberg's SQL catalog, and on
-// tables like those of a metastore.
+// TestImportOfTheManualsLists runs the queries of docs/import.md in SQLite: on PyIceberg's SQL catalog, and on
+// tables like those of a metastore. It then exports the tables to another SQL catalog.
 func TestImportOfTheManualsLists(t *testing.T) {
 	t.Parallel()
 	lake := t.TempDir()
 	r := newReader(t, cluster.Start(t, cluster.Options{Nodes: 1, Args: []string{"--allow-locations", "file://" + lake}}))
-	blocks := manual.Blocks(t, "import-sources.md", "## A list")
+	blocks := manual.Blocks(t, "import.md", "## A list")
 	if len(blocks) != 3 {
 		t.Fatalf("%d blocks, want a command and two queries", len(blocks))
 	}
@@ -127,4 +130,16 @@ func TestImportOfTheManualsLists(t *testing.T) {
 	}
 	r.paste(0, "floeberg connect pyiceberg > lake.py")
 	r.wantRows("sales.eu.leads")
+
+	r.paste(0, `python -c "from lake import catalog; t = catalog.load_table('sales.orders'); t.append(t.scan().to_arrow())"`)
+	r.env = append(r.env, "PYICEBERG_CATALOG__NEW__URI=sqlite:///new.db")
+	leave := manual.Blocks(t, "import.md", "## Leave floeberg")
+	r.paste(0, leave[0].Text)
+	r.paste(0, `python -c "$1"`, leave[1].Text)
+	r.paste(0, `grep -F "$1" tables.csv`, strings.TrimSpace(r.paste(0, leave[2].Text)))
+	rows := r.paste(0, `python -c "from pyiceberg.catalog import load_catalog
+for name in 'orders', 'eu.leads': print(sorted(load_catalog('new').load_table('sales.' + name).scan().to_arrow()['id'].to_pylist()))"`)
+	if rows != "[1, 1, 2, 2, 3, 3]\n[1, 2, 3]\n" {
+		t.Errorf("the new catalog has the rows %s", rows)
+	}
 }
