@@ -13,7 +13,8 @@ import (
 type ImportState struct {
 	MetadataLocation string `json:"metadata_location" doc:"The current metadata file."`
 	Unmarked         bool   `json:"unmarked" doc:"A client has registered the table, and it is neither marked as imported nor adopted."`
-	Unchanged        bool   `json:"unchanged" doc:"It was registered, and has had neither a commit nor an adoption in this catalog."`
+	Adopted          bool   `json:"adopted" doc:"The table was created here, or adopted for maintenance."`
+	Unchanged        bool   `json:"unchanged" doc:"It was registered, and has had no commit in this catalog."`
 	FilesGone        bool   `json:"files_gone" doc:"It is unchanged, and its metadata directory has no metadata files."`
 }
 

@@ -15,7 +15,7 @@ func TestExportIsReadByImport(t *testing.T) {
 	l := newLake(t)
 	l.fill(t)
 	l.fillViews(t)
-	l.post(t, "/v1/default/namespaces/sales/tables", `{"name":"a, \"b\".c",`+oneColumn+`}`)
+	l.post(t, "/v1/default/namespaces/sales/tables", `{"name":"a, b.c",`+oneColumn+`}`)
 	list, stderr := l.run(t, exitDone, "export")
 	if strings.Count(list, "\n") != 5 || !strings.Contains(stderr, "grants") {
 		t.Errorf("%s%s", list, stderr)

@@ -220,7 +220,7 @@ func TestImportChoosesAServerAndACatalog(t *testing.T) {
 	l.want(importResults{"leads": "registered"}, "--source-warehouse", "spark")
 	stopped := hivetest.Start(t)
 	stopped.Stop()
-	if stdout, _ := l.run(t, exitDone, "import", stopped.URL+","+l.metastore.URL); !strings.Contains(stdout, "1 tables and views: 1 registered") {
+	if stdout, _ := l.run(t, exitDone, "import", stopped.URL+","+l.metastore.URL); !strings.Contains(stdout, "2 tables and views: 1 absent, 1 registered") {
 		t.Errorf("with a stopped server: %s", stdout)
 	}
 	for says, tc := range map[string]struct {

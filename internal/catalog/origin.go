@@ -16,7 +16,9 @@ type Origin struct {
 	MetadataLocation string
 	// Unmarked is true for a table that a client has registered, and that is neither marked as imported nor adopted.
 	Unmarked bool
-	// Unchanged is true if the object was registered, and has had neither a commit nor an adoption since.
+	// Adopted is true for a table that no other catalog uses.
+	Adopted bool
+	// Unchanged is true if the object was registered, and has had no commit since.
 	Unchanged bool
 	// FilesGone is true for an unchanged object whose metadata directory has no metadata files.
 	FilesGone bool
@@ -48,15 +50,19 @@ func (c *Catalog) tableOrigin(v *state.View, wh *WarehouseInfo, id Identifier) (
 	if err != nil {
 		return Origin{}, err
 	}
-	origin := Origin{MetadataLocation: e.record.MetadataLocation}
-	if foreign, err := deletion.NeedsAdoption(v, e.record, e.record.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED); err != nil || !foreign {
+	origin := Origin{MetadataLocation: e.record.MetadataLocation, Adopted: true}
+	if e.record.Origin != state.TableOrigin_TABLE_ORIGIN_REGISTERED {
+		return origin, nil
+	}
+	foreign, err := deletion.NeedsAdoption(v, e.record, true)
+	if err != nil {
 		return origin, err
 	}
 	t, err := c.cache.Table(v, e.record.Id, e.revision)
 	if err != nil {
 		return origin, err
 	}
-	origin.Unmarked = isRegisteredByClient(e.record)
+	origin.Adopted, origin.Unmarked = !foreign, foreign && isRegisteredByClient(e.record)
 	origin.Unchanged, err = metadata.IsAsRegistered(v, e.record, t)
 	return origin, err
 }

@@ -91,7 +91,7 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 	if err := i.Target.Origin(ctx, old.Kind, old.Name, &origin); err != nil && !isRefusal(err) {
 		return err
 	}
-	if (!origin.Unchanged || origin.Unmarked) && old.Kind == client.KindTable {
+	if (!origin.Unchanged || origin.Unmarked || origin.Adopted) && old.Kind == client.KindTable {
 		old.Status = ""
 		return nil
 	}

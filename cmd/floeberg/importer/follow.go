@@ -104,7 +104,7 @@ func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) er
 	}
 	// An object whose files still exist elsewhere may be from another source.
 	rebuilt := origin.FilesGone || tableFolderOf(source.MetadataLocation) == tableFolderOf(have.MetadataLocation)
-	follows := (origin.Unchanged && rebuilt) || isAsCreated(have)
+	follows := (origin.Unchanged && !origin.Adopted && rebuilt) || isAsCreated(have)
 	switch {
 	case follows && len(labelsMissing(have.Labels, source.Labels)) == 0:
 		return errBehind
