@@ -6,8 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-
-	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
 // beforeLock does something once, when the import begins to fence a table.
@@ -172,38 +170,4 @@ func TestFencedTableStaysInItsWarehouse(t *testing.T) {
 		l.want(importResults{"orders": "skipped: moved to another warehouse"}, flag, "--addr", other.url)
 	}
 	orders.wantMoved(true)
-}
-
-func TestUnfence(t *testing.T) {
-	t.Parallel()
-	l := newLake(t)
-	tables, want := map[string]*lakeTable{}, importResults{"view": "registered"}
-	l.icebergView("view")
-	for _, name := range []string{"same", "changed", "renamed", "racing", "removed"} {
-		tables[name], want[name] = l.table(name), "registered"
-	}
-	l.want(want, "--fence")
-	l.metastore.PutTable(hivetest.Iceberg("sales", "unfenced", l.table("unfenced").file))
-	tables["changed"].commitHere()
-	l.run(t, exitDone, "table", "rename", "sales.renamed", "sales.other")
-	l.post(t, "/v1/default/namespaces/sales/tables/removed/unregister", "") // as after an interrupted run
-
-	want = importResults{
-		"same": "returnable", "racing": "returnable", "removed": "returnable", "view": "returnable", "unfenced": "omitted: no fence",
-		"changed": "skipped: changed here since its fence", "renamed": "skipped: renamed or purged",
-	}
-	l.want(want, "--unfence", "--dry-run")
-	tables["same"].wantMoved(true)
-	want["same"], want["removed"], want["view"], want["racing"] = "returned", "returned", "returned", want["changed"]
-	l.want(want, append(l.atRequest("/racing/unregister", func(http.ResponseWriter) bool { tables["racing"].commitHere(); return false }), "--unfence")...)
-	for name, table := range tables {
-		if returned := want[name] == "returned"; table.isFenced() == returned || (table.fileHere() == "") != (returned || name == "renamed") {
-			t.Errorf("%s: fenced %v, with the file %q here", name, table.isFenced(), table.fileHere())
-		}
-	}
-	l.run(t, exitFailed, "view", "show", "sales.view")
-
-	// A table that comes back is not adopted from before.
-	l.run(t, exitFailed, "import", l.metastore.URL)
-	tables["same"].wantAdopted(false)
 }

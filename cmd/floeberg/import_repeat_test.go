@@ -48,10 +48,9 @@ func TestImportOfATableThatWasDroppedAfterItsMove(t *testing.T) {
 
 	l.run(t, exitDone, "table", "undrop", "sales.changed")
 	l.run(t, exitDone, "table", "undrop", "sales.old", "--as", "sales.purged")
-	l.want(importResults{"changed": "skipped: changed here since its fence", "purged": "returned"}, "--unfence")
-	if purged.wantMoved(false); changed.fileHere() != last {
-		t.Errorf("the commit here is lost: the table has %s", changed.fileHere())
-	}
+	l.want(importResults{"changed": "returned", "purged": "returned"}, "--unfence")
+	changed.wantReturned(last)
+	purged.wantReturned(purged.file)
 }
 
 // An unregister leaves no record, so only the table's files show its commits here.

@@ -116,7 +116,7 @@ func (i *Import) move(ctx context.Context, it *Item) error {
 // warnOfMaintenance warns before a fence if the adoption starts scheduled maintenance.
 func (i *Import) warnOfMaintenance() {
 	if parts := i.Warehouse.Maintenance; i.Fence && parts != "" && parts != "off" {
-		i.warn(fmt.Sprintf("maintenance is on in warehouse %s: it can expire the old snapshots of a fenced table, and after its first commit --unfence refuses the table. "+
+		i.warn(fmt.Sprintf("maintenance is on in warehouse %s: it can expire the old snapshots of a fenced table. "+
 			"To postpone it, run floeberg namespace update NAMESPACE --property floeberg.maintenance=off", i.Warehouse.Name))
 	}
 }

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,18 +15,23 @@ import (
 // Afterwards only the fenced ones stay guarded.
 func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *Item) error) error {
 	const what = "tables and views"
+	moving := i.movingByDatabase()
+	databases := slices.Sorted(maps.Keys(moving))
+	if i.Unfence {
+		if err := i.listLeftBehind(ctx, databases); err != nil {
+			return err
+		}
+	}
 	if i.DryRun || !i.Fence && !i.Unfence {
 		return i.pass(ctx, what, step)
 	}
-	moving := i.movingByDatabase()
-	databases := slices.Sorted(maps.Keys(moving))
 	for _, database := range databases {
 		if len(moving[database]) == 0 {
 			continue
 		}
 		// A fence without a guard still stops all commits.
-		if err := i.metastore().Guard(ctx, database, moving[database]); hive.IsRefusal(err) {
-			i.warn(database + ": " + i.guardRefused(database, err))
+		if err := i.guard(ctx, database, moving[database]); hive.IsRefusal(err) {
+			i.warn(database + ": " + err.Error())
 		} else if err != nil {
 			return err
 		}
@@ -34,11 +40,41 @@ func (i *Import) guardedPass(ctx context.Context, step func(context.Context, *It
 		return err
 	}
 	for _, database := range databases {
-		if err := i.metastore().Guard(ctx, database, nil); hive.IsRefusal(err) {
-			i.add(&Item{Kind: client.KindNamespace, Name: client.Name{database}, Status: Skipped, Reason: i.guardRefused(database, err)})
+		if err := i.guard(ctx, database, nil); hive.IsRefusal(err) {
+			i.add(&Item{Kind: client.KindNamespace, Name: client.Name{database}, Status: Skipped, Reason: err.Error()})
 		} else if err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// guard protects the fenced entries of a database and the moving ones from drops. It also repairs all sealed fences,
+// because one that the import skips would still break the listing.
+func (i *Import) guard(ctx context.Context, database string, moving map[string]bool) error {
+	names, err := i.metastore().TableNames(ctx, database)
+	if err != nil {
+		return err
+	}
+	var guarded []string
+	for t, err := range i.metastore().Tables(ctx, database, names) {
+		if err == nil && t.Sealed && moving == nil {
+			_, err = i.metastore().Fence(ctx, database, t.Name, t.MovedTo)
+		}
+		if err != nil {
+			return err
+		}
+		if t.Fenced || moving[t.Name] {
+			guarded = append(guarded, t.Name)
+		}
+	}
+	switch err := i.metastore().Guard(ctx, database, guarded); {
+	case hive.IsRefusal(err):
+		return i.guardRefused(database, err)
+	case !errors.Is(err, hive.ErrNoGuards):
+		return err
+	case len(guarded) > 0:
+		i.warn("Hive 2 can still drop fenced tables. Never run DROP DATABASE CASCADE or DROP TABLE PURGE on them there: both can DELETE their files")
 	}
 	return nil
 }
@@ -60,11 +96,11 @@ func (i *Import) movingByDatabase() map[string]map[string]bool {
 	return moving
 }
 
-func (i *Import) guardRefused(database string, refusal error) string {
+func (i *Import) guardRefused(database string, refusal error) error {
 	effect := "the metastore can still DROP its fenced tables, and their files with them"
 	if i.Unfence {
 		effect = "the metastore may refuse to drop its returned tables"
 	}
-	return fmt.Sprintf("%s, because the view %s.%s could not be written: %v. Create the database %[2]s there with a LOCATION of its own (in Hive 4 also a MANAGEDLOCATION), "+
+	return fmt.Errorf("%s, because the view %s.%s could not be written: %w. Create the database %[2]s there with a LOCATION of its own (in Hive 4 also a MANAGEDLOCATION), "+
 		"allow the import to change its views, and repeat the command", effect, hive.GuardDatabase, database, refusal)
 }

@@ -2,33 +2,43 @@ package importer
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"path"
+	"strings"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// unfence gives an item back to the metastore. It removes the item here first, so both catalogs never accept commits.
+// A return has three steps: save the current metadata file in the fenced entry, remove the item here if it still has that file,
+// and lift the fence. So the two catalogs never both accept commits, and one of them always has the last one.
+
+// maxReturns limits the attempts to return an item between the commits of its writers.
+const maxReturns = 20
+
+// unfence gives an item back to the metastore.
 func (i *Import) unfence(ctx context.Context, it *Item) error {
-	e := it.listed
-	if e == nil || !e.fenced {
+	if !it.wasFenced() {
 		return &obstacle{Omitted, "it has no fence"}
 	}
-	if err := i.checkMovedHere(e); err != nil {
+	if err := i.checkMovedHere(it.listed); err != nil {
 		return skipped(err)
 	}
-	if err := i.checkUnchanged(ctx, it, e); err != nil || i.DryRun {
-		it.Status = Returnable
+	have, err := i.planReturn(ctx, it)
+	if it.Status = Returnable; err != nil || i.DryRun {
 		return err
 	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx) // an interruption must not leave the item in neither catalog
-	it.inTransit = true
-	if err := i.remove(ctx, it); err != nil {
-		return err
+	if have != nil {
+		if err := i.handOver(ctx, it, have); err != nil {
+			return err
+		}
 	}
+	it.inTransit = true
 	if _, err := i.metastore().Unfence(ctx, it.Name[0], it.Name[1]); err != nil {
 		return fmt.Errorf("it is no longer here, and still FENCED in the metastore; repeat the command: %w", ofMetastore(err))
 	}
@@ -36,34 +46,41 @@ func (i *Import) unfence(ctx context.Context, it *Item) error {
 	return nil
 }
 
-// checkUnchanged returns an error if the metastore would miss commits of the item, or files of its own version.
-func (i *Import) checkUnchanged(ctx context.Context, it *Item, e *entry) error {
-	it.file = e.file
+// planReturn sets it.file to the metadata file that the metastore gets. It returns the item in the warehouse, or nil.
+func (i *Import) planReturn(ctx context.Context, it *Item) (*loaded, error) {
+	it.file = it.listed.file
 	have, err := client.Load[metadata](ctx, i.Target, it.Kind, it.Name)
-	switch {
-	case err == nil:
-		it.here = have.MetadataLocation
-	case !client.IsNotFound(err):
-		return err
+	if client.IsNotFound(err) {
+		return nil, i.checkRemoved(ctx, it)
+	} else if err != nil {
+		return nil, err
 	}
-	if it.here != "" && it.here != e.file {
-		// A move that was interrupted has left an earlier version here.
-		if _, err := i.relate(ctx, it, e, have); err == nil {
-			return changedHere(it.here)
-		} else if !errors.Is(err, errBehind) {
-			return err
-		}
+	it.here = have.MetadataLocation
+	relocated := path.Dir(it.here) != path.Dir(it.file)
+	if it.Kind == client.KindTable {
+		err = i.chooseVersion(ctx, it, have)
+	} else if relocated || isLater(it.here, it.file) {
+		it.file = it.here
 	}
-	if it.Kind != client.KindTable {
+	if relocated && it.file == it.here {
+		it.remark(fmt.Sprintf("it is now in %s, to which the metastore's clients need access; it replaces %s", have.Metadata.Location, it.listed.file))
+	}
+	return have, err
+}
+
+func isLater(file, other string) bool {
+	return iceberg.MetadataVersion(file) > iceberg.MetadataVersion(other)
+}
+
+// checkRemoved returns an error if a table is missing here for another reason than an interrupted command.
+func (i *Import) checkRemoved(ctx context.Context, it *Item) error {
+	if it.Kind == client.KindView {
+		it.remark("it was no longer here: if you have dropped or renamed it, do the same in the metastore")
 		return nil
 	}
-	if err := i.checkMayAdopt(ctx, it); err != nil {
-		return err
-	}
-	// The preview fails if the table has another name here, or if its files were purged.
-	raw, err := i.preview(ctx, it, it.here != "")
+	raw, err := i.preview(ctx, it, false)
 	if err != nil {
-		return fmt.Errorf("it may have been renamed or purged here: %w", err)
+		return fmt.Errorf("it may have been renamed or purged here; give it this name again, or leave it out with --exclude: %w", err)
 	}
 	if it.survey != nil && it.survey.Unreadable != "" {
 		return &obstacle{Skipped, "its version in the metastore can't be read any more: " + it.survey.Unreadable}
@@ -71,33 +88,108 @@ func (i *Import) checkUnchanged(ctx context.Context, it *Item, e *entry) error {
 	return i.checkNotDropped(ctx, it, raw)
 }
 
-func changedHere(file string) error {
-	return &obstacle{Skipped, fmt.Sprintf("it was changed here since its fence, by a client or by maintenance, and the metastore lacks those commits; "+
-		"its metadata file here is %s", file)}
-}
-
-// remove takes an item out of the warehouse, unless it gets a commit first. Its files stay.
-func (i *Import) remove(ctx context.Context, it *Item) error {
-	if it.here == "" {
-		return nil
-	}
-	failed := repeat(func() error {
-		if it.Kind == client.KindView {
-			return i.Target.Drop(ctx, it.Kind, it.Name, false)
-		}
-		return i.Target.UnregisterAt(ctx, it.Name, it.here)
-	})
-	if !client.IsNotFound(failed) {
-		it.inTransit = !isRefusal(failed)
-		return failed
-	}
-	switch have, err := client.Load[struct{}](ctx, i.Target, it.Kind, it.Name); {
-	case err == nil:
-		it.inTransit = false
-		return changedHere(have.MetadataLocation)
-	case !client.IsNotFound(err):
+// chooseVersion chooses the table that has the name here, also a rebuilt one, unless an interrupted move has left it without
+// the last commits of the metastore.
+func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) error {
+	unadopted, err := i.adopt(ctx, it, true)
+	if err != nil {
 		return err
 	}
-	// An earlier attempt or another client has removed it, and that client may have renamed it.
-	return &obstacle{Skipped, "it is no longer here under this name, and still FENCED in the metastore; repeat the command"}
+	var verified management.Verification
+	if err := i.Target.Verify(ctx, it.Name, &verified); err != nil {
+		return err
+	}
+	if !descendsFrom(have, it.file) {
+		raw, err := i.preview(ctx, it, true) // The node refuses the file of a table that was replaced or cleaned up here.
+		if err != nil && (!isRefusal(err) || client.IsForbidden(err)) {
+			return err
+		}
+		old, err := it.listed.document(raw)
+		sameTable := err == nil && strings.EqualFold(old.Metadata.TableUUID, have.Metadata.TableUUID)
+		lacksCommits := sameTable && (!isLater(it.here, it.file) || shareFile(&old.Metadata, &have.Metadata))
+		switch {
+		case (lacksCommits || unadopted) && verified.AsRegistered:
+			it.remark("the metastore keeps its own version; the unchanged copy here was " + it.here)
+			return nil
+		case lacksCommits:
+			return &obstacle{Skipped, "it lacks commits of the metastore: copy the rows that were written here, run floeberg table register --overwrite with " + it.file + ", and repeat the command"}
+		case unadopted:
+			return &obstacle{Skipped, "it may lack commits of the metastore: run floeberg table register --overwrite with " + it.file +
+				" to return that version, or floeberg table maintain --adopt to return this one, and repeat the command"}
+		}
+	}
+	if verified.Problem != nil || len(verified.Differences) > 0 {
+		return &obstacle{Skipped, "its metadata file is unreadable or differs from the catalog: run floeberg table verify"}
+	}
+	it.file = it.here
+	return i.checkBorrowed(ctx, verified.OutsideFolders)
+}
+
+// checkBorrowed returns an error if a table has files in the directory of another one. Only a table in the catalog keeps
+// maintenance and purges from those files.
+func (i *Import) checkBorrowed(ctx context.Context, outside []management.OutsideFolder) error {
+	if len(outside) == 0 {
+		return nil
+	}
+	dropped, err := i.listDropped(ctx)
+	for _, f := range outside {
+		for _, d := range dropped {
+			if d.Purge != "none" && strings.HasPrefix(f.Location+"/", d.Location+"/") {
+				f.Obstacle = client.Name(d.Path).String() + " waits for its purge"
+			}
+		}
+		if f.Obstacle != "" && !f.OutsideWarehouse {
+			return &obstacle{Skipped, fmt.Sprintf("it has files in %s, which this catalog could delete later (%s): first return their table, or rewrite this one", f.Location, f.Obstacle)}
+		}
+	}
+	return err
+}
+
+// handOver saves the item's last metadata file in the metastore, and removes the item here. Its files stay.
+func (i *Import) handOver(ctx context.Context, it *Item, have *loaded) error {
+	for range maxReturns {
+		if err := i.metastore().SetReturn(ctx, it.Name[0], it.Name[1], it.file, have.Metadata.Location); err != nil {
+			return ofMetastore(err)
+		}
+		err := repeat(func() error { return i.Target.RemoveAt(ctx, it.Kind, it.Name, it.here) })
+		if it.inTransit = !isRefusal(err); !client.IsNotFound(err) {
+			return err
+		}
+		if have, err = client.Load[metadata](ctx, i.Target, it.Kind, it.Name); client.IsNotFound(err) {
+			// An earlier attempt or another client has removed it, and that client may have renamed it.
+			return &obstacle{Skipped, "it is no longer here under this name, and still FENCED in the metastore; repeat the command"}
+		} else if err != nil {
+			return err
+		}
+		if it.file != it.here { // The new commit is on a version that lacks those of the metastore.
+			break
+		}
+		it.file, it.here = have.MetadataLocation, have.MetadataLocation
+	}
+	return &obstacle{Skipped, "it keeps changing here: stop its writers, and repeat the command"}
+}
+
+// listLeftBehind adds an item for each table and view that the warehouse has in some databases, and the metastore lacks.
+func (i *Import) listLeftBehind(ctx context.Context, databases []string) error {
+	known := map[string]client.Kind{}
+	for _, it := range i.items {
+		known[it.Name.String()] = it.Kind
+	}
+	nextStep := map[client.Kind]string{
+		client.KindTable: "run floeberg table unregister, and register its metadata file in the metastore",
+		client.KindView:  "create it again in the metastore",
+	}
+	for _, database := range databases {
+		for _, kind := range []client.Kind{client.KindTable, client.KindView} {
+			for name, err := range i.Target.Entries(ctx, kind, []string{database}) {
+				if err != nil && !client.IsNotFound(err) {
+					return err
+				}
+				if err == nil && known[name.String()] != kind {
+					i.add(&Item{Kind: kind, Name: name, Status: Omitted, Reason: "it stays here, because the metastore lacks this name. If it is new, " + nextStep[kind]})
+				}
+			}
+		}
+	}
+	return nil
 }

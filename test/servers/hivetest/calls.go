@@ -1,7 +1,6 @@
 package hivetest
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -33,10 +32,6 @@ func (m *Metastore) answer(call thrift.Message) (thrift.Message, bool) {
 // result returns the body of a reply, or nil for an unknown method.
 func (m *Metastore) result(method string, args thrift.Struct) thrift.Struct {
 	switch method {
-	case "get_config_value":
-		return thrift.Struct{0: thrift.Text(m.settings.Listeners)}
-	case "getVersion":
-		return thrift.Struct{0: thrift.Text(cmp.Or(m.settings.Version, "3.0"))}
 	case "create_database", "create_table", "update_creation_metadata", "drop_table", "drop_database":
 		return m.changeViews(method, args)
 	case "get_catalogs":

@@ -62,10 +62,6 @@ type Settings struct {
 	Compares bool
 	// ComparisonError is its answer to each change with that key. Optional.
 	ComparisonError string
-	// Listeners is the value of hive.metastore.pre.event.listeners.
-	Listeners string
-	// Version is the answer to getVersion. The default is that of Hive 2 and 3.
-	Version string
 	// Unknown methods don't exist. Failing ones answer with an internal error. Unanswered ones take
 	// effect, and then the connection is closed.
 	Unknown, Failing, Unanswered []string

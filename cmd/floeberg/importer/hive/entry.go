@@ -43,6 +43,10 @@ const (
 // would run Iceberg's code in DROP TABLE.
 var replacedKeys = []string{pointerKey, formatKey, purgeKey, "storage_handler"}
 
+// summaryKeys are the parameters that describe one metadata file. They are optional, and Java's next commit writes them again.
+var summaryKeys = strings.Fields(`previous_metadata_location uuid current-schema default-partition-spec default-sort-order snapshot-count
+	current-snapshot-id current-snapshot-summary current-snapshot-timestamp-ms numFiles numRows totalSize COLUMN_STATS_ACCURATE`)
+
 // entry is the metastore's record of a table, with all fields that it was read with.
 type entry struct {
 	fields, storage thrift.Struct
@@ -68,6 +72,23 @@ func (e *entry) clone() *entry {
 // commit, and the saved values are out of date.
 func (e *entry) isFenced() bool {
 	return strings.HasPrefix(e.parameters[pointerKey], movedText) && e.parameters[savedPrefix+pointerKey] != ""
+}
+
+// isSealed reports whether a fence has the empty location or the index type with which release 0.4 prevented drops.
+// Both make Spark's SHOW TABLE EXTENDED fail for the whole database.
+func (e *entry) isSealed() bool {
+	_, hasLocation := e.storage[fieldLocation]
+	return e.isFenced() && (hasLocation || e.parameters[savedTypeKey] != "")
+}
+
+// withMetadata returns the entry with another metadata file. Its columns stay: Iceberg's clients read the schema from the file.
+func (e *entry) withMetadata(file, location string) *entry {
+	f := e.clone()
+	for _, key := range summaryKeys {
+		delete(f.parameters, key)
+	}
+	f.parameters[pointerKey], f.storage[fieldLocation] = file, thrift.Text(location)
+	return f
 }
 
 // withFence returns the entry without its pointer, format and location.

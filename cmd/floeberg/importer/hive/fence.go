@@ -14,12 +14,8 @@ const maxWrites = 20
 
 // Fence stops all commits to an Iceberg table or view through the metastore, and returns it. Its
 // MetadataLocation is final, and has each acknowledged commit. Clients get movedTo in their errors.
-// If the table is fenced already, Fence only completes an interrupted call.
+// An existing fence stays, but loses its seal.
 func (c *Client) Fence(ctx context.Context, database, name, movedTo string) (*Table, error) {
-	seal, err := c.chooseSeal(ctx)
-	if err != nil {
-		return nil, err
-	}
 	return c.change(ctx, database, name, func(e *entry) (*entry, error) {
 		switch t := e.table(); {
 		case t.Kind != IcebergTable && t.Kind != IcebergView:
@@ -28,10 +24,25 @@ func (c *Client) Fence(ctx context.Context, database, name, movedTo string) (*Ta
 			return nil, refuse("%s.%s can't be fenced: the metastore names no metadata file", database, name)
 		case !t.Fenced:
 			return e.withFence(movedTo), nil
+		case e.isSealed():
+			return e.withFence(t.MovedTo), nil
 		}
-		// This is a second step, because Hive 4 checks a location that replaces another one.
-		return e.withSeal(seal), nil
+		return nil, nil
 	})
+}
+
+// SetReturn sets the metadata file and the directory that Unfence gives to a fenced table or view. The fence stays.
+func (c *Client) SetReturn(ctx context.Context, database, name, file, location string) error {
+	_, err := c.change(ctx, database, name, func(e *entry) (*entry, error) {
+		switch t := e.table(); {
+		case !t.Fenced:
+			return nil, refuse("%s.%s has lost its fence in the metastore: compare the table in both catalogs", database, name)
+		case t.MetadataLocation != file:
+			return e.withoutFence().withMetadata(file, location).withFence(t.MovedTo), nil
+		}
+		return nil, nil
+	})
+	return err
 }
 
 // Unfence restores the entry of a fenced table or view, and returns it. It leaves other entries alone.
@@ -40,7 +51,7 @@ func (c *Client) Unfence(ctx context.Context, database, name string) (*Table, er
 		switch {
 		case !e.isFenced():
 			return nil, nil
-		case e.hasEmptyLocation():
+		case e.isSealed(): // Hive 4 can't replace an empty location with another one.
 			return e.withFence(e.parameters[movedToKey]), nil
 		}
 		return e.withoutFence(), nil

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -55,13 +54,12 @@ func wantFence(t *testing.T, m *hivetest.Metastore, c *hive.Client, pointer stri
 	if p := stored.Parameters; p["metadata_location"] != notice || p["table_type"] != notice || p["storage_handler"] != "" || stored.Location != "" {
 		t.Errorf("the metastore has %+v", stored)
 	}
+	if m.Entry("sales", "orders")[7].Struct()[2].Type != 0 {
+		t.Error("the entry has a location; an empty one breaks Spark's listings")
+	}
 	if locks := m.Locks(); len(locks) > 0 {
 		t.Errorf("locks are left: %v", locks)
 	}
-}
-
-func isSealed(m *hivetest.Metastore) bool {
-	return m.Entry("sales", "orders")[7].Struct()[2].Type == thrift.TypeText
 }
 
 func TestFenceAndUnfence(t *testing.T) {
@@ -91,8 +89,8 @@ func TestFenceAndUnfence(t *testing.T) {
 			want.Fenced, want.MovedTo = true, here
 			for range 2 {
 				wantFence(t, m, c, file(1))
-				if got, err := c.Table(t.Context(), "sales", "orders"); !cmp.Equal(want, got) || !isSealed(m) {
-					t.Errorf("sealed: %t, %v\n%s", isSealed(m), err, cmp.Diff(want, got))
+				if got, err := c.Table(t.Context(), "sales", "orders"); !cmp.Equal(want, got) {
+					t.Errorf("%v\n%s", err, cmp.Diff(want, got))
 				}
 			}
 			for range 2 {
@@ -166,7 +164,7 @@ func TestFenceBesideWritersWithoutLocks(t *testing.T) {
 func TestOverwrittenFence(t *testing.T) {
 	t.Parallel()
 	m, c := withOrders(t, hivetest.Settings{})
-	at(m, "get_table_req", 3, func() { commit(m, 2) })
+	at(m, "get_table_req", 2, func() { commit(m, 2) })
 	wantFence(t, m, c, file(2))
 }
 
@@ -212,9 +210,6 @@ func TestInterruptedFence(t *testing.T) {
 			t.Errorf("at %s: %v, with the locks %v", method, err, m.Locks())
 		}
 		wantFence(t, m, c, file(1))
-		if !isSealed(m) {
-			t.Errorf("at %s: the repetition has not sealed the entry", method)
-		}
 	}
 }
 
@@ -232,17 +227,6 @@ func TestFenceWithoutAnAnswer(t *testing.T) {
 	m.Lock(locks[0])
 	m.Set(hivetest.Settings{})
 	wantFence(t, m, c, file(1))
-}
-
-func TestNoSealWithPlugins(t *testing.T) {
-	t.Parallel()
-	for _, s := range []hivetest.Settings{{Listeners: "AuthorizationPreEventListener"}, {Failing: []string{"get_config_value"}}} {
-		m, c := withOrders(t, s)
-		wantFence(t, m, c, file(1))
-		if table, _ := m.Table("sales", "orders"); isSealed(m) || strings.EqualFold(table.Parameters["external.table.purge"], "true") {
-			t.Errorf("%+v: the entry is %+v", s, table)
-		}
-	}
 }
 
 func TestFenceGivesUpOnlyAComparisonThatCanNeverWork(t *testing.T) {

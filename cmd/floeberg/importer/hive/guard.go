@@ -9,6 +9,9 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
+// A fenced entry should stay, because two statements delete files after they have dropped it. DROP DATABASE CASCADE deletes the
+// database's directory, and Spark's DROP TABLE PURGE deletes the files of the table in its cache.
+//
 // A guard is a materialized view without data that names the fenced tables of one database as its sources. The metastore
 // drops no source of such a view: Hive 4 checks that, and Hive 3 has a foreign key. One view for each table would be simpler,
 // but Hive 4 reads all materialized views in each drop.
@@ -19,31 +22,19 @@ const GuardDatabase = "moved_to_floeberg"
 
 const guardComment = "Keeps the metastore from dropping tables that have moved to floeberg"
 
-// Guard keeps the metastore from dropping the fenced tables of a database, and those with the given names. It releases
-// all other tables. Only one call may run at a time.
-func (c *Client) Guard(ctx context.Context, database string, also map[string]bool) error {
+// ErrNoGuards is returned by Guard for Hive 2, whose materialized views have no sources.
+var ErrNoGuards = errors.New("the metastore is older than Hive 3")
+
+// Guard keeps the metastore from dropping some tables of a database, and releases all others. Only one call may run at a time.
+func (c *Client) Guard(ctx context.Context, database string, guarded []string) error {
+	if _, err := c.call(ctx, request{method: "get_catalogs"}); errors.Is(err, errUnknownMethod) { // Catalogs came with Hive 3 too.
+		return ErrNoGuards
+	}
 	guards, err := c.TableNames(ctx, GuardDatabase)
 	if err != nil && !IsRefusal(err) {
 		return err
 	}
-	exists := slices.Contains(guards, database)
-	if needed, err := c.needsGuards(ctx); err != nil || !needed && !exists {
-		return err
-	}
-	names, err := c.TableNames(ctx, database)
-	if err != nil {
-		return err
-	}
-	var guarded []string
-	for t, err := range c.Tables(ctx, database, names) {
-		if err != nil {
-			return err
-		}
-		if t.Fenced || also[t.Name] {
-			guarded = append(guarded, t.Name)
-		}
-	}
-	switch {
+	switch exists := slices.Contains(guards, database); {
 	case len(guarded) > 0 && exists:
 		args := thrift.Struct{1: c.catalogName(), 2: thrift.Text(GuardDatabase), 3: thrift.Text(database), 4: c.sources(database, guarded)}
 		_, err = c.call(ctx, request{method: "update_creation_metadata", args: args})
@@ -51,6 +42,8 @@ func (c *Client) Guard(ctx context.Context, database string, also map[string]boo
 		err = c.createGuard(ctx, database, guarded)
 	case exists:
 		err = c.dropGuard(ctx, database, len(guards) == 1)
+	default:
+		return nil
 	}
 	return err
 }

@@ -25,6 +25,8 @@ type Table struct {
 	// Location is the table's folder.
 	Location string
 	Fenced   bool
+	// Sealed is true for a fence that breaks listings. Fence repairs it.
+	Sealed bool
 	// MovedTo is the text that Fence got.
 	MovedTo string
 	// ViewText is the original text of a view.
@@ -45,7 +47,7 @@ func (e *entry) table() *Table {
 		Parameters:       original.parameters,
 	}
 	if t.Fenced {
-		t.MovedTo = e.parameters[movedToKey]
+		t.MovedTo, t.Sealed = e.parameters[movedToKey], e.isSealed()
 	}
 	t.Kind = kindOf(t, original.fields[fieldType].Text())
 	return t
