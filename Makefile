@@ -178,6 +178,8 @@ long-tools: engines-tools
 	@test/tools/maven.sh test/conformance/kafka/iceberg.xml
 	@test/tools/maven.sh test/hiveserver/hive3.xml
 	@test/tools/maven.sh test/hiveserver/hive4.xml
+	@test/tools/maven.sh test/hiveserver/postgres.xml
+	@test/tools/postgres.sh
 
 .PHONY: chaos
 chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m); CHAOS_SEED repeats a printed seed

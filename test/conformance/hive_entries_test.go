@@ -1,6 +1,7 @@
 package conformance_test
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
@@ -11,7 +12,6 @@ import (
 
 // These are in the errors of metastores for the drop of a fenced table.
 const (
-	emptyLocation = "empty string"
 	guardedByKey  = "Exception thrown flushing changes"
 	guardedByView = "materialized views [moved_to_floeberg."
 )
@@ -26,13 +26,11 @@ func (s *hiveSite) connect(t *testing.T, catalog string) *hive.Client {
 	return c
 }
 
-// keepsDatabase expects the refusal of DROP DATABASE CASCADE. To delete data, Hive 4 checks the locations before the guard.
+// keepsDatabase expects the refusal of DROP DATABASE CASCADE.
 func (s *hiveSite) keepsDatabase(t *testing.T, name string, deleteData bool) {
 	t.Helper()
 	want := s.dropError
-	if deleteData && !s.withListener {
-		want = emptyLocation
-	} else if want == guardedByKey { // The error can also come with the query for the next table.
+	if want == guardedByKey { // The error can also come with the query for the next table.
 		want = "Exception thrown"
 	}
 	s.refused(t, want, "call", "drop_database", name, deleteData, true)
@@ -53,14 +51,19 @@ func (s *hiveSite) checkEntries(t *testing.T, version string) {
 			t.Fatalf("%s: got %+v, %v", name, table, err)
 		}
 	}
-	guard := func(c *hive.Client) {
+	guard := func(c *hive.Client, names ...string) {
 		t.Helper()
-		if err := c.Guard(t.Context(), "kinds", nil); err != nil {
+		if err := c.Guard(t.Context(), "kinds", names); !errors.Is(err, map[string]error{"2": hive.ErrNoGuards}[version]) {
 			t.Fatal(err)
 		}
 	}
-	guard(c)
+	guard(c, names...)
 	s.keepsFiles(t, func() {
+		if version == "2" { // It drops the entry, but not its directory.
+			s.do(t, "call", "drop_table", "kinds", "managed", true)
+			names, before = names[1:], before[1:]
+			return
+		}
 		for _, deleteData := range []bool{true, false} {
 			for _, name := range names {
 				s.refused(t, s.dropError, "call", "drop_table", "kinds", name, deleteData)
@@ -88,7 +91,7 @@ func (s *hiveSite) checkEntries(t *testing.T, version string) {
 		if table, err := other.Fence(t.Context(), "kinds", "elsewhere", "here"); err != nil || !table.Fenced {
 			t.Errorf("in the second catalog: got %+v, %v", table, err)
 		}
-		guard(other)
+		guard(other, "elsewhere")
 		s.refused(t, s.dropError, "call", "drop_table", "@spark#kinds", "elsewhere", false)
 	}
 	if _, err := s.connect(t, "missing").Databases(t.Context()); err == nil {
@@ -122,6 +125,5 @@ func TestHiveWithoutDirectSQL(t *testing.T) {
 	t.Parallel()
 	s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, "4"), JavaFlags: append(javaFlags(), "-Dmetastore.try.direct.sql=false")}, 1)
 	s.startClients(t, "4")
-	s.dropError = guardedByView
 	s.checkMove(t, "4")
 }

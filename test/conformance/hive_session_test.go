@@ -39,6 +39,9 @@ func TestHiveSessionCatalog(t *testing.T) {
 	s.do(t, "append", "old", "sales.events", 1)
 	s.do(t, "sql", "CREATE TABLE sales.orders USING iceberg AS SELECT 1L AS id")
 	s.do(t, "sql", "SELECT * FROM sales.orders")
+	const listing = "SHOW TABLE EXTENDED IN sales LIKE '*'" // as dbt-spark sends it
+	s.fenceAsReleased(t, "sales")
+	s.refused(t, "empty string", "sql", listing)
 	s.runImport(t, 0, "--fence")
 	s.keepsFiles(t, func() {
 		for _, table := range []string{"sales.orders", "sales.events"} {
@@ -46,10 +49,10 @@ func TestHiveSessionCatalog(t *testing.T) {
 				s.refused(t, "", "sql", fmt.Sprintf(statement, table))
 			}
 		}
-		s.refused(t, emptyLocation, "sql", "DROP DATABASE sales CASCADE")
+		s.refused(t, "Exception thrown", "sql", "DROP DATABASE sales CASCADE")
 	})
 	expectRows(t, "the listing", s.do(t, "sql", "SHOW TABLES IN sales"), []string{"sales", "sales"})
-	s.refused(t, emptyLocation, "sql", "SHOW TABLE EXTENDED IN sales LIKE '*'") // as the manual says
+	expectRows(t, "the extended listing", s.do(t, "sql", listing), []string{"sales", "sales"})
 	for _, table := range []string{"sales.orders", "sales.events"} {
 		expectRows(t, table, s.do(t, "rows", "floeberg", table), []string{"1"})
 	}

@@ -24,9 +24,8 @@ type hiveSite struct {
 	store     *minioserver.Server
 	cluster   *cluster.Cluster
 	clients   *coprocess
-	// dropError is in the error for the drop of a fenced table.
-	dropError    string
-	withListener bool
+	// dropError is in the error for the drop of a fenced table. It is empty for Hive 2, which drops them.
+	dropError string
 }
 
 // sitePackages returns the folder of the packages of an interpreter.
@@ -50,7 +49,7 @@ func hiveJars(t *testing.T, version string) string {
 
 func newHiveSite(t *testing.T, o hiveserver.Options, nodes int) *hiveSite {
 	t.Helper()
-	s := &hiveSite{metastore: hiveserver.Start(t, o), store: minioserver.Start(t, "lake"), dropError: emptyLocation, withListener: o.WithListener}
+	s := &hiveSite{metastore: hiveserver.Start(t, o), store: minioserver.Start(t, "lake")}
 	s.cluster = cluster.Start(t, cluster.Options{
 		Nodes: nodes, Warehouse: "s3://lake/warehouse",
 		S3:   &cluster.S3{Endpoint: s.store.Endpoint, Region: s.store.Region, AccessKey: s.store.AccessKey, SecretKey: s.store.SecretKey},
@@ -87,6 +86,7 @@ func (s *hiveSite) startClients(t *testing.T, version string) {
 func (s *hiveSite) startClientsWith(t *testing.T, version string, session map[string]any) {
 	t.Helper()
 	spark, url := newSparkTools(t), s.cluster.URLs()[0]
+	s.dropError = map[string]string{"3": guardedByKey, "4": guardedByView}[version]
 	config, err := json.Marshal(map[string]any{
 		"session": session, "hive4": version == "4",
 		"catalogs": map[string]map[string]string{

@@ -20,24 +20,21 @@ func TestHive(t *testing.T) {
 			long.Subtests(t, "3", "4")
 			s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, version), JavaFlags: javaFlags()}, long.Size(1, 3))
 			s.startClients(t, version)
-			if version == "4" {
-				s.dropError = guardedByView
-			}
 			t.Run("entries", func(t *testing.T) { s.checkEntries(t, version) })
 			t.Run("move", func(t *testing.T) { s.checkMove(t, version) })
 		})
 	}
 }
 
-// TestHiveWithListeners moves the tables of metastores with a plugin that checks requests. They refuse drops for other reasons.
+// TestHiveWithListeners moves the tables of metastores with a plugin that checks requests.
 func TestHiveWithListeners(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
-	for version, dropError := range map[string]string{"2": "index table", "3": guardedByKey, "4": guardedByView} {
+	for _, version := range []string{"2", "3", "4"} {
 		t.Run(version, func(t *testing.T) {
 			s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, version), JavaFlags: javaFlags(), WithListener: true}, 1)
 			s.startClients(t, version)
-			s.dropError = dropError
+			t.Run("released", s.checkReleasedFence)
 			t.Run("entries", func(t *testing.T) { s.checkEntries(t, version) })
 			t.Run("move", func(t *testing.T) { s.checkMove(t, version) })
 		})
@@ -81,22 +78,22 @@ func (s *hiveSite) checkMove(t *testing.T, version string) {
 	}
 	rows := map[string][]string{"sales.added": {"7"}}
 	for name := range writers {
-		rows[name] = s.checkWriter(t, name)
+		rows[name] = s.checkWriter(t, "floeberg", name)
 	}
 
 	s.keepsFiles(t, func() {
 		s.refused(t, movedAway, "append", "old", "sales.added", 8)
-		s.refused(t, s.dropError, "drop", "sales.events")
-		s.refused(t, s.dropError, "call", "drop_table", "sales", "added", true)
-		s.keepsDatabase(t, "sales", true)
+		if s.dropError != "" {
+			s.refused(t, s.dropError, "drop", "sales.events")
+			s.refused(t, s.dropError, "call", "drop_table", "sales", "added", true)
+			s.keepsDatabase(t, "sales", true)
+		}
 		if withSpark {
 			s.checkSparkIsFenced(t)
 			rows["sales.quiet"], rows["sales.cached"], rows["sales.one"] = []string{"1"}, []string{"1"}, []string{"1"}
 		}
 	})
-	if out, err := s.command(t, "table", "maintain", "sales.events").CombinedOutput(); err != nil {
-		t.Errorf("maintenance: %v\n%s", err, out)
-	}
+	s.run(t, "table", "maintain", "sales.events")
 	for name, want := range rows {
 		expectRows(t, "Spark reads "+name, s.do(t, "sql", "SELECT id FROM floeberg."+name), want)
 		if name != "sales.one" {
@@ -105,21 +102,17 @@ func (s *hiveSite) checkMove(t *testing.T, version string) {
 	}
 
 	s.do(t, "append", "floeberg", "sales.events", 0)
-	back := s.runImport(t, 1, "--unfence")
-	if events, added := back["sales.events"], back["sales.added"]; events.Status != "skipped" || !events.Fenced || added.Status != "returned" {
-		t.Errorf("the way back has %+v and %+v", events, added)
-	}
-	s.refused(t, movedAway, "append", "old", "sales.events", 0)
+	s.runImport(t, 0, "--unfence")
+	expectRows(t, "the changed table after the way back", s.do(t, "rows", "old", "sales.events"), append(rows["sales.events"], "0"))
 	s.refused(t, "NoSuchTable", "rows", "floeberg", "sales.added")
 	expectRows(t, "the entry after the way back", s.do(t, "entry", "sales.added"), entry)
 	s.do(t, "append", "old", "sales.added", 8)
 	expectRows(t, "the rows after the way back", s.do(t, "rows", "old", "sales.added"), []string{"7", "8"})
 	s.do(t, "drop", "sales.added")
-	s.refused(t, s.dropError, "drop", "sales.events")
 }
 
-// checkWriter stops a writer, and returns the rows of its table here. They must have each acknowledged commit.
-func (s *hiveSite) checkWriter(t *testing.T, name string) []string {
+// checkWriter stops a writer, and returns the rows of its table in a catalog. They must have each acknowledged commit.
+func (s *hiveSite) checkWriter(t *testing.T, catalog, name string) []string {
 	t.Helper()
 	result := s.do(t, "stop_writer", name)
 	acknowledged, failed, lastError := strings.Fields(result[0]), strings.Fields(result[1]), result[2]
@@ -127,7 +120,7 @@ func (s *hiveSite) checkWriter(t *testing.T, name string) []string {
 	if lastError == "" {
 		t.Errorf("%s has taken a commit after the move", name)
 	}
-	rows := s.do(t, "rows", "floeberg", name)
+	rows := s.do(t, "rows", catalog, name)
 	// A writer may get an error after its commit, when it loads the table again.
 	certain := slices.DeleteFunc(slices.Clone(rows), func(id string) bool { return slices.Contains(failed, id) })
 	expectRows(t, "the commits of "+name, certain, acknowledged)
@@ -138,7 +131,9 @@ func (s *hiveSite) checkWriter(t *testing.T, name string) []string {
 func (s *hiveSite) checkSparkIsFenced(t *testing.T) {
 	t.Helper()
 	s.refused(t, movedAway, "finish_commit")
-	s.refused(t, s.dropError, "sql", "DROP TABLE old.sales.cached PURGE")
+	if s.dropError != "" {
+		s.refused(t, s.dropError, "sql", "DROP TABLE old.sales.cached PURGE")
+	}
 	s.refused(t, movedAway, "sql", "INSERT INTO old.sales.quiet VALUES (2)")
 	// Spark reports no error for a table in its cache that it can't load any more. It drops nothing.
 	s.do(t, "fails", "sql", "DROP TABLE old.sales.quiet PURGE")

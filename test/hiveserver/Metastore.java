@@ -25,7 +25,7 @@ import org.apache.thrift.transport.TServerSocket;
 
 /**
  * Runs the metastore of Hive 2, 3 or 4 on loopback: Metastore THRIFT_PORT HTTP_PORT LOCKS LISTENER. Hive's own main method would listen on all
- * addresses. The HTTP port lists the folders that the metastore has deleted.
+ * addresses. The HTTP port lists the folders that the metastore has deleted. The property "postgres" is the URL of a database to use instead of Derby.
  */
 public class Metastore {
   static final String HIVE = "org.apache.hadoop.hive.metastore.";
@@ -51,7 +51,13 @@ public class Metastore {
       conf.set("hive.metastore.pre.event.listeners", Listener.class.getName());
     }
     boolean locks = Boolean.parseBoolean(args[2]);
-    if (locks && four) {
+    String postgres = System.getProperty("postgres");
+    if (postgres != null) {
+      conf.set("javax.jdo.option.ConnectionURL", postgres);
+      conf.set("javax.jdo.option.ConnectionDriverName", "org.postgresql.Driver");
+      conf.set("javax.jdo.option.ConnectionUserName", "hive");
+      conf.set("datanucleus.schema.autoCreateAll", "false");
+    } else if (locks && four) {
       createLockTables(conf.get("javax.jdo.option.ConnectionURL"));
     } else if (locks) {
       call("txn.TxnDbUtil", "prepDb", conf);

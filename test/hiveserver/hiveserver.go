@@ -1,4 +1,4 @@
-// Package hiveserver runs a real Hive metastore, with its database in memory.
+// Package hiveserver runs a real Hive metastore.
 package hiveserver
 
 import (
@@ -35,6 +35,8 @@ type Options struct {
 	WithoutLocks bool
 	// WithListener adds a plugin that sees each request first, as those for authorization do.
 	WithListener bool
+	// Postgres is the database. The default is Derby in memory.
+	Postgres *Postgres
 }
 
 // Server is a running metastore.
@@ -55,6 +57,10 @@ func Start(t testing.TB, o Options) *Server {
 	address := port.Address(t)
 	_, thriftPort, _ := net.SplitHostPort(address)
 	classPath := []string{"--class-path", folder + ":" + o.Jars + "/*"}
+	if o.Postgres != nil {
+		classPath[1] += ":" + o.Postgres.Jars + "/*"
+		o.JavaFlags = append(slices.Clone(o.JavaFlags), "-Dpostgres="+o.Postgres.start(t))
+	}
 	java := func(args ...string) *exec.Cmd {
 		cmd := exec.Command("java", slices.Concat(o.JavaFlags, classPath, args)...)
 		cmd.Dir = folder

@@ -15,7 +15,7 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.parquet as pq
 from hive_metastore import ThriftHiveMetastore, ttypes
-from pyiceberg.catalog import load_catalog
+from pyiceberg.catalog import MetastoreCatalog, load_catalog
 from session import start
 
 SCHEMA = pa.schema([("id", pa.int64())])
@@ -29,9 +29,10 @@ def get_table(client: ThriftHiveMetastore.Client, dbname: str, tbl_name: str) ->
 class Writer(threading.Thread):
     """Appends the ids from 1 on, one in each commit. It makes one more attempt after it was asked to stop."""
 
-    def __init__(self, append: Callable[[int], object]) -> None:
+    def __init__(self, append: Callable[[int], object], pause: float = 0) -> None:
         super().__init__(daemon=True)
         self.append = append
+        self.pause = pause
         self.acknowledged: list[int] = []
         self.failed: list[int] = []
         self.running = threading.Event()
@@ -46,6 +47,7 @@ class Writer(threading.Thread):
             try:
                 self.append(number)
                 self.acknowledged.append(number)
+                self.stopping.wait(self.pause)
             except Exception as e:
                 self.failed.append(number)
                 self.error = str(e)
@@ -77,9 +79,9 @@ class Clients:
     def sql(self, text: str) -> list[str]:
         return [str(row[0]) for row in self.spark.sql(text).collect()]
 
-    def create(self, name: str) -> None:
-        self.old.create_namespace_if_not_exists(name.split(".")[0])
-        self.old.create_table(name, SCHEMA)
+    def create(self, name: str, catalog: str = "old") -> None:
+        self.catalogs[catalog].create_namespace_if_not_exists(name.split(".")[0])
+        self.catalogs[catalog].create_table(name, SCHEMA)
 
     def append(self, catalog: str, name: str, number: int) -> None:
         self.catalogs[catalog].load_table(name).append(pa.table({"id": [number]}, SCHEMA))
@@ -95,6 +97,16 @@ class Clients:
 
     def drop(self, name: str) -> None:
         self.old.drop_table(name)
+
+    def purge(self, name: str) -> None:
+        """Drops a table with its files, which PyIceberg's class for Hive does not offer."""
+        MetastoreCatalog.purge_table(self.old, name)
+
+    def rename(self, name: str, to: str) -> None:
+        self.old.rename_table(name, to)
+
+    def count_files(self, name: str) -> list[str]:
+        return [str(len(list(self.old.load_table(name).scan().plan_files())))]
 
     def call(self, method: str, *args: Any) -> list[str]:
         """Calls the metastore itself, as the SQL of Hive and of Spark's session catalog does."""
@@ -128,14 +140,30 @@ class Clients:
         operations, base = self.prepared
         operations.commit(base, base.replaceProperties({"late": "true"}))
 
-    def start_writer(self, engine: str, name: str) -> None:
+    def start_writer(self, engine: str, name: str, catalog: str = "old", pause: float = 0) -> None:
         if engine == "Spark":
-            writer = Writer(lambda number: self.sql(f"INSERT INTO old.{name} VALUES ({number})"))
+            writer = Writer(lambda number: self.sql(f"INSERT INTO {catalog}.{name} VALUES ({number})"), pause)
         else:
-            table = self.old.load_table(name)
-            writer = Writer(lambda number: table.append(pa.table({"id": [number]}, SCHEMA)))
+            table = self.catalogs[catalog].load_table(name)
+            writer = Writer(lambda number: table.append(pa.table({"id": [number]}, SCHEMA)), pause)
         self.writers[name] = writer
         writer.start()
+
+    def start_listing_writer(self, name: str) -> None:
+        """Starts a writer with its own connection, which reads all entries of the database before each commit."""
+        catalog = load_catalog("old", **self.old.properties)
+        database, table = name.split(".")
+
+        def append(number: int) -> None:
+            with catalog._client as client:
+                request = ttypes.GetTablesRequest(dbName=database, tblNames=client.get_all_tables(database))
+                locations = {entry.tableName: entry.sd.location for entry in client.get_table_objects_by_name_req(request).tables}
+            assert table in locations
+            assert "" not in locations.values()  # Hive's client in Spark fails on that
+            catalog.load_table(name).append(pa.table({"id": [number]}, SCHEMA))
+
+        self.writers[name] = Writer(append, pause=1)
+        self.writers[name].start()
 
     def await_writers(self) -> None:
         for writer in self.writers.values():
