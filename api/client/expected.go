@@ -43,8 +43,3 @@ func (c *Client) callExpecting(ctx context.Context, method, path, expected strin
 	header := http.Header{"Floeberg-Expected-Metadata": {Segment(expected)}}
 	return c.call(ctx, &request{method: method, path: path, body: body, key: uuid.NewString(), header: header}, nil)
 }
-
-// UnregisterAt is RemoveAt for a table.
-func (c *Client) UnregisterAt(ctx context.Context, name Name, expected string) error {
-	return c.RemoveAt(ctx, KindTable, name, expected)
-}
