@@ -3,6 +3,8 @@ package raftstore
 import (
 	"context"
 	"fmt"
+	"io"
+	"os"
 
 	"github.com/hashicorp/raft"
 )
@@ -36,8 +38,9 @@ func (s *Store) Replay(ctx context.Context, machine Machine) error {
 			return fmt.Errorf("cluster: restoring the state from %s: %w", s.files.path(snapshots[0].ID, ""), err)
 		}
 	}
-	s.readAhead(true)
-	defer s.readAhead(false)
+	if s.Committed() >= snapshot+readAheadEntries {
+		s.readAhead()
+	}
 	applied, _ := machine.Applied()
 	err = s.Log().Forwards(ctx, max(applied, snapshot)+1, s.Committed(), func(entries []*raft.Log) error {
 		for _, answer := range machine.ApplyBatch(entries) {
@@ -56,6 +59,18 @@ func (s *Store) Replay(ctx context.Context, machine Machine) error {
 	s.Log().MarkCommitted(&raft.Log{Index: applied, Term: term})
 	s.acknowledged.committed.Store(max(s.Committed(), snapshot))
 	return nil
+}
+
+// readAheadEntries is the number of entries from which one pass over the file is worth its time.
+const readAheadEntries = 1000
+
+// readAhead loads the log into the page cache. A start reads each entry since the last snapshot, and bbolt disables the
+// kernel's read-ahead, so after a reboot it would wait for the disk at each page. Those later reads report any error.
+func (s *Store) readAhead() {
+	if file, err := os.Open(s.path()); err == nil {
+		defer file.Close()
+		_, _ = io.Copy(io.Discard, file)
+	}
 }
 
 // replayBatch is how many entries Forwards reads at once.

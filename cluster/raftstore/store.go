@@ -284,8 +284,6 @@ func (s *Store) Start(conf *raft.Config, machine raft.FSM, transport raft.Transp
 	if err := s.acknowledged.lower(func(m *marks) { m.exact = false }); err != nil {
 		return nil, logError(err)
 	}
-	s.readAhead(true) // Raft reads each entry since the last snapshot, to find configurations.
-	defer s.readAhead(false)
 	r, err = raft.NewRaft(conf, machine, s.Log(), &stable{s}, s.snapshots, transport)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// currentState has applied all entries up to an index.
+type currentState struct {
+	Machine
+	index uint64
+}
+
+func (currentState) NeedsRestore(uint64) bool { return false }
+
+func (c currentState) Applied() (index, term uint64) { return c.index, 1 }
+
 func TestStartAfterARebootReadsAhead(t *testing.T) {
 	t.Parallel()
 	check := func(errs ...error) {
@@ -23,7 +33,9 @@ func TestStartAfterARebootReadsAhead(t *testing.T) {
 	for i := range entries {
 		entries[i] = &raft.Log{Index: uint64(i + 1), Term: 1, Data: make([]byte, 4096)}
 	}
-	check((&stable{s}).SetUint64(keyTerm, 1), s.Log().StoreLogs(entries), s.move(), s.Close())
+	check((&stable{s}).SetUint64(keyTerm, 1), s.Log().StoreLogs(entries), s.move())
+	s.Log().MarkCommitted(entries[len(entries)-1])
+	check(s.Close())
 	s, err := Open(Options{Dir: s.dir})
 	check(err)
 	file, err := os.Open(s.path())
@@ -36,7 +48,7 @@ func TestStartAfterARebootReadsAhead(t *testing.T) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	var before, after unix.Rusage
-	check(unix.Getrusage(unix.RUSAGE_THREAD, &before))
+	check(unix.Getrusage(unix.RUSAGE_THREAD, &before), s.Replay(t.Context(), currentState{index: uint64(len(entries))}))
 	r, err := s.Start(conf, &raft.MockFSM{}, transport)
 	check(err, unix.Getrusage(unix.RUSAGE_THREAD, &after))
 	check(r.Shutdown().Error(), s.Close())

@@ -1,5 +1,0 @@
-//go:build !linux
-
-package raftstore
-
-func (s *Store) readAhead(bool) {}
