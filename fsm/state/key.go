@@ -7,142 +7,6 @@ import (
 	"slices"
 )
 
-// Space is the first byte of a key: each kind of entity has a keyspace. The values are stored, so they are never
-// renumbered.
-type Space byte
-
-// The keyspaces. A new one gets a number above all others.
-const (
-	// SpaceMeta is the machine's own bookkeeping. The checksum does not cover it, and snapshots don't contain it.
-	SpaceMeta Space = 0x01
-	// SpaceSystem is replicated bookkeeping: revision, replicated time, event counter.
-	SpaceSystem Space = 0x02
-	// SpaceExpiry has the keys that expire, in the order of their expiry.
-	SpaceExpiry Space = 0x03
-	// SpaceIdentity has the outcomes of recent transactions.
-	SpaceIdentity Space = 0x04
-	// SpaceEvent has the last events, in order, until the timeline begins.
-	SpaceEvent Space = 0x05
-	// SpaceOldValue has the values that were replaced or deleted, by key and by the revision that did it.
-	SpaceOldValue Space = 0x06
-	// SpaceTimeline has an entry for each revision with events or old values.
-	SpaceTimeline Space = 0x07
-	// SpaceHorizon has the oldest readable revisions of the warehouses whose history was shortened, by name.
-	SpaceHorizon Space = 0x08
-
-	// SpaceCluster has the identity of the cluster.
-	SpaceCluster Space = 0x10
-	// SpaceWarehouse has warehouses by name.
-	SpaceWarehouse Space = 0x11
-	// SpaceNamespace has namespaces by warehouse, depth and path.
-	SpaceNamespace Space = 0x12
-	// SpaceTable has tables by warehouse, namespace and name.
-	SpaceTable Space = 0x13
-	// SpaceView has views by warehouse, namespace and name.
-	SpaceView Space = 0x14
-	// SpaceHead has the heads of tables' metadata, by table id.
-	SpaceHead Space = 0x15
-	// SpacePart has the parts of tables' metadata, by table id, list and ordinal.
-	SpacePart Space = 0x16
-	// SpaceLocation has the owners of table and view locations and of tables' other folders, by path.
-	SpaceLocation Space = 0x17
-	// SpaceAPIKey has API keys by the hash of their secret.
-	SpaceAPIKey Space = 0x18
-	// SpaceAnswer has idempotency records by principal and key.
-	SpaceAnswer Space = 0x19
-	// SpaceTask has background tasks by id.
-	SpaceTask Space = 0x1A
-	// SpacePurge has locations whose files are being deleted, with the task that deletes them.
-	SpacePurge Space = 0x1B
-	// SpaceUpload has uploaded parts that no table owns yet, by the id of their upload.
-	SpaceUpload Space = 0x20
-	// SpaceMember has the records of nodes by id. They supplement Raft's configuration.
-	SpaceMember Space = 0x21
-	// SpaceRestore has the state of the last restore of a backup and, during a restore, the pieces of the snapshot.
-	SpaceRestore Space = 0x22
-	// SpaceAudit has the confirmed positions of the nodes' audit logs, by node and sink.
-	SpaceAudit Space = 0x2A
-	// SpacePolicySet has the heads of policy sets, with the version in force, by scope.
-	SpacePolicySet Space = 0x30
-	// SpacePolicyVersion has the texts of policy sets by scope and version.
-	SpacePolicyVersion Space = 0x31
-	// SpaceWarehouses has one entry about all warehouses together.
-	SpaceWarehouses Space = 0x32
-	// SpaceKeyID has API keys by their id, which is not secret. The entry leads to the record, whose key is the hash
-	// of the secret.
-	SpaceKeyID Space = 0x38
-	// SpaceKeyUse has the times when API keys were last used, by id.
-	SpaceKeyUse Space = 0x39
-	// SpaceSigningKey has the public keys that verify the nodes' signatures, by id.
-	SpaceSigningKey Space = 0x3A
-	// SpaceDataKey has the data keys that encrypt secrets of the state, and which of them is active.
-	SpaceDataKey Space = 0x3C
-	// SpaceLabels has the labels of tables and views by warehouse, namespace and name.
-	SpaceLabels Space = 0x3D
-	// SpaceSharedFolder has the folders that overlapped another table's when a table got them, by path and table id.
-	SpaceSharedFolder Space = 0x3E
-	// SpaceTaskDue has the unfinished tasks by kind, due time and id.
-	SpaceTaskDue Space = 0x3F
-	// SpaceHistory has the limits of history, a mark for the creation of each warehouse, and one for a cut by the size limit.
-	SpaceHistory Space = 0x40
-	// SpaceDropped has dropped namespaces, tables and views by warehouse, kind, path and id.
-	SpaceDropped Space = 0x41
-	// SpaceDroppedDue has the keys of SpaceDropped in the order in which their records end.
-	SpaceDroppedDue Space = 0x42
-	// SpaceWhereabouts has the last names of tables and views that have had several, or have ended, by id.
-	SpaceWhereabouts Space = 0x43
-	// SpaceWaitingPurge has the locations of dropped tables whose purge has not begun, like SpacePurge.
-	SpaceWaitingPurge Space = 0x44
-	// SpaceEnded has the ids of the tables and views that have ended while history still has them, by time.
-	SpaceEnded Space = 0x45
-	// SpaceMaintenance has the settings of maintenance, and the schedule and last results of tables by id.
-	SpaceMaintenance Space = 0x46
-	// SpaceMaintenanceDue has the ids of tables in the order of their next run.
-	SpaceMaintenanceDue Space = 0x47
-	// SpaceTableChanged has the ids of maintained tables that have changed and are not scheduled for that yet.
-	SpaceTableChanged Space = 0x48
-	// SpaceMaintenanceSweep has the warehouses whose tables must be checked after a change of their parts.
-	SpaceMaintenanceSweep Space = 0x49
-	// SpaceUnusedFiles has the files that wait for their deletion, by table id.
-	SpaceUnusedFiles Space = 0x4A
-	// SpaceTimeRepair has one key, which is present while records may have times in the future.
-	SpaceTimeRepair Space = 0x50
-	// SpaceGrant has grants by warehouse, holder and name, and their number in each warehouse.
-	SpaceGrant Space = 0x51
-	// SpaceAddedFolders has the added folders of tables that have left the catalog, by the UUID in their metadata.
-	SpaceAddedFolders Space = 0x52
-	// SpaceTableProblem has the damaged tables, and those with unfinished maintenance, by kind and id.
-	SpaceTableProblem Space = 0x58
-	// SpaceUnownedFiles has the files that belong to no table, by warehouse.
-	SpaceUnownedFiles Space = 0x60
-	// SpaceJoinToken has the join tokens by id.
-	SpaceJoinToken Space = 0x61
-	// SpaceRule has column masks and row filters by warehouse and name.
-	SpaceRule Space = 0x62
-	// SpacePerson has the users of identity providers who have signed in, by id.
-	SpacePerson Space = 0x63
-	// SpaceLoginCode has the started logins by user code.
-	SpaceLoginCode Space = 0x65
-	// SpaceLoginToken has the login tokens by their hash.
-	SpaceLoginToken Space = 0x66
-	// SpaceLoginCutoff has the revocations of all tokens of a person, by the id of a principal or of a verified name.
-	SpaceLoginCutoff Space = 0x67
-	// SpaceRemains has the directories that tables with masks or filters have left, by path and table id.
-	SpaceRemains Space = 0x68
-)
-
-// TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.
-func TimeRepairKey() []byte { return []byte{byte(SpaceTimeRepair)} }
-
-// DecidesRights reports whether the rights of principals depend on the record under a key.
-func DecidesRights(key []byte) bool {
-	switch Space(key[0]) {
-	case SpaceMember, SpaceAPIKey, SpaceKeyID, SpaceSigningKey, SpaceLoginToken, SpaceLoginCutoff, SpacePolicySet, SpacePolicyVersion, SpaceLabels, SpaceGrant, SpaceRule:
-		return true
-	}
-	return false
-}
-
 // ErrBadKey is returned when bytes are not a key of the expected keyspace.
 var ErrBadKey = errors.New("state: malformed key")
 
@@ -302,6 +166,9 @@ func KeysIn(entries KeyRange, names NameRange) KeyRange {
 	}
 	return out
 }
+
+// TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.
+func TimeRepairKey() []byte { return []byte{byte(SpaceTimeRepair)} }
 
 // ClusterKey returns the key of the cluster's identity.
 func ClusterKey() []byte { return []byte{byte(SpaceCluster)} }
