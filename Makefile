@@ -219,7 +219,7 @@ limits: test-tools build
 		$$(git grep -l '^func BenchmarkLimit' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 
 # append-shared is left out: floeberg bench can't write manifests into a store, and test/suites/compare measures a busy table itself.
-ON_STORE := -duration 1500ms -connections 1,10,50,100,200 -operations namespace-create,table-list,table-load,commit-properties,append,transaction,mixed,table-create
+ON_STORE := -duration 1500ms -connections 1,10,50,100,200 -operations namespace-create,table-list,table-load,commit-properties,append,transaction,mixed,table-rename,table-create
 
 .PHONY: rival
 rival: build ## Measure beside rustberg and write the tables into docs/benchmarks.md

@@ -86,16 +86,19 @@ type table struct {
 	row           func(operation string) string // "" leaves the operation out
 }
 
-var tables = []table{
-	{"Processor time per request, in milliseconds, of all processes of a server", "%.3f", processorTime, measuredAs},
-	{"Median response time, in milliseconds", "%.2f", func(res bench.Result) float64 { return res.P50Ms }, func(operation string) string { return operation }},
-	{"Appends to one table per second", "%.0f", func(res bench.Result) float64 { return res.PerSecond }, func(operation string) string {
-		if operation != "append-shared" {
+const cpuTitle = "CPU time per request, in milliseconds, of all processes of a server"
+
+// only selects the rows of some operations.
+func only(operations ...string) func(string) string {
+	return func(operation string) string {
+		if !slices.Contains(operations, operation) {
 			return ""
 		}
 		return operation
-	}},
+	}
 }
+
+func perSecond(res bench.Result) float64 { return res.PerSecond }
 
 func processorTime(res bench.Result) float64 { return *cmp.Or(res.CPUMs, new(float64)) }
 
@@ -178,14 +181,13 @@ func (r *results) write(s *sheet, t table) {
 func (r *results) markdown() string {
 	b := &sheet{servers: r.servers}
 	row, begin := b.row, b.begin
-	begin("Processor time as a multiple of " + r.servers[0] + "'s, from the best case to the worst")
+	begin("CPU time as a multiple of " + r.servers[0] + "'s, from the best case to the worst")
 	row("reads", func(server string) string { return r.relative(server, false) })
 	row("changes", func(server string) string { return r.relative(server, true) })
-	for _, t := range tables {
-		r.write(b, t)
-	}
+	r.write(b, table{cpuTitle, "%.2f", processorTime, measuredAs})
+	r.write(b, table{"Appends to one table per second", "%.0f", perSecond, only("append-shared")})
 	begin("The processes themselves")
-	row("start until the first answer, in ms", func(server string) string {
+	row("start until the first response, in ms", func(server string) string {
 		return r.text(server, "%.0f", func(one run) (float64, bool) { return float64(one.started.Milliseconds()), true })
 	})
 	row("memory after the run, in MB", func(server string) string {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/bench"
@@ -39,14 +38,9 @@ func (r *results) storeMarkdown() string {
 			return strings.Join(all, " / ")
 		})
 	}
-	each := func(operation string) string { return operation }
-	r.write(b, table{"Requests per second", "%.0f", func(res bench.Result) float64 { return res.PerSecond }, each})
-	r.write(b, table{"Processor time per request, in milliseconds, of all processes of a server", "%.2f", processorTime, func(operation string) string {
-		if !slices.Contains([]string{"table-load", "table-create", "append"}, operation) {
-			return ""
-		}
-		return operation
-	}})
+	chief := only("table-load", "table-create", "append", "table-rename")
+	r.write(b, table{"Requests per second", "%.0f", perSecond, chief})
+	r.write(b, table{cpuTitle, "%.2f", processorTime, chief})
 
 	row := func(name, format string, of func(*storeWaits) float64) {
 		b.row(name, func(server string) string {
@@ -55,7 +49,7 @@ func (r *results) storeMarkdown() string {
 	}
 	b.begin("Median time in milliseconds")
 	row("bare PUT through the same delay", "%.1f", func(w *storeWaits) float64 { return w.putMs })
-	row("40 bare PUTs side by side", "%.1f", func(w *storeWaits) float64 { return w.manyPutsMs })
+	row("40 bare PUTs in parallel", "%.1f", func(w *storeWaits) float64 { return w.manyPutsMs })
 	row("transaction of 1 table", "%.1f", func(w *storeWaits) float64 { return w.oneTableMs })
 	row("transaction of 40 tables", "%.1f", func(w *storeWaits) float64 { return w.manyTablesMs })
 	b.begin("16 writers that append to one table without a pause")
@@ -64,6 +58,6 @@ func (r *results) storeMarkdown() string {
 	row("appends of the least successful writer", "%.0f", func(w *storeWaits) float64 { return w.plain.least })
 	row("appends of the most successful writer", "%.0f", func(w *storeWaits) float64 { return w.plain.most })
 	row("appends per second with `Floeberg-Rebase-Appends`, which rustberg lacks", "%.1f", func(w *storeWaits) float64 { return w.rebased.perSecond })
-	row("MinIO's processor time for each of these, in milliseconds", "%.1f", func(w *storeWaits) float64 { return w.rebased.storeMs })
+	row("MinIO's CPU time for each of these, in milliseconds", "%.1f", func(w *storeWaits) float64 { return w.rebased.storeMs })
 	return b.String()
 }
