@@ -123,7 +123,11 @@ func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resour
 		if err != nil {
 			return nil, err
 		}
-		on, err := grant.Locate(v, authz.RuledOn(scope))
+		name := authz.RuledOn(scope)
+		if !slices.ContainsFunc(asked, func(r authz.Resource) bool { return r.Covers(name) || name.Covers(r) }) {
+			return nil, nil
+		}
+		on, err := grant.Locate(v, name)
 		within := s.shownParts(on.Resource, asked)
 		if err != nil || len(within) == 0 {
 			return nil, err
