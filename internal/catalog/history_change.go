@@ -49,13 +49,14 @@ type Change struct {
 	Maintenance bool
 
 	event *state.Event
+	// encoded is the event. It is valid only during the callback of eachRevision.
+	encoded []byte
 	// expired are the keys of the snapshots that the change has removed, or whose parent it has removed.
 	expired [][]byte
 }
 
 // eachRevision calls fn for the timeline entries after a revision with their changes in a warehouse, until it returns false.
-// It leaves out events that don't contain the bytes needed.
-func eachRevision(ctx context.Context, v *state.View, warehouse string, after uint64, needed []byte, fn func(*state.TimelineEntry, []*Change) (bool, error)) error {
+func eachRevision(ctx context.Context, v *state.View, warehouse string, after uint64, skipped skippedEvents, fn func(*state.TimelineEntry, []*Change) (bool, error)) error {
 	created, err := createdAt(v, warehouse)
 	if err != nil {
 		return err
@@ -66,7 +67,7 @@ func eachRevision(ctx context.Context, v *state.View, warehouse string, after ui
 	var failed error
 	err = v.Timeline(max(after, created), func(e *state.TimelineEntry) bool {
 		var changes []*Change
-		if changes, failed = changesIn(e, warehouse, needed); failed != nil {
+		if changes, failed = changesIn(e, warehouse, skipped); failed != nil {
 			return false
 		}
 		more, err := fn(e, changes)
@@ -79,17 +80,17 @@ func eachRevision(ctx context.Context, v *state.View, warehouse string, after ui
 	return failed
 }
 
-func changesIn(e *state.TimelineEntry, warehouse string, needed []byte) (changes []*Change, err error) {
+func changesIn(e *state.TimelineEntry, warehouse string, skipped skippedEvents) (changes []*Change, err error) {
 	var snapshots map[string][][]byte
 	for i, payload := range e.Events {
-		if !bytes.Contains(payload, needed) {
+		if skipped.has(payload) {
 			continue
 		}
 		event := &state.Event{}
 		if err := state.Decode(state.Value{Data: payload}, event); err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		c := &Change{Revision: e.Revision, Transaction: e.ID, Number: i, Time: state.Time(e.TimeMs)}
+		c := &Change{Revision: e.Revision, Transaction: e.ID, Number: i, Time: state.Time(e.TimeMs), encoded: payload}
 		if !c.setEvent(event, warehouse) {
 			continue
 		}

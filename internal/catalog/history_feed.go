@@ -67,12 +67,12 @@ func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, 
 		return nil, err
 	}
 	start, scanned, caller := page.Next, 0, newViewer(q.Permissions, wh.Name)
-	after := start.Revision
+	after, skipped := start.Revision, skippedEvents{}
 	if start.Next != 0 {
 		after--
 	}
-	err = eachRevision(ctx, v, wh.Name, after, nil, func(e *state.TimelineEntry, changes []*Change) (bool, error) {
-		changes, err := q.selected(v, changes, caller)
+	err = eachRevision(ctx, v, wh.Name, after, skipped, func(e *state.TimelineEntry, changes []*Change) (bool, error) {
+		changes, err := q.selected(v, changes, caller, skipped)
 		if err != nil {
 			return false, err
 		}
@@ -85,7 +85,10 @@ func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, 
 			page.AtEnd = false
 			return false, nil
 		}
-		page.InRevision[e.Revision], page.Next = count, Position{Revision: e.Revision, Transaction: e.ID}
+		if count > 0 {
+			page.InRevision[e.Revision] = count
+		}
+		page.Next = Position{Revision: e.Revision, Transaction: e.ID}
 		err = page.add(v, changes, q.Size)
 		return page.AtEnd, err
 	})
@@ -110,8 +113,14 @@ func (p *FeedPage) add(v *state.View, changes []*Change, size int) error {
 	return nil
 }
 
-func (q *FeedQuery) selected(v *state.View, changes []*Change, caller viewer) ([]*Change, error) {
-	changes, err := visibleChanges(v, slices.DeleteFunc(changes, func(c *Change) bool { return !q.Wants(c) }), caller)
+func (q *FeedQuery) selected(v *state.View, changes []*Change, caller viewer, skipped skippedEvents) ([]*Change, error) {
+	changes = slices.DeleteFunc(changes, func(c *Change) bool { return !q.Wants(c) })
+	for _, c := range changes {
+		if possible, err := caller.mightSee(c.Kind, c.Path, ""); err == nil && !possible {
+			skipped.add(c)
+		}
+	}
+	changes, err := visibleChanges(v, changes, caller)
 	if len(q.UUIDs) > 0 {
 		changes = slices.DeleteFunc(changes, func(c *Change) bool { return !slices.Contains(q.UUIDs, c.UUID) })
 	}

@@ -42,9 +42,9 @@ func (h *History) Changes(ctx context.Context, read ledger.Read, warehouse strin
 		return nil, 0, err
 	}
 	defer v.Close()
-	w := &nameWalk{ListChanges: q, view: v, caller: newViewer(q.Permissions, wh.Name), warehouse: wh.Name, name: []byte(wh.Name)}
-	if len(q.Path) > 0 {
-		w.name = []byte(q.Path[len(q.Path)-1])
+	w := &nameWalk{ListChanges: q, view: v, caller: newViewer(q.Permissions, wh.Name), warehouse: wh.Name}
+	for _, level := range slices.Concat(q.Path, []string{wh.Name}) {
+		w.levels = append(w.levels, []byte(level))
 	}
 	if err = w.run(ctx); err == nil && q.OnlyTables && q.Before == 0 && w.changes == nil {
 		_, err = tableOrDropped(v, wh.Name, q.Path.Identifier(), q.Permissions)
@@ -58,8 +58,8 @@ type nameWalk struct {
 	view      *state.View
 	caller    viewer
 	warehouse string
-	// name is a part of each event at or below Path, and arrived has the ids of the objects that had other names before.
-	name    []byte
+	// levels are parts of each event at or below Path, and arrived has the ids of the objects that had other names before.
+	levels  [][]byte
 	arrived [][]byte
 
 	changes []*Change
@@ -168,10 +168,11 @@ func (w *nameWalk) wasListed(revision uint64) bool { return w.Before != 0 && rev
 // mayMatter is true for each encoded event that matters.
 func (w *nameWalk) mayMatter(revision uint64, event []byte) bool {
 	has := func(part []byte) bool { return bytes.Contains(event, part) }
+	named := !slices.ContainsFunc(w.levels, func(level []byte) bool { return !has(level) })
 	if w.wasListed(revision) {
-		return has(w.name) && (has([]byte(".rename")) || has([]byte(".undrop")))
+		return named && (has([]byte(".rename")) || has([]byte(".undrop")))
 	}
-	return has(w.name) || slices.ContainsFunc(w.arrived, has)
+	return named || slices.ContainsFunc(w.arrived, has)
 }
 
 func (w *nameWalk) matters(c *Change) bool {

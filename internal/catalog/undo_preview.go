@@ -48,8 +48,15 @@ func (f *finder) countRows(s *UndoStep) {
 }
 
 func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[string]*UndoStep, may Permissions) error {
-	return eachRevision(ctx, v, p.warehouse, p.To, nil, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
-		changes = slices.DeleteFunc(changes, func(c *Change) bool { return c.Verb == "label" || steps[c.subject()] == nil })
+	skipped := skippedEvents{}
+	return eachRevision(ctx, v, p.warehouse, p.To, skipped, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
+		changes = slices.DeleteFunc(changes, func(c *Change) bool {
+			unrelated := c.Verb == "label" || steps[c.subject()] == nil
+			if unrelated {
+				skipped.add(c)
+			}
+			return unrelated
+		})
 		if p.MoreChanges = len(changes) > 0 && len(p.Changes) >= maxUndoChanges; p.MoreChanges {
 			return false, nil
 		}
