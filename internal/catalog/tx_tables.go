@@ -22,20 +22,29 @@ func (tx *Tx) CheckNamespace(path Namespace) error {
 
 // EachTable visits the tables in a namespace and in all below it. Then it visits the dropped ones whose location no later table
 // has taken. Of a Dropped it sets only Sighting and Purge.
-func (tx *Tx) EachTable(below Namespace, wanted Prefilter, visit func(t *StoredTable, dropped *Dropped) error) (failed error) {
+func (tx *Tx) EachTable(below Namespace, wanted Prefilter, visit func(t *StoredTable, dropped *Dropped) error) error {
+	if err := tx.EachLiveTable(below, wanted, func(t *StoredTable) error { return visit(t, nil) }); err != nil {
+		return err
+	}
+	return tx.eachDropped(below, wanted, visit)
+}
+
+// EachLiveTable is EachTable without the dropped tables.
+func (tx *Tx) EachLiveTable(below Namespace, wanted Prefilter, visit func(*StoredTable) error) (failed error) {
 	one := func(key []byte, value state.Value) error {
 		_, namespace, name, err := state.TableName(key)
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
-		id, rec := Identifier{namespace, name}, &state.Table{}
+		id := Identifier{namespace, name}
 		if ok, err := wanted(TableObject, id.Path(), ""); err != nil || !ok {
 			return err
 		}
+		rec := &state.Table{}
 		if err := state.Decode(value, rec); err != nil {
 			return ledger.Unreadable(err)
 		}
-		return visit(&StoredTable{Name: id, Record: rec, Key: slices.Clone(key), Revision: value.Revision}, nil)
+		return visit(&StoredTable{Name: id, Record: rec, Key: slices.Clone(key), Revision: value.Revision})
 	}
 	for _, keys := range state.TablesBelow(tx.Warehouse.Name, below, maxNamespaceDepth) {
 		err := tx.View.Scan(keys, func(key []byte, value state.Value) bool {
@@ -49,7 +58,7 @@ func (tx *Tx) EachTable(below Namespace, wanted Prefilter, visit func(t *StoredT
 			return failed
 		}
 	}
-	return tx.eachDropped(below, wanted, visit)
+	return nil
 }
 
 func (tx *Tx) eachDropped(below Namespace, wanted Prefilter, visit func(*StoredTable, *Dropped) error) error {
@@ -69,23 +78,29 @@ func (tx *Tx) eachDropped(below Namespace, wanted Prefilter, visit func(*StoredT
 			last[location] = droppedObject(e.Key, e.Revision, e.Record)
 		}
 	}
-	for _, location := range slices.Sorted(maps.Keys(last)) {
-		o := last[location]
+	for location, o := range last {
 		switch ok, err := wanted(TableObject, o.path, o.dropped.Principal); {
 		case err != nil:
 			return err
 		case !ok:
+			delete(last, location)
+		}
+	}
+	locations := slices.Sorted(maps.Keys(last))
+	taken, err := tx.Folders.SharedAmong(locations)
+	if err != nil {
+		return err
+	}
+	for _, location := range locations {
+		if taken[location] {
 			continue
 		}
+		o := last[location]
 		d := &Dropped{Sighting: SightingOf(o.dropped)}
 		if d.Purge, err = purgeWaits(tx.View, o.dropped); err != nil {
 			return err
 		}
-		taken, err := tx.Folders.IsShared(location, nil)
-		if err == nil && !taken {
-			err = visit(&StoredTable{Name: o.path.Identifier(), Record: o.dropped.GetTable(), Key: o.key, Revision: o.revision, Dropped: true}, d)
-		}
-		if err != nil {
+		if err := visit(&StoredTable{Name: o.path.Identifier(), Record: o.dropped.GetTable(), Key: o.key, Revision: o.revision, Dropped: true}, d); err != nil {
 			return err
 		}
 	}
