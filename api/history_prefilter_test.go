@@ -60,6 +60,8 @@ func newTeamLake(t *testing.T) (*lake, *shortcuts) {
 	return l, s
 }
 
+const usagePath = "/management/v1/usage?warehouse=default"
+
 const allConnect = `permit (principal in Floeberg::Group::"admin", action, resource); permit (principal, action == Floeberg::Action::"GetConfig", resource);`
 
 func teamGrant(level, name string) management.ChangeGrant {
@@ -82,6 +84,7 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 		l.do(204, "DELETE", tableAt(from+".theirs"), nil)
 		l.do(204, "DELETE", tableAt(from+".pii_gone"), nil)
 		l.create(from+".pii_gone", "")
+		l.do(200, "POST", ownPath+strings.TrimPrefix(tableAt(from+".pii"), "/v1/default")+"/maintain", "{}")
 		l.rename(from+".leaves", to+".arrived")
 		l.rename(from+".returns", to+".guest")
 		l.rename(to+".guest", from+".returns")
@@ -94,12 +97,17 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 		for _, path := range []string{"", "n", "m%1Farrived"} {
 			all = append(all, l.changesAt("ann", "/changes?page_size=20&path="+path))
 		}
-		for _, path := range []string{ownPath + "/dropped", ownPath + "/dropped?kind=view", ownPath + "/dropped?kind=namespace", "/management/v1/usage?warehouse=default"} {
+		for _, path := range []string{
+			ownPath + "/dropped", ownPath + "/dropped?kind=view", ownPath + "/dropped?kind=namespace", ownPath + "/maintenance", usagePath, "/management/v1/search?q=n",
+		} {
 			all = append(all, l.doAs("ann", 200, "GET", path, nil).Body.String())
 		}
-		viewAs := l.ask("admin", "GET", ownPath+"/changes", "")
-		viewAs.Header = http.Header{serve.ViewAsHeader: {"id=id-ann&group=team"}}
-		return append(all, viewAs.Want(t, l, 200).Body.String())
+		for _, path := range []string{ownPath + "/changes", usagePath} {
+			viewAs := l.ask("admin", "GET", path, "")
+			viewAs.Header = http.Header{serve.ViewAsHeader: {"id=id-ann&group=team"}}
+			all = append(all, viewAs.Want(t, l, 200).Body.String())
+		}
+		return all
 	}
 	compare := func(rights any) {
 		t.Helper()
@@ -121,6 +129,10 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 		permit + `) when { resource has top && resource.top == "m" && context.access == "none" };`,
 		permit + `);` + forbid + ` when { resource.top == "m" };`,
 		permit + `);` + forbid + ` unless { resource.labels.contains("pii") };`,
+		permit + `); forbid (principal, action, resource == Floeberg::Table::"default/m/plain");`,
+		permit + `); @row_filter("false") ` + permit + ` in Floeberg::Namespace::"default/n");`,
+		permit + `); @row_filter("false") ` + permit + ` == Floeberg::Table::"default/m/theirs");`,
+		permit + `); @row_filter("false") ` + permit + ` is Floeberg::Table) when { resource.labels.contains("pii") };`,
 		allWrite + `forbid (principal, action == Floeberg::Action::"LoadDropped", resource in Floeberg::Namespace::"default/m");`,
 	} {
 		l.PutPolicies("", allConnect+policy)
@@ -131,6 +143,16 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 		l.do(200, "POST", ownPath+"/grants", grant)
 		compare(grant)
 		l.do(200, "POST", ownPath+"/grants/revoke", grant)
+	}
+	l.do(200, "POST", ownPath+"/grants", teamGrant("own", ""))
+	unmasked := l.doAs("ann", 200, "GET", usagePath, nil).Body.Len()
+	for _, name := range []string{"n", "n.sub", "m.pii_gone"} {
+		mask := management.ChangeRestriction{Type: "mask", Path: levels(name), Column: "a", For: []string{"group:other"}}
+		l.do(200, "POST", ownPath+"/restrictions", mask)
+		if compare(mask); l.doAs("ann", 200, "GET", usagePath, nil).Body.Len() >= unmasked {
+			t.Errorf("the mask on %s hides no table", name)
+		}
+		l.do(200, "POST", ownPath+"/restrictions/drop", mask)
 	}
 }
 
@@ -153,15 +175,21 @@ func TestQuietTeamFindsItsChanges(t *testing.T) {
 		}
 		l.do(204, "POST", "/v1/default/transactions/commit", client.Object{"table-changes": commits})
 	}
+	wantFewDecisions := func(as string, paths ...string) {
+		for _, path := range paths {
+			s.decisions.Store(0)
+			if l.doAs(as, 200, "GET", path, nil); s.decisions.Load() > 10 {
+				t.Errorf("%s took %d decisions for %s", path, s.decisions.Load(), as)
+			}
+		}
+	}
+	wantFewDecisions("ann", "/management/v1/search?q=t", ownPath+"/maintenance")
+	wantFewDecisions("admin", usagePath, ownPath+"/forecast")
 	for i := range tables {
 		l.do(204, "DELETE", tableAt(fmt.Sprint("m.t", i)), nil)
 	}
-	for _, path := range []string{ownPath + "/changes", ownPath + "/dropped", "/management/v1/usage"} {
-		s.decisions.Store(0)
-		if l.doAs("ann", 200, "GET", path, nil); s.decisions.Load() > 10 {
-			t.Errorf("%s took %d decisions", path, s.decisions.Load())
-		}
-	}
+	wantFewDecisions("ann", ownPath+"/changes", ownPath+"/dropped", usagePath)
+	wantFewDecisions("admin", usagePath)
 
 	// With labels, each change needs a decision of its own.
 	want := l.changesAt("ann", "/changes?path=")
@@ -196,4 +224,19 @@ func TestGranteeFollowsChangesOfNamespaces(t *testing.T) {
 	l.doAs("ann", 403, "POST", "/v1/default/namespaces/n/tables", staged)
 	l.do(204, "DELETE", "/v1/default/namespaces/inner", nil)
 	l.doAs("ann", 200, "POST", "/v1/default/namespaces/n/tables", staged)
+}
+
+func TestMaintenanceStatusHasOnlyItsWarehouse(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	other := "/management/v1/warehouses/" + warehouseOf["acme"]
+	l.do(200, "POST", other+"/namespaces/acme/tables/t/maintain", "{}")
+	for path, want := range map[string]int{
+		other + "/maintenance": 1, other + "/maintenance?namespace=acme": 1, other + "/maintenance?namespace=acme%1Fin": 0,
+		ownPath + "/maintenance": 0, ownPath + "/maintenance?namespace=acme": 0,
+	} {
+		if got := apitest.Decode[management.Maintenance](t, l.do(200, "GET", path, nil)).Backlog; got != want {
+			t.Errorf("%s has a backlog of %d, want %d", path, got, want)
+		}
+	}
 }

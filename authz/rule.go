@@ -46,6 +46,18 @@ func RulesOver(v *state.View, r Resource) (rules []Rule, read []Evidence, err er
 	return rules, read, nil
 }
 
+// AnyRuleReaches reports whether a rule on, above or below a namespace restricts a principal.
+func AnyRuleReaches(v *state.View, namespace Resource, p *Principal) (bool, error) {
+	reaches := func(r *state.Rule) bool { return Rule{Rule: r}.Reaches(p) }
+	for e, err := range state.All[state.Rules](v, namespace.RuleScope().Tree()) {
+		if err != nil || slices.ContainsFunc(e.Record.Rules, reaches) {
+			return true, err
+		}
+	}
+	above, err := v.RulesOver(namespace.Parent().RuleScope())
+	return slices.ContainsFunc(above, reaches), err
+}
+
 // String returns the rule in the form that messages and the audit log use.
 func (r Rule) String() string {
 	kind := "mask"

@@ -1,6 +1,7 @@
 package authz
 
 import (
+	"context"
 	"time"
 
 	"github.com/floeberg/floeberg/authz/restriction"
@@ -47,4 +48,10 @@ type Filter interface {
 	// Ranges returns ranges that contain all names that can be allowed, in byte order and
 	// without overlap. A listing reads no entry outside them.
 	Ranges() []state.NameRange
+}
+
+// UniformFilter is a Filter that can decide about all entries at once.
+type UniformFilter interface {
+	// AllowsAllTables returns true only if each table is allowed without a row filter or a mask, whatever its name and labels.
+	AllowsAllTables(ctx context.Context) bool
 }

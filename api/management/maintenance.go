@@ -36,7 +36,7 @@ type Maintainer interface {
 	// Erasure returns which deletes of a table have left the store, or nil.
 	Erasure(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*maintenance.Erasure, error)
 	// Status and Configure show and change the schedule of the cluster.
-	Status(ctx context.Context, read ledger.Read, only maintenance.TableFilter) (*maintenance.Status, error)
+	Status(ctx context.Context, read ledger.Read, only *maintenance.Selection) (*maintenance.Status, error)
 	Configure(ctx context.Context, change ledger.Change, req maintenance.SettingsChange) (uint64, error)
 	// Activate releases the holds of a restore, a recovery or a revert.
 	Activate(ctx context.Context, change ledger.Change) (uint64, error)
@@ -217,26 +217,25 @@ func (a *api) showMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply,
 
 // showOwnMaintenance counts and lists only the tables that the caller may maintain, unless it may list all tasks.
 func (a *api) showOwnMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	top := onWarehouse(c)
-	if _, err := a.Catalog.Warehouse(ctx, localState, top.Warehouse); err != nil {
+	warehouse, below := c.Param("warehouse"), serve.SplitNamespace(c.Query.Get("namespace"))
+	if err := authorizeBelow(ctx, c, warehouse, below); err != nil {
 		return nil, err
 	}
-	if below := serve.SplitNamespace(c.Query.Get("namespace")); len(below) > 0 {
-		if err := authorizeBelow(ctx, c, top.Warehouse, below); err != nil {
-			return nil, err
+	only := &maintenance.Selection{Warehouse: warehouse, Below: below, Wanted: catalog.Unfiltered}
+	if !c.Sees(ctx, authz.ActionListTasks, onCluster(c)) {
+		byNamespace := c.ByNamespace()
+		only.Wanted = func(kind catalog.ObjectKind, path catalog.Path, _ string) (bool, error) {
+			table := named(c, kind, path)
+			if possible, err := byNamespace.MightAllow(authz.ActionMaintainTable, table); err != nil || !possible {
+				return false, err
+			}
+			may := func(action authz.Action) bool {
+				return byNamespace.SurelyAllows(table, action) || c.May(ctx, action, table)
+			}
+			return may(authz.ActionMaintainTable) && may(authz.ActionLoadTable), nil
 		}
-		top = named(c, catalog.NamespaceObject, below)
 	}
-	seesAll := c.Sees(ctx, authz.ActionListTasks, onCluster(c))
-	mightLoad := c.Permissions().Prefilter(top.Warehouse)
-	return maintenanceReply(a.Maintenance.Status(ctx, c.Read, func(warehouse string, id catalog.Identifier) bool {
-		table := authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name}
-		if covered := top.Covers(table); !covered || seesAll {
-			return covered
-		}
-		possible, err := mightLoad(catalog.TableObject, id.Path(), "")
-		return err == nil && possible && c.May(ctx, authz.ActionMaintainTable, table) && c.May(ctx, authz.ActionLoadTable, table)
-	}))
+	return maintenanceReply(a.Maintenance.Status(ctx, c.Read, only))
 }
 
 func maintenanceReply(s *maintenance.Status, err error) (*serve.Reply, error) {

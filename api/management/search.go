@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 )
 
@@ -55,14 +56,11 @@ func (a *api) search(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		return nil, err
 	}
 	query := search.Query{Text: c.Query.Get("q"), Warehouse: c.Query.Get(warehouseQuery), Token: p.Token, Size: p.Size}
+	byNamespace := c.ByNamespace()
 	found, err := a.Search.Find(ctx, c.Read, query, func(h *search.Hit) bool {
-		switch h.Kind {
-		case search.Table:
-			return c.Sees(ctx, authz.ActionLoadTable, authz.Resource{Kind: authz.KindTable, Warehouse: h.Warehouse, Namespace: h.Namespace, Name: h.Name})
-		case search.View:
-			return c.Sees(ctx, authz.ActionLoadView, authz.Resource{Kind: authz.KindView, Warehouse: h.Warehouse, Namespace: h.Namespace, Name: h.Name})
-		}
-		return c.Sees(ctx, authz.ActionLoadNamespace, authz.Resource{Kind: authz.KindNamespace, Warehouse: h.Warehouse, Namespace: h.Path()})
+		on := serve.Resource(catalog.ObjectKind(h.Kind), h.Warehouse, catalog.LabelledName{Path: h.Path()})
+		possible, err := byNamespace.MightAllow(on.Kind.LoadAction(), on)
+		return (possible || err != nil) && c.Sees(ctx, on.Kind.LoadAction(), on)
 	})
 	if err != nil {
 		return nil, err

@@ -106,7 +106,7 @@ func (f *UsageFigures) add(u *state.TableUsage) {
 
 func (f *UsageFigures) addSizes(u *state.TableUsage) {
 	if at := state.Time(u.MeasuredMs); f.MeasuredAt == nil || at.Before(*f.MeasuredAt) {
-		f.MeasuredAt = &at
+		f.MeasuredAt = new(at)
 	}
 	f.Files += u.Files
 	f.TotalBytes += u.LiveBytes + u.HeldBytes + u.WaitingBytes + u.UnreferencedBytes
@@ -229,16 +229,18 @@ func (a *api) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.
 
 // visibleTables leaves out the tables that the caller may not load, and those with restrictions: their size reveals hidden rows.
 func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, warehouse string, tables []maintenance.TableUsage) ([]maintenance.TableUsage, error) {
-	visible := tables[:0]
+	visible, byNamespace := tables[:0], c.ByNamespace()
 	for _, t := range tables {
 		var sees bool
 		var err error
+		table := authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name}
 		if t.Dropped != nil {
-			sees, err = may.Sees(t.Dropped.Sighting)
-		} else {
+			if sees = byNamespace.SurelyAllows(table, authz.ActionLoadTable, authz.ActionLoadDropped); !sees {
+				sees, err = may.Sees(t.Dropped.Sighting)
+			}
+		} else if sees = byNamespace.SurelyAllows(table, authz.ActionLoadTable); !sees {
 			// There may be thousands, and the evidence for the warehouse has the policies.
 			var load authz.Ruling
-			table := authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name}
 			if load, err = c.Decide(ctx, authz.ActionLoadTable, table); err == nil {
 				load.Restrictions, err = c.Applying(ctx, table, load.Restrictions)
 			}
@@ -257,6 +259,7 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 // add adds the tables of a warehouse. depth is the number of levels above the namespaces that are listed.
 func (u *Usage) add(warehouse string, depth int, tables []maintenance.TableUsage) {
 	whole, namespaces := UsageEntry{Warehouse: warehouse, Path: []string{}}, map[string]int{}
+	u.Tables = slices.Grow(u.Tables, len(tables))
 	for _, t := range tables {
 		entry := UsageEntry{Warehouse: warehouse, Path: t.Name.Path(), Dropped: t.Dropped != nil, Problem: t.Figures.Problem}
 		entry.add(t.Figures)
@@ -294,15 +297,32 @@ func (u *Usage) addUnowned(rec *state.UnownedFiles) {
 // cut sorts the lists, and keeps one page of each.
 func (u *Usage) cut(order string, from, size int) {
 	for _, list := range []*[]UsageEntry{&u.Warehouses, &u.Namespaces, &u.Tables} {
-		slices.SortStableFunc(*list, func(a, b UsageEntry) int {
-			return cmp.Or(cmp.Compare(b.rank(order), a.rank(order)), cmp.Compare(a.Warehouse, b.Warehouse), slices.Compare(a.Path, b.Path))
-		})
-		rest := (*list)[min(from, len(*list)):]
+		all := *list
+		rest := sortedIndexes(all, order)[min(from, len(all)):]
 		if len(rest) > size {
 			rest, u.NextPageToken = rest[:size], strconv.Itoa(from+size)
 		}
-		*list = append([]UsageEntry{}, rest...)
+		*list = make([]UsageEntry, len(rest))
+		for i, index := range rest {
+			(*list)[i] = all[index]
+		}
 	}
+}
+
+// sortedIndexes is a stable sort that does not move the entries, which are large.
+func sortedIndexes(entries []UsageEntry, order string) []int {
+	indexes := make([]int, len(entries))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	slices.SortFunc(indexes, func(i, j int) int {
+		a, b := &entries[i], &entries[j]
+		if byRank := cmp.Compare(b.rank(order), a.rank(order)); byRank != 0 {
+			return byRank
+		}
+		return cmp.Or(strings.Compare(a.Warehouse, b.Warehouse), slices.Compare(a.Path, b.Path), i-j)
+	})
+	return indexes
 }
 
 // ReleaseStatement returns the statement for Spark after which a table's last append expires like other snapshots.

@@ -11,40 +11,89 @@ import (
 
 // Prefilter checks two conditions of authorizeSighting, with the name ranges of a listing. Those hold for any labels.
 func (p permissions) Prefilter(warehouse string) catalog.Prefilter {
-	names := &allowedNames{c: p.c, ranges: map[string][]state.NameRange{}}
+	names := p.c.ByNamespace()
 	return func(kind catalog.ObjectKind, path catalog.Path, droppedBy string) (bool, error) {
-		on, name := Resource(kind, warehouse, catalog.LabelledName{Path: path}), path[len(path)-1]
-		possible, err := names.include(on.Kind.LoadAction(), on, name)
+		on := Resource(kind, warehouse, catalog.LabelledName{Path: path})
+		possible, err := names.MightAllow(on.Kind.LoadAction(), on)
 		if droppedByOther := droppedBy != "" && droppedBy != p.c.Principal.ID; possible && droppedByOther {
-			return names.include(authz.ActionLoadDropped, on, name)
+			return names.MightAllow(authz.ActionLoadDropped, on)
 		}
 		return possible, err
 	}
 }
 
-// allowedNames caches the names that a call can be allowed in one warehouse, by action, kind and namespace.
-type allowedNames struct {
-	c      *Call
-	ranges map[string][]state.NameRange
-	key    []byte
+// NamespaceDecisions saves a scan most decisions about single objects: it decides once for each action, kind and namespace.
+// Open the scanned state before the first question, because later changes of permissions are not noticed.
+type NamespaceDecisions struct {
+	c     *Call
+	known map[string]*namespaceDecision
+	key   []byte
 }
 
-// include reports whether an action can be allowed on a resource, whose last level is name.
-func (a *allowedNames) include(action authz.Action, on authz.Resource, name string) (bool, error) {
-	in := on.Parent()
-	a.key = append(append(a.key[:0], action...), on.Kind...)
-	for _, level := range in.Namespace {
-		a.key = append(binary.BigEndian.AppendUint32(a.key, uint32(len(level))), level...)
+type namespaceDecision struct {
+	// ranges contain all names that can be allowed.
+	ranges []state.NameRange
+	// all is the result of uniform, which is asked only on demand and then set to nil.
+	all     bool
+	uniform authz.UniformFilter
+}
+
+// ByNamespace returns the caller's decisions for one scan. The audit log gets no record of them.
+func (c *Call) ByNamespace() *NamespaceDecisions {
+	return &NamespaceDecisions{c: c, known: map[string]*namespaceDecision{}}
+}
+
+// MightAllow returns false only if an action on a namespace, table or view is denied. True permits nothing.
+func (n *NamespaceDecisions) MightAllow(action authz.Action, on authz.Resource) (bool, error) {
+	d, err := n.decide(action, on)
+	if err != nil {
+		return false, err
 	}
-	ranges, known := a.ranges[string(a.key)]
-	if !known {
-		filter, err := a.c.Filter(a.c.Request.Context(), action, in, on.Kind)
+	name := on.Name
+	if on.Kind == authz.KindNamespace {
+		name = on.Namespace[len(on.Namespace)-1]
+	}
+	i := sort.Search(len(d.ranges), func(i int) bool { return d.ranges[i].To == "" || name < d.ranges[i].To })
+	return i < len(d.ranges) && d.ranges[i].From <= name, nil
+}
+
+// SurelyAllows returns true only if actions on a table are allowed without a row filter or a mask. False denies nothing: the
+// table needs its own decision, which also reports errors.
+func (n *NamespaceDecisions) SurelyAllows(table authz.Resource, actions ...authz.Action) bool {
+	for _, action := range actions {
+		d, err := n.decide(action, table)
 		if err != nil {
-			return false, err
+			return false
 		}
-		ranges = filter.Ranges()
-		a.ranges[string(a.key)] = ranges
+		if d.uniform != nil {
+			d.all, d.uniform = d.uniform.AllowsAllTables(n.c.Request.Context()), nil
+		}
+		if !d.all {
+			return false
+		}
 	}
-	i := sort.Search(len(ranges), func(i int) bool { return ranges[i].To == "" || name < ranges[i].To })
-	return i < len(ranges) && ranges[i].From <= name, nil
+	return true
+}
+
+func (n *NamespaceDecisions) decide(action authz.Action, on authz.Resource) (*namespaceDecision, error) {
+	in := on.Parent()
+	n.key = appendName(append(append(n.key[:0], action...), on.Kind...), in.Warehouse)
+	for _, level := range in.Namespace {
+		n.key = appendName(n.key, level)
+	}
+	if d := n.known[string(n.key)]; d != nil {
+		return d, nil
+	}
+	filter, err := n.c.Filter(n.c.Request.Context(), action, in, on.Kind)
+	if err != nil {
+		return nil, err
+	}
+	d := &namespaceDecision{ranges: filter.Ranges()}
+	d.uniform, _ = filter.(authz.UniformFilter) // nil in the past, and in a view as another principal
+	n.known[string(n.key)] = d
+	return d, nil
+}
+
+func appendName(key []byte, name string) []byte {
+	return append(binary.BigEndian.AppendUint32(key, uint32(len(name))), name...)
 }

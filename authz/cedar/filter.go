@@ -20,6 +20,8 @@ type Filter struct {
 	denied bool
 	// allowed is true if a policy permits all entries.
 	allowed bool
+	// restricts is true if a policy with a row filter or a mask can apply to all entries.
+	restricts bool
 	// granted are the names that grants on or below them permit, sorted.
 	granted []string
 	// byName are the policies whose conditions depend on the entry's name.
@@ -60,6 +62,7 @@ func (s Sets) Filter(r authz.Request, kind authz.Kind) *Filter {
 	for _, p := range q.candidates(parentOf(q.request.Resource)) {
 		if !p.ofResource {
 			alike = append(alike, p)
+			f.restricts = f.restricts || p.restriction != nil
 			continue
 		}
 		names := listed.names(eval.PolicyToNode(p.syntaxTree()).AsIsNode())
@@ -128,6 +131,13 @@ func (f *Filter) Allows(name string) bool {
 	q.request.Resource = uid
 	d := q.decide(f.asked)
 	return d.Allowed || allowed && len(d.Policies) == 0
+}
+
+// AllowsAll returns true only if each entry is allowed, and no policy for the action has a row filter or a mask for it.
+func (f *Filter) AllowsAll() bool {
+	limits := func(p policyNames) bool { return p.Forbid || p.restriction != nil }
+	hasExceptions := len(f.heads[0])+len(f.heads[1]) > 0 || slices.ContainsFunc(f.byName, limits)
+	return f.allowed && !f.denied && !f.restricts && !hasExceptions
 }
 
 // entry returns the entity of a name.

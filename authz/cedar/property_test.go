@@ -323,6 +323,9 @@ func TestAFilterDecidesAsOneByOne(t *testing.T) {
 			if got := f.Allows(name); got != want {
 				t.Fatalf("%+v: the filter says %v, alone it is %v, by\n%s\n%s", one, got, want, textOf(s.Cluster), textOf(s.Warehouse))
 			}
+			if f.AllowsAll() && !want {
+				t.Fatalf("%+v is denied, but the filter allows all, by\n%s\n%s", one, textOf(s.Cluster), textOf(s.Warehouse))
+			}
 			within := slices.ContainsFunc(ranges, func(in state.NameRange) bool { return in.From <= name && (in.To == "" || name < in.To) })
 			if want && !within {
 				t.Fatalf("%+v is allowed, and the ranges are %q", one, ranges)

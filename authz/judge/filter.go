@@ -24,7 +24,7 @@ func (j *Judge) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (a
 	if found.broken {
 		return denyAll{}, found.evidence, nil
 	}
-	f := &filter{sets: found.sets, request: r, kind: kind}
+	f := &filter{judge: j, sets: found.sets, request: r, kind: kind}
 	if err := f.readGrants(v); err != nil {
 		return nil, nil, unavailable(err)
 	}
@@ -34,6 +34,7 @@ func (j *Judge) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (a
 // filter takes grants and labels from the state that is listed, so they need no evidence.
 type filter struct {
 	*cedar.Filter
+	judge   *Judge
 	sets    cedar.Sets
 	request authz.Request
 	kind    authz.Kind
@@ -46,6 +47,20 @@ func (f *filter) readGrants(v *state.View) error {
 	f.sets.Grants, f.rights = grants, v.Rights
 	f.Filter = f.sets.Filter(f.request, f.kind)
 	return grants.Err
+}
+
+// AllowsAllTables implements authz.UniformFilter.
+func (f *filter) AllowsAllTables(ctx context.Context) bool {
+	if all := f.kind == authz.KindTable && f.AllowsAll(); !all || f.request.Action != authz.ActionLoadTable {
+		return all
+	}
+	v, err := f.judge.opts.Local(ctx)
+	if err != nil {
+		return false
+	}
+	defer v.Close()
+	reached, err := authz.AnyRuleReaches(v, f.request.Resource, &f.request.Principal)
+	return err == nil && !reached && v.Rights == f.rights
 }
 
 // SetState implements ledger.StateFilter.

@@ -39,11 +39,26 @@ type TableRun struct {
 	Results  []*state.JobResult
 }
 
-// TableFilter selects tables. Nil selects all.
-type TableFilter func(warehouse string, table catalog.Identifier) bool
+// Selection is the tables of a warehouse, or below a namespace, for which Wanted returns true.
+type Selection struct {
+	Warehouse string
+	Below     catalog.Namespace
+	Wanted    catalog.Prefilter
+}
 
-// Status reads the records of all maintained tables, and describes the selected ones.
-func (s *Schedule) Status(ctx context.Context, read ledger.Read, only TableFilter) (*Status, error) {
+// includes reports whether the table of a task is selected. A nil Selection includes all.
+func (s *Selection) includes(task *state.Task) (bool, error) {
+	if s == nil {
+		return true, nil
+	}
+	if task.GetWarehouse() != s.Warehouse || !catalog.Namespace(task.GetNamespace()).Within(s.Below) {
+		return false, nil
+	}
+	return s.Wanted(catalog.TableObject, catalog.Identifier{Namespace: task.GetNamespace(), Name: task.GetName()}.Path(), "")
+}
+
+// Status describes the selected tables, or for nil those of all warehouses.
+func (s *Schedule) Status(ctx context.Context, read ledger.Read, only *Selection) (*Status, error) {
 	v, err := s.Ledger.View(ctx, read)
 	if err != nil {
 		return nil, err
@@ -61,50 +76,80 @@ func (s *Schedule) Status(ctx context.Context, read ledger.Read, only TableFilte
 		DeleteDelay: time.Duration(settings.delayMs) * time.Millisecond, FixedDelay: settings.fixedDelay, Index: v.Index,
 	}
 	if status.Running, status.Backlog, err = countRuns(v, only); err != nil {
-		return nil, ledger.Unreadable(err)
+		return nil, err
 	}
-	now := s.Ledger.NowMs()
-	for e, err := range state.All[state.TableMaintenance](v, state.MaintainedTables()) {
-		if err != nil {
-			return nil, ledger.Unreadable(err)
-		}
-		if err := cmp.Or(ctx.Err(), status.add(v, state.TableIDIn(e.Key), e.Record, now, only)); err != nil {
-			return nil, err
-		}
+	if only == nil {
+		return status, status.addAll(ctx, v, s.Ledger.NowMs())
 	}
-	return status, nil
+	tx, err := s.Catalog.Begin(&ledger.Plan{View: v}, only.Warehouse)
+	if err != nil {
+		return nil, err
+	}
+	return status, status.addSelected(ctx, tx, only, s.Ledger.NowMs())
 }
 
-func (s *Status) add(v *state.View, id []byte, rec *state.TableMaintenance, nowMs uint64, only TableFilter) error {
-	if only != nil {
-		if rec.Name == nil {
-			return nil
+// addAll looks up the current names of only the tables that it lists.
+func (s *Status) addAll(ctx context.Context, v *state.View, nowMs uint64) error {
+	for e, err := range state.All[state.TableMaintenance](v, state.MaintainedTables()) {
+		if err != nil {
+			return ledger.Unreadable(err)
 		}
-		o, err := catalog.LocateTable(v, rec.Name.Warehouse, id, rec.Name.Path)
-		if err != nil || o == nil || o.Dropped || !only(rec.Name.Warehouse, o.Name) {
+		rec := e.Record
+		if s.count(rec, nowMs); !s.lists(rec) {
+			continue
+		}
+		t, err := catalog.LocateTable(v, rec.Name.Warehouse, state.TableIDIn(e.Key), rec.Name.Path)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
+		if t != nil && !t.Dropped {
+			s.addRun(t.Name, rec)
+		}
 	}
+	return nil
+}
+
+func (s *Status) addSelected(ctx context.Context, tx *catalog.Tx, only *Selection, nowMs uint64) error {
+	var ids [][]byte
+	var names []catalog.Identifier
+	err := tx.EachLiveTable(only.Below, only.Wanted, func(t *catalog.StoredTable) error {
+		ids, names = append(ids, t.Record.Id), append(names, t.Name)
+		return ctx.Err()
+	})
+	if err != nil {
+		return err
+	}
+	return eachRecord(tx.View, ids, func(i int, rec *state.TableMaintenance) {
+		if s.count(rec, nowMs); s.lists(rec) {
+			s.addRun(names[i], rec)
+		}
+	})
+}
+
+func (s *Status) count(rec *state.TableMaintenance, nowMs uint64) {
 	if rec.DueMs != 0 {
 		if s.Scheduled++; rec.DueMs <= nowMs {
 			s.Backlog++
 		}
 	}
-	skipped := slices.ContainsFunc(rec.Results, func(r *state.JobResult) bool { return r.Outcome != worker.Done })
-	at := state.Time(rec.RanMs)
-	if rec.RanMs == 0 || !skipped && len(s.Recent) == maxRecentRuns && !at.After(s.Recent[maxRecentRuns-1].At) {
-		return nil
-	}
-	o, err := catalog.LocateTable(v, rec.Name.Warehouse, id, rec.Name.Path)
-	if err != nil || o == nil || o.Dropped {
-		return err
-	}
-	run := TableRun{Warehouse: rec.Name.Warehouse, Table: o.Name, At: at, Next: state.Time(rec.DueMs), Results: rec.Results}
+}
+
+// lists reports whether a table's last run belongs in Recent or Skipped.
+func (s *Status) lists(rec *state.TableMaintenance) bool {
+	recent := len(s.Recent) < maxRecentRuns || state.Time(rec.RanMs).After(s.Recent[maxRecentRuns-1].At)
+	return rec.RanMs != 0 && (recent || hasSkippedPart(rec))
+}
+
+func hasSkippedPart(rec *state.TableMaintenance) bool {
+	return slices.ContainsFunc(rec.Results, func(r *state.JobResult) bool { return r.Outcome != worker.Done })
+}
+
+func (s *Status) addRun(name catalog.Identifier, rec *state.TableMaintenance) {
+	run := TableRun{Warehouse: rec.Name.GetWarehouse(), Table: name, At: state.Time(rec.RanMs), Next: state.Time(rec.DueMs), Results: rec.Results}
 	s.Recent = insertRun(s.Recent, run, maxRecentRuns)
-	if skipped {
+	if hasSkippedPart(rec) {
 		s.Skipped, s.SkippedCount = insertRun(s.Skipped, run, maxSkippedRuns), s.SkippedCount+1
 	}
-	return nil
 }
 
 // insertRun adds a run to a list of the newest ones.
@@ -115,23 +160,36 @@ func insertRun(runs []TableRun, run TableRun, most int) []TableRun {
 }
 
 // countRuns counts the unfinished tasks that a node has taken, and the others.
-func countRuns(v *state.View, only TableFilter) (running, waiting int, failed error) {
-	err := v.Scan(state.TasksDue(state.TaskKindMaintain), func(key []byte, _ state.Value) bool {
-		var id []byte
-		var task *state.Task
-		if _, _, id, failed = state.TaskDue(key); failed == nil {
-			task, _, _, failed = v.Task(id)
-		}
-		switch {
-		case only != nil && !only(task.GetWarehouse(), catalog.Identifier{Namespace: task.GetNamespace(), Name: task.GetName()}):
+func countRuns(v *state.View, only *Selection) (running, waiting int, _ error) {
+	runs, err := unfinishedTasks(v, state.TaskKindMaintain)
+	for _, task := range runs {
+		switch selected, err := only.includes(task); {
+		case err != nil:
+			return 0, 0, err
+		case !selected:
 		case task.GetLease() != nil:
 			running++
 		default:
 			waiting++
 		}
+	}
+	return running, waiting, err
+}
+
+func unfinishedTasks(v *state.View, kind string) (found []*state.Task, failed error) {
+	err := v.Scan(state.TasksDue(kind), func(key []byte, _ state.Value) bool {
+		var id []byte
+		var task *state.Task
+		if _, _, id, failed = state.TaskDue(key); failed == nil {
+			task, _, _, failed = v.Task(id)
+		}
+		found = append(found, task)
 		return failed == nil
 	})
-	return running, waiting, cmp.Or(err, failed)
+	if err = cmp.Or(err, failed); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return found, nil
 }
 
 // Backlog counts the tables that are due in this node's state, and whose run has not begun.

@@ -68,22 +68,37 @@ func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string
 		if may != nil {
 			wanted = may.Prefilter(tx.Warehouse.Name)
 		}
-		return tx.EachTable(below, wanted, func(t *catalog.StoredTable, dropped *catalog.Dropped) error {
-			table, err := readScheduled(tx.View, t.Record.Id)
-			if err != nil {
-				return err
-			}
-			u := cmp.Or(table.schedule.Usage, &state.TableUsage{})
-			if dropped != nil {
-				u.LiveBytes, u.HeldBytes, u.ForReadersBytes, u.WaitingBytes = 0, 0, 0, u.LiveBytes+u.HeldBytes+u.WaitingBytes
-				if !dropped.Purge {
-					u.WaitingBytes, u.UnreferencedBytes = 0, u.UnreferencedBytes+u.WaitingBytes
-				}
-			}
-			out.Tables = append(out.Tables, TableUsage{t.Name, dropped, u})
-			return ctx.Err()
-		})
+		return out.readTables(ctx, tx, below, wanted)
 	})
+}
+
+func (u *Usage) readTables(ctx context.Context, tx *catalog.Tx, below catalog.Namespace, wanted catalog.Prefilter) error {
+	var ids [][]byte
+	unmeasured := &state.TableUsage{}
+	err := tx.EachTable(below, wanted, func(t *catalog.StoredTable, dropped *catalog.Dropped) error {
+		u.Tables, ids = append(u.Tables, TableUsage{t.Name, dropped, unmeasured}), append(ids, t.Record.Id)
+		return ctx.Err()
+	})
+	if err != nil {
+		return err
+	}
+	return eachRecord(tx.View, ids, func(i int, rec *state.TableMaintenance) {
+		if rec.Usage != nil {
+			u.Tables[i].setFigures(rec.Usage)
+		}
+	})
+}
+
+// setFigures counts the files of a dropped table as waiting, or as unreferenced if it has no purge.
+func (t *TableUsage) setFigures(u *state.TableUsage) {
+	t.Figures = u
+	if t.Dropped == nil {
+		return
+	}
+	u.LiveBytes, u.HeldBytes, u.ForReadersBytes, u.WaitingBytes = 0, 0, 0, u.LiveBytes+u.HeldBytes+u.WaitingBytes
+	if !t.Dropped.Purge {
+		u.WaitingBytes, u.UnreferencedBytes = 0, u.UnreferencedBytes+u.WaitingBytes
+	}
 }
 
 // Removal counts the snapshots and bytes that a table's next run would remove, beside the files that already wait.
@@ -167,20 +182,7 @@ func (s *Schedule) Measurement(ctx context.Context, read ledger.Read, warehouse,
 	return info, err
 }
 
-func unfinishedMeasurements(tx *catalog.Tx) (found []*state.Task, failed error) {
-	err := tx.View.Scan(state.TasksDue(state.TaskKindMeasure), func(key []byte, _ state.Value) bool {
-		var id []byte
-		var task *state.Task
-		if _, _, id, failed = state.TaskDue(key); failed == nil {
-			task, _, _, failed = tx.View.Task(id)
-		}
-		if task.GetWarehouse() == tx.Warehouse.Name && task.FinishedMs == 0 {
-			found = append(found, task)
-		}
-		return failed == nil
-	})
-	if err = cmp.Or(err, failed); err != nil {
-		return nil, ledger.Unreadable(err)
-	}
-	return found, nil
+func unfinishedMeasurements(tx *catalog.Tx) ([]*state.Task, error) {
+	all, err := unfinishedTasks(tx.View, state.TaskKindMeasure)
+	return slices.DeleteFunc(all, func(t *state.Task) bool { return t.GetWarehouse() != tx.Warehouse.Name || t.FinishedMs != 0 }), err
 }

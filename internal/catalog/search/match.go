@@ -41,7 +41,7 @@ func (c content) find(words []string, warehouse string) []found {
 			out = append(out, found{place{rank, e.key}, e})
 		}
 	}
-	slices.SortStableFunc(out, func(a, b found) int { return a.compare(b.place) })
+	slices.SortFunc(out, func(a, b found) int { return a.compare(b.place) })
 	return out
 }
 
@@ -69,13 +69,9 @@ func (c content) rank(e *entry, hit *Hit, words []string, in []uint8) byte {
 	return worst
 }
 
-// hit returns a found entry with the texts that have a word. It has the location or the UUID only for a word that is
+// addMatches gives a hit the texts that have a word. It adds the location or the UUID only for a word that is
 // nowhere else, because a location usually repeats the name.
-func (c content) hit(e *entry, words []string) (*Hit, error) {
-	hit, err := parseKey(e.key)
-	if err != nil {
-		return nil, err
-	}
+func (c content) addMatches(hit *Hit, e *entry, words []string) {
 	path := foldedPath(hit)
 	missing := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return strings.Contains(path, word) })
 	var first, more []Match // first has a match for each word, so that the limit cuts the others
@@ -101,7 +97,6 @@ func (c content) hit(e *entry, words []string) (*Hit, error) {
 	}
 	hit.Matches = slices.Concat(first, more)
 	hit.Matches = hit.Matches[:min(len(hit.Matches), maxMatches)]
-	return hit, nil
 }
 
 // hasWord returns a function that reports whether a text has a word of the query.

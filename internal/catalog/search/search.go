@@ -135,7 +135,7 @@ func (x *Index) Find(ctx context.Context, read ledger.Read, q Query, visible fun
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		hit, err := c.hit(f.entry, words)
+		hit, err := parseKey(f.key)
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
@@ -147,6 +147,7 @@ func (x *Index) Find(ctx context.Context, read ledger.Read, q Query, visible fun
 			out.Next = after.token()
 			break
 		}
+		c.addMatches(hit, f.entry, words)
 		out.Hits, after = append(out.Hits, *hit), f.place
 	}
 	return out, nil
