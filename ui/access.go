@@ -17,7 +17,7 @@ const (
 	shownHolders, shownOrigins = 32, 4
 )
 
-// use is something that can be done to a table or view, with the right that it needs.
+// use is something that can be done to a table or view, with the permission that it needs.
 type use struct {
 	name   string
 	action authz.Action

@@ -41,7 +41,7 @@ func accessPanel(r *request, at place) templ.Component {
 			}
 		}
 		if r.mayChange(authz.ActionManageGrants, at) {
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 1, "<h2>Give access</h2>")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 1, "<h2>Grant access</h2>")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -96,7 +96,7 @@ func accessPanel(r *request, at place) templ.Component {
 				}
 			}
 		} else if list, err := r.holdersAt(at); err != nil {
-			templ_7745c5c3_Err = failed(r, "rights", err).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = failed(r, "permissions", err).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -131,12 +131,12 @@ func ownRights(r *request, at place) templ.Component {
 		}
 		ctx = templ.InitializeContext(ctx)
 		ctx = templ.ClearChildren(ctx)
-		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 5, "<h2>Your rights</h2>")
+		templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 5, "<h2>Your permissions</h2>")
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
 		if err := r.rightsAt(at).err; err != nil {
-			templ_7745c5c3_Err = failed(r, "rights", err).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = failed(r, "permissions", err).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -619,7 +619,7 @@ func origins(r *request, at place, h *management.HolderAccess) templ.Component {
 	})
 }
 
-// accessLimits says which rights the list can't know.
+// accessLimits says which permissions the list can't know.
 func accessLimits(r *request, list *management.AccessList) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
@@ -667,18 +667,18 @@ func accessLimits(r *request, list *management.AccessList) templ.Component {
 			}
 		}
 		if !list.WithKeys {
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 46, "The keys in groups are not listed: that needs the right ListKeys. ")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 46, "The keys in groups are not listed: that needs the permission ListKeys. ")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
 		}
 		if !list.WithPolicies {
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 47, "Policies can permit or forbid more, such as for the groups admin, writer and reader: to see that, you need the right ShowPolicies. ")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 47, "Policies can permit or forbid more, such as for the groups admin, writer and reader: to see that, you need the permission ShowPolicies. ")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
 		} else {
-			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 48, "Users also have the rights of their groups at the identity provider. Policies can decide otherwise for another time or address. ")
+			templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 48, "Users also have the permissions of their groups at the identity provider. Policies can decide otherwise for another time or address. ")
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

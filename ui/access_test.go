@@ -1,8 +1,10 @@
 package ui_test
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,6 +23,12 @@ const (
 	ordersAccess = ordersPage + "&tab=access"
 	salesAccess  = "/ui/catalog?in=sales&warehouse=default&tab=access"
 )
+
+// withoutSuggestions removes the names that the grant form suggests. For an admin, they include keys without access.
+func withoutSuggestions(w *httptest.ResponseRecorder) *httptest.ResponseRecorder {
+	w.Body = bytes.NewBuffer(regexp.MustCompile(`<datalist.*?</datalist>`).ReplaceAll(w.Body.Bytes(), nil))
+	return w
+}
 
 func TestAccessShowsLevelsAndOrigins(t *testing.T) {
 	t.Parallel()
@@ -45,12 +53,12 @@ func TestAccessShowsLevelsAndOrigins(t *testing.T) {
 		"ann id-ann | key | read | member of analysts | gone id-gone | key | the key has ended | grant read on warehouse default | "+
 			"intern id-intern | key | none | member of analysts forbidden by policy no-interns | olga id-olga | key | own | grant own on namespace sales |",
 		"Zoe id-Zoe | key | write without DropTable | grant write on this table Revoke forbidden by policy keep |")
-	wantNoText(t, w, "idle", "auditor", "carl", "Revoke read", "only a part")
+	wantNoText(t, withoutSuggestions(w), "idle", "auditor", "carl", "Revoke read", "only a part")
 	if got := n.linkTo(w, "namespace sales"); got != salesAccess {
 		t.Errorf("a grant from above leads to %s", got)
 	}
 	// The way to a table is no level on the namespaces above it.
-	wantNoText(t, n.open("admin", salesAccess), "Zoe", "carl")
+	wantNoText(t, withoutSuggestions(n.open("admin", salesAccess)), "Zoe", "carl")
 	wantWords(t, n.open("admin", salesAccess+"&list=grants"), "cert:cn:carl | user | read | table sales.eu.neighbour Revoke |")
 
 	owner := n.open("olga", ordersAccess)
@@ -88,7 +96,7 @@ func TestAccessListsManyHoldersInParts(t *testing.T) {
 	for next := salesAccess; next != ""; {
 		w := n.open("admin", next)
 		wantWords(t, w, "The list shows only a part")
-		wantNoText(t, w, "idle")
+		wantNoText(t, withoutSuggestions(w), "idle")
 		for _, name := range regexp.MustCompile(`<bdi>(team\d+)</bdi> *</th>`).FindAllStringSubmatch(w.Body.String(), -1) {
 			got = append(got, name[1])
 		}

@@ -46,7 +46,7 @@ func accountPage(r *request, me *management.Caller) templ.Component {
 			}
 			ctx = templ.InitializeContext(ctx)
 			if len(r.navigation()) == 0 {
-				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 1, "<p class=\"notice\">You have no rights yet. An administrator or an owner can give you some with this command, for a namespace or table in place of NAME:</p>")
+				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 1, "<p class=\"notice\">You have no permissions yet. An administrator or an owner can give you some with this command, for a namespace or table in place of NAME:</p>")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -177,16 +177,16 @@ func accountPage(r *request, me *management.Caller) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = actionList("Your rights on the cluster", me.OnCluster).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = actionList("Your permissions on the cluster", me.OnCluster).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
 			if me.Warehouse != "" {
-				templ_7745c5c3_Err = actionList("Your rights on the warehouse "+me.Warehouse, me.OnWarehouse).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = actionList("Your permissions on the warehouse "+me.Warehouse, me.OnWarehouse).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
-				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 15, "<p class=\"hint\">Each namespace, table and view has rights of its own. Its page has the buttons that you may use.</p>")
+				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 15, "<p class=\"hint\">Each namespace, table and view has its own permissions. Its page has the buttons that you may use.</p>")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// maxAnswer limits the size of an answer of the API, which a page keeps in memory.
+	// maxAnswer limits the size of a response of the API, which a page keeps in memory.
 	maxAnswer = 32 << 20
 	// readTimeout limits a page that changes nothing: the browser asks again.
 	readTimeout = 10 * time.Second
@@ -91,7 +91,7 @@ func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-// answer passes an answer of the API from the handler to the client without a buffer. The handler
+// answer passes a response of the API from the handler to the client without a buffer. The handler
 // is a coroutine: each of its writes waits until the client has read the bytes.
 type answer struct {
 	ctx    context.Context

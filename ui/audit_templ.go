@@ -159,7 +159,7 @@ func auditPage(r *request, list *management.AuditList, refusal string) templ.Com
 							}
 							ctx = templ.InitializeContext(ctx)
 							if len(list.Missing) > 0 {
-								templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 7, "<p>The search is incomplete, because a node did not answer.</p>")
+								templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 7, "<p>The search is incomplete, because a node did not respond.</p>")
 								if templ_7745c5c3_Err != nil {
 									return templ_7745c5c3_Err
 								}

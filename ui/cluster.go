@@ -47,7 +47,7 @@ func (r *request) consoleOf(address string) string {
 
 var transferLeadership = &change{
 	page: clusterPath, name: "transfer", button: "Make leader", ask: "Make %s the leader?", done: "Leadership was transferred.",
-	consequences: []string{"Changes wait for a moment while the leadership moves. No request fails, and reads go on."},
+	consequences: []string{"Changes wait briefly while the leadership moves. No request fails, and reads continue."},
 	request: func(id string) (string, any) {
 		return clusterAPI + "/transfer", management.TransferRequest{To: id}
 	},
@@ -55,15 +55,15 @@ var transferLeadership = &change{
 
 var promoteNode = &change{
 	page: clusterPath, name: "promote", button: "Give a vote", ask: "Give %s a vote?", done: "The node has a vote.",
-	consequences: []string{"Each change then waits until a majority that includes this node's vote has it on disk. Use an odd number of voters."},
+	consequences: []string{"Each change then waits until a quorum that includes this node's vote has it on disk. Use an odd number of voters."},
 	request:      func(id string) (string, any) { return clusterAPI + "/members/" + client.Segment(id) + "/promote", nil },
 }
 
 var removeNode = &change{
 	page: clusterPath, name: "remove", button: "Remove", ask: "Remove %s from the cluster?", done: "The node was removed.", dangerous: true,
 	consequences: []string{
-		"This is permanent. The cluster has one copy of its data less, and the removed node answers no more requests.",
-		"Its audit records can no longer be searched. Keep its folder audit/.",
+		"This is permanent. The cluster has one copy of its data less, and the removed node serves no more requests.",
+		"Its audit records can no longer be searched. Keep its directory audit/.",
 		"To bring the node back, move its data aside with floeberg cluster reset, and start it with --join.",
 		"If its machine is lost, don't remove it. Start a new machine with the same node-id instead.",
 	},
@@ -95,12 +95,14 @@ func summaryOf(s *management.ClusterStatus) string {
 	switch {
 	case s.Leader == nil:
 		return "No leader: the cluster accepts no changes"
+	case len(s.Members) == 1:
+		return "Working on a single node, without high availability"
 	case s.FailureTolerance == 0:
-		return "Working, but the loss of one more voter stops all changes"
+		return "Working, but the loss of one more node stops all changes"
 	case s.FailureTolerance == 1:
-		return "Working: one more voter may fail"
+		return "Working: tolerates the loss of one node"
 	}
-	return fmt.Sprintf("Working: %d more voters may fail", s.FailureTolerance)
+	return fmt.Sprintf("Working: tolerates the loss of %d nodes", s.FailureTolerance)
 }
 
 func healthOf(s *management.ClusterStatus) string {

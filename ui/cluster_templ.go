@@ -430,7 +430,7 @@ func clusterPage(r *request, s *management.ClusterStatus) templ.Component {
 				}
 				templ_7745c5c3_Err = facts(
 					"Newest backup", ageOf(s.SnapshotAgeSeconds), "Term", strconv.FormatUint(s.Term, 10), "Log entry", strconv.FormatUint(s.CommitIndex, 10),
-					"Answered by", r.console.NodeID+", "+clock(),
+					"Served by", r.console.NodeID+", "+clock(),
 				).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err

@@ -24,5 +24,5 @@ func TestTrafficOnClusterPage(t *testing.T) {
 	a.answers[traffic] = `{"step_seconds":15,"intervals":[{"start":"2026-01-02T03:00:00Z","nodes":1}]}`
 	wantWords(t, get(t, a, "/ui/cluster"), "0 requests", "Latency")
 	delete(a.answers, traffic)
-	wantWords(t, get(t, a, "/ui/cluster"), "The requests can't be shown", "one more voter may fail")
+	wantWords(t, get(t, a, "/ui/cluster"), "The requests can't be shown", "tolerates the loss of one node")
 }

@@ -64,7 +64,7 @@ func trafficTotals(t *management.Traffic) string {
 // trafficGaps returns a sentence for each reason why the plots lack requests.
 func trafficGaps(t *management.Traffic) (gaps []string) {
 	for _, m := range t.Missing {
-		gaps = append(gaps, "The requests of "+m.Node+" are missing: it does not answer, or runs an older release.")
+		gaps = append(gaps, "The requests of "+m.Node+" are missing: it does not respond, or runs an older release.")
 	}
 	// The running interval is left out, because the nodes' clocks differ a little.
 	for i := len(t.Intervals) - 2; i > 0; i-- {

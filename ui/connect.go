@@ -18,7 +18,7 @@ const (
 	caPath      = connectPath + "/ca.crt"
 )
 
-// engineAuthority is the path at which the examples expect a private authority.
+// engineAuthority is the path at which the examples expect a private CA.
 const engineAuthority = "/etc/floeberg-ca.crt"
 
 // example has the settings of an engine, or the reason why it can't work with the warehouse.
@@ -38,7 +38,7 @@ func (c *console) connect(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A node can't know which authorities an engine trusts, so the user chooses.
+	// A node can't know which CAs an engine trusts, so the user chooses.
 	if address.Scheme == "https" && r.FormValue("authority") != "public" {
 		target.Authority = engineAuthority
 	}

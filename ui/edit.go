@@ -26,7 +26,7 @@ func (r *request) edits(at place) (allowed []edit) {
 	properties := edit{"properties", "Edit properties", kind.update}
 	switch r.kind() {
 	case client.KindNamespace:
-		all = []edit{{"new", "New namespace", authz.ActionCreateNamespace}, properties}
+		all = []edit{{"new", "New namespace", authz.ActionCreateNamespace}, {"register", "Register table", authz.ActionRegisterTable}, properties}
 	case client.KindTable:
 		all = append(all, properties, edit{"maintain", "Maintain", authz.ActionMaintainTable})
 	}
@@ -41,7 +41,7 @@ func (r *request) edits(at place) (allowed []edit) {
 	return allowed
 }
 
-// mayUse is mayAt, but knows that a rename also needs the right to create in the namespace.
+// mayUse is mayAt, but knows that a rename also needs the permission to create in the namespace.
 func (r *request) mayUse(action authz.Action, at place) bool {
 	kind := kinds[r.kind()]
 	return r.mayAt(action, at) && (action != kind.rename || r.mayAt(kind.create, at.parent()))
@@ -61,7 +61,7 @@ func (r *request) pageLink(at place) string { return at.link(kinds[r.kind()].pat
 
 // editsDone are the messages after changes, by the parameter "done".
 var editsDone = map[string]string{
-	"new": "The namespace was created.", "rename": "The name was changed.", "undrop": "It is back.",
+	"new": "The namespace was created.", "rename": "The name was changed.", "undrop": "It was restored.", "register": "The table was registered.",
 	"drop-namespace": "The namespace was dropped.", "drop-view": "The view was dropped.",
 	"drop-table": "The table was dropped. Its files stay, unless purge on drop applies to it.", "purge": "The table was dropped. A task deletes its files, after the warehouse's purge delay if it has one.",
 	"purge-metadata": "The table was dropped. A task deletes its metadata files. Its data files stay, because of its property gc.enabled.",

@@ -9,7 +9,7 @@ import (
 
 func TestTableShowsErasure(t *testing.T) {
 	t.Parallel()
-	const page = "/ui/catalog/table?in=payroll&in=salaries"
+	const page = "/ui/catalog/table?in=payroll&in=salaries&tab=details"
 	n := newNode(t)
 	n.grant("own", "group:analysts", "payroll")
 	wantNoText(t, n.open("ann", page), "<dt>Erasure")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,9 +17,21 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
+var holderKinds = []string{"group", "user", "key"}
+
+// holder returns the form's holder as KIND:NAME. A name that already has this form overrides the chosen kind.
+func (r *request) holder() string {
+	name, kind := strings.TrimSpace(r.FormValue("holder")), r.FormValue("holder_kind")
+	hasKind := slices.ContainsFunc(holderKinds, func(k string) bool { return strings.HasPrefix(name, k+":") })
+	if hasKind || kind == "" {
+		return name
+	}
+	return kind + ":" + name
+}
+
 // grantRequest returns the request to the API for a form about this page's place. Grants follow names, so it has no UUID.
 func (r *request) grantRequest(at place) management.ChangeGrant {
-	req := management.ChangeGrant{Level: cmp.Or(r.FormValue("level"), string(authz.LevelRead)), Holder: strings.TrimSpace(r.FormValue("holder")), Path: at.name}
+	req := management.ChangeGrant{Level: cmp.Or(r.FormValue("level"), string(authz.LevelRead)), Holder: r.holder(), Path: at.name}
 	if len(at.name) > 0 {
 		req.Kind = string(r.kind())
 	}
@@ -112,14 +125,34 @@ func (r *request) renameWarnings(from, to place) ([]string, error) {
 	return preview.Warnings, err
 }
 
-// maxSuggestedUsers keeps the page with the form small.
-const maxSuggestedUsers = 100
+// These limits keep the page with the form small.
+const maxSuggestedUsers, maxSuggestedKeys = 100, 50
 
-// suggestedUsers returns users who have signed in. The form works without them, so an error gives none.
-func (r *request) suggestedUsers(at place) []management.GrantHolder {
-	var list management.UserList
-	if err := r.api.Get(r.Context(), warehouseAPI(at, "/grants/users"), pathQuery(at), &list); err != nil {
-		return nil
+// suggestedHolders returns names for each of the holderKinds: users who have signed in, API keys and their groups.
+// The form works without them, so errors are ignored.
+func (r *request) suggestedHolders(at place) map[string][]string {
+	names := map[string][]string{}
+	add := func(kind, name string, limit int) {
+		if len(names[kind]) < limit && !slices.Contains(names[kind], name) {
+			names[kind] = append(names[kind], name)
+		}
 	}
-	return list.Users[:min(len(list.Users), maxSuggestedUsers)]
+	var users management.UserList
+	_ = r.api.Get(r.Context(), warehouseAPI(at, "/grants/users"), pathQuery(at), &users)
+	for _, user := range users.Users {
+		add("user", strings.TrimPrefix(user.String(), "user:"), maxSuggestedUsers)
+	}
+	var keys management.KeyList
+	if r.may(authz.ActionListKeys) {
+		_ = r.api.Get(r.Context(), keysAPI, pageQuery("", maxSuggestedKeys), &keys)
+	}
+	for _, key := range keys.Keys {
+		if key.Status == "active" {
+			add("key", key.Name, maxSuggestedKeys)
+			for _, group := range key.Groups {
+				add("group", group, maxSuggestedKeys)
+			}
+		}
+	}
+	return names
 }

@@ -20,8 +20,8 @@ func TestOwnerGrantsAndRevokesOnEachKind(t *testing.T) {
 		form := strings.Replace(page, "?", "/grant?", 1)
 		wantText(t, n.open("olga", n.linkTo(n.open("olga", page), "Access")), http.StatusOK, "<button>Grant</button>")
 		wantText(t, n.submit("olga", form, url.Values{"level": {"write"}, "holder": {"<b>"}}), http.StatusOK, "write group:NAME", `value="&lt;b&gt;"`, "<option selected>write")
-		wantWords(t, n.submit("olga", form, url.Values{"holder": {" key:ann "}}), "The grant applies on all nodes.", "ann id-ann | key | read | grant read on this")
-		again := n.submit("olga", form, url.Values{"holder": {"key:ann"}})
+		wantWords(t, n.submit("olga", form, url.Values{"holder_kind": {"key"}, "holder": {" ann "}}), "The grant applies on all nodes.", "ann id-ann | key | read | grant read on this")
+		again := n.submit("olga", form, url.Values{"holder_kind": {"group"}, "holder": {"key:ann"}})
 		wantWords(t, again, "already has this grant")
 		wantText(t, n.open("ann", page), http.StatusOK)
 		wantWords(t, n.submit("ann", form, url.Values{"level": {"own"}, "holder": {"key:ann"}}), "ManageGrants")
@@ -56,7 +56,7 @@ func TestWarningsAboutGrants(t *testing.T) {
 
 	last := n.submit("olga", n.linkTo(done, "Revoke own from key:olga"), url.Values{})
 	wantWords(t, last, "you can no longer open the namespace sales")
-	wantWords(t, n.open("olga", n.linkTo(last, "Continue")), "You have no rights yet")
+	wantWords(t, n.open("olga", n.linkTo(last, "Continue")), "You have no permissions yet")
 }
 
 func TestRenameAsksIfAccessChanges(t *testing.T) {
@@ -79,7 +79,7 @@ func TestRenameAsksIfAccessChanges(t *testing.T) {
 func TestFirstPageLeadsToAnyWarehouse(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
-	wantWords(t, n.open("ann", "/ui/"), "You have no rights yet", "floeberg grant read NAME --to key:ann")
+	wantWords(t, n.open("ann", "/ui/"), "You have no permissions yet", "floeberg grant read NAME --to key:ann")
 	n.send("/v1/other/namespaces", object{"namespace": []string{"logs"}})
 	n.send("/management/v1/warehouses/other/grants", management.ChangeGrant{Level: "read", Holder: "key:ann", Path: []string{"logs"}})
 	wantText(t, n.open("ann", "/ui/"), http.StatusOK, "/ui/catalog?in=logs&amp;warehouse=other", "/ui/connect?warehouse=other")
@@ -102,11 +102,11 @@ func TestHoldersOfGrantsMeetNoErrorAndNoNeighbour(t *testing.T) {
 	n.grant("own", "key:olga", "sales", "eu")
 	n.grant("read", "group:secretaries", "payroll")
 	reached := n.crawl("ann", "neighbour", "sales.eu.recent", "in=recent", "payroll", "salaries", "secretaries", "olga", "warehouse=other", `method="post" action="/ui/catalog`)
-	if !strings.Contains(reached, ordersAccess+"\n") || regexp.MustCompile(`/(drop|dropped|labels|rename|new|maintain|revoke|undo)\?`).MatchString(reached) {
+	if !strings.Contains(reached, ordersAccess+"\n") || regexp.MustCompile(`/(drop|labels|rename|new|register|maintain|revoke|undo)\?|/dropped\?in=`).MatchString(reached) {
 		t.Errorf("a reader reaches:\n%s", reached)
 	}
 	reached = n.crawl("olga", "payroll", "salaries", "secretaries", "warehouse=other")
-	if regexp.MustCompile(`/(drop|dropped|labels|new|revoke)\?(in=sales&)?(warehouse|$)`).MatchString(reached) {
+	if regexp.MustCompile(`/(drop|labels|new|register|revoke)\?(in=sales&)?(warehouse|$)|/dropped\?in=sales&warehouse`).MatchString(reached) {
 		t.Errorf("an owner is offered a change above its namespace:\n%s", reached)
 	}
 
@@ -118,7 +118,7 @@ func TestHoldersOfGrantsMeetNoErrorAndNoNeighbour(t *testing.T) {
 	wantWords(t, submit(n.linkTo(table, "Edit labels"), "name", "tier", "value", "gold"), "The change was saved.")
 	wantWords(t, submit(n.linkTo(table, "Maintain")), "Maintenance of “orders”")
 	namespace := submit(n.linkTo(table, "Drop"), "confirm", "orders")
-	wantWords(t, submit(n.linkTo(namespace, "Recently dropped")), "It is back.", "tier: gold")
+	wantWords(t, submit(n.linkTo(namespace, "Recently dropped")), "It was restored.", "tier: gold")
 	wantWords(t, submit(n.linkTo(namespace, "New namespace"), "name", "north"), "The namespace was created.")
 }
 

@@ -2,8 +2,6 @@ package ui
 
 import (
 	"fmt"
-	"regexp"
-	"strings"
 
 	"github.com/floeberg/floeberg/api/client"
 )
@@ -15,11 +13,6 @@ const (
 	manySnapshots    = 500
 	manyDeletesShare = 10 // percent of the data files
 )
-
-// sparkSnapshotQuery returns the SQL that reads a snapshot of a table.
-func sparkSnapshotQuery(at place, id int64) string {
-	return fmt.Sprintf("SELECT * FROM floeberg.%s VERSION AS OF %d", sparkName(at.name), id)
-}
 
 // fileProblems returns the reasons for slow queries that the summary of a table's current snapshot shows.
 func fileProblems(t *client.Table) (out []string) {
@@ -44,18 +37,4 @@ func snapshotProblems(count int) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("Many snapshots: %s. Each commit writes the list of them, and their files stay in the store.", grouped(uint64(count)))}
-}
-
-var plainName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
-
-// sparkName returns a name in Spark's SQL.
-func sparkName(name client.Name) string {
-	parts := make([]string, len(name))
-	for i, part := range name {
-		if !plainName.MatchString(part) {
-			part = "`" + strings.ReplaceAll(part, "`", "``") + "`"
-		}
-		parts[i] = part
-	}
-	return strings.Join(parts, ".")
 }

@@ -37,14 +37,6 @@ func tableAPI(at place, rest string) string {
 	return warehouseAPI(at, "/namespaces/"+client.NamespaceSegment(namespace)+"/tables/"+client.Segment(name)+rest)
 }
 
-// mayUndrop reports whether to offer the dropped objects of a warehouse or a namespace. No right on a warehouse says that.
-func (r *request) mayUndrop(at place) bool {
-	if len(at.name) == 0 {
-		return r.mayAt(authz.ActionManageWarehouse, at) || r.mayAt(authz.ActionCreateNamespace, at)
-	}
-	return r.mayAt(authz.ActionLoadDropped, at) || r.mayAt(authz.ActionCreateTable, at)
-}
-
 var droppedColumns = sortable[management.Dropped]{
 	texts: map[string]func(*management.Dropped) string{
 		"Name": func(d *management.Dropped) string { return client.Name(d.Path).String() },
@@ -98,6 +90,14 @@ type changeRow struct {
 	undo string
 }
 
+// operationWithKind names a change in a list with namespaces, tables and views.
+func operationWithKind(c *management.Change) string {
+	if c.Maintenance {
+		return c.Label()
+	}
+	return c.Operation + "-" + c.Kind
+}
+
 // changePage is a page of the changes of a name.
 type changePage struct {
 	rows          []changeRow
@@ -110,17 +110,17 @@ type changePage struct {
 const maxShortPages, maxEmptyPages = 5, 25
 
 // readChanges joins short pages of the API.
-func (r *request) readChanges(route string, query url.Values, token string) (list management.ChangeList, _ error) {
+func (r *request) readChanges(route string, query url.Values, token string, size int) (list management.ChangeList, _ error) {
 	list.NextPageToken = token
 	for requests := 1; requests <= maxEmptyPages; requests++ {
 		var page management.ChangeList
-		query.Set("page_size", strconv.Itoa(shownChanges-len(list.Changes)))
+		query.Set("page_size", strconv.Itoa(size-len(list.Changes)))
 		query.Set("page_token", list.NextPageToken)
 		if err := r.api.Get(r.Context(), route, query, &page); err != nil {
 			return list, err
 		}
 		list.Changes, list.NextPageToken = append(list.Changes, page.Changes...), page.NextPageToken
-		enough := len(list.Changes) >= shownChanges || (len(list.Changes) > 0 && requests >= maxShortPages)
+		enough := len(list.Changes) >= size || (len(list.Changes) > 0 && requests >= maxShortPages)
 		if enough || list.NextPageToken == "" {
 			break
 		}
@@ -131,9 +131,9 @@ func (r *request) readChanges(route string, query url.Values, token string) (lis
 // changesOf returns a page of changes from a route of the API.
 func (r *request) changesOf(at place, route string, query url.Values, mayUndo bool) (*changePage, error) {
 	var older management.ChangeList
-	list, err := r.readChanges(route, query, r.FormValue("page"))
+	list, err := r.readChanges(route, query, r.FormValue("page"), shownChanges)
 	if err == nil && mayUndo && list.NextPageToken != "" { // A swap may begin on the next page.
-		older, err = r.readChanges(route, query, list.NextPageToken)
+		older, err = r.readChanges(route, query, list.NextPageToken, shownChanges)
 	}
 	if err != nil {
 		return nil, err

@@ -132,7 +132,7 @@ var rotateKey = &change{
 	page: keysPath, name: "rotate", button: "Rotate", ask: "Replace %s by a new key?",
 	consequences: []string{
 		"The new key is shown once. It has the same name, groups and principal, so policies continue to apply.",
-		"The old key stays valid for a day at most. Programs that still use it then fail.",
+		"The old key stays valid for a day at most. Clients that still use it then fail.",
 		"If somebody else may know the old key, revoke it instead.",
 	},
 	request: func(id string) (string, any) {
@@ -147,8 +147,8 @@ var rotateKey = &change{
 var revokeKey = &change{
 	page: keysPath, name: "revoke", button: "Revoke", ask: "Revoke %s?", done: "The key was revoked.", dangerous: true,
 	consequences: []string{
-		"This is permanent. All nodes refuse the key from now on, so programs that use it fail.",
-		"Temporary credentials for files, which its programs already have, work until they end, at most an hour later.",
+		"This is permanent. All nodes refuse the key from now on, so clients that use it fail.",
+		"Vended credentials that its clients already have work until they expire, at most an hour later.",
 	},
 	request: func(id string) (string, any) { return keysAPI + "/" + client.Segment(id) + "/revoke", nil },
 }

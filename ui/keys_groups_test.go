@@ -18,7 +18,7 @@ func TestGroupsOfKeyChange(t *testing.T) {
 	n.GiveKey("ann", "analysts", "crew")
 	page := n.linkTo(n.open("admin", "/ui/keys"), "Groups: id-ann")
 	wantText(t, n.open("admin", page), http.StatusOK, `value="analysts, crew"`)
-	wantWords(t, n.submit("admin", page, url.Values{"groups": {"raeder"}}), `did you mean "reader"`, "The groups are right")
+	wantWords(t, n.submit("admin", page, url.Values{"groups": {"raeder"}}), `did you mean "reader"`, "The groups are correct")
 	n.GiveKey("ann", "analysts", "crew", "meanwhile")
 	done := n.submit("admin", page, url.Values{"groups": {"reader, crew"}})
 	wantWords(t, done, "The key has its new groups")

@@ -419,7 +419,7 @@ func keyRow(r *request, k *management.Key) templ.Component {
 }
 
 const groupsHint = "admin may do everything, writer reads and writes all data, reader reads it, auditor reads the audit log. " +
-	"Other groups, and a key without a group, get their rights from grants and policies. Separate several by commas."
+	"Other groups, and a key without a group, get their permissions from grants and policies. Separate several by commas."
 
 func keyGroupsForm(r *request, id, groups, refusal string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
@@ -454,7 +454,7 @@ func keyGroupsForm(r *request, id, groups, refusal string) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = consequenceList("The change applies at once on all nodes, also to programs that are running. The key itself stays the same.").Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = consequenceList("The change applies at once on all nodes, also to running clients. The key itself stays the same.").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -467,7 +467,7 @@ func keyGroupsForm(r *request, id, groups, refusal string) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			if strings.Contains(refusal, "force") {
-				templ_7745c5c3_Err = check("force", "The groups are right", "", false).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = check("force", "The groups are correct", "", false).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
@@ -549,7 +549,7 @@ func newKeyForm(r *request, refusal string) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = field("text", "name", "Name", "The program or person that will use it", r.FormValue("name")).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = field("text", "name", "Name", "The application or person that will use it", r.FormValue("name")).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -566,7 +566,7 @@ func newKeyForm(r *request, refusal string) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			if strings.Contains(refusal, "force") {
-				templ_7745c5c3_Err = check("force", "The groups are right", "", false).Render(ctx, templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = check("force", "The groups are correct", "", false).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}

@@ -7,15 +7,15 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// kinds has the page, the list and the rights of namespaces, tables and views. Namespaces can't be
+// kinds has the page, the list and the permissions of namespaces, tables and views. Namespaces can't be
 // renamed or labelled.
 var kinds = map[client.Kind]struct {
 	path, plural                    string
 	columns                         []string
 	list, load, label, rename, drop authz.Action
-	// update is the right to change properties.
+	// update is the permission to change properties.
 	update authz.Action
-	// create is the right on the namespace that a rename needs too.
+	// create is the permission on the namespace that a rename needs too.
 	create authz.Action
 }{
 	client.KindNamespace: {

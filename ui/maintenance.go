@@ -14,6 +14,7 @@ import (
 
 const (
 	maintenancePath = tasksPath + "/maintenance"
+	maintenanceAPI  = "/management/v1/maintenance"
 	maintainPath    = tablePath + "/maintain"
 	// shownRuns is the number of skipped tables on a page.
 	shownRuns = 20
@@ -25,15 +26,15 @@ type maintenancePart struct{ name, consequence string }
 var maintenanceParts = []maintenancePart{
 	{"compact", "Small data files become large ones, without their deleted rows. The rows stay the same."},
 	{"manifests", "Small manifests are merged."},
-	{"expire", "Snapshots that are older than the table's properties allow, five days by default, are removed for good. Their files are deleted after a delay."},
-	{"orphans", "Files in the table's folder that are unused and older than three days are deleted, if a later run finds them too."},
+	{"expire", "Snapshots that are older than the table's properties allow, five days by default, are removed permanently. Their files are deleted after a delay."},
+	{"orphans", "Files in the table's directory that are unused and older than three days are deleted, if a later run finds them too."},
 }
 
 var outcomeTones = map[string]string{"done": "good", "partial": "warn", "skipped": "warn", "failed": "bad"}
 
 func (c *console) maintenance(r *request) (templ.Component, error) {
 	status := &management.Maintenance{}
-	err := r.api.Get(r.Context(), "/management/v1/maintenance", nil, status)
+	err := r.api.Get(r.Context(), maintenanceAPI, nil, status)
 	return maintenancePage(r, status), err
 }
 

@@ -17,10 +17,11 @@ func TestMaintenancePages(t *testing.T) {
 	a.answers["POST "+api] = `{"id":"t1"}`
 	a.answers["GET "+api+"/t1"] = `{"id":"t1","status":"done","results":[` + result + `]}`
 	wantText(t, get(t, a, "/ui/tasks/maintenance"), http.StatusOK, "maintenance is paused", "1,234", "&lt;b&gt;", "compact skipped")
+	wantNoText(t, get(t, a, "/ui/tasks/maintenance"), "is off")
 
 	const page = "/ui/catalog/table/maintain?warehouse=default&in=a&in=t&only=compact"
 	w := get(t, a, page)
-	if wantText(t, w, http.StatusOK, "The rows stay the same."); strings.Contains(w.Body.String(), "removed for good") {
+	if wantText(t, w, http.StatusOK, "The rows stay the same."); strings.Contains(w.Body.String(), "removed permanently") {
 		t.Error("the page describes a part that it does not start")
 	}
 	w = visit{method: http.MethodPost, path: page, key: key, form: url.Values{"dry": {"yes"}}}.of(t, a, withKeys)

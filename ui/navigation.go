@@ -16,14 +16,18 @@ import (
 // destination is a page in the navigation.
 type destination struct {
 	name, path string
-	// action is the right that the page needs: on the cluster, or for GetConfig on a warehouse.
+	// action is the permission that the page needs: on the cluster, or for GetConfig on a warehouse.
 	action authz.Action
 }
 
 var destinations = []destination{
-	{"Cluster", clusterPath, authz.ActionShowCluster},
+	{"Overview", homePath, authz.ActionShowCluster},
 	{"Catalog", catalogPath, authz.ActionGetConfig},
+	{"Changes", eventsPath, authz.ActionGetConfig},
+	{"Storage", usagePath, authz.ActionGetConfig},
+	{"Dropped tables", droppedPath, authz.ActionGetConfig},
 	{"Connect", connectPath, authz.ActionGetConfig},
+	{"Cluster", clusterPath, authz.ActionShowCluster},
 	{"Warehouses", warehousesPath, authz.ActionListWarehouses},
 	{"Audit", auditPath, authz.ActionReadAudit},
 	{"Policies", policiesPath, authz.ActionShowPolicies},
@@ -32,14 +36,26 @@ var destinations = []destination{
 	{"Tasks", tasksPath, authz.ActionListTasks},
 }
 
+// currentDestination returns the longest path in the navigation that this page is at or below.
+func (r *request) currentDestination() (path string) {
+	for _, d := range destinations {
+		if r.URL.Path == d.path || strings.HasPrefix(r.URL.Path, d.path+"/") {
+			path = max(path, d.path)
+		}
+	}
+	return path
+}
+
 // navigation returns the pages that the user may open.
 func (r *request) navigation() (pages []tab) {
+	current := r.currentDestination()
 	for _, d := range destinations {
-		page := tab{name: d.name, link: d.path, current: strings.HasPrefix(r.URL.Path, d.path) || r.URL.Path == homePath && d.path == clusterPath}
+		page := tab{name: d.name, link: d.path, current: d.path == current}
 		allowed := r.may(d.action)
 		if d.action == authz.ActionGetConfig {
 			warehouse := r.openWarehouse()
-			if allowed = warehouse != ""; r.here().warehouse != "" || warehouse != r.rightsAt(r.here()).caller.Warehouse {
+			implied := r.here().warehouse == "" && warehouse == r.rightsAt(r.here()).caller.Warehouse
+			if allowed = warehouse != ""; !implied || d.path == usagePath {
 				page.link = place{warehouse: warehouse}.link(d.path, nil)
 			}
 		}
@@ -50,10 +66,10 @@ func (r *request) navigation() (pages []tab) {
 	return pages
 }
 
-// home shows the cluster, or else leads to the first page that the user may open.
+// home shows the overview, or else leads to the first page that the user may open.
 func (c *console) home(r *request) (templ.Component, error) {
 	if r.may(authz.ActionShowCluster) {
-		return c.cluster(r)
+		return c.overview(r)
 	}
 	if pages := r.navigation(); len(pages) > 0 {
 		return nil, redirect(pages[0].link)
@@ -72,6 +88,19 @@ func (r *request) usableWarehouses() []string {
 		r.warehouses = append([]string{}, me.Warehouses...)
 	}
 	return r.warehouses
+}
+
+// warehouseTabs links to this page in each warehouse. It is empty within a namespace, and if there is only one warehouse.
+func warehouseTabs(r *request, at place) templ.Component {
+	names := r.usableWarehouses()
+	if len(names) < 2 || len(at.name) > 0 {
+		return templ.NopComponent
+	}
+	var links []tab
+	for _, name := range names[:min(len(names), treeWidth)] {
+		links = append(links, tab{name, place{warehouse: name}.link(r.URL.Path, nil), name == at.warehouse})
+	}
+	return tabs("Warehouses", links)
 }
 
 // openWarehouse returns the warehouse of the page, the default one, or the first that the user may

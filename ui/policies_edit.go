@@ -115,13 +115,13 @@ func (e *effect) takesAccess() bool {
 	return slices.ContainsFunc(e.changes, func(a accessChange) bool { return a.change == "loses" })
 }
 
-// accessChange is a right that a principal would lose or gain.
+// accessChange is a permission that a principal would lose or gain.
 type accessChange struct{ who, change, action, resource, link, why string }
 
 func (r *request) effectOf(d *draft) (*effect, error) {
 	e := &effect{}
 	if !r.may(authz.ActionReadAudit) {
-		e.untested = "the test needs the right ReadAudit"
+		e.untested = "the test needs the permission ReadAudit"
 		return e, nil
 	}
 	err := r.api.Post(r.Context(), policyLink(policiesAPI+"/try", d.warehouse), management.TryPolicies{Text: d.text}, &e.PolicyTrial)

@@ -448,7 +448,7 @@ func policySetPage(r *request, v *management.PolicyVersion, versions []managemen
 				return templ_7745c5c3_Err
 			}
 			if !r.mayOnPolicies(authz.ActionManagePolicies, warehouse) {
-				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 30, "<span class=\"hint\">To change these policies, you need the right ManagePolicies.</span> ")
+				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 30, "<span class=\"hint\">To change these policies, you need the permission ManagePolicies.</span> ")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}

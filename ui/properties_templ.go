@@ -12,7 +12,7 @@ import templruntime "github.com/a-h/templ/runtime"
 import "github.com/floeberg/floeberg/api/client"
 
 var propertyConsequences = map[client.Kind][]string{
-	client.KindNamespace: {"A change applies at once.", "The property location is the folder for new tables. Existing tables stay where they are."},
+	client.KindNamespace: {"A change applies at once.", "The property location is the directory for new tables. Existing tables stay where they are."},
 	client.KindTable:     {"A change is a commit. It applies at once, and can be undone under History.", "Engines and maintenance follow the properties, such as history.expire.max-snapshot-age-ms."},
 }
 

@@ -100,7 +100,7 @@ func (c *console) providerFailed(w http.ResponseWriter, r *http.Request, next st
 	c.Logger.WarnContext(r.Context(), "sign-in at the identity provider failed", "provider", c.Provider.Name(), "error", err)
 	status, why := http.StatusBadGateway, c.Provider.Name()+" did not confirm the sign-in. Sign in again. If that fails too, the node's log has the reason."
 	if errors.Is(err, authn.ErrUnavailable) {
-		status, why = http.StatusServiceUnavailable, c.Provider.Name()+" does not answer. Try again later, or sign in with an API key."
+		status, why = http.StatusServiceUnavailable, c.Provider.Name()+" does not respond. Try again later, or sign in with an API key."
 	}
 	c.render(w, r, status, signInPage(c.providerName(), pageOf(next), why))
 }

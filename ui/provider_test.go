@@ -78,8 +78,8 @@ func TestSignInAtProvider(t *testing.T) {
 		t.Error("a refused token is kept")
 	}
 	at.failure = authn.ErrUnavailable
-	wantText(t, back("code=good&state="+state), http.StatusServiceUnavailable, "id.test does not answer", next)
-	wantText(t, visit{path: "/ui/sign-in/provider?next=%2Fui%2Fcluster%3Fx%3D1"}.of(t, a, opts), http.StatusServiceUnavailable, "id.test does not answer", next)
+	wantText(t, back("code=good&state="+state), http.StatusServiceUnavailable, "id.test does not respond", next)
+	wantText(t, visit{path: "/ui/sign-in/provider?next=%2Fui%2Fcluster%3Fx%3D1"}.of(t, a, opts), http.StatusServiceUnavailable, "id.test does not respond", next)
 	wantText(t, visit{path: "/ui/sign-in/provider?next=https://evil.test"}.of(t, a, opts), http.StatusServiceUnavailable, `value="/ui/"`)
 	wantText(t, visit{path: "/ui/sign-in/return", key: key}.of(t, a, withKeys), http.StatusNotFound)
 }
@@ -99,7 +99,7 @@ func TestLongToken(t *testing.T) {
 			t.Errorf("%s is too long for a browser", c.Name)
 		}
 	}
-	wantText(t, visit{path: "/ui/cluster", cookies: cookies}.of(t, a, withKeys), http.StatusOK, "one more voter may fail")
+	wantText(t, visit{path: "/ui/cluster", cookies: cookies}.of(t, a, withKeys), http.StatusOK, "tolerates the loss of one node")
 	a.key = key
 	for path, keep := range map[string]int{"/ui/sign-out": 0, "/ui/sign-in": 1} {
 		set := post(path, key, cookies)

@@ -15,7 +15,8 @@ func TestWarningOfRebases(t *testing.T) {
 			"schemas":[{"schema-id":0,"fields":[]}],"partition-specs":[{"spec-id":0,"fields":[]}],"sort-orders":[{"order-id":0,"fields":[]}],
 			"properties":{"floeberg.rebase-appends":"` + value + `"}}}`
 		page := visit{path: "/ui/catalog/table?in=a&in=t", key: key}.of(t, a, withKeys)
-		wantText(t, page, http.StatusOK, "floeberg.rebase-appends")
+		wantText(t, page, http.StatusOK)
+		wantText(t, get(t, a, "/ui/catalog/table?in=a&in=t&tab=details"), http.StatusOK, "floeberg.rebase-appends")
 		if body := page.Body.String(); strings.Contains(body, "the rows twice") != want || strings.Contains(body, "Floeberg-Rebase-Appends: true") != want {
 			t.Errorf("with the value %s, the page is:\n%s", value, body)
 		}

@@ -19,7 +19,7 @@ const (
 	whoamiAPI   = "/management/v1/whoami"
 )
 
-// rights is the API's answer about the user's rights at a place and above it.
+// rights is the API's response about the user's permissions at a place and above it.
 type rights struct {
 	at     place
 	caller management.Caller
@@ -32,7 +32,7 @@ func (r *request) here() place {
 	return place{warehouse: query.Get("warehouse"), name: query["in"]}
 }
 
-// rightsAt asks the API for the user's rights, unless an earlier answer for this page covers the place.
+// rightsAt asks the API for the user's permissions, unless an earlier response for this page covers the place.
 func (r *request) rightsAt(at place) *rights {
 	for _, known := range r.rights {
 		if (at.warehouse == known.at.warehouse || at.warehouse != "" && at.warehouse == known.caller.Warehouse) && within(known.at.name, at.name) {
@@ -58,7 +58,7 @@ func (r *request) getLocal(path string, query url.Values, into any) error {
 	return r.api.Get(ctx, path, query, into)
 }
 
-// may reports whether to offer the user an action on the cluster or its policies. If the rights are
+// may reports whether to offer the user an action on the cluster or its policies. If the permissions are
 // unknown, it returns true: the API decides in any case.
 func (r *request) may(action authz.Action) bool {
 	known := r.rightsAt(r.here())

@@ -58,7 +58,8 @@ func TestLongHistory(t *testing.T) {
 	a.answers["GET /v1/default/namespaces/a/tables/it%27s"] = tableAnswer(t, all, count, refs, fields...)
 	const page = "/ui/catalog/table?in=a&in=it%27s"
 	wantWords(t, get(t, a, page), "Rows: 10,000,000 Size: 10 GB", "Many small files: 10,000, of 1 MB on average",
-		"Maintain now", "main | branch | 10000 |")
+		"Maintain now", "column_0 | string", "Show all 3,000 columns")
+	wantWords(t, get(t, a, page+"&refs=0"), "main | branch | 10000 |")
 	w := get(t, a, page+"&tab=snapshots")
 	wantWords(t, w, "Many snapshots: 10,000", "Maintain now", "10,000 snapshots", "10000 current")
 	wantText(t, w, http.StatusOK, "Size: last 10 GB, highest 10 GB.")
@@ -234,7 +235,8 @@ func TestSnapshotLogIsSkipped(t *testing.T) {
 		a := newAPI()
 		a.answers["GET /v1/default/namespaces/a/tables/b"] = strings.Replace(table, `,"snapshots":`,
 			`,"properties":{"p":",\"snapshot-log\":[kept]"},"snapshot-log":[`+entries+`],"snapshots":`, 1)
-		wantText(t, visit{path: "/ui/catalog/table?in=a&in=b", key: key}.of(t, a, withKeys), http.StatusOK, "<dd>1,234</dd>", "[kept]")
+		wantText(t, visit{path: "/ui/catalog/table?in=a&in=b", key: key}.of(t, a, withKeys), http.StatusOK, "<dd>1,234</dd>")
+		wantText(t, get(t, a, tablePage+"&tab=details"), http.StatusOK, "[kept]")
 	}
 }
 

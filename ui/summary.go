@@ -25,6 +25,9 @@ func sizeText(c client.Count) string {
 
 func rowsOf(s *client.Summary) string { return s.RowsText(grouped) }
 
+// onlyRewrites reports whether a snapshot rewrites files and keeps the rows, as a compaction does.
+func onlyRewrites(s *client.Summary) bool { return s.Operation == "replace" || s.Maintenance != "" }
+
 // rowChange returns how a snapshot changed the number of rows. If delete files make that uncertain,
 // it lists the counts that are certain. The parent is nil if it is unknown.
 func rowChange(s, parent *client.Summary) string {
@@ -32,7 +35,7 @@ func rowChange(s, parent *client.Summary) string {
 	totals := parent != nil && parent.TotalRecords.Known && s.TotalRecords.Known
 	hadDeletes := s.TotalDeleteFiles.N > s.AddedDeleteFiles.N || s.RemovedDeleteFiles.N > 0 || parent != nil && parent.HasDeletes()
 	switch {
-	case s.Operation == "replace" || s.Maintenance != "": // it rewrites files, and keeps the rows
+	case onlyRewrites(s):
 		return "0"
 	case client.AnyInvalid(s.AddedRecords, s.DeletedRecords, s.AddedDeleteFiles, s.AddedPositionDeletes, s.AddedEqualityDeletes):
 		return unknown

@@ -24,8 +24,15 @@ func (c *console) table(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.FormValue("tab") == "" && (r.Form.Has("refs") || r.Form.Has("properties")) { // older releases had these lists in the overview
+		r.Form.Set("tab", "details")
+	}
 	return tabbed(r, at,
-		[]panel{{"", "Overview", tableOverview(r, at, t)}, {"columns", "Columns", columnsPanel(r, at, &t.Schemas, t.SchemaID)}},
+		[]panel{
+			{"", "Overview", tableOverview(r, at, t)},
+			{"columns", "Columns", columnsPanel(r, at, &t.Schemas, t.SchemaID)},
+			{"details", "Details", tableDetails(r, at, t)},
+		},
 		[]panel{{"history", "Changes", historyPanel(r, at)}, {"snapshots", "Snapshots", snapshotsPanel(r, at, t)}, {"schemas", "Schemas", schemasPanel(r, at, t)}},
 	)
 }
@@ -94,7 +101,7 @@ func (r *request) tabLink(at place, key string) string {
 	return link
 }
 
-// engineOf returns the program that wrote a snapshot or a view's version, by its summary.
+// engineOf returns the engine that wrote a snapshot or a view's version, by its summary.
 func engineOf(summary map[string]string) string {
 	return clipped(strings.TrimSpace(summary["engine-name"] + " " + summary["engine-version"]))
 }

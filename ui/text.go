@@ -113,10 +113,7 @@ func problem(r *request, err error) templ.Component {
 	}
 	switch statusOf(err) {
 	case http.StatusForbidden:
-		title = "Your key has no right to this"
-		if viewedAs(r.Request) != nil {
-			title = "There is no right to this"
-		}
+		title = "Permission denied"
 	case http.StatusNotAcceptable:
 		title = "This cluster is not set up for it"
 	case http.StatusNotFound:

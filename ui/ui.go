@@ -1,4 +1,4 @@
-// Package ui serves the web console under /ui/. Its pages show answers of the API to the signed-in
+// Package ui serves the web console under /ui/. Its pages show responses of the API to the signed-in
 // user. It has no other access to the data.
 package ui
 
@@ -60,6 +60,7 @@ func New(opts Options) func(api http.Handler) http.Handler {
 		mux.HandleFunc("GET "+tablePath, c.page(c.table))
 		mux.HandleFunc("GET "+viewPath, c.page(c.view))
 		mux.HandleFunc(catalogPath+"/new", c.page(c.newNamespace))
+		mux.HandleFunc(catalogPath+"/register", c.page(c.register))
 		mux.HandleFunc(droppedPath, c.page(c.dropped))
 		mux.HandleFunc("GET "+eventsPath, c.page(c.events))
 		mux.HandleFunc(undoPath, c.page(c.undo))
@@ -140,7 +141,7 @@ type request struct {
 	header  http.Header // of the answer
 	// signedIn is true if there is a key to forget.
 	signedIn bool
-	// rights and warehouses are answers of the API that the page has got so far.
+	// rights and warehouses are responses of the API that the page has got so far.
 	rights     []*rights
 	warehouses []string
 }

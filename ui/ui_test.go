@@ -203,7 +203,7 @@ func TestClusterPage(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
 	w := visit{path: "/ui/cluster", key: key, header: map[string]string{"X-Forwarded-For": "198.51.100.1"}}.of(t, a, withKeys)
-	wantText(t, w, http.StatusOK, "one more voter may fail", "disk of &lt;i&gt;n2&lt;/i&gt; is slow", "40.2 GB", ">none</th>", "2026-01-02 03:04:04", `href="http://10.0.0.1:8181/ui/cluster"`,
+	wantText(t, w, http.StatusOK, "tolerates the loss of one node", "disk of &lt;i&gt;n2&lt;/i&gt; is slow", "40.2 GB", ">none</th>", "2026-01-02 03:04:04", `href="http://10.0.0.1:8181/ui/cluster"`,
 		"n2&#34;&gt;&lt;script&gt;", "id=n2%22%3E%3Cscript%3E")
 	if strings.Contains(w.Body.String(), "<script>") {
 		t.Error("a name is not escaped")
@@ -228,10 +228,10 @@ func TestMissingRight(t *testing.T) {
 	delete(a.answers, "GET /management/v1/cluster")
 	a.answers[whoami] = caller(authz.ActionGetConfig)
 	wantText(t, visit{path: "/ui/cluster", key: key}.of(t, a, withKeys), http.StatusForbidden,
-		"Your key has no right to this", "no right to &lt;b&gt;this&lt;/b&gt;", "Sign out")
+		"Permission denied", "no right to &lt;b&gt;this&lt;/b&gt;", "Sign out")
 	wantSeeOther(t, visit{path: "/ui/", key: key}.of(t, a, withKeys), "/ui/catalog")
 	a.key = "eyJhIjoxfQ." + base64.RawURLEncoding.EncodeToString([]byte(`{"iss":"https://id.test","sub":"<7>"}`)) + ".x"
-	wantText(t, visit{path: "/ui/cluster", key: a.key}.of(t, a, withKeys), http.StatusForbidden, "An administrator can give you rights", "You are <code>oidc:https://id.test#&lt;7&gt;</code>")
+	wantText(t, visit{path: "/ui/cluster", key: a.key}.of(t, a, withKeys), http.StatusForbidden, "An administrator can give you permissions", "You are <code>oidc:https://id.test#&lt;7&gt;</code>")
 	a.key = key
 	wantText(t, visit{path: "/ui/nothing", key: key}.of(t, a, withKeys), http.StatusNotFound, "There is no page")
 	visit{path: "/ui/v1/config", header: map[string]string{"Accept": "application/json"}}.of(t, a, withKeys)
@@ -293,7 +293,8 @@ func TestCatalogPages(t *testing.T) {
 	}
 	wantText(t, get("/ui/catalog?in=a.b&tab=properties"), http.StatusOK, "&lt;b&gt;")
 	table := get("/ui/catalog/table?in=a.b&in=x%26y")
-	wantText(t, table, http.StatusOK, "bucket(4, id), at", "not sorted", "team", "s3://b/&lt;i&gt;")
+	wantText(t, table, http.StatusOK, "bucket(4, id), at", "team", "pii: no", "&lt;u&gt;")
+	wantText(t, get("/ui/catalog/table?in=a.b&in=x%26y&tab=details"), http.StatusOK, "not sorted", "s3://b/&lt;i&gt;")
 	wantText(t, get("/ui/catalog/table?in=a.b&in=x%26y&tab=columns"), http.StatusOK, "pii: no", "&lt;u&gt;")
 	if body := get("/ui/catalog/table?in=a.b&in=x%26y&tab=snapshots").Body.String(); strings.Index(body, ">delete<") > strings.Index(body, ">append<") {
 		t.Error("the newest snapshot is not the first one")

@@ -48,6 +48,14 @@ func (r *request) undoPreview(at place) (*management.UndoPreview, error) {
 	return preview, r.api.Get(r.Context(), warehouseAPI(at, "/undo"), query, preview)
 }
 
+// undoQuestion returns the title of the preview.
+func undoQuestion(at place, p *management.UndoPreview) string {
+	if len(p.Changes) == 0 {
+		return fmt.Sprintf("Undo the changes to “%s” after revision %d?", titleOf(at), p.To)
+	}
+	return fmt.Sprintf("Undo the changes to “%s” since %s?", titleOf(at), timeOf(p.Changes[0].Time))
+}
+
 // undoRemarks returns the remarks of a preview as one sentence. It is "" if there is nothing.
 func undoRemarks(p *management.UndoPreview) string {
 	return strings.Join(p.Remarks(func(path []string) string { return client.Name(path).String() }), "; ")

@@ -121,6 +121,14 @@ func (r *request) newPurgeDelay() string {
 	return r.PostFormValue("purge_delay")
 }
 
+// secretHint explains why the secret is missing in a refused form.
+func (r *request) secretHint() string {
+	if r.PostFormValue("secret_access_key") == "" {
+		return ""
+	}
+	return "Enter it again: the console never sends a secret back."
+}
+
 func propertiesText(w *management.Warehouse) string {
 	var pairs []string
 	for _, name := range slices.Sorted(maps.Keys(w.Properties)) {

@@ -29,3 +29,8 @@ document.addEventListener('click', async (event) => {
     status.textContent = '';
   }, 2000);
 });
+
+// The grant form suggests names of the chosen kind.
+document.getElementById('holder_kind')?.addEventListener('change', (event) => {
+  document.getElementById('holder').setAttribute('list', `known-${event.target.value}s`);
+});

@@ -1,4 +1,4 @@
-// Refreshes the element "live" of a page every few seconds. If the node does not answer, it says
+// Refreshes the element "live" of a page every few seconds. If the node does not respond, it says
 // so, and goes on with the next node that does.
 (() => {
   const silent = document.getElementById('silent');
@@ -10,14 +10,14 @@
     if (document.hidden) return;
     let page;
     try {
-      const answer = await fetch(location.href, { signal: AbortSignal.timeout(8000) });
-      if (answer.redirected) return location.assign(answer.url);
-      page = new DOMParser().parseFromString(await answer.text(), 'text/html');
-      if (!page.getElementById('live')) throw new Error(page.querySelector('.problem')?.textContent ?? answer.statusText);
+      const response = await fetch(location.href, { headers: { 'Floeberg-Refresh': 'true' }, signal: AbortSignal.timeout(8000) });
+      if (response.redirected) return location.assign(response.url);
+      page = new DOMParser().parseFromString(await response.text(), 'text/html');
+      if (!page.getElementById('live')) throw new Error(page.querySelector('.problem')?.textContent ?? response.statusText);
     } catch (problem) {
       since ??= new Date().toLocaleTimeString();
       const reason = problem instanceof TypeError || problem.name === 'TimeoutError' ? '' : ` (${problem.message})`;
-      const text = `This node has not answered since ${since}${reason}. What you see is old. Trying again …`;
+      const text = `This node has not responded since ${since}${reason}. This page is out of date. Trying again …`;
       if (silent.textContent !== text) silent.textContent = text;
       silent.hidden = false;
       return nextNode();
@@ -38,7 +38,7 @@
     }
   }
 
-  // nextNode opens this page on another node if one answers.
+  // nextNode opens this page on another node if one responds.
   async function nextNode() {
     for (const link of document.querySelectorAll('a[data-node]')) {
       if (link.origin === location.origin) continue;
@@ -46,7 +46,7 @@
         await fetch(link.origin + '/ui/static/icon.svg', { mode: 'no-cors', cache: 'no-store', signal: AbortSignal.timeout(2000) });
         return location.assign(link.href);
       } catch {
-        // It does not answer either.
+        // It does not respond either.
       }
     }
   }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	cdpbrowser "github.com/chromedp/cdproto/browser"
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"golang.org/x/sync/errgroup"
 
@@ -40,6 +39,7 @@ func TestConsoleWithManyTables(t *testing.T) {
 	b.look("catalog-empty")
 	b.follow("Connect an engine")
 	b.do("allow the clipboard", cdpbrowser.SetPermission(&cdpbrowser.PermissionDescriptor{Name: "clipboard-read"}, cdpbrowser.PermissionSettingGranted))
+	b.choose("spark", "spark.sql.catalog")
 	b.click(`[aria-label="Copy the settings for Spark"]`)
 	b.await("the copied example", `return navigator.clipboard.readText().then((text) => { if (!text.endsWith(find("#spark + * + * pre").textContent)) throw text })`, nil)
 
@@ -69,7 +69,7 @@ func TestConsoleWithManyTables(t *testing.T) {
 	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "bulk", "customer_engagement_reporting"))
 	b.follow("Sign out")
 	b.signIn(reader)
-	b.wantFrame(rita+"\nreader", "Catalog\nConnect\nWarehouses")
+	b.wantFrame(rita+"\nreader", "Catalog\nChanges\nStorage\nDropped tables\nConnect\nWarehouses")
 	b.follow("bulk")
 	b.follow("More")
 	b.read("t00050")
@@ -166,11 +166,6 @@ func (b *browser) findAndChangeTable(all *client.Client, tables int) {
 	must.Do(b.t, all, http.StatusNotFound, client.Get(all.TablePath("sales", "returns")))
 	b.look("tables")
 	b.undropAndUndo(all)
-	if *readmePicture != "" {
-		b.follow("sales")
-		b.do("resize the page", chromedp.EmulateViewport(1180, 790, chromedp.EmulateScale(1.5)), chromedp.MouseEvent(input.MouseMoved, 0, 0))
-		b.savePicture(*readmePicture)
-	}
 }
 
 // searchBeyondNames finds a table by its UUID, its location, and its comment without the accent.

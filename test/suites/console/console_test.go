@@ -41,9 +41,10 @@ func TestConsole(t *testing.T) {
 	b.signIn("fb_wrong")
 	b.read("This key is not valid")
 	b.signIn(cluster.Key)
-	b.read("one more voter may fail")
+	b.read("tolerates the loss of one node")
 	b.do("go to the content by the keyboard", chromedp.KeyEvent("\t\r"))
 	b.await("the focus on the content", `find("main:focus")`, nil)
+	b.follow("Cluster")
 	b.look("cluster")
 
 	b.follow("Catalog")
@@ -85,15 +86,15 @@ func TestConsole(t *testing.T) {
 
 	// The page of the killed leader goes on at another node, still signed in.
 	b.followElement("#node-" + other.ID)
-	b.read("Answered by\n" + other.ID)
+	b.read("Served by\n" + other.ID)
 	b.expect(strings.TrimPrefix(other.URL, "http://"))
-	awaitNotice := b.watch("This node has not answered since")
+	awaitNotice := b.watch("This node has not responded since")
 	if err := other.Kill9(); err != nil {
 		t.Fatal(err)
 	}
 	awaitNotice()
 	b.read("unreachable")
-	b.read("the loss of one more voter stops all changes")
+	b.read("the loss of one more node stops all changes")
 	b.look("degraded")
 
 	b.follow("Sign out")
@@ -110,6 +111,9 @@ func TestConsole(t *testing.T) {
 	b.open(strings.Replace(first.URL, "127.0.0.1", alias, 1) + "/ui/")
 	b.signIn(cluster.Key)
 	b.read("No leader: the cluster accepts no changes")
+	b.read("Not measured yet: 2 tables")
+	b.read("fleet.ships")
+	b.look("no-quorum")
 	b.checkErrors()
 }
 

@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/long"
@@ -23,17 +25,21 @@ func TestConsoleGrants(t *testing.T) {
 	b.signIn(cluster.Key)
 	b.follow("Access")
 	b.fill("#level", "own")
-	b.fill("#holder", "group:captains")
+	b.fill("#holder", "captains")
 	b.follow("Grant")
 	b.read("member of captains")
 	b.look("namespace-access")
+	b.await("the kinds of holders", `find("#holder_kind").focus()`, nil)
+	b.do("choose key", chromedp.KeyEvent("k"))
+	b.await("the suggested keys", `if (!find("#holder").list.querySelector("[value=olga]")) throw find("#holder").list.outerHTML`, nil)
 
 	b.follow("Sign out")
 	b.signIn(owner)
 	b.follow("fleet")
 	b.follow("ships")
-	b.follow("Access")
-	b.fill("#holder", "user:cert:cn:pilot")
+	b.follow("Grant access")
+	b.fill("#holder_kind", "user")
+	b.fill("#holder", "cert:cn:pilot")
 	b.follow("Grant")
 	b.read("grant read on this table")
 	b.look("owner-access")

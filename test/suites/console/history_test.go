@@ -19,7 +19,7 @@ func (b *browser) undropAndUndo(all *client.Client) {
 	must.Do(b.t, all, http.StatusNoContent, drop)
 	b.follow("Recently dropped")
 	b.look("dropped")
-	b.followElement(`[aria-label="Bring back sales.regret"]`)
+	b.followElement(`[aria-label="Restore sales.regret"]`)
 	commit("bad")
 	b.follow("History")
 	b.look("history")

@@ -14,8 +14,8 @@ import (
 )
 
 var (
-	screens = flag.String("screens", "", "folder for pictures of all pages")
-	// FLOEBERG_TEST_LONG=1 go test ./test/suites/console -run TestConsoleWithManyTables -picture "$PWD/docs/console.png"
+	screens = flag.String("screens", "", "directory for pictures of all pages")
+	// FLOEBERG_TEST_LONG=1 go test ./test/suites/console -run TestConsoleForEachRole -picture "$PWD/docs/console.png"
 	readmePicture = flag.String("picture", "", "file for the README's picture")
 )
 
@@ -65,7 +65,7 @@ const cutWords = `const cut = [], texts = document.createTreeWalker(document.bod
 const cutNames = `return [...document.querySelectorAll('.user bdi, .tree bdi')].filter((e) => e.scrollWidth > e.clientWidth).map((e) => e.textContent)`
 
 // look checks that a page is small, fits on a phone and, with axe, suits screen readers. It takes pictures of the page
-// if a folder is given for them.
+// if a directory is given for them.
 func (b *browser) look(name string) {
 	b.t.Helper()
 	var faults []string

@@ -1,0 +1,48 @@
+package ui
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// register adds an existing table to a namespace. It registers the table as an import, because another catalog may
+// still use its files.
+func (c *console) register(r *request) (templ.Component, error) {
+	return r.editForm(1, registerForm, func(s *subject) (string, error) {
+		table, file := s.child(strings.TrimSpace(r.PostFormValue("name"))), strings.TrimSpace(r.PostFormValue("location"))
+		if titleOf(table) == "" || file == "" {
+			return "", errors.New("Enter a table name and the location of its metadata file.") //nolint:staticcheck // shown as a sentence
+		}
+		if r.PostFormValue("confirmed") != r.PostFormValue("location") {
+			var preview management.RegisterPreview
+			if err := r.api.PreviewRegister(r.Context(), table.name, file, client.PreviewOptions{FindLater: true}, &preview); err != nil {
+				return "", err
+			}
+			if s.warnings = registerWarnings(&preview); len(s.warnings) > 0 {
+				return "", errUnconfirmed
+			}
+		}
+		return table.link(tablePath, table.name) + "&done=register", r.api.ImportTable(r.Context(), table.name, file, nil)
+	})
+}
+
+func registerWarnings(p *management.RegisterPreview) (warnings []string) {
+	if p.LaterCommit != "" {
+		warnings = append(warnings, "The table would lose commits, because it has a newer metadata file: "+p.LaterCommit)
+	}
+	if p.Unreadable != "" {
+		warnings = append(warnings, "Queries may fail, because a file of the table can't be read: "+p.Unreadable)
+	}
+	if len(p.OutsideFolders) > 0 {
+		warnings = append(warnings, "Some files are outside the table's location. Clients get no access to them until you add their directories with floeberg table folders.")
+	}
+	if p.Warning != "" {
+		warnings = append(warnings, p.Warning)
+	}
+	return warnings
+}

@@ -1,0 +1,77 @@
+package ui
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
+)
+
+const (
+	// overviewColumns and overviewOwners limit the lists of a table's overview. Other tabs have the rest.
+	overviewColumns, overviewOwners = 20, 5
+	grantsPerRequest                = 1000
+)
+
+// dataUpdate returns the time of the last snapshot that changed the rows of a table's main branch. If that snapshot
+// has expired or can't be found, exact is false, and the rows are older than the returned time.
+func (r *request) dataUpdate(at place, current *client.Snapshot) (updated time.Time, exact bool) {
+	summary := client.SummaryOf(current.Summary)
+	if !onlyRewrites(summary) && !mayBeEmptyAppend(summary) {
+		return current.CreatedAt, true
+	}
+	var newest management.SnapshotList
+	_ = r.api.Get(r.Context(), tableAPI(at, "/snapshots"), nil, &newest) // without the list, the result is not exact
+	updated, wanted := current.CreatedAt, current.ID
+	for _, s := range newest.Snapshots { // children come before their parents
+		if s.ID != wanted {
+			continue
+		}
+		child := summary
+		summary = client.SummaryOf(s.Summary)
+		switch {
+		case !onlyRewrites(child) && child.TotalRecords != summary.TotalRecords: // the child was no empty append
+			return updated, true
+		case s.ParentID == nil, !onlyRewrites(summary) && !mayBeEmptyAppend(summary):
+			return time.UnixMilli(s.TimestampMs), !onlyRewrites(summary)
+		}
+		updated, wanted = time.UnixMilli(s.TimestampMs), *s.ParentID
+	}
+	return updated, false
+}
+
+// mayBeEmptyAppend matches the commits of an idle stream. It also matches those of an engine that writes only totals.
+func mayBeEmptyAppend(s *client.Summary) bool {
+	return s.Operation == "append" && s.AddedRecords.N == 0 && s.TotalRecords.Known
+}
+
+// owner is an owner of a table. The source says where the name comes from.
+type owner struct{ name, source string }
+
+// ownersOf returns the owner that a table names. If the user may see grants, it adds the holders of the level own.
+func (r *request) ownersOf(at place, t *client.Table) (owners []owner, _ error) {
+	if name := t.Labels.Labels["owner"]; name != "" {
+		owners = append(owners, owner{name, "label"})
+	} else if name := t.Properties["owner"]; name != "" {
+		owners = append(owners, owner{name, "property"})
+	}
+	query := r.accessQuery(at, grantsPerRequest)
+	for more := r.mayAt(authz.ActionShowGrants, at); more; {
+		var list management.GrantList
+		if err := r.api.Get(r.Context(), warehouseAPI(at, "/grants"), query, &list); err != nil {
+			return owners, err
+		}
+		for _, g := range list.Grants {
+			holder := owner{cmp.Or(g.Holder.KeyName, g.Holder.Name, g.Holder.ID), g.Holder.Kind}
+			if g.Level == string(authz.LevelOwn) && !slices.Contains(owners, holder) {
+				owners = append(owners, holder)
+			}
+		}
+		query.Set("page_token", list.NextPageToken)
+		more = list.NextPageToken != "" && len(owners) <= overviewOwners
+	}
+	return owners, nil
+}

@@ -1,0 +1,65 @@
+package ui
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+)
+
+// engineQuery reads the first rows of a table. Its text is empty if the engine can't address the table.
+type engineQuery struct{ id, engine, text string }
+
+// queriesOf returns the queries for engines that have the settings of the Connect page.
+func queriesOf(name client.Name) []engineQuery {
+	selectFrom := func(table string) string { return "SELECT * FROM floeberg." + table + " LIMIT 100;" }
+	namespace, table := name.Split()
+	var duckDB, trino, clickHouse string
+	// These engines join the levels with dots, so a dot within a level would name another table.
+	if !strings.Contains(strings.Join(namespace, ""), ".") {
+		duckDB = selectFrom(quoteIdentifier(strings.Join(namespace, "."), `"`) + "." + quoteIdentifier(table, `"`))
+		dotted := strings.Join(name, ".")
+		if dotted == strings.ToLower(dotted) { // Trino changes even quoted names to lower case.
+			trino = duckDB
+		}
+		if !strings.Contains(table, ".") {
+			clickHouse = selectFrom(quoteIdentifier(dotted, "`"))
+		}
+	}
+	levels := make([]string, len(name))
+	for i, level := range name {
+		levels[i] = strconv.Quote(level) // Python has all escapes of Go.
+	}
+	return []engineQuery{
+		{"duckdb", "DuckDB", duckDB},
+		{"trino", "Trino", trino},
+		{"spark", "Spark", selectFrom(sparkName(name))},
+		{"clickhouse", "ClickHouse", clickHouse},
+		{"pyiceberg", "PyIceberg", "catalog.load_table((" + strings.Join(levels, ", ") + ")).scan(limit=100).to_arrow()"},
+	}
+}
+
+// sparkSnapshotQuery returns the SQL that reads a snapshot of a table.
+func sparkSnapshotQuery(at place, id int64) string {
+	return fmt.Sprintf("SELECT * FROM floeberg.%s VERSION AS OF %d", sparkName(at.name), id)
+}
+
+var plainName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+
+// sparkName returns a name in Spark's SQL, where keywords need no quotes.
+func sparkName(name client.Name) string {
+	parts := make([]string, len(name))
+	for i, part := range name {
+		if !plainName.MatchString(part) {
+			part = quoteIdentifier(part, "`")
+		}
+		parts[i] = part
+	}
+	return strings.Join(parts, ".")
+}
+
+func quoteIdentifier(identifier, quote string) string {
+	return quote + strings.ReplaceAll(identifier, quote, quote+quote) + quote
+}
