@@ -1,9 +1,14 @@
 package rules
 
 import (
+	"go/scanner"
+	"go/token"
 	"io/fs"
+	"maps"
 	"os"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -56,6 +61,59 @@ func TestOneWordForEachThing(t *testing.T) {
 			}
 		}
 	}
+
+	checkStandardTerms(t, "the OpenAPI document", yamlNames.ReplaceAllString(string(description), " "))
+	for _, file := range userTexts(t, []string{"*.md", "docs/*.md", "test/README.md", "*/DESIGN.md", "*/*/DESIGN.md", "*/*/*/DESIGN.md"}) {
+		checkStandardTerms(t, file, quotedMessage.ReplaceAllString(read(t, file), " "))
+	}
+	for _, file := range userTexts(t, []string{"ui/*.templ", "ui/*.go"}) {
+		checkStandardTerms(t, file, stringLiterals(read(t, strings.Replace(file, ".templ", "_templ.go", 1))))
+	}
+}
+
+// standardTerms maps each retired term to the one that users search for.
+var standardTerms = map[string]string{
+	"folders?":               "directory, prefix or location",
+	"settings files?":        "configuration file",
+	"processor time":         "CPU time",
+	"mend(?:s|ed|ing)?":      "fix",
+	"rights":                 "permissions",
+	"temporary credentials?": "vended credentials",
+}
+
+// Released names and messages keep the retired terms. These patterns match the places where a text cites them.
+var (
+	codeOrName    = regexp.MustCompile("(?s:```.*?```)|`[^`\n]*`" + `|table folders|="[a-z -]+"`)
+	quotedMessage = regexp.MustCompile(`"[^"\n]*"`)
+	yamlNames     = regexp.MustCompile(`(?m)^\s*(\w+:|- \w+$)`)
+)
+
+var retiredTerms = regexp.MustCompile(`(?i)(?:^|[\s*>["(])(` + strings.Join(slices.Collect(maps.Keys(standardTerms)), "|") + `)(?:[\s*<,:;?')"\]]|\.\W|\.?$)`)
+
+func checkStandardTerms(t *testing.T, source, text string) {
+	t.Helper()
+	text = strings.Join(strings.Fields(codeOrName.ReplaceAllString(text, " ")), " ")
+	for _, at := range retiredTerms.FindAllStringSubmatchIndex(text, -1) {
+		for retired, standard := range standardTerms {
+			if regexp.MustCompile("(?i)" + retired).MatchString(text[at[2]:at[3]]) {
+				t.Errorf("%s says %q: write %s", source, text[max(at[2]-30, 0):at[3]], standard)
+			}
+		}
+	}
+}
+
+// stringLiterals returns the strings in Go source. It omits single words in lower case, which are keys.
+func stringLiterals(source string) string {
+	var s scanner.Scanner
+	s.Init(token.NewFileSet().AddFile("", -1, len(source)), []byte(source), nil, 0)
+	var out []string
+	for _, kind, literal := s.Scan(); kind != token.EOF; _, kind, literal = s.Scan() {
+		text, _ := strconv.Unquote(literal) // empty for other tokens
+		if strings.Contains(text, " ") || text != strings.ToLower(text) {
+			out = append(out, text)
+		}
+	}
+	return strings.Join(out, "\n")
 }
 
 // userTexts returns the files that match the patterns, without tests and generated Go code.
