@@ -204,7 +204,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Tables of {{ $labels.job }} that may store deleted data beyond their deadline: {{ $value }}."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/erasure.md#blockers
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#blockers
       - alert: FloebergMaintenanceBacklog
         expr: |
           max by (job) (floeberg_maintenance_backlog_tables) > 0
@@ -213,7 +213,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} tables of {{ $labels.job }} wait for maintenance, and their number does not fall."
-          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/workers.md#the-backlog-grows
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#the-backlog-grows
       - alert: FloebergHistoryShort
         expr: |
           min by (job) (floeberg_history_reach_seconds and floeberg_history_cut_by_size == 1)

@@ -346,7 +346,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "999 tables of floeberg wait for maintenance, and their number does not fall."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/workers.md#the-backlog-grows
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#the-backlog-grows
   # These four alerts end with the first scrape after the repair.
   - interval: 1m
     input_series:
@@ -415,5 +415,5 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "Tables of floeberg that may store deleted data beyond their deadline: 2."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/erasure.md#blockers
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#blockers
       - {alertname: FloebergErasureOverdue, eval_time: 25m}
