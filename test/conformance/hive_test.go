@@ -137,8 +137,11 @@ func (s *hiveSite) checkSparkIsFenced(t *testing.T) {
 	s.refused(t, movedAway, "sql", "INSERT INTO old.sales.quiet VALUES (2)")
 	// Spark reports no error for a table in its cache that it can't load any more. It drops nothing.
 	s.do(t, "fails", "sql", "DROP TABLE old.sales.quiet PURGE")
+	if s.dropError != "" {
+		s.refused(t, "", "sql", "DROP TABLE old.sales.quiet")
+	}
 	for _, statement := range []string{
-		"DROP TABLE old.sales.quiet", "DROP TABLE old.sales.added", "DROP TABLE old.sales.added PURGE", "INSERT INTO old.sales.quiet VALUES (2)",
+		"DROP TABLE old.sales.added", "DROP TABLE old.sales.added PURGE", "INSERT INTO old.sales.quiet VALUES (2)",
 		"CREATE OR REPLACE TABLE old.sales.quiet AS SELECT 2L AS id", "CREATE TABLE old.sales.quiet (id bigint)",
 		"DROP VIEW old.sales.one", "DROP NAMESPACE old.sales CASCADE",
 	} {

@@ -20,7 +20,7 @@ const maxReturns = 20
 // unfence gives an item back to the metastore.
 func (i *Import) unfence(ctx context.Context, it *Item) error {
 	if !it.wasFenced() {
-		return &obstacle{Omitted, "it has no fence"}
+		return &obstacle{Omitted, "it has no fence, so it stays as it is in both catalogs"}
 	}
 	if err := i.checkMovedHere(it.listed); err != nil {
 		return skipped(err)
