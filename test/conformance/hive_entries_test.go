@@ -3,6 +3,7 @@ package conformance_test
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
@@ -71,6 +72,12 @@ func (s *hiveSite) checkEntries(t *testing.T, version string) {
 			s.keepsDatabase(t, "kinds", deleteData)
 		}
 	})
+	if version == "3" { // It opens the store of each new location.
+		err := c.SetReturn(t.Context(), "kinds", "plain", "unknown://lake/plain/metadata/1.metadata.json", "unknown://lake/plain")
+		if err == nil || !strings.Contains(err.Error(), "configure the metastore") {
+			t.Errorf("a return into an unknown store: %v", err)
+		}
+	}
 	for n, name := range names {
 		if _, err := c.Unfence(t.Context(), "kinds", name); err != nil {
 			t.Fatal(err)

@@ -47,6 +47,7 @@ public class Metastore {
     conf.set("metastore.task.threads.always", HIVE + "events.EventCleanerTask");
     conf.set("hive.hmshandler.retry.interval", "100ms"); // Hive 3 repeats a drop that its database refuses ten times.
     conf.setClass("fs.s3a.impl", Folders.class, RawLocalFileSystem.class);
+    conf.setClass("fs.s3.impl", Folders.class, RawLocalFileSystem.class);
     if (Boolean.parseBoolean(args[3])) {
       conf.set("hive.metastore.pre.event.listeners", Listener.class.getName());
     }

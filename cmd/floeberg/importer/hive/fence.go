@@ -31,17 +31,30 @@ func (c *Client) Fence(ctx context.Context, database, name, movedTo string) (*Ta
 	})
 }
 
+// probeDirectory ends a location that has no files, so an entry can have it without harm.
+const probeDirectory = "/floeberg-probe"
+
 // SetReturn sets the metadata file and the directory that Unfence gives to a fenced table or view. The fence stays.
+// It first tries a new directory, because the metastore refuses one in a store that it can't open.
 func (c *Client) SetReturn(ctx context.Context, database, name, file, location string) error {
 	_, err := c.change(ctx, database, name, func(e *entry) (*entry, error) {
 		switch t := e.table(); {
 		case !t.Fenced:
 			return nil, refuse("%s.%s has lost its fence in the metastore: compare the table in both catalogs", database, name)
-		case t.MetadataLocation != file:
+		case t.MetadataLocation == file:
+			return nil, nil
+		case t.Location == location, strings.HasSuffix(e.storage[fieldLocation].Text(), probeDirectory):
 			return e.withoutFence().withMetadata(file, location).withFence(t.MovedTo), nil
+		case e.isSealed():
+			return e.withFence(t.MovedTo), nil
 		}
-		return nil, nil
+		probe := e.clone()
+		probe.storage[fieldLocation] = thrift.Text(location + probeDirectory)
+		return probe, nil
 	})
+	if IsRefusal(err) && strings.Contains(err.Error(), "No FileSystem for scheme") {
+		return fmt.Errorf("%w: configure the metastore for %s (for s3, set fs.s3.impl to org.apache.hadoop.fs.s3a.S3AFileSystem), and repeat the command", err, location)
+	}
 	return err
 }
 
