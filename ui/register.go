@@ -27,7 +27,7 @@ func (c *console) register(r *request) (templ.Component, error) {
 				return "", errUnconfirmed
 			}
 		}
-		return table.link(tablePath, table.name) + "&done=register", r.api.ImportTable(r.Context(), table.name, file, nil)
+		return table.link(tablePath, table.name) + "&done=register", r.api.ImportTable(r.Context(), table.name, file, "", nil)
 	})
 }
 
