@@ -16,10 +16,10 @@ func TestEngineGetsNoTableInDoubt(t *testing.T) {
 	t.Parallel()
 	const offer = "lets Spark or Trino compact it"
 	for reason, harm := range map[string]func(*lake, snapshot){
-		offer:                               func(*lake, snapshot) {},
-		"its manifest list counts 1":        func(l *lake, s snapshot) { l.write(s.manifest, manifesttest.Manifest(s.id, nil)) },
-		"is missing":                        func(l *lake, s snapshot) { l.check(os.Remove(path(s.manifest))) },
-		"a folder that the table has alone": func(l *lake, _ snapshot) { l.overwrite("", l.location+"_2/data/rows.parquet") },
+		offer:                                  func(*lake, snapshot) {},
+		"its manifest list counts 1":           func(l *lake, s snapshot) { l.write(s.manifest, manifesttest.Manifest(s.id, nil)) },
+		"is missing":                           func(l *lake, s snapshot) { l.check(os.Remove(path(s.manifest))) },
+		"a directory that the table has alone": func(l *lake, _ snapshot) { l.overwrite("", l.location+"_2/data/rows.parquet") },
 	} {
 		t.Run(reason, func(t *testing.T) {
 			t.Parallel()
@@ -52,6 +52,6 @@ func TestEngineGetsTableThatExceedsMemory(t *testing.T) {
 		l.contains(l.maintain(dryRun), "more memory", "an engine would move only main")
 
 		l.overwrite("", l.location+"_2/data/rows.parquet")
-		l.contains(l.maintain(dryRun), "compact skipped", "a folder that the table has alone")
+		l.contains(l.maintain(dryRun), "compact skipped", "a directory that the table has alone")
 	})
 }

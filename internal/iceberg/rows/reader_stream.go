@@ -48,7 +48,7 @@ func (s *pageStream) fill(size int) error {
 	if len(s.window) >= size || s.offset == s.end {
 		return nil
 	}
-	length := min(int64(max(size-len(s.window), readBufferBytes)), s.end-s.offset)
+	length := min(int64(max(size-len(s.window), s.source.readBytes)), s.end-s.offset)
 	more, err := s.source.readRange(s.offset, int(length))
 	if err != nil {
 		return err

@@ -83,6 +83,10 @@ func (l *layout) setSchema(t *iceberg.Table) error {
 			*reservedField(rowIDField, "_row_id", iceberg.KindLong, false),
 			*reservedField(sequenceField, "_last_updated_sequence_number", iceberg.KindLong, false))
 	}
+	return l.addRoot(fields)
+}
+
+func (l *layout) addRoot(fields []iceberg.Field) error {
 	return l.addGroup(format.SchemaElement{Name: "table"}, nil, fields)
 }
 

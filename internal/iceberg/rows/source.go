@@ -21,6 +21,8 @@ type source struct {
 	// whole has a small file. readRange reads parts of a large one.
 	whole     []byte
 	readRange func(offset int64, length int) ([]byte, error)
+	// readBytes is the least size of a read from a column.
+	readBytes int
 	// failed is the store's last error. The Parquet library does not always wrap it.
 	failed error
 }
@@ -45,7 +47,7 @@ func newSource(ctx context.Context, store Store, path string, size int64) (*sour
 }
 
 func newRangeSource(ctx context.Context, store Store, path string, size int64) *source {
-	return &source{size: size, readRange: func(offset int64, length int) ([]byte, error) { return store.ReadRange(ctx, path, offset, length) }}
+	return &source{size: size, readBytes: readBufferBytes, readRange: func(offset int64, length int) ([]byte, error) { return store.ReadRange(ctx, path, offset, length) }}
 }
 
 // ReadAt implements io.ReaderAt.

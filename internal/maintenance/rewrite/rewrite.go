@@ -1,4 +1,4 @@
-// Package rewrite merges the manifests and compacts the data files of a table's main branch.
+// Package rewrite merges the manifests and compacts the data files of a table's main branch. It also reads the branch's first rows.
 //
 // Its functions write new files and return a snapshot, which the caller commits. They delete nothing and know nothing of the
 // catalog's state, so they can run in a worker process. All exported structs can be sent as JSON.

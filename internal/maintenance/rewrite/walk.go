@@ -45,19 +45,8 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 	if err != nil {
 		return refusal(err, "table")
 	}
-	only := func(deletes bool) []*manifest.Listed {
-		return slices.DeleteFunc(slices.Clone(s.manifests), func(l *manifest.Listed) bool { return l.Deletes != deletes })
-	}
-	var ofDeletes []*manifest.Manifest
-	if err := s.fetch(ctx, only(true), func(l *manifest.Listed, body []byte) error {
-		m, err := readManifest(l, body)
-		if err != nil {
-			return err
-		}
-		ofDeletes = append(ofDeletes, m)
-		s.noteEquality(l, m)
-		return visit(&visited{listed: l, body: body, manifest: m})
-	}); err != nil {
+	ofDeletes, err := s.walkDeletes(ctx, visit)
+	if err != nil {
 		return err
 	}
 	deletes, doubted, err := plan.DoubtedDeletes(ofDeletes)
@@ -68,7 +57,7 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 	if s.positions, err = s.evidence.indexPositions(ctx, s.store, doubted.Positions); err != nil {
 		return err
 	}
-	return s.fetch(ctx, only(false), func(l *manifest.Listed, body []byte) error {
+	return s.fetch(ctx, s.manifestsOf(false), func(l *manifest.Listed, body []byte) error {
 		m, err := readManifest(l, body)
 		if err != nil {
 			return err
@@ -88,4 +77,23 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 		}
 		return visit(v)
 	})
+}
+
+// walkDeletes visits the manifests of delete files, and returns them.
+func (s *source) walkDeletes(ctx context.Context, visit func(*visited) error) (all []*manifest.Manifest, err error) {
+	err = s.fetch(ctx, s.manifestsOf(true), func(l *manifest.Listed, body []byte) error {
+		m, err := readManifest(l, body)
+		if err != nil {
+			return err
+		}
+		all = append(all, m)
+		s.noteEquality(l, m)
+		return visit(&visited{listed: l, body: body, manifest: m})
+	})
+	return all, err
+}
+
+// manifestsOf returns the manifests of delete files, or those of data files.
+func (s *source) manifestsOf(deletes bool) []*manifest.Listed {
+	return slices.DeleteFunc(slices.Clone(s.manifests), func(l *manifest.Listed) bool { return l.Deletes != deletes })
 }

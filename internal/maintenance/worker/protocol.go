@@ -49,6 +49,8 @@ const (
 	OpRounds    Op = "rounds"
 	// OpErased records the newest Round that is proven, if any, with its Caveats, and the Blocker of the next one.
 	OpErased Op = "erased"
+	// OpPreview delivers Preview.
+	OpPreview Op = "preview"
 )
 
 // Call is a request of a worker to its node.
@@ -69,6 +71,8 @@ type Call struct {
 	Round   *state.ErasureRound `json:",omitempty"`
 	Caveats []string            `json:",omitempty"`
 	Blocker string              `json:",omitempty"`
+
+	Preview *Preview `json:",omitempty"`
 }
 
 // Reply is the answer to a Call.
@@ -112,6 +116,8 @@ type Order struct {
 	Engine string
 	// Rewrite begins a round of erasure before the compaction. Erases is set while any round is open. Older workers ignore both.
 	Rewrite, Erases bool `json:",omitempty"`
+	// PreviewRows, if positive, asks only for a preview of that many rows. No remote worker gets such an order.
+	PreviewRows int `json:",omitempty"`
 	// Root and Storage open the warehouse's store.
 	Root    string
 	Storage storage.Config

@@ -54,6 +54,9 @@ func Run(ctx context.Context, node Node) error {
 		store = &manifestCache{Store: store, bodies: map[string][]byte{}}
 	}
 	w := &worker{Order: begun.Order, node: node, store: &ownStore{store: store}}
+	if w.PreviewRows > 0 {
+		return errors.Join(w.sendPreview(ctx), store.Close())
+	}
 	if !w.DryRun {
 		w.reportBorrowed(ctx)
 	}

@@ -36,7 +36,7 @@ func confine(folders []string, location string) (string, error) {
 }
 
 func doubtOutside(location string) error {
-	return doubtf("%s is not in a folder that the table has alone (floeberg table folders lists them)", location)
+	return doubtf("%s is not in a directory that the table has alone (floeberg table folders lists them)", location)
 }
 
 // Get reads a whole file in the table's folders.

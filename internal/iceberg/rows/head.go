@@ -1,0 +1,164 @@
+package rows
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+const (
+	// headReadBytes replaces readBufferBytes, because a Head needs only the first page of each column.
+	headReadBytes = 64 << 10
+	// headColumnsAtOnce is the number of columns whose first pages are fetched together.
+	headColumnsAtOnce = 8
+)
+
+// errFull ends the reading of a file.
+var errFull = errors.New("no further row is needed")
+
+// Head collects the first rows of data files as text, in the table's current schema.
+type Head struct {
+	// Fields are the top-level columns.
+	Fields []iceberg.Field
+	// Rows has a text for each field, or nil for null. The text of a struct, list or map is JSON.
+	Rows [][]*string
+	// Truncated is true if the next row would have exceeded the limit of bytes.
+	Truncated bool
+
+	store              Store
+	table              *iceberg.Table
+	layout             layout
+	maxRows, bytesLeft int
+}
+
+// NewHead returns an empty Head, or a refusal if the schema is not supported.
+func NewHead(store Store, t *iceberg.Table, maxRows, maxBytes int) (h *Head, err error) {
+	h = &Head{Rows: [][]*string{}, store: store, table: t, maxRows: maxRows, bytesLeft: maxBytes}
+	if h.Fields, err = t.Schema(nil).TopFields(); err != nil {
+		return nil, err
+	}
+	if h.layout.mapping, err = parseNameMapping(t); err != nil {
+		return nil, err
+	}
+	return h, h.layout.addRoot(h.Fields)
+}
+
+// Full reports whether a limit is reached.
+func (h *Head) Full() bool { return h.Truncated || len(h.Rows) >= h.maxRows }
+
+// Add appends the rows of a data file that are not deleted, until h is full. After an error, the rows must not be used.
+func (h *Head) Add(ctx context.Context, in Input) error {
+	if err := checkInputs([]Input{in}); err != nil {
+		return err
+	}
+	if err := h.addFile(ctx, in); err != nil && !errors.Is(err, errFull) {
+		return &FileError{&in.Task.File, err}
+	}
+	return nil
+}
+
+func (h *Head) addFile(ctx context.Context, in Input) error {
+	positions, err := newPositionDeletes(h.store, []Input{in}).take(ctx, &in.Task)
+	if err != nil {
+		return err
+	}
+	if err := positions.setAll(in.Matched); err != nil {
+		return err
+	}
+	r, err := h.open(ctx, in)
+	if err != nil {
+		return err
+	}
+	a := newAssembler(h.layout.columns)
+	return r.batches(ctx, func(first int64, rows int) error {
+		if first == 0 {
+			if err := r.readFirstPages(); err != nil {
+				return err
+			}
+		}
+		deleted := positions.appendRange(nil, first, rows)
+		if err := a.load(r, deleted); err != nil {
+			return err
+		}
+		for _, isDeleted := range deleted {
+			if isDeleted {
+				continue
+			}
+			row, size, err := a.nextRow(h.Fields)
+			if err != nil {
+				return err
+			}
+			h.bytesLeft -= size
+			h.Truncated = h.bytesLeft < 0
+			if !h.Truncated {
+				h.Rows = append(h.Rows, row)
+			}
+			if h.Full() {
+				return errFull
+			}
+		}
+		return nil
+	})
+}
+
+// open returns a reader of all columns. It refuses a file from which clients read different values.
+func (h *Head) open(ctx context.Context, in Input) (*reader, error) {
+	data := &in.Task.File
+	identities, err := identityValues(h.table, data)
+	if err != nil {
+		return nil, err
+	}
+	src, err := newSource(ctx, h.store, data.Path, data.Size)
+	if err != nil {
+		return nil, err
+	}
+	src.readBytes = headReadBytes
+	f, err := openFile(src, data.Records, h.layout.mapping)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.root.requireCurrentField(h.Fields); err != nil {
+		return nil, err
+	}
+	if f.mapped {
+		for _, c := range h.layout.columns {
+			if err := f.checkImported(ctx, c, nil, identities); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return f.newReader(h.layout.columns, identities)
+}
+
+// readFirstPages reads several columns at once, to hide the store's latency.
+func (r *reader) readFirstPages() error {
+	for chunks := range slices.Chunk(r.chunks, headColumnsAtOnce) {
+		var reads sync.WaitGroup
+		errs := make([]error, len(chunks))
+		for i := range chunks {
+			reads.Go(func() { errs[i] = chunks[i].readFirstPage() })
+		}
+		reads.Wait()
+		if err := cmp.Or(errs...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readFirstPage also compares the page with the footer's bounds, because a Head seldom reaches the end of a chunk.
+// Floating-point bounds can't be judged yet: a later NaN would excuse them.
+func (r *chunkReader) readFirstPage() (err error) {
+	defer recoverDecoder(&err)
+	if _, err := r.advance(); err != nil {
+		return err
+	}
+	if r.check.outside && r.check.order != floatOrder {
+		return footerMismatch("column %s has a value outside its bounds", r.leaf.Name)
+	}
+	return nil
+}

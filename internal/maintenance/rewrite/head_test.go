@@ -1,0 +1,72 @@
+package rewrite_test
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
+)
+
+// head returns the sorted keys of the first rows.
+func (l *lake) head(limit int) (keys []int64, err error) {
+	head, err := rewrite.ReadHead(l.t.Context(), l.store, l.table, limit, 1<<20)
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range head.Rows {
+		keys = append(keys, succeeded(strconv.ParseInt(*row[0], 10, 64)))
+	}
+	slices.Sort(keys)
+	return keys, nil
+}
+
+func TestHeadAppliesDeletes(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 2)
+	check := func(rows int) {
+		t.Helper()
+		if got := succeeded(l.head(1000)); len(got) != rows || !slices.Equal(got, l.rows()) {
+			t.Errorf("got %v, want the %d rows %v", got, rows, l.rows())
+		}
+	}
+	check(0)
+	first, other, late := l.data(0, 100), l.data(1, 10), l.data(0, 10)
+	l.write([]file{first, other})
+	// Equality deletes apply neither to another partition nor to their own snapshot.
+	l.write([]file{late, l.positionDeletes(1, first, late), l.equalityDeletes(0, l.keys[first.Path][70], l.keys[other.Path][0], l.keys[late.Path][0])})
+	check(117)
+	l.update(`{"action":"upgrade-format-version","format-version":3}`)
+	noError(l.maintain())
+	if !slices.ContainsFunc(l.files(), func(f file) bool { return f.ContentSize > 0 }) {
+		t.Error("the table has no deletion vector")
+	}
+	check(117)
+}
+
+func TestHeadReadsOnlyTheFilesThatItNeeds(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 2)
+	first, orc := l.data(0, 10), l.data(1, 10)
+	orc.Format = "ORC"
+	deletes := l.positionDeletes(0, orc)
+	l.write([]file{first, orc, deletes})
+	delete(l.store.files, deletes.Path)
+	if got := succeeded(l.head(10)); !slices.Equal(got, l.keys[first.Path]) {
+		t.Errorf("got %v", got)
+	}
+	_, err := l.head(11)
+	wantRefusal(t, err, "only Parquet")
+
+	for _, damaged := range []func(*lake, file) file{
+		func(l *lake, data file) file { return l.positionDeletes(0, data) },
+		func(l *lake, data file) file { return l.equalityDeletes(0, l.keys[data.Path][0]) },
+	} {
+		l := newLake(t, 2)
+		deletes := damaged(l, l.appendFiles(0, 1)[0])
+		l.write([]file{deletes})
+		clear(l.store.files[deletes.Path])
+		_, err := l.head(1)
+		wantRefusal(t, err, "damaged")
+	}
+}
