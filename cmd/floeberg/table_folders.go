@@ -17,19 +17,19 @@ import (
 func tableFoldersCommand(connect connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "folders NAMESPACE.TABLE",
-		Short: "List the folders in which a table has files, add one, or release one",
-		Long: `List the folders in which a table has files: its location, the paths in its properties,
+		Short: "List the directories in which a table has files, add one, or release one",
+		Long: `List the directories in which a table has files: its location, the paths in its properties,
 its earlier locations and paths, and the added ones.
 
-Add a folder if the table has files there, as after add_files: "table verify" names such folders.
+Add a directory if the table has files there, as after add_files: "table verify" lists them.
 Clients of the table then get access to all files in it. The catalog deletes none of them.
 
-Release an earlier or added folder when the table no longer needs any file in it. The files stay,
-and another table may then use the folder and read them.`,
+Release an earlier or added directory when the table no longer needs any file in it. The files stay,
+and another table may then use the directory and read them.`,
 		Args: oneArg("a table"),
 	}
-	release := cmd.Flags().String("release", "", "release this earlier or added folder")
-	add := cmd.Flags().StringArray("add", nil, "add this folder; can be repeated")
+	release := cmd.Flags().String("release", "", "release this earlier or added directory")
+	add := cmd.Flags().StringArray("add", nil, "add this directory; can be repeated")
 	cmd.MarkFlagsMutuallyExclusive("add", "release")
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
@@ -107,14 +107,14 @@ func mendOutside(cmd *cobra.Command, name client.Name, folders []management.Outs
 	var add string
 	for _, f := range folders {
 		if f.OutsideWarehouse && steps == nil {
-			steps = []string{"let the warehouse include their folders (floeberg warehouse update --allow-locations)"}
+			steps = []string{"let the warehouse include their directories (floeberg warehouse update --allow-locations)"}
 		}
 		if f.Obstacle == "" || f.OutsideWarehouse {
 			add += " --add " + usertext.ShellWord(f.Location)
 		}
 	}
 	if add == "" {
-		return "their folders can't be added, so rewrite the files with a client that has its own keys"
+		return "their directories can't be added, so rewrite the files with a client that has its own keys"
 	}
 	if flag := cmd.Flag("warehouse"); flag != nil && flag.Changed {
 		add += " --warehouse " + usertext.ShellWord(flag.Value.String())

@@ -40,7 +40,7 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 	completeFlag(cmd, "only", fixed("compact", "manifests", "expire", "orphans"))
 	flags.BoolVar(&body.DryRun, "dry-run", false, "change nothing, and show what each part would do to the table as it is")
 	flags.BoolVar(&body.Rewrite, "rewrite", false, "rewrite every file with deleted rows or dropped columns, so that expiry erases them")
-	flags.BoolVar(&body.Adopt, "adopt", false, "confirm for good that no other catalog uses this registered or imported table")
+	flags.BoolVar(&body.Adopt, "adopt", false, "confirm permanently that no other catalog uses this registered or imported table")
 	flags.BoolVar(&body.Force, "force", false, "skip all safety checks but other-table; prefer --ignore")
 	flags.StringSliceVar(&body.Ignore, "ignore", nil, "skip the safety check that a message has named: "+strings.Join(management.MaintenanceGuards(), ", "))
 	completeFlag(cmd, "ignore", fixed(management.MaintenanceGuards()...))
