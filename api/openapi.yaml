@@ -187,6 +187,15 @@ operations:
     summary: Show the inherited properties of a table
     description: The values that the catalog acts on in maintenance, drops and metadata files, each with its origin.
     answer: { schema: EffectiveProperties, description: The properties. }
+  GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/rows:
+    id: previewRows
+    tag: tables
+    summary: Preview the first rows of a table
+    description: The caller needs permission to read the table's files without a mask or filter. Each preview is audited.
+    query:
+      limit: { description: The number of rows., allowEmptyValue: true, schema: { type: integer, minimum: 1, maximum: 1000, default: 20 } }
+    answer: { schema: TableRows, description: "Rows of the main branch, in no particular order." }
+    errors: { 422: noPreview }
   GET /management/v1/warehouses/{warehouse}/namespaces/{namespace}/tables/{table}/reports:
     id: listReports
     tag: tables
@@ -1338,6 +1347,9 @@ components:
       content: *error
     keyReused:
       description: The Idempotency-Key was used for another request.
+      content: *error
+    noPreview:
+      description: The node can't read the table's first rows. The message has the reason.
       content: *error
     notAcceptable:
       description: Accept-Encoding allows no supported encoding.

@@ -31,7 +31,7 @@ func namedTypes() map[string]reflect.Type {
 		management.PolicyVerdict{}, management.PolicyVersion{}, management.PurgeNow{}, management.PutPolicies{}, management.Report{},
 		management.EffectiveProperties{}, management.Reports{}, management.Restore{}, management.RestoreRequest{}, management.RollbackPolicies{}, management.RotateKey{},
 		management.SearchResult{}, management.SecretRotation{}, management.SecretStatus{}, management.SetHistory{}, management.SetMaintenance{}, management.TimeChange{},
-		management.SupportBundle{}, management.Task{}, management.Traffic{}, management.TryPolicies{}, management.UndoPreview{},
+		management.SupportBundle{}, management.TableRows{}, management.Task{}, management.Traffic{}, management.TryPolicies{}, management.UndoPreview{},
 		management.UndoRequest{}, management.UndoResult{}, management.UndoStep{}, management.Undrop{}, management.UpdateKey{}, management.UpdatedKey{}, management.UpdateWarehouse{},
 		management.ValidatePolicies{}, management.Verification{}, management.Warehouse{}, management.WarehouseCredentials{},
 		management.WarehouseStatus{},

@@ -38,6 +38,7 @@ func FuzzRequests(f *testing.F) {
 		{"/warehouses/default/namespaces/a/tables/t/snapshots?limit=1", ""},
 		{"/warehouses/default/namespaces/a%1Fb/tables/%2F/rebuild", ""},
 		{"/warehouses/default/namespaces/a/tables/t/reports", ""},
+		{"/warehouses/default/namespaces/a/tables/t/rows?limit=1", ""},
 	} {
 		for method := range methods {
 			f.Add(uint8(method), seed.path, seed.body)

@@ -21,6 +21,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops/audit"
@@ -93,6 +94,8 @@ type Options struct {
 	Logins login.Logins
 	// Workers answers the messages of remote workers. It is nil if this node has no work for them.
 	Workers func(context.Context, *worker.Message) (*worker.Answer, error)
+	// Previews reads the first rows of tables. It may be nil.
+	Previews *maintenance.Previews
 	// Traffic reaches traffic.Service on the members. It may be nil.
 	Traffic peers.Peers
 	// StoreProblems returns for each node that can't use the store of a warehouse the reason. It may be nil.
@@ -131,6 +134,7 @@ func declare(opts Options) []serve.Route {
 			{Method: http.MethodDelete, Path: pathTable + "/folders", Action: authz.ActionDropTable, Resource: onTable, Query: []string{"location"}, Needs: authz.OpDrop, Handle: a.releaseFolder, Change: true, Operation: "ReleaseFolder"},
 			{Method: http.MethodGet, Path: pathTable + "/reports", Action: authz.ActionListReports, Resource: onTable, Handle: a.listReports},
 			{Method: http.MethodGet, Path: pathTable + "/properties", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.showEffectiveProperties},
+			{Method: http.MethodGet, Path: pathTable + "/rows", Action: authz.ActionLoadTable, Resource: onTable, Query: []string{"limit"}, Handle: a.previewRows, Store: true},
 
 			a.trafficRoute(),
 			{Method: http.MethodGet, Path: pathSupport, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Sensitive: true, Handle: a.gatherSupport},

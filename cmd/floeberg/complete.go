@@ -40,7 +40,7 @@ func argumentSources(path string) []source {
 	switch path {
 	case "namespace list", "namespace show", "namespace create", "namespace update", "namespace drop", "table list", "view list", "view reassign", "maintenance status", "usage", "export":
 		return []source{namespaces}
-	case "table show", "table snapshots", "table history", "table update", "table register", "table unregister", "table label", "table drop", "table verify", "table rebuild", "table reports", "table folders", "table maintain":
+	case "table show", "table head", "table snapshots", "table history", "table update", "table register", "table unregister", "table label", "table drop", "table verify", "table rebuild", "table reports", "table folders", "table maintain":
 		return []source{tables}
 	case "grant", "revoke":
 		return []source{fixed("read", "write", "own"), tables}

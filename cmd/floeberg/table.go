@@ -16,7 +16,7 @@ func tableCommand() *cobra.Command {
 	cmd.AddCommand(
 		entryListCommand(connect, client.KindTable),
 		entryShowCommand(connect, "show NAMESPACE.TABLE", "Show a table: rows, size, columns, partitioning, properties", "a table", loadShownTable, writeTableInfo),
-		tableSnapshotsCommand(connect), propertiesCommand(connect, client.KindTable, "NAMESPACE.TABLE", "sales.orders"),
+		tableHeadCommand(connect), tableSnapshotsCommand(connect), propertiesCommand(connect, client.KindTable, "NAMESPACE.TABLE", "sales.orders"),
 		tableRegisterCommand(connect), tableUnregisterCommand(connect), renameCommand(connect, client.KindTable), labelCommand(connect, client.KindTable), dropCommand(connect, client.KindTable, "drop NAMESPACE.TABLE", "Drop a table; --purge or floeberg.purge-on-drop deletes its files"),
 		undropCommand(connect, client.KindTable, "undrop NAMESPACE.TABLE"), tableHistoryCommand(connect), tableWaitCommand(connect),
 		tableMaintainCommand(connect), tableVerifyCommand(connect), tableRebuildCommand(connect), tableReportsCommand(connect), tableFoldersCommand(connect),

@@ -184,6 +184,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 		Grants: a.newGrants(), Tasks: a.tasks, JoinTokens: joins, Logins: a.logins(), Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
 	opts.Supersede = a.supersede
+	opts.Previews = a.previews()
 	requests := traffic.NewHistory(a.metrics.ClientRequests)
 	a.node.HandleService(traffic.Service, requests.Answer)
 	a.cleanup.background("recording the history of requests", a.logger, requests.Run)

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -58,29 +59,40 @@ func (a *App) afterComparison(work func(context.Context)) func(context.Context) 
 // maintain returns the kind of task that maintains tables.
 func (a *App) maintain() maintenance.Maintain {
 	var local func(context.Context, worker.Node) error
-	switch {
-	case a.config.WorkerMemoryMB == 0:
-	case a.opts.WorkerArgs == nil:
-		local = worker.Run
-	default:
-		local = worker.Process{Args: a.opts.WorkerArgs, MemoryMB: a.config.WorkerMemoryMB}.Run
+	if a.config.WorkerMemoryMB > 0 {
+		local = a.localWorker(a.config.WorkerMemoryMB)
 	}
 	a.workers = maintenance.NewWorkers(local, func() bool {
 		return a.node.Leads() && slices.ContainsFunc(a.node.Status().Peers, func(p cluster.Peer) bool { return p.Member && p.ID != a.config.NodeID })
 	})
 	return maintenance.Maintain{
-		Catalog: a.catalog, Ledger: a.ledger, OldestBackup: a.oldestBackup,
-		Stores: func(ctx context.Context, warehouse string) (*maintenance.Access, error) {
-			store, err := a.stores.Of(ctx, warehouse)
-			if err != nil {
-				return nil, err
-			}
-			return &maintenance.Access{Store: store, Root: store.Root, Config: store.Config, OwnCredentials: store.OwnCredentials}, nil
-		},
+		Catalog: a.catalog, Ledger: a.ledger, OldestBackup: a.oldestBackup, Stores: a.storeAccess,
 		Workers: a.workers, EngineSecret: a.config.EngineSecret, Announce: a.auditMaintenance,
 		Ended:   func(r *state.JobResult) { a.metrics.MaintenancePart(r.Job, r.Outcome) },
 		Deleted: a.metrics.MaintenanceDeleted,
 	}
+}
+
+// previews gives the previews of a node as much memory as its worker has. A node without a worker gets the minimum for one preview.
+func (a *App) previews() *maintenance.Previews {
+	memoryMB := max(a.config.WorkerMemoryMB/2, config.LeastWorkerMB)
+	return maintenance.NewPreviews(a.storeAccess, a.localWorker(memoryMB), max(a.config.WorkerMemoryMB/memoryMB, 1))
+}
+
+// localWorker returns a function that runs one worker on this machine.
+func (a *App) localWorker(memoryMB int) func(context.Context, worker.Node) error {
+	if a.opts.WorkerArgs == nil {
+		return worker.Run
+	}
+	return worker.Process{Args: a.opts.WorkerArgs, MemoryMB: memoryMB}.Run
+}
+
+func (a *App) storeAccess(ctx context.Context, warehouse string) (*maintenance.Access, error) {
+	store, err := a.stores.Of(ctx, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	return &maintenance.Access{Store: store, Root: store.Root, Config: store.Config, OwnCredentials: store.OwnCredentials}, nil
 }
 
 // auditMaintenance implements maintenance.Maintain.Announce. No policy decides here, so the records have no action.
