@@ -31,6 +31,7 @@ func (c *console) table(r *request) (templ.Component, error) {
 		[]panel{
 			{"", "Overview", tableOverview(r, at, t)},
 			{"columns", "Columns", columnsPanel(r, at, &t.Schemas, t.SchemaID)},
+			{"preview", "Preview", previewPanel(r, at)},
 			{"details", "Details", tableDetails(r, at, t)},
 		},
 		[]panel{{"history", "Changes", historyPanel(r, at)}, {"snapshots", "Snapshots", snapshotsPanel(r, at, t)}, {"schemas", "Schemas", schemasPanel(r, at, t)}},
