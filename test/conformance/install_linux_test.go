@@ -45,6 +45,9 @@ func TestInstall(t *testing.T) {
 	join := s.install()
 	s.writeRow("all machines run")
 	s.checkAuditedAddress()
+	if printed := first.Run(". /etc/floeberg/admin.env; floeberg table head first.pyiceberg"); !strings.Contains(printed, "all machines run") {
+		t.Errorf("the preview lacks the row:\n%s", printed)
+	}
 	if printed := s.machines[1].Run("floeberg config check --online"); strings.Contains(printed, "warning") {
 		t.Errorf("the check of a running node prints:\n%s", printed)
 	}

@@ -23,6 +23,7 @@ from by_pyiceberg import PyIcebergTable
 from by_spark import SparkTable
 from cases import SHORT_AGE, check_cases, data_files
 from each_filter import tables_of_each_type
+from head import check_head
 from pyiceberg.catalog import load_catalog
 from pyiceberg.table import Table
 from readers import ENGINES, DuckDB, Readers, Readings
@@ -41,9 +42,12 @@ class Lake:
         self.counts: Counter[str] = Counter()
         self.faults: list[str] = []
 
-    def command(self, *args: str) -> str:
+    def run(self, *args: str) -> subprocess.CompletedProcess[str]:
         env = os.environ | {"FLOEBERG_ADDR": self.config["uri"], "FLOEBERG_KEY": self.config["token"]}
-        done = subprocess.run([self.config["program"], *args], env=env, capture_output=True, text=True, check=False)
+        return subprocess.run([self.config["program"], *args], env=env, capture_output=True, text=True, check=False)
+
+    def command(self, *args: str) -> str:
+        done = self.run(*args)
         assert done.returncode == 0, f"{args}: {done.stdout}{done.stderr}"
         return done.stdout
 
@@ -59,12 +63,13 @@ class Lake:
         queries = list(product(ENGINES, [None], ["true", "id > 20", *filters]))
         before = readers.read([*queries, *product(ENGINES, {*old[-keep:], *(ref.snapshot_id for ref in table.refs().values())}, ["true"])])
         files, needed = data_files(table), needs_compaction(table)
+        faults = check_head(self, name) if isinstance(before["Spark", None, "true"], list) else []
 
         printed = "".join(self.command("table", "maintain", name, "--only", parts) for parts in ("manifests", "compact,manifests"))
         work = {s.summary[MARK] for s in table.refresh().snapshots() if s.summary[MARK]}
         compacted = "compact" in work and not re.search("skipped|partial", printed)
         after = readers.read(queries)
-        faults = judge(readers, old[-1], before, after, self.counts)
+        faults += judge(readers, old[-1], before, after, self.counts)
 
         printed += self.command("table", "maintain", name)
         kept = [s.snapshot_id for s in table.refresh().snapshots() if s.snapshot_id != table.metadata.current_snapshot_id or s.snapshot_id in old]
@@ -133,6 +138,8 @@ def main() -> None:
         lake.faults.append("too few tables were written, merged or in need of a compaction")
     if counts["needed and compacted"] < 0.9 * counts["needed"]:
         lake.faults.append("fewer than 9 of 10 tables that need it were compacted")
+    if counts["head compared"] < 0.75 * counts["tables"]:
+        lake.faults.append("fewer than 3 of 4 previews were compared")
     if min(counts[f"{engine} read"] for engine in ENGINES) < counts["tables"]:
         lake.faults.append("too few readings were compared")
     for name, filters in chain(tables_of_each_type(lake, config["types"]), tables_with_absent_columns(lake, config["absent"])):
