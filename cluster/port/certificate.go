@@ -86,7 +86,7 @@ func (c *credentials) warn(now time.Time) {
 	c.warned = now
 	for _, cert := range c.certificates() {
 		if text := cert.Warning(now); text != "" {
-			c.logger.Warn(text, "subject", cert.Subject, "next", "create a new one, see Certificates in docs/nodes.md")
+			c.logger.Warn(text, "subject", cert.Subject, "next", "create a new one, see Renew certificates in docs/security.md")
 		}
 	}
 }
