@@ -143,3 +143,32 @@ func TestUnfenceKeepsATableWithTheFilesOfAnother(t *testing.T) {
 	l.run(t, exitDone, "table", "drop", "sales.owner", "--purge", "-y")
 	l.want(importResults{"orders": "skipped: could delete later", "owner": "skipped: undrop"}, "--unfence")
 }
+
+// After a recovery or a repair, a table has no commits since its register, and yet is newer than the metastore's version.
+func TestUnfenceKeepsATableThatWasRegisteredAgain(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	orders := l.table("orders")
+	l.want(importResults{"orders": "registered"}, "--fence")
+	fenced, _ := l.metastore.Table("sales", "orders")
+	orders.stream()
+	l.metastore.PutTable(fenced)
+	l.run(t, exitDone, "table", "register", "--overwrite", "sales.orders", orders.file)
+	l.want(importResults{"orders": "skipped: --adopt"}, "--unfence")
+	l.post(t, "/management/v1/warehouses/default/namespaces/sales/tables/orders/adopt", `{}`)
+	l.want(importResults{"orders": "returned"}, "--unfence")
+	orders.wantReturned(orders.file)
+}
+
+func TestUnfenceReturnsAViewThatWasRebuiltInPlace(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	old := l.icebergView("latest")
+	l.want(importResults{"latest": "registered"}, "--fence")
+	l.says(t, exitDone, "view drop sales.latest --yes")
+	l.post(t, "/v1/default/namespaces/sales/views", `{"name":"latest","location":"file://`+l.dir+`/sales.db/latest",`+oneColumn+`,`+viewVersion("SELECT 2")+`}`)
+	l.want(importResults{"latest": "returned"}, "--unfence")
+	if entry, _ := l.metastore.Table("sales", "latest"); entry.Parameters["metadata_location"] == old {
+		t.Error("the metastore has the dropped view")
+	}
+}

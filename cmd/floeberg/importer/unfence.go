@@ -59,7 +59,9 @@ func (i *Import) planReturn(ctx context.Context, it *Item) (*loaded, error) {
 	relocated := path.Dir(it.here) != path.Dir(it.file)
 	if it.Kind == client.KindTable {
 		err = i.chooseVersion(ctx, it, have)
-	} else if relocated || isLater(it.here, it.file) {
+	} else if origin, failed := i.origin(ctx, it); failed != nil {
+		return nil, failed
+	} else if !origin.Unchanged || relocated || isLater(it.here, it.file) {
 		it.file = it.here
 	}
 	if relocated && it.file == it.here {
@@ -107,8 +109,9 @@ func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) erro
 		old, err := it.listed.document(raw)
 		sameTable := err == nil && strings.EqualFold(old.Metadata.TableUUID, have.Metadata.TableUUID)
 		lacksCommits := sameTable && (!isLater(it.here, it.file) || shareFile(&old.Metadata, &have.Metadata))
+		trialCopy := unadopted && old.Metadata.UpdatedMs >= have.Metadata.UpdatedMs // A newer table was registered by hand.
 		switch {
-		case (lacksCommits || unadopted) && verified.AsRegistered:
+		case (lacksCommits || trialCopy) && verified.AsRegistered:
 			it.remark("the metastore keeps its own version; the unchanged copy here was " + it.here)
 			return nil
 		case lacksCommits:
