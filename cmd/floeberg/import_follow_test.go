@@ -114,6 +114,30 @@ func TestImportKeepsChangesHere(t *testing.T) {
 	}
 }
 
+func TestImportKeepsMasksAndLabels(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	masked, labeled := l.table("masked"), l.table("labeled")
+	l.want(importResults{"masked": "registered", "labeled": "registered"})
+	l.says(t, exitDone, "filter create sales.masked --column id --in 1 --for group:reader")
+	l.says(t, exitDone, "table label sales.labeled pii=yes")
+	masked.renameAtSource("renamed")
+	l.metastore.DropTable("sales", "labeled")
+	l.deleteFiles(labeled.folder)
+	l.want(importResults{"masked": "skipped: see the hidden data", "renamed": "skipped", "labeled": "absent: it has labels"})
+	l.says(t, exitDone, "filter create sales --column id --in 1 --for group:reader")
+	l.want(importResults{"masked": "removed", "renamed": "registered", "labeled": "absent"})
+}
+
+func TestImportOfAnOldListKeepsARebuiltTable(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	outdated := l.list(l.table("orders"))
+	l.table("orders").commit()
+	l.want(importResults{"orders": "registered"})
+	l.says(t, exitFailed, "import "+strings.Join(outdated, " "), "the name is taken")
+}
+
 func TestImportKeepsAConcurrentChangeOfAView(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

@@ -104,9 +104,15 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 	case err != nil, !origin.Unchanged && !isAsCreated(have):
 		old.Status = ""
 		return nil
+	case len(labelSet(have.Labels)) > 0: // Policies may depend on them, and the source may be rebuilding the table.
+		old.Reason = "the source does not list it, but it has labels; it stays until you rename, unregister or drop it"
+		return nil
 	case origin.FilesGone && old.Status == Absent:
 		old.Reason = "the source has dropped it, and its files are gone"
 	case successor != nil && i.isRenamed(ctx, old, successor, have):
+		if err := i.checkSameAccess(ctx, old.Name, successor.Name); err != nil {
+			return err
+		}
 		old.Reason = fmt.Sprintf("the source has renamed it to %s", successor.Name)
 		if i.DryRun {
 			successor.Status, successor.Reason = Importable, fmt.Sprintf("it is here as %s", old.Name)
@@ -122,9 +128,9 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 	return i.Target.RemoveAt(ctx, old.Kind, old.Name, origin.MetadataLocation)
 }
 
-// isRenamed reports whether the source certainly has a table under another name, and nobody has renamed or labeled it here.
+// isRenamed reports whether the source certainly has a table under another name, and nobody has renamed it here.
 func (i *Import) isRenamed(ctx context.Context, old, successor *Item, have *loaded) bool {
-	if old.Kind != client.KindTable || byName(old, successor) == 0 || len(labelSet(have.Labels)) > 0 {
+	if old.Kind != client.KindTable || byName(old, successor) == 0 {
 		return false
 	}
 	source, err := i.readSource(ctx, &Item{Kind: old.Kind, Name: old.Name, file: successor.file}, &entry{})
@@ -137,4 +143,18 @@ func (i *Import) isRenamed(ctx context.Context, old, successor *Item, have *load
 		err = i.Target.Get(ctx, path, url.Values{"path": {strings.Join(old.Name, "\x1f")}}, &history)
 	}
 	return err == nil && !slices.ContainsFunc(history.Changes, func(c management.Change) bool { return slices.Equal(c.From, successor.Name) })
+}
+
+// checkSameAccess returns an error if a rename would lift a mask or a filter, or change the grants of a table.
+func (i *Import) checkSameAccess(ctx context.Context, from, to client.Name) error {
+	var preview management.RenamePreview
+	path, err := i.Target.WarehousePath(ctx, "/grants/rename")
+	if err == nil {
+		err = i.Target.Get(ctx, path, url.Values{"path": {strings.Join(from, "\x1f")}, "to": {strings.Join(to, "\x1f")}}, &preview)
+	}
+	if err != nil || len(preview.Warnings) == 0 {
+		return err
+	}
+	return &obstacle{Skipped, fmt.Sprintf("the source has renamed it, but %s. To accept that, run floeberg table rename %s %s, and repeat the command",
+		strings.Join(preview.Warnings, "; "), from, to)}
 }

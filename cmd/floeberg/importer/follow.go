@@ -96,14 +96,15 @@ func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) er
 		return err
 	}
 	isTable := it.Kind == client.KindTable
+	outdated := theirs.UpdatedMs < ours.UpdatedMs // An old list must not roll the table back.
 	if isTable && strings.EqualFold(theirs.TableUUID, ours.TableUUID) {
-		if origin.Unchanged && theirs.UpdatedMs >= ours.UpdatedMs { // An outdated list must not roll the table back.
+		if origin.Unchanged && !outdated {
 			return errBehind
 		}
 		return fmt.Errorf("%w. Keep this history with --exclude, or discard it: floeberg table register --overwrite takes the source's file %s", errForked, source.MetadataLocation)
 	}
 	// An object whose files still exist elsewhere may be from another source.
-	rebuilt := origin.FilesGone || tableFolderOf(source.MetadataLocation) == tableFolderOf(have.MetadataLocation)
+	rebuilt := origin.FilesGone || (!outdated && tableFolderOf(source.MetadataLocation) == tableFolderOf(have.MetadataLocation))
 	follows := (origin.Unchanged && !origin.Adopted && rebuilt) || isAsCreated(have)
 	switch {
 	case follows && len(labelsMissing(have.Labels, source.Labels)) == 0:
