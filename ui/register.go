@@ -15,8 +15,8 @@ import (
 func (c *console) register(r *request) (templ.Component, error) {
 	return r.editForm(1, registerForm, func(s *subject) (string, error) {
 		table, file := s.child(strings.TrimSpace(r.PostFormValue("name"))), strings.TrimSpace(r.PostFormValue("location"))
-		if titleOf(table) == "" || file == "" {
-			return "", errors.New("Enter a table name and the location of its metadata file.") //nolint:staticcheck // shown as a sentence
+		if titleOf(table) == "" || !strings.Contains(file, ".json") {
+			return "", errors.New("Enter a table name and the location of its metadata file: a .metadata.json file, not the table's directory.") //nolint:staticcheck // shown as a sentence
 		}
 		if r.PostFormValue("confirmed") != r.PostFormValue("location") {
 			var preview management.RegisterPreview

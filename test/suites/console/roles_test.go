@@ -37,7 +37,7 @@ func TestConsoleForEachRole(t *testing.T) {
 		}
 		b.look(role.name + "-table")
 		if *readmePicture != "" && role.name == "admin" {
-			b.do("resize the page", chromedp.EmulateViewport(1180, 790, chromedp.EmulateScale(1.5)), chromedp.MouseEvent(input.MouseMoved, 0, 0))
+			b.do("resize the page", chromedp.EmulateViewport(1280, 900, chromedp.EmulateScale(1.5)), chromedp.MouseEvent(input.MouseMoved, 0, 0))
 			b.savePicture(*readmePicture)
 		}
 		b.choose("spark", "FROM floeberg.sales.orders")
@@ -79,7 +79,7 @@ func (b *browser) registerAndUndo(all *client.Client, name string) {
 	b.fill("#name", name)
 	b.fill("#location", table.Metadata.Location)
 	b.follow("Register table")
-	b.textOf(".problem")
+	b.read("not the table's directory")
 	b.look(name + "-register")
 	b.fill("#location", table.MetadataLocation)
 	b.follow("Register table")
