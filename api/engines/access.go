@@ -46,8 +46,8 @@ func (e Engine) delegation(t *Target) (warehouse.Delegation, error) {
 func (d *draft) noteStore() {
 	switch {
 	case d.Store == storeFolder:
-		d.note("Warehouse %s is a folder, so %s must read and write it at the same path as the nodes. "+
-			"On another machine, mount the folder, or use an object store: floeberg warehouse create NAME --root s3://BUCKET/PATH", d.Warehouse, d.engine.Name)
+		d.note("Warehouse %s is a directory, so %s must read and write it at the same path as the nodes. "+
+			"On another machine, mount the directory, or use an object store: floeberg warehouse create NAME --root s3://BUCKET/PATH", d.Warehouse, d.engine.Name)
 	case d.way == warehouse.DelegateNothing:
 		d.note("The catalog gives no access to the files: give %s its own credentials for the store.", d.engine.Name)
 	}

@@ -92,7 +92,7 @@ func (e Engine) Snippet(t Target) (*Snippet, error) {
 	d.noteStore()
 	e.write(d)
 	if t.secure() && t.Authority == "" {
-		d.note("If the catalog's certificate is from a private authority, run floeberg connect %s --engine-ca ca.crt instead.", e.ID)
+		d.note("If the catalog's certificate is from a private CA, run floeberg connect %s --engine-ca ca.crt instead.", e.ID)
 	}
 	return &d.out, nil
 }

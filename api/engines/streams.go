@@ -1,7 +1,7 @@
 package engines
 
 func flink(d *draft) {
-	d.noteJars("Put these jars from Maven Central into the lib folder of Flink "+d.Version+":", d.withBundle(icebergJar("flink-runtime-"+d.Version)))
+	d.noteJars("Put these jars from Maven Central into the lib directory of Flink "+d.Version+":", d.withBundle(icebergJar("flink-runtime-"+d.Version)))
 	options := "  'type' = 'iceberg',\n  'catalog-type' = 'rest'"
 	for _, s := range d.javaCatalog("") {
 		options += ",\n  " + sqlText(s.key) + " = " + sqlText(s.value)
@@ -15,7 +15,7 @@ func kafkaConnect(d *draft) {
 	if cloud := clouds[d.Store]; cloud != "" {
 		jars = append(jars, icebergJar(cloud))
 	}
-	d.noteJars("Put these jars from Maven Central into one folder below the plugin.path of Kafka 4.1. "+
+	d.noteJars("Put these jars from Maven Central into one directory below the plugin.path of Kafka 4.1. "+
 		"Add the dependencies of all but the bundle and Hadoop:", d.withBundle(jars...))
 	d.line(`# This sink copies JSON from a topic into a table. Change the next three lines.
 name=events

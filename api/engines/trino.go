@@ -67,7 +67,7 @@ func (d *draft) trinoStore() {
 		d.property("azure.auth-type", "DEFAULT")
 	case storeFolder:
 		d.property("fs.native-local.enabled", "true")
-		d.line("# Trino looks for the absolute paths of tables below this folder.")
+		d.line("# Trino looks for the absolute paths of tables below this directory.")
 		d.property("local.location", "/")
 	}
 }

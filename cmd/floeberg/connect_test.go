@@ -27,7 +27,7 @@ func TestConnectNeedsOnlyAGrant(t *testing.T) {
 		if code != exitDone || !strings.Contains(stdout, n.url) || strings.Contains(stdout+stderr, key.Key) {
 			t.Errorf("%s: exit code %d, %q %q", id, code, stdout, stderr)
 		}
-		if strings.Contains(stdout, "is a folder") || !strings.Contains(stderr, "is a folder") || strings.Contains(stderr, "warning") {
+		if strings.Contains(stdout, "is a directory") || !strings.Contains(stderr, "is a directory") || strings.Contains(stderr, "warning") {
 			t.Errorf("%s has its notes in the wrong place: %q %q", id, stdout, stderr)
 		}
 		if _, stdout, stderr = asAnna(id, "--with-key"); !strings.Contains(stdout, key.Key) || strings.Contains(stderr, key.Key) || strings.Contains(stderr, "admin key") {
