@@ -2,6 +2,7 @@ package ui_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"html"
 	"log/slog"
@@ -19,6 +20,8 @@ import (
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/catalog/search"
+	"github.com/floeberg/floeberg/internal/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/ui"
@@ -49,9 +52,13 @@ func newNode(t *testing.T) *node {
 	if err != nil {
 		t.Fatal(err)
 	}
+	stores := func(context.Context, string) (*maintenance.Access, error) {
+		return &maintenance.Access{Store: s.Store, Root: s.Root}, nil
+	}
 	routes, err := management.Routes(management.Options{
 		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: struct{ management.Cluster }{}, Keys: keys, Policies: policies,
 		Grants: &grant.Grants{Ledger: s.Ledger()}, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20),
+		Previews: maintenance.NewPreviews(stores, worker.Run, 1),
 	})
 	if err != nil {
 		t.Fatal(err)
