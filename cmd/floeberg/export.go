@@ -87,7 +87,7 @@ func (e *export) writeCSV(w io.Writer) error {
 	for _, entry := range e.Entries {
 		namespace := strings.Join(entry.Namespace, ".")
 		if strings.Count(namespace, ".") >= len(entry.Namespace) {
-			namespace = client.Name(entry.Namespace).String() // A level with a dot needs quotes.
+			namespace = entry.Namespace.String() // A level with a dot needs quotes.
 		}
 		rows = append(rows, []string{namespace, entry.Name, entry.MetadataLocation, strings.ToUpper(string(entry.Kind))})
 	}

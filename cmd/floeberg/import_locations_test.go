@@ -56,3 +56,16 @@ func TestImportAdvisesNoMoreLocationsThanAWarehouseCanHave(t *testing.T) {
 	}
 	l.says(t, exitFailed, "import --dry-run "+l.metastore.URL, "'file://"+l.dir+",s3://lake/old'")
 }
+
+func TestImportKeepsARenamedTableThatItMayNotRegister(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	orders := l.table("orders")
+	l.want(importResults{"orders": "registered"})
+	var owner struct{ Key string }
+	l.asJSON(t, &owner, "key", "create", "etl", "--group", "sales")
+	l.says(t, exitDone, "grant own sales --to group:sales")
+	orders.renameAtSource("other")
+	l.want(importResults{"orders": "skipped: ask an admin", "other": "skipped"}, "--key", owner.Key, "--namespace", "sales")
+	l.want(importResults{"orders": "removed", "other": "registered"})
+}

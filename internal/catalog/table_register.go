@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -100,7 +101,8 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		oldRecord = old.record
 	}
 	if err := p.folders.RequireUnclaimed(file, oldRecord.GetId(), p.may.MayWrite); err != nil {
-		return nil, err
+		// A missing permission comes first, or an import would remove the other table in vain.
+		return nil, cmp.Or(p.folders.RequireInArea(file), err)
 	}
 	if old != nil && old.record.MetadataLocation == r.req.MetadataLocation {
 		return &plannedTable{record: old.record, old: old, kept: true}, nil

@@ -146,7 +146,7 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 		return nil, nil
 	}
 	if s.today == nil && t.kind != NamespaceObject {
-		s.Problem = "It was purged, unregistered or replaced by a register, or dropped too long ago"
+		s.Problem = "It was purged, unregistered or replaced by a register, or dropped too long ago; if its files exist, use floeberg table register"
 	}
 	seen, err := sighting(f.v, f.wh.Name, cmp.Or(s.then, s.today), s.today)
 	if err != nil {

@@ -101,7 +101,7 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 	}
 	successor := skippedIn[tableFolderOf(origin.MetadataLocation)]
 	switch {
-	case err != nil, !origin.Unchanged && !isAsCreated(have):
+	case isRefusal(err), !origin.Unchanged && !isAsCreated(have):
 		old.Status = ""
 		return nil
 	case len(labelSet(have.Labels)) > 0: // Policies may depend on them, and the source may be rebuilding the table.
@@ -112,6 +112,9 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 	case successor != nil && i.isRenamed(ctx, old, successor, have):
 		if err := i.checkSameAccess(ctx, old.Name, successor.Name); err != nil {
 			return err
+		}
+		if _, err := i.preview(ctx, &Item{Kind: old.Kind, Name: successor.Name, file: successor.file}, true); client.IsForbidden(err) {
+			return &obstacle{Skipped, fmt.Sprintf("the source has renamed it to %s, which you may not import: ask an admin to repeat the command", successor.Name)}
 		}
 		old.Reason = fmt.Sprintf("the source has renamed it to %s", successor.Name)
 		if i.DryRun {

@@ -63,6 +63,6 @@ func (x *Index) readAreas() (areas []area, _ error) {
 }
 
 func outsideArea(folder string) error {
-	return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: your grant reaches only folders inside the location of a namespace that you may write, and %q is none; "+
-		"leave the location out, or ask an admin to set it", usertext.Excerpt(folder))
+	return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: %q is outside the locations of the namespaces that your grants let you write; "+
+		"omit the location of a new table or namespace, or ask an admin to make this change", usertext.Excerpt(folder))
 }
