@@ -17,8 +17,8 @@ func TestProcessorTime(t *testing.T) {
 			{Operation: "table-load", Connections: 1, CPUMs: &load},
 			{Operation: "table-list", Connections: 1, CPUMs: &list},
 			{Operation: "append", Write: true, Connections: 1, CPUMs: &commit},
-			{Operation: "mixed-read", Connections: 1, CPUMs: &mixed, P50Ms: 1},
-			{Operation: "mixed-write", Write: true, Connections: 1, CPUMs: &mixed, P50Ms: 5},
+			{Operation: "mixed-read", Connections: 1, CPUMs: &mixed},
+			{Operation: "mixed-write", Write: true, Connections: 1, CPUMs: &mixed},
 		}}}
 	}
 	all := results{servers: []string{"rustberg", "3 nodes"}, connections: []int{1}, runs: []run{
@@ -28,7 +28,7 @@ func TestProcessorTime(t *testing.T) {
 	page := all.markdown()
 	for _, row := range []string{
 		"| reads | 1 | 0.10 to 0.50 |", "| changes | 1 | 3.00 to 3.00 |",
-		"| mixed | 1.000 | 9.000 |", "| 9.000 |", "| mixed-write | 5.00 | 5.00 |",
+		"| mixed | 1.00 | 9.00 |", "| 9.00 |",
 	} {
 		if got := strings.Count(page, row); got != 1 {
 			t.Errorf("%q appears %d times, want once:\n%s", row, got, page)
