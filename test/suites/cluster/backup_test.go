@@ -214,7 +214,13 @@ func TestSnapshotStoreAway(t *testing.T) {
 	if err := leader.Kill9(); err != nil {
 		t.Fatal(err)
 	}
-	last := written(after.Index)
+	// The dead leader may have finished further backups, but none with a change after its death.
+	must.Table(t, c, ns)
+	metrics, err := s.Nodes[s.MustLeader(t)].Metrics(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	last := written(max(after.Index, uint64(metrics["floeberg_raft_commit_index"])))
 	if last.Node == leader.ID {
 		t.Errorf("%s was written by the dead leader", last.ID)
 	}
