@@ -128,7 +128,7 @@ func (r *request) renameWarnings(from, to place) ([]string, error) {
 // These limits keep the page with the form small.
 const maxSuggestedUsers, maxSuggestedKeys = 100, 50
 
-// suggestedHolders returns names for each of the holderKinds: users who have signed in, API keys and their groups.
+// suggestedHolders returns names for each of the holderKinds: known users, API keys and their groups.
 // The form works without them, so errors are ignored.
 func (r *request) suggestedHolders(at place) map[string][]string {
 	names := map[string][]string{}

@@ -48,7 +48,7 @@ func mayBeEmptyAppend(s *client.Summary) bool {
 	return s.Operation == "append" && s.AddedRecords.N == 0 && s.TotalRecords.Known
 }
 
-// owner is an owner of a table. The source says where the name comes from.
+// owner is an owner of a table. Its source is "label", "property", or the kind of a grant's holder.
 type owner struct{ name, source string }
 
 // ownersOf returns the owner that a table names. If the user may see grants, it adds the holders of the level own.

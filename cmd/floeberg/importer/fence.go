@@ -9,7 +9,6 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
-	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
 // A move has three steps: the fence in the metastore, the register of the file that the fence returns, and the adoption
@@ -58,7 +57,7 @@ func (i *Item) wasFenced() bool { return i.listed != nil && i.listed.fenced }
 // hasMoved reports whether an earlier import has completed an item's move to this warehouse, and commits here have followed.
 // The adoption alone does not prove that: a user may have adopted the table before its fence.
 func (i *Import) hasMoved(ctx context.Context, it *Item, e *entry, have *loaded) bool {
-	if !it.wasFenced() || iceberg.MetadataVersion(have.MetadataLocation) <= iceberg.MetadataVersion(e.file) {
+	if !it.wasFenced() || !isLater(have.MetadataLocation, e.file) {
 		return false
 	}
 	if it.Kind == client.KindView {

@@ -115,7 +115,7 @@ func (i *Import) compare(ctx context.Context, it *Item, source, have *loaded) er
 	return fmt.Errorf("%w. Keep this view with --exclude, or drop the view here and repeat the command", errForked)
 }
 
-// origin returns the state of an item in the warehouse. An older node can't tell, so the item counts as changed.
+// origin returns the state of an item in the warehouse. Older nodes lack this route, and then the item counts as changed.
 func (i *Import) origin(ctx context.Context, it *Item) (origin management.ImportState, err error) {
 	if err := i.Target.Origin(ctx, it.Kind, it.Name, &origin); !isUnknownRoute(err) && err != nil {
 		return origin, err
