@@ -56,3 +56,24 @@ func TestUnregisterNeedsPermissionToRead(t *testing.T) {
 		}
 	}
 }
+
+func TestPurgeOfAnEarlierDropSparesAnUnregisteredTable(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.says(t, exitDone, "namespace create a")
+	n.newTable(t, "a", "other")
+	n.newTable(t, "a", "t")
+	file, _ := n.run(t, exitDone, "table", "unregister", "a.t", "--yes")
+	register := func(name string) {
+		n.post(t, "/v1/default/namespaces/a/register", fmt.Sprintf(`{"name":%q,"metadata-location":%q}`, name, strings.TrimSpace(file)))
+	}
+	register("t")
+	n.says(t, exitDone, "table drop a.t --yes")
+	n.says(t, exitDone, "table drop a.other --yes")
+	register("again")
+	n.says(t, exitDone, "table unregister a.again --yes")
+
+	n.says(t, exitFailed, "table drop a.t --purge --now --yes", "unregistered, so another catalog may need its files", "--force")
+	n.says(t, exitDone, "table drop a.other --purge --now --yes")
+	n.says(t, exitDone, "table drop a.t --purge --now --force --yes")
+}

@@ -73,6 +73,9 @@ func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, fo
 	if err := p.wh.CheckInside(o.path.Identifier(), o.record.GetLocation()); err != nil { // The store may not reach such a location.
 		return nil, err
 	}
+	if hold, err := recordedHold(p.View, o); err != nil || hold != nil && !force {
+		return hold, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	if hold, err := p.checkPurge(ctx, o, true, force); hold != nil || err != nil {

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -23,18 +24,51 @@ func dueEntry(key []byte, rec *state.Dropped, hold *deletion.Hold) *command.Writ
 	return command.PutValue(state.DroppedDueKey(rec.UntilMs, key), reason)
 }
 
+// recordedHold returns the hold in the dueEntry of a dropped object, or nil.
+func recordedHold(v *state.View, o *object) (*deletion.Hold, error) {
+	entry, _, err := v.Get(state.DroppedDueKey(o.dropped.UntilMs, o.key))
+	switch {
+	case err != nil:
+		return nil, ledger.Unreadable(err)
+	case len(entry.Data) == 0:
+		return nil, nil
+	}
+	return &deletion.Hold{Scope: deletion.TableScope, Reason: string(entry.Data)}, nil
+}
+
+// holdEarlierDrops holds the purges of earlier drops of a table that leaves the catalog: they have the same files.
+func (p *plan) holdEarlierDrops(table *state.Table) error {
+	hold := &deletion.Hold{Scope: deletion.TableScope, Reason: "it was registered again and then unregistered, so another catalog may need its files"}
+	uuid := []byte(table.Uuid)
+	var failed error
+	err := p.View.Scan(state.DroppedBelow(p.wh.Name, state.SpaceTable, nil), func(key []byte, value state.Value) bool {
+		if !bytes.Contains(value.Data, uuid) { // saves decoding thousands of records
+			return true
+		}
+		rec := &state.Dropped{}
+		if failed = state.Decode(value, rec); failed == nil && rec.GetTable().GetUuid() == table.Uuid {
+			p.Require(command.KeyUnchanged(bytes.Clone(key), value.Revision))
+			p.Write(dueEntry(key, rec, hold))
+		}
+		return failed == nil
+	})
+	if err = cmp.Or(failed, err); err != nil {
+		return ledger.Unreadable(err)
+	}
+	return nil
+}
+
 // purgeHold returns the known hold on the purge of a dropped object, and when its record ends. A hold of the table keeps the
 // record for as long as history, and then cancels the purge. Other holds keep it until their release.
-func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, _ error) {
+func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, err error) {
 	untilMs = keptUntil(v, o.dropped)
 	if waits, err := purgeWaits(v, o.dropped); err != nil || !waits {
 		return nil, untilMs, err
 	}
-	entry, _, err := v.Get(state.DroppedDueKey(o.dropped.UntilMs, o.key))
-	if err != nil {
-		return nil, 0, ledger.Unreadable(err)
+	if hold, err = recordedHold(v, o); err != nil {
+		return nil, 0, err
 	}
-	if len(entry.Data) == 0 {
+	if hold == nil {
 		hold, err = deletion.Check(v, deletion.Request{Warehouse: o.dropped.Warehouse})
 		if hold == nil && err == nil && o.dropped.PurgeImplied { // A pause stops each deletion that no client has requested.
 			hold, err = deletion.ClusterHold(v, true)
@@ -42,7 +76,7 @@ func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, _
 		return hold, untilMs, err
 	}
 	limits, _, err := HistoryLimits(v)
-	return &deletion.Hold{Scope: deletion.TableScope, Reason: string(entry.Data)}, v.Calendar.Gaps.End(untilMs, limits.GetMaxAgeMs()), err
+	return hold, v.Calendar.Gaps.End(untilMs, limits.GetMaxAgeMs()), err
 }
 
 // refuseHeld returns the refusal of a purge that can't wait for the end of a hold, or nil without one.

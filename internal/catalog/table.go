@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/google/uuid"
@@ -160,7 +161,7 @@ func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehou
 			return nil, err
 		}
 		p.Answer = tableAnswer(e.record)
-		if err := p.removeTable(id, e); err != nil {
+		if err := cmp.Or(p.removeTable(id, e), p.holdEarlierDrops(e.record)); err != nil {
 			return nil, err
 		}
 		p.dropLabels(id, e.labelsRevision)
