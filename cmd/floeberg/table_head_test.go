@@ -2,9 +2,12 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"io"
 	"math"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -72,6 +75,23 @@ func TestTableHead(t *testing.T) {
 	n.says(t, exitFailed, "table head a.imported", "Cannot preview", "table folders")
 	n.says(t, exitDone, "table folders a.imported --add "+imported)
 	n.says(t, exitDone, "table head a.imported", "9223372036854775807")
+}
+
+func TestPreviewFollowsNoLinkToAnotherTable(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.says(t, exitDone, "namespace create a")
+	dataFile := func(table, text string) string {
+		location := n.tableWithRows(t, table, "", rowstest.Row{Data: &text})
+		files, _ := filepath.Glob(strings.TrimPrefix(location, "file://") + "/*.parquet")
+		return files[0]
+	}
+	secret, own := dataFile("secret", "hidden"), dataFile("own", "public")
+	target, err := filepath.Rel(filepath.Dir(own), secret)
+	if err = errors.Join(err, os.Remove(own), os.Symlink(target, own)); err != nil {
+		t.Fatal(err)
+	}
+	n.says(t, exitFailed, "table head a.own", "is a symbolic link")
 }
 
 func TestPreviewNeedsUnrestrictedFileAccess(t *testing.T) {

@@ -34,6 +34,10 @@ type Config struct {
 	// name before its Put has returned: a crash can leave a part of the file.
 	InPlace bool
 
+	// NoLinks makes reads of a directory store fail with ErrDenied at a symbolic link beneath the root. Set it if the
+	// permission to read a file depends on its location.
+	NoLinks bool `json:"-"`
+
 	// ReadOnly, if set, is asked before each write and deletion. If it returns true, the call fails with ErrDenied.
 	ReadOnly func() bool `json:"-"`
 

@@ -27,16 +27,17 @@ const (
 	privateMode = 0o700
 )
 
-// fileStore keeps objects in files below one root rootFolder.
+// fileStore keeps objects in files below one root directory.
 //
 // Each call opens the root anew, so that it sees a file system that was mounted again or a folder that was replaced. All
 // names are resolved beneath it. A symbolic link that leads outside is refused, even if somebody creates it between check
 // and use.
 type fileStore struct {
 	root    string // canonical location
-	path    string // of the root rootFolder
+	path    string // of the root directory
 	mask    fs.FileMode
 	inPlace bool // see Config
+	noLinks bool // see Config
 	runner  *runner
 
 	// durable holds the folders whose own entries are known to be on disk.
@@ -54,6 +55,7 @@ func openFileStore(root string, cfg Config) (*fileStore, error) {
 		path:    filePath(root),
 		mask:    fs.ModePerm,
 		inPlace: cfg.InPlace,
+		noLinks: cfg.NoLinks,
 		runner:  &runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger},
 		durable: make(map[string]struct{}),
 		syncs:   folderSyncs{folders: make(map[inode]*folderSync)},
@@ -67,7 +69,7 @@ func openFileStore(root string, cfg Config) (*fileStore, error) {
 	return s, nil
 }
 
-// makeRoot creates the root rootFolder and its parents, and makes them durable.
+// makeRoot creates the root directory and its parents, and makes them durable.
 func (s *fileStore) makeRoot(at string) error {
 	info, err := os.Stat(at)
 	switch {
@@ -144,22 +146,35 @@ func (s *fileStore) put(ctx context.Context, location string, body ...[]byte) er
 
 func (s *fileStore) get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
 	return inFolder(ctx, s, location, 0, func(root rootFolder, name string, b *budget) ([]byte, error) {
-		// Otherwise opening a named pipe would wait for a writer forever.
-		f, err := root.open(name, unix.O_RDONLY|unix.O_NONBLOCK)
-		if err != nil {
-			return nil, notFoundBelowFile(err)
-		}
-		defer f.Close()
-		info, err := f.Stat()
+		f, info, err := s.openFile(root, name)
 		if err != nil {
 			return nil, err
 		}
-		if !info.Mode().IsRegular() {
-			return nil, ErrNotFound
-		}
+		defer f.Close()
 		b.extend(info.Size())
 		return readAtMost(f, info.Size(), maxBytes)
 	})
+}
+
+// openFile opens a regular file for reading.
+func (s *fileStore) openFile(root rootFolder, name string) (*os.File, fs.FileInfo, error) {
+	open := root.open
+	if s.noLinks {
+		open = folder(root).openWithoutLinks
+	}
+	// Otherwise opening a named pipe would wait for a writer forever.
+	f, err := open(name, unix.O_RDONLY|unix.O_NONBLOCK)
+	if err != nil {
+		return nil, nil, notFoundBelowFile(err)
+	}
+	info, err := f.Stat()
+	if err == nil && !info.Mode().IsRegular() {
+		err = ErrNotFound
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, f.Close())
+	}
+	return f, info, nil
 }
 
 func (s *fileStore) exists(ctx context.Context, location string) (bool, error) {

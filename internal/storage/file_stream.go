@@ -77,23 +77,16 @@ func (u *fileUpload) finish(ctx context.Context) error {
 func (u *fileUpload) abort(ctx context.Context) error { return u.store.remove(ctx, u.temporary) }
 
 func (s *fileStore) readBlock(ctx context.Context, location string, offset int64, length int) (block, error) {
-	return inRoot(ctx, s, location, int64(length), func(root *os.Root, name string, _ *budget) (block, error) {
-		info, err := root.Stat(name)
-		if err != nil {
-			return block{}, notFoundBelowFile(err)
-		}
-		if !info.Mode().IsRegular() {
-			return block{}, ErrNotFound
-		}
-		b := block{size: info.Size(), tag: fmt.Sprint(info.ModTime().UnixNano())}
-		if left := b.size - offset; left < int64(length) {
-			length = int(max(left, 0))
-		}
-		f, err := root.Open(name)
+	return inFolder(ctx, s, location, int64(length), func(root rootFolder, name string, _ *budget) (block, error) {
+		f, info, err := s.openFile(root, name)
 		if err != nil {
 			return block{}, err
 		}
 		defer f.Close()
+		b := block{size: info.Size(), tag: fmt.Sprint(info.ModTime().UnixNano())}
+		if left := b.size - offset; left < int64(length) {
+			length = int(max(left, 0))
+		}
 		body := make([]byte, length)
 		n, err := f.ReadAt(body, offset)
 		if errors.Is(err, io.EOF) {

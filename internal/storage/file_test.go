@@ -125,6 +125,26 @@ func TestLinksWithinAreFollowed(t *testing.T) {
 	}
 }
 
+func TestNoLinks(t *testing.T) {
+	t.Parallel()
+	_, root, path := openFolder(t)
+	store := open(t, root, storage.Config{NoLinks: true})
+	mustPut(t, store, root+"/real/x", []byte("x"))
+	if err := errors.Join(os.Symlink("real", path+"/alias"), os.Symlink("x", path+"/real/y")); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]error{
+		"/real/x": nil, "/alias/x": storage.ErrDenied, "/real/y": storage.ErrDenied,
+		"/real": storage.ErrNotFound, "/real/z": storage.ErrNotFound, "/real/x/z": storage.ErrNotFound,
+	} {
+		_, errGet := store.Get(t.Context(), root+name, 10)
+		_, errRange := store.ReadRange(t.Context(), root+name, 0, 1)
+		if !errors.Is(errGet, want) || !errors.Is(errRange, want) {
+			t.Errorf("%s: got %v and %v, want %v", name, errGet, errRange, want)
+		}
+	}
+}
+
 func TestRootMayBeALink(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()

@@ -2,8 +2,10 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -45,6 +47,20 @@ func (r rootFolder) open(name string, flags int) (*os.File, error) {
 		name += "/." // Opening a named pipe would wait for a writer forever.
 	}
 	return root.OpenFile(name, flags&^unix.O_DIRECTORY, 0)
+}
+
+// openWithoutLinks opens a canonical path beneath f, one entry after the other.
+func (f folder) openWithoutLinks(name string, flags int) (*os.File, error) {
+	first, rest, deeper := strings.Cut(strings.TrimLeft(name, "/"), "/")
+	opened, err := openAt(int(f.Fd()), first, flags|unix.O_NOFOLLOW, 0)
+	if errors.Is(err, unix.ELOOP) {
+		return nil, &failure{kind: ErrDenied, cause: fmt.Errorf("%q is a symbolic link; put the file or directory itself there", first)}
+	}
+	if err != nil || !deeper {
+		return opened, err
+	}
+	defer opened.Close()
+	return folder{opened}.openWithoutLinks(rest, flags)
 }
 
 func (f folder) create(name string, mode fs.FileMode) (*os.File, error) {

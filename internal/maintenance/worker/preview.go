@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// previewTextBytes limits the values of a preview, and previewReadBytes what it reads from the store.
+	// A preview returns at most previewTextBytes of values, and reads at most previewReadBytes from the store.
 	previewTextBytes = 4 << 20
 	previewReadBytes = 256 << 20
 )

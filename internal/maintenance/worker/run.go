@@ -46,7 +46,9 @@ func Run(ctx context.Context, node Node) error {
 	if err != nil {
 		return err
 	}
-	store, err := storage.Open(begun.Order.Root, begun.Order.Storage)
+	config := begun.Order.Storage
+	config.NoLinks = true // A link would lead past ownStore, to another table's rows.
+	store, err := storage.Open(begun.Order.Root, config)
 	if err != nil {
 		return err
 	}
