@@ -19,7 +19,7 @@ type Denial struct {
 
 // Error implements error.
 func (d *Denial) Error() string {
-	text := fmt.Sprintf("Forbidden: missing the right %s on %s", d.Action, d.Resource)
+	text := fmt.Sprintf("Forbidden: missing the permission %s on %s", d.Action, d.Resource)
 	if d.Access != "" {
 		text += fmt.Sprintf(", with context.access %q for its files", d.Access)
 	}

@@ -18,7 +18,7 @@ type Connection struct {
 	NeedsKey    bool                   `json:"needs_key" doc:"False if authentication is off."`
 }
 
-// connectionRoute needs only the right to connect. Its answer has no location, which needs the right ShowWarehouse.
+// connectionRoute needs only the right to connect. Its answer has no location, which needs the permission ShowWarehouse.
 func (a *api) connectionRoute() serve.Route {
 	return serve.Route{Method: http.MethodGet, Path: pathWarehouse + "/connection", Action: authz.ActionGetConfig, Resource: onWarehouse, Checks: serve.ChecksNothing, Handle: a.showConnection}
 }

@@ -57,7 +57,7 @@ forbid (principal in Floeberg::Group::"editors", action, resource) when { resour
 
 	refusal := putPolicies(t, management.PutPolicies{})
 	refusal.As = "editor"
-	if e := refusal.WantError(t, h, 403, "ForbiddenException"); e.Error.Message != "Forbidden: missing the right ManagePolicies on the policies of the cluster" {
+	if e := refusal.WantError(t, h, 403, "ForbiddenException"); e.Error.Message != "Forbidden: missing the permission ManagePolicies on the policies of the cluster" {
 		t.Errorf("got %q", e.Error.Message)
 	}
 }

@@ -113,7 +113,7 @@ func (p *UndoPreview) Remarks(name func([]string) string) (remarks []string) {
 		remarks = append(remarks, "not back: "+firstOf(slices.Compact(slices.Sorted(slices.Values(leftOut)))))
 	}
 	if p.HiddenDrops {
-		remarks = append(remarks, "not considered: objects that others have dropped (this needs the right LoadDropped) or moved out of your sight")
+		remarks = append(remarks, "not considered: objects that others have dropped (this needs the permission LoadDropped) or moved out of your sight")
 	}
 	if kept != nil {
 		remarks = append(remarks, "kept: "+firstOf(kept))

@@ -39,7 +39,7 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 	}
 	secret := k.mint()
 	if len(groups) == 0 {
-		warnings = append(warnings, "the key has no rights yet; give it some with: floeberg grant read NAMESPACE --to key:"+plainName(q.Name, secret))
+		warnings = append(warnings, "the key has no permissions yet; give it some with: floeberg grant read NAMESPACE --to key:"+plainName(q.Name, secret))
 	}
 	made := &Minted{Secret: secret, Warnings: warnings}
 	_, err = k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
@@ -137,7 +137,7 @@ func checkGroups(given, old []string, force bool) (groups, warnings []string, er
 		if similar := similarGroup(group); similar != "" && !force {
 			return nil, nil, invalid("group %q is not built in; did you mean %q? If not, repeat the request with force", group, similar)
 		}
-		warnings = append(warnings, fmt.Sprintf("group %s is not built in: it has only the rights that grants and policies give it", group))
+		warnings = append(warnings, fmt.Sprintf("group %s is not built in: it has only the permissions that grants and policies give it", group))
 	}
 	if len(groups) > maxGroups {
 		return nil, nil, tooManyGroups(groups)

@@ -37,7 +37,7 @@ func checkTakeover(p *ledger.Plan, by authz.Principal, rec *state.APIKey) error 
 	case rec.BreakGlass:
 		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only admins manage the first admin key, because it can always change policies")
 	case len(rec.Groups) == 0:
-		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only admins manage a key without a group, because its rights are its own")
+		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only admins manage a key without a group, because its permissions are its own")
 	}
 	return checkNoGrants(p, rec)
 }

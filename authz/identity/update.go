@@ -148,7 +148,7 @@ func (q Update) apply(v *state.View, old []string) (groups, warnings []string, e
 		}
 	}
 	if len(groups) == 0 {
-		warnings = append(warnings, "the key is in no group: it has only the rights that grants and policies give to the key itself")
+		warnings = append(warnings, "the key is in no group: it has only the permissions that grants and policies give to the key itself")
 	}
 	return groups, warnings, checkGroupless(v, groups)
 }

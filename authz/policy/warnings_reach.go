@@ -96,14 +96,14 @@ func (r *reach) check(permit cedar.Permit, holder cedar.Mention) string {
 			if len(warehouses) == 1 {
 				to = "warehouse " + warehouses[0]
 			}
-			return fmt.Sprintf("%s can't connect to %s: permit GetConfig on it, or give the right with floeberg grant, which includes that", holderText(holder, probe), to)
+			return fmt.Sprintf("%s can't connect to %s: permit GetConfig on it, or give access with floeberg grant, which includes that", holderText(holder, probe), to)
 		}
 		if !permit.Loads {
 			continue
 		}
 		for _, s := range wayTo(permit.On) {
 			if !r.may(probe, s) {
-				return fmt.Sprintf("%s can't find its way by listing: permit %s on %s, or give the right with floeberg grant, which includes the way",
+				return fmt.Sprintf("%s can't find its way by listing: permit %s on %s, or give access with floeberg grant, which includes the way",
 					holderText(holder, probe), s.action, cedar.ResourceEntity(s.on))
 			}
 		}
@@ -114,15 +114,15 @@ func (r *reach) check(permit cedar.Permit, holder cedar.Mention) string {
 func holderText(holder cedar.Mention, probe *cedar.Probe) string {
 	switch {
 	case holder.Type == "":
-		return "a principal without other rights"
+		return "a principal without other permissions"
 	case !probe.Partial && holder.Type == cedar.TypeUser:
 		return fmt.Sprintf("key %q", probe.Name)
 	case !probe.Partial:
 		return fmt.Sprintf("key %q in %s", probe.Name, holder)
 	case holder.Type == cedar.TypeUser:
-		return holder.String() + " without the rights of a group"
+		return holder.String() + " without the permissions of a group"
 	}
-	return "a member of " + holder.String() + " without other rights"
+	return "a member of " + holder.String() + " without other permissions"
 }
 
 func warehouseNamed(name string) authz.Resource {

@@ -67,11 +67,11 @@ func TestWarningOfHoldersWithoutAWay(t *testing.T) {
 		{strings.Replace(readsSales, ";", ` unless { principal.name == "anna" };`, 1), ""},
 		{connects + passesEU + `permit (principal in Group::"analysts", action, resource == Table::"default/eu/sales/orders");`, `LoadNamespace on Namespace::"default/eu/sales"`},
 		{strings.ReplaceAll(readsSales, "analysts", "mixed"), ""},
-		{strings.ReplaceAll(readsSales, "analysts", "people"), `a member of Group::"people" without other rights can't connect`},
+		{strings.ReplaceAll(readsSales, "analysts", "people"), `a member of Group::"people" without other permissions can't connect`},
 		{`permit (principal == User::"key-1", action == Action::"CommitTable", resource);`, `key "anna" can't connect`},
 		{`permit (principal, action == Action::"LoadTable", resource) when { principal in [Group::"mixed", Group::"analysts"] };`, `"anna"`},
 		{`permit (principal in Group::"analysts", action == Action::"MaintainTable", resource);`, ""},
-		{ownNamespace, "a principal without other rights can't connect"},
+		{ownNamespace, "a principal without other permissions can't connect"},
 		{ownNamespace + `permit (principal, action == Action::"GetConfig", resource) when { principal has tenant };`, ""},
 	} {
 		o.wantWarning("default", c[0], c[1])

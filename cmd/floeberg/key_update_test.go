@@ -34,7 +34,7 @@ func TestKeyUpdateAppliesToTokens(t *testing.T) {
 	n := serveInProcess(t)
 	stdout, stderr := n.run(t, exitDone, "key", "create", "etl", "-o", "json")
 	var key management.NewKey
-	if err := json.Unmarshal([]byte(stdout), &key); err != nil || !strings.Contains(stderr, "no rights yet") || !strings.Contains(stderr, "floeberg grant") {
+	if err := json.Unmarshal([]byte(stdout), &key); err != nil || !strings.Contains(stderr, "no permissions yet") || !strings.Contains(stderr, "floeberg grant") {
 		t.Fatalf("%q %q: %v", stdout, stderr, err)
 	}
 	token := n.tokenFor(t, key.Key)

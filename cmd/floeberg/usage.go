@@ -129,7 +129,7 @@ func (r *remote) refreshUsage(ctx context.Context, at usageScope) error {
 		case err == nil:
 			measured = true
 		case client.IsForbidden(err):
-			fmt.Fprintf(r.err, "warehouse %s was not measured: that needs the right ManageWarehouse\n", printable(wh.Warehouse))
+			fmt.Fprintf(r.err, "warehouse %s was not measured: that needs the permission ManageWarehouse\n", printable(wh.Warehouse))
 		default:
 			return err
 		}

@@ -44,7 +44,7 @@ func (a *App) newAuthenticator() (out authn.Authenticator, grants *identity.Gran
 	if a.config.Auth {
 		out, grants, err = a.acceptKeys()
 	} else {
-		a.logger.Warn("authentication is off: anybody who can reach this node has all rights")
+		a.logger.Warn("authentication is off: anybody who can reach this node has all permissions")
 		out = authn.Off{}
 	}
 	if a.config.ClientName != "" {

@@ -39,7 +39,7 @@ func (n *node) asking(t *testing.T, credential string) (status int, answer strin
 	return res.StatusCode, fmt.Sprint(head, string(body[:read]))
 }
 
-// Every node accepts the tokens of an identity provider, with the rights of the mapped groups. All
+// Every node accepts the tokens of an identity provider, with the permissions of the mapped groups. All
 // invalid credentials get the same response.
 func TestIdentityProviderTokens(t *testing.T) {
 	t.Parallel()

@@ -47,7 +47,7 @@ func (h *History) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, un
 func (p *UndoPlan) checkWhole() error {
 	const mend = "With --partial the undo leaves such objects out"
 	if p.HiddenDrops {
-		return ledger.Refuse(ledger.KindUndoRefused, "Nothing was undone: others have dropped some objects, or moved them out of your sight. To bring a dropped one back, you need the right LoadDropped. %s", mend)
+		return ledger.Refuse(ledger.KindUndoRefused, "Nothing was undone: others have dropped some objects, or moved them out of your sight. To bring a dropped one back, you need the permission LoadDropped. %s", mend)
 	}
 	i := slices.IndexFunc(p.Steps, func(s *UndoStep) bool { return s.Problem != "" })
 	if i < 0 && !p.selective {

@@ -223,7 +223,7 @@ func (f *finder) requireObject() error {
 		}
 	}
 	return ledger.Refuse(ledger.KindNotFound, "No table, view or namespace has the name %s, or had it at that moment. "+
-		"What others have dropped is considered only with the right LoadDropped", f.Path)
+		"What others have dropped is considered only with the permission LoadDropped", f.Path)
 }
 
 // isProblem reports whether an error concerns one step of an undo, and would come again.

@@ -22,7 +22,7 @@ func (p *plan) checkOwner(view *iceberg.View) error {
 	if trusted, err := p.may.MayOwnViews(false); trusted || err != nil {
 		return err
 	}
-	return ledger.Refuse(ledger.KindViewOwner, "Forbidden: Trino would run this view with the rights of %q, which needs the right DecideForUsers. "+
+	return ledger.Refuse(ledger.KindViewOwner, "Forbidden: Trino would run this view with the permissions of %q, which needs the permission DecideForUsers. "+
 		"Make the change in Trino, or remove the property %s. Trino's own key needs the group trusted-engine", owner, ViewOwnerProperty)
 }
 

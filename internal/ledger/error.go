@@ -50,7 +50,7 @@ const (
 	KindPolicyLockout Kind = "policy-lockout"
 	// KindReadRestricted is returned when policies restrict reads of a table and the client can't enforce the restrictions.
 	KindReadRestricted Kind = "read-restricted"
-	// KindViewOwner is returned when a view would run with the rights of a user whom the caller may not name.
+	// KindViewOwner is returned when a view would run with the permissions of a user whom the caller may not name.
 	KindViewOwner Kind = "view-owner"
 	// KindReadOnly is for a change in a warehouse that is read only.
 	KindReadOnly Kind = "read-only"

@@ -244,7 +244,7 @@ func checkGuards(v *state.View, ch Change) error {
 			return Unreadable(err)
 		}
 		if !holds {
-			return Refuse(KindRevoked, "The right to do this changed during the request")
+			return Refuse(KindRevoked, "The permission to do this changed during the request")
 		}
 	}
 	return nil
