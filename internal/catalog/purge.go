@@ -73,6 +73,9 @@ func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, fo
 	if err := p.wh.CheckInside(o.path.Identifier(), o.record.GetLocation()); err != nil { // The store may not reach such a location.
 		return nil, err
 	}
+	if _, err := p.RequireUnchanged(state.DroppedDueKey(o.dropped.UntilMs, o.key)); err != nil {
+		return nil, err
+	}
 	if hold, err := recordedHold(p.View, o); err != nil || hold != nil && !force {
 		return hold, err
 	}

@@ -42,6 +42,9 @@ var (
 	// permissions, a read-only directory or a missing bucket.
 	ErrDenied = errors.New("object store refuses access")
 
+	// ErrLink is part of the error of a read that Config.NoLinks refuses.
+	ErrLink = errors.New("symbolic link")
+
 	// ErrNotIssued is returned when the store makes no credentials for clients, so that they need their own.
 	ErrNotIssued = errors.New("no credentials for clients")
 

@@ -134,7 +134,7 @@ func TestNoLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]error{
-		"/real/x": nil, "/alias/x": storage.ErrDenied, "/real/y": storage.ErrDenied,
+		"/real/x": nil, "/alias/x": storage.ErrLink, "/real/y": storage.ErrLink,
 		"/real": storage.ErrNotFound, "/real/z": storage.ErrNotFound, "/real/x/z": storage.ErrNotFound,
 	} {
 		_, errGet := store.Get(t.Context(), root+name, 10)
