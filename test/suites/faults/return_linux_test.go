@@ -235,7 +235,15 @@ func slowReturn(t testing.TB, stopWithin time.Duration) load.Gaps {
 	}
 	comingBack()
 	must(t, kill(m.Cluster, far...))
-	if status, body := letIn(t, n); status != http.StatusServiceUnavailable || !strings.Contains(body, "leader") {
+	// If it caught up before the kill, it is ready until it misses the leader.
+	status, body := letIn(t, n)
+	await.True(t, n.ID+" to miss the leader", func() bool {
+		if status == http.StatusOK {
+			status, body = letIn(t, n)
+		}
+		return status != http.StatusOK
+	})
+	if status != http.StatusServiceUnavailable || !strings.Contains(body, "leader") {
 		t.Errorf("without the others: %d %s", status, body)
 	}
 	own := m.At(i)
