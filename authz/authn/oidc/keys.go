@@ -19,16 +19,15 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
 const (
-	// fetchTimeout limits a whole fetch, and so the time that a request waits for it.
+	// fetchTimeout limits a whole fetch.
 	fetchTimeout = 10 * time.Second
 	// maxKeys is the number of keys kept for an issuer. A token without a key id is checked
 	// against each.
 	maxKeys = 32
-	// retryAfter is the time between two fetches while the issuer can't be reached.
-	retryAfter = time.Second
 	// minRSABits is the shortest accepted RSA key.
 	minRSABits = 2048
 )
@@ -65,7 +64,7 @@ type keySet struct {
 	mu      sync.Mutex
 	keys    []jose.JSONWebKey
 	got     time.Time // time of the last successful fetch
-	tried   time.Time // start of the last fetch
+	tried   time.Time // end of the last fetch
 	failure error     // error of the last fetch
 	outage  error     // error of the last fetch or probe
 	flight  chan struct{}
@@ -145,8 +144,8 @@ func (k *keySet) cached() []jose.JSONWebKey {
 	return k.keys
 }
 
-// refreshed returns the keys after a new fetch, or a running one. If the last fetch was a moment
-// ago, it returns that result, so that tokens with unknown keys can't cause constant requests.
+// refreshed returns the keys after the next fetch. It never returns those of an earlier one: the issuer may have
+// changed its key since then, and clients don't retry a refused token.
 func (k *keySet) refreshed(ctx context.Context) ([]jose.JSONWebKey, error) {
 	k.mu.Lock()
 	flight := k.startFetch()
@@ -164,23 +163,21 @@ func (k *keySet) refreshed(ctx context.Context) ([]jose.JSONWebKey, error) {
 	return k.keys, k.failure
 }
 
-// startFetch starts a fetch. It returns the running fetch if there is one, and nil if the last was a
-// moment ago. The caller holds the mutex.
+// startFetch returns the pending fetch, or starts one. A fetch waits until RefetchEvery has passed since the last, so that
+// tokens with unknown keys can't cause constant requests. If the last one failed, it returns nil instead of waiting.
+// The caller holds the mutex.
 func (k *keySet) startFetch() (flight <-chan struct{}) {
-	now := k.opts.Now()
 	if k.flight != nil {
 		return k.flight
 	}
-	pause := k.opts.RefetchEvery
-	if k.failure != nil {
-		pause = min(pause, retryAfter)
-	}
-	if !k.tried.IsZero() && now.Sub(k.tried) < pause {
+	pause := k.opts.RefetchEvery - k.opts.Now().Sub(k.tried)
+	if pause > 0 && k.failure != nil {
 		return nil
 	}
 	done := make(chan struct{})
-	k.flight, k.tried = done, now
+	k.flight = done
 	k.fetches.running.Go(func() {
+		backoff.Sleep(k.fetches.ctx, pause) // If the context ends, the fetch fails.
 		ctx, cancel := context.WithTimeout(k.fetches.ctx, fetchTimeout)
 		defer cancel()
 		keys, err := k.fetch(ctx)
@@ -192,9 +189,9 @@ func (k *keySet) startFetch() (flight <-chan struct{}) {
 		case err != nil && k.failure == nil:
 			k.opts.Logger.Warn("can't fetch the keys of an identity provider; using the cached ones and retrying", "issuer", k.issuer, "error", err)
 		}
-		k.failure, k.outage = err, err
+		k.tried, k.failure, k.outage = k.opts.Now(), err, err
 		if err == nil {
-			k.keys, k.got = keys, now
+			k.keys, k.got = keys, k.tried
 			k.fetches.done.Add(1)
 		}
 		k.flight = nil

@@ -53,7 +53,7 @@ type Options struct {
 	Verified func(authz.Principal)
 	// Skew is the tolerated difference between the clocks of issuers and nodes. Default 30 s.
 	Skew time.Duration
-	// RefetchEvery is the shortest time between two fetches for unknown keys. Default 10 s.
+	// RefetchEvery is the shortest time between two fetches. A token with an unknown key waits for the next one. Default 1 s.
 	RefetchEvery time.Duration
 	// RefreshAfter is the age at which cached keys are fetched again, so that keys that an
 	// issuer withdraws become invalid here. Default 5 min.
@@ -80,7 +80,7 @@ func (o *Options) setDefaults() error {
 		return errors.New("oidc: Client is missing")
 	}
 	for field, value := range map[*time.Duration]time.Duration{
-		&o.Skew: 30 * time.Second, &o.RefetchEvery: 10 * time.Second, &o.RefreshAfter: 5 * time.Minute, &o.KeepFor: 24 * time.Hour,
+		&o.Skew: 30 * time.Second, &o.RefetchEvery: time.Second, &o.RefreshAfter: 5 * time.Minute, &o.KeepFor: 24 * time.Hour,
 	} {
 		if *field <= 0 {
 			*field = value

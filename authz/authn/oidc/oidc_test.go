@@ -171,6 +171,7 @@ func TestHostileTokens(t *testing.T) {
 		"too much":                   elliptic.sign(t, p.claims(c, map[string]any{"x": strings.Repeat("x", 20<<10)})),
 		"what it does not know of":   sign(t, jose.ES256, elliptic.key, "e", admin, map[string]any{"crit": []string{"x"}, "x": 1}),
 	} {
+		c.pass(time.Second) // An unknown key would wait for the next fetch.
 		got, err := ask(tokens, token)
 		if word(t, err) == "" || got.ID != "" {
 			t.Errorf("%s is %+v", name, got)
@@ -332,52 +333,50 @@ func TestKubernetesServiceAccounts(t *testing.T) {
 	}
 }
 
-func TestUnknownKeysAreFetchedOnceInAWhile(t *testing.T) {
+func TestUnknownKeysAreFetchedOncePerSecond(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
-	first, second := ecdsaKey(t, "1"), ecdsaKey(t, "2")
-	p.publish(first)
+	p.publish(ecdsaKey(t, "1"))
 	tokens := p.tokens(t, c)
-	flood := func() {
+	unknown := ecdsaKey(t, "nobody").sign(t, p.claims(c, nil))
+	began := time.Now()
+	for range 3 {
 		var wg sync.WaitGroup
 		for range 50 {
 			wg.Go(func() {
-				if _, err := ask(tokens, ecdsaKey(t, "nobody").sign(t, p.claims(c, nil))); word(t, err) != "token_signature" {
+				if _, err := ask(tokens, unknown); word(t, err) != "token_signature" {
 					t.Errorf("got %v", err)
 				}
 			})
 		}
 		wg.Wait()
 	}
-	fetches := func(want int32) {
-		t.Helper()
-		if n := p.asked.Load(); n != want {
-			t.Errorf("asked for keys %d times, want %d", n, want)
-		}
+	if n, took := p.asked.Load(), time.Since(began); n > 1+int32(took/time.Second) {
+		t.Errorf("asked for keys %d times in %s", n, took)
 	}
-	flood()
-	flood()
-	fetches(1)
+}
+
+// Dex and Keycloak sign with a new key as soon as they publish it, and Spark does not retry after a 401.
+func TestNewKeyIsAcceptedRightAfterAFetch(t *testing.T) {
+	t.Parallel()
+	p, c := newProvider(t), newClock()
+	first, second := ecdsaKey(t, "1"), ecdsaKey(t, "2")
+	p.publish(first)
+	tokens := p.tokens(t, c)
 	if _, err := ask(tokens, first.sign(t, p.claims(c, nil))); err != nil {
-		t.Error(err)
+		t.Fatal(err)
 	}
-	// The provider has a new key, and signs with it at once.
 	p.publish(first, second)
-	c.pass(10 * time.Second)
 	doubtful := authn.Credentials{Key: second.sign(t, p.claims(c, nil)), Doubtful: true}
 	if _, err := tokens.Authenticate(t.Context(), doubtful); word(t, err) != "token_signature" {
-		t.Errorf("a doubtful one: %v", err)
+		t.Errorf("from an address with many failures: %v", err)
 	}
-	fetches(1)
 	if _, err := ask(tokens, doubtful.Key); err != nil {
 		t.Errorf("a new key: %v", err)
 	}
-	fetches(2)
-	flood()
-	fetches(2)
-	c.pass(10 * time.Second)
-	flood()
-	fetches(3)
+	if n := p.asked.Load(); n != 2 {
+		t.Errorf("asked for keys %d times, want 2", n)
+	}
 }
 
 // TestOddGroups checks that groups without a usable name are left out of the principal, and
