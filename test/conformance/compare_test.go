@@ -1,11 +1,13 @@
 package conformance_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -52,9 +54,13 @@ func runJob(t *testing.T, python, program string, config map[string]any) {
 	printed, err := cmd.CombinedOutput()
 	t.Logf("%s printed:\n%s", program, printed)
 	if err != nil {
-		t.Fatalf("%s: %v", program, err)
+		// The summary of CI shows only the first line of a message.
+		t.Fatalf("%s: %v: %s", program, err, bytes.Join(exceptionLine.FindAll(printed, 3), []byte("; ")))
 	}
 }
+
+// exceptionLine matches the line of a Python or Java stack trace that has the message.
+var exceptionLine = regexp.MustCompile(`(?m)^(: )?[\w.]*(Error|Exception)\b.*`)
 
 // readSteps parses the output of a job: the steps for each catalog.
 func readSteps(t *testing.T, file string) map[string][]step {

@@ -103,7 +103,8 @@ func (s sparkTools) serverConf(folder string) map[string]string {
 		"spark.sql.extensions":        sparkExtensions,
 		"spark.driver.extraClassPath": filepath.Join(s.jars, "*"),
 		// The JVM begins with its whole memory: a full garbage collection could delay the renewal of a token.
-		"spark.driver.extraJavaOptions": strings.Join(javaFlags("-Xms2g", "-XX:MetaspaceSize=1g"), " "),
+		// So could a session whose renewal is refused: it retries for 3 s, and by default all sessions share one thread.
+		"spark.driver.extraJavaOptions": strings.Join(javaFlags("-Xms2g", "-XX:MetaspaceSize=1g", "-Diceberg.rest.auth.refresh.num-threads=4"), " "),
 		"spark.driver.memory":           "2g",
 		"spark.driver.host":             "127.0.0.1",
 		"spark.driver.bindAddress":      "127.0.0.1",

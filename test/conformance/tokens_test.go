@@ -15,6 +15,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // TestPyIcebergWithACredential runs PyIceberg with the id and secret of a key against three
@@ -31,9 +32,12 @@ func TestPyIcebergWithACredential(t *testing.T) {
 // credential is the id and secret of every cluster's admin key.
 var credential = authn.KeyID(cluster.Key) + ":" + cluster.Key
 
-// providedSeconds is longer than a short token is accepted, including the tolerated clock
-// difference, and longer than the lifetime of two of the cluster's tokens below.
+// providedSeconds is longer than a provider's short token is accepted, including the tolerated clock difference.
 const providedSeconds = 38
+
+// issuedSeconds is the lifetime of the cluster's tokens below. They have no tolerance, and Java's client
+// renews a token only in the last tenth of its lifetime, so that tenth must be longer than any pause of the JVM.
+const issuedSeconds = 60
 
 // TestTokensOfAnIdentityProvider runs PyIceberg and Spark against three nodes, another one for
 // each request, with tokens that expire after a few seconds, while the provider rotates its
@@ -44,7 +48,7 @@ func TestTokensOfAnIdentityProvider(t *testing.T) {
 	python := environment(t, "pyiceberg")
 	provider := startProvider(t, 5*time.Second, 15*time.Second)
 	c := cluster.Start(t, cluster.Options{Args: []string{
-		"--token-lifetime", "15s", "--oidc-issuer", provider.issuer, "--oidc-audience", providedID,
+		"--token-lifetime", fmt.Sprintf("%ds", issuedSeconds), "--oidc-issuer", provider.issuer, "--oidc-audience", providedID,
 		"--oidc-groups-claim", providedGroups, "--oidc-groups-map", providedID + "=writer",
 	}})
 	together(t, map[string]func(*testing.T){
@@ -60,12 +64,12 @@ func TestTokensOfAnIdentityProvider(t *testing.T) {
 				t.Errorf("the snippet: %v\n%s\n%s", err, program, printed)
 			}
 		},
-		"Spark": func(t *testing.T) { spark.renewTokens(t, c, provider) },
+		"Spark": func(t *testing.T) { spark.renewTokens(t, c, provider, long.Size(1, 3)*issuedSeconds) },
 	})
 }
 
 // renewTokens runs Spark clients until their tokens have been renewed, and checks the results.
-func (s sparkTools) renewTokens(t *testing.T, c *cluster.Cluster, from *provider) {
+func (s sparkTools) renewTokens(t *testing.T, c *cluster.Cluster, from *provider, seconds int) {
 	t.Helper()
 	rotation := c.Rotate(t)
 	conf := map[string]string{}
@@ -76,7 +80,7 @@ func (s sparkTools) renewTokens(t *testing.T, c *cluster.Cluster, from *provider
 
 	out := filepath.Join(t.TempDir(), "seen.json")
 	runJob(t, s.python, "spark/tokens.py", map[string]any{
-		"session": s.session(t, conf), "renewing": []string{"keyed", "provided"}, "given": "given", "seconds": providedSeconds, "out": out,
+		"session": s.session(t, conf), "renewing": []string{"keyed", "provided"}, "given": "given", "seconds": seconds, "out": out,
 		"token_url": from.tokenURL, "client_id": providedID, "client_secret": providedSecret, "scope": providedScope,
 	})
 	raw, err := os.ReadFile(out)
