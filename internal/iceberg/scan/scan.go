@@ -97,9 +97,17 @@ func New(t *iceberg.Table, r Request) (*Scan, error) {
 	return s, nil
 }
 
-// unsupported returns the error for a scan that only the client can plan.
+// UnsupportedError is the error for a scan that only the client can plan. It matches [iceberg.ErrUnsupported].
+type UnsupportedError struct{ Reason string }
+
+func (e *UnsupportedError) Error() string {
+	return fmt.Sprintf("Cannot plan the scan on the server: %s. Plan it in the client (scan-planning-mode=client)", e.Reason)
+}
+
+func (e *UnsupportedError) Unwrap() error { return iceberg.ErrUnsupported }
+
 func unsupported(format string, args ...any) error {
-	return iceberg.Errorf(iceberg.ErrUnsupported, "Cannot plan the scan on the server: %s. Plan it in the client (scan-planning-mode=client)", fmt.Sprintf(format, args...))
+	return &UnsupportedError{fmt.Sprintf(format, args...)}
 }
 
 func (s *Scan) selectSnapshots(r *Request) error {

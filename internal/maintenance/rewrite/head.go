@@ -11,7 +11,7 @@ import (
 )
 
 // ReadHead returns the first rows of main, in the order of the manifests. It writes nothing. Like an engine's scan, and unlike
-// a compaction, it finds the deletes of a data file by the manifests, so it opens no other delete file.
+// a compaction, it finds the deletes of a data file by the manifests. Of the other delete files, it opens only those of other partition specs.
 func ReadHead(ctx context.Context, store Store, t *iceberg.Table, maxRows, maxBytes int) (*rows.Head, error) {
 	if err := checkTable(t); err != nil {
 		return nil, err
@@ -43,6 +43,10 @@ func (s *source) fillHead(ctx context.Context, head *rows.Head) error {
 	if err != nil {
 		return refusal(err, "delete files")
 	}
+	_, doubted, err := plan.DoubtedDeletes(ofDeletes)
+	if err != nil {
+		return refusal(err, "delete files")
+	}
 	addManifest := func(l *manifest.Listed, body []byte) error {
 		m, err := readManifest(l, body)
 		if err != nil {
@@ -50,6 +54,9 @@ func (s *source) fillHead(ctx context.Context, head *rows.Head) error {
 		}
 		for task, err := range plan.Files(m, deletes) {
 			if err != nil {
+				return err
+			}
+			if err := s.checkOtherSpecs(ctx, &task.File, doubted.Positions); err != nil {
 				return err
 			}
 			if err := s.addToHead(ctx, head, task); err != nil || head.Full() {
@@ -64,6 +71,23 @@ func (s *source) fillHead(ctx context.Context, head *rows.Head) error {
 		}
 	}
 	return nil
+}
+
+// checkOtherSpecs refuses a data file if position deletes of another partition spec name it, and no scan would find them.
+// DuckDB writes such deletes after a change of partitioning.
+func (s *source) checkOtherSpecs(ctx context.Context, data *scan.File, positions []scan.PositionFile) error {
+	others := slices.DeleteFunc(slices.Clone(positions), func(d scan.PositionFile) bool {
+		return d.SpecID == data.SpecID || d.ReferencedFile != ""
+	})
+	index, err := s.evidence.indexPositions(ctx, s.store, others)
+	if err != nil {
+		return err
+	}
+	f := liveFile{Task: scan.Task{File: *data}}
+	if index.apply(s, &f); len(f.Deletes) > 0 {
+		return refused("the delete file %s has rows of %s under another partition spec, so clients disagree on them", f.Deletes[0].Path, data.Path)
+	}
+	return f.kept
 }
 
 func (s *source) addToHead(ctx context.Context, head *rows.Head, task scan.Task) (err error) {

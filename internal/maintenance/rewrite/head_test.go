@@ -70,3 +70,18 @@ func TestHeadReadsOnlyTheFilesThatItNeeds(t *testing.T) {
 		wantRefusal(t, err, "damaged")
 	}
 }
+
+// After a change of partitioning, DuckDB records its deletes under the new spec, where other clients don't find them.
+func TestHeadRefusesDeletesUnderAnotherSpec(t *testing.T) {
+	t.Parallel()
+	l := newLake(t, 2)
+	untouched, data := l.data(1, 10), l.data(0, 10)
+	deletes := l.positionDeletes(0, data, l.data(0, 10))
+	deletes.spec, deletes.Partition = 0, nil
+	l.write([]file{untouched, data, deletes})
+	if got := succeeded(l.head(10)); !slices.Equal(got, l.keys[untouched.Path]) {
+		t.Errorf("got %v", got)
+	}
+	_, err := l.head(11)
+	wantRefusal(t, err, "another partition spec")
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
 // Store has the files of a table. It gets their locations as the table's metadata spells them, and is called by several
@@ -92,6 +93,9 @@ func Gravest(errs ...error) (gravest error) {
 
 // refusal turns an error about the content of a file into a refusal, because a retry would fail again.
 func refusal(err error, file string) error {
+	if unsupported, ok := errors.AsType[*scan.UnsupportedError](err); ok { // Its advice is for clients of scan planning.
+		return refused("%s: %s", file, unsupported.Reason)
+	}
 	for _, class := range []error{manifest.ErrUnsupported, manifest.ErrMalformed, iceberg.ErrUnsupported, iceberg.ErrInvalid} {
 		if errors.Is(err, class) {
 			return refused("%s: %v", file, err)
