@@ -75,11 +75,24 @@ func runLocally(cmd *cobra.Command, run func(cmd *cobra.Command, p *printer, arg
 	}
 }
 
+// writeJSON also escapes the control characters beyond ASCII, which JSON allows in strings.
 func writeJSON(w io.Writer, value any) error {
-	out := json.NewEncoder(w)
+	var plain, escaped strings.Builder
+	out := json.NewEncoder(&plain)
 	out.SetIndent("", "  ")
 	out.SetEscapeHTML(false)
-	return out.Encode(value)
+	if err := out.Encode(value); err != nil {
+		return err
+	}
+	for _, r := range plain.String() {
+		if r > '~' && isControl(r) {
+			fmt.Fprintf(&escaped, `\u%04x`, r)
+		} else {
+			escaped.WriteRune(r)
+		}
+	}
+	_, err := io.WriteString(w, escaped.String())
+	return err
 }
 
 // writeTable prints a header and rows in aligned columns.
@@ -143,11 +156,13 @@ func writeSection(w io.Writer, header []string, rows [][]string) error {
 	return writeTable(w, header, rows)
 }
 
-// printable replaces control characters, which could break the layout, reverse the text or control
-// the terminal.
+// isControl reports whether a character could break the layout, reverse the text or control the terminal.
+func isControl(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Bidi_Control) }
+
+// printable replaces control characters by spaces.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
-		if unicode.In(r, unicode.Cc, unicode.Bidi_Control) {
+		if isControl(r) {
 			return ' '
 		}
 		return r

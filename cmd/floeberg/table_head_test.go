@@ -59,6 +59,9 @@ func TestTableHead(t *testing.T) {
 		return strings.Count(records, `"preview"`) == 2
 	})
 
+	n.tableWithRows(t, "controls", "", rowstest.Row{Data: new("\x1b\u009b\u202eé")})
+	n.says(t, exitDone, "table head a.controls -o json", `"\u001b\u009b\u202eé"`)
+
 	n.newTable(t, "a", "empty")
 	n.says(t, exitDone, "table head a.empty -o json", `"rows": []`)
 	large := rowstest.Row{Data: new(strings.Repeat("x", 3<<20))}
