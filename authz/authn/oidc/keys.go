@@ -144,8 +144,8 @@ func (k *keySet) cached() []jose.JSONWebKey {
 	return k.keys
 }
 
-// refreshed returns the keys after the next fetch. It never returns those of an earlier one: the issuer may have
-// changed its key since then, and clients don't retry a refused token.
+// refreshed returns the keys after the pending or the next fetch. The last one is not enough, however recent: the issuer
+// may have changed its key since then, and clients don't retry a refused token.
 func (k *keySet) refreshed(ctx context.Context) ([]jose.JSONWebKey, error) {
 	k.mu.Lock()
 	flight := k.startFetch()
