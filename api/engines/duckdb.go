@@ -19,7 +19,7 @@ func duckdb(d *draft) {
 	}
 	options := "AUTHORIZATION_TYPE 'none'"
 	if d.NeedsKey {
-		d.line("CREATE SECRET floeberg_key (TYPE iceberg, TOKEN %s);", sqlText(d.key("")))
+		d.line("CREATE OR REPLACE SECRET floeberg_key (TYPE iceberg, TOKEN %s);", sqlText(d.key("")))
 		options = "SECRET floeberg_key"
 	}
 	if d.way == warehouse.DelegateNothing {
@@ -28,6 +28,8 @@ func duckdb(d *draft) {
 			d.duckdbStore()
 		}
 	}
+	// A notebook runs these lines again. ATTACH OR REPLACE would keep the old key.
+	d.line("DETACH DATABASE IF EXISTS floeberg;")
 	// By default, DuckDB 1.5 deletes the files of a commit after any error, even if the commit was made.
 	d.line("ATTACH %s AS floeberg (TYPE iceberg, ENDPOINT %s, %s, REMOVE_FILES_ON_DELETE false);", sqlText(d.Warehouse), sqlText(d.Address), options)
 }
@@ -44,6 +46,6 @@ func (d *draft) duckdbStore() {
 	if d.pathStyle() {
 		options += ", URL_STYLE 'path'"
 	}
-	d.line("CREATE SECRET floeberg_store (%s);", options)
+	d.line("CREATE OR REPLACE SECRET floeberg_store (%s);", options)
 	d.note("Put the store's key in place of ACCESS_KEY_ID and SECRET_ACCESS_KEY.")
 }

@@ -26,7 +26,7 @@ func connectCommand() *cobra.Command {
 It matches the warehouse's store. Standard output has only the configuration, and standard
 error says what else to do. Every key that may connect to the warehouse can run the command.
 
-  floeberg connect trino > etc/catalog/lake.properties
+  floeberg connect trino > etc/catalog/floeberg.properties
   FLOEBERG_KEY=fb_… floeberg connect duckdb --with-key > lake.sql`)
 	cmd.Args, cmd.ValidArgs = oneArg("an engine ("+strings.Join(engines.IDs(), ", ")+")"), engines.IDs()
 	flags := cmd.Flags()

@@ -22,7 +22,7 @@ func TestDuckDB(t *testing.T) {
 	runJob(t, python, "duckdb/job.py", map[string]any{"out": out, "attach": map[string]string{
 		// Attach the reference server with the same options.
 		"theirs":   strings.NewReplacer(rotation.URL, ref.URL, "floeberg", "theirs").Replace(attach),
-		"floeberg": attach,
+		"floeberg": attach + attach, // A notebook runs its cells again.
 	}})
 	steps := readSteps(t, out)
 	compare(t, steps["theirs"], steps["floeberg"], duckDBDifferences())
