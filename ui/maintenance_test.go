@@ -18,6 +18,12 @@ func TestMaintenancePages(t *testing.T) {
 	a.answers["GET "+api+"/t1"] = `{"id":"t1","status":"done","results":[` + result + `]}`
 	wantText(t, get(t, a, "/ui/tasks/maintenance"), http.StatusOK, "maintenance is paused", "1,234", "&lt;b&gt;", "compact skipped")
 	wantNoText(t, get(t, a, "/ui/tasks/maintenance"), "is off")
+	for scheduled, want := range map[string]bool{"0": true, "3": false} {
+		a.answers["GET /management/v1/maintenance"] = `{"scheduled":` + scheduled + `}`
+		if got := strings.Contains(get(t, a, "/ui/tasks/maintenance").Body.String(), "No table is scheduled"); got != want {
+			t.Errorf("with %s scheduled tables, the page says that there are none: %t", scheduled, got)
+		}
+	}
 
 	const page = "/ui/catalog/table/maintain?warehouse=default&in=a&in=t&only=compact"
 	w := get(t, a, page)

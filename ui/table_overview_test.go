@@ -3,6 +3,7 @@ package ui_test
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,6 +61,9 @@ func TestQueriesQuoteNames(t *testing.T) {
 	n.send("/v1/default/namespaces/sales%1Feu/tables", object{"name": "it`s new", "schema": client.Schema()})
 	wantWords(t, n.open("admin", "/ui/catalog/table?in=sales&in=eu&in=it%60s+new"),
 		"FROM floeberg.\"sales.eu\".\"it`s new\" LIMIT", "FROM floeberg.sales.eu.`it``s new` LIMIT", "FROM floeberg.`sales.eu.it``s new` LIMIT", "load_table((\"sales\", \"eu\", \"it`s new\"))")
+	if page := n.open("admin", "/ui/catalog/table?in=sales&in=eu&in=it%60s+new").Body.String(); strings.Count(page, "LIMIT 100") != strings.Count(page, "LIMIT 100;")+1 {
+		t.Errorf("only Trino's query must lack a semicolon: %s", page)
+	}
 
 	n.send("/v1/default/namespaces", object{"namespace": []string{"a.b"}})
 	n.send("/v1/default/namespaces/a.b/tables", object{"name": "t", "schema": client.Schema()})

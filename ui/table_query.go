@@ -22,7 +22,7 @@ func queriesOf(name client.Name) []engineQuery {
 		duckDB = selectFrom(quoteIdentifier(strings.Join(namespace, "."), `"`) + "." + quoteIdentifier(table, `"`))
 		dotted := strings.Join(name, ".")
 		if dotted == strings.ToLower(dotted) { // Trino changes even quoted names to lower case.
-			trino = duckDB
+			trino = strings.TrimSuffix(duckDB, ";") // Its server refuses a semicolon.
 		}
 		if !strings.Contains(table, ".") {
 			clickHouse = selectFrom(quoteIdentifier(dotted, "`"))
