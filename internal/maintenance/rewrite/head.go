@@ -85,7 +85,8 @@ func (s *source) checkOtherSpecs(ctx context.Context, data *scan.File, positions
 	}
 	f := liveFile{Task: scan.Task{File: *data}}
 	if index.apply(s, &f); len(f.Deletes) > 0 {
-		return refused("the delete file %s has rows of %s under another partition spec, so clients disagree on them", f.Deletes[0].Path, data.Path)
+		return refused("the delete file %s has rows of %s under another partition spec; "+
+			"most engines still show these rows, until you repeat the delete with a client other than DuckDB", f.Deletes[0].Path, data.Path)
 	}
 	return f.kept
 }
