@@ -140,6 +140,12 @@ func (r *grantsRun) may(p grantee, level int, name string) bool {
 	return p.holders == nil || r.model.level(p.holders, name) >= level
 }
 
+// mayRemove reports whether a principal may drop or rename an entry. A restriction on a view does not stop an admin, who reassigns views.
+func (r *grantsRun) mayRemove(p grantee, name string) bool {
+	exempt := p.holders == nil && r.model.entries[name] == "views"
+	return r.may(p, mayWrite, name) && (exempt || !r.model.restricted(p.holders, name))
+}
+
 // change sends a change to a random node, and reports whether it was made.
 func (r *grantsRun) change(p grantee, allowed bool, kind, method, path string, body any) bool {
 	r.t.Helper()
@@ -220,7 +226,7 @@ func (r *grantsRun) step() {
 		}
 		r.change(grantsAdmin, true, "policies", "PUT", "/management/v1/policies", client.Object{"text": m.policies()})
 	case m.entries[name] != "":
-		if r.change(p, r.may(p, mayWrite, name) && !m.restricted(p.holders, name), "drop", "DELETE", r.pathOfEntry(name), nil) {
+		if r.change(p, r.mayRemove(p, name), "drop", "DELETE", r.pathOfEntry(name), nil) {
 			delete(m.entries, name)
 		}
 	case draw < 8 || len(entries) < 3:
@@ -236,7 +242,7 @@ func (r *grantsRun) rename(p grantee, from, to string) {
 		return client.Object{"namespace": levelsOf(parent), "name": last}
 	}
 	parent, _ := splitName(to)
-	kind, allowed := r.model.entries[from], r.may(p, mayWrite, from) && r.may(p, mayWrite, parent) && !r.model.restricted(p.holders, from)
+	kind, allowed := r.model.entries[from], r.mayRemove(p, from) && r.may(p, mayWrite, parent)
 	if earlier, _ := splitName(from); earlier != parent && r.may(p, mayOwn, to) {
 		allowed = allowed && r.may(p, mayOwn, from)
 	}
