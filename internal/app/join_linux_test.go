@@ -127,9 +127,9 @@ func TestJoinAndReplaceMachines(t *testing.T) {
 		n1.must(t, 200, "POST", "/management/v1/cluster/keyring/"+step[0], `{"key":"`+strings.Repeat(step[1], 32)+`"}`)
 	}
 	n2, _ := add("n2", "127.0.0.2"), add("n3", "127.0.0.3")
-	await.True(t, "three voters", func() bool {
-		_, members := n2.try(t, "GET", "/management/v1/members", "")
-		return strings.Count(members, `"role":"voter"`) == 2
+	await.True(t, "three healthy voters", func() bool {
+		_, status := n2.try(t, "GET", "/management/v1/cluster", "")
+		return strings.Contains(status, `"failure_tolerance":1`)
 	})
 	refusedJoin(t, token, join.Request{NodeID: "n2", IP: "127.0.0.9"}, "floeberg cluster remove n2")
 	refusedJoin(t, token, join.Request{NodeID: "n9", IP: "127.0.0.3"}, "floeberg cluster remove n3")
