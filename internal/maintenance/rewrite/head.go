@@ -52,11 +52,15 @@ func (s *source) fillHead(ctx context.Context, head *rows.Head) error {
 		if err != nil {
 			return err
 		}
+		others, err := s.indexOtherSpecs(ctx, l.SpecID, doubted.Positions)
+		if err != nil {
+			return err
+		}
 		for task, err := range plan.Files(m, deletes) {
 			if err != nil {
 				return err
 			}
-			if err := s.checkOtherSpecs(ctx, &task.File, doubted.Positions); err != nil {
+			if err := s.checkOtherSpecs(&task.File, others); err != nil {
 				return err
 			}
 			if err := s.addToHead(ctx, head, task); err != nil || head.Full() {
@@ -73,18 +77,19 @@ func (s *source) fillHead(ctx context.Context, head *rows.Head) error {
 	return nil
 }
 
-// checkOtherSpecs refuses a data file if position deletes of another partition spec name it, and no scan would find them.
-// DuckDB writes such deletes after a change of partitioning.
-func (s *source) checkOtherSpecs(ctx context.Context, data *scan.File, positions []scan.PositionFile) error {
+// indexOtherSpecs indexes the position deletes that no scan applies to the data files of a partition spec.
+func (s *source) indexOtherSpecs(ctx context.Context, specID int, positions []scan.PositionFile) (*positionIndex, error) {
 	others := slices.DeleteFunc(slices.Clone(positions), func(d scan.PositionFile) bool {
-		return d.SpecID == data.SpecID || d.ReferencedFile != ""
+		return d.SpecID == specID || d.ReferencedFile != ""
 	})
-	index, err := s.evidence.indexPositions(ctx, s.store, others)
-	if err != nil {
-		return err
-	}
+	return s.evidence.indexPositions(ctx, s.store, others)
+}
+
+// checkOtherSpecs refuses a data file if position deletes of another partition spec name it.
+// DuckDB writes such deletes after a change of partitioning.
+func (s *source) checkOtherSpecs(data *scan.File, others *positionIndex) error {
 	f := liveFile{Task: scan.Task{File: *data}}
-	if index.apply(s, &f); len(f.Deletes) > 0 {
+	if others.apply(s, &f); len(f.Deletes) > 0 {
 		return refused("the delete file %s has rows of %s under another partition spec; "+
 			"most engines still show these rows, until you repeat the delete with a client other than DuckDB", f.Deletes[0].Path, data.Path)
 	}
