@@ -30,7 +30,7 @@ row filters and column masks then hold for each user. The command calls no node.
 If the address has no port, access control uses port 8184 of the virtual IP, because port 443 drops
 Trino's client certificate.
 
-  floeberg trino config --addr https://catalog.example.com --catalog lake=default`,
+  floeberg trino config --addr https://catalog.example.com --catalog floeberg=default`,
 		Args: noArgs,
 	}
 	flags := cmd.Flags()
