@@ -25,6 +25,7 @@ func (b *browser) undropAndUndo(all *client.Client) {
 	b.look("history")
 	b.followElement(`[aria-label^="Undo from here: commit"]`)
 	b.read("set mood")
+	b.read("can itself be undone")
 	b.look("undo")
 	commit("worse")
 	b.follow("Undo")
@@ -34,6 +35,7 @@ func (b *browser) undropAndUndo(all *client.Client) {
 		b.t.Errorf("after the undo the property is %q", mood)
 	}
 	b.read("Undone")
+	b.read("REFRESH TABLE")
 	b.look("undone")
 	b.follow("sales")
 	b.follow("Live changes")
