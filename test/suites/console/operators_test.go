@@ -25,8 +25,11 @@ func TestConsoleForOperators(t *testing.T) {
 	must.Do(t, all, http.StatusOK, client.NamespaceRequest(all, nil, "fleet"))
 	must.Do(t, all, http.StatusOK, client.CreateTableRequest(all, "fleet", "ships"))
 	b := newBrowser(t, long.Size(false, true))
-	b.open(c.Nodes[0].URL + "/ui/warehouses")
+	b.open(c.Nodes[0].URL + "/ui/tasks/maintenance")
 	b.signIn(cluster.Key)
+	b.read("No table is scheduled")
+	b.look("maintenance-idle")
+	b.follow("Warehouses")
 
 	b.follow("New warehouse")
 	b.read("S3 connection")
