@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"strconv"
 	"sync"
 	"syscall"
@@ -33,6 +34,14 @@ var own struct {
 	sync.Mutex
 	claims []net.Listener // held until the process ends
 	free   []int
+}
+
+// On Linux, the first use of a process handle makes Go fork once to check for pidfd support. That fork ignores
+// syscall.ForkLock, so its child would hold the socket that bindable has just closed. Trigger it before any is open.
+func init() {
+	if self, err := os.FindProcess(os.Getpid()); err == nil {
+		_ = self.Release()
+	}
 }
 
 // Take returns a free loopback port (TCP and UDP) that no test gets again while this process runs.

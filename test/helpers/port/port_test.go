@@ -106,7 +106,7 @@ func TestAddressesCanBeListenedOn(t *testing.T) {
 	}
 }
 
-// listen listens on an address for a moment. It retries, because the other test starts programs,
+// listen listens on an address for a moment. It holds ForkLock, because another test starts programs,
 // which inherit open sockets until they execute.
 func listen(address string) error {
 	syscall.ForkLock.RLock()
