@@ -22,8 +22,9 @@ var (
 	FirstRelease  = newRelease("0.1", "5c24079", 1)
 	SecondRelease = newRelease("0.2", "3241406", 2)
 	ThirdRelease  = newRelease("0.3", "d302c88e", 4)
-	LastRelease   = newRelease("0.4", "97f1e9a3", 5)
-	Releases      = []Release{FirstRelease, SecondRelease, ThirdRelease, LastRelease}
+	FourthRelease = newRelease("0.4", "97f1e9a3", 5)
+	LastRelease   = newRelease("0.5", "aedcf0fd", 6)
+	Releases      = []Release{FirstRelease, SecondRelease, ThirdRelease, FourthRelease, LastRelease}
 )
 
 func newRelease(number, commit string, version uint32) Release {
