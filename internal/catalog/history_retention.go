@@ -128,7 +128,7 @@ func (h *History) isOver(v *state.View, o *object) (*deletion.Hold, bool, error)
 	case err != nil || untilMs > h.ledger.NowIn(v):
 		return hold, false, err
 	case hold != nil:
-		return hold, hold.Scope == deletion.TableScope, nil
+		return hold, hold.Scope() == deletion.TableScope, nil
 	}
 	needed, err := h.backupsNeed(v, o.dropped)
 	return nil, err == nil && !needed, err

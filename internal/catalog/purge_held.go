@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -14,12 +15,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// dueEntry returns the write of a dropped object's entry in SpaceDroppedDue. Its value is the reason if the table itself holds
-// its purge. So the store is not asked again, and the status finds the table.
+// dueEntry returns the write of a dropped object's entry in SpaceDroppedDue. Its value is "CODE: REASON" if the table itself
+// holds its purge. So the store is not asked again, and the status finds the table.
 func dueEntry(key []byte, rec *state.Dropped, hold *deletion.Hold) *command.Write {
 	var reason []byte
-	if hold != nil && hold.Scope == deletion.TableScope {
-		reason = []byte(hold.Reason)
+	if hold != nil && hold.Scope() == deletion.TableScope {
+		reason = []byte(string(hold.Code) + ": " + hold.Reason)
 	}
 	return command.PutValue(state.DroppedDueKey(rec.UntilMs, key), reason)
 }
@@ -33,12 +34,15 @@ func recordedHold(v *state.View, o *object) (*deletion.Hold, error) {
 	case len(entry.Data) == 0:
 		return nil, nil
 	}
-	return &deletion.Hold{Scope: deletion.TableScope, Reason: string(entry.Data)}, nil
+	if code, reason, ok := strings.Cut(string(entry.Data), ": "); ok && !strings.Contains(code, " ") {
+		return &deletion.Hold{Code: deletion.Code(code), Reason: reason}, nil
+	}
+	return &deletion.Hold{Code: deletion.OtherCatalog, Reason: string(entry.Data)}, nil // Release 0.5 stored only the reason.
 }
 
 // holdEarlierDrops holds the purges of earlier drops of a table that leaves the catalog: they have the same files.
 func (p *plan) holdEarlierDrops(table *state.Table) error {
-	hold := &deletion.Hold{Scope: deletion.TableScope, Reason: "it was registered again and then unregistered, so another catalog may need its files"}
+	hold := &deletion.Hold{Code: deletion.Unregistered, Reason: "it was registered again and then unregistered, so another catalog may need its files"}
 	uuid := []byte(table.Uuid)
 	var failed error
 	err := p.View.Scan(state.DroppedBelow(p.wh.Name, state.SpaceTable, nil), func(key []byte, value state.Value) bool {
@@ -85,7 +89,7 @@ func refuseHeld(o *object, hold *deletion.Hold) error {
 		return nil
 	}
 	fix := ""
-	if hold.Scope == deletion.TableScope {
+	if hold.Scope() == deletion.TableScope {
 		fix = "; if none does, use floeberg table drop --purge --now --force"
 	}
 	return ledger.Refuse(ledger.KindUnprocessable, "Table %s was not purged: %s%s", o.path, hold.Reason, fix)
@@ -98,7 +102,7 @@ func droppedArgs(rec *state.Dropped) string {
 
 // explainHold returns the reason of a hold with the command that releases it.
 func explainHold(rec *state.Dropped, hold *deletion.Hold, untilMs uint64) string {
-	if hold.Scope != deletion.TableScope {
+	if hold.Scope() != deletion.TableScope {
 		return hold.Reason
 	}
 	return fmt.Sprintf("%s; to keep the files do nothing, and the purge is cancelled at %s; if nobody needs them, its owner can run floeberg table drop %s --purge --now --force",

@@ -43,25 +43,51 @@ const (
 	FileScope
 )
 
-// Hold is the reason why files must stay.
+// Code names the cause of a hold. Codes are stored and appear in the API, so they never change.
+type Code string
+
+// The codes.
+const (
+	Drill        Code = "drill"
+	Restored     Code = "restored" // also recovered or reverted
+	Paused       Code = "paused"
+	ReadOnly     Code = "read-only"
+	NotAdopted   Code = "not-adopted"
+	OtherCatalog Code = "other-catalog"
+	Unregistered Code = "unregistered"
+	NotOwnFile   Code = "not-own-file"
+)
+
+// Scope returns the extent of the holds with this code. An unknown code has TableScope, which only an operator releases.
+func (c Code) Scope() Scope {
+	switch c {
+	case Drill, Restored, Paused:
+		return ClusterScope
+	case ReadOnly:
+		return WarehouseScope
+	case NotOwnFile:
+		return FileScope
+	default:
+		return TableScope
+	}
+}
+
+// Hold is the reason why files must stay. Code decides what happens, and Reason is only for people.
 type Hold struct {
-	Scope  Scope
+	Code
 	Reason string
 }
 
-func holdf(scope Scope, format string, args ...any) (*Hold, error) {
-	return &Hold{scope, fmt.Sprintf(format, args...)}, nil
+func holdf(code Code, format string, args ...any) (*Hold, error) {
+	return &Hold{code, fmt.Sprintf(format, args...)}, nil
 }
-
-// NotAdopted is the reason of the hold on an imported table.
-const NotAdopted = "the table was registered or imported, so another catalog may still use its files"
 
 // Check returns nil if the files may be deleted now, or else the hold on them. All code that deletes committed files asks it.
 func Check(v *state.View, req Request) (*Hold, error) {
 	current, _ := storage.CanonicalObject(req.Table.GetMetadataLocation())
 	for _, file := range req.Files {
 		if !req.owns(file) || file == current {
-			return holdf(FileScope, "%q is not a file of the table that may be deleted", usertext.Excerpt(file))
+			return holdf(NotOwnFile, "%q is not a file of the table that may be deleted", usertext.Excerpt(file))
 		}
 	}
 	drill, errDrill := v.IsDrill()
@@ -69,13 +95,13 @@ func Check(v *state.View, req Request) (*Hold, error) {
 	case err != nil || errDrill != nil:
 		return nil, ledger.Unreadable(cmp.Or(err, errDrill))
 	case wh.GetReadOnly() && !drill: // No command makes the warehouse of a drill writable.
-		return holdf(WarehouseScope, "warehouse %s is read only; floeberg warehouse update %[1]s --read-only=false changes that", req.Warehouse)
+		return holdf(ReadOnly, "warehouse %s is read only; floeberg warehouse update %[1]s --read-only=false changes that", req.Warehouse)
 	}
 	switch foreign, err := NeedsAdoption(v, req.Table, req.Registered); {
 	case err != nil:
 		return nil, err
 	case foreign:
-		return holdf(TableScope, NotAdopted)
+		return holdf(NotAdopted, "the table was registered or imported, so another catalog may still use its files")
 	}
 	if hold, err := ClusterHold(v, req.Maintenance); hold != nil || err != nil || req.ForeignCommit == nil {
 		return hold, err
@@ -84,7 +110,7 @@ func Check(v *state.View, req Request) (*Hold, error) {
 	if err != nil || file == "" {
 		return nil, err
 	}
-	return holdf(TableScope, "the table has a newer metadata file, so another table or catalog may need its files: %s", file)
+	return holdf(OtherCatalog, "the table has a newer metadata file, so another table or catalog may need its files: %s", file)
 }
 
 func (req Request) owns(file string) bool {
@@ -122,18 +148,18 @@ func ClusterHold(v *state.View, maintenance bool) (*Hold, error) {
 	}
 	switch {
 	case drill:
-		return holdf(ClusterScope, "the cluster is a restore drill, which deletes no files and runs no maintenance")
+		return holdf(Drill, "the cluster is a restore drill, which deletes no files and runs no maintenance")
 	case !maintenance && restored:
-		return holdf(ClusterScope, "the cluster was restored, recovered or reverted, so another cluster may need the files; if this one is production, run floeberg cluster activate")
+		return holdf(Restored, "the cluster was restored, recovered or reverted, so another cluster may need the files; if this one is production, run floeberg cluster activate")
 	case !maintenance:
 	case reverted:
-		return holdf(ClusterScope, "maintenance is paused since the cluster was reverted, because it would delete the files of the abandoned commits; "+
+		return holdf(Restored, "maintenance is paused since the cluster was reverted, because it would delete the files of the abandoned commits; "+
 			"if nobody needs them, run floeberg cluster activate")
 	case v.HoldsMaintenance(settings):
-		return holdf(ClusterScope, "maintenance is paused since a restore or a recovery, because it would delete the files of later commits and those of the original cluster; "+
+		return holdf(Restored, "maintenance is paused since a restore or a recovery, because it would delete the files of later commits and those of the original cluster; "+
 			"if nobody needs them, run floeberg cluster activate")
 	case settings.GetPaused():
-		return holdf(ClusterScope, "maintenance is paused; run floeberg maintenance resume")
+		return holdf(Paused, "maintenance is paused; run floeberg maintenance resume")
 	}
 	return nil, nil
 }

@@ -1,7 +1,6 @@
 package deletion_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/fsm/state"
@@ -20,7 +19,7 @@ func TestRevertHoldsDeletionsBeforeRevisionsCanBeSkipped(t *testing.T) {
 	}
 	defer v.Close()
 	for _, maintenance := range []bool{false, true} {
-		if hold, err := deletion.Check(v, deletion.Request{Warehouse: "w", Maintenance: maintenance}); hold == nil || !strings.Contains(hold.Reason, "reverted") {
+		if hold, err := deletion.Check(v, deletion.Request{Warehouse: "w", Maintenance: maintenance}); hold == nil || hold.Code != deletion.Restored {
 			t.Errorf("maintenance %t: got the hold %v, %v", maintenance, hold, err)
 		}
 	}

@@ -89,7 +89,7 @@ func partsOf(tx *catalog.Tx, namespace catalog.Namespace, t *iceberg.Table) ([]w
 	return parts, nil
 }
 
-const notAdopted = deletion.NotAdopted + "; if none does, run floeberg table maintain --adopt"
+const notAdopted = "the table was registered or imported, so another catalog may still use its files; if none does, run floeberg table maintain --adopt"
 
 // deletion returns the request for a deletion by maintenance. The worker looks for commits of other catalogs.
 func (m *maintained) deletion(t *iceberg.Table) deletion.Request {
@@ -103,9 +103,9 @@ func (m *maintained) exemption(t *iceberg.Table) string {
 		return ledger.MessageOf(err)
 	case t.UsesEncryption():
 		return "the table is encrypted"
-	case hold == nil || hold.Scope == deletion.ClusterScope:
+	case hold == nil || hold.Scope() == deletion.ClusterScope:
 		return ""
-	case hold.Reason == deletion.NotAdopted:
+	case hold.Code == deletion.NotAdopted:
 		return notAdopted
 	default:
 		return hold.Reason
