@@ -700,7 +700,7 @@ func newWarehousePage(r *request, refusal string) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = check("recommended", "Recommended settings", "compacts small files, expires snapshots after five days, deletes unused files and those of dropped tables after a delay, and compresses metadata", refusal == "" || r.FormValue("recommended") != "").Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = check("recommended", "Recommended settings", "compacts small files, expires snapshots after five days, deletes unused files after a delay, and compresses metadata", refusal == "" || r.FormValue("recommended") != "").Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -39,5 +39,5 @@ const (
 
 // RecommendedProperties returns the properties that a new warehouse should have.
 func RecommendedProperties() map[string]string {
-	return map[string]string{inherit.PurgeOnDrop: "true", inherit.MetadataCodec: "gzip"}
+	return map[string]string{inherit.MetadataCodec: "gzip"}
 }

@@ -113,6 +113,10 @@ func (r *remote) reportInit(ctx context.Context, in *install.Installation, toler
 	if err := r.Get(ctx, warehousePath(in.Config.WarehouseName), nil, &wh); err != nil {
 		return err
 	}
+	var maintenance management.Maintenance
+	if err := r.Get(ctx, maintenancePath, nil, &maintenance); err != nil {
+		return err
+	}
 	token, err := r.CreateJoinToken(ctx, management.DefaultJoinTTL)
 	if err != nil {
 		return err
@@ -128,8 +132,11 @@ func (r *remote) reportInit(ctx context.Context, in *install.Installation, toler
 	} else if in.Kind == install.Restore {
 		recoveryFile = "keep it: it also restores this cluster"
 	}
-	err = writeInstalled(r.out, in, tolerance, field{"warehouse", wh.Root}, field{"clients get", access}, field{"backups", in.Config.SnapshotStore},
-		field{"admin key", "to use it here, run: . " + install.AdminFile}, field{"recovery file", recoveryFile})
+	err = writeInstalled(r.out, in, tolerance, slices.Concat(
+		[]field{{"warehouse", wh.Root}, {"clients get", access}},
+		deletionFields(&wh, maintenance.DeleteDelaySeconds),
+		[]field{{"backups", in.Config.SnapshotStore}, {"admin key", "to use it here, run: . " + install.AdminFile}, {"recovery file", recoveryFile}},
+	)...)
 	fmt.Fprintf(r.out, "\nThree machines tolerate the loss of one. On each further machine, run as root before %s:\n\n  floeberg join %s\n", timeText(token.Expires), token.Token)
 	return err
 }

@@ -75,7 +75,7 @@ func addWarehouseFlags(cmd *cobra.Command) warehouseFlags {
 		purgeDelay:  durationFlag(flags, "purge-delay", 0, "soft delete: how long a drop with purge can be undone, such as 7d; 0 deletes the files at once"),
 		maintenance: flags.String("maintenance", "", "scheduled maintenance of its tables: all, off, or some of compact, manifests, expire and orphans, comma-separated"),
 		properties:  flags.StringArray("property", nil, "KEY=VALUE sets a property that its tables inherit, KEY- removes it; may be repeated"),
-		recommended: flags.Bool("recommended", false, "set all maintenance, a purge delay of at least 7d, purge on drop and compressed metadata; other flags take precedence"),
+		recommended: flags.Bool("recommended", false, "set all maintenance, a purge delay of at least 7d and compressed metadata; other flags take precedence"),
 	}
 }
 

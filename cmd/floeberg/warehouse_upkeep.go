@@ -77,5 +77,5 @@ func (r *remote) recommendUpdate(ctx context.Context, name string, body *managem
 	if fmt.Fprintln(w); dryRun {
 		return nil
 	}
-	return confirm("Maintenance expires old snapshots, and purge on drop deletes the files of tables that are dropped from now on. Change warehouse " + name + "?")
+	return confirm("Maintenance expires old snapshots, and deletes unused files. Change warehouse " + name + "?")
 }

@@ -46,14 +46,14 @@ func TestUpkeepOfANewWarehouse(t *testing.T) {
 	n.says(t, exitFailed, create("wrong")+" --purge-delay -1d", "0 or more")
 	n.says(t, exitFailed, "warehouse show wrong")
 
-	n.says(t, exitDone, create("good")+" --recommended --property floeberg.purge-on-drop=false", "purge-on-drop=false", "codec=gzip")
+	n.says(t, exitDone, create("good")+" --recommended --property gc.enabled=false", "gc.enabled=false", "codec=gzip")
 	n.wantUpkeep(t, "good", week, "all")
 
 	n.consolePage(t, "/ui/warehouses/new", nil, " checked", `value="7d"`)
 	form := url.Values{"name": {"team"}, "root": {filepath.Join(place, "team")}, "recommended": {"yes"}, "purge_delay": {"a week"}}
 	n.consolePage(t, "/ui/warehouses/new", form, "purge delay: expected a duration", `value="a week"`)
 	form.Set("purge_delay", "7d")
-	n.consolePage(t, "/ui/warehouses/new", form, `value="7d"`, "floeberg.purge-on-drop=true")
+	n.consolePage(t, "/ui/warehouses/new", form, `value="7d"`, "codec=gzip")
 	n.wantUpkeep(t, "team", week, "all")
 	n.consolePage(t, "/ui/warehouses/settings?name=team", url.Values{"purge_delay_shown": {"7d"}, "purge_delay": {""}}, "can't be undone")
 	n.wantUpkeep(t, "team", 0, "all")
@@ -63,7 +63,7 @@ func TestRecommendedSettings(t *testing.T) {
 	t.Parallel()
 	n := serveInProcess(t, "warehouse-purge-delay", "14d")
 	const update = "warehouse update default --recommended"
-	n.says(t, exitDone, update+" --dry-run", "floeberg.purge-on-drop", "nothing was changed")
+	n.says(t, exitDone, update+" --dry-run", "compression-codec", "nothing was changed")
 	n.says(t, exitUsage, update, "--yes")
 	n.wantUpkeep(t, "default", 2*week, "off")
 	n.says(t, exitDone, update+" --yes")
@@ -71,6 +71,13 @@ func TestRecommendedSettings(t *testing.T) {
 	n.says(t, exitDone, "namespace create a")
 	n.newTable(t, "a", "t")
 	n.says(t, exitDone, "table show a.t", ".gz.metadata.json")
+	if _, said := n.run(t, exitDone, "table", "drop", "a.t", "--yes"); strings.Contains(said, "deleted") {
+		t.Errorf("a drop without a purge: %s", said)
+	}
+	n.says(t, exitDone, "table undrop a.t")
+
+	n.says(t, exitDone, "warehouse update default --property floeberg.purge-on-drop=true")
+	n.says(t, exitDone, update+" --yes", "floeberg.purge-on-drop=true")
 	n.says(t, exitDone, "table drop a.t --yes", "then its files are deleted")
 	n.says(t, exitDone, "table undrop a.t")
 	n.says(t, exitDone, "table verify a.t")

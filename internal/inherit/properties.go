@@ -25,6 +25,9 @@ const (
 	MetadataLogSize   = "write.metadata.previous-versions-max"
 )
 
+// DefaultMaxSnapshotAge is five days, as in Iceberg.
+const DefaultMaxSnapshotAge = "432000000"
+
 const allowFilterChanges = Maintenance + ".allow-filter-changes"
 
 // property is an inherited property.
@@ -47,7 +50,7 @@ var properties = []property{
 	{PurgeOnDrop, "false", boolean},
 	{EraseWithin, "", nil},
 	{GCEnabled, "true", boolean},
-	{MaxSnapshotAge, "432000000", atLeast(0)},
+	{MaxSnapshotAge, DefaultMaxSnapshotAge, atLeast(0)},
 	{MinSnapshots, "", atLeast(1)},
 	{"history.expire.max-ref-age-ms", "", atLeast(0)},
 	{MetadataCodec, "none", matching("none|gzip", "none or gzip")},

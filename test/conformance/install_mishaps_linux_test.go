@@ -99,6 +99,10 @@ func TestInstallByDialog(t *testing.T) {
 
 	printed := s.follow(s.machines[0].Run, manual.Block{Text: fmt.Sprintf(
 		`printf '%%s\n' %s '' s3://lake/warehouse s3://lake-backups http://s3.example.com:9000 '' '%s' '%s' | script -qec 'floeberg init --address 10.0.0.1' /dev/null | tr -d '\r'`,
-		catalogName, store.AccessKey, store.SecretKey), Prints: "clients get remote signing…\n"})
+		catalogName, store.AccessKey, store.SecretKey), Prints: `clients get remote signing…
+old snapshots expire after 5d; unused files are deleted after 7d or more
+purged tables are deleted after 7d…
+other dropped tables keep their files…
+`})
 	s.follow(s.machines[1].Run, manual.Block{Text: strings.Replace(strings.TrimSpace(s.joinCommand(printed)), "join", "join - <<<", 1), Prints: "failure tolerance 0\n"})
 }

@@ -76,7 +76,7 @@ def stream(day):
         at_time(day + i / 6, work.stream)
 
 
-floeberg("warehouse update default --recommended --yes")
+floeberg("warehouse update default --recommended --yes --property floeberg.purge-on-drop=true")
 floeberg(f"history update --max-age {HISTORY}s")
 floeberg("maintenance update --interval 1s")
 floeberg(f"warehouse update default --purge-delay {HISTORY}s --property history.expire.max-snapshot-age-ms={SNAPSHOTS * 1000}")
