@@ -36,6 +36,7 @@ type Dropped struct {
 	Until     time.Time         `json:"until" doc:"It can come back until then."`
 	Purge     string            `json:"purge" schema:"enum: [none, waiting, held]" doc:"Whether its files are deleted then."`
 	Hold      string            `json:"hold,omitempty" doc:"Why its purge is held, and how to release it."`
+	HoldCode  string            `json:"hold_code,omitempty" doc:"The cause of the hold, such as restored, paused, read-only, not-adopted or other-catalog."`
 
 	WaitsForBackups bool `json:"waits_for_backups,omitempty" doc:"Its purge also waits until no backup from before the drop is left."`
 }
@@ -137,7 +138,7 @@ func (a *api) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		}
 		maps.Copy(one.Labels, d.Names[0].Labels.GetObject())
 		if d.Hold != "" {
-			one.Purge, one.Hold = "held", d.Hold
+			one.Purge, one.Hold, one.HoldCode = "held", d.Hold, string(d.HoldCode)
 		} else if d.Purge {
 			one.Purge, one.WaitsForBackups = "waiting", d.WaitsForBackups
 		}

@@ -102,6 +102,7 @@ type UnfinishedPart struct {
 	Runs          uint32 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
 	Outcome       string `protobuf:"bytes,3,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	Message       string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	Code          string `protobuf:"bytes,90,opt,name=code,proto3" json:"code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -164,6 +165,13 @@ func (x *UnfinishedPart) GetMessage() string {
 	return ""
 }
 
+func (x *UnfinishedPart) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
 var File_fsm_state_health_proto protoreflect.FileDescriptor
 
 const file_fsm_state_health_proto_rawDesc = "" +
@@ -173,12 +181,13 @@ const file_fsm_state_health_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x16\n" +
 	"\x06damage\x18\x02 \x01(\tR\x06damage\x127\n" +
 	"\x05parts\x18\x03 \x03(\v2!.floeberg.state.v1.UnfinishedPartR\x05parts\x12'\n" +
-	"\x0ferasure_blocker\x182 \x01(\tR\x0eerasureBlocker\"j\n" +
+	"\x0ferasure_blocker\x182 \x01(\tR\x0eerasureBlocker\"~\n" +
 	"\x0eUnfinishedPart\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04runs\x18\x02 \x01(\rR\x04runs\x12\x18\n" +
 	"\aoutcome\x18\x03 \x01(\tR\aoutcome\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessageB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\amessage\x18\x04 \x01(\tR\amessage\x12\x12\n" +
+	"\x04code\x18Z \x01(\tR\x04codeB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_health_proto_rawDescOnce sync.Once

@@ -2365,10 +2365,12 @@ type JobResult struct {
 	// What the part did, or why it did not, for people.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	// The files that the part has replaced or deleted, and those that it has written for them.
-	FilesBefore   int64 `protobuf:"varint,4,opt,name=files_before,json=filesBefore,proto3" json:"files_before,omitempty"`
-	BytesBefore   int64 `protobuf:"varint,5,opt,name=bytes_before,json=bytesBefore,proto3" json:"bytes_before,omitempty"`
-	FilesAfter    int64 `protobuf:"varint,6,opt,name=files_after,json=filesAfter,proto3" json:"files_after,omitempty"`
-	BytesAfter    int64 `protobuf:"varint,7,opt,name=bytes_after,json=bytesAfter,proto3" json:"bytes_after,omitempty"`
+	FilesBefore int64 `protobuf:"varint,4,opt,name=files_before,json=filesBefore,proto3" json:"files_before,omitempty"`
+	BytesBefore int64 `protobuf:"varint,5,opt,name=bytes_before,json=bytesBefore,proto3" json:"bytes_before,omitempty"`
+	FilesAfter  int64 `protobuf:"varint,6,opt,name=files_after,json=filesAfter,proto3" json:"files_after,omitempty"`
+	BytesAfter  int64 `protobuf:"varint,7,opt,name=bytes_after,json=bytesAfter,proto3" json:"bytes_after,omitempty"`
+	// Why the part has left work: a guard, the code of a hold, or a code of package worker. Release 0.5 sets none.
+	Code          string `protobuf:"bytes,90,opt,name=code,proto3" json:"code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2450,6 +2452,13 @@ func (x *JobResult) GetBytesAfter() int64 {
 		return x.BytesAfter
 	}
 	return 0
+}
+
+func (x *JobResult) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
 }
 
 // Purge deletes the files of a dropped table.
@@ -2928,7 +2937,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\n" +
 	"files_kept\x18\x02 \x01(\x04R\tfilesKept\x12\x12\n" +
 	"\x04step\x18\x03 \x01(\tR\x04step\x126\n" +
-	"\aresults\x18\x04 \x03(\v2\x1c.floeberg.state.v1.JobResultR\aresults\"\xd9\x01\n" +
+	"\aresults\x18\x04 \x03(\v2\x1c.floeberg.state.v1.JobResultR\aresults\"\xed\x01\n" +
 	"\tJobResult\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x18\n" +
 	"\aoutcome\x18\x02 \x01(\tR\aoutcome\x12\x18\n" +
@@ -2938,7 +2947,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\vfiles_after\x18\x06 \x01(\x03R\n" +
 	"filesAfter\x12\x1f\n" +
 	"\vbytes_after\x18\a \x01(\x03R\n" +
-	"bytesAfter\"\xd2\x01\n" +
+	"bytesAfter\x12\x12\n" +
+	"\x04code\x18Z \x01(\tR\x04code\"\xd2\x01\n" +
 	"\x05Purge\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -24,6 +25,8 @@ type Dropped struct {
 	// Purge is true if its files are deleted at Until. They stay if Hold has a reason.
 	Purge bool
 	Hold  string
+	// HoldCode is the code of that hold.
+	HoldCode deletion.Code
 	// WaitsForBackups is true if the purge also waits for the end of all backups from before the drop.
 	WaitsForBackups bool
 	// Several is set by FindDropped if it has found older ones too.
@@ -51,7 +54,7 @@ func describeDropped(v *state.View, o *object) (*Dropped, error) {
 	}
 	hold, untilMs, err := purgeHold(v, o)
 	if hold != nil {
-		d.Hold, d.Until = explainHold(rec, hold, untilMs), state.Time(untilMs)
+		d.Hold, d.HoldCode, d.Until = explainHold(rec, hold, untilMs), hold.Code, state.Time(untilMs)
 	}
 	return d, err
 }

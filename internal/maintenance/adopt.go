@@ -7,6 +7,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -45,7 +46,7 @@ func (s *Schedule) Adopt(ctx context.Context, ch ledger.Change, warehouse string
 
 func (m *maintained) adopt() {
 	m.schedule.Adopted = true
-	m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return r.Message == notAdopted })
+	m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(r *state.JobResult) bool { return codeOf(r) == string(deletion.NotAdopted) })
 }
 
 // requestedTable returns the table with a name, and requires that it stays.

@@ -76,7 +76,7 @@ func (d *deleter) deleteAll(ctx context.Context, locations []string) error {
 func requireNoHold(v *state.View, req deletion.Request) error {
 	hold, err := deletion.Check(v, req)
 	if hold != nil {
-		return skip("%s", hold.Reason)
+		return skipAs(hold.Code, hold.Reason)
 	}
 	return err
 }

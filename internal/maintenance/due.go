@@ -89,7 +89,7 @@ func (m *maintained) nextRun(results []*state.JobResult, interrupted, brief bool
 		return 0, err
 	}
 	due, err := m.dueTimes(t)
-	if ledger.KindOf(err) == ledger.KindUnprocessable || err == nil && (len(due) == 0 || m.exemption(t) != "") {
+	if ledger.KindOf(err) == ledger.KindUnprocessable || err == nil && (len(due) == 0 || m.exemption(t) != nil) {
 		return 0, nil
 	}
 	if err != nil {

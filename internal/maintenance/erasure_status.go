@@ -140,7 +140,8 @@ func (m *maintained) erasureBlocker(t *iceberg.Table, status *Erasure) (string, 
 		off = "the property " + catalog.PropMaintenance + " switches compact or expire off"
 	}
 	e := m.schedule.Erasure
-	reason := cmp.Or(unused.paused, m.exemption(t), m.beyondReach(t), off, e.GetRewriteBlocker(), e.GetStoreBlocker())
+	exemption, _ := refusalOf(m.exemption(t))
+	reason := cmp.Or(unused.paused, exemption, m.beyondReach(t), off, e.GetRewriteBlocker(), e.GetStoreBlocker())
 	if reason != "" || len(m.rounds()) == 0 {
 		return reason, nil
 	}
@@ -162,7 +163,7 @@ func (m *maintained) roundBlocker(t *iceberg.Table, unused *unusedFiles, overdue
 	expiry, err := t.Expiry(int64(now), unused.gaps.End)
 	heldSnapshots := round.ExpiredMs == 0 && err == nil && expiry.Held > 0
 	for _, r := range m.schedule.Results {
-		if r.Job == string(worker.Expire) && (r.Outcome != worker.Done || heldSnapshots || strings.Contains(r.Message, "backups")) {
+		if r.Job == string(worker.Expire) && (r.Outcome != worker.Done || heldSnapshots || codeOf(r) == worker.CodeBackups) {
 			return "expiry is incomplete: " + r.Message
 		}
 	}

@@ -31,7 +31,7 @@ func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 		return err
 	}
 	if r.order.DryRun {
-		result.Outcome, result.Message = worker.Done, fmt.Sprintf("would hand the table to %s: %s", e.Name(), reason)
+		result.Outcome, result.Code, result.Message = worker.Done, worker.CodeOther, fmt.Sprintf("would hand the table to %s: %s", e.Name(), reason)
 		return nil
 	}
 	if err := r.announce(ctx); err != nil {
@@ -44,13 +44,13 @@ func (r *run) handOver(ctx context.Context, result *state.JobResult) error {
 	case err != nil:
 		return err
 	case refused != "":
-		result.Outcome, result.Message = worker.Skipped, refused
+		result.Outcome, result.Code, result.Message = worker.Skipped, worker.CodeOther, refused
 	case errors.Is(failure, engine.ErrUnsupported):
 		result.Message += "; " + failure.Error()
 	case failure != nil:
-		result.Outcome, result.Message = worker.Failed, failure.Error()
+		result.Outcome, result.Code, result.Message = worker.Failed, worker.CodeFile, failure.Error()
 	default:
-		result.Outcome, result.Message = worker.Done, fmt.Sprintf("handed the table to %s: %s", e.Name(), reason)
+		result.Outcome, result.Code, result.Message = worker.Done, worker.CodeOther, fmt.Sprintf("handed the table to %s: %s", e.Name(), reason)
 	}
 	return nil
 }

@@ -196,7 +196,7 @@ func (m *maintained) completeForecast(f *state.Forecast) error {
 	if t.NextSnapshotOrdinal() == 0 { // The schedule leaves out a table that has never had a snapshot.
 		setting = "off"
 	}
-	exemption := m.exemption(t)
+	exemption, _ := refusalOf(m.exemption(t))
 	if exemption != "" {
 		f.WrittenBytes = 0
 	}

@@ -101,19 +101,20 @@ func (m Maintain) run(ctx context.Context, attempt *tasks.Attempt) error {
 		p.Results = slices.DeleteFunc(p.Results, func(result *state.JobResult) bool { return result.Outcome != worker.Done })
 		r.results = slices.Clone(p.Results)
 	})
-	refused, err := refusalOf(r.read(ctx, r.prepare))
+	unprepared := r.read(ctx, r.prepare)
+	refused, err := refusalOf(unprepared)
 	if err != nil {
 		return err
 	}
 	if r.order.Parts = r.withoutResult(r.parts); refused != "" {
 		for _, name := range r.order.Parts {
-			r.end(&state.JobResult{Job: string(name), Outcome: worker.Skipped, Message: refused})
+			r.end(&state.JobResult{Job: string(name), Outcome: worker.Skipped, Code: refusalCode(unprepared), Message: refused})
 		}
 		return attempt.Guard(ctx, r.finish)
 	}
 	if err := r.work(ctx); err != nil {
 		if len(r.order.Parts) > 0 {
-			failure := &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: tasks.Shorten(err.Error(), maxMessageBytes)}
+			failure := &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Code: worker.CodeOther, Message: tasks.Shorten(err.Error(), maxMessageBytes)}
 			if r.announced != nil {
 				r.announced(failure)
 			}
@@ -166,7 +167,7 @@ func (r *run) startWorker(ctx context.Context) error {
 	if len(r.order.Parts) == 0 || mayHandOver && len(r.order.Parts) < left {
 		return nil
 	}
-	result := cmp.Or(r.forEngine, &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Message: cmp.Or(err, worker.ErrDied).Error()})
+	result := cmp.Or(r.forEngine, &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Code: worker.CodeOther, Message: cmp.Or(err, worker.ErrDied).Error()})
 	if mayHandOver && (r.forEngine != nil || r.fitForEngine && worker.OutOfMemory(err)) {
 		if err := r.handOver(ctx, result); err != nil {
 			return err

@@ -70,8 +70,9 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 	if err == nil {
 		return reply, nil
 	}
-	refused, err := refusalOf(err)
-	return &worker.Reply{Refused: refused}, err
+	reply = &worker.Reply{RefusedCode: refusalCode(err)}
+	reply.Refused, err = refusalOf(err)
+	return reply, err
 }
 
 // accept takes a worker's result of the next part.
@@ -157,7 +158,7 @@ func (r *run) delete(ctx context.Context, files []string) error {
 	}
 	err := (&deleter{attempt: r.attempt, store: r.access.Store, allow: allow, waiting: [][]string{files}, deleted: r.Deleted}).flush(ctx)
 	if errors.Is(err, storage.ErrDenied) {
-		return skip("%v", err)
+		return skipAs(worker.CodeFile, err.Error())
 	}
 	return err
 }

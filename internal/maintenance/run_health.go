@@ -3,13 +3,12 @@ package maintenance
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
@@ -30,13 +29,13 @@ func (r *run) recordHealth(ctx context.Context, results []*state.JobResult) {
 			return nil
 		}
 		mayLackFile := func(result *state.JobResult) bool {
-			return result.Outcome != worker.Done && namesFile(result.Message) && !needsOperator(result.Message)
+			return result.Outcome != worker.Done && codeOf(result) == worker.CodeFile
 		}
 		// A lost file has its own alert, which must end with the repair. The broken snapshot stays until it expires.
 		lacksFile := slices.ContainsFunc(results, mayLackFile) && r.findsDefect(ctx, m)
 		err := m.changeUnfinished(func(parts []*state.UnfinishedPart) []*state.UnfinishedPart {
 			for _, result := range results {
-				part := &state.UnfinishedPart{Job: result.Job, Runs: 1, Outcome: result.Outcome, Message: result.Message}
+				part := &state.UnfinishedPart{Job: result.Job, Runs: 1, Outcome: result.Outcome, Code: codeOf(result), Message: result.Message}
 				if i := slices.IndexFunc(parts, func(p *state.UnfinishedPart) bool { return p.Job == result.Job }); i >= 0 {
 					part.Runs += parts[i].Runs
 					parts = slices.Delete(parts, i, i+1)
@@ -72,16 +71,10 @@ func (r *run) findsDefect(ctx context.Context, m *maintained) bool {
 	return len(older) > 0
 }
 
-// Results are classified by their messages, because workers of older releases send nothing else.
-
-// namesFile reports whether a message has a location.
-func namesFile(message string) bool { return strings.Contains(message, ":/") }
-
-// needsOperator reports whether a message names a guard that neither ends by itself nor follows from a setting.
-func needsOperator(message string) bool {
-	return slices.ContainsFunc(worker.AllGuards(), func(g worker.Guard) bool {
-		return g != worker.GuardBranchAhead && g != worker.GuardFilterChanges && strings.Contains(message, "--ignore "+string(g))
-	})
+// needsOperator reports whether a guard has stopped a part that neither ends by itself nor follows from a setting.
+func needsOperator(r partResult) bool {
+	g := worker.Guard(codeOf(r))
+	return slices.Contains(worker.AllGuards(), g) && g != worker.GuardBranchAhead && g != worker.GuardFilterChanges
 }
 
 // isUnfinished reports whether a part has failed, or a safety check has stopped it. A part that a setting skips is finished.
@@ -89,13 +82,13 @@ func isUnfinished(result *state.JobResult) bool {
 	if result.Outcome == worker.Done {
 		return false
 	}
-	deletes := result.Job == string(worker.Expire) || result.Job == string(worker.Orphans)
-	stalled := strings.Contains(result.Message, iceberg.PropIgnoreSummaryKeys)
-	return result.Outcome == worker.Failed || stalled || needsOperator(result.Message) || (deletes && namesFile(result.Message))
+	code, deletes := codeOf(result), result.Job == string(worker.Expire) || result.Job == string(worker.Orphans)
+	stoppedByFile := code == worker.CodeFile || code == string(deletion.NotOwnFile)
+	return result.Outcome == worker.Failed || code == worker.CodeSummaryKeys || needsOperator(result) || (deletes && stoppedByFile)
 }
 
 func isStuck(p *state.UnfinishedPart) bool {
-	return p.Runs >= stuckAfterRuns || needsOperator(p.Message)
+	return p.Runs >= stuckAfterRuns || needsOperator(p)
 }
 
 // changeUnfinished plans a change of the table's unfinished parts. It keeps only scheduled ones, because no run would clear the others.

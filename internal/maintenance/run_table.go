@@ -1,7 +1,6 @@
 package maintenance
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -117,11 +117,11 @@ func (r *run) admit(m *maintained, changes bool) (*iceberg.Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.interrupted = r.interrupted || interruption != ""
-	if reason := cmp.Or(interruption, m.exemption(t)); reason != "" {
-		return nil, skip("%s", reason)
+	if interruption != "" {
+		r.interrupted = true
+		return nil, skip("%s", interruption)
 	}
-	return t, nil
+	return t, m.exemption(t)
 }
 
 // interruption returns a reason if maintenance is paused, or if a part of a scheduled run has been switched off.
@@ -155,7 +155,7 @@ func (r *run) prepare(m *maintained) error {
 	if err != nil {
 		return err
 	}
-	r.unadopted = r.input.DryRun && m.exemption(t) == notAdopted
+	r.unadopted = r.input.DryRun && refusalCode(m.exemption(t)) == string(deletion.NotAdopted)
 	allowed, err := m.tx.NearestProperty(m.Name.Namespace, t, worker.PropAllowFilterChanges, "")
 	if err != nil {
 		return err

@@ -89,26 +89,24 @@ func partsOf(tx *catalog.Tx, namespace catalog.Namespace, t *iceberg.Table) ([]w
 	return parts, nil
 }
 
-const notAdopted = "the table was registered or imported, so another catalog may still use its files; if none does, run floeberg table maintain --adopt"
-
 // deletion returns the request for a deletion by maintenance. The worker looks for commits of other catalogs.
 func (m *maintained) deletion(t *iceberg.Table) deletion.Request {
 	return deletion.Request{Warehouse: m.tx.Warehouse.Name, Table: m.Record, Maintenance: true, Registered: wasRegistered(m.Record, t)}
 }
 
-// exemption returns why no part may change a table, or "". A pause is no exemption, because the table stays in the schedule.
-func (m *maintained) exemption(t *iceberg.Table) string {
+// exemption returns a refusal if no part may change a table. A pause is no exemption, because the table stays in the schedule.
+func (m *maintained) exemption(t *iceberg.Table) error {
 	switch hold, err := deletion.Check(m.tx.View, m.deletion(t)); {
 	case err != nil:
-		return ledger.MessageOf(err)
+		return skip("%s", ledger.MessageOf(err))
 	case t.UsesEncryption():
-		return "the table is encrypted"
+		return skip("the table is encrypted")
 	case hold == nil || hold.Scope() == deletion.ClusterScope:
-		return ""
+		return nil
 	case hold.Code == deletion.NotAdopted:
-		return notAdopted
+		return skipAs(hold.Code, hold.Reason+"; if none does, run floeberg table maintain --adopt")
 	default:
-		return hold.Reason
+		return skipAs(hold.Code, hold.Reason)
 	}
 }
 

@@ -171,8 +171,9 @@ func (m Maintain) deletable(ctx context.Context, u *unusedFiles, nowMs uint64) h
 // describe adds the unused files to a worker's table.
 func (u *unusedFiles) describe(t *worker.Table, h horizon, scheduled bool) {
 	now := uint64(t.NowMs)
+	backupsHold := func(sinceMs uint64) bool { return h.backups != "" && u.dueMs(sinceMs) <= now }
 	wait := func(sinceMs uint64) string {
-		if h.backups != "" && u.dueMs(sinceMs) <= now {
+		if backupsHold(sinceMs) {
 			return h.backups
 		}
 		until := "until " + state.Time(u.dueMs(sinceMs)).UTC().Format(time.RFC3339)
@@ -191,7 +192,7 @@ func (u *unusedFiles) describe(t *worker.Table, h horizon, scheduled bool) {
 		}
 	}
 	if t.Due < len(u.expired) {
-		t.ExpiredWait = wait(u.expired[t.Due].ExpiredMs)
+		t.ExpiredWait, t.BackupsHold = wait(u.expired[t.Due].ExpiredMs), backupsHold(u.expired[t.Due].ExpiredMs)
 	}
 	t.OrphansDue = u.orphans.FoundMs != 0 && u.orphans.FoundMs <= h.timeMs
 	if t.OrphansWait = wait(u.orphans.FoundMs); t.OrphansDue || u.orphans.FoundMs == 0 {

@@ -33,7 +33,7 @@ func (w *worker) offerToEngine(ctx context.Context, refusal error) error {
 		err = rewrite.CheckForEngine(ctx, w.inputs(), t.meta)
 	}
 	if isDoubt(err) {
-		return doubtf("%v; no engine gets the table: %v", refusal, err)
+		return doubtAs(codeOf(err), "%v; no engine gets the table: %v", refusal, err)
 	}
 	return cmp.Or(err, refusal)
 }

@@ -33,6 +33,9 @@ func (w *worker) expire(ctx context.Context, result *state.JobResult) error {
 	if t.Due < len(t.Expired) {
 		report(result, "unused files wait %s", t.ExpiredWait)
 	}
+	if t.BackupsHold && result.Outcome == Done {
+		result.Code = CodeBackups
+	}
 	return nil
 }
 
@@ -86,7 +89,7 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 			counted(expiry.Held, "older snapshot"), strings.Join(expiry.HeldBy[:min(len(expiry.HeldBy), 4)], ","), iceberg.PropIgnoreSummaryKeys)
 	}
 	if expiry.Stalled {
-		result.Outcome = Partial
+		result.Outcome, result.Code = Partial, CodeSummaryKeys
 	}
 	if expiry.HeldForBranches > 0 {
 		report(result, "kept %s so that main can be fast-forwarded to a branch (publish or drop that branch)", counted(expiry.HeldForBranches, "older snapshot"))

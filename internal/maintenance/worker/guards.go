@@ -59,5 +59,5 @@ func (o *Order) guarded(g Guard, format string, args ...any) error {
 	if o.ignores(g) {
 		return nil
 	}
-	return doubtf("%s %s", fmt.Sprintf(format, args...), g.advice())
+	return doubtAs(string(g), "%s %s", fmt.Sprintf(format, args...), g.advice())
 }

@@ -66,3 +66,15 @@ const (
 	// Failed means that the part may succeed later.
 	Failed = "failed"
 )
+
+// The codes of results, besides the names of guards and the codes of package deletion. They are stored, so they never change.
+const (
+	// CodeFile means that a file can't be read, rewritten or deleted. The table may be damaged.
+	CodeFile = "file"
+	// CodeSummaryKeys means that an unknown summary key has stalled the expiry.
+	CodeSummaryKeys = "summary-keys"
+	// CodeBackups means that expired files are due, but backups may need them.
+	CodeBackups = "backups"
+	// CodeOther is the code of all other results.
+	CodeOther = "other"
+)

@@ -84,6 +84,8 @@ type Reply struct {
 	Expired  int    `json:",omitempty"`
 	Order    *Order `json:",omitempty"`
 	Table    *Table `json:",omitempty"`
+	// RefusedCode is the code for the result of that part. A node of release 0.5 sends none.
+	RefusedCode string `json:",omitempty"`
 	// Postponed comes with Conflict if the commit must wait for a later run.
 	Postponed bool `json:",omitempty"`
 
@@ -160,6 +162,8 @@ type Table struct {
 	OrphansIgnored []string `json:",omitempty"`
 	// ExpiredWait and OrphansWait say how long the files wait that are not due, as in "until …".
 	ExpiredWait, OrphansWait string
+	// BackupsHold is true if only backups keep the next expired files.
+	BackupsHold bool `json:",omitempty"`
 	// NewWait says the same of files that become unused now. It is "" if they don't wait.
 	NewWait string
 }

@@ -34,11 +34,26 @@ type table struct {
 }
 
 // doubt is a reason to skip a part.
-type doubt struct{ reason string }
+type doubt struct{ code, reason string }
 
 func (d *doubt) Error() string { return d.reason }
 
-func doubtf(format string, args ...any) error { return &doubt{fmt.Sprintf(format, args...)} }
+func doubtf(format string, args ...any) error { return doubtAs(CodeOther, format, args...) }
+
+func doubtAs(code, format string, args ...any) error {
+	return &doubt{code, fmt.Sprintf(format, args...)}
+}
+
+// codeOf returns the code of a part that an error has ended. Errors other than doubts come from reading and writing files.
+func codeOf(err error) string {
+	if d, ok := errors.AsType[*doubt](err); ok {
+		return d.code
+	}
+	if errors.Is(err, errOvertaken) {
+		return CodeOther
+	}
+	return CodeFile
+}
 
 // Run asks a node for its order and carries it out. A part that fails is a result, not an error.
 func Run(ctx context.Context, node Node) error {
@@ -72,7 +87,7 @@ func Run(ctx context.Context, node Node) error {
 }
 
 func (w *worker) runPart(ctx context.Context, part Part) error {
-	result := &state.JobResult{Job: string(part), Outcome: Done}
+	result := &state.JobResult{Job: string(part), Outcome: Done, Code: CodeOther}
 	var err error
 	switch part {
 	case Compact:
@@ -95,6 +110,7 @@ func (w *worker) runPart(ctx context.Context, part Part) error {
 		default:
 			result.Outcome = Skipped
 		}
+		result.Code = codeOf(err)
 		report(result, "%v", err)
 	}
 	_, err = w.call(ctx, &Call{Op: OpResult, Result: result, HandOver: part == Compact && needsEngine(err)})
@@ -110,7 +126,7 @@ func (w *worker) call(ctx context.Context, c *Call) (reply *Reply, err error) {
 	case w.lost != nil:
 		return nil, w.lost
 	case reply.Refused != "":
-		return nil, &doubt{reply.Refused}
+		return nil, &doubt{reply.RefusedCode, reply.Refused}
 	}
 	return reply, nil
 }

@@ -22,7 +22,7 @@ type ownStore struct {
 func canonical(location string) (string, error) {
 	path, err := storage.CanonicalObject(location)
 	if err != nil {
-		return "", doubtf("the path %.300q can't be compared with others: it needs a known scheme such as s3: or file:, and no \".\" or \"..\" segment", location)
+		return "", doubtAs(CodeFile, "the path %.300q can't be compared with others: it needs a known scheme such as s3: or file:, and no \".\" or \"..\" segment", location)
 	}
 	return path, nil
 }
@@ -36,7 +36,7 @@ func confine(folders []string, location string) (string, error) {
 }
 
 func doubtOutside(location string) error {
-	return doubtf("%s is not in a directory that the table has alone (floeberg table folders lists them)", location)
+	return doubtAs(CodeFile, "%s is not in a directory that the table has alone (floeberg table folders lists them)", location)
 }
 
 // Get reads a whole file in the table's folders.

@@ -46,7 +46,7 @@ func (k walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(re
 			visit(f)
 		case k.lenient:
 		case f.Missing:
-			return doubtf("the table is damaged: %s is missing", spelled)
+			return doubtAs(CodeFile, "the table is damaged: %s is missing", spelled)
 		default:
 			return doubtOutside(spelled)
 		}
@@ -57,11 +57,11 @@ func (k walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(re
 func (k walk) doubtAbout(d *reach.Damage) error {
 	switch short, _ := errors.AsType[reach.Shortfall](d.Cause); {
 	case k.lenient:
-		return doubtf("%v; only expired snapshots need it, so you can delete it", d)
+		return doubtAs(CodeFile, "%v; only expired snapshots need it, so you can delete it", d)
 	case short.OfList:
-		return doubtf("%v; if no rows are missing, %s", d, GuardSummaryCounts.advice())
+		return doubtAs(string(GuardSummaryCounts), "%v; if no rows are missing, %s", d, GuardSummaryCounts.advice())
 	}
-	return doubtf("%v", d)
+	return doubtAs(CodeFile, "%v", d)
 }
 
 func ignore(reach.File) {}

@@ -1,0 +1,61 @@
+package maintenance
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+// codedRefusal is a refusal with the code for the part's result.
+type codedRefusal struct {
+	error
+	code string
+}
+
+func (r codedRefusal) Unwrap() error { return r.error }
+
+// skipAs is skip with a code.
+func skipAs[C ~string](code C, reason string) error {
+	return codedRefusal{skip("%s", reason), string(code)}
+}
+
+// refusalCode returns the code of a part that an error has ended.
+func refusalCode(err error) string {
+	if r, ok := errors.AsType[codedRefusal](err); ok {
+		return r.code
+	}
+	return worker.CodeOther
+}
+
+// partResult is a state.JobResult or a state.UnfinishedPart.
+type partResult interface {
+	GetCode() string
+	GetOutcome() string
+	GetMessage() string
+}
+
+// codeOf returns the code of a result. Release 0.5 sends and stores none, so its messages are classified here, and only here.
+func codeOf(r partResult) string {
+	has := func(text string) bool { return strings.Contains(r.GetMessage(), text) }
+	if r.GetCode() != "" {
+		return r.GetCode()
+	}
+	for _, g := range worker.AllGuards() {
+		if has("--ignore " + string(g)) {
+			return string(g)
+		}
+	}
+	switch {
+	case has("floeberg table maintain --adopt"):
+		return string(deletion.NotAdopted)
+	case r.GetOutcome() == worker.Done && has("backups"):
+		return worker.CodeBackups
+	case has(":/"):
+		return worker.CodeFile
+	case has("floeberg.maintenance.ignore-summary-keys"):
+		return worker.CodeSummaryKeys
+	}
+	return worker.CodeOther
+}
